@@ -10,6 +10,8 @@
 #include "membership/parts/intake_result.h"
 #include "membership/parts/needs.h"
 
+#include <algorithm>
+
 namespace quorumor {
 
 class Channels;
@@ -129,6 +131,8 @@ class Service {
   virtual void on_credential(Member&, bool /*is_restored*/) {}
   virtual void on_restart(const Member&) {}  // it has a new process
   virtual void on_erase(const Member&) {}    // it is about to be removed from the table
+  // True if this node must not forget the member, although it is gone.
+  virtual bool keeps(const Member&) const noexcept { return false; }
   // The member has gained or lost its name (membership/parts/names.h). Of one name, losses are told before gains.
   virtual void on_name(const Member&) {}
   virtual void on_round_trip(const Member&, Duration) {}
@@ -142,6 +146,8 @@ class Service {
   // An ICMP error says that nothing listens at this address. `quote` is the start of the datagram that it claims to
   // answer. Anybody can forge both.
   virtual void on_refused(const Endpoint& /*to*/, Bytes /*quote*/) {}
+  // An ICMP error about this address has come from another one, such as a router's.
+  virtual void on_rejected(const Endpoint& /*to*/) {}
   virtual void fill_ack(Message&) const {}
   // A ping or an ack is about to go to a proven address of a member that speaks protocol 2. The notes are dropped if
   // they do not fit. The hook must not send. The receiver finds them in on_frame.
@@ -200,6 +206,9 @@ class Services {
   template <class Hook, class... Arguments>
   void tell(Hook hook, Arguments&&... arguments) const {
     for (const Entry& entry : entries_) (entry.service->*hook)(arguments...);
+  }
+  bool keep(const Member& member) const noexcept {
+    return std::ranges::any_of(entries_, [&member](const Entry& entry) { return entry.service->keeps(member); });
   }
   // A machine of the core (node/core/impl.h), which commands may then get like a service.
   template <class Machine>

@@ -224,9 +224,11 @@ std::span<const Output> NodeCore::on_datagram(Instant now, const Endpoint& from,
   return impl_->end();
 }
 
-std::span<const Output> NodeCore::on_refused(Instant now, const Endpoint& to, Bytes quote) {
+std::span<const Output> NodeCore::on_refused(Instant now, const Endpoint& to, Bytes quote, bool is_by_router) {
   impl_->begin(now);
-  if (!impl_->state.silent) impl_->state.services.tell(&Service::on_refused, to, quote);
+  if (impl_->state.silent) return impl_->end();
+  const Services& services = impl_->state.services;
+  is_by_router ? services.tell(&Service::on_rejected, to) : services.tell(&Service::on_refused, to, quote);
   return impl_->end();
 }
 
@@ -283,6 +285,7 @@ std::span<const Output> NodeCore::resume(Instant now, WallTime wall, const ByteA
   Impl& i = *impl_;
   i.begin(now);
   if (i.state.silent) return i.end();
+  i.state.services.tell(&Service::on_gap);
   i.state.public_rng = Drbg(entropy, "public");
   i.state.secret_rng = Drbg(entropy, "secret");
   i.state.links.set_session(SessionKey::generate(i.state.secret_rng));

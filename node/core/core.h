@@ -76,7 +76,7 @@ class NodeCore {
   std::span<const Output> start(Instant now);
   std::span<const Output> on_datagram(Instant now, const Endpoint& from, Bytes datagram);
   // An ICMP error "port unreachable" for a datagram to `to`, with as much of that datagram as it quotes.
-  std::span<const Output> on_refused(Instant now, const Endpoint& to, Bytes quote);
+  std::span<const Output> on_refused(Instant now, const Endpoint& to, Bytes quote, bool is_by_router);
   std::span<const Output> on_stream(Instant now, StreamId stream, const StreamEvent& event);
   std::span<const Output> on_timer(Instant now);  // a spurious call changes nothing
   std::optional<Instant> next_deadline() const;   // the only timer that a driver needs

@@ -100,6 +100,7 @@ void Crashes::on_frame(Member& sender, const std::optional<Endpoint>& from, cons
   }
   if (message.kind != MessageKind::ack) return;
   on_answer(sender);
+  if (is_direct && process_of(sender).is_rejected) own_process(sender).is_rejected = false;
   if (!is_direct || process_of(sender).by_udp == *from) return;
   if (!s_.services.probes().proves(sender, *from, message.sequence)) return;
   Process& process = own_process(sender);
@@ -143,8 +144,9 @@ Member* Crashes::subject_of(const Inquiry& inquiry) const {
 
 bool Crashes::may_inquire(const Member& member) {
   const Process& process = process_of(member);
-  return (process.by_udp.is_ip() || process.by_tcp.is_ip()) && inquiries_.size() < kInquiriesMax &&
-         inquiry_about(member.id()) == nullptr && subject_of({member.id(), process.generation}) != nullptr;
+  return (process.by_udp.is_ip() || process.by_tcp.is_ip()) && !process.is_rejected &&
+         inquiries_.size() < kInquiriesMax && inquiry_about(member.id()) == nullptr &&
+         subject_of({member.id(), process.generation}) != nullptr;
 }
 
 void Crashes::inquire(const Member& member) {
@@ -174,8 +176,9 @@ MessageResult Crashes::on_message(Member& sender, const Endpoint& /*from*/, cons
     sender_.send(sender, answer, Sender::bare());
   } else if (core.at.generation == hint->generation) {
     inquire_on_hearsay(*subject);
-    Inquiry* const inquiry = s_.without.own_refusals ? inquiry_about(hint->member) : nullptr;
-    if (inquiry != nullptr) on_own_refusal(*inquiry, *subject, &Process::by_udp);
+    Inquiry* const inquiry = inquiry_about(hint->member);
+    if (inquiry != nullptr) inquiry->is_hinted = true;
+    if (inquiry != nullptr && s_.without.own_refusals) on_own_refusal(*inquiry, *subject, &Process::by_udp);
   }
   return MessageResult::taken;
 }
@@ -198,24 +201,46 @@ void Crashes::on_refused(const Endpoint& to, Bytes quote) {
   }
 }
 
+void Crashes::on_rejected(const Endpoint& to) {
+  if (!is_on()) return;
+  const auto reject = [&](const Member* member) {
+    if (member == nullptr || (process_of(*member).by_udp != to && process_of(*member).by_tcp != to)) return false;
+    own_process(*member).is_rejected = true;
+    return true;
+  };
+  std::erase_if(inquiries_, [&](const Inquiry& inquiry) { return reject(s_.table.find(inquiry.member)); });
+  if (lookups_.take(s_.now, kLookupsRate)) std::ranges::for_each(s_.table.all(), reject);
+}
+
+Endpoint Crashes::dial_address(const Inquiry& inquiry, const Member& member) const {
+  const Process& process = process_of(member);
+  return !process.by_tcp.is_ip() && inquiry.is_hinted && !process.refuses_dials ? process.by_udp : process.by_tcp;
+}
+
+// That address counts again once it has answered again.
+void Crashes::distrust(const Member& member, Endpoint Process::*address) {
+  own_process(member).*address = {};
+  if (address == &Process::by_tcp) own_process(member).refuses_dials = true;
+}
+
 // Outside an inquiry, nothing suggests a crash. So the refusal may be a new firewall's, and later ones must not count.
 void Crashes::on_dial_refused(const NodeId& peer, const Endpoint& at) {
   Member* const member = s_.table.find(peer);
-  if (member == nullptr || process_of(*member).by_tcp != at) return;
+  if (member == nullptr || !member->core) return;
   Inquiry* const inquiry = inquiry_about(peer);
-  if (inquiry != nullptr) return on_own_refusal(*inquiry, *member, &Process::by_tcp);
-  own_process(*member).by_tcp = {};
+  if (inquiry == nullptr) return distrust(*member, &Process::by_tcp);
+  if (dial_address(*inquiry, *member) == at) on_own_refusal(*inquiry, *member, &Process::by_tcp);
 }
 
 void Crashes::on_test_connected(const NodeId& peer) {
   if (const Member* const member = s_.table.find(peer)) on_answer(*member);
 }
 
-// A refusal that has proved false was a firewall's. That address counts again once it has answered again.
+// A refusal that has proved false was a firewall's.
 void Crashes::on_answer(const Member& member) {
   const Inquiry* const inquiry = inquiry_about(member.id());
   if (inquiry == nullptr) return;
-  if (inquiry->refusing != nullptr) own_process(member).*inquiry->refusing = {};
+  if (inquiry->refusing != nullptr) distrust(member, inquiry->refusing);
   end_inquiry(member.id());
 }
 
@@ -225,7 +250,8 @@ void Crashes::on_answer(const Member& member) {
 void Crashes::ping(Inquiry& inquiry, Member& member) {
   const Process process = process_of(member);
   const auto address = endpoint_of(s_, member);
-  if (inquiry.pings == 1 && address == process.by_tcp) links_.test(member, process.by_tcp);
+  if (inquiry.pings > 0 && address == dial_address(inquiry, member) && !std::exchange(inquiry.has_dialled, true))
+    links_.test(member, *address);
   inquiry.due = s_.now + s_.services.get<Zones>().probe_timeout(member) * (1 << inquiry.pings) / 8;
   ++inquiry.pings;
   if (!address || !s_.services.probes().ping(member, Sender::bare(address)) || address != process.by_udp) return;

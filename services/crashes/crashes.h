@@ -5,11 +5,15 @@
 //    *inquiry*: a few pings, and a dial if the first has no result.
 //  * A refusal counts only at an address where the member's present process has answered this node by that protocol,
 //    so a firewall that always rejects causes none. An ICMP error must quote one of the inquiry's pings.
+//  * Linux sends each receiver only one ICMP error a second. So after a hint, a refused dial also counts at the address
+//    of the member's acks, unless this node has seen that address refuse dials to the running process.
+//  * An ICMP error from another address shows a router that rejects. No refusal counts until the next direct ack.
 //  * After a refusal of its own, a node hints others and probes the member directly, through relays and by a dial.
 //    The member has failed if none gets an answer. A paused or overloaded process refuses nothing, and keeps its time.
 //  * The member's state does not change, and nobody is accused.
 //
-// An attacker can still: fail a paused member early, if it is on the path; use up a node's inquiries about a member, so
+// An attacker can still: fail a paused member early, if it is on the path, or once by a hint if a firewall resets this
+// node's dials; use up a node's inquiries about a member, so
 // that this node finds a crash only at the usual time. Bound: kInquiriesMax inquiries, and one entry for each member.
 #pragma once
 
@@ -56,6 +60,7 @@ class Crashes final : public Service, public IdleLinks::Listener {
   MessageResult on_message(Member& sender, const Endpoint& from, const Message& message) override;
   void on_frame(Member& sender, const std::optional<Endpoint>& from, const Message& message) override;
   void on_refused(const Endpoint& to, Bytes quote) override;
+  void on_rejected(const Endpoint& to) override;
   void on_member(const Member& member) override;
   void on_restart(const Member& member) override;
   void on_erase(const Member& member) override { links_.on_member(member); }
@@ -75,6 +80,8 @@ class Crashes final : public Service, public IdleLinks::Listener {
     bool is_restarted = false;    // and has not been pinged since
     Gcra greetings{};             // such pings, to all processes of the member
     bool has_crashed = false;
+    bool refuses_dials = false;  // although it runs
+    bool is_rejected = false;    // by a router
   };
   struct Inquiry {  // NOLINT(bugprone-exception-escape): moving a static_vector of bytes cannot throw
     NodeId member{};
@@ -83,6 +90,7 @@ class Crashes final : public Service, public IdleLinks::Listener {
     std::size_t pings = 0;
     boost::container::static_vector<ByteArray<kQuoteBytes>, kPingsMax> quotes{};  // of those to Process::by_udp
     std::optional<Instant> refused_at{};
+    bool is_hinted = false, has_dialled = false;
     Endpoint Process::*refusing = nullptr;  // the address, once it has refused
   };
 
@@ -98,6 +106,8 @@ class Crashes final : public Service, public IdleLinks::Listener {
   bool may_inquire(const Member& member);
   void inquire(const Member& member);
   void inquire_on_hearsay(const Member& member);
+  Endpoint dial_address(const Inquiry& inquiry, const Member& member) const;
+  void distrust(const Member& member, Endpoint Process::*address);
   void ping(Inquiry& inquiry, Member& member);
   void on_own_refusal(Inquiry& inquiry, Member& member, Endpoint Process::*refusing);
   void on_answer(const Member& member);

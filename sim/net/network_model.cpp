@@ -140,9 +140,10 @@ NetworkModel::RuleId NetworkModel::set_links(const Links& links, const LinkProfi
   return rule.id;
 }
 
-NetworkModel::RuleId NetworkModel::cut(const Links& links) {
+NetworkModel::RuleId NetworkModel::cut(const Links& links, bool rejects) {
   Rule& rule = add_rule(links);
   rule.cuts = true;
+  rule.rejects = rejects;
   ++faults_;
   return rule.id;
 }
@@ -223,6 +224,11 @@ const NetworkModel::Link& NetworkModel::link_of(Index from, Index to, Link& scra
 NetworkModel::Link NetworkModel::link(Index from, Index to) const {
   Link scratch;
   return link_of(from, to, scratch);
+}
+
+bool NetworkModel::is_rejected(Index from, Index to) const {
+  return faults_ > 0 &&
+         std::ranges::any_of(rules_, [&](const Rule& rule) { return rule.rejects && rule.holds(from, to); });
 }
 
 bool NetworkModel::is_open(Instant now, Index from, Index to) const {

@@ -107,7 +107,7 @@ class NetworkModel {
   void mend(Index from, Index to);  // undoes cut and flip_flop of this single link
   // Open for `open`, cut for `shut`, and so on from `since`, in one direction. Durations > 0.
   void flip_flop(Index from, Index to, Instant since, Duration open, Duration shut);
-  RuleId cut(const Links& links);
+  RuleId cut(const Links& links, bool rejects = false);  // `rejects`: a router answers with ICMP errors
   RuleId flip_flop(const Links& links, Instant since, Duration open, Duration shut);
   void undo(RuleId rule);  // no effect if it was undone before
   void mend_all();         // undoes cuts and flip-flops; all nodes listen again
@@ -123,6 +123,7 @@ class NetworkModel {
   }
   bool is_listening(Index node) const { return !deaf_.contains(node); }
   bool is_open(Instant now, Index from, Index to) const;  // reachable, neither cut nor shut
+  bool is_rejected(Index from, Index to) const;
   // Open, and nothing on it is lost by chance or for its size (a full datagram passes).
   bool is_clear(Instant now, Index from, Index to) const;
   Arrivals datagram(Instant now, Index from, Index to, std::size_t size, Drbg& rng) const;
@@ -143,7 +144,7 @@ class NetworkModel {
     RuleId id;
     std::vector<bool> from, to;
     bool both_ways;
-    bool cuts = false;
+    bool cuts = false, rejects = false;
     std::optional<FlipFlop> flip_flop;
     LinkProfile profile;
     bool is_fault() const { return cuts || flip_flop.has_value(); }

@@ -75,8 +75,9 @@ void World::inject(Index to, const Endpoint& from, Bytes datagram) {
   schedule(slot, now_);
 }
 
-void World::inject_refusal(Index to, const Endpoint& at, Bytes quote) {
+void World::inject_refusal(Index to, const Endpoint& at, Bytes quote, bool is_by_router) {
   const Slot slot = new_slot(to);
+  slots_[slot]->is_by_router = is_by_router;
   slots_[slot]->is_refusal = true;
   slots_[slot]->from = at;
   slots_[slot]->data.assign(quote.begin(), quote.end());
@@ -115,6 +116,7 @@ void World::transmit(Index node, const Transmit& t) {
     delay += effect.delay;
   }
   if (dropped) return;
+  if (network_.is_rejected(node, to)) return inject_refusal(node, t.to, t.datagram, true);
   for (const Duration after : network_.datagram(now_, node, to, t.datagram.size(), rng_)) {
     const Slot slot = new_slot(to);
     Happening& h = *slots_[slot];

@@ -55,6 +55,10 @@ void World::Streams::dial(const Key& key, const Endpoint& from, Index to, bool i
 void World::Streams::try_dial(const Key& key) {
   Dial& dial = dials.at(key);
   if (dial.is_dropped) return retry_dial(key, dial);
+  if (w.network_.is_rejected(key.first, dial.to)) {
+    dials.erase(key);
+    return tell(key, Kind::closed, {}, w.network_.latency_least(), true);
+  }
   const Node& target = *w.nodes_[dial.to];
   dial.waits = target.blocked;
   if (dial.waits) return;

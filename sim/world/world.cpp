@@ -236,7 +236,7 @@ World::Slot World::new_slot(Index node) {
   Happening& h = *slots_[slot];
   h.node = node;
   h.boot = node == kNobody ? 0 : nodes_[node]->boot;
-  h.is_stream = h.is_refusal = false;
+  h.is_stream = h.is_refusal = h.is_by_router = false;
   h.sender = kNobody;
   h.to = {};
   h.call = nullptr;
@@ -283,7 +283,7 @@ void World::happen(Slot slot) {
     if (stream_tap_) stream_tap_(h.node, event);
     carry_out(h.node, node.core->on_stream(now_, h.stream, event));
   } else if (h.is_refusal) {
-    carry_out(h.node, node.core->on_refused(now_, h.from, h.data));
+    carry_out(h.node, node.core->on_refused(now_, h.from, h.data, h.is_by_router));
   } else {
     handed_from_ = h.from;
     if (delivery_) delivery_(h.sender, h.node, h.data);

@@ -198,7 +198,7 @@ class World {
   // Delivers a made-up datagram, or a captured one again. No router or closed port stops it.
   void inject(Index to, const Endpoint& from, Bytes datagram);
   // The same for an ICMP error which says that `at` has refused a datagram.
-  void inject_refusal(Index to, const Endpoint& at, Bytes quote);
+  void inject_refusal(Index to, const Endpoint& at, Bytes quote, bool is_by_router = false);
   void reset_streams(Index node);  // closes its connections at both ends
   // Opens a stream as an outsider, from an address of its own: TLS accepts anybody, as the daemon's does. `heard` gets
   // what a core would (connected, data, closed); it may feed and close the stream. Feed the stream once it is

@@ -65,7 +65,8 @@ struct World::Happening {
   Index node = 0;
   std::uint64_t boot = 0;
   bool is_stream = false;
-  bool is_refusal = false;  // of a dial, or an ICMP error about a datagram to `from`
+  bool is_by_router = false;  // that ICMP error
+  bool is_refusal = false;    // of a dial, or an ICMP error about a datagram to `from`
   Endpoint from;
   Endpoint to;             // of a datagram that has yet to pass the receiver's router and ports
   Index sender = kNobody;  // of a datagram

@@ -34,8 +34,8 @@ void Runtime::listen(Binding binding) {
     call([&](NodeCore& core, Instant now) { return core.on_datagram(now, from, datagram); });
   });
   if (watches_refusals_) {
-    binding.udp->watch_refusals([this](const Endpoint& to, Bytes quote) {
-      call([&](NodeCore& core, Instant now) { return core.on_refused(now, to, quote); });
+    binding.udp->watch_refusals([this](const Endpoint& to, Bytes quote, bool is_by_router) {
+      call([&](NodeCore& core, Instant now) { return core.on_refused(now, to, quote, is_by_router); });
     });
   }
   streams_->accept_from(std::move(binding.acceptor));

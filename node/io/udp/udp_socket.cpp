@@ -96,7 +96,7 @@ void UdpSocket::start(Receive receive) {
   wait();
 }
 
-void UdpSocket::watch_refusals(Receive refused) {
+void UdpSocket::watch_refusals(Refused refused) {
   const int on = 1;
   const bool is_v4 = local_.family == Endpoint::Family::v4;
   const int level = is_v4 ? IPPROTO_IP : IPPROTO_IPV6;
@@ -161,12 +161,20 @@ bool UdpSocket::drain_errors() {
     const ssize_t size = ::recvmsg(socket_.native_handle(), &message, MSG_ERRQUEUE);
     if (size < 0) break;
     sock_extended_err error{};
+    udp::endpoint reporter;
     for (cmsghdr* told = CMSG_FIRSTHDR(&message); told != nullptr; told = CMSG_NXTHDR(&message, told)) {
-      if (!read_control(*told, IPPROTO_IP, IP_RECVERR, error)) read_control(*told, IPPROTO_IPV6, IPV6_RECVERR, error);
+      if (!read_control(*told, IPPROTO_IP, IP_RECVERR, error) &&
+          !read_control(*told, IPPROTO_IPV6, IPV6_RECVERR, error))
+        continue;
+      const std::size_t length = std::min(told->cmsg_len - CMSG_LEN(sizeof(error)), reporter.capacity());
+      std::memcpy(reporter.data(), CMSG_DATA(told) + sizeof(error), length);  // SO_EE_OFFENDER
     }
-    if (error.ee_errno != ECONNREFUSED) continue;
+    const bool is_icmp = error.ee_origin == SO_EE_ORIGIN_ICMP || error.ee_origin == SO_EE_ORIGIN_ICMP6;
+    if (!is_icmp || error.ee_errno == EMSGSIZE) continue;
     to.resize(message.msg_namelen);
-    refused_(from_asio(to), Bytes(buffer_).first(static_cast<std::size_t>(size)));
+    const bool is_by_router = from_asio(reporter).address != from_asio(to).address;
+    if (is_by_router || error.ee_errno == ECONNREFUSED)
+      refused_(from_asio(to), Bytes(buffer_).first(static_cast<std::size_t>(size)), is_by_router);
   }
   return count > 0;
 }

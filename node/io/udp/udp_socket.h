@@ -29,6 +29,7 @@ namespace quorumor {
 class UdpSocket : public std::enable_shared_from_this<UdpSocket> {
  public:
   using Receive = std::function<void(const Endpoint& from, Bytes datagram)>;
+  using Refused = std::function<void(const Endpoint& to, Bytes quote, bool is_by_router)>;
   static constexpr std::size_t kBatch = 256;
   static constexpr std::size_t kBuffer = 2048;
   static constexpr int kKernelBuffer = 1 << 20;  // requested size; the system may grant less
@@ -40,8 +41,8 @@ class UdpSocket : public std::enable_shared_from_this<UdpSocket> {
   // Requires: open. Until close, datagrams are passed to `receive`, which may close this socket.
   void start(Receive receive);
   // Requires: open. `refused` gets the destination and the quoted start of each datagram for which an ICMP error says
-  // "port unreachable". It may close this socket.
-  void watch_refusals(Receive refused);
+  // "port unreachable", or for which another address than the destination reports any error. It may close this socket.
+  void watch_refusals(Refused refused);
   enum class Drained { empty, more, failed };
   // Passes on the waiting datagrams, at most kBatch.
   Drained drain();
@@ -62,7 +63,8 @@ class UdpSocket : public std::enable_shared_from_this<UdpSocket> {
   boost::asio::ip::udp::socket socket_;
   boost::asio::steady_timer pause_;
   Endpoint local_;
-  Receive receive_, refused_;
+  Receive receive_;
+  Refused refused_;
   bool may_have_errors_ = false;
   Endpoint asker_, asked_at_;      // of the datagram that is being received
   std::uint32_t lost_before_ = 0;  // as the kernel counts: it wraps
