@@ -8,6 +8,8 @@
 #include "node/io/runtime/path_advice.h"
 
 #include <algorithm>
+#include <map>
+#include <string_view>
 #include <utility>
 
 namespace quorumor {
@@ -175,6 +177,21 @@ std::vector<CheckResult> advise_on_paths(const api::Status& status, const api::M
                           .is_doubted = m.failed || m.state != "alive"};
     if (std::string advice = advise_on_path(own, facts); !advice.empty())
       out.push_back(CheckResult::warning("paths", std::move(advice)));
+  }
+  return out;
+}
+
+std::vector<CheckResult> find_namesakes(const api::Members& members) {
+  constexpr std::size_t kNamesMax = 3;
+  std::map<std::string_view, std::string_view> ids;
+  std::vector<CheckResult> out;
+  for (const api::Member& m : members) {
+    if (m.state != "alive" || m.failed || m.lapsed || out.size() == kNamesMax) continue;
+    if (const auto [first, is_new] = ids.try_emplace(m.name, m.id); !is_new) {
+      out.push_back({"names", false,
+                     "two members that answer are named " + text(m.name) + ", with the ids " +
+                         text(std::string(first->second)) + " and " + text(m.id) + "; stop or revoke one"});
+    }
   }
   return out;
 }

@@ -31,6 +31,8 @@ std::vector<CheckResult> find_faults(const api::Received<api::Status>& status, c
 CheckResult find_closed_paths(const api::Members& others);
 // Warnings that name the setting which would give this node a direct path to a member; three at most.
 std::vector<CheckResult> advise_on_paths(const api::Status& status, const api::Members& others);
+// Fails for each name that two answering members have; three at most.
+std::vector<CheckResult> find_namesakes(const api::Members& members);
 // "ok      quorum  ..." a line each, faults first.
 std::string findings_text(const std::vector<CheckResult>& findings);
 bool is_all_well(const std::vector<CheckResult>& findings);

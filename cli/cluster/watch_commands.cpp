@@ -98,6 +98,8 @@ Fallible<int> check(const CheckOptions& o) {
   BOOST_OUTCOME_TRY(const auto others, others_of(o.dir));
   findings.push_back(find_closed_paths(others));
   for (CheckResult& advice : advise_on_paths(status, others)) findings.push_back(std::move(advice));
+  BOOST_OUTCOME_TRY(const auto members, ask_members(o.dir));
+  for (CheckResult& fault : find_namesakes(members)) findings.push_back(std::move(fault));
   // Earlier releases and the read-only socket lack this route.
   if (const auto access = call_agent(o.dir, api::GetAccess{})) {
     for (CheckResult& advice : advise_on_access(access.value())) findings.push_back(std::move(advice));

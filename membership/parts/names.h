@@ -4,16 +4,16 @@
 //
 //  1. An invited member never holds the name of a member that has a role and is not evicted.
 //  2. A member that answers goes before one that does not.
-//  3. Of those that answer, the authority's newest credential wins. If all are invited, the present holder keeps the
-//     name, and otherwise the newest admission wins. Under a shared secret all that answer hold the name.
+//  3. Of those that answer, the authority's newest credential wins. If all are invited, the newest admission wins.
+//     Under a shared secret all that answer hold the name.
 //  4. Of those that do not answer, the one that was admitted or started last wins.
 //
-// Apart from the present holder, the rule reads only signed records and whether a member answers.
+// The rule reads only signed records and whether a member answers, so nodes that agree on those agree on the holder.
 // NameHolders (membership/state/name_holders.h) applies it and calls Service::on_name. The functions here read its
 // results and allocate nothing, except for reported_name.
 //
 // An attacker with an invitation can still take the name of a member without a role while that member is down. With a
-// keymaster's key as well, it gets the name of an invited member that answers at nodes that join or restart later.
+// keymaster's key as well, it gets the name of an invited member that answers.
 #pragma once
 
 #include "membership/parts/needs.h"
@@ -41,7 +41,7 @@ std::string reported_name(const Member& member);
 
 // True if the member is not gone, and has not failed. One that this node has not probed yet counts as answering.
 bool may_answer(const Member& member) noexcept;
-// The rule without a present holder: the best of all members that share a name. Requires: at least one member.
+// The best of all members that share a name. Requires: at least one member.
 const Member& choose_holder(std::span<Member* const> namesakes) noexcept;
 
 }  // namespace quorumor

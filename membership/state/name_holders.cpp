@@ -15,11 +15,6 @@ bool is_barred_by(const Member& best, const Member& member) noexcept {
 
 bool has_admitted_itself(const Member& member) noexcept { return member.credential->credential.admitted_itself; }
 
-bool started_before_admission(const Member& member, const Member& invited) noexcept {
-  return member.core && (member.core->core.at.generation.value >> kGenerationRandomBits) / 1000 <=
-                            invited.credential->credential.issued;
-}
-
 }  // namespace
 
 void NameHolders::before_notice(Member& member, bool says_alive) {
@@ -55,7 +50,7 @@ std::vector<Member*> NameHolders::former_holders(const Member& member) const {
   if (member.superseded) return out;
   for (Member* const m : s_.table.namesakes(member)) {
     const bool is_gone = m != s_.self && m->state != MemberState::unknown && !m->is_live() && !may_answer(*m);
-    if (m->superseded && is_gone) out.push_back(m);
+    if (m->superseded && is_gone && !s_.services.keep(*m)) out.push_back(m);
   }
   return out;
 }
@@ -82,14 +77,7 @@ bool NameHolders::is_undecided(std::span<Member* const> namesakes, const Member&
 void NameHolders::settle(Member& member, const Member* has_notice) {
   const auto namesakes = s_.table.namesakes(member);
   if (namesakes.empty()) return set_superseded(member, false, has_notice);
-  const Member& newest = choose_holder(namesakes);
-  // This node always answers itself, so it yields to an admission that was made before its start.
-  const auto keeps_name = [&](const Member* m) {
-    return newest.credential->credential.is_invited && !m->superseded && may_answer(*m) && !is_awaited(*m) &&
-           (m != s_.self || started_before_admission(*m, newest));
-  };
-  const auto keeper = std::ranges::find_if(namesakes, keeps_name);
-  const Member& best = keeper != namesakes.end() ? **keeper : newest;
+  const Member& best = choose_holder(namesakes);
   const bool undecided = is_undecided(namesakes, best);
   const auto holds = [&](const Member& m) {
     const bool answers = may_answer(m) && !is_awaited(m);

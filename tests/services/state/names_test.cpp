@@ -150,19 +150,6 @@ TEST_CASE("names: the heir supersedes the former holder once, at members, late j
   lab.check_holder(heir, {"second"});
 }
 
-TEST_CASE("names: an heir that starts before the crash is noticed gets the name when the former holder fails") {
-  NameLab lab;
-  const auto former = lab.invited("first");
-  const auto heir = lab.invited("second");
-  lab.world.clear_events();
-  lab.crash(former);
-  lab.check_holder(heir, {"second"});
-  CHECK(lab.changes(1) == Words{"-", "second"});
-  CHECK(lab.reported(1, heir) == Words{"alive", "state"});
-  const Words last = lab.reported(1, former);
-  CHECK(std::ranges::count(last, "dead") + std::ranges::count(last, "failed") == 0);
-}
-
 TEST_CASE("names: a former holder that comes back stays superseded, also at late joiners and restarted members") {
   NameLab lab;
   const auto former = lab.invited("first");
@@ -187,15 +174,17 @@ TEST_CASE("names: an earlier admission that joins late does not get the name of 
   CHECK(lab.changes(1) == Words{"honest"});
 }
 
-TEST_CASE("names: a later admission does not displace an invited holder that answers") {
+TEST_CASE("names: of two invited members that answer, the later admission holds the name at all nodes") {
   NameLab lab;
-  const auto honest = lab.invited("honest");
-  const auto liar = lab.invited("liar");
-  for (const NameLab::Index reader : {NameLab::Index{0}, NameLab::Index{1}, honest}) {
-    CHECK(holder_of(lab.parts(reader), "web")->id() == lab.world.id(honest));
-    CHECK(lab.reported(reader, liar).empty());
-  }
-  CHECK(lab.changes(1) == Words{"honest"});
+  const auto former = lab.invited("first");
+  lab.world.set_pause(former, true);
+  lab.world.set_pause(2, true);
+  const auto heir = lab.invited("second");
+  lab.world.set_pause(former, false);
+  lab.world.set_pause(2, false);
+  lab.world.run_for(30s);
+  lab.check_holder(heir, {"second"});
+  CHECK(lab.changes(2) == Words{"first", "-", "second"});
 }
 
 TEST_CASE("names: the name does not fall back to the former holder when the heir is gone") {
