@@ -4,6 +4,7 @@
 #include "membership/parts/names.h"
 #include "membership/state/transitions.h"
 #include "services/crashes/crashes.h"
+#include "services/views/chain/ownership.h"
 #include "services/views/view_roles.h"
 
 #include <algorithm>
@@ -40,6 +41,7 @@ void ViewEvidence::attend(const Member& member) {
   if (member.core && member.is_failed() && view_->find(member.id()) != nullptr) {
     record.failed_at = s_.now;
     record.silent_process = member.core->core.at.generation;
+    record.has_crashed = crashes_.has_crashed(member);
   }
   if (record.is_quarantined && !is_answering(member)) record.quiet_since = s_.now;
 }
@@ -89,15 +91,21 @@ void ViewEvidence::on_change(const ViewChange& change) {
     record.is_quarantined = true;
     // The member may have restarted during the decision.
     const Member* const member = s_.table.find(removal.id);
-    if (!record.failed_at && member != nullptr && member->core)
+    if (!record.failed_at && member != nullptr && member->core) {
       record.silent_process = member->core->core.at.generation;
+      record.has_crashed = false;
+    }
     record.quiet_since = s_.now;
   }
   for (const ViewMember& added : change.added) {
     const auto found = records_.find(added.id);
-    if (found != records_.end() && found->second.is_quarantined) {
-      found->second = {.removals = found->second.removals, .quiet_since = s_.now};
-    }
+    if (found == records_.end() || !found->second.is_quarantined) continue;
+    Record& record = found->second;
+    const Member* const member = s_.table.find(added.id);
+    const bool has_pardon = member != nullptr && is_pardoned(record, *member);
+    record = {.pardoned_at = has_pardon ? s_.now : record.pardoned_at,
+              .removals = record.removals - (has_pardon ? 1 : 0),
+              .quiet_since = s_.now};
   }
 }
 
@@ -126,6 +134,7 @@ void ViewEvidence::age(const NodeId& id, Record& record, const Member& member) c
   if (record.failed_at && member.is_failed()) record.failed_at = s_.now;
   if (record.failed_at && s_.now >= *record.failed_at + kDecisionPeriods * s_.config.probe_interval)
     record.failed_at.reset();
+  if (record.pardoned_at && s_.now >= *record.pardoned_at + kPardonPause) record.pardoned_at.reset();
   // The accusations of a member that is out and gone change nothing, and there may be thousands of such members.
   if (member.is_live() || view_->find(id) != nullptr) note_accusers(record, member);
   if (std::erase_if(record.accusers, [&](const Witness& witness) { return witness.heard_at < lately; }) != 0) {
@@ -177,7 +186,7 @@ bool ViewEvidence::is_open(const NodeId& id, const Record& record, const Member*
   if (view_->find_retained(id) != nullptr) return true;
   const ViewMember* const entry = view_->find(id);
   if (member == nullptr) return entry != nullptr;
-  if (!record.accusers.empty() || record.removals != 0) return true;
+  if (!record.accusers.empty() || record.removals != 0 || record.pardoned_at) return true;
   if (entry == nullptr) return member->is_live();
   return record.is_checked || record.failed_at || member->is_failed() || crashes_.is_refusing(*member) ||
          member->state != MemberState::alive || is_doubted(*member) || is_superseded(s_, *member) ||
@@ -309,8 +318,24 @@ bool ViewEvidence::is_self_quarantined() const {
   return record.is_quarantined && !has_second_chance(record);
 }
 
+// A firewall can imitate a crash. The process that answers again shows that it was none.
+bool ViewEvidence::is_pardoned(const Record& record, const Member& member) const {
+  return record.has_crashed && !record.pardoned_at && member.core &&
+         member.core->core.at.generation == record.silent_process;
+}
+
+// Each wider scope of the member contains one of these.
+bool ViewEvidence::is_needed(const Member& member, Stays stays) const {
+  const Credential credential = member.credential->whole();
+  const auto lacks_leader = [&](const std::string& role) {
+    const Among scope{role, credential.zone};
+    return std::ranges::none_of(view_->members, [&](const ViewMember& m) { return scope.matches(m) && stays(m.id); });
+  };
+  return lacks_leader({}) || std::ranges::any_of(credential.roles, lacks_leader);
+}
+
 bool ViewEvidence::is_kept_out(const Record& record, const Member& member, Standard standard) const {
-  if (!record.is_quarantined) return false;
+  if (!record.is_quarantined || is_pardoned(record, member)) return false;
   if (has_second_chance(record) && member.core && member.core->core.at.generation > record.silent_process) return false;
   const Duration whole = view_quarantine(s_.config) * (1 << (record.removals - 1));
   return s_.now < record.quiet_since + (standard == Standard::to_propose ? whole : whole * 3 / 4);
@@ -331,7 +356,7 @@ bool ViewEvidence::waits_for_name(const Member& member) const {
   });
 }
 
-std::optional<ViewMember> ViewEvidence::entry_to_add(const NodeId& id, Standard standard, bool is_last_resort) const {
+std::optional<ViewMember> ViewEvidence::entry_to_add(const NodeId& id, Standard standard, Stays stays) const {
   const Member* const member = s_.table.find(id);
   if (member == nullptr || !member->is_live() || departure_of(id, member)) return std::nullopt;
   const Record& record = record_of(id);
@@ -341,12 +366,15 @@ std::optional<ViewMember> ViewEvidence::entry_to_add(const NodeId& id, Standard 
   } else if (member == s_.self) {
     // The others know whether this node is in quarantine, so they propose it.
     if (standard == Standard::to_propose && view_->voters.size() > 1) return std::nullopt;
-  } else if (!is_last_resort && is_kept_out(record, *member, standard)) {
-    return std::nullopt;
-  } else if (standard == Standard::to_propose) {
+  } else {
+    const bool is_strict = standard == Standard::to_propose;
     // A voter without the view would count against the quorum.
-    if (!record.has_view || !is_answering(*member)) return std::nullopt;
-    if (is_superseded(s_, *member) || waits_for_name(*member)) return std::nullopt;
+    if (is_strict && (!record.has_view || !is_answering(*member))) return std::nullopt;
+    if (is_strict && (is_superseded(s_, *member) || waits_for_name(*member))) return std::nullopt;
+    if (is_kept_out(record, *member, standard)) {
+      const bool has_missed_check = record.checks == 0 || (record.lost & 1) != 0;
+      if ((is_strict && has_missed_check) || !is_needed(*member, stays)) return std::nullopt;
+    }
   }
   return ViewMember::of(member->credential->whole());
 }

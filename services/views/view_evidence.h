@@ -14,7 +14,8 @@
 // A check is a ping of this service. Where everybody votes, a voter sends one a period to each member that k observers
 // accused lately, so fewer liars cause none. After a removal without a signed departure, the member stays out until it
 // has been quiet for `view_quarantine`, doubled for each earlier removal. With protocol-3, a new process of
-// the member is exempt after the first removal.
+// the member is exempt after the first removal, and so is, once an hour, a process that had failed early. No member
+// stays out while it answers, and one of its scopes (a role, its zone, or both) would have no leader otherwise.
 //
 // A voter needs more evidence to propose a change than to accept it, so honest proposals pass although voters differ.
 //
@@ -33,6 +34,8 @@ enum class Standard : std::uint8_t { to_accept, to_propose };
 
 class ViewEvidence {
  public:
+  using Stays = FunctionRef<bool(const NodeId&)>;
+  static constexpr Duration kPardonPause = 1h;
   static constexpr int kLatelyPeriods = 60;
   static constexpr unsigned kChecksKept = 10;
   static constexpr unsigned kDoublingsMax = 6;
@@ -63,8 +66,8 @@ class ViewEvidence {
   // For a member of the view or a retained voter.
   std::optional<RemovalReason> reason_to_remove(const NodeId& id, Standard standard) const;
   // The entry that the view should get: of a member that is not in it, or whose credential has changed.
-  // `is_last_resort`: the view would have no member otherwise, so quarantine does not apply.
-  std::optional<ViewMember> entry_to_add(const NodeId& id, Standard standard, bool is_last_resort = false) const;
+  // `stays`: whether the change keeps this member of the view.
+  std::optional<ViewMember> entry_to_add(const NodeId& id, Standard standard, Stays stays) const;
   // A member of the view has accusers, and the outcome is still open.
   bool is_in_doubt(const NodeId& id) const;
   // A live member is not in the view, and nothing counts against it.
@@ -84,6 +87,8 @@ class ViewEvidence {
     bool is_watched = false;                       // it would lead soon, and another member is in doubt
     std::optional<Instant> failed_at{};            // when it was last seen as failed, if lately
     Generation silent_process{};                   // the one that failed then, or that was removed
+    bool has_crashed = false;                      // that process has failed early
+    std::optional<Instant> pardoned_at{};          // when it last returned all the same
     unsigned removals = 0;
     bool is_quarantined = false;
     Instant quiet_since{};
@@ -103,6 +108,8 @@ class ViewEvidence {
   std::optional<RemovalReason> departure_of(const NodeId& id, const Member* member) const;
   std::optional<RemovalReason> failure_of(const Record& record, const Member& member, Standard standard) const;
   bool has_second_chance(const Record& record) const;
+  bool is_pardoned(const Record& record, const Member& member) const;
+  bool is_needed(const Member& member, Stays stays) const;
   bool is_kept_out(const Record& record, const Member& member, Standard standard) const;
 
   Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsTable, ReadsContacts, ReadsFloors, ReadsVerdicts, UsesPolicy,

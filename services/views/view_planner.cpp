@@ -4,9 +4,21 @@
 
 #include <algorithm>
 #include <bit>
+#include <set>
 #include <utility>
 
 namespace quorumor {
+namespace {
+
+std::set<NodeId> items_of(const ViewChange& change, const AgreedView& view) {
+  std::set<NodeId> out;
+  for (const ViewMember& added : change.added) out.insert(added.id);
+  for (const ViewRemoval& removal : change.removed) out.insert(removal.id);
+  if (change.seed != view.seed) out.insert(NodeId{});
+  return out;
+}
+
+}  // namespace
 
 void ViewPlanner::on_view() {
   wanted_ = {.seed = view_->seed};
@@ -28,10 +40,9 @@ bool ViewPlanner::is_empty(const ViewChange& change) const noexcept {
   return change.added.empty() && change.removed.empty() && change.seed == view_->seed;
 }
 
-ViewPlanner::Findings ViewPlanner::collect(bool is_last_resort) {
+ViewPlanner::Findings ViewPlanner::collect() {
   Findings found;
-  std::size_t bytes = 0, staying = view_->members.size();
-  const std::size_t room = std::min(kViewChangeItemsMax, kViewMembersMax - staying);
+  std::size_t staying = view_->members.size();
   wanted_ = {};
   evidence_.for_each_open([&](const NodeId& id) {
     if (const auto reason = evidence_.reason_to_remove(id, Standard::to_propose)) {
@@ -43,28 +54,64 @@ ViewPlanner::Findings ViewPlanner::collect(bool is_last_resort) {
     }
     found.has_doubt = found.has_doubt || evidence_.is_in_doubt(id);
     found.candidates += evidence_.is_candidate(id) ? 1 : 0;
-    if (wanted_.added.size() == room || bytes >= kAddedBytesMax) return;
-    if (auto entry = evidence_.entry_to_add(id, Standard::to_propose, is_last_resort)) {
-      bytes += view_member_size(wanted_.added.emplace_back(std::move(*entry)));
-    }
   });
+  collect_additions();
   found.is_emptied = staying == 0 && wanted_.added.empty();
   wanted_.seed = seed_for(wanted_.added.size());
   return found;
 }
 
+void ViewPlanner::collect_additions() {
+  std::size_t bytes = 0;
+  const std::size_t room = std::min(kViewChangeItemsMax, kViewMembersMax - view_->members.size());
+  const auto stays = [this](const NodeId& id) {
+    return !std::ranges::binary_search(wanted_.removed, id, {}, &ViewRemoval::id);
+  };
+  evidence_.for_each_open([&](const NodeId& id) {
+    if (wanted_.added.size() == room || bytes >= kAddedBytesMax || !stays(id)) return;
+    if (auto entry = evidence_.entry_to_add(id, Standard::to_propose, stays)) {
+      bytes += view_member_size(wanted_.added.emplace_back(std::move(*entry)));
+    }
+  });
+}
+
+void ViewPlanner::on_refused(const ViewChange& own) {
+  for (const NodeId& id : items_of(own, *view_)) {
+    Refused& refused = refused_[id];
+    if (++refused.times < 2) continue;
+    refused.until = s_.now + s_.config.probe_interval * (1 << std::min(refused.times - 2, kPauseDoublingsMax));
+  }
+  is_stale_ = true;
+}
+
+// False if all items pause. These then stay.
+bool ViewPlanner::drop_paused() {
+  if (refused_.empty()) return true;
+  const std::set<NodeId> items = items_of(wanted_, *view_);
+  std::erase_if(refused_, [&items](const auto& refused) { return !items.contains(refused.first); });
+  const auto pauses = [this](const NodeId& id) {
+    const auto found = refused_.find(id);
+    return found != refused_.end() && s_.now < found->second.until;
+  };
+  if (std::ranges::all_of(items, pauses)) return false;
+  std::erase_if(wanted_.added, [&](const ViewMember& added) { return pauses(added.id); });
+  std::erase_if(wanted_.removed, [&](const ViewRemoval& removal) { return pauses(removal.id); });
+  if (pauses(NodeId{})) wanted_.seed = view_->seed;
+  return true;
+}
+
 void ViewPlanner::plan() {
-  Findings found = collect(false);
-  if (found.is_emptied) found = collect(true);
+  const Findings found = collect();
   // When all members leave, the view stays as it is, and they find it on their disks.
   if (found.is_emptied) wanted_.removed.clear();
+  due_.reset();
+  if (!drop_paused() && !is_empty(wanted_)) return;
   const Duration period = s_.config.probe_interval;
   const std::size_t arrivals = found.candidates + wanted_.added.size();
   if (arrivals > std::exchange(arrivals_, arrivals)) arrived_at_ = s_.now;
   const bool has_additions = !wanted_.added.empty() || wanted_.seed != view_->seed;
   removals_since_ = wanted_.removed.empty() ? std::nullopt : std::optional(removals_since_.value_or(s_.now));
   additions_since_ = has_additions ? std::optional(additions_since_.value_or(s_.now)) : std::nullopt;
-  due_.reset();
   if (removals_since_) {
     const bool waits_for_cut = found.has_doubt && !found.has_departure;
     due_ = *removals_since_ + (waits_for_cut ? transitions_.window_min() : view_timeout(s_.config) / 2);
@@ -161,10 +208,9 @@ bool ViewPlanner::accepts(const ViewChange& change, const AgreedView& next) {
     return reason && (is_signed_departure(*reason) || !is_signed_departure(removal.reason)) &&
            (ends_vote(*reason, view_->voting) || !ends_vote(removal.reason, view_->voting));
   };
-  const auto is_removed = [&next](const ViewMember& member) { return next.find(member.id) == nullptr; };
-  const bool is_last_resort = std::ranges::all_of(view_->members, is_removed);
+  const auto stays = [&next](const NodeId& id) { return next.find(id) != nullptr; };
   const auto is_entitled = [&](const ViewMember& added) {
-    const auto entry = evidence_.entry_to_add(added.id, Standard::to_accept, is_last_resort);
+    const auto entry = evidence_.entry_to_add(added.id, Standard::to_accept, stays);
     return entry && entry->is_same(added);
   };
   return (s_.without.removal_evidence || std::ranges::all_of(change.removed, is_justified)) &&

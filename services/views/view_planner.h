@@ -9,6 +9,8 @@
 //    out first the new voters that are silent, and then the voters that want to go.
 //  * One item that other voters refuse must not block the rest. So after two refused proposals a proposer picks a
 //    random part of its items.
+//  * An item that was refused twice gets a pause, which doubles with each refusal. Meanwhile this voter starts no round
+//    for it, and proposes it only if it has nothing else.
 #pragma once
 
 #include "services/views/able_voters.h"
@@ -20,6 +22,7 @@ class ViewPlanner {
  public:
   static constexpr int kJoinPeriodsMax = 20;
   static constexpr std::size_t kQuietPeriodsMax = 3;
+  static constexpr unsigned kPauseDoublingsMax = 6;  // of a probe period
   static constexpr std::size_t kAddedBytesMax = std::size_t{512} << 10;
 
   // `view` must outlive this object. All calls but on_evidence require that it is not null.
@@ -28,6 +31,7 @@ class ViewPlanner {
 
   void on_view();
   void on_evidence() noexcept { is_stale_ = true; }
+  void on_refused(const ViewChange& own);
   // Proposes nothing before then.
   void hold_until(Instant at) noexcept { held_until_ = at; }
   // Plans again if the evidence has changed. Returns when the answers below may change by themselves.
@@ -46,7 +50,13 @@ class ViewPlanner {
     bool is_emptied = false;  // the view would have no member
     std::size_t candidates = 0;
   };
-  Findings collect(bool is_last_resort);
+  struct Refused {
+    unsigned times = 0;
+    Instant until{};
+  };
+  Findings collect();
+  void collect_additions();
+  bool drop_paused();
   void plan();
   void find_ready();
   bool keeps_quorum(const ViewChange& change);
@@ -62,6 +72,7 @@ class ViewPlanner {
   std::optional<ViewChange> ready_;     // what may be proposed of it
   std::optional<Instant> asked_since_;  // for a quorum of the voters that `wanted_` leads to
   std::map<Digest, ViewPtr> outcomes_;  // of the last few changes, because they take long to compute
+  std::map<NodeId, Refused> refused_;   // wanted items; a new seed has the id zero
   bool is_stale_ = true;
   Instant plan_at_, held_until_;
   std::optional<Instant> due_, removals_since_, additions_since_;

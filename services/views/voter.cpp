@@ -234,8 +234,15 @@ void ViewVoting::keep(agreement::Actions actions) {
 }
 
 void ViewVoting::forget_unneeded() {
-  refused_ +=
-      static_cast<unsigned>(std::erase_if(proposals_, [&](const auto& held) { return held.first < state().round; }));
+  while (!proposals_.empty() && proposals_.begin()->first < state().round) {
+    const auto failed = proposals_.extract(proposals_.begin());
+    ++refused_;
+    const auto content = contents_.find(failed.mapped());
+    const bool is_refused = proposer(failed.key()) == self_ && !state().valid && !machine_.is_slow();
+    if (is_refused && content != contents_.end() && content->second.change)
+      p_.planner.on_refused(*content->second.change);
+  }
+  if (!is_deciding()) refused_ = 0;
   std::erase_if(contents_, [&](const auto& content) { return !machine_.needs(content.first); });
   for (std::vector<SignedVote>& votes : signed_) {
     std::erase_if(votes, [&](const SignedVote& held) { return !machine_.holds(held.vote); });

@@ -40,7 +40,18 @@ Agreement::Agreement(const Settings& settings, const Durable& stored)
   }
 }
 
+// `own` is this voter's latest vote of the step that the message could have changed.
+void Agreement::note_if_late(Round round, const std::optional<Vote>& own) {
+  if (!own || own->round < round || (own->round == round && own->value) || late_round_ >= round) return;
+  late_round_ = round;
+  ++late_rounds_;
+}
+
 Intake Agreement::on_proposal(const Proposal& proposal) {
+  if (proposal.round > proposed_round_ && proposal.round <= state_.round + 1) {
+    proposed_round_ = proposal.round;
+    note_if_late(proposal.round, state_.prevote);
+  }
   if (decision_ || proposal.round < state_.round || proposal.round - state_.round > 1) return Intake::kIgnored;
   if (proposal.valid_round && *proposal.valid_round >= proposal.round) return Intake::kIgnored;
   for (const Proposal& held : proposals_) {
@@ -63,7 +74,9 @@ Intake Agreement::on_vote(const Vote& vote) {
   }
   if (first != nullptr) return Intake::kIgnored;
   hold(vote);
-  return holds(vote) ? Intake::kHeld : Intake::kIgnored;
+  if (!holds(vote)) return Intake::kIgnored;
+  if (vote.phase == Phase::kPrevote && vote.value) note_if_late(vote.round, state_.precommit);
+  return Intake::kHeld;
 }
 
 Intake Agreement::on_prevote_quorum(const Backed& backed) {
@@ -85,6 +98,7 @@ Actions Agreement::advance(Instant now, Host& host) {
   } else {
     timers_ = {};
     repeats_ = 0;
+    busy_rounds_ = 0;
     if (state_.precommit) actions.behind = behind_;
   }
   behind_.clear();
@@ -232,6 +246,7 @@ void Agreement::repeat(Instant now, Actions& actions) {
 // A voter always has a precommit for the round before its own. That one vote lets voters that are behind catch up.
 void Agreement::enter(Round round, Actions& actions) {
   state_.round = round;
+  ++busy_rounds_;
   if (!is_of(state_.precommit, round - 1)) cast(round - 1, Phase::kPrecommit, std::nullopt, actions);
   timers_ = {};
   repeats_ = 0;
@@ -315,7 +330,8 @@ Round Agreement::round_of_honest_voter() const {
 
 Duration Agreement::timeout() const {
   // The first minimum prevents an overflow.
-  const auto rounds = std::min<Duration::rep>(state_.round, settings_.timeout_max / settings_.timeout_growth + 1);
+  const auto rounds = std::min<Duration::rep>(Duration::rep{busy_rounds_} + late_rounds_,
+                                              settings_.timeout_max / settings_.timeout_growth + 1);
   return std::min(settings_.timeout + rounds * settings_.timeout_growth, settings_.timeout_max);
 }
 

@@ -5,7 +5,11 @@
 // voter judged the decided value kGood. Liveness: once a quorum of honest voters is connected, with delays well below
 // `timeout_max`, and they judge each other's candidates kGood, they decide.
 //
-// A round, where T = min(timeout + round * timeout_growth, timeout_max):
+// The timeout T begins at `timeout`, and grows by `timeout_growth` up to `timeout_max`: with each round since this
+// voter was last idle, and for good with each round in which a value came too late. So refused proposals leave no
+// trace.
+//
+// A round:
 //  1. The proposer proposes its valid value (the latest with a quorum of prevotes), or otherwise its candidate.
 //  2. A voter prevotes the proposal if its lock allows that, and the value is kGood or had a quorum of prevotes. It
 //     prevotes nil after 2 T, or at once if the proposer has failed.
@@ -162,6 +166,8 @@ class Agreement {
   bool holds(const Vote& vote) const;
   // Whether a held proposal, the lock or the valid value names `value`. The caller keeps the content of these.
   bool needs(const Digest& value) const;
+  // A value has come too late within the last turn of the proposers. Rounds then fail by timing, not by refusal.
+  bool is_slow() const { return late_round_ && state_.round <= std::uint64_t{*late_round_} + settings_.voters; }
 
  private:
   struct Timers {
@@ -178,6 +184,7 @@ class Agreement {
   bool try_next_round(Instant now, Actions& actions);
   bool is_acceptable(const Proposal& proposal, Host& host) const;
   bool is_active(const Host& host) const;
+  void note_if_late(Round round, const std::optional<Vote>& own);
   void start_timers(Instant now);
   void repeat(Instant now, Actions& actions);
   void enter(Round round, Actions& actions);
@@ -201,6 +208,8 @@ class Agreement {
   bool reported_ = false;
   Timers timers_;
   int repeats_ = 0;
+  std::uint32_t busy_rounds_ = 0, late_rounds_ = 0;
+  std::optional<Round> late_round_, proposed_round_;  // the latest of each
 };
 
 }  // namespace quorumor::agreement

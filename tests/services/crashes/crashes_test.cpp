@@ -170,12 +170,25 @@ TEST_CASE("early failure: a firewall that has always rejected datagrams causes n
   CHECK(world.count(Kind::member_failed) == 0);
 }
 
-TEST_CASE("early failure: where ICMP is lost, a watcher's refused dial suffices") {
-  CrashLab lab(5);
-  for (Index reader = 0; reader < 5; ++reader) lab.world.set_loss(3, reader, sim::World::kAll);
+TEST_CASE("early failure: where ICMP is lost, refused dials suffice") {
+  CrashLab lab(12);
+  for (Index reader = 0; reader < 12; ++reader) lab.world.set_loss(3, reader, sim::World::kAll);
   lab.world.crash(3, Ending::process);
-  lab.world.run_for(1s);
-  CHECK(lab.early(3) >= 1);
+  lab.world.run_for(1500ms);
+  CHECK(lab.early(3) == 11);
+}
+
+TEST_CASE("early failure: a router that rejects causes none, and a later crash is found") {
+  CrashLab lab(5);
+  const auto rule = lab.world.network().cut({{3}, {0, 1, 2, 4}}, true);
+  lab.world.reset_streams(3);
+  lab.world.run_for(1500ms);
+  lab.world.network().undo(rule);
+  lab.world.run_for(30s);
+  CHECK(lab.world.count(Kind::member_failed) == 0);
+  lab.world.crash(3, Ending::process);
+  lab.world.run_for(1500ms);
+  CHECK(lab.early(3) == 4);
 }
 
 TEST_CASE("early failure: a liar's hints cause few pings") {
@@ -240,17 +253,19 @@ TEST_CASE("early failure: a member cannot cause many inquiries by closing its co
   CHECK(pings() - before <= 5);  // three inquiries, and the probe cycle
 }
 
-TEST_CASE("early failure: the views drop a killed leader within a second, and quarantine it only the second time") {
+TEST_CASE(
+    "early failure: the views drop a killed leader within a second, and quarantine a member only the second time") {
   for (int run = 0; run < 10; ++run) {
     CAPTURE(run);
     test::ViewsLab lab(5, test::ViewsLab::Named{.voters = run < 8 ? 0U : 3U, .fails_early = true});
     lab.world.run_for(5s + run * 125ms);  // each phase of the period
     REQUIRE(leader_of(*lab.view(1))->id == lab.world.id(0));
-    for (const bool is_first : {true, false}) {
-      lab.world.crash(0, Ending::process);
+    // The leader is the only keymaster, so no quarantine applies to it.
+    for (const auto& [victim, returns] : {std::pair{0U, true}, {0U, true}, {4U, true}, {4U, false}}) {
+      lab.world.crash(victim, Ending::process);
       CHECK(lab.agree_on(4, 1s));
-      lab.world.start(0);
-      CHECK(lab.agree_on(5, 10s) == is_first);
+      lab.world.start(victim);
+      CHECK(lab.agree_on(5, 10s) == returns);
       lab.world.run_for(5s);
     }
   }

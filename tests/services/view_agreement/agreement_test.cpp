@@ -137,10 +137,35 @@ TEST_CASE_FIXTURE(Lone, "a restarted voter repeats its vote and casts no other")
 }
 
 TEST_CASE_FIXTURE(Lone, "a late round repeats its votes after four base timeouts") {
-  hear({0, 1}, 40, Phase::kPrevote, kNil);
-  step();
+  for (Round round = 1; round <= 40; ++round) {
+    hear({0, 1}, round, Phase::kPrevote, kNil);
+    step();
+  }
   REQUIRE(disk.round == 40);
-  CHECK(step(4 * kSettings.timeout).votes == own(39, Phase::kPrecommit, kNil));
+  CHECK(step(3 * kSettings.timeout).votes.empty());
+  CHECK(!step(kSettings.timeout).votes.empty());
+}
+
+TEST_CASE_FIXTURE(Lone, "after a pause, only rounds with a late proposal have lengthened the timeout") {
+  bool is_late = false;
+  SUBCASE("proposals were refused") {}
+  SUBCASE("proposals came late") { is_late = true; }
+  judgement = Judgement::kNotYet;
+  change.reset();
+  for (Round round = 0; round < 20; ++round) {
+    if (!is_late) machine.on_proposal({round, kB});
+    hear({0, 1}, round, Phase::kPrevote, kNil);
+    step();
+    step(10s);
+    if (is_late) machine.on_proposal({round, kB});
+    hear({0, 1}, round, Phase::kPrecommit, kNil);
+    step();
+  }
+  REQUIRE(disk.round == 20);
+  REQUIRE(!machine.next_timeout());
+  change = kA;
+  step();
+  CHECK(step(2 * kSettings.timeout).votes.empty() == is_late);
 }
 
 TEST_CASE_FIXTURE(Lone, "the first of two contradicting messages stays") {
