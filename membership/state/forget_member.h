@@ -14,6 +14,7 @@ struct NotForgotten {
   std::string name;
   MemberState state = MemberState::unknown;  // unknown: there is no such member
   bool is_self = false;
+  bool is_voter = false;
 };
 std::string to_string(const NotForgotten& why);  // a sentence for a person
 

@@ -1,5 +1,6 @@
 #include "membership/state/reaper.h"
 
+#include "membership/parts/service.h"
 #include "membership/state/way_back.h"
 #include "wire/records.h"
 
@@ -57,7 +58,8 @@ bool Reaper::is_omission_due(const Member& member) const {
 bool Reaper::is_over(const Member& member) const {
   if (&member == s_.self || member.is_live() || (member.core && !member.omitted)) return false;
   const bool is_out = member.state == MemberState::left || member.state == MemberState::evicted;
-  return s_.now >= gone_since(member) + (is_out ? s_.config.reap_left_after : s_.config.reap_after);
+  return s_.now >= gone_since(member) + (is_out ? s_.config.reap_left_after : s_.config.reap_after) &&
+         !s_.services.keep(member);
 }
 
 bool Reaper::follows(const Member& peer, std::uint64_t digest) {

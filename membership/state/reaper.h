@@ -14,7 +14,8 @@
 //    is not forgotten there. The objector also passes the denial on to the member, as a belief (way_back.h): a peer
 //    that has forgotten the member takes only a newer claim, and the two may be unable to open a stream.
 //  * Forgotten: who has been gone for `reap_after`, or for `reap_left_after` if it has left or is evicted. Its newest
-//    claim is kept as a floor (membership/table/floors.h). This node itself is never forgotten.
+//    claim is kept as a floor (membership/table/floors.h). This node itself is never forgotten, nor is a member that a
+//    service keeps.
 //
 // What a lying peer can do: omit whom others show, which matters to newcomers that ask nobody else; and object for
 // ever, which keeps the member in the table, as if this rule did not exist. `quorumor forget` removes it. Its
@@ -41,7 +42,7 @@ class Reaper {
   static constexpr std::size_t kDeniedMost = 32;  // members in that time
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, UsesTable, ReadsContacts, UsesFloors, ReadsVerdicts,
-                                UsesSnapshot, UsesEffects>;
+                                UsesSnapshot, UsesEffects, ReadsServices>;
 
   explicit Reaper(const Needs& needs) : s_(needs) {}
 

@@ -49,6 +49,7 @@ class Views final : public Service {
   std::size_t voters_reachable() const;
   bool is_reachable(const ViewVoter& voter) const;  // and able to vote
   bool is_orphaned() const noexcept { return log_.is_orphaned(); }
+  bool is_on_disk() const noexcept { return file_.is_on_disk(); }
   bool is_confirmed() const noexcept { return !confirmers_; }
   std::string name_of(const ViewVoter& voter) const;
   std::string trouble() const;  // empty if there is none
@@ -67,6 +68,8 @@ class Views final : public Service {
   void on_member(const Member& member) override;
   void on_credential(Member& member, bool is_restored) override;
   void on_name(const Member& member) override { on_member(member); }
+  // A voter that returns must be heard at once.
+  bool keeps(const Member& member) const noexcept override { return view() && view()->voter_index(member.id()); }
   void on_erase(const Member& member) override;
   void on_effect(const Effect& effect) override;
   void on_start() override;

@@ -1,0 +1,80 @@
+// A leader in time: refused changes, quarantine, and voters that are gone for long.
+#include "membership/state/forget_member.h"
+#include "services/views/views_lab.h"
+
+using namespace quorumor;
+using namespace quorumor::test;
+
+namespace {
+
+struct BlipLab : ViewsLab {
+  BlipLab() : ViewsLab(5, Named{3, true}) {
+    for (const Index i : running()) kViewSettings[0].write(parts(i).config, Duration{20min}.count());
+    world.run_for(10s);
+  }
+
+  void blip(const std::vector<Index>& members) {
+    const std::size_t size = view(1)->members.size();
+    for (const Index i : members) world.set_pause(i, true);
+    REQUIRE(within(30s, [&] { return view(1)->members.size() == size - members.size(); }));
+    for (const Index i : members) world.set_pause(i, false);
+  }
+  agreement::Round round() { return views(2).voter()->state().round; }
+};
+
+}  // namespace
+
+TEST_CASE("in time: a voter that has forgotten a quarantine pauses, and does not slow the next failover") {
+  BlipLab lab;
+  lab.blip({4});
+  lab.leave(1);
+  lab.world.start(1);
+  lab.world.run_for(5min);
+  REQUIRE(lab.has(2, 1));
+  REQUIRE_FALSE(lab.has(2, 4));
+  const agreement::Round before = lab.round();
+  REQUIRE(before > 3);
+  lab.world.run_for(5min);
+  CHECK(lab.round() - before <= 5 * 4);
+  lab.world.crash(0, sim::Ending::process);
+  CHECK(lab.within(2s, [&] { return !lab.has(2, 0); }));
+}
+
+TEST_CASE("in time: quarantine ends if a role would have no leader otherwise") {
+  BlipLab lab;
+  sim::NodeSpec db = spec("db", {0});
+  db.roles = {"db"};
+  const auto member = lab.world.add(db);
+  lab.world.start(member);
+  REQUIRE(lab.agree_on(6, 20s));
+  for (int blips = 0; blips < 3; ++blips) {
+    lab.blip(blips == 0 ? std::vector<BlipLab::Index>{4, member} : std::vector{member});
+    CHECK(lab.within(10s, [&] { return lab.has(1, member); }));
+  }
+  CHECK_FALSE(lab.has(1, 4));
+}
+
+TEST_CASE("in time: a process that returns after an early failure escapes quarantine once") {
+  BlipLab lab;
+  for (const bool is_first : {true, false}) {
+    const auto path = lab.world.set_path([&lab](BlipLab::Index from, BlipLab::Index to, Bytes datagram) {
+      if (to == 4) lab.world.inject_refusal(from, lab.world.endpoint(to), datagram);
+      return sim::PathEffect{to == 4, {}};
+    });
+    lab.world.reset_streams(4);
+    lab.blip({4});
+    lab.world.remove_path(path);
+    CHECK(lab.within(3min, [&] { return lab.has(1, 4); }) == is_first);
+    lab.world.run_for(3min);
+  }
+}
+
+TEST_CASE("in time: a voter is not forgotten") {
+  BlipLab lab;
+  lab.parts(0).config.rank_after = lab.parts(0).config.reap_after = 20s;
+  for (const BlipLab::Index gone : {2U, 4U}) lab.world.crash(gone);
+  lab.world.run_for(3min);
+  CHECK(lab.parts(0).table.find(lab.world.id(4)) == nullptr);
+  CHECK(lab.parts(0).table.find(lab.world.id(2)) != nullptr);
+  CHECK(sim::bring(lab.world, 0, [&](NodeCore& core) { return core.call(lab.world.now(), ForgetMember{"n2"}); }));
+}
