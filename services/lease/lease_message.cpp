@@ -20,7 +20,7 @@ ByteVector encode_lease_message(const LeaseMessage& message) {
 std::optional<LeaseMessage> decode_lease_message(Bytes encoded) {
   Reader in(encoded);
   LeaseMessage message{.kind = LeaseMessage::Kind{in.u8()}};
-  if (message.kind < LeaseMessage::Kind::ask || message.kind > LeaseMessage::Kind::release) return std::nullopt;
+  if (message.kind < LeaseMessage::Kind::ask || message.kind > LeaseMessage::Kind::age) return std::nullopt;
   message.nonce = in.u64();
   message.view = in.array<32>();
   message.lease = std::chrono::milliseconds{in.u32()};

@@ -15,13 +15,15 @@ struct LeaseMessage {
     ask = 1,                        // from the leader to a voter
     agree = 2,
     ask_release = 3,  // from a new leader to its predecessor
-    release = 4
+    release = 4,
+    ask_age = 5,  // from a new leader to a voter
+    age = 6
   };
 
   Kind kind = Kind::ask;
   std::uint64_t nonce = 0;
   Digest view{};
-  std::chrono::milliseconds lease = kLeaseDefault;  // of that view
+  std::chrono::milliseconds lease = kLeaseDefault;  // of that view; in `age`, the time since the last agreement
   Among scope{};
 };
 

@@ -24,6 +24,10 @@ void LeaseScope::on_release() noexcept {
   predecessor_.reset();
 }
 
+void LeaseScope::on_end_known(Instant end) noexcept {
+  if (predecessor_) free_at_ = std::min(free_at_, std::max(predecessor_free_at_, end));
+}
+
 void LeaseScope::hold(const std::string& holder, Instant until, Instant now) {
   std::erase_if(holds_, [now](const auto& held) { return held.second <= now; });
   Instant& end = holds_[holds_.size() < kHoldersMax || holds_.contains(holder) ? holder : std::string()];

@@ -10,8 +10,8 @@
 
 namespace quorumor {
 
-// Outlasts a lease on another clock, if each of the two is off by less than 1 %.
-inline Duration with_drift(Duration lease) noexcept { return lease + lease / 40; }
+// Outlasts a lease on another clock, if each of the two is off by less than 9 %. chrony slews a clock by up to 8.3 %.
+inline Duration with_drift(Duration lease) noexcept { return lease + lease / 5; }
 
 // A member with its key, because an id may get another key while the old one still runs.
 using LeaseLeader = ViewVoter;
@@ -36,6 +36,8 @@ class LeaseScope {
   const std::optional<LeaseLeader>& predecessor() const noexcept { return predecessor_; }
   // The predecessor holds no lease any more. That leaves the leases of the leaders before it.
   void on_release() noexcept;
+  // The predecessor's leases have ended by then.
+  void on_end_known(Instant end) noexcept;
 
   // An empty name cannot be released.
   void hold(const std::string& holder, Instant until, Instant now);

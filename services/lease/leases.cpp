@@ -23,7 +23,8 @@ constexpr ServiceCounter kLeaseCounters[] = {
     {"leases_granted", "Requests for the lease that a quorum of voters agreed to."},
     {"leases_missed", "Requests of this node as the leader that no quorum of voters agreed to in time."}};
 
-constexpr int kReleasePeriods = 3;  // for which a leaver waits to be asked for its release
+constexpr std::size_t kAgreementsMax = 1024;  // scopes
+constexpr int kReleasePeriods = 3;            // for which a leaver waits to be asked for its release
 
 api::Integer whole_ms(Duration duration) { return std::chrono::ceil<std::chrono::milliseconds>(duration).count(); }
 
@@ -51,11 +52,21 @@ Leases::Scope* Leases::find(const Among& among) noexcept {
 
 // --- views ---
 
+void Leases::on_start() {
+  started_at_ = s_.now;
+  has_had_view_ = views_.view() != nullptr;
+}
+
 void Leases::follow_view() {
   if (views_.view() == view_) return;
   const ViewPtr before = std::exchange(view_, views_.view());
   has_news_ = true;
   if (!view_) return;
+  const bool is_step = before && view_->previous == before->digest;
+  if (!is_step || view_->voters != before->voters || view_->tolerated != before->tolerated) forget_agreements();
+  // A voter that has lost its file `views` may have stated an age in a later view.
+  if (!std::exchange(has_had_view_, true) && started_at_ && is_voter(self()))
+    abstains_until_ = *started_at_ + with_drift(view_->lease);
   // A new era may have a shorter lease than the one before, and a time without views may lie between them.
   longest_lease_ = std::max<Duration>(longest_lease_, view_->lease);
   wait_until_ = std::max(wait_until_, s_.now + with_drift(longest_lease_));
@@ -65,8 +76,9 @@ void Leases::follow_view() {
     begin_wait();
   }
   for (Scope& scope : scopes_) {
-    if (scope.on_view(*view_, before && view_->previous == before->digest, wait_until_)) scope.release_nonce.reset();
+    if (scope.on_view(*view_, is_step, wait_until_)) scope.release_nonce.reset();
     scope.round.reset();
+    scope.ends.clear();
   }
   add_own_scopes();
 }
@@ -145,7 +157,10 @@ Fallible<void> Leases::ask(const Among& among, std::string holder, Ticket ticket
   BOOST_OUTCOME_TRY(api::Lease lease, status(among));
   Scope* const scope = find(among);
   if (scope == nullptr || !may_ask(*scope)) {
-    if (scope != nullptr && lease.leads) ask_for_release(*scope);
+    if (scope != nullptr && lease.leads) {
+      ask_for_release(*scope);
+      ask_for_ages(*scope);
+    }
     lease.held = false;
     s_.out.push(OperationNews{ticket, std::move(lease)});
     return success();
@@ -201,10 +216,19 @@ void Leases::answer(Scope& scope, std::size_t requests, bool is_held) {
 
 // --- rounds ---
 
-bool Leases::agrees(const LeaseLeader& leader, const Among& among) const {
+bool Leases::is_voter(const LeaseLeader& member) const {
+  const auto index = view_->voter_index(member.id);
+  return index && view_->voters[*index] == member;
+}
+
+bool Leases::agree(const LeaseLeader& leader, const Among& among) {
   const AgreedView* const next = views_.voter() != nullptr ? views_.voter()->precommitted() : nullptr;
   if (next == nullptr || next->voters != view_->voters || next->tolerated != view_->tolerated) return false;
-  return holder_of(*view_, among) == leader && (next == view_.get() || holder_of(*next, among) == leader);
+  if (holder_of(*view_, among) != leader || (next != view_.get() && holder_of(*next, among) != leader)) return false;
+  if (s_.now < abstains_until_) return false;
+  if (agreed_at_.size() >= kAgreementsMax) forget_agreements();
+  agreed_at_[{among.role, among.zone}] = s_.now;
+  return true;
 }
 
 void Leases::advance(Scope& scope) {
@@ -227,7 +251,7 @@ void Leases::advance(Scope& scope) {
 void Leases::advance_round(Scope& scope) {
   if (!scope.round) return;
   Round& round = *scope.round;
-  if (agrees(self(), scope.among())) round.agreed.insert(s_.id());
+  if (agree(self(), scope.among())) round.agreed.insert(s_.id());
   if (round.agreed.size() >= view_->quorum()) {
     if (!awaits_quorum_) return answer(scope, round.requests, true);
     begin_wait();
@@ -241,6 +265,41 @@ void Leases::advance_round(Scope& scope) {
   }
   round.next_voter %= view_->voters.size();
   round.send_at = s_.now + (round.next_voter == 0 ? view_timeout(s_.config) : 1ms);
+}
+
+// --- the time since the last round ---
+
+void Leases::forget_agreements() {
+  agreed_at_.clear();
+  agreements_since_ = s_.now;
+}
+
+// The view must be on disk. Otherwise this voter could restart in the view before, and agree to the predecessor again.
+std::optional<std::chrono::milliseconds> Leases::age_of_agreement(const Among& among) const {
+  if (view_ != views_.view() || !views_.is_on_disk() || !is_voter(self())) return std::nullopt;
+  const auto last = agreed_at_.find({among.role, among.zone});
+  const Duration age = s_.now - (last != agreed_at_.end() ? last->second : agreements_since_);
+  return std::chrono::floor<std::chrono::milliseconds>(std::min(age, with_drift(view_->lease)));
+}
+
+void Leases::ask_for_ages(Scope& scope) {
+  if (!scope.predecessor() || s_.now < scope.ages_at) return;
+  scope.ages_at = s_.now + view_timeout(s_.config);
+  if (const auto age = age_of_agreement(scope.among())) on_age(scope, s_.id(), *age);
+  for (const ViewVoter& voter : view_->voters) {
+    if (!scope.ends.contains(voter.id) && s_.out.room())
+      send(voter.id, {LeaseMessage::Kind::ask_age, 0, view_->digest, view_->lease, scope.among()});
+  }
+}
+
+// An answer needs no nonce, because a late one only gives a later end.
+void Leases::on_age(Scope& scope, const NodeId& voter, Duration age) {
+  scope.ends.try_emplace(voter, s_.now + with_drift(view_->lease) - age);
+  if (scope.ends.size() < view_->quorum()) return;
+  std::vector<Instant> ends;
+  for (const auto& stated : scope.ends) ends.push_back(stated.second);
+  std::ranges::sort(ends);
+  scope.on_end_known(ends[view_->quorum() - 1]);
 }
 
 // --- the handover ---
@@ -298,11 +357,11 @@ MessageResult Leases::on_message(Member& sender, const Endpoint& /*from*/, const
   switch (said->kind) {
     case LeaseMessage::Kind::ask:
       said->kind = LeaseMessage::Kind::agree;
-      if (said->view == view_->digest && agrees(author, said->scope)) send(sender.id(), *said);
+      if (said->view == view_->digest && agree(author, said->scope)) send(sender.id(), *said);
       break;
     case LeaseMessage::Kind::agree:
       if (scope == nullptr || !scope->round || scope->round->nonce != said->nonce) break;
-      if (const auto index = view_->voter_index(author.id); index && view_->voters[*index] == author) {
+      if (is_voter(author)) {
         scope->round->agreed.insert(sender.id());
         has_news_ = true;
       }
@@ -315,6 +374,14 @@ MessageResult Leases::on_message(Member& sender, const Endpoint& /*from*/, const
       if (scope != nullptr && scope->predecessor() == author && scope->release_nonce == said->nonce) {
         scope->on_release();
       }
+      break;
+    case LeaseMessage::Kind::ask_age:
+      if (const auto age = said->view == view_->digest ? age_of_agreement(said->scope) : std::nullopt) {
+        send(sender.id(), {LeaseMessage::Kind::age, said->nonce, said->view, *age, said->scope});
+      }
+      break;
+    case LeaseMessage::Kind::age:
+      if (scope != nullptr && said->view == view_->digest && is_voter(author)) on_age(*scope, author.id, said->lease);
       break;
   }
   return MessageResult::taken;

@@ -4,8 +4,10 @@
 //    its own clock, from before its request, and no pause of this process can extend a lease.
 //  * A voter agrees if it holds the leader's view, and has not precommitted a view with another leader, other voters or
 //    another f. A quorum of agreements shows that no other leader was decided before the round began. Voters promise
-//    and store nothing.
+//    nothing, and write nothing to disk.
 //  * A new leader first waits for one lease (lease_scope.h), unless its predecessor states that it holds none.
+//  * The wait counts from the predecessor's last round, if a quorum of the voters states how long ago each last agreed.
+//    Every granted round has an honest voter in that quorum.
 //  * After a succession, the former term grants leases until its voters have left it. So in an era's first view the
 //    wait begins only when a quorum is known to be in the new term: it has agreed in a round, or decided a view.
 //
@@ -16,7 +18,10 @@
 #include "services/lease/lease_scope.h"
 #include "services/lease/operations.h"
 
+#include <map>
 #include <set>
+#include <string>
+#include <utility>
 #include <vector>
 
 namespace quorumor {
@@ -38,7 +43,8 @@ class Leases final : public Service {
 
   MessageResult on_message(Member& sender, const Endpoint& from, const Message& message) override;
   bool delays_leave(LeaveStep step) const noexcept override;
-  void on_start() override { started_at_ = s_.now; }
+  void on_start() override;
+  void on_gap() override { forget_agreements(); }  // the machine may have been restored from a snapshot
   void on_call_end() override;
   std::optional<Instant> next_deadline() const override { return due_; }
 
@@ -63,6 +69,8 @@ class Leases final : public Service {
     std::optional<Round> round;
     Instant round_at;                            // the next may begin
     std::optional<std::uint64_t> release_nonce;  // drawn after this node learnt that it leads
+    std::map<NodeId, Instant> ends{};            // of the predecessor's leases, by the voters of the present view
+    Instant ages_at;                             // the voters may be asked again
     bool owes_release = false;                   // this process has held the lease since it last gave a release
   };
 
@@ -75,7 +83,12 @@ class Leases final : public Service {
   Instant free_at(const Scope& scope) const;
   void add_own_scopes();
   bool may_ask(const Scope& scope) const;
-  bool agrees(const LeaseLeader& leader, const Among& among) const;
+  bool agree(const LeaseLeader& leader, const Among& among);
+  bool is_voter(const LeaseLeader& member) const;
+  void forget_agreements();
+  std::optional<std::chrono::milliseconds> age_of_agreement(const Among& among) const;
+  void ask_for_ages(Scope& scope);
+  void on_age(Scope& scope, const NodeId& voter, Duration age);
   void advance(Scope& scope);
   void advance_round(Scope& scope);
   void ask_for_release(Scope& scope);
@@ -96,6 +109,10 @@ class Leases final : public Service {
   Instant term_free_at_;        // the same for leases of former terms; no release shortens this wait
   Duration longest_lease_{};    // of the views that this process has held since a wait last began
   bool awaits_quorum_ = false;  // no quorum of the present view is known to have left the former term
+  std::map<std::pair<std::string, std::string>, Instant> agreed_at_;  // as a voter, by role and zone
+  Instant agreements_since_;   // all later ones are in `agreed_at_`, and were given among the present voters
+  bool has_had_view_ = false;  // on disk at the start, or since then
+  Instant abstains_until_;
   std::optional<Instant> started_at_;
   std::optional<Instant> lingers_until_;  // set when the leave begins
   std::optional<Instant> due_;

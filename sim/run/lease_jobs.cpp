@@ -77,7 +77,7 @@ void LeaseJobs::on_message_end(const Stage& stage, const OperationNews& news) {
   }
   job.is_running = true;
   const Duration length = std::chrono::milliseconds{lease->lease_ms};
-  const Duration slowness = length * 2 / 99;
+  const Duration slowness = length * 18 / 91;
   const Instant until = job.asked_at + length + (draw_.chance(70) ? slowness : draw_.between(Duration{}, slowness));
   if (checker_ != nullptr) checker_->on_held(stage, asker->first, lease->token, until);
 }

@@ -14,7 +14,7 @@ struct LeaseLab : ViewsLab {
     world.set_operation_listener([this](Index, const OperationNews& news) {
       if (const auto* const lease = std::any_cast<api::Lease>(&news.result)) answers[news.ticket] = *lease;
     });
-    world.run_for(6s);
+    world.run_for(7s);
   }
 
   Ticket begin_asking(Index i, const AskLease& request = {}) {
@@ -86,7 +86,7 @@ TEST_CASE("the leader gets the lease, and other members do not") {
   CHECK(lab.world.datagrams() == sent);
   CHECK(lab.ask(0, {.role = "voter"}).held);
   CHECK_FALSE(lab.world.peek(0).read(GetLease{.role = "none"}));
-  lab.world.run_for(6s);
+  lab.world.run_for(7s);
   CHECK_FALSE(lab.world.peek(0).read(GetLease{}).value().held);
 }
 
@@ -104,21 +104,46 @@ TEST_CASE("a leader that is cut off gets no lease, and its successor waits for t
   const std::uint64_t token = lab.ask(0).token;
   lab.world.set_reachable([](std::size_t a, std::size_t b) { return (a == 0) == (b == 0); });
   CHECK_FALSE(lab.ask(0).held);
-  CHECK(lab.first_lease(next) >= asked + 5100ms);
+  CHECK(lab.first_lease(next) >= asked + 6s);
   CHECK(lab.ask(next).token > token);
 }
 
-TEST_CASE("after a crash the successor waits one lease and the drift, and no longer") {
+TEST_CASE("after a crash the successor waits only for what remains of the last lease") {
   LeaseLab lab;
   const auto next = lab.leader_without(0);
+  const Instant asked = lab.world.now();
   REQUIRE(lab.ask(0).held);
+  lab.world.run_for(2s);
   lab.world.crash(0, sim::Ending::process);
   REQUIRE(lab.world.run_until([&] { return !lab.has(next, 0); }, 3s));
+  const Duration waited = lab.first_lease(next) - asked;
+  CHECK(waited >= 6s);
+  CHECK(waited < 6300ms);
+}
+
+TEST_CASE("the whole wait stays unless a quorum of the voters knows of all rounds") {
+  LeaseLab lab(5, 5);
+  const auto next = lab.leader_without(0);
+  std::vector<sim::World::Index> others = lab.running();
+  std::erase_if(others, [&](auto i) { return i == 0 || i == next; });
+  REQUIRE(lab.ask(0).held);
+  lab.world.run_for(10s);
+  lab.world.crash(0, sim::Ending::process);
+  REQUIRE(lab.agree_on(4, 3s));
   const Instant learnt = lab.world.now();
-  CHECK(lab.ask(next).wait_ms == 5125);
-  const Duration waited = lab.first_lease(next) - learnt;
-  CHECK(waited >= 5125ms);
-  CHECK(waited < 5400ms);
+  SUBCASE("a voter has restarted") {
+    lab.world.restart(others[0]);
+    CHECK(lab.first_lease(next) - learnt >= 5900ms);
+  }
+  SUBCASE("a liar speaks for the voters that are silent") {
+    lab.world.set_reachable([&](std::size_t a, std::size_t b) { return a != others[0] && b != others[0]; });
+    for (int times = 0; times < 4; ++times)
+      lab.tell(others[1], next, {LeaseMessage::Kind::age, 0, lab.view(next)->digest, 10min, {}});
+    lab.ask(next);
+    lab.world.run_for(1s);
+    CHECK(lab.ask(next).wait_ms > 4500);
+  }
+  SUBCASE("all answer") { CHECK(lab.first_lease(next) - learnt < 500ms); }
 }
 
 TEST_CASE("a voter that holds a later view, or has precommitted another leader, does not agree") {
@@ -173,7 +198,7 @@ TEST_CASE("a restarted leader waits, and gives no release for the leases of its 
   CHECK(lab.ask(0).wait_ms > 5000);
   REQUIRE(lab.within(3s, [&] { return lab.status(0).in_touch; }));
   lab.world.leave(0);
-  CHECK(lab.first_lease(next) >= asked + 5100ms);
+  CHECK(lab.first_lease(next) >= asked + 6s);
 }
 
 TEST_CASE("a release does not skip the lease of the leader before the last") {
@@ -185,7 +210,7 @@ TEST_CASE("a release does not skip the lease of the leader before the last") {
   REQUIRE(lab.agree_on(4, 3s));
   const auto third = lab.leader_without(second);
   lab.world.leave(second);
-  CHECK(lab.first_lease(third) >= asked + 5100ms);
+  CHECK(lab.first_lease(third) >= asked + 6s);
 }
 
 TEST_CASE("only the predecessor's answer to the question is a release") {
@@ -238,7 +263,7 @@ TEST_CASE("a new term's leader outwaits the leases that the former term grants u
   const Instant asked = lab.world.now();
   REQUIRE(lab.ask(0).held);
   lab.world.set_reachable([](std::size_t, std::size_t) { return true; });
-  CHECK(lab.first_lease(1) >= asked + 5100ms);
+  CHECK(lab.first_lease(1) >= asked + 6s);
   CHECK(lab.ask(1).token == first->number.token());
 }
 
@@ -251,13 +276,13 @@ TEST_CASE("in a new term the wait begins with a quorum, for a former holder too,
   const Instant began = lab.world.now();
   SUBCASE("a quorum agrees") {
     const Duration waited = lab.first_lease(0) - began;
-    CHECK(waited >= 5125ms);
-    CHECK(waited < 7s);
+    CHECK(waited >= 6s);
+    CHECK(waited < 8s);
   }
   SUBCASE("a quorum decides the next view") {
     const auto next = lab.leader_without(0);
     lab.world.leave(0);
-    CHECK(lab.first_lease(next) >= began + 5125ms);
+    CHECK(lab.first_lease(next) >= began + 6s);
   }
 }
 
@@ -330,6 +355,6 @@ TEST_CASE("a lease message has one encoding") {
   encoded.back() = std::byte{'\n'};
   CHECK_FALSE(decode_lease_message(encoded));
   encoded = encode_lease_message(message);
-  encoded[0] = std::byte{5};
+  encoded[0] = std::byte{7};
   CHECK_FALSE(decode_lease_message(encoded));
 }
