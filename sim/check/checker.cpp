@@ -53,6 +53,7 @@ std::vector<std::unique_ptr<Checker>> safety_checkers(const Stage& stage) {
   }
   if (stage.scenario.cluster.views) {
     for (auto& checker : view_checkers(shared)) out.push_back(std::move(checker));
+    for (auto& checker : time_checkers(shared)) out.push_back(std::move(checker));
   }
   return out;
 }

@@ -4,8 +4,10 @@
 // within one process it never goes back to an older version, unless it has forgotten or evicted the owner in between.
 //
 // states-agree: after the heal, when membership has settled, honest members hold the same state of each member within
-// `patience`, even if that member lies or is gone (find_split_state). They also hold the tags of each running member.
-// And the last state of a member that leaves is at another member afterwards, if the leaver had heirs (in_touch.h).
+// `patience`, even if that member lies or is gone (find_split_state). They also hold the same tags and check results of
+// each running member. And the last state of a member that leaves is at another member afterwards, if the leaver had
+// heirs (in_touch.h).
+#include "services/state/operations.h"
 #include "services/state/state_change.h"
 #include "sim/cast/application.h"
 #include "sim/cast/inspect.h"
@@ -68,7 +70,7 @@ class StatesAgree final : public Checker {
       bequests_.push_back(
           {r.node, r.at, held_state(stage.world, r.node, r.node).content, leaves_.heirs_of(stage, r.node)});
     }
-    if (r.event.kind != kStateNotice) return;
+    if (r.event.kind != kStateNotice && r.event.kind != kChecksNotice) return;
     if (const auto owner = stage.world.find(r.event.id)) owners_.insert(*owner);
   }
 
@@ -148,11 +150,28 @@ class StatesAgree final : public Checker {
     return std::nullopt;
   }
 
+  // The owner does not count: without protocol 3 it keeps its results to itself.
+  static std::optional<Split> find_split_checks(const Stage& stage, World::Index owner) {
+    const World& world = stage.world;
+    if (!stage.cast.is_reader(owner) || !world.is_running(owner)) return std::nullopt;
+    const ReadChecks checks{world.id(owner)};
+    std::optional<World::Index> first;
+    for (World::Index reader = 0; reader < stage.cast.size(); ++reader) {
+      if (reader == owner || !stage.cast.is_reader(reader) || !world.is_running(reader)) continue;
+      if (!look_into(world, reader).joined || !shows_state_of(world, reader, owner)) continue;
+      if (!first) first = reader;
+      if (world.peek(reader).read(checks) != world.peek(*first).read(checks))
+        return Split{owner, {*first, reader}, "check results"};
+    }
+    return std::nullopt;
+  }
+
   static Duration patience(const Stage& stage) { return 75s + 15 * stage.scenario.cluster.config.probe_interval; }
 
   std::optional<Split> find_split(const Stage& stage) const {
     for (const World::Index owner : owners_) {
       if (const auto readers = find_split_state(stage, owner)) return Split{owner, *readers};
+      if (const auto split = find_split_checks(stage, owner)) return split;
     }
     return find_split_tags(stage);
   }

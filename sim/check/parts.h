@@ -46,6 +46,7 @@ std::unique_ptr<Checker> no_reflection_checker(SharedPtr shared);
 std::unique_ptr<Checker> views_go_on_checker(SharedPtr shared);
 std::unique_ptr<Checker> nobody_stranded_checker(SharedPtr shared);
 std::unique_ptr<Checker> honest_votes_checker(SharedPtr shared);
+std::vector<std::unique_ptr<Checker>> time_checkers(const SharedPtr& shared);
 std::vector<std::unique_ptr<Checker>> term_checkers(const SharedPtr& shared);
 std::vector<std::unique_ptr<Checker>> view_checkers(const SharedPtr& shared);  // with honest_votes_checker
 

@@ -175,7 +175,7 @@ void Run::on_links(const Action& action) {
     if (action.peers.kind != Picks::Kind::none && !is_told) note(to_string(action.what), i);
   }
   NetworkModel::RuleId rule = 0;
-  if (action.what == What::cut) rule = network.cut(*links);
+  if (action.what == What::cut) rule = network.cut(*links, action.rejects);
   if (action.what == What::flip_flop) rule = network.flip_flop(*links, world_.now(), action.open, action.shut);
   if (action.what == What::degrade) rule = network.set_links(*links, action.profile);
   disturb(action, *links);

@@ -118,6 +118,7 @@ class Operator {
   void advance(Enrolment& enrolment, const Machines& introducers);
   void invite_some(const Action& action);
   void reinstall(const Action& action);
+  void reinstall_frozen(const Action& action);
   bool learn_admissions(const Invitation& invitation, Index from);
   bool close_invitations();
   void renew_all();

@@ -133,9 +133,32 @@ void Operator::invite_some(const Action& action) {
 }
 
 // The name of a member with a role is never given away.
+// A host freezes with an invited machine and another member, and returns after the name was given to a new machine.
+void Operator::reinstall_frozen(const Action& action) {
+  Machines invited = members(), others = invited;
+  std::erase_if(invited, [this](Index i) { return !world_.credential(i).credential.admitted || !can_lose(i); });
+  const auto former = any_of(spare(invited));
+  std::erase_if(others, [&](Index i) { return i == former || has_role(i, kKeymasterRole); });
+  const auto witness = any_of(others);
+  Invitation* const invitation = former && witness ? open_invitation(1) : nullptr;
+  if (invitation == nullptr) return;
+  on_fault(world_.now() + 2 * kEnrolmentMax);
+  for (const Index i : {*former, *witness}) run_.set_pause(i, true);
+  enrol_all(*invitation, {world_.credential(*former).credential.name});
+  for (const Index i : {*former, *witness}) {
+    if (cast_[i].paused) run_.set_pause(i, false);
+  }
+  sleep(action.lasts.value_or(Duration{}));
+  decommission({*former});
+}
+
 void Operator::reinstall(const Action& action) {
+  if (action.returns) return reinstall_frozen(action);
   Machines chosen = choose(action);
-  std::erase_if(chosen, [this](Index i) { return !world_.spec(i).roles.empty(); });
+  const auto may_have_role = [this](Index i) {
+    return !world_.spec(i).roles.empty() || (scenario_.has_rules && run_.issued_.contains(i));
+  };
+  std::erase_if(chosen, may_have_role);
   chosen = spare(chosen);
   chosen.resize(std::min(chosen.size(), kApplicantsMax));
   Invitation* const invitation = open_invitation(chosen.size());

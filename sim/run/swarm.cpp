@@ -311,6 +311,7 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
   s.cluster.endings.reset();
   if (options.operations) {
     draw_operations(seed, options.nodes_most, s);
+    draw_outages(seed, s);
     draw_workload(seed, s);
     draw_advertise(seed, s);
     draw_rules(seed, s);

@@ -13,6 +13,8 @@ LinkProfile draw_network(Draws& draw);
 // A whole scenario: a cluster of at most `nodes_most` members, operations, successions, and passing faults. With the
 // default limit or more, every 250th seed has enough members for drawn voters instead.
 void draw_operations(std::uint64_t seed, std::size_t nodes_most, Scenario& scenario);
+// In a third of the small scenarios of operations: outages that must not leave the cluster without a leader for long.
+void draw_outages(std::uint64_t seed, Scenario& scenario);
 // Several keymasters, some of which lie.
 void draw_keymasters(std::uint64_t seed, Scenario& scenario);
 // In a tenth of the scenarios one keymaster, the only liar, begins an epoch by a draw that is not due.

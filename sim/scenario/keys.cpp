@@ -375,6 +375,8 @@ constexpr ScenarioKey kActionKeys[] = {
      "when the rollout is cancelled (default: never). For `lose`: the time until the operator goes on. For `restore`: "
      "how long the machine is cut off after its start. For `leak`: the time between the harm and the order.",
      [](Scenario& s, unsigned i, V v) { return optional_duration(v, 1us, kLong, action(s, i).lasts); }},
+    {"action", "rejects", "true or false", "With `cut`: a router rejects the packets, with ICMP errors.",
+     [](Scenario& s, unsigned i, V v) { return read_flag(v, action(s, i).rejects); }},
     {"action", "one_way", "true or false", "Affect only traffic from `who` to `peers`.",
      [](Scenario& s, unsigned i, V v) { return read_flag(v, action(s, i).one_way); }},
     {"action", "wipe", "true or false",
