@@ -13,7 +13,7 @@ namespace quorumor {
 void obey_signals_as_init() noexcept;
 
 // Reaps the children that the agent did not start: orphans, which the kernel gives to the main thread of process 1, and
-// jobs of an entry-point script. Handlers' programs are children of another thread, so their statuses are left alone.
+// jobs of an entry-point script. The statuses of handlers and checks come from their guards, so none is lost.
 class OrphanReaper {
  public:
   explicit OrphanReaper(boost::asio::io_context& loop) : signals_(loop) {}

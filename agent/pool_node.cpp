@@ -207,8 +207,9 @@ void PoolNode::start_checks() {
   std::error_code error;
   const std::filesystem::path directory = std::filesystem::absolute(settings_.dir, error);
   std::vector<std::string> environment{"QUORUMOR_DIR=" + (error ? settings_.dir : directory.string())};
-  checks_ = std::make_unique<HealthChecks>(loop_, std::move(environment),
-                                           [this](const CheckStatus& status) { on_check(status); });
+  checks_ = std::make_unique<HealthChecks>(
+      loop_, std::move(environment), [this](const CheckStatus& status) { on_check(status); },
+      [this](const std::string& line) { note(LogLevel::warning, "health_check", line); });
   if (settings_.health_checks.empty()) return;
   checks_->replace(settings_.health_checks);
   publish_checks();
@@ -354,6 +355,7 @@ void PoolNode::finish_handlers() {
 }
 
 void PoolNode::close_runtime() {
+  if (checks_) checks_->replace({}, "the agent ends");
   checks_.reset();
   const Fallible<std::size_t> kept = handlers_->suspend();
   if (!kept) {

@@ -1,14 +1,13 @@
 #include "agent/handlers/handler_runner.h"
 
-#include "agent/handlers/child_process.h"
 #include "agent/handlers/lane.h"
 #include "agent/handlers/payload_budget.h"
+#include "agent/process/child_process.h"
 #include "base/duration_text.h"
 #include "node/io/blocked_signals.h"
 
 #include <poll.h>
 #include <sys/eventfd.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -25,11 +24,14 @@ namespace {
 
 using SteadyClock = std::chrono::steady_clock;
 
-std::string how_it_ended(int status, SteadyClock::duration took) {
+std::string how_it_ended(const ChildProcess& process, Duration timeout, SteadyClock::duration took) {
+  const ChildState& state = process.state();
+  if (state.start_error != 0) return process.ending();
+  if (state.has_expired) {
+    return "killed after its time limit of " + to_text(timeout) + (state.is_stuck ? ", but a process survives" : "");
+  }
   const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(took);
-  const std::string after = " after " + std::to_string(ms.count()) + "ms";
-  if (WIFSIGNALED(status)) return "ended by signal " + std::to_string(WTERMSIG(status)) + after;
-  return (WEXITSTATUS(status) == 0 ? "done" : "exit code " + std::to_string(WEXITSTATUS(status))) + after;
+  return (process.exit_code() == 0 ? "done" : process.ending()) + " after " + std::to_string(ms.count()) + "ms";
 }
 
 }  // namespace
@@ -41,12 +43,10 @@ struct HandlerRunner::Shared {
     std::shared_ptr<Lane> lane;
     Duration timeout;
     std::string what;  // "'notify' for member-failed"
-    ChildProcess process;
-    SteadyClock::time_point began, until;
-    ProgramOutput output;
+    std::unique_ptr<ChildProcess> process;
+    SteadyClock::time_point began;
     std::shared_ptr<Query> query;
     Payload payload;  // keeps its share of the budget
-    bool timed_out = false;
   };
 
   explicit Shared(Tell to_tell) : tell(std::move(to_tell)), wake(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {}
@@ -109,10 +109,11 @@ void HandlerRunner::Shared::loop() {
     std::erase_if(running, [this](Running& run) { return look_after(run); });
   }
   for (const Running& run : running) {
+    run.process->stop();
     const std::lock_guard lock{mutex};
     report(HandlerReport::End::failed, run.what + ": killed, because the agent ends", run.query.get());
   }
-  running.clear();  // which kills them
+  running.clear();  // which waits for them
 }
 
 // Requires: `mutex` is held.
@@ -216,8 +217,12 @@ void HandlerRunner::Shared::start_one(const std::shared_ptr<Lane>& lane, const H
   std::string what = what_of(handler, job.occasion);
   std::vector<std::string> environment = job.occasion.environment;
   if (const auto& own = job.occasion.own_environment) environment.insert(environment.end(), own->begin(), own->end());
-  auto process = ChildProcess::start(handler.command, environment, job.occasion.standard_input());
-  const auto now = SteadyClock::now();
+  const Launch launch{.command = handler.command,
+                      .environment = std::move(environment),
+                      .deadlines = time_limit(handler.timeout),
+                      .keeps_background_jobs = true,
+                      .is_answer = job.query != nullptr};
+  auto process = ChildProcess::start(launch, job.occasion.standard_input());
   const std::lock_guard lock{mutex};
   if (!process) {
     ++counters.failures;
@@ -225,54 +230,35 @@ void HandlerRunner::Shared::start_one(const std::shared_ptr<Lane>& lane, const H
     return release(*lane);
   }
   ++counters.runs;
-  running.push_back({lane, handler.timeout, std::move(what), std::move(process).value(), now, now + handler.timeout,
-                     ProgramOutput(job.query != nullptr), job.query, job.occasion.event.large});
+  running.push_back({lane, handler.timeout, std::move(what), std::move(process).value(), SteadyClock::now(), job.query,
+                     job.occasion.event.large});
 }
 
 void HandlerRunner::Shared::wait_for_news() {
   std::vector<pollfd> watched{{wake.get(), POLLIN, 0}};
-  std::optional<SteadyClock::time_point> until;
-  for (const Running& run : running) {
-    watched.push_back({run.process.has_ended(), POLLIN, 0});
-    if (!run.output.is_closed()) watched.push_back({run.process.output(), POLLIN, 0});
-    if (!run.timed_out) until = until ? std::min(*until, run.until) : run.until;
-  }
-  int timeout = -1;
-  if (until) {
-    const auto left = std::chrono::ceil<std::chrono::milliseconds>(*until - SteadyClock::now()).count();
-    timeout = static_cast<int>(std::clamp<std::int64_t>(left, 0, 3'600'000));
-  }
-  ::poll(watched.data(), watched.size(), timeout);
+  for (const Running& run : running) std::ranges::copy(run.process->sources(), std::back_inserter(watched));
+  ::poll(watched.data(), watched.size(), -1);
   eventfd_t ignored = 0;
   static_cast<void>(!::eventfd_read(wake.get(), &ignored));
 }
 
 bool HandlerRunner::Shared::look_after(Running& run) {
-  run.output.read_from(run.process.output());
-  const std::optional<int> status = run.process.reap();
-  if (!status) {
-    if (!run.timed_out && SteadyClock::now() >= run.until) {
-      run.timed_out = true;
-      run.process.kill_group();
-    }
-    return false;
-  }
-  run.output.read_from(run.process.output());  // what came between
-  const bool is_well = !run.timed_out && WIFEXITED(*status) && WEXITSTATUS(*status) == 0;
-  const std::string output = run.output.tail();
-  std::string text = run.what + ": " +
-                     (run.timed_out ? "killed after its time limit of " + to_text(run.timeout)
-                                    : how_it_ended(*status, SteadyClock::now() - run.began)) +
+  ChildProcess& process = *run.process;
+  if (!process.update().has_ended) return false;
+  const bool has_timed_out = process.state().has_expired;
+  const bool is_well = !has_timed_out && process.exit_code() == 0;
+  const std::string output = process.output().tail();
+  std::string text = run.what + ": " + how_it_ended(process, run.timeout, SteadyClock::now() - run.began) +
                      (output.empty() ? "" : ": " + output);
-  if (const auto detached = run.output.is_closed() ? success() : run.process.detach_output(); !detached) {
+  if (const auto detached = process.detach_output(); !detached) {
     text += "; its background job cannot write output: " + detached.error().message;
   }
   using End = HandlerReport::End;
-  const End end = is_well ? End::done : run.timed_out ? End::timed_out : End::failed;
+  const End end = is_well ? End::done : has_timed_out ? End::timed_out : End::failed;
   const std::lock_guard lock{mutex};
-  report(end, std::move(text), run.query.get(), run.output.take_head());
+  report(end, std::move(text), run.query.get(), process.output().take_head());
   counters.failures += is_well ? 0 : 1;
-  counters.timeouts += run.timed_out ? 1 : 0;
+  counters.timeouts += has_timed_out ? 1 : 0;
   release(*run.lane);
   return true;
 }

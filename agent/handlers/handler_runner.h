@@ -10,8 +10,8 @@
 
 #include "agent/handlers/event_journal.h"
 #include "agent/handlers/member_queue.h"
-#include "agent/handlers/program_output.h"
 #include "agent/handlers/query_answer.h"
+#include "agent/process/program_output.h"
 #include "services/access/allow_rules.h"
 
 #include <functional>
@@ -60,7 +60,7 @@ class HandlerRunner {
   bool is_backed_up() const;  // see MemberQueue
   HandlerCounters counters() const;
   bool is_idle() const;  // no program runs, and no event waits
-  // Waits until every program has ended and no event waits, for `patience` at most; then kills those that run. Reports
+  // Waits until every program has ended and no event waits, for `patience` at most; then stops those that run. Reports
   // all that was killed, or is neither run nor in the journal. Afterwards nothing is run.
   void finish(Duration patience);
 

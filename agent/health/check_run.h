@@ -21,15 +21,15 @@ class CheckRun {
   using Done = std::function<void(const CheckOutcome&)>;
 
   virtual ~CheckRun() = default;
-  // Closes the connection, or kills the program with its process group. Call it before the loop is destroyed.
+  // Closes the connection, or stops all of the program's processes. Call it before the loop is destroyed.
   virtual void stop() = 0;
-  // True while the program exists. One that hangs in a broken file system can outlive `stop`.
+  // True while a process of the program exists, which can be long after `stop` in a broken file system.
   virtual bool has_program() const { return false; }
 };
 
-// Passes if the program exits with 0. Its background jobs are killed when it ends, so that they cannot pile up.
-std::shared_ptr<CheckRun> run_check_command(boost::asio::io_context& loop, std::vector<std::string> command,
-                                            std::vector<std::string> environment, CheckRun::Done done);
+// Passes if the program exits with 0. Its background jobs are stopped when it ends, so that they cannot pile up.
+Fallible<std::shared_ptr<CheckRun>> run_check_command(boost::asio::io_context& loop, std::vector<std::string> command,
+                                                      std::vector<std::string> environment, CheckRun::Done done);
 // Passes if one of the server's addresses accepts a connection and, if there is a path, answers its GET with 2xx.
 std::shared_ptr<CheckRun> run_check_connection(boost::asio::io_context& loop, CheckAddress address,
                                                CheckRun::Done done);

@@ -1,103 +1,77 @@
-// Each run has a thread of its own, because starting a program can block, and one hung check must not stop the others.
-#include "agent/handlers/child_process.h"
-#include "agent/handlers/program_output.h"
+// Checks that run a program.
 #include "agent/health/check_run.h"
-#include "node/io/blocked_signals.h"
+#include "agent/process/child_process.h"
 
-#include <boost/asio/post.hpp>
-
-#include <poll.h>
-#include <sys/wait.h>
-
-#include <array>
-#include <mutex>
-#include <system_error>
-#include <thread>
+#include <boost/asio/posix/stream_descriptor.hpp>
 
 namespace quorumor {
 namespace {
 
 class CommandRun final : public CheckRun, public std::enable_shared_from_this<CommandRun> {
  public:
-  CommandRun(boost::asio::io_context& loop, Done done) : done_(std::move(done)), loop_(&loop) {}
+  CommandRun(boost::asio::io_context& loop, std::unique_ptr<ChildProcess> child, Done done)
+      : child_(std::move(child)),
+        done_(std::move(done)),
+        news_(loop, child_->sources()[0].fd),
+        output_(loop, child_->sources()[1].fd) {}
+  CommandRun(const CommandRun&) = delete;
+  CommandRun& operator=(const CommandRun&) = delete;
+  ~CommandRun() override { release(); }
 
-  void start(std::vector<std::string> command, std::vector<std::string> environment) {
-    const BlockedSignals blocked;
-    try {
-      std::thread([self = shared_from_this(), words = std::move(command), variables = std::move(environment)] {
-        self->finish(self->execute(words, variables));
-      }).detach();
-    } catch (const std::system_error& error) {
-      finish({false, std::string("cannot start a thread: ") + error.what()});
-    }
+  void start() {
+    watch(news_);
+    watch(output_);
   }
 
   void stop() override {
     done_ = nullptr;
-    const std::lock_guard lock{mutex_};
-    loop_ = nullptr;
-    if (process_ != nullptr) process_->kill_group();
+    child_->stop();
   }
 
-  bool has_program() const override {
-    const std::lock_guard lock{mutex_};
-    return !is_finished_;
-  }
+  bool has_program() const override { return !child_->state().has_ended; }
 
  private:
-  CheckOutcome execute(const std::vector<std::string>& command, const std::vector<std::string>& environment) {
-    auto started = ChildProcess::start(command, environment, {});
-    if (!started) return {false, started.error().message};
-    ChildProcess& process = started.value();
-    {
-      const std::lock_guard lock{mutex_};
-      process_ = &process;
-      if (loop_ == nullptr) process.kill_group();
-    }
-    ProgramOutput output(false);
-    for (bool has_ended = false; !has_ended;) {
-      std::array<pollfd, 2> watched{{{process.has_ended(), POLLIN, 0}, {process.output(), POLLIN, 0}}};
-      ::poll(watched.data(), output.is_closed() ? 1 : 2, -1);
-      has_ended = watched[0].revents != 0;
-      output.read_from(process.output());
-    }
-    {
-      const std::lock_guard lock{mutex_};
-      process_ = nullptr;
-    }
-    process.kill_group();  // before `reap`, while no other group can have this id
-    const std::optional<int> status = process.reap();
-    if (!status) return {false, "its exit status is lost"};
-    const int code = *status;
-    const std::string ending = WIFSIGNALED(code) ? "ended by signal " + std::to_string(WTERMSIG(code))
-                                                 : "exit code " + std::to_string(WEXITSTATUS(code));
-    const std::string tail = output.tail();
-    return {WIFEXITED(code) && WEXITSTATUS(code) == 0, tail.empty() ? ending : ending + ": " + tail};
-  }
+  using Source = boost::asio::posix::stream_descriptor;
 
-  void finish(CheckOutcome outcome) {
-    const std::lock_guard lock{mutex_};
-    is_finished_ = true;
-    if (loop_ == nullptr) return;
-    boost::asio::post(*loop_, [self = shared_from_this(), result = std::move(outcome)] {
-      if (const Done done = std::exchange(self->done_, nullptr)) done(result);
+  // The wait keeps this object alive, so no destructor waits for a program while the loop runs.
+  void watch(Source& source) {
+    source.async_wait(Source::wait_read, [self = shared_from_this(), &source](boost::system::error_code error) {
+      if (!error) self->on_readable(source);
     });
   }
 
-  Done done_;                              // only for the loop's thread
-  mutable std::mutex mutex_;               // guards what follows
-  boost::asio::io_context* loop_;          // nullptr: stopped
-  const ChildProcess* process_ = nullptr;  // while it runs
-  bool is_finished_ = false;
+  void on_readable(Source& source) {
+    const ChildState& state = child_->update();
+    if (state.has_ended) {
+      release();
+    } else if (&source == &news_ || !child_->output().is_closed()) {
+      watch(source);
+    }
+    if (!done_ || !(state.has_ended || state.has_leftovers)) return;
+    const std::string tail = child_->output().tail();
+    const std::string reason = child_->ending() + (tail.empty() ? "" : ": " + tail);
+    std::exchange(done_, nullptr)({child_->exit_code() == 0, reason});
+  }
+
+  // Ends the waits. The descriptors belong to the child.
+  void release() {
+    news_.release();
+    output_.release();
+  }
+
+  std::unique_ptr<ChildProcess> child_;
+  Done done_;  // empty: over
+  Source news_, output_;
 };
 
 }  // namespace
 
-std::shared_ptr<CheckRun> run_check_command(boost::asio::io_context& loop, std::vector<std::string> command,
-                                            std::vector<std::string> environment, CheckRun::Done done) {
-  auto run = std::make_shared<CommandRun>(loop, std::move(done));
-  run->start(std::move(command), std::move(environment));
-  return run;
+Fallible<std::shared_ptr<CheckRun>> run_check_command(boost::asio::io_context& loop, std::vector<std::string> command,
+                                                      std::vector<std::string> environment, CheckRun::Done done) {
+  BOOST_OUTCOME_TRY(auto child, ChildProcess::start({std::move(command), std::move(environment)}));
+  auto run = std::make_shared<CommandRun>(loop, std::move(child), std::move(done));
+  run->start();
+  return std::shared_ptr<CheckRun>(run);
 }
 
 }  // namespace quorumor

@@ -1,6 +1,7 @@
 #include "agent/health/health_checks.h"
 
 #include "agent/health/check_run.h"
+#include "agent/process/child_process.h"
 #include "base/duration_text.h"
 #include "base/text.h"
 #include "base/utf8.h"
@@ -16,6 +17,14 @@ class HealthChecks::Monitor : public std::enable_shared_from_this<Monitor> {
   Monitor& operator=(const Monitor&) = delete;
   ~Monitor() {
     if (run_) run_->stop();
+  }
+
+  void stop_run(const std::string& why) {
+    if (!std::exchange(is_running_, false)) return;
+    const std::string line = run_->has_program() ? "health check " + check_.name + ": killed, because " + why : "";
+    if (std::exchange(last_kill_, line) != line && !line.empty()) owner_.on_kill_(line);
+    run_->stop();
+    stopped_at_ = boot_time();
   }
 
   bool has_same_subject(const HealthCheck& other) const {
@@ -38,11 +47,19 @@ class HealthChecks::Monitor : public std::enable_shared_from_this<Monitor> {
   }
 
   void begin_run() {
-    if (run_ && run_->has_program()) return end_run({false, "the last run was killed, but has not ended yet"});
+    if (run_ && run_->has_program()) {
+      if (boot_time() < stopped_at_ + 2 * kStopGrace) return after(50ms, &Monitor::begin_run);
+      return end_run({false, "the last run was killed, but has not ended yet"});
+    }
     const CheckTarget& target = check_.target;
-    const auto done = [this](const CheckOutcome& outcome) { end_run(outcome); };
+    const auto done = [this](const CheckOutcome& outcome) {
+      stop_run("its program has left background jobs");
+      end_run(outcome);
+    };
     if (!target.command.empty()) {
-      run_ = run_check_command(owner_.loop_, target.command, owner_.environment_, done);
+      auto started = run_check_command(owner_.loop_, target.command, owner_.environment_, done);
+      if (!started) return end_run({false, started.error().message});
+      run_ = std::move(started).value();
     } else {
       auto address = target.tcp.empty() ? parse_http_check(target.http) : parse_tcp_check(target.tcp);
       if (!address) return end_run({false, address.error().message});
@@ -52,11 +69,13 @@ class HealthChecks::Monitor : public std::enable_shared_from_this<Monitor> {
     after(check_.timeout, &Monitor::on_timeout);
   }
 
-  void on_timeout() { end_run({false, "timed out after " + to_text(check_.timeout)}); }
+  void on_timeout() {
+    const std::string reason = "timed out after " + to_text(check_.timeout);
+    stop_run("it " + reason);
+    end_run({false, reason});
+  }
 
   void end_run(const CheckOutcome& outcome) {
-    is_running_ = false;
-    if (run_) run_->stop();
     if (run_ && !run_->has_program()) run_.reset();
     reason_ = valid_utf8(one_line(outcome.reason));
     const bool is_news = tally_.count(check_, outcome.has_passed);
@@ -72,9 +91,11 @@ class HealthChecks::Monitor : public std::enable_shared_from_this<Monitor> {
   std::uint64_t steps_ = 0;
   std::shared_ptr<CheckRun> run_;  // also a stopped one whose program has not ended
   bool is_running_ = false;
+  BootTime stopped_at_{};
+  std::string last_kill_;
 };
 
-void HealthChecks::replace(const std::vector<HealthCheck>& checks) {
+void HealthChecks::replace(const std::vector<HealthCheck>& checks, const std::string& why) {
   const auto before = std::exchange(monitors_, {});
   for (const HealthCheck& check : checks) {
     const auto is_same = [&check](const auto& monitor) { return monitor->has_same_subject(check); };
@@ -83,6 +104,9 @@ void HealthChecks::replace(const std::vector<HealthCheck>& checks) {
     } else {
       monitors_.emplace_back(std::make_shared<Monitor>(*this, check))->start();
     }
+  }
+  for (const auto& monitor : before) {
+    if (std::ranges::find(monitors_, monitor) == monitors_.end()) monitor->stop_run(why);
   }
 }
 

@@ -1,6 +1,6 @@
 // Commands that read the agreed view: view, leader, owners.
+#include "agent/process/boot_clock.h"
 #include "cli/client/asking.h"
-#include "cli/client/boot_clock.h"
 #include "cli/cluster/scope_options.h"
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"

@@ -1,16 +1,23 @@
 #include "cli/lead/lead_command.h"
 
+#include "agent/process/child_process.h"
+#include "agent/process/process_tree.h"
 #include "cli/client/asking.h"
 #include "cli/cluster/scope_options.h"
 #include "cli/common/table.h"
-#include "cli/lead/job.h"
 #include "cli/lead/lease_holder.h"
-#include "cli/lead/process_tree.h"
+#include "node/io/blocked_signals.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
+#include <cstdlib>
 #include <cstring>
 #include <filesystem>
+#include <sstream>
 #include <thread>
 
 namespace quorumor {
@@ -23,6 +30,51 @@ struct LeadOptions : LeaseTarget {
   std::vector<std::string> command;
 };
 
+std::atomic<const ChildProcess*> running_job = nullptr;
+// The last signal that asked `lead` to end, or 0. SIGHUP counts only while no job runs.
+volatile std::sig_atomic_t ending_signal = 0;
+
+void forward_signal(int number) {
+  const int saved = errno;
+  const ChildProcess* const job = running_job;
+  if (is_ending_signal(number) || (number == SIGHUP && job == nullptr)) ending_signal = number;
+  if (job != nullptr) job->signal(number);
+  errno = saved;
+}
+
+// From now on, a signal handler forwards signals to the running job, even during a call to the agent.
+void forward_signals() {
+  for (const int number : {SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2, SIGWINCH}) {
+    struct sigaction action {};
+    if (::sigaction(number, nullptr, &action) != 0 || action.sa_handler == SIG_IGN) continue;
+    action.sa_handler = forward_signal;
+    action.sa_flags = SA_RESTART;
+    ::sigaction(number, &action, nullptr);
+  }
+}
+
+int check_program(const std::string& path) {
+  struct stat file {};
+  if (::stat(path.c_str(), &file) != 0) return errno;
+  if (S_ISDIR(file.st_mode)) return EISDIR;
+  return ::access(path.c_str(), X_OK) == 0 ? 0 : errno;
+}
+
+// 0 if execvp would find a program of this name, otherwise the errno.
+int find_program(const std::string& name) {
+  if (name.empty() || name.find('/') != std::string::npos) return check_program(name);
+  const char* const path = std::getenv("PATH");
+  std::istringstream folders(std::string(path != nullptr ? path : "/bin:/usr/bin") + ":");
+  int error = ENOENT;
+  for (std::string folder; std::getline(folders, folder, ':');) {
+    const std::string file = (folder.empty() ? "." : folder).append("/").append(name);
+    const int found = check_program(file);
+    if (found == 0) return 0;
+    if (found == EACCES && ::access(file.c_str(), F_OK) == 0) error = found;
+  }
+  return error;
+}
+
 int report_not_started(const std::string& program, int error) {
   report(fail("cannot run '" + program + "': " + std::strerror(error) +
               (exit_code_of_start(error) == 127 ? "; give a program and its arguments as separate words" : "")));
@@ -34,7 +86,7 @@ class Lead {
   explicit Lead(const LeadOptions& options) : dir_(options.dir), command_(options.command), holder_(options) {}
 
   Fallible<int> run() {
-    while (ending_signal() == 0) {
+    while (ending_signal == 0) {
       BOOST_OUTCOME_TRYV(refuse_read_only_socket());
       const LeaseStep step = holder_.step(true);
       const std::string id = step.grant ? holder_.leader_id() : "";
@@ -47,15 +99,14 @@ class Lead {
         if (step.is_deposed) holder_.release();
         say("waiting for the lease: " + step.reason);
       }
+      reap_children();
       std::this_thread::sleep_for(kLeadPause);
     }
     holder_.release();
-    return 128 + ending_signal();
+    return 128 + ending_signal;
   }
 
  private:
-  using Kind = GuardMessage::Kind;
-
   // That socket shows the lease but never grants it. The agent may start later, so this asks until it has answered.
   Fallible<void> refuse_read_only_socket() {
     if (has_admin_socket_) return success();
@@ -74,35 +125,41 @@ class Lead {
 
   Launch launch_for(const LeaseGrant& grant, const std::string& id) const {
     return {command_,
-            {{"QUORUMOR_VIEW", grant.view},
-             {"QUORUMOR_VIEW_TOKEN", std::to_string(grant.token)},
-             {"QUORUMOR_LEADER", grant.leader},
-             {"QUORUMOR_LEADER_ID", id},
-             {"QUORUMOR_PREVIOUS_LEADER", holder_.previous_leader()},
-             {"QUORUMOR_IS_LEADER", "true"}}};
+            {"QUORUMOR_VIEW=" + grant.view, "QUORUMOR_VIEW_TOKEN=" + std::to_string(grant.token),
+             "QUORUMOR_LEADER=" + grant.leader, "QUORUMOR_LEADER_ID=" + id,
+             "QUORUMOR_PREVIOUS_LEADER=" + holder_.previous_leader(), "QUORUMOR_IS_LEADER=true"},
+            grant.deadlines};
   }
 
   // Returns when no process of the command is left: with the exit code of `lead`, or empty to wait for the lease again.
   Fallible<std::optional<int>> run_command(const LeaseGrant& grant, const std::string& id) {
     say("holding the lease (view " + grant.view + ", token " + std::to_string(grant.token) + "); starting the command");
-    Job job;
-    BOOST_OUTCOME_TRYV(job.start(launch_for(grant, id), grant.deadlines));
+    std::optional<BlockedSignals> blocked(std::in_place);  // until they can be forwarded
+    if (ending_signal != 0) return std::optional<int>();
+    BOOST_OUTCOME_TRY(const auto job, ChildProcess::start_attached(launch_for(grant, id)));
+    const auto forget = [](const ChildProcess* /*job*/) { running_job = nullptr; };
+    const std::unique_ptr<const ChildProcess, decltype(forget)> forwarded(running_job = job.get(), forget);
+    blocked.reset();
     renewal_ = grant.renewal;
     miss_.clear();
     is_stopping_ = false;
-    for (;;) {
-      BOOST_OUTCOME_TRY(const auto message, job.next_message(pause()));
-      if (!message) {
-        if (!is_stopping_) keep_lease(job);
-      } else if (message->kind == Kind::exited || (message->kind == Kind::stopped && ending_signal() != 0)) {
-        if (!has_failed_to_start_) say("the command ended with exit code " + std::to_string(message->number));
-        return std::optional<int>(message->number);
-      } else if (message->kind == Kind::stopped) {
-        return std::optional<int>();
-      } else {
-        take_notice(*message);
+    const ChildState& state = job->state();
+    for (ChildState known; !state.has_ended; known = state) {
+      if (job->update(pause()) != known) {
+        explain(known, state);
+      } else if (!is_stopping_) {
+        keep_lease(*job);
       }
+      reap_children();
     }
+    if (job->is_guard_lost()) {
+      for (; signal_descendants(SIGKILL); reap_children()) std::this_thread::sleep_for(std::chrono::milliseconds{20});
+      return fail("the process lead-guard was killed, so the command was killed too");
+    }
+    if (state.start_error != 0) return std::optional(report_not_started(command_.front(), state.start_error));
+    if (state.was_stopped && ending_signal == 0) return std::optional<int>();
+    say("the command ended with exit code " + std::to_string(job->exit_code()));
+    return std::optional(job->exit_code());
   }
 
   // Until the next look at the lease. A renewal that is due has just been missed.
@@ -111,27 +168,30 @@ class Lead {
     return left.count() > 0 ? std::min(left, kLeadPause) : kLeadPause / 2;
   }
 
-  void keep_lease(const Job& job) {
+  void keep_lease(ChildProcess& job) {
     const LeaseStep step = holder_.step(boot_time() >= renewal_);
     miss_ = step.reason;
     if (step.grant) {
       job.renew(step.grant->deadlines);
       renewal_ = step.grant->renewal;
     } else if (step.is_deposed) {
-      job.stop();
+      job.stop(BootTime::max());
       is_stopping_ = true;
       say("stopping the command: " + step.reason);
     }
   }
 
-  void take_notice(const GuardMessage& message) {
-    if (message.kind == Kind::not_started) {
-      has_failed_to_start_ = true;
-      report_not_started(command_.front(), message.number);
-    } else if (message.kind == Kind::stuck) {
-      say("a process of the command survives SIGKILL and may outlast the lease; run `lead` as the command's user");
-    } else if (!std::exchange(is_stopping_, true)) {
+  // Logs what the guard has done since `known`.
+  void explain(const ChildState& known, const ChildState& state) {
+    if (state.has_leftovers && !known.has_leftovers) {
+      say("the command has ended; its other processes have got a signal to end, and `lead` waits for them");
+    }
+    if (state.has_expired && !std::exchange(is_stopping_, true)) {
       say("stopping the command: the lease was not renewed in time" + (miss_.empty() ? "" : ": " + miss_));
+    }
+    if (state.was_killed && !known.was_killed) say("sent SIGKILL: a process of the command ran until its lease ended");
+    if (state.is_stuck && !known.is_stuck) {
+      say("a process of the command survives SIGKILL and may outlast the lease; run `lead` as the command's user");
     }
   }
 
@@ -141,7 +201,7 @@ class Lead {
   std::string said_;
   BootTime renewal_{};
   std::string miss_;  // why the last renewal failed
-  bool is_stopping_ = false, has_failed_to_start_ = false, has_admin_socket_ = false;
+  bool is_stopping_ = false, has_admin_socket_ = false;
 };
 
 Fallible<int> lead(const LeadOptions& o) {
@@ -150,7 +210,9 @@ Fallible<int> lead(const LeadOptions& o) {
   if (std::error_code ignored; !std::filesystem::is_directory(o.dir, ignored)) {
     BOOST_OUTCOME_TRYV(AdminClient::connect(o.dir));
   }
-  BOOST_OUTCOME_TRYV(adopt_orphans());
+  if (!adopt_orphans()) {
+    return fail("/proc does not list this process, so the command's children could not be stopped; mount /proc");
+  }
   forward_signals();
   return Lead(o).run();
 }

@@ -2,7 +2,7 @@
 // the deadlines meanwhile.
 #pragma once
 
-#include "cli/lead/guard.h"
+#include "agent/process/guard.h"
 
 #include <chrono>
 #include <cstdint>

@@ -1,5 +1,6 @@
 #include "cli/render/follower.h"
 
+#include "agent/process/process_tree.h"
 #include "base/text.h"
 #include "base/utf8.h"
 #include "cli/common/answer.h"
@@ -65,6 +66,7 @@ void Follower::run() {
       on_listing(lister_.list(*snapshot));
     }
     run_command();
+    reap_children();
     std::this_thread::sleep_for(pause);
   }
 }

@@ -139,6 +139,7 @@ quorumor_e2e(node_serf COST 60)
 
 # The host
 quorumor_e2e(supervised)
+quorumor_e2e(children LABELS main COST 40)
 quorumor_e2e(containers)
 quorumor_e2e(accounts)
 quorumor_e2e(read_only_socket)

@@ -33,6 +33,16 @@ JOB = ["sh", "-c", 'setsid bash -c "$0" & wait', WRITER]
 # Leaves a child, an orphan in another session, and a child that ignores SIGTERM.
 FAMILY = """sleep 600 & echo $! >> pids; (setsid sleep 600 & echo $! >> pids)
 trap '' TERM; sleep 600 & echo $! >> pids; trap - TERM; echo $$ >> pids; """
+# Notes each signal in the file `signals`, and ends once the file `finish` exists.
+PATIENT = """import os, signal, time
+log = os.open("signals", os.O_WRONLY | os.O_CREAT | os.O_APPEND)
+for number in (signal.SIGTERM, signal.SIGINT):
+    signal.signal(number, lambda got, _: os.write(log, signal.Signals(got).name.encode() + b"\\n"))
+os.write(log, b"ready\\n")
+while not os.path.exists("finish"):
+    time.sleep(0.05)
+os.write(log, b"finished\\n")
+"""
 
 Run = namedtuple("Run", "node token pid")
 
@@ -108,7 +118,7 @@ class Commands(Case):
         cls.c.agree(["n1", "n2"])
 
     def setUp(self):
-        for file in ("pids", "signals", "n1.lead", "n2.lead"):
+        for file in ("pids", "signals", "finish", "n1.lead", "n2.lead"):
             Path(self.c.path(file)).unlink(missing_ok=True)
 
     def finish(self, *command, name="n1", options=(), **more):
@@ -165,6 +175,28 @@ class Commands(Case):
     def test_children_end_before_lead_does(self):
         self.assertEqual(self.lead("n1", ["sh", "-c", FAMILY + "exit 3"]).wait(SECONDS), 3)
         self.assertEqual(list(filter(is_running, self.family())), [])
+        self.assertIn("sent SIGKILL", "".join(self.lines_of("n1.lead")))
+
+    def stop_wrapped_job(self, script, number, seconds):
+        lead = self.lead("n1", ["sh", "-c", script, sys.executable, PATIENT])
+        wait(lambda: self.lines_of("signals"), SECONDS)
+        lead.send_signal(number)
+        wait(lambda: len(self.lines_of("signals")) > 1, SECONDS)
+        time.sleep(seconds)  # for a signal that must not come
+        Path(self.c.path("finish")).touch()
+        lead.wait(SECONDS)
+        if "not renewed in time" in "".join(self.lines_of("n1.lead")):
+            self.skipTest("this machine is too busy to keep a lease")
+        self.assertEqual(self.lines_of("signals"), ["ready", number.name, "finished"])
+
+    def test_a_wrapped_job_gets_one_sigterm_and_keeps_the_lease(self):
+        self.stop_wrapped_job('"$0" -c "$1"; true', signal.SIGTERM, 6)
+
+    def test_a_job_in_another_session_gets_sigterm_while_its_wrapper_waits(self):
+        self.stop_wrapped_job('trap : TERM; setsid "$0" -c "$1"; true', signal.SIGTERM, 1)
+
+    def test_after_sigint_only_background_jobs_get_sigterm(self):
+        self.stop_wrapped_job('sleep 600 & trap exit INT; setsid "$0" -c "$1" & wait', signal.SIGINT, 1)
 
     def test_nothing_outlives_a_killed_lead(self):
         lead = self.lead("n1", ["sh", "-c", FAMILY + "wait"])
