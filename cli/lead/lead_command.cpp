@@ -25,9 +25,11 @@ namespace {
 
 // A handover takes up to one pause on the old leader, and a few on the new one.
 constexpr std::chrono::milliseconds kLeadPause{150};
+constexpr int kExitNotLeader = 75;  // EX_TEMPFAIL of sysexits.h
 
 struct LeadOptions : LeaseTarget {
   std::vector<std::string> command;
+  bool no_wait = false;
 };
 
 std::atomic<const ChildProcess*> running_job = nullptr;
@@ -83,7 +85,8 @@ int report_not_started(const std::string& program, int error) {
 
 class Lead {
  public:
-  explicit Lead(const LeadOptions& options) : dir_(options.dir), command_(options.command), holder_(options) {}
+  explicit Lead(const LeadOptions& options)
+      : dir_(options.dir), command_(options.command), holder_(options), waits_(!options.no_wait) {}
 
   Fallible<int> run() {
     while (ending_signal == 0) {
@@ -95,6 +98,11 @@ class Lead {
         holder_.release();
         if (!code) return code.error();
         if (const std::optional<int> last = code.value()) return *last;
+      } else if (!waits_) {
+        // Ticks that waited would run together later, perhaps after another member has run them.
+        holder_.release();
+        say("not running the command: " + (step.grant ? "the agent has not confirmed that it leads" : step.reason));
+        return step.is_deposed || step.is_handover ? kExitNotLeader : 1;
       } else if (!step.grant) {
         if (step.is_deposed) holder_.release();
         say("waiting for the lease: " + step.reason);
@@ -157,7 +165,7 @@ class Lead {
       return fail("the process lead-guard was killed, so the command was killed too");
     }
     if (state.start_error != 0) return std::optional(report_not_started(command_.front(), state.start_error));
-    if (state.was_stopped && ending_signal == 0) return std::optional<int>();
+    if (state.was_stopped && waits_ && ending_signal == 0) return std::optional<int>();
     say("the command ended with exit code " + std::to_string(job->exit_code()));
     return std::optional(job->exit_code());
   }
@@ -198,6 +206,7 @@ class Lead {
   std::string dir_;
   std::vector<std::string> command_;
   LeaseHolder holder_;
+  bool waits_;
   std::string said_;
   BootTime renewal_{};
   std::string miss_;  // why the last renewal failed
@@ -224,12 +233,16 @@ void add_lead_command(CLI::App& app, Chosen& chosen) {
                                            "Run a command only while this node holds the leader's lease", lead);
   CLI::App* const command = app.get_subcommand("lead")->positionals_at_end();
   add_scope_options(command, o->role, o->zone);
+  command->add_flag("--no-wait", o->no_wait,
+                    "Try once, as for cron; exit 75 if another member leads, or in a handover");
   command->add_option("COMMAND", o->command, "The program and its arguments, after --")->required();
   command->footer(
       "Example: quorumor lead --dir NODEDIR --role db -- ./report --daily\n"
       "Run it on every member that may lead. The command gets the fencing token in QUORUMOR_VIEW_TOKEN.\n"
       "Before the lease ends, the command and its children get SIGTERM, then SIGKILL, and `lead` waits again.\n"
-      "Signals are forwarded; while `lead` waits, SIGHUP ends it.\n"
+      "With --no-wait it never starts the command again, and exits 1 if the agent or the voters do not answer.\n"
+      "Signals are forwarded. After SIGTERM, the lease is kept until all of the command's processes have ended.\n"
+      "While `lead` waits, SIGHUP ends it.\n"
       "The command keeps standard input, but has no controlling terminal and dumps no core.\n"
       "If the command ends by itself, `lead` exits with its code: 128+N after signal N, 126 or 127 if it cannot run.");
 }

@@ -67,7 +67,9 @@ LeaseStep LeaseHolder::ask(std::chrono::seconds patience) {
   const auto answer = call_within(patience, target_.dir, request);
   if (!answer) return {.reason = answer.error().message};
   const auto& lease = answer.value();
-  if (!lease.held) return {.reason = lease.reason.value_or("the voters did not grant it")};
+  if (!lease.held)
+    return {.reason = lease.reason.value_or("the voters did not grant it"),
+            .is_handover = !lease.leads || lease.wait_ms > 0};
   const BootTime length = std::chrono::milliseconds(lease.lease_ms);
   const Deadlines deadlines{.terminate = asked + length * 3 / 5, .kill = asked + length * 9 / 10};
   const BootTime renewal = asked + length / 5;

@@ -25,8 +25,9 @@ struct LeaseGrant {
 
 struct LeaseStep {
   std::optional<LeaseGrant> grant{};
-  bool is_deposed = false;  // the agent says that this node does not lead
-  std::string reason{};     // why a request brought no grant
+  bool is_deposed = false;   // the agent says that this node does not lead
+  std::string reason{};      // why a request brought no grant
+  bool is_handover = false;  // this node leads, but an earlier lease may still hold
 };
 
 class LeaseHolder {

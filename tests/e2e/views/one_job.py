@@ -198,6 +198,29 @@ class Commands(Case):
     def test_after_sigint_only_background_jobs_get_sigterm(self):
         self.stop_wrapped_job('sleep 600 & trap exit INT; setsid "$0" -c "$1" & wait', signal.SIGINT, 1)
 
+    def test_no_wait_runs_the_command_on_the_leader_alone(self):
+        once = ["--no-wait"]
+        done = self.finish("touch", "pids", name="n2", options=once)
+        self.assertEqual((done.returncode, done.stderr.count("\n")), (75, 1), done.stderr)
+        self.assertFalse(os.path.exists(self.c.path("pids")))
+        wait(lambda: self.finish("sh", "-c", "exit 7", options=once).returncode == 7, SECONDS)
+        os.mkdir(self.c.path("stopped"))
+        self.assertEqual(self.finish("true", name="stopped", options=once).returncode, 1)
+
+    def test_no_wait_never_starts_the_command_again(self):
+        c = self.cluster()
+        c.add("n1", more=["--views"])
+        wait(lambda: self.lease("n1").returncode == 0, SECONDS)
+        leads = []
+
+        def has_started():
+            if not leads or leads[-1].poll() is not None:
+                leads.append(self.lead("n1", ["sh", "-c", "echo $$ >> pids; exec sleep 600"], ["--no-wait"]))
+            return self.lines_of("pids")
+        wait(has_started, SECONDS)
+        c.kill("n1")
+        self.assertEqual(leads[-1].wait(SECONDS), 143)
+
     def test_nothing_outlives_a_killed_lead(self):
         lead = self.lead("n1", ["sh", "-c", FAMILY + "wait"])
         family = self.family()
