@@ -1,16 +1,14 @@
 // TCP and HTTP checks. An answer is read to its end, up to a limit, so that the server logs no reset connection.
 #include "agent/health/check_run.h"
+#include "agent/health/http_answer.h"
 #include "node/io/asio_endpoint.h"
 #include "node/io/dns/name_lookup.h"
 
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/write.hpp>
-#include <boost/beast/core/flat_buffer.hpp>
-#include <boost/beast/http/error.hpp>
-#include <boost/beast/http/parser.hpp>
-#include <boost/beast/http/string_body.hpp>
 
+#include <array>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -21,9 +19,7 @@ namespace {
 class ConnectionRun final : public CheckRun, public std::enable_shared_from_this<ConnectionRun> {
  public:
   ConnectionRun(boost::asio::io_context& loop, CheckAddress address, Done done)
-      : loop_(loop), address_(std::move(address)), done_(std::move(done)), socket_(loop) {
-    expect_answer();
-  }
+      : loop_(loop), address_(std::move(address)), done_(std::move(done)), socket_(loop) {}
 
   void start() {
     if (is_numeric(address_.server)) {
@@ -42,11 +38,7 @@ class ConnectionRun final : public CheckRun, public std::enable_shared_from_this
   }
 
  private:
-  using Parser = boost::beast::http::response_parser<boost::beast::http::string_body>;
-
   using Error = boost::system::error_code;
-  static constexpr std::uint32_t kAnswerPartMax = 64 * 1024;  // bytes of the header, and of the body
-  static constexpr std::size_t kReadSize = 4096, kBodyShown = 200;
 
   void on_addresses(const NameLookup::Answer& found) {
     if (!found) return finish({false, found.error().message});
@@ -73,39 +65,13 @@ class ConnectionRun final : public CheckRun, public std::enable_shared_from_this
                              [self = shared_from_this()](Error, std::size_t) { self->read(); });
   }
 
-  void expect_answer() {
-    answer_ = std::make_unique<Parser>();
-    answer_->header_limit(kAnswerPartMax);
-    answer_->body_limit(kAnswerPartMax);
-    answer_->eager(true);
-  }
-
+  // A reset counts as the end too: a server that never reads the request causes one when it closes.
   void read() {
-    socket_.async_read_some(buffer_.prepare(kReadSize), [self = shared_from_this()](Error error, std::size_t size) {
-      self->buffer_.commit(size);
-      self->on_read(error);
+    socket_.async_read_some(boost::asio::buffer(buffer_), [self = shared_from_this()](Error error, std::size_t size) {
+      self->received_.append(self->buffer_.data(), size);
+      const auto outcome = judge_http_answer(self->received_, error.failed());
+      outcome ? self->finish(*outcome) : self->read();
     });
-  }
-
-  void on_read(Error error) {
-    namespace http = boost::beast::http;
-    if (error == boost::asio::error::eof && answer_->got_some()) {
-      error = {};
-      answer_->put_eof(error);
-    }
-    while (!error && !answer_->is_done() && buffer_.size() > 0) {
-      buffer_.consume(answer_->put(buffer_.data(), error));
-      // The final answer follows a 1xx answer. The check's timeout limits their number.
-      if (answer_->is_done() && answer_->get().result_int() / 100 == 1) expect_answer();
-    }
-    const bool needs_more = error == http::error::need_more || (!error && !answer_->is_done());
-    if (needs_more && buffer_.size() <= kAnswerPartMax) return read();
-    if (error && error != http::error::body_limit) return finish({false, "no valid HTTP answer: " + error.message()});
-    const unsigned status = answer_->get().result_int();
-    const bool has_passed = status / 100 == 2;
-    std::string body = has_passed ? "" : answer_->get().body().substr(0, kBodyShown);
-    body.erase(body.find_last_not_of(" \r\n") + 1);
-    finish({has_passed, "HTTP status " + std::to_string(status) + (body.empty() ? "" : ": " + body)});
   }
 
   void finish(const CheckOutcome& outcome) {
@@ -120,9 +86,8 @@ class ConnectionRun final : public CheckRun, public std::enable_shared_from_this
   std::optional<NameLookup> lookup_;
   std::vector<Endpoint> endpoints_;
   boost::asio::ip::tcp::socket socket_;
-  std::string request_;
-  boost::beast::flat_buffer buffer_;
-  std::unique_ptr<Parser> answer_;  // a parser reads only one answer
+  std::string request_, received_;
+  std::array<char, 4096> buffer_{};
 };
 
 }  // namespace

@@ -3,11 +3,13 @@
 
     health_checks.py PATH_TO_QUORUMOR
 """
+import contextlib
 import http.server
 import json
 import os
 import pathlib
 import signal
+import socket
 import sys
 import threading
 import time
@@ -23,6 +25,34 @@ shell = 'cat > {root}/new && mv {root}/new {root}/checks-$QUORUMOR_FROM'
 on = "state"
 shell = 'echo "$QUORUMOR_STATE_KEY" >> {root}/keys'
 """
+
+# By the start of the name: the check passes or fails. After an answer named "open", the server keeps the connection.
+ANSWERS = {
+    "pass-lf": b"HTTP/1.1 200 OK\nContent-Length: 3\n\nok\n",
+    "pass-mixed": b"HTTP/1.0 200 OK\r\n\nok\n",
+    "pass-no-reason-open": b"HTTP/1.1 200\r\ncontent-length:2\r\n\r\nok, and more",
+    "pass-status-alone": b"HTTP/1.1 200 OK\n",
+    "pass-version-2": b"HTTP/2 200\n\n",
+    "pass-odd-fields": b"HTTP/1.1  200  \nX y : z\n folded\n\n",
+    "pass-no-content-open": b"HTTP/1.1 100\n\nHTTP/1.1 204\n\n",
+    "pass-chunks-open": b"HTTP/1.1 200 OK\nTransfer-Encoding: chunked\n\n2\n0\n\n0\n\n",
+    "pass-long-open": b"HTTP/1.1 200 OK\n\n" + b"x" * 200_000,
+    "fail-status": b"HTTP/1.1 503\n\nbusy\n",
+    "fail-cut-off": b"HTTP/1.1 200 OK\nContent-Length: 9\n\nok",
+    "fail-digits": b"HTTP/1.1 2000\n\n",
+    "fail-other-protocol-open": b"SSH-2.0 200\r\n",
+    "fail-long-header-open": b"HTTP/1.1 200 OK\n" + b"X: y\n" * 40_000,
+    "fail-nothing": b"",
+}
+
+
+def serve(server, name):
+    while True:
+        with server.accept()[0] as client, contextlib.suppress(OSError):
+            client.recv(4096)
+            client.sendall(ANSWERS[name])
+            if name.endswith("open"):
+                client.recv(1)
 
 
 class Service(http.server.BaseHTTPRequestHandler):
@@ -135,6 +165,20 @@ class Story:
         wait(lambda: self.checks() == self.passing, PATIENCE)
         wait(lambda: all(map(has_ended, self.text("pids").split())), PATIENCE)
 
+    def terse_answers_pass(self):
+        config = ""
+        for name in ANSWERS:
+            server = socket.create_server(("127.0.0.1", 0))
+            threading.Thread(target=serve, args=(server, name), daemon=True).start()
+            config += check(name, "http", f"http://127.0.0.1:{server.getsockname()[1]}/", "1h")
+        self.reload(config)
+        wait(lambda: all("HTTP" in self.reason(name) for name in ANSWERS), PATIENCE)
+        for name in ANSWERS:
+            assert self.reason(name).startswith("HTTP status 2") == name.startswith("pass"), (name, self.reason(name))
+        assert self.reason("fail-status") == "HTTP status 503: busy"
+        self.reload(self.web)
+        wait(lambda: self.checks() == self.passing, PATIENCE)
+
     def a_flapping_check_is_coalesced(self):
         p = self.place
         flip = f"cd {p.root}; echo >> runs; test -e calm || rm flip || ! touch flip"
@@ -176,7 +220,7 @@ def main():
     end_well_on_signals()
     story = Story(os.path.abspath(sys.argv[1]))
     for step in (story.each_kind_passes_and_drains, story.a_reload_keeps_results_and_a_hung_command_is_killed,
-                 story.a_flapping_check_is_coalesced, story.a_late_joiner_learns_the_results,
+                 story.terse_answers_pass, story.a_flapping_check_is_coalesced, story.a_late_joiner_learns_the_results,
                  story.no_result_outlives_its_process):
         step()
         print("ok   ", step.__name__.replace("_", " "), flush=True)
