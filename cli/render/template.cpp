@@ -53,28 +53,80 @@ std::string unknown_name(const std::string& name) {
   return "there is no value '" + shown + "'; " + (near ? "did you mean '" + *near + "'?" : "use " + comma_list(words));
 }
 
-// As the library's context, but a dot is part of a name, and there are no partials.
-class FlatContext final : public mustache::basic_context<std::string> {
+// Returns the library's error, or nothing.
+std::string parse_tree(const std::string& source, Component& root) {
+  mustache::context<std::string> context;
+  mustache::context_internal<std::string> state(context);
+  std::string error;
+  const mustache::parser<std::string> parser(source, state, root, error);
+  return error;
+}
+
+// Prints a checked parse tree. The library's own printer keeps the lines of comments, and cannot look ahead for `last`.
+class Expansion {
  public:
-  void push(const mustache::data* data) override { stack_.push_back(data); }
-  void pop() override { stack_.pop_back(); }
-  const mustache::data* get(const std::string& name) const override {
-    for (const mustache::data* const level : stack_) {
-      if (const mustache::data* const value = level->get(name)) return value;
-    }
-    return nullptr;
+  Expansion(const Values& options, const Entries& members) : options_(options), members_(members) {}
+
+  std::string text_of(const Component& parent, const Entry* member = nullptr, bool is_last = false) && {
+    add(parent, member, is_last);
+    end_line("");
+    return std::move(text_);
   }
-  const mustache::data* get_partial(const std::string& /*name*/) const override { return nullptr; }
 
  private:
-  std::vector<const mustache::data*> stack_;
-};
+  void add(const Component& parent, const Entry* member, bool is_last) {
+    for (const Component& part : parent.children) {
+      const std::string& name = part.tag.name;
+      const Values& values = member != nullptr && member->values.contains(name) ? member->values : options_;
+      if (part.is_newline()) {
+        end_line(part.text);
+      } else if (part.is_text()) {
+        line_ += part.text;
+      } else if (part.tag.type == mustache::tag_type::variable) {
+        if (values.contains(name)) line_ += values.at(name);
+      } else if (!part.tag.is_section_begin()) {
+        has_tag_ = true;
+      } else if (kind_of(name) == Kind::list) {
+        add_list(part);
+      } else {
+        add_section(part, name == "last" ? is_last : values.contains(name), member, is_last);
+      }
+    }
+  }
 
-mustache::data object_of(const Values& values) {
-  mustache::data out;
-  for (const auto& [name, value] : values) out.set(name, mustache::data(value));
-  return out;
-}
+  void add_section(const Component& section, bool is_true, const Entry* member, bool is_last) {
+    const bool is_entered = is_true == (section.tag.type == mustache::tag_type::section_begin);
+    if (!is_entered && section.tag.section_text->find('\n') == std::string::npos) return;
+    has_tag_ = true;
+    if (is_entered) add(section, member, is_last);
+    has_tag_ = true;
+  }
+
+  void add_list(const Component& section) {
+    const bool is_leader = section.tag.name == "leader";
+    Entries listed = members_;
+    if (is_leader) std::erase_if(listed, [](const Entry* entry) { return !entry->values.contains("is_leader"); });
+    if (listed.empty() || section.tag.type != mustache::tag_type::section_begin) {
+      return add_section(section, !listed.empty(), nullptr, false);
+    }
+    const auto last = std::find_if(listed.rbegin(), listed.rend(), [&](const Entry* entry) {
+      return !trim(Expansion(options_, members_).text_of(section, entry, true)).empty();
+    });
+    for (const Entry* const entry : listed) {
+      add_section(section, true, entry, !is_leader && entry == (last != listed.rend() ? *last : listed.back()));
+    }
+  }
+
+  void end_line(const std::string& end) {
+    if (!std::exchange(has_tag_, false) || line_.find_first_not_of(" \t") != std::string::npos) text_ += line_ + end;
+    line_.clear();
+  }
+
+  const Values& options_;
+  const Entries& members_;
+  std::string text_, line_;
+  bool has_tag_ = false;  // in this line, apart from values
+};
 
 std::string with_unix_line_ends(std::string_view text) {
   std::string out;
@@ -92,11 +144,8 @@ class Template::Checker {
   Checker(Template& out, std::string origin) : out_(out), origin_(std::move(origin)) {}
 
   Fallible<void> run() {
-    FlatContext context;
-    mustache::context_internal<std::string> state(context);
     Component root;
-    std::string error;
-    const mustache::parser<std::string> parser(out_.source_, state, root, error);
+    const std::string error = parse_tree(out_.source_, root);
     if (error.empty()) return check_children(root);
     constexpr std::string_view kAt = " at ";  // each message ends with an offset
     const std::size_t at = std::min(error.rfind(kAt), error.size());
@@ -198,20 +247,9 @@ std::optional<std::string> Template::missing_in(const Values& member) const {
 }
 
 std::string Template::expand(const Values& options, const Entries& members) const {
-  mustache::data root = object_of(options);
-  mustache::data list(mustache::data::type::list);
-  for (const Entry* const entry : members) {
-    mustache::data member = object_of(entry->values);
-    if (entry->values.contains("is_leader")) root.set("leader", member);
-    if (entry == members.back()) member.set("last", mustache::data(true));
-    list.push_back(member);
-  }
-  root["members"] = std::move(list);
-  FlatContext context;
-  context.push(&root);
-  mustache::mustache parsed(source_);
-  parsed.set_custom_escape([](const std::string& escaped) { return escaped; });
-  return parsed.render(context);
+  Component root;
+  parse_tree(source_, root);
+  return Expansion(options, members).text_of(root);
 }
 
 }  // namespace quorumor::render

@@ -3,6 +3,8 @@
 //  * Every name in it must exist. Unescaped tags and partials are refused: a partial would run a value as a template.
 //  * Names are flat: `tags.name` is one key. A member's keys differ from those outside it, and lists of members do not
 //    nest, so no tag can shadow a field, and no member inherits another's value.
+//  * A blank line vanishes if it has a comment, a change of delimiters or a section's tag.
+//  * `last` marks the last member for which its list prints more than blanks, so a condition can filter a list.
 //  * The template declares the output's format, which decides how members' text is escaped (escape.h).
 #pragma once
 

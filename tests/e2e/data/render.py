@@ -105,6 +105,26 @@ class Render(RenderTest):
         passing = "{{#members}}{{#checks.web}}{{name}}{{/checks.web}}{{^last}},{{/last}}{{/members}}"
         self.assertEqual(self.printed(passing), "a,,")
 
+    def test_last_is_the_last_member_that_is_printed(self):
+        self.agent.members = [member(name, i, roles=roles) for i, (name, roles) in
+                              enumerate([("a", ["x"]), ("b", ["x", "y"]), ("c", ["y"]), ("d", [])], 1)]
+        listed = "{{#members}}{{#roles.R}}{{name}}{{^last}},{{/last}}{{/roles.R}}{{/members}};"
+        self.assertEqual(self.printed("".join(listed.replace("R", role) for role in "xyz")), "a,b;b,c;;")
+        lines = "{{#members}}\n  {{^roles.y}}\n{{name}}{{^last}},{{/last}}\n  {{/roles.y}}\n{{/members}}\n"
+        self.assertEqual(self.printed(lines), "a,\nd\n")
+        self.assertEqual(self.printed(lines.replace("^roles", "#roles")), "b,\nc\n")
+        everyone = "{{#members}}{{name}}{{#roles.x}}{{^last}},{{/last}}{{/roles.x}}{{/members}}"
+        self.assertEqual(self.printed(everyone), "a,b,cd")
+
+    def test_a_line_with_only_a_comment_or_delimiters_vanishes(self):
+        for template, result in [
+                ("1\n{{! c }}\n2", "1\n2"), ("1\n \t{{! c }} \n\n2", "1\n\n2"), ("  {{! c }}\n1", "1"),
+                ("1\n  {{! c }}", "1\n"), ("1\n  {{!\n c\n }}\n2", "1\n2"), ("  1 {{! c }}\n", "  1 \n"),
+                ("1 {{! c }} 2", "1  2"), ("1\n {{=< >=}}\n<! c >\n2", "1\n2"), ("1\r\n{{!}}\r\n2", "1\n2"),
+                ("{{#members}}\n{{! c }}\n{{name}}\n{{/members}}\n\n", "a\nb\n\n"),
+                ("1\n{{^members}}\nnone\n{{/members}}\n2", "1\n2")]:
+            self.assertEqual(self.printed("{{#leader}}{{/leader}}" + template), result, template)
+
     def test_a_hostile_word_is_refused(self):
         self.agent.members = [member(f"m{i}", i, tags={"w": text}) for i, text in enumerate(HOSTILE, 2)]
         self.agent.members.append(member("a", 1, tags={"w": "3"}))
