@@ -1,9 +1,14 @@
 #include "cli/render/output_file.h"
 
+#include "cli/common/answer.h"
+
 #include <fcntl.h>
+#include <linux/limits.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
@@ -26,12 +31,46 @@ bool write_whole(const Descriptor& file, std::string_view content) {
   return ::fsync(file.get()) == 0;
 }
 
-bool copy_access(const Descriptor& file, const struct stat& from) {
+// Empty if the file has no such attribute.
+std::string attribute_of(const std::filesystem::path& path, const char* name) {
+  std::string out(XATTR_SIZE_MAX, '\0');
+  out.resize(static_cast<std::size_t>(std::max<ssize_t>(::lgetxattr(path.c_str(), name, out.data(), out.size()), 0)));
+  return out;
+}
+
+// Gives the open file `staged` exactly the rights of the file `path`. It may have inherited others from its directory.
+Fallible<void> copy_access(const std::filesystem::path& path, const struct stat& from,
+                           const std::filesystem::path& staged, const Descriptor& file) {
+  const auto cannot_keep = [&path](const std::string& what, const char* advice) {
+    return fail(cannot(("keep the " + what + " of").c_str(), path).message + "; " + advice);
+  };
   struct stat own {};
-  if (::fstat(file.get(), &own) != 0) return false;
-  const bool has_owner = own.st_uid == from.st_uid && own.st_gid == from.st_gid;
-  return (has_owner || ::fchown(file.get(), from.st_uid, from.st_gid) == 0) &&
-         ::fchmod(file.get(), from.st_mode & 0777) == 0;
+  const bool has_owner = ::fstat(file.get(), &own) == 0 && own.st_uid == from.st_uid && own.st_gid == from.st_gid;
+  if (!has_owner && ::fchown(file.get(), from.st_uid, from.st_gid) != 0) {
+    return cannot_keep("owner", "give it to this user and one of its groups");
+  }
+  for (const char* const name : {"system.posix_acl_access", "system.nfs4_acl", "security.selinux"}) {
+    const std::string value = attribute_of(path, name);
+    if (value == attribute_of(staged, name)) continue;
+    const int result =
+        value.empty() ? ::fremovexattr(file.get(), name) : ::fsetxattr(file.get(), name, value.data(), value.size(), 0);
+    if (result != 0) return cannot_keep(name, "give it the rights of a new file in its directory");
+  }
+  if (::fchmod(file.get(), from.st_mode & 0777) != 0) return cannot("keep the mode of", path);
+  return success();
+}
+
+// Names what would make the rename fail, because "Device or resource busy" helps nobody.
+Fallible<void> check_replaceable(const std::filesystem::path& path) {
+  struct statx file {};
+  if (::statx(AT_FDCWD, path.c_str(), AT_SYMLINK_NOFOLLOW, 0, &file) != 0) return success();
+  if ((file.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0) {
+    return fail(path.string() + " is a mount, so it cannot be replaced; mount its directory instead");
+  }
+  if ((file.stx_attributes & (STATX_ATTR_IMMUTABLE | STATX_ATTR_APPEND)) != 0) {
+    return fail(path.string() + " is immutable or append-only, so it cannot be replaced; run chattr -ia on it");
+  }
+  return success();
 }
 
 }  // namespace
@@ -51,6 +90,10 @@ Fallible<OutputFile> OutputFile::open(const std::filesystem::path& path) {
   if (is_other || !whole.has_filename()) {
     return misuse("--out: " + path.string() + " is a link, a directory or a device; give the path of a plain file");
   }
+  BOOST_OUTCOME_TRYV(check_replaceable(whole));
+  if (const auto links = hard_link_count(whole, error); !error && links > 1) {
+    warn(path.string() + " has other hard links, which will keep the old content; make them symbolic links");
+  }
   const std::string busy = "another process renders " + path.string() + "; stop that one first";
   BOOST_OUTCOME_TRY(FileLock lock, FileLock::acquire(beside(whole, "lock"), busy));
   return OutputFile(std::move(whole), std::move(lock));
@@ -65,13 +108,14 @@ bool OutputFile::holds(std::string_view content) const {
 
 Fallible<void> OutputFile::stage(std::string_view content) const {
   discard();
+  BOOST_OUTCOME_TRYV(check_replaceable(path_));
   struct stat old {};
   const bool replaces = ::lstat(path_.c_str(), &old) == 0 && S_ISREG(old.st_mode);
   const std::filesystem::path staged = staged_path();
   Descriptor file(::open(staged.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, replaces ? 0600 : 0644));
   if (!file.is_open()) return cannot("write", staged);
-  if (replaces && !copy_access(file, old)) {
-    return fail(cannot("keep the owner of", path_).message + "; give it to this user and one of its groups");
+  if (replaces) {
+    BOOST_OUTCOME_TRYV(copy_access(path_, old, staged, file));
   }
   if (!write_whole(file, content) || !file.close()) return cannot("write", staged);
   return success();

@@ -22,7 +22,7 @@ class OutputFile {
   std::filesystem::path staged_path() const { return beside(path_, "new"); }
 
   bool holds(std::string_view content) const;
-  // Writes .NAME.new, with the mode, owner and group of the present file.
+  // Writes .NAME.new, with the owner, group, mode, ACL and security label of the present file.
   Fallible<void> stage(std::string_view content) const;
   void discard() const;
   // Requires: `stage` has succeeded.

@@ -7,6 +7,7 @@ import http.server
 import json
 import os
 import socketserver
+import struct
 import subprocess
 import threading
 import time
@@ -228,6 +229,30 @@ class Render(RenderTest):
         after = os.stat(path)
         self.assertEqual((after.st_mode, after.st_uid, after.st_gid), (before.st_mode, before.st_uid, before.st_gid))
         self.assertEqual((self.read("out"), self.read("runs")), ("a b ", "a b "))
+
+    def test_the_file_keeps_its_acl_and_gains_none(self):
+        name, anyone = "system.posix_acl_access", 0xffffffff
+        entries = [(1, 6, anyone), (2, 4, 60001), (4, 0, anyone), (16, 4, anyone), (32, 0, anyone)]  # u:60001:r
+        acl = struct.pack("<I", 2) + b"".join(struct.pack("<HHI", *entry) for entry in entries)
+        own, plain = self.write("own", "old"), self.write("plain", "old")
+        try:
+            os.setxattr(own, name, acl)
+        except OSError:
+            self.skipTest("this file system has no ACLs")
+        self.printed(NAMES, "--out", own, "--once")
+        self.assertEqual((self.read("own"), os.getxattr(own, name)), ("a b ", acl))
+        os.setxattr(self.place.root, "system.posix_acl_default", acl)
+        self.printed(NAMES, "--out", plain, "--once")
+        self.assertNotIn(name, os.listxattr(plain))
+
+    def test_a_hard_link_and_a_mount_are_named(self):
+        os.link(self.write("out", "old"), self.place.path("link"))
+        self.assertIn("hard links", self.call(NAMES, "--out", "out", "--once").stderr)
+        if subprocess.run(["unshare", "--mount", "true"], capture_output=True).returncode != 0:
+            self.skipTest("no mount namespaces here")
+        script = 'mount --bind link out && exec "$0" render hosts --dir mock --out out --once'
+        self.assertEqual(self.spawn("out", "unshare", "--mount", "sh", "-c", script, self.program).wait(60), 1)
+        self.assertIn("out is a mount", self.read("out.log"))
 
     def test_a_failed_test_keeps_the_old_file(self):
         self.write("out", "old")
