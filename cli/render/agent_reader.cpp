@@ -61,6 +61,11 @@ bool may_answer(const api::Member& member) {
          member.state != "evicted";
 }
 
+void AgentReader::set_wanted(Wanted wanted) {
+  if (wanted.addresses && !wanted_.addresses) asks_until_ = Steady::now() + kAskingMax;
+  wanted_ = std::move(wanted);
+}
+
 Fallible<std::optional<Snapshot>> AgentReader::look() {
   const bool is_first = !std::exchange(has_looked_, true);
   BOOST_OUTCOME_TRY(const auto status, ask_status(directory_));

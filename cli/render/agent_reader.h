@@ -51,6 +51,7 @@ class AgentReader {
 
   // Call before the first look if the result replaces a file from an earlier run.
   void protect_old_file() noexcept { has_old_file_ = true; }
+  void set_wanted(Wanted wanted);
   // Fails if the agent is away, has not joined or is leaving. Empty while it is still learning.
   Fallible<std::optional<Snapshot>> look();
 

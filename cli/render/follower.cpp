@@ -6,6 +6,7 @@
 #include "cli/common/answer.h"
 
 #include <algorithm>
+#include <csignal>
 #include <cstdio>
 #include <thread>
 #include <utility>
@@ -21,6 +22,19 @@ constexpr std::size_t kWarningsMax = 65'536;
 
 void tell(const std::string& line) { std::fprintf(stderr, "quorumor: %s\n", valid_utf8(one_line(line)).c_str()); }
 
+sigset_t only_hangup() {
+  sigset_t out;
+  sigemptyset(&out);
+  sigaddset(&out, SIGHUP);
+  return out;
+}
+
+bool has_hangup_within(Duration pause) {
+  const sigset_t hangup = only_hangup();
+  const timespec time{pause / 1s, std::chrono::nanoseconds(pause % 1s).count()};
+  return ::sigtimedwait(&hangup, nullptr, &time) == SIGHUP;
+}
+
 }  // namespace
 
 Fallible<Listing> list_once(AgentReader& reader, const Lister& lister) {
@@ -29,6 +43,7 @@ Fallible<Listing> list_once(AgentReader& reader, const Lister& lister) {
     if (snapshot) {
       Listing out = lister.list(*snapshot);
       for (const std::string& problem : out.problems) warn(problem);
+      if (out.entries.empty()) warn(out.why_empty);
       return out;
     }
     std::this_thread::sleep_for(kLookPause);
@@ -54,7 +69,12 @@ Fallible<void> Follower::run_once() {
   return publisher_.finish();
 }
 
-void Follower::run() {
+void Follower::hold_hangups() {
+  const sigset_t hangup = only_hangup();
+  ::sigprocmask(SIG_BLOCK, &hangup, nullptr);
+}
+
+void Follower::run(const std::function<Fallible<void>()>& reread) {
   for (;;) {
     const Steady::time_point begun = Steady::now();
     const Fallible<std::optional<Snapshot>> seen = reader_.look();
@@ -67,19 +87,28 @@ void Follower::run() {
     }
     run_command();
     reap_children();
-    std::this_thread::sleep_for(pause);
+    if (has_hangup_within(pause)) on_reread(reread());
   }
+}
+
+void Follower::on_reread(const Fallible<void>& done) {
+  if (!done) return warn("the template stays as it was: " + done.error().message);
+  tell("read the template again");
+  write_retry_ = command_retry_ = {};
+  is_write_failing_ = false;
 }
 
 void Follower::on_listing(const Listing& listing) {
   for (const std::string& problem : listing.problems) warn_once(problem);
   const Entries members = entries_of(listing);
+  if (!std::exchange(is_empty_, members.empty()) && is_empty_) warn(listing.why_empty);
   const Steady::time_point now = Steady::now();
   if (std::string content = publisher_.content(members); content != content_) {
     content_ = std::move(content);
     changed_at_ = now;
     waiting_since_ = waiting_since_.value_or(now);
     write_retry_ = {};
+    is_write_failing_ = false;  // the new content may fail for another reason
   }
   if (waiting_since_ && now - changed_at_ < pacing_.quiet && now - *waiting_since_ < pacing_.delay_max) return;
   waiting_since_.reset();

@@ -7,6 +7,7 @@
 #include "cli/render/listing.h"
 #include "cli/render/publisher.h"
 
+#include <functional>
 #include <optional>
 #include <set>
 #include <string>
@@ -29,7 +30,10 @@ class Follower {
       : reader_(reader), lister_(lister), publisher_(publisher), pacing_(pacing) {}
 
   Fallible<void> run_once();
-  [[noreturn]] void run();
+  // From now on, SIGHUP waits for `run` instead of ending the process.
+  static void hold_hangups();
+  // Calls `reread` after each SIGHUP, to replace the template.
+  [[noreturn]] void run(const std::function<Fallible<void>()>& reread);
 
  private:
   class Retry {
@@ -42,6 +46,7 @@ class Follower {
     Duration pause_ = 1s;
   };
 
+  void on_reread(const Fallible<void>& done);
   void on_listing(const Listing& listing);
   void announce(const Published& published);
   void run_command();
@@ -55,7 +60,7 @@ class Follower {
   Steady::time_point changed_at_{};
   std::optional<Steady::time_point> waiting_since_;
   Retry write_retry_, command_retry_;
-  bool is_agent_away_ = false, is_write_failing_ = false, is_command_failing_ = false;
+  bool is_agent_away_ = false, is_empty_ = false, is_write_failing_ = false, is_command_failing_ = false;
   std::set<std::string> warned_;
 };
 

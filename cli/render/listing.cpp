@@ -1,6 +1,9 @@
 #include "cli/render/listing.h"
 
 #include "base/endpoint.h"
+#include "base/text.h"
+#include "base/utf8.h"
+#include "cli/common/table.h"
 #include "services/state/check_results.h"
 
 #include <algorithm>
@@ -118,6 +121,44 @@ struct Holders {
   std::size_t all = 0, live = 0;
 };
 
+// What the members have where this filter looks, such as "web=failing, db=passing".
+std::string found_instead(const MemberFilter& filter, const std::vector<const api::Member*>& members) {
+  constexpr std::size_t kShownMax = 6, kTextMax = 64;
+  std::vector<std::string> found;
+  const auto add = [&found](const std::string& value) {
+    const std::string shown = printable(std::string(utf8_start(value, kTextMax)));
+    if (value.empty() || found.size() > kShownMax || std::ranges::count(found, shown) != 0) return;
+    found.push_back(found.size() < kShownMax ? shown : "...");
+  };
+  for (const api::Member* const member : members) {
+    if (filter.name) add(member->name);
+    if (filter.zone) add(member->zone);
+    if (filter.role) std::ranges::for_each(member->roles, add);
+    if (filter.tags.empty() && filter.healthy.empty()) continue;
+    for (const auto& [key, value] :
+         filter.tags.empty() ? member->checks.value_or(api::Keyed<api::Text>{}) : member->tags) {
+      add(std::string(key).append("=").append(value));
+    }
+  }
+  return found.empty() ? "none" : comma_list(found);
+}
+
+std::string explain_empty(const Selection& selection, const std::vector<const api::Member*>& members, bool has_match) {
+  if (has_match) return "each member that matches is not usable, or lacks a value that the template prints";
+  for (const auto& [option, term] : selection.terms) {
+    const MemberFilter& filter = term.filter;
+    if (std::ranges::any_of(members, [&filter](const api::Member* member) { return filter.matches(*member); }))
+      continue;
+    const char* const hint = !filter.healthy.empty() ? "; a check must pass, and [[allow]] rules can hide it"
+                             : filter.name || !filter.tags.empty()
+                                 ? "; this is a regular expression, so write .* for any text"
+                                 : "";
+    return option.first + " '" + term.value + "' matches no member (they have: " + found_instead(filter, members) +
+           ")" + hint;
+  }
+  return "each filter matches a member, but no member matches all of them";
+}
+
 }  // namespace
 
 std::vector<std::string> Lister::believed_addresses(const api::Member& member, const Snapshot& snapshot) const {
@@ -128,7 +169,7 @@ std::vector<std::string> Lister::believed_addresses(const api::Member& member, c
 }
 
 Listing Lister::list(const Snapshot& snapshot) const {
-  std::vector<const api::Member*> present;
+  std::vector<const api::Member*> known, present;
   std::map<std::string_view, Holders> holders;  // before the filters, which a member can match by its own tags
   bool allows_loopback = false;
   for (const api::Member& member : snapshot.members) {
@@ -136,7 +177,9 @@ Listing Lister::list(const Snapshot& snapshot) const {
     if (member.superseded || member.state == "left" || member.state == "evicted") continue;
     ++holders[member.name].all;
     if (is_live(member)) ++holders[member.name].live;
-    if (selection_.filter.matches(member)) present.push_back(&member);
+    known.push_back(&member);
+    const auto matches = [&member](const auto& term) { return term.second.filter.matches(member); };
+    if (std::ranges::all_of(selection_.terms, matches)) present.push_back(&member);
   }
   std::ranges::sort(present, {}, [](const api::Member* member) { return std::tie(member->name, member->id); });
   Listing out;
@@ -151,6 +194,8 @@ Listing Lister::list(const Snapshot& snapshot) const {
     add_statements(*member, snapshot, values);
     std::move(values).add_to(out, member->name);
   }
+  if (out.entries.empty())
+    out.why_empty = "no member is selected: " + explain_empty(selection_, known, !present.empty());
   return out;
 }
 

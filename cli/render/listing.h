@@ -12,6 +12,7 @@
 #include "cli/render/agent_reader.h"
 #include "cli/render/template.h"
 
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -20,8 +21,15 @@
 
 namespace quorumor::render {
 
-struct Selection {
+// One option that selects members.
+struct FilterTerm {
+  std::string value;  // as typed
   MemberFilter filter;
+};
+
+struct Selection {
+  // By option, such as "--role"; one that may repeat has its check or key too. A member must match all.
+  std::map<std::pair<std::string, std::string>, FilterTerm> terms;
   std::optional<MemberFilter> trusted;  // members that are listed at the address that they claim
   bool all = false;                     // also members that are not usable, unless they have left or are evicted
   Values options;                       // service, domain, and perhaps port
@@ -30,6 +38,7 @@ struct Selection {
 struct Listing {
   std::vector<Entry> entries;      // sorted by name and id
   std::set<std::string> problems;  // one line for each value or member that is left out
+  std::string why_empty;           // set if there is no entry
 };
 
 class Lister {

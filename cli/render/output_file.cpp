@@ -4,6 +4,7 @@
 
 #include <fcntl.h>
 #include <linux/limits.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
 #include <unistd.h>
@@ -139,6 +140,22 @@ Fallible<void> OutputFile::clear_pending() const {
   const std::filesystem::path mark = beside(path_, "pending");
   if (::unlink(mark.c_str()) != 0 && errno != ENOENT) return cannot("remove", mark);
   return success();
+}
+
+Descriptor OutputFile::await_turn() const {
+  const std::filesystem::path path = folder_of(path_) / ".quorumor-exec";
+  Descriptor lock(::open(path.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  if (struct stat folder{}; lock.is_open() && ::stat(folder_of(path_).c_str(), &folder) == 0) {
+    // Only users that may write to the directory can take the lock, so that no other can delay a reload.
+    const bool has_group = ::fchown(lock.get(), ::geteuid() == 0 ? folder.st_uid : ::geteuid(), folder.st_gid) == 0;
+    const mode_t writers = 0200 | (folder.st_mode & (has_group ? 0022 : 0002));
+    ::fchmod(lock.get(), writers | (writers << 1U));
+  }
+  if (!lock.is_open()) lock = Descriptor(::open(path.c_str(), O_RDWR | O_NOFOLLOW | O_CLOEXEC));
+  if (!lock.is_open() || ::flock(lock.get(), LOCK_EX) != 0) {
+    warn(cannot("lock", path).message + "; let this user write to it, or --exec may overlap with that of another file");
+  }
+  return lock;
 }
 
 }  // namespace quorumor::render

@@ -1,8 +1,9 @@
-// The rendered file, and three hidden files in its directory:
+// The rendered file, and the hidden files in its directory:
 //
 //   .NAME.lock     keeps a second `render` away
 //   .NAME.new      the next content, while it is tested; a rename then puts it in place
 //   .NAME.pending  exists from before that rename until --exec has succeeded, so that a restart runs the command again
+//   .quorumor-exec is locked while --exec runs, so that the files of one directory never reload their reader at once
 #pragma once
 
 #include "base/failure.h"
@@ -31,6 +32,8 @@ class OutputFile {
   bool is_pending() const { return may_exist(beside(path_, "pending")); }
   Fallible<void> set_pending() const;
   Fallible<void> clear_pending() const;
+  // Waits for the lock of --exec, and holds it until the result is closed. Only warns if it cannot be used.
+  Descriptor await_turn() const;
 
  private:
   OutputFile(std::filesystem::path path, FileLock lock) : path_(std::move(path)), lock_(std::move(lock)) {}

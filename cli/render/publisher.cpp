@@ -25,6 +25,12 @@ struct Publisher::Search {
   }
 };
 
+Fallible<void> check_minimum(std::size_t members, std::size_t min) {
+  if (members >= min) return success();
+  return fail("--min is " + std::to_string(min) + ", but the result would list " + std::to_string(members) +
+              (members == 1 ? " member" : " members"));
+}
+
 Fallible<std::string> Publisher::test(const Entries& members) const {
   const std::string candidate = content(members);
   if (form_.format() == Format::json && parse_or_null(candidate).is_null()) {
@@ -76,6 +82,9 @@ Fallible<Published> Publisher::replace(const Entries& members) {
     BOOST_OUTCOME_TRYV(admit(changed, search));
   }
   if (search.has_failed()) return fail(search.first_reason);
+  if (const auto enough = check_minimum(search.accepted.size(), members_min_); !enough) {
+    return fail(enough.error().message + ", because " + search.first_reason);
+  }
   const std::string tested = content(search.accepted);
   search.result.members = search.accepted.size();
   search.result.has_changed = !file_.holds(tested);
@@ -96,6 +105,7 @@ void Publisher::remember(const Entries& members) {
 }
 
 Fallible<Published> Publisher::publish(const Entries& members) {
+  BOOST_OUTCOME_TRYV(check_minimum(members.size(), members_min_));
   if (file_.holds(content(members))) {
     remember(members);
     return Published{false, members.size(), {}};
@@ -107,6 +117,7 @@ Fallible<Published> Publisher::publish(const Entries& members) {
 
 Fallible<void> Publisher::finish() const {
   if (commands_.exec.empty() || !file_.is_pending()) return success();
+  const Descriptor turn = file_.await_turn();
   const Fallible<void> done = run_shell(commands_.exec, file_.path());
   if (!done) return fail("--exec failed with " + done.error().message);
   return file_.clear_pending();

@@ -29,14 +29,21 @@ struct Published {
   std::vector<std::pair<std::string, std::string>> rejected;  // member and reason
 };
 
+// Fails if `members` is less than the value of --min.
+Fallible<void> check_minimum(std::size_t members, std::size_t min);
+
 class Publisher {
  public:
   // Each one costs several runs of the test.
   static constexpr std::size_t kRejectedMax = 32;
 
   // Requires: `form` outlives this object.
-  Publisher(const Template& form, Values options, OutputFile file, Commands commands)
-      : form_(form), options_(std::move(options)), file_(std::move(file)), commands_(std::move(commands)) {}
+  Publisher(const Template& form, Values options, OutputFile file, Commands commands, std::size_t members_min)
+      : form_(form),
+        options_(std::move(options)),
+        file_(std::move(file)),
+        commands_(std::move(commands)),
+        members_min_(members_min) {}
 
   const OutputFile& file() const noexcept { return file_; }
   std::string content(const Entries& members) const { return form_.expand(options_, members); }
@@ -57,6 +64,7 @@ class Publisher {
   Values options_;
   OutputFile file_;
   Commands commands_;
+  std::size_t members_min_;
   std::set<std::pair<std::string, Values>> good_;  // the file's entries; empty before the first `publish`
 };
 

@@ -23,7 +23,7 @@ struct Flags {
   std::vector<std::string> tags, healthy;
   Commands commands;
   Pacing pacing;
-  unsigned port = 0;
+  unsigned port = 0, min = 0;
   bool all = false, once = false, show = false;
 };
 
@@ -41,31 +41,43 @@ Fallible<std::string> read_source(const std::string& source) {
   return std::string(as_text(*bytes));
 }
 
-Fallible<MemberFilter> filter_of(const Flags& o) {
-  MemberFilter out;
-  if (!o.zone.empty()) out.zone = o.zone;
-  if (!o.role.empty()) out.role = o.role;
+Fallible<void> add_terms(const Flags& o, Selection& out) {
+  const auto add = [&out](const char* option, const std::string& value, const std::string& key = {}) -> MemberFilter& {
+    return (out.terms[{option, key}] = {value, {}}).filter;
+  };
+  if (!o.zone.empty()) add("--zone", o.zone).zone = o.zone;
+  if (!o.role.empty()) add("--role", o.role).role = o.role;
   if (!o.name.empty()) {
-    BOOST_OUTCOME_TRY(out.name, parse_regex(o.name, "--name"));
+    BOOST_OUTCOME_TRY(add("--name", o.name).name, parse_regex(o.name, "--name"));
   }
   for (const std::string& check : o.healthy) {
-    if (!is_check_name(out.healthy.emplace_back(word_from(check)))) {
-      return misuse("--healthy '" + check + "': the name of a check has " + kCheckNameRule);
-    }
+    const std::string name = word_from(check);
+    if (!is_check_name(name)) return misuse("--healthy '" + check + "': the name of a check has " + kCheckNameRule);
+    add("--healthy", check, name).healthy = {name};
   }
   for (const std::string& tag : o.tags) {
     const std::size_t equals = tag.find('=');
     if (equals == std::string::npos || equals == 0) {
       return misuse("--tag '" + tag + "' must have the form KEY=VALUE, such as role=web");
     }
-    BOOST_OUTCOME_TRY(out.tags[tag.substr(0, equals)], parse_regex(tag.substr(equals + 1), "--tag"));
+    const std::string key = tag.substr(0, equals);
+    BOOST_OUTCOME_TRY(add("--tag", tag, key).tags[key], parse_regex(tag.substr(equals + 1), "--tag"));
   }
-  return out;
+  return success();
 }
 
-Fallible<Selection> selection_of(const Flags& o, const Template& form) {
+Fallible<Template> load_template(const Flags& o) {
+  BOOST_OUTCOME_TRY(const std::string source, read_source(o.source));
+  BOOST_OUTCOME_TRY(Template form, Template::parse(source, o.source));
+  if (o.port == 0 && (form.names().contains("port") || form.names().contains("target"))) {
+    return misuse("the template " + o.source + " needs the port of the members' service; give --port");
+  }
+  return form;
+}
+
+Fallible<Selection> selection_of(const Flags& o) {
   Selection out;
-  BOOST_OUTCOME_TRY(out.filter, filter_of(o));
+  BOOST_OUTCOME_TRYV(add_terms(o, out));
   out.all = o.all;
   if (!o.trusted.empty()) {
     BOOST_OUTCOME_TRY(out.trusted.emplace().name, parse_regex(o.trusted, "--trust-address"));
@@ -76,11 +88,7 @@ Fallible<Selection> selection_of(const Flags& o, const Template& form) {
     return misuse("--service '" + o.service + "' is not one word; use letters, digits, '.', '_' and '-'");
   }
   out.options = {{"service", o.service}, {"domain", domain}};
-  if (o.port != 0) {
-    out.options["port"] = std::to_string(o.port);
-  } else if (form.names().contains("port") || form.names().contains("target")) {
-    return misuse("the template " + o.source + " needs the port of the members' service; give --port");
-  }
+  if (o.port != 0) out.options["port"] = std::to_string(o.port);
   return out;
 }
 
@@ -96,15 +104,19 @@ Wanted wanted_by(const Flags& o, const Template& form) {
 
 Fallible<int> run(const Flags& o) {
   obey_signals_as_init();
-  BOOST_OUTCOME_TRY(const std::string source, read_source(o.source));
-  if (o.show) return print_all(source);
-  BOOST_OUTCOME_TRY(const Template form, Template::parse(source, o.source));
-  BOOST_OUTCOME_TRY(const Selection selection, selection_of(o, form));
+  if (o.show) {
+    BOOST_OUTCOME_TRY(const std::string source, read_source(o.source));
+    return print_all(source);
+  }
+  if (!o.out.empty() && !o.once) Follower::hold_hangups();
+  BOOST_OUTCOME_TRY(Template form, load_template(o));
+  BOOST_OUTCOME_TRY(const Selection selection, selection_of(o));
   if (o.dir.empty()) return misuse("--dir is required; give the node's directory, or the agent's read_only_dir");
   AgentReader reader(o.dir, wanted_by(o, form));
   const Lister lister(form, selection);
   if (o.out.empty()) {
     BOOST_OUTCOME_TRY(const Listing listing, list_once(reader, lister));
+    BOOST_OUTCOME_TRYV(check_minimum(listing.entries.size(), o.min));
     return print_all(form.expand(selection.options, entries_of(listing)));
   }
   std::error_code ignored;
@@ -113,9 +125,14 @@ Fallible<int> run(const Flags& o) {
   }
   BOOST_OUTCOME_TRY(OutputFile file, OutputFile::open(o.out));
   if (may_exist(file.path())) reader.protect_old_file();
-  Publisher publisher(form, selection.options, std::move(file), o.commands);
+  Publisher publisher(form, selection.options, std::move(file), o.commands, o.min);
   Follower follower(reader, lister, publisher, o.pacing);
-  if (!o.once) follower.run();
+  const auto reread = [&]() -> Fallible<void> {
+    BOOST_OUTCOME_TRY(form, load_template(o));
+    reader.set_wanted(wanted_by(o, form));
+    return success();
+  };
+  if (!o.once) follower.run(reread);
   BOOST_OUTCOME_TRYV(follower.run_once());
   return 0;
 }
@@ -154,12 +171,15 @@ void add_render_command(CLI::App& app, Chosen& chosen) {
       ->needs(out);
   c->add_flag("--once", o->once, "Update the file once and exit; exit 1 if that fails");
   render::add_selection(c, *o);
+  c->add_option("--min", o->min, "Keep the last good file while fewer members than this would be listed (0)")
+      ->check(CLI::Range(0U, 1'000'000U));
   add_duration(c, "--quiet-time", o->pacing.quiet, "Write when the result has not changed for this long (1s)", 0s, 1h);
   add_duration(c, "--delay-max", o->pacing.delay_max, "Write after this long, even if changes continue (5s)", 0s, 1h);
   c->add_flag("--show-template", o->show, "Print the template itself, to adapt it")->excludes(out);
   c->footer(
       "Example: quorumor render nginx --healthy web --port 8080 --out web.conf --exec 'nginx -s reload' --dir n1\n"
-      "The file stays as it is while the agent is away, starting or leaving. See docs/reference/templates.md.");
+      "The file stays as it is while the agent is away, starting or leaving. SIGHUP reads the template again.\n"
+      "Processes that write to one directory run --exec one at a time. See docs/reference/templates.md.");
   run_with(c, o, chosen, render::run);
 }
 

@@ -6,6 +6,7 @@
 import http.server
 import json
 import os
+import signal
 import socketserver
 import struct
 import subprocess
@@ -105,6 +106,59 @@ class Render(RenderTest):
             self.assertEqual(self.printed(NAMES, *words), "a ", words)
         passing = "{{#members}}{{#checks.web}}{{name}}{{/checks.web}}{{^last}},{{/last}}{{/members}}"
         self.assertEqual(self.printed(passing), "a,,")
+
+    def test_an_empty_selection_is_explained(self):
+        self.agent.members = [member("web-1", 1, checks={"web": "failing"}, tags={"app": "shop"}, roles=["edge"]),
+                              member("web-2", 2, zone="east"), member("db", 3, usable=False)]
+        for words, said in [
+                (["--healthy", "wbe"], "--healthy 'wbe' matches no member (they have: web=failing)"),
+                (["--name", "web-*"], "web-1, web-2, db); this is a regular expression"),
+                (["--tag", "ap=shop"], "app=shop"), (["--role", "egde", "--zone", "east"], "they have: edge"),
+                (["--zone", "west"], "they have: east"), (["--role", "edge", "--zone", "east"], "matches all of them"),
+                (["--name", "db"], "not usable")]:
+            done = self.call(NAMES, *words)
+            self.assertEqual((done.returncode, said in done.stderr, done.stderr.count("\n")), (0, True, 1), done.stderr)
+        self.assertEqual(self.call(NAMES, "--zone", "east").stderr, "")
+
+    def test_min_keeps_the_last_good_file(self):
+        self.assertEqual(self.call(NAMES, "--min", "3").returncode, 1)
+        self.agent.members = everyone = self.agent.members + [member("c", 3)]
+        self.write("out", "old")
+        done = self.call(NAMES, "--out", "out", "--once", "--min", "3", "--test", '! grep c "$QUORUMOR_FILE"')
+        self.assertEqual((done.returncode, self.read("out"), "--min is 3" in done.stderr), (1, "old", True))
+        os.unlink(self.place.path("out"))
+        self.follow_names("--min", "2")
+        for outage in (1, 2):
+            self.agent.members = everyone
+            self.wait_for("a b c ")
+            self.agent.members = everyone[:2]
+            self.wait_for("a b ")
+            self.agent.members = [member("a", 1, state="left")]
+            wait(lambda: self.read("out.log").count("--min is 2") == outage, 20)
+            self.agent.wait_for_looks()
+            self.assertEqual((self.read("out"), self.read("out.log").count("no member is selected")), ("a b ", outage))
+
+    def test_sighup_rereads_the_template_and_keeps_a_good_one(self):
+        self.agent.state = [{"id": m["id"], "key": "w", "value": "1", "value_encoding": "text"}
+                            for m in self.agent.members]
+        render = self.follow_names()
+        self.wait_for("a b ")
+        self.write("template", "{{#members}}{{target}}{{/members}}")
+        render.send_signal(signal.SIGHUP)
+        wait(lambda: "the template stays as it was" in self.read("out.log"), 20)
+        self.agent.members = self.agent.members[:1]
+        self.wait_for("a ")
+        self.write("template", "{{#members}}{{address}}={{state.w}}{{/members}}")
+        render.send_signal(signal.SIGHUP)
+        self.wait_for("192.0.2.1=1")
+
+    def test_the_commands_of_one_directory_never_overlap(self):
+        command = "echo begin >> runs; sleep 600 & echo $! >> daemons; sleep 0.5; echo end >> runs"
+        self.addCleanup(lambda: [os.kill(int(pid), signal.SIGKILL) for pid in self.read("daemons").split()])
+        for name in ("web", "api", "shop"):
+            self.follow("hosts", "mock", name, "--quiet-time", "0", "--exec", command)
+        wait(lambda: self.read("runs").count("end") == 3, 30)
+        self.assertEqual(self.read("runs"), "begin\nend\n" * 3)
 
     def test_last_is_the_last_member_that_is_printed(self):
         self.agent.members = [member(name, i, roles=roles) for i, (name, roles) in
