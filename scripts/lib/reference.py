@@ -308,7 +308,7 @@ SUBJECTS = {
     "Gossip and peer selection": [5, 53, 54, 57, 64, 66, 71, 72, 74, 116, 127],
     "Rate limits": [26, 37, 55],
     "Networks and sites": [30, 81, 110, 117, 118, 119, 129],
-    "Events, handlers and application data": [16, 39, 47, 48, 49, 56, 62, 90, 91, 93, 100, 141, 142, 152],
+    "Events, handlers and application data": [16, 39, 47, 48, 49, 56, 62, 90, 91, 93, 100, 141, 142, 152, 160],
     "Agreed views and the lease": [130, 140, 145],
     "Formats, storage and versions": [2, 6, 7, 32, 52, 101, 103, 104],
     "Structure of the code": [4, 33, 34, 35, 108, 109, 112, 151],

@@ -170,7 +170,8 @@ class Fleet:
 
         web.run("systemctl restart quorumor")
         backend.run("systemctl stop quorumor")
-        prints(web, "curl -si localhost:8000", "502 Bad Gateway")
+        prints(web, "journalctl -u backends", "--min is 1")
+        prints(web, "curl -fs localhost:8000", "^served$")
         until(web, "! getent hosts k3.cluster.internal")
         web.shut_down()
         backend.run("systemctl start quorumor")
