@@ -93,6 +93,16 @@ class Children(RenderTest):
         self.start_handler(". ./family; wait", "5s")
         self.expect_end("agent", "killed after its time limit of 5s")
 
+    def test_a_process_gets_one_sigterm_before_sigkill(self):
+        """On a busy machine a run may be killed before it notes the signal, so this waits for two that do."""
+        self.write("job", "trap 'echo $$ >> signals' TERM; while :; do sleep 0.05; done")
+        self.start_agent("[[health_check]]\nname = 'c'\nshell = 'setsid sh job; true'\ntimeout = '1s'\n"
+                         "interval = '100ms'\n")
+        wait(lambda: len(self.read("signals").split()) >= 2, SECONDS)
+        first, second = self.read("signals").split()[:2]
+        self.assertNotEqual(first, second)
+        self.assertFalse(is_running(first))
+
     def test_a_handler_ends_with_the_agent(self):
         agent = self.start_handler(". ./family; wait")
         self.family()
