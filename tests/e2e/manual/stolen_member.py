@@ -159,7 +159,8 @@ class Fleet:
         wait(lambda: self.balancer.succeeds(f"quorumor state get k1 file/app.conf {NODE}"), PATIENCE)
         self.attack(8)
         wait(lambda: {"deploy", "file"} <= self.harms(), PATIENCE)
-        self.start_job(self.runner, lambda command: command.replace("--role voter", ""))
+        for node in (NODE, "--dir runner-2"):
+            self.start_job(self.runner, lambda command: command.replace(f"--role voter {NODE}", node))
         for machine in (*self.durable, self.backend, self.balancer):  # each returns as the youngest member
             machine.run("kill $AGENT; wait $AGENT")
             wait(lambda: not self.is_in_view(machine), PATIENCE)
