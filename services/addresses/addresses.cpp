@@ -1,6 +1,7 @@
 #include "services/addresses/addresses.h"
 
 #include "membership/detect/probes.h"
+#include "membership/parts/paths.h"
 #include "membership/spread/zones.h"
 #include "services/operations/route_of.h"
 
@@ -12,7 +13,7 @@ namespace {
 
 constexpr std::string_view kAddressesMagic = "QADDR1", kAddressesDomain = "quorumor addresses";
 constexpr Rate kAddressPings{100, 1s, 128}, kAddressDials{5, 1s, 8};
-constexpr std::uint8_t kAddressTriesAwaited = 2;
+constexpr std::uint8_t kAddressTriesAwaited = 2, kAddressTriesToDrop = 5;
 constexpr std::uint8_t kAddressTriesMax = 8;  // the pause stops doubling, at 128 probe timeouts
 
 const ServiceInterface& addresses_interface() {
@@ -48,28 +49,30 @@ std::optional<Endpoint> Addresses::answered_at(const Member& member) const {
   return at.is_ip() && (!member.body || claims(member, at)) ? std::optional(at) : std::nullopt;
 }
 
-// A loopback or link-local address is of use only if there is no other.
-Endpoints Addresses::better_addresses(const Member& member) const {
+// Those that would be better than the known one, and that one if its answer is old. A loopback or link-local address is
+// of use only if there is no other.
+Endpoints Addresses::open_addresses(const Member& member) const {
   Endpoints out;
   const Endpoints claimed = endpoints_of(s_, member);
   for (const bool is_local : {false, true}) {
     for (const Endpoint& address : claimed) {
       if (is_local != (address.is_loopback() || address.is_link_local())) continue;
-      if (address == known_[member].at) return out;
-      out.push_back(address);
+      const bool is_known = address == known_[member].at;
+      if (!is_known || s_.now >= known_[member].fresh_until) out.push_back(address);
+      if (is_known) return out;
     }
   }
   return out;
 }
 
 void Addresses::note_answer(const Member& member, const Endpoint& at) {
-  known_.own(member) = {.at = at};
-  if (keeps_file_) file_.mark_changed();
+  if (keeps_file_ && known_[member].at != at) file_.mark_changed();
+  known_.own(member) = {.at = at, .fresh_until = s_.now + kFresh};
 }
 
 void Addresses::on_frame(Member& sender, const std::optional<Endpoint>& /*from*/, const Message& message) {
   if (message.kind != MessageKind::ack) return;
-  for (const Endpoint& address : better_addresses(sender)) {
+  for (const Endpoint& address : open_addresses(sender)) {
     if (s_.services.probes().proves(sender, address, message.sequence)) return note_answer(sender, address);
   }
 }
@@ -77,19 +80,22 @@ void Addresses::on_frame(Member& sender, const std::optional<Endpoint>& /*from*/
 void Addresses::on_effect(const Effect& effect) {
   const auto* const answered = std::get_if<DialAnswered>(&effect);
   const Member* const member = answered != nullptr ? s_.table.find(answered->member) : nullptr;
-  if (member != nullptr && std::ranges::count(better_addresses(*member), answered->at) != 0)
+  if (member != nullptr && std::ranges::count(open_addresses(*member), answered->at) != 0)
     note_answer(*member, answered->at);
 }
 
 void Addresses::on_restart(const Member& member) {
-  if (known_[member].tries > 0) known_.own(member) = {.at = known_[member].at};
+  if (known_[member].tries > 0)
+    known_.own(member) = {.at = known_[member].at, .fresh_until = known_[member].fresh_until};
 }
 
-// The second try also dials, because UDP may be blocked. A try that a rate limit cuts short is repeated.
+// The second try also dials, because UDP may be blocked. Without UDP, a try waits until the rate limit allows its
+// dials.
 void Addresses::try_addresses(Member& member, const Endpoints& addresses) {
   const auto count = static_cast<std::uint32_t>(addresses.size());
-  const bool dials = known_[member].tries > 0 && s_.config.stream_probe;
-  if (!s_.out.room() || (dials && !dials_.allows(s_.now, kAddressDials, count))) return;
+  const bool dials = known_[member].tries > 0 && s_.config.stream_probe && !reach_of(member).is_hidden;
+  const bool needs_dials = dials && (s_.reach.lacks_udp || reach_of(member).lacks_udp);
+  if (!s_.out.room() || (needs_dials && !dials_.allows(s_.now, kAddressDials, count))) return;
   if (!pings_.take(s_.now, kAddressPings, count)) return;
   const Duration timeout = s_.services.get<Zones>().probe_timeout(member);
   for (const Endpoint& address : addresses) {
@@ -98,6 +104,11 @@ void Addresses::try_addresses(Member& member, const Endpoints& addresses) {
   }
   Known& known = known_.own(member);
   known.due = s_.now + timeout * (1 << known.tries);
+  const bool is_heard_elsewhere = s_.contacts[member].last_heard + 8 * timeout > s_.now;
+  if (known.tries >= kAddressTriesToDrop && is_heard_elsewhere && std::ranges::count(addresses, known.at) != 0) {
+    known = {};
+    return file_.mark_changed();
+  }
   if (known.tries + 1 < kAddressTriesMax) ++known.tries;
 }
 
@@ -107,14 +118,15 @@ api::AnsweredAddresses Addresses::ask() {
   for (Member* const member : s_.table.all()) {
     if (member == s_.self || member->state == MemberState::unknown) continue;
     const bool may_answer = s_.joined && member->is_live() && !member->is_failed();
-    const Endpoints better = may_answer ? better_addresses(*member) : Endpoints();
-    if (!better.empty() && s_.now >= known_[*member].due) try_addresses(*member, better);
+    const Endpoints open = may_answer ? open_addresses(*member) : Endpoints();
+    if (!open.empty() && s_.now >= known_[*member].due) try_addresses(*member, open);
     const Known& known = known_[*member];
     const bool is_awaited =
         known.tries < kAddressTriesAwaited || (known.tries == kAddressTriesAwaited && s_.now < known.due);
     const auto at = answered_at(*member);
     out.push_back({to_hex(member->id()), std::string(member->credential->credential.name),
-                   at ? std::optional(at->to_string()) : std::nullopt, !better.empty() && is_awaited});
+                   at ? std::optional(at->to_string()) : std::nullopt,
+                   !open.empty() && open.front() != at && is_awaited});
   }
   return out;
 }

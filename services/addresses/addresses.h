@@ -4,10 +4,11 @@
 //  * An answer is an ack that repeats the sequence of a ping to that address (return_path.h), or a TLS session that
 //    this node has dialled. The source of a datagram or of an inbound connection shows nothing: a router may share it.
 //  * Of several, the first in the member's claim counts. An address counts no longer once the member stops claiming it.
+//  * An answer is asked for again after kFresh. The address is dropped if that fails while the member is still heard.
 //  * This service sends only when `ask` is called, and then with back-off and within two rate limits.
 //  * After the first `ask`, the node keeps the addresses in a file. So a failed member keeps its own across a restart.
 //
-// An attacker can still: name any address whose traffic it can read.
+// An attacker can still: name any address at which it gets the traffic of its gossip port, such as that of its router.
 //
 // "QADDR1" | cluster id 32 | count u32 | (member id 16 | endpoint as in a body) ... | checksum
 #pragma once
@@ -35,6 +36,7 @@ using AnsweredAddresses = vector<AnsweredAddress>;
 class Addresses final : public Service {
  public:
   using Stored = std::vector<std::pair<NodeId, Endpoint>>;
+  static constexpr Duration kFresh = 2min;
   static constexpr std::size_t kStoredMax = 65'536;
   static constexpr std::size_t kBytesMax = kContainerOverhead + 32 + 4 + kStoredMax * (16 + 19);
   static const ServiceDeclaration kDeclaration;
@@ -58,11 +60,12 @@ class Addresses final : public Service {
  private:
   struct Known {
     Endpoint at{};
+    Instant fresh_until{};
     std::uint8_t tries = 0;  // since the last answer
     Instant due{};           // of the next try
   };
 
-  Endpoints better_addresses(const Member& member) const;
+  Endpoints open_addresses(const Member& member) const;
   void note_answer(const Member& member, const Endpoint& at);
   void try_addresses(Member& member, const Endpoints& addresses);
 

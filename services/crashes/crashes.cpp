@@ -321,7 +321,10 @@ void Crashes::on_probed(const ProbeResult& result) {
   is_silent ? conclude(*member) : on_answer(*member);
 }
 
+// The refusal was a firewall's if this process returns.
 void Crashes::conclude(Member& member) {
+  const Inquiry* const inquiry = inquiry_about(member.id());
+  if (inquiry != nullptr && inquiry->refusing != nullptr) distrust(member, inquiry->refusing);
   end_inquiry(member.id());
   ++counters_["early_failures"];
   own_process(member).has_crashed = true;

@@ -27,6 +27,7 @@ void ViewPlanner::on_view() {
   ready_.reset();
   outcomes_.clear();
   arrivals_ = 0;
+  is_paused_ = false;
   is_stale_ = true;
 }
 
@@ -105,7 +106,8 @@ void ViewPlanner::plan() {
   // When all members leave, the view stays as it is, and they find it on their disks.
   if (found.is_emptied) wanted_.removed.clear();
   due_.reset();
-  if (!drop_paused() && !is_empty(wanted_)) return;
+  is_paused_ = !drop_paused() && !is_empty(wanted_);
+  if (is_paused_) return;
   const Duration period = s_.config.probe_interval;
   const std::size_t arrivals = found.candidates + wanted_.added.size();
   if (arrivals > std::exchange(arrivals_, arrivals)) arrived_at_ = s_.now;
@@ -182,7 +184,7 @@ std::optional<Instant> ViewPlanner::advance() {
 std::optional<ViewChange> ViewPlanner::propose(unsigned refused) {
   plan();
   ready_.reset();
-  if (is_empty(wanted_) || s_.now < held_until_) return std::nullopt;
+  if (is_empty(wanted_) || is_paused_ || s_.now < held_until_) return std::nullopt;
   find_ready();
   if (!ready_ || refused < 2) return ready_;
   // Each item stays with a chance that halves from proposal to proposal, down to about one item, and then starts over.

@@ -9,8 +9,8 @@
 //    out first the new voters that are silent, and then the voters that want to go.
 //  * One item that other voters refuse must not block the rest. So after two refused proposals a proposer picks a
 //    random part of its items.
-//  * An item that was refused twice gets a pause, which doubles with each refusal. Meanwhile this voter starts no round
-//    for it, and proposes it only if it has nothing else.
+//  * An item that was refused twice gets a pause, which doubles with each refusal. Meanwhile this voter does not
+//  propose it.
 #pragma once
 
 #include "services/views/able_voters.h"
@@ -38,6 +38,7 @@ class ViewPlanner {
   std::optional<Instant> advance();
 
   bool is_due() const noexcept { return ready_ && due_ && s_.now >= std::max(*due_, held_until_); }
+  bool is_paused() const noexcept { return is_paused_; }  // all that is wanted
   const ViewChange& wanted() const noexcept { return wanted_; }
   // `refused`: how many proposals for this view have failed. Empty if there is nothing to change.
   std::optional<ViewChange> propose(unsigned refused);
@@ -73,7 +74,7 @@ class ViewPlanner {
   std::optional<Instant> asked_since_;  // for a quorum of the voters that `wanted_` leads to
   std::map<Digest, ViewPtr> outcomes_;  // of the last few changes, because they take long to compute
   std::map<NodeId, Refused> refused_;   // wanted items; a new seed has the id zero
-  bool is_stale_ = true;
+  bool is_stale_ = true, is_paused_ = false;
   Instant plan_at_, held_until_;
   std::optional<Instant> due_, removals_since_, additions_since_;
   std::size_t arrivals_ = 0;  // candidates and additions, at the last plan

@@ -71,6 +71,7 @@ class ViewVoting final : private agreement::Host {
   agreement::Voter proposer(agreement::Round round) const override;
   bool is_failed(agreement::Voter voter) const override;
   bool has_change() const override;
+  bool has_paused_change() const override { return in_touch_ && p_.planner.is_paused(); }
   std::optional<Digest> candidate() override;
   agreement::Judgement judge(const Digest& value) override { return judgement_of(value); }
 

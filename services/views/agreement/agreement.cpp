@@ -215,7 +215,8 @@ bool Agreement::is_acceptable(const Proposal& proposal, Host& host) const {
 }
 
 bool Agreement::is_active(const Host& host) const {
-  return state_.valid || count_reached(Phase::kPrevote) > settings_.liars || host.has_change();
+  const std::uint32_t prevoted = count_reached(Phase::kPrevote);
+  return state_.valid || prevoted > settings_.liars || host.has_change() || (prevoted > 0 && host.has_paused_change());
 }
 
 void Agreement::start_timers(Instant now) {

@@ -27,7 +27,8 @@
 //  * A voter is idle (no timer, no new vote) unless its caller has a change, it has a valid value, or more than f
 //    voters have voted in its round. If a change is withdrawn, the voters become idle again in the next round.
 //
-// Liars can still waste the rounds in which they propose, and can keep a voter that has voted repeating its votes.
+// Liars can still waste the rounds in which they propose, lengthen T by late votes, and keep a voter that has voted
+// repeating its votes.
 //
 // Use: pass messages to on_*, then call advance(). Also call advance() after construction, at next_timeout(), and
 // when an answer of the Host may have changed. on_vote and advance take O(voters).
@@ -111,6 +112,8 @@ class Host {
   // Only a hint that saves a timeout. It must not stay true for voters that are reachable.
   virtual bool is_failed(Voter voter) const = 0;
   virtual bool has_change() const = 0;
+  // Such a voter starts no round, but follows any other voter into one.
+  virtual bool has_paused_change() const { return false; }
   // The value that this voter would propose now, if any. Asked until it gives one, once it is this voter's turn.
   virtual std::optional<Digest> candidate() = 0;
   virtual Judgement judge(const Digest& value) = 0;

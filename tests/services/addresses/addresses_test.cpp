@@ -106,6 +106,22 @@ TEST_CASE("addresses: a failed member keeps its own across a restart of the read
   CHECK(lab.ask().at("subject") == "none");
 }
 
+TEST_CASE("addresses: one that a running member has given up is dropped") {
+  AddressLab lab;
+  const Endpoint own = lab.world.endpoint(AddressLab::kSubject);
+  lab.claimed = {own};
+  lab.start();
+  REQUIRE(lab.ask().at("subject") == own.to_string());
+  bool has_moved = true;
+  SUBCASE("it has moved") { lab.world.roam(AddressLab::kSubject, std::nullopt, 1); }
+  SUBCASE("it has stayed") { has_moved = false; }
+  for (int looks = 0; looks < 300; ++looks) {
+    lab.ask();
+    lab.world.run_for(1s);
+  }
+  CHECK((lab.ask().at("subject") != own.to_string()) == has_moved);
+}
+
 TEST_CASE("addresses: the file refuses another cluster, and any changed byte") {
   const Addresses::Stored stored{{NodeId{}, Endpoint::v4(192, 0, 2, 1, 7947)}};
   ByteVector file = Addresses::encode({}, stored);

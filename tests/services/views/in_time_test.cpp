@@ -8,7 +8,7 @@ using namespace quorumor::test;
 namespace {
 
 struct BlipLab : ViewsLab {
-  BlipLab() : ViewsLab(5, Named{3, true}) {
+  explicit BlipLab(std::size_t members = 5, std::size_t voters = 3) : ViewsLab(members, Named{voters, true}) {
     for (const Index i : running()) kViewSettings[0].write(parts(i).config, Duration{20min}.count());
     world.run_for(10s);
   }
@@ -38,6 +38,21 @@ TEST_CASE("in time: a voter that has forgotten a quarantine pauses, and does not
   CHECK(lab.round() - before <= 5 * 4);
   lab.world.crash(0, sim::Ending::process);
   CHECK(lab.within(2s, [&] { return !lab.has(2, 0); }));
+}
+
+TEST_CASE("in time: two voters whose changes are refused do not keep each other busy") {
+  BlipLab lab(7, 5);
+  lab.blip({5, 6});
+  for (const BlipLab::Index voter : {1U, 3U}) {
+    kViewSettings[0].write(lab.parts(voter).config, Duration{1s}.count());
+    lab.world.run_for(3min);
+  }
+  const agreement::Round before = lab.round();
+  REQUIRE(before > 5);
+  lab.world.run_for(5min);
+  CHECK(lab.round() - before <= 2 * 5 * 6);
+  lab.world.crash(0, sim::Ending::process);
+  CHECK(lab.within(3s, [&] { return !lab.has(2, 0); }));
 }
 
 TEST_CASE("in time: quarantine ends if a role would have no leader otherwise") {
