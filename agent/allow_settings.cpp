@@ -25,7 +25,8 @@ std::optional<std::string> read_allow_entry(const TomlEntry& entry, AllowTable& 
     table.text.signers = *read;
     return std::nullopt;
   }
-  if (entry.key != "on" && entry.key != "from") return "unknown key; a rule takes on, from and signers";
+  if (entry.key != "on" && entry.key != "from")
+    return "unknown key; a rule takes on, from and signers, and other settings go above it";
   if (!value.is_list()) return "takes a text in quotes, or an array of texts";
   table.has_from = table.has_from || entry.key == "from";
   (entry.key == "on" ? table.text.on : table.text.from) = value.list();

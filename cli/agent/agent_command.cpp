@@ -186,8 +186,8 @@ void add_agent_command(CLI::App& app, Chosen& chosen, const std::string& release
       "Each setting can also be a variable, such as QUORUMOR_JOIN. Flags override variables, and those the file.\n"
       "Exit codes: 0 left, 1 failed, 2 wrong command or configuration, 3 revoked by the authority, 4 its identity is "
       "used elsewhere.\n"
-      "Signals: SIGTERM, SIGINT and SIGQUIT leave first; SIGHUP reloads log_level, tags, handlers, health checks "
-      "and new join addresses.");
+      "Signals: SIGTERM, SIGINT and SIGQUIT leave first; SIGHUP reloads log_level, tags, rules, handlers, health "
+      "checks and new join addresses.");
   c->callback([o, &chosen, release] { chosen = [o, release] { return run(*o, release); }; });
 }
 

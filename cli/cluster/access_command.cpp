@@ -34,8 +34,7 @@ std::string access_text(const api::GetAccess::Result& access) {
     return Row{one.on, one.handler.value_or("-"), ability_word(one), one.reason};
   };
   out += render_table({"ON", "HANDLER", "ALLOWED", "BY"}, api::list_of(access.abilities, row));
-  out += access.leads.empty() ? "It cannot lead, because the cluster has no agreed views.\n"
-                              : printable("It can lead: " + comma_list(access.leads)) + ".\n";
+  out += access.leads.empty() ? "It cannot lead.\n" : printable("It can lead: " + comma_list(access.leads)) + ".\n";
   for (const api::InvitationLine& open : access.invitations) {
     out += printable("The invitation " + open.id + " for " + open.pattern + " is open until " + open.expires) + ".\n";
   }

@@ -28,6 +28,7 @@ void add_handler_abilities(const HandlerTrigger& trigger, const EventGate& gate,
   for (const AllowTarget& target : targets) {
     api::Ability ability = ability_for(gate.access.rules(), target, member);
     ability.handler = trigger.handler;
+    if (trigger.word == "quorum") ability.on.replace(0, ability.on.find(':'), "quorum");
     if (trigger.word == "quorum" || !is_open_to_one(gate.rules, target)) {
       const bool is_refused = target.kind != AllowKind::user ||
                               (!target.is_prefix && gate.rules.rule_of(target.name) == EventRules::Rule::refused);
@@ -110,6 +111,7 @@ Fallible<api::GetAccess::Result> api::GetAccess::serve(const NodeContext& c) con
   Result out;
   Principal member{.name = kAnyOtherName};
   std::optional<NodeId> id;
+  bool is_evicted = false;
   if (name) {
     BOOST_OUTCOME_TRY(const auto found, c.find_member(*name));
     id = found.id;
@@ -117,6 +119,8 @@ Fallible<api::GetAccess::Result> api::GetAccess::serve(const NodeContext& c) con
     out.member = found.name;
     out.roles = member.roles;
     out.zone = member.zone;
+    c.core.for_each_member(
+        [&](const MemberView& m) { is_evicted |= m.id == found.id && m.state == MemberState::evicted; });
   }
   if (const auto& triggers = c.admin.program().triggers) {
     for (const HandlerTrigger& trigger : triggers()) add_handler_abilities(trigger, gate, member, out.abilities);
@@ -127,6 +131,10 @@ Fallible<api::GetAccess::Result> api::GetAccess::serve(const NodeContext& c) con
     out.leads.emplace_back("the cluster");
     for (const std::string& role : member.roles) out.leads.push_back("the role " + role);
     if (!member.zone.empty()) out.leads.push_back("the zone " + member.zone);
+  }
+  if (is_evicted) {
+    for (api::Ability& ability : out.abilities) ability = {ability.handler, ability.on, 0, false, "its eviction"};
+    out.leads.clear();
   }
   for (const auto& open : c.services().get<Admissions>().open_invitations()) {
     if (id && std::ranges::count(open.members, *id) == 0) continue;

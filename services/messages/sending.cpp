@@ -192,7 +192,7 @@ void Messages::report(const Caller& caller, Ending result) {
   if (result == Ending::delivered) return s_.out.push(OperationNews{caller.ticket, NoResult{}});
   ++counters_["direct_messages_failed"];
   std::string why = " has stopped or restarted before it acknowledged the message, and may or may not have got it";
-  if (result == Ending::refused) why = " refuses messages of this name; see its [events] settings";
+  if (result == Ending::refused) why = " refuses this message; see its [[allow]] rules and [events] settings";
   if (result == Ending::outlived) {
     why = " did not acknowledge the message before this node began a new generation, and may or may not have got it";
   }

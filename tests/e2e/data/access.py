@@ -128,6 +128,7 @@ class Story:
         done = self.at("k1", *evict)
         assert done.returncode == 0 and "--close-invitation" in done.stderr, done
         wait(lambda: "may return by the invitation" in self.at("lb", "check").stdout, PATIENCE)
+        assert "its eviction" in self.at("lb", "access", "runner-1").stdout
         done = self.at("k1", *evict, "--close-invitation")
         assert done.returncode == 0 and "invitation" not in done.stderr, done
         wait(lambda: "invitation" not in self.at("lb", "check").stdout, PATIENCE)

@@ -32,7 +32,9 @@ def row(what, value):
 
 
 def settled_cluster(options, agents, network=None):
-    c = DataCluster(options.program, network=network, preset="lan").form(options.agents or agents)
+    rules = "".join(f'[[allow]]\non = "user:other-{i}"\nfrom = ["role:ops"]\n' for i in range(1, options.rules))
+    rules += '[[allow]]\non = "*"\nfrom = ["role:ops", "name:n*"]\n' * (options.rules > 0)
+    c = DataCluster(options.program, network=network, preset="lan", config=rules).form(options.agents or agents)
     time.sleep(SETTLE)
     return c
 
@@ -134,7 +136,7 @@ def rate(options, _network):
     row(f"deliveries missing after {SETTLE} s", sum(len(set(sent) - set(one)) for one in got))
     row("deliveries repeated", sum(len(one) - len(set(one)) for one in got))
     row("suspicions", c.suspicions(begun))
-    row("CPU of an agent", f"{100 * cpu / len(c.names) / took:.0f} % of a core")
+    row("CPU of an agent", f"{100 * cpu / len(c.names) / took:.1f} % of a core")
     row("peak memory of an agent", f"{max(resident_kib(a.pid, 'VmHWM') for a in c.agents.values()) / 1024:.0f} MiB")
 
 
@@ -146,6 +148,7 @@ def main():
     parser.add_argument("--agents", type=int, help="30 for transfer, 100 for state, otherwise 5")
     parser.add_argument("--kib", type=int, nargs="+", help="sizes of payloads")
     parser.add_argument("--rounds", type=int, default=3, help="for transfer and state")
+    parser.add_argument("--rules", type=int, default=0, help="[[allow]] rules, of which only the last matches")
     parser.add_argument("--seconds", type=float, default=30, help="for rate")
     options = parser.parse_args()
     end_well_on_signals()

@@ -142,7 +142,8 @@ class Fleet:
         """Refusals are logged at a limited rate, so the attack is repeated."""
         if f"refuses {what}" in self.balancer.run("cat agent.log"):
             return True
-        self.runner.run(f"quorumor event deploy '1 forged' {NODE}; quorumor state set file/app.conf forged-$RANDOM {NODE}; sleep 1")
+        self.runner.run(f"quorumor event deploy '1 forged' {NODE}\n"
+                        f"quorumor state set file/app.conf forged-$RANDOM {NODE}; sleep 1")
         return False
 
     def the_operators_still_can(self):

@@ -16,7 +16,7 @@ enum class MessageEnding { delivered, refused, timed_out, gone, outlived };
 MessageEnding ending_of(const OperationNews& news) {
   if (!news.failure) return MessageEnding::delivered;
   const auto says = [&news](const char* words) { return news.failure->message.find(words) != std::string::npos; };
-  if (says("refuses messages")) return MessageEnding::refused;
+  if (says("refuses this message")) return MessageEnding::refused;
   if (says("has not acknowledged the message in time")) return MessageEnding::timed_out;
   if (says("a new generation")) return MessageEnding::outlived;
   REQUIRE(says("has stopped or restarted"));
