@@ -4,6 +4,7 @@ Public hosts and routers have the addresses 10.N.0.1 on one bridge. All routers 
 as home routers do. Packets from outside to a private address vanish without an error.
 """
 import concurrent.futures
+import contextlib
 import json
 import os
 import socket
@@ -140,6 +141,24 @@ class Internet(networks.Namespaces):
         self._nft(name, f"add rule inet loss in {match} meta l4proto tcp reject with tcp reset\n"
                         f"add rule inet loss in {match} reject")
 
+    def route_through(self, router, name, others):
+        """Packets between this public host and the others pass a new router without NAT."""
+        self.add(router)
+        self._run(router, "sh", "-ec", "cd /proc/sys/net/ipv4; echo 1 >ip_forward; echo 0 | tee conf/*/send_redirects")
+        self._nft(router, "add chain inet loss through { type filter hook forward priority 0 ; }")
+        for other in others:
+            for source, target in ((name, other), (other, name)):
+                self.add(source)
+                self.add(target)
+                self.ip(source, f"route add {self.host(target)} via {self.host(router)}")
+
+    @contextlib.contextmanager
+    def rejecting(self, router):
+        """Meanwhile, a router of `route_through` answers with ICMP errors. Yields a function that counts packets."""
+        self._nft(router, "reset counter inet loss lost\nadd rule inet loss through counter name lost reject")
+        yield lambda: self._counter(router, "lost")["packets"]
+        self._nft(router, "flush chain inet loss through")
+
     def drop_both_ways(self, name, match):
         self.drop(name, match)
         self._nft(name, "add chain inet loss out { type filter hook postrouting priority 0 ; }\n"
@@ -161,8 +180,11 @@ class Internet(networks.Namespaces):
 
     def bytes_sent(self, name):
         """Of UDP and TCP packets with their IP headers, since `start_counting`."""
-        listed = json.loads(self._run(name, "nft", "-j", "list", "counter", "inet", "loss", "sent"))["nftables"]
-        return next(item["counter"]["bytes"] for item in listed if "counter" in item)
+        return self._counter(name, "sent")["bytes"]
+
+    def _counter(self, name, counter):
+        listed = json.loads(self._run(name, "nft", "-j", "list", "counter", "inet", "loss", counter))["nftables"]
+        return next(item["counter"] for item in listed if "counter" in item)
 
 
 class Cluster(agents.Place):

@@ -4,6 +4,8 @@
     early_failure.py PATH_TO_QUORUMOR
 """
 import signal
+import socket
+import threading
 import time
 
 import agents
@@ -59,6 +61,59 @@ class EarlyFailure(internet.ClusterTest):
         self.check_succeeds("b1", "sync", "b2")
         since = self.kill("b2")
         agents.wait(lambda: self.early("b2", since) == {"b1"}, 20)
+
+    def check_all_fail_it_early(self, victim, others):
+        """Without ICMP errors, the first sign is the end of the idle connection from the victim's predecessor by id."""
+        ring = sorted([victim, *others], key=lambda name: self.cluster.ask(name, "status")["id"])
+        watcher = ring[ring.index(victim) - 1]
+        address = self.network.address(victim)
+        agents.wait(lambda: "keepalive" in self.network.run(watcher, "ss", "-tno", "dst", address), 20)
+        self.check_succeeds(watcher, "sync", victim)
+        since = self.kill(victim)
+        agents.wait(lambda: self.early(victim, since) == set(others), 15)
+        self.check_nobody_failed(but=[victim])
+
+    def test_without_icmp_members_that_never_dialled_it_fail_it_too(self):
+        *others, victim = names = [f"g{i}" for i in range(1, 7)]
+        self.launch(names)
+        for name in others:
+            self.network.drop(name, "meta l4proto icmp")
+        self.check_all_fail_it_early(victim, others)
+
+    def test_other_traffic_uses_up_the_icmp_limit_of_each_receiver(self):
+        *others, victim = names = [f"h{i}" for i in range(1, 7)]
+        self.launch(names)
+        senders, done = [], threading.Event()
+        for name in others:
+            with self.network.inside(name):
+                senders.append(socket.socket(type=socket.SOCK_DGRAM))
+            self.addCleanup(senders[-1].close)
+
+        def send(count):
+            for sender in senders * count:
+                sender.sendto(b"x", (self.network.host(victim), self.network.PORT + 1))
+
+        def keep_sending():
+            while not done.wait(0.02):
+                send(1)
+        send(10)  # Linux allows a burst of six errors
+        thread = threading.Thread(target=keep_sending)
+        thread.start()
+        self.addCleanup(thread.join)
+        self.addCleanup(done.set)
+        self.check_all_fail_it_early(victim, others)
+
+    def test_a_router_that_rejects_for_a_moment_fails_nobody_early(self):
+        names = ["i1", "i2", "i3"]
+        self.network.route_through("router", "i1", names[1:])
+        self.launch(names)
+        for _ in range(4):
+            with self.network.rejecting("router") as rejected:
+                time.sleep(1.5)
+                agents.wait(rejected, 20, "a rejected packet")
+            time.sleep(2)  # for a failure that must not come; the router's ICMP limit also recovers
+            self.settle()
+        self.assertEqual({name: self.early(name, 0) for name in names}, dict.fromkeys(names, set()))
 
     def test_ipv6(self):
         for name in ("f1", "f2", "f3"):
