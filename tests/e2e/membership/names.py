@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """A machine without a disk starts again under its name, and a load balancer keeps a file for each name.
+`check` reports a former holder of the name that runs again.
 
     names.py PATH_TO_QUORUMOR
 """
@@ -40,6 +41,23 @@ def start_web(place, life):
     return place.ask(life, "status")["id"]
 
 
+def check_reports_namesakes(place, ids):
+    def check(name):
+        return place.call("check", "--dir", place.path(name))
+
+    def is_reported(name):
+        done = check(name)
+        return done.returncode == 1 and any(line.split()[:2] == ["FAILED", "names"] and all(i in line for i in ids)
+                                            for line in done.stdout.splitlines())
+
+    wait(lambda: check("proxy").returncode == 0, 20)
+    place.start("first", join=["proxy"])
+    wait(lambda: all(map(is_reported, ("proxy", "first", "second"))), 20, "`check` to fail at every member")
+    place.agents["first"].terminate()
+    wait(lambda: check("proxy").returncode == 0, 20)
+    print("ok    `check` fails while two members of one name answer")
+
+
 def main():
     end_well_on_signals()
     place = Place(os.path.abspath(sys.argv[1]))
@@ -66,6 +84,9 @@ def main():
     flags = {m["id"]: m["superseded"] for m in place.ask("proxy", "members") if m["name"] == "web"}
     assert flags == {former: True, heir: False}, flags
     assert proxy("members").count("superseded") == 1
+
+    check_reports_namesakes(place, (former, heir))
+    wait(lambda: all(m["state"] == "left" for m in place.ask("proxy", "members") if m["id"] == former), 20)
 
     proxy("forget", "web")
     wait(lambda: content(place, "forgotten"), 10)
