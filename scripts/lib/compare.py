@@ -3,7 +3,7 @@
     compare.py PATH_TO_QUORUMOR [MEMBERS...] [--only PART,...]
 
 The default is 10 and 100 members, and all parts: start, idle, events, queries, rotation, leave, kill, lost, and leader,
-which compares five members with etcd.
+which compares failovers with etcd.
 
 Both clusters run at the same time, and each figure of one is taken together with the other's, or in turns with it: a busy
 machine changes both. So the ratios carry over to other machines, and the figures less so. Needs root, for namespaces and PSS.
@@ -21,7 +21,7 @@ import time
 from typing import Any, Callable, Iterable
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from compare_clusters import Cluster, Etcd, Quorumor, QuorumorViews, Serf  # noqa: E402
+from compare_clusters import Cluster, Electing, Etcd, Quorumor, QuorumorViews, QuorumorVoters, Serf  # noqa: E402
 from agents import Watchdog, cpu_seconds, end_well_on_signals  # noqa: E402
 from networks import Namespaces, Refused  # noqa: E402
 
@@ -39,7 +39,6 @@ LEAVE_LIMIT = 20      # seconds
 FAILURE_LIMIT = 30    # seconds
 JOIN_LIMIT = 10       # seconds for a replacement; a member that missed it learns of it later by a sync
 PAUSE = 3             # seconds from the start of a replacement to the next round, so that its gossip is over
-VOTERS = 5
 LEADER_BATCHES = 3
 LEADER_BATCH = 3      # clusters of each system that settle together; each loses one leader
 LEADER_SETTLE = 6     # seconds; quorumor's probes are more patient with a process during its first five
@@ -252,6 +251,9 @@ def measure_losses(table: Table, clusters: list[Cluster]) -> None:
     table.add(f"lost machine: failed at all others, s, median of {FAILURES}", 2, *map(statistics.median, took))
 
 
+# The tables of the part `leader`: the members, quorumor's kind of cluster, the fault and its row.
+FAILOVERS = [(5, QuorumorViews, Electing.fail_over, "kill -9 of the leader: new leader at all others"),
+             (3, QuorumorVoters, Electing.lose_job, "lost machine: a job under a 5 s lease runs elsewhere")]
 # The parts that need formed clusters, in the order in which they run.
 FORMED = {"idle": measure_idle, "events": measure_events, "queries": measure_queries, "rotation": measure_rotation,
           "leave": measure_leaves, "kill": measure_kills, "lost": measure_losses}
@@ -284,25 +286,25 @@ def compare(program, network, count, folder, parts):
     return table
 
 
-def compare_leaders(program: str, network: Namespaces, folder: str) -> Table:
+def compare_leaders(program: str, network: Namespaces, folder: str, count: int, ours: type[QuorumorViews],
+                    fault: Callable[[Electing, float], float], row: str) -> Table:
     """Each failover has a new cluster, because quorumor would keep a restarted leader in quarantine."""
     table = Table("etcd")
     rounds = []
     for _ in range(LEADER_BATCHES):
         with contextlib.ExitStack() as stack:
-            pairs = [(stack.enter_context(contextlib.closing(Etcd(network, VOTERS, folder))),
-                      stack.enter_context(contextlib.closing(QuorumorViews(network, VOTERS, program))))
+            pairs = [(stack.enter_context(contextlib.closing(Etcd(network, count, folder))),
+                      stack.enter_context(contextlib.closing(ours(network, count, program))))
                      for _ in range(LEADER_BATCH)]
             formed = [c for pair in pairs for c in pair if table.attempt("the join", c, c.form) != TIMED_OUT]
             formed = [c for c in formed
                       if table.attempt("the first election", c, c.until_elected, FAILURE_LIMIT) != TIMED_OUT]
             time.sleep(LEADER_SETTLE)
             for pair in pairs:
-                rounds.append([table.attempt("a failover", c, c.fail_over, FAILURE_LIMIT) if c in formed else TIMED_OUT
+                rounds.append([table.attempt("a failover", c, fault, c, FAILURE_LIMIT) if c in formed else TIMED_OUT
                                for c in pair])
                 table.say_round("failover", rounds[-1])
-    table.add(f"kill -9 of the leader: new leader at all others, s, median of {len(rounds)}", 2,
-              *map(statistics.median, zip(*rounds)))
+    table.add(f"{row}, s, median of {len(rounds)}", 2, *map(statistics.median, zip(*rounds)))
     return table
 
 
@@ -352,13 +354,16 @@ def main():
         for count in map(int, options.members):
             is_complete &= run_and_print(
                 count, lambda network, folder: compare(program, network, count, folder, options.only))
-    if "leader" in options.only and not shutil.which("etcd"):
-        print("leader: skipped, because etcd is not in PATH; install it with `scripts/prepare --with-etcd`")
+    missing = [tool for tool in ("etcd", "etcdctl") if not shutil.which(tool)]
+    if "leader" in options.only and missing:
+        print(f"leader: skipped, because {missing[0]} is not in PATH; install it with `scripts/prepare --with-etcd`")
     elif "leader" in options.only:
         version = subprocess.run(["etcd", "--version"], capture_output=True, text=True, check=True)
         print(f"\netcd {version.stdout.split()[2]} and {os.path.basename(program)} with --views, default settings",
               flush=True)
-        is_complete &= run_and_print(VOTERS, lambda network, folder: compare_leaders(program, network, folder))
+        for count, *failover in FAILOVERS:
+            is_complete &= run_and_print(
+                count, lambda network, folder: compare_leaders(program, network, folder, count, *failover))
     return 0 if is_complete else 1
 
 

@@ -6,6 +6,7 @@ import contextlib
 import json
 import math
 import os
+import random
 import re
 import selectors
 import shutil
@@ -23,6 +24,7 @@ from networks import Namespaces  # noqa: E402
 from serf_rpc import SerfRpc  # noqa: E402
 
 HOLD = ["sh", "-c", 'kill -STOP $$; exec "$@"', "sh"]  # the command after these words starts at SIGCONT
+JOB = ["sh", "-c", "while echo working; do sleep 1; done"]  # ends when nobody reads its output
 GROUP_BASE = 50000  # member i runs with this group id plus i, so that nftables can recognise its packets
 
 
@@ -98,11 +100,11 @@ class Cluster:
             enter_namespace()
         return before
 
-    def launch_logged(self, name: str, words: list[str]) -> None:
-        """Starts a member and follows its log."""
-        self.agents[name] = subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                                             stdin=subprocess.DEVNULL, preexec_fn=self.enter(name))
-        self.lines.follow(name, self.agents[name].stdout)
+    def launch_logged(self, name: str, words: list[str], suffix: str = "") -> None:
+        """Starts a member and follows its log. With a suffix, it starts another process on that member's machine."""
+        self.agents[name + suffix] = subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                                                      stdin=subprocess.DEVNULL, preexec_fn=self.enter(name))
+        self.lines.follow(name + suffix, self.agents[name + suffix].stdout)
 
     def seen(self, reader, kind, about, since=0.0):
         """When `reader` said so first, from a moment on."""
@@ -248,6 +250,31 @@ class Electing(Cluster):
         until(lambda: self.agreed_leader() not in (None, old), limit, f"a successor of the leader {victim}")
         return max(self.leader_at(name)[1] for name in self.names) - killed
 
+    def lock_words(self, name: str) -> list[str]:
+        """The command after these words runs on one member at a time, under a lease of 5 s."""
+        raise NotImplementedError
+
+    def jobs(self) -> dict[str, float]:
+        """The members whose job has started, and when."""
+        return {name: at for name in self.names for at, line in self.lines.said.get(name + ".job", [])[::-1]
+                if line == b"working"}
+
+    def lose_job(self, limit: float) -> float:
+        """Starts a job on all members, and loses the machine that runs it. Returns the seconds until it runs elsewhere.
+
+        The order is random, so that etcd's lock goes to the Raft leader, whose loss costs most, only by chance."""
+        for name in random.sample(self.names, len(self.names)):
+            self.launch_logged(name, [*self.lock_words(name), *JOB], ".job")
+            time.sleep(0.5)
+        until(self.jobs, limit, "a job")
+        time.sleep(random.uniform(0, 2))  # any moment between two renewals
+        victim, = self.jobs()
+        self.names.remove(victim)
+        lost = time.monotonic()
+        self.lose(victim)
+        until(self.jobs, limit, f"a job after the loss of {victim}")
+        return min(self.jobs().values()) - lost
+
 
 class Etcd(Electing):
     system = "etcd"
@@ -265,6 +292,9 @@ class Etcd(Electing):
                                       "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
                                       "--listen-client-urls", client, "--advertise-client-urls", client,
                                       "--initial-cluster", ",".join(map("=".join, peers.items()))])
+
+    def lock_words(self, name: str) -> list[str]:
+        return ["etcdctl", "--endpoints", f"{self.host(name)}:2379", "lock", "--ttl", "5", "job", "--"]
 
     def member_with(self, leader_id: bytes) -> str:
         return next(name for name in self.names
@@ -351,6 +381,7 @@ class Serf(Cluster):
 
 class Quorumor(Cluster):
     system = "quorumor"
+    ROLES: list[str] = []  # of every member
 
     def __init__(self, network, count, program):
         super().__init__(network, count)
@@ -367,7 +398,7 @@ class Quorumor(Cluster):
             self.admit(name)
 
     def admit(self, name: str) -> None:
-        self.place.node(name, roles=["keymaster"] if name == self.names[0] else [])
+        self.place.node(name, roles=self.ROLES + (["keymaster"] if name == self.names[0] else []))
         shutil.copytree(self.place.path(name), self.place.path(name + ".new"))
 
     def seed_words(self) -> list[str]:
@@ -483,3 +514,13 @@ class QuorumorViews(Quorumor, Electing):
                 f'"size":{len(self.names)},'.encode() in line for _, line in list(self.lines.said[name]))
         until(lambda: all(map(is_complete, self.names)), limit, "a view of all members")
         super().until_elected(limit)
+
+
+class QuorumorVoters(QuorumorViews):
+    ROLES = ["voter"]
+
+    def seed_words(self) -> list[str]:
+        return ["--views", "--voters"]
+
+    def lock_words(self, name: str) -> list[str]:
+        return [self.place.program, "lead", "--dir", self.place.path(name), "--"]
