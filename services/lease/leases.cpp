@@ -26,6 +26,11 @@ constexpr ServiceCounter kLeaseCounters[] = {
 constexpr std::size_t kAgreementsMax = 1024;  // scopes
 constexpr int kReleasePeriods = 3;            // for which a leaver waits to be asked for its release
 
+bool is_voter_of(const AgreedView& view, const LeaseLeader& member) {
+  const auto index = view.voter_index(member.id);
+  return index && view.voters[*index] == member;
+}
+
 api::Integer whole_ms(Duration duration) { return std::chrono::ceil<std::chrono::milliseconds>(duration).count(); }
 
 }  // namespace
@@ -63,9 +68,12 @@ void Leases::follow_view() {
   has_news_ = true;
   if (!view_) return;
   const bool is_step = before && view_->previous == before->digest;
-  if (!is_step || view_->voters != before->voters || view_->tolerated != before->tolerated) forget_agreements();
+  // Rounds among earlier voters than those of `before` began before this node learnt that these were replaced.
+  agreements_since_ = is_step ? std::max(agreements_since_, voters_since_) : s_.now;
+  if (!is_step || view_->voters != before->voters || view_->tolerated != before->tolerated) voters_since_ = s_.now;
+  before_ = is_step ? before : nullptr;
   // A voter that has lost its file `views` may have stated an age in a later view.
-  if (!std::exchange(has_had_view_, true) && started_at_ && is_voter(self()))
+  if (!std::exchange(has_had_view_, true) && started_at_ && is_voter_of(*view_, self()))
     abstains_until_ = *started_at_ + with_drift(view_->lease);
   // A new era may have a shorter lease than the one before, and a time without views may lie between them.
   longest_lease_ = std::max<Duration>(longest_lease_, view_->lease);
@@ -216,11 +224,6 @@ void Leases::answer(Scope& scope, std::size_t requests, bool is_held) {
 
 // --- rounds ---
 
-bool Leases::is_voter(const LeaseLeader& member) const {
-  const auto index = view_->voter_index(member.id);
-  return index && view_->voters[*index] == member;
-}
-
 bool Leases::agree(const LeaseLeader& leader, const Among& among) {
   const AgreedView* const next = views_.voter() != nullptr ? views_.voter()->precommitted() : nullptr;
   if (next == nullptr || next->voters != view_->voters || next->tolerated != view_->tolerated) return false;
@@ -276,30 +279,31 @@ void Leases::forget_agreements() {
 
 // The view must be on disk. Otherwise this voter could restart in the view before, and agree to the predecessor again.
 std::optional<std::chrono::milliseconds> Leases::age_of_agreement(const Among& among) const {
-  if (view_ != views_.view() || !views_.is_on_disk() || !is_voter(self())) return std::nullopt;
+  if (view_ != views_.view() || !views_.is_on_disk()) return std::nullopt;
   const auto last = agreed_at_.find({among.role, among.zone});
-  const Duration age = s_.now - (last != agreed_at_.end() ? last->second : agreements_since_);
+  const Duration age = s_.now - std::max(agreements_since_, last != agreed_at_.end() ? last->second : Instant{});
   return std::chrono::floor<std::chrono::milliseconds>(std::min(age, with_drift(view_->lease)));
 }
 
 void Leases::ask_for_ages(Scope& scope) {
-  if (!scope.predecessor() || s_.now < scope.ages_at) return;
+  if (!scope.predecessor() || !before_ || s_.now < scope.ages_at) return;
   scope.ages_at = s_.now + view_timeout(s_.config);
-  if (const auto age = age_of_agreement(scope.among())) on_age(scope, s_.id(), *age);
-  for (const ViewVoter& voter : view_->voters) {
+  if (const auto age = age_of_agreement(scope.among())) on_age(scope, self(), *age);
+  for (const ViewVoter& voter : before_->voters) {
     if (!scope.ends.contains(voter.id) && s_.out.room())
       send(voter.id, {LeaseMessage::Kind::ask_age, 0, view_->digest, view_->lease, scope.among()});
   }
 }
 
 // An answer needs no nonce, because a late one only gives a later end.
-void Leases::on_age(Scope& scope, const NodeId& voter, Duration age) {
-  scope.ends.try_emplace(voter, s_.now + with_drift(view_->lease) - age);
-  if (scope.ends.size() < view_->quorum()) return;
+void Leases::on_age(Scope& scope, const LeaseLeader& voter, Duration age) {
+  if (!before_ || !is_voter_of(*before_, voter)) return;
+  scope.ends.try_emplace(voter.id, s_.now + with_drift(view_->lease) - age);
+  if (scope.ends.size() < before_->quorum()) return;
   std::vector<Instant> ends;
   for (const auto& stated : scope.ends) ends.push_back(stated.second);
   std::ranges::sort(ends);
-  scope.on_end_known(ends[view_->quorum() - 1]);
+  scope.on_end_known(ends[before_->quorum() - 1]);
 }
 
 // --- the handover ---
@@ -361,7 +365,7 @@ MessageResult Leases::on_message(Member& sender, const Endpoint& /*from*/, const
       break;
     case LeaseMessage::Kind::agree:
       if (scope == nullptr || !scope->round || scope->round->nonce != said->nonce) break;
-      if (is_voter(author)) {
+      if (is_voter_of(*view_, author)) {
         scope->round->agreed.insert(sender.id());
         has_news_ = true;
       }
@@ -381,7 +385,7 @@ MessageResult Leases::on_message(Member& sender, const Endpoint& /*from*/, const
       }
       break;
     case LeaseMessage::Kind::age:
-      if (scope != nullptr && said->view == view_->digest && is_voter(author)) on_age(*scope, author.id, said->lease);
+      if (scope != nullptr && said->view == view_->digest) on_age(*scope, author, said->lease);
       break;
   }
   return MessageResult::taken;

@@ -6,7 +6,8 @@
 //    another f. A quorum of agreements shows that no other leader was decided before the round began. Voters promise
 //    nothing, and write nothing to disk.
 //  * A new leader first waits for one lease (lease_scope.h), unless its predecessor states that it holds none.
-//  * The wait counts from the predecessor's last round, if a quorum of the voters states how long ago each last agreed.
+//  * The wait counts from the predecessor's last round, if a quorum of the former view's voters states how long ago
+//  each last agreed.
 //    Every granted round has an honest voter in that quorum.
 //  * After a succession, the former term grants leases until its voters have left it. So in an era's first view the
 //    wait begins only when a quorum is known to be in the new term: it has agreed in a round, or decided a view.
@@ -69,7 +70,7 @@ class Leases final : public Service {
     std::optional<Round> round;
     Instant round_at;                            // the next may begin
     std::optional<std::uint64_t> release_nonce;  // drawn after this node learnt that it leads
-    std::map<NodeId, Instant> ends{};            // of the predecessor's leases, by the voters of the present view
+    std::map<NodeId, Instant> ends{};            // of the predecessor's leases, by the voters of `before_`
     Instant ages_at;                             // the voters may be asked again
     bool owes_release = false;                   // this process has held the lease since it last gave a release
   };
@@ -84,11 +85,10 @@ class Leases final : public Service {
   void add_own_scopes();
   bool may_ask(const Scope& scope) const;
   bool agree(const LeaseLeader& leader, const Among& among);
-  bool is_voter(const LeaseLeader& member) const;
   void forget_agreements();
   std::optional<std::chrono::milliseconds> age_of_agreement(const Among& among) const;
   void ask_for_ages(Scope& scope);
-  void on_age(Scope& scope, const NodeId& voter, Duration age);
+  void on_age(Scope& scope, const LeaseLeader& voter, Duration age);
   void advance(Scope& scope);
   void advance_round(Scope& scope);
   void ask_for_release(Scope& scope);
@@ -103,14 +103,15 @@ class Leases final : public Service {
   Sender& sender_;
   const Views& views_;
   std::span<std::uint64_t> counters_;
-  ViewPtr view_;
+  ViewPtr view_, before_;       // the second is null unless the first has followed it by a step
   std::vector<Scope> scopes_;   // those that this node has been a member of
   Instant wait_until_;          // all leases that were granted before the present view have ended by then
   Instant term_free_at_;        // the same for leases of former terms; no release shortens this wait
   Duration longest_lease_{};    // of the views that this process has held since a wait last began
   bool awaits_quorum_ = false;  // no quorum of the present view is known to have left the former term
   std::map<std::pair<std::string, std::string>, Instant> agreed_at_;  // as a voter, by role and zone
-  Instant agreements_since_;   // all later ones are in `agreed_at_`, and were given among the present voters
+  Instant voters_since_;       // when this node learnt of the present voters and f
+  Instant agreements_since_;   // all later ones are in `agreed_at_`, and no later round had other voters than `before_`
   bool has_had_view_ = false;  // on disk at the start, or since then
   Instant abstains_until_;
   std::optional<Instant> started_at_;

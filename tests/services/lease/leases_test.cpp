@@ -109,7 +109,10 @@ TEST_CASE("a leader that is cut off gets no lease, and its successor waits for t
 }
 
 TEST_CASE("after a crash the successor waits only for what remains of the last lease") {
-  LeaseLab lab;
+  std::size_t voters = 3;
+  SUBCASE("named voters") {}
+  SUBCASE("the leader loses its vote") { voters = 0; }
+  LeaseLab lab(voters == 0 ? 5 : 4, voters);
   const auto next = lab.leader_without(0);
   const Instant asked = lab.world.now();
   REQUIRE(lab.ask(0).held);
