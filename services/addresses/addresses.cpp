@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::string_view kAddressesMagic = "QADDR1", kAddressesDomain = "quorumor addresses";
 constexpr Rate kAddressPings{100, 1s, 128}, kAddressDials{5, 1s, 8};
-constexpr std::uint8_t kAddressTriesAwaited = 2, kAddressTriesToDrop = 5;
+constexpr std::uint8_t kAddressTriesAwaited = 2, kAddressMissesMax = 4;
 constexpr std::uint8_t kAddressTriesMax = 8;  // the pause stops doubling, at 128 probe timeouts
 
 const ServiceInterface& addresses_interface() {
@@ -98,17 +98,20 @@ void Addresses::try_addresses(Member& member, const Endpoints& addresses) {
   if (!s_.out.room() || (needs_dials && !dials_.allows(s_.now, kAddressDials, count))) return;
   if (!pings_.take(s_.now, kAddressPings, count)) return;
   const Duration timeout = s_.services.get<Zones>().probe_timeout(member);
-  for (const Endpoint& address : addresses) {
-    s_.services.probes().ping(member, Sender::bare(address));
-    if (dials && dials_.take(s_.now, kAddressDials)) s_.services.probes().dial(address, 4 * timeout);
-  }
   Known& known = known_.own(member);
-  known.due = s_.now + timeout * (1 << known.tries);
-  const bool is_heard_elsewhere = s_.contacts[member].last_heard + 8 * timeout > s_.now;
-  if (known.tries >= kAddressTriesToDrop && is_heard_elsewhere && std::ranges::count(addresses, known.at) != 0) {
+  const bool has_missed = known.tried_at != Instant{} && s_.contacts[member].last_heard > known.tried_at;
+  if (has_missed && ++known.misses == kAddressMissesMax) {
     known = {};
     return file_.mark_changed();
   }
+  known.tried_at = {};
+  for (const Endpoint& address : addresses) {
+    s_.services.probes().ping(member, Sender::bare(address));
+    const bool has_dialled =
+        dials && dials_.take(s_.now, kAddressDials) && s_.services.probes().dial(address, 4 * timeout);
+    if (address == known.at && (has_dialled || (!dials && is_plainly_reached(s_, member)))) known.tried_at = s_.now;
+  }
+  known.due = s_.now + timeout * (1 << known.tries);
   if (known.tries + 1 < kAddressTriesMax) ++known.tries;
 }
 

@@ -61,8 +61,10 @@ class Addresses final : public Service {
   struct Known {
     Endpoint at{};
     Instant fresh_until{};
-    std::uint8_t tries = 0;  // since the last answer
-    Instant due{};           // of the next try
+    std::uint8_t tries = 0;   // since the last answer
+    std::uint8_t misses = 0;  // tries of `at` after which the member was heard, but not there
+    Instant tried_at{};       // zero unless the last try counts as one of `at`
+    Instant due{};            // of the next try
   };
 
   Endpoints open_addresses(const Member& member) const;

@@ -76,11 +76,14 @@ void ViewPlanner::collect_additions() {
   });
 }
 
+// More voters need longer for a turn, which the pause must outlast.
 void ViewPlanner::on_refused(const ViewChange& own) {
+  const Duration unit =
+      s_.config.probe_interval * static_cast<int>(std::clamp<std::size_t>(view_->voters.size() / 3, 1, 4));
   for (const NodeId& id : items_of(own, *view_)) {
     Refused& refused = refused_[id];
     if (++refused.times < 2) continue;
-    refused.until = s_.now + s_.config.probe_interval * (1 << std::min(refused.times - 2, kPauseDoublingsMax));
+    refused.until = s_.now + unit * (1 << std::min(refused.times - 2, kPauseDoublingsMax));
   }
   is_stale_ = true;
 }
@@ -186,6 +189,9 @@ std::optional<ViewChange> ViewPlanner::propose(unsigned refused) {
   ready_.reset();
   if (is_empty(wanted_) || is_paused_ || s_.now < held_until_) return std::nullopt;
   find_ready();
+  for (const auto& item : refused_) {
+    if (s_.now >= item.second.until) refused = std::max(refused, item.second.times);
+  }
   if (!ready_ || refused < 2) return ready_;
   // Each item stays with a chance that halves from proposal to proposal, down to about one item, and then starts over.
   const std::size_t items = ready_->added.size() + ready_->removed.size();

@@ -61,6 +61,11 @@ bool ViewVoting::has_change() const {
   return proposal != proposals_.end() && judgement_of(proposal->second) == Judgement::kGood;
 }
 
+// For one turn of the proposers, so that a liar cannot keep the rounds going.
+bool ViewVoting::has_paused_change() const {
+  return in_touch_ && p_.planner.is_paused() && state().round <= refused_in_ + view_->voters.size() + 1;
+}
+
 std::optional<Digest> ViewVoting::candidate() {
   const auto change = p_.planner.propose(refused_);
   if (!change) return std::nullopt;
@@ -239,8 +244,9 @@ void ViewVoting::forget_unneeded() {
     ++refused_;
     const auto content = contents_.find(failed.mapped());
     const bool is_refused = proposer(failed.key()) == self_ && !state().valid && !machine_.is_slow();
-    if (is_refused && content != contents_.end() && content->second.change)
-      p_.planner.on_refused(*content->second.change);
+    if (!is_refused || content == contents_.end() || !content->second.change) continue;
+    p_.planner.on_refused(*content->second.change);
+    refused_in_ = failed.key();
   }
   if (!is_deciding()) refused_ = 0;
   std::erase_if(contents_, [&](const auto& content) { return !machine_.needs(content.first); });

@@ -71,7 +71,7 @@ class ViewVoting final : private agreement::Host {
   agreement::Voter proposer(agreement::Round round) const override;
   bool is_failed(agreement::Voter voter) const override;
   bool has_change() const override;
-  bool has_paused_change() const override { return in_touch_ && p_.planner.is_paused(); }
+  bool has_paused_change() const override;
   std::optional<Digest> candidate() override;
   agreement::Judgement judge(const Digest& value) override { return judgement_of(value); }
 
@@ -102,6 +102,7 @@ class ViewVoting final : private agreement::Host {
   std::optional<ViewStep> certificate_;                            // of the decision; the change may be missing
   std::set<NodeId> contradicted_;
   unsigned refused_ = 0;
+  agreement::Round refused_in_ = 0;  // the round of this voter's last refused proposal
   bool in_touch_ = false;
 };
 
