@@ -5,6 +5,7 @@
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"
 #include "node/api/address.h"
+#include "node/api/operations.h"
 #include "node/io/store/host_port.h"
 #include "pki/files/file.h"
 

@@ -7,8 +7,7 @@
 //    nothing, and write nothing to disk.
 //  * A new leader first waits for one lease (lease_scope.h), unless its predecessor states that it holds none.
 //  * The wait counts from the predecessor's last round, if a quorum of the former view's voters states how long ago
-//    each last agreed.
-//    Every granted round has an honest voter in that quorum.
+//    each last agreed. Every granted round has an honest voter in that quorum.
 //  * After a succession, the former term grants leases until its voters have left it. So in an era's first view the
 //    wait begins only when a quorum is known to be in the new term: it has agreed in a round, or decided a view.
 //
