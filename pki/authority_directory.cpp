@@ -157,6 +157,9 @@ Fallible<AuthorityDirectory> AuthorityDirectory::endorse(const fs::path& path, c
   BOOST_OUTCOME_TRY(const NewKey made, make_key(key_uri, KeyRole::authority, passphrase, secret_rng));
   const PublicKey& fresh = made.key.public_key();
   if (chain.holds(fresh)) return fail("that key is already an authority of this cluster; name another token or object");
+  if (std::ranges::count(term().root.keys, fresh) != 0) {
+    return fail("a root key cannot be an authority's key; name another token or object");
+  }
   const auto signed_for = chain.endorse(sign_endorsement(key, cluster(), {fresh, now}));
   QUORUMOR_ASSERT(signed_for == Authorities::Fit::news);
   AuthorityDirectory out(path, {own_.label, fresh, std::move(chain), own_.has_shared_secret});
@@ -170,7 +173,8 @@ Fallible<AuthorityDirectory> AuthorityDirectory::create_successor(const fs::path
                                                                   const Passphrase& passphrase, Rng& secret_rng,
                                                                   const Handover<SuccessionPtr>& hand_over) {
   BOOST_OUTCOME_TRYV(make_place(path));
-  BOOST_OUTCOME_TRY(const NewKey made, make_key(key_uri, KeyRole::authority, passphrase, secret_rng));
+  const fs::path attempt = path / "attempt";
+  BOOST_OUTCOME_TRY(const NewKey made, make_key(key_uri, KeyRole::authority, passphrase, secret_rng, attempt));
   if (made.existed && !plan.takes_existing_key) {
     return fail(
         "the token holds this key already, and all that it has signed would count in the new term; name another "
@@ -185,6 +189,8 @@ Fallible<AuthorityDirectory> AuthorityDirectory::create_successor(const fs::path
     out.remove_files();
     return finished.error();
   }
+  std::error_code ignored;
+  fs::remove(attempt, ignored);
   return out;
 }
 

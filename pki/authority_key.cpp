@@ -4,6 +4,7 @@
 #include "crypto/identity/passphrase.h"
 #include "pki/files/seed_file.h"
 #include "pki/token/token_key.h"
+#include "services/succession/order/succession_head.h"
 
 namespace quorumor {
 namespace {
@@ -12,6 +13,13 @@ namespace {
 SeedLayout key_layout(KeyRole role) noexcept {
   return role == KeyRole::root ? SeedLayout{"QRKEY1", "quorumor root key"}
                                : SeedLayout{"QAUTH1", "quorumor authority key"};
+}
+
+// A root key signs only the order of a succession.
+TokenKeyUse token_use(KeyRole role) noexcept {
+  constexpr std::size_t kDomainAndCluster = 16 + sizeof(ClusterId);
+  return role == KeyRole::root ? TokenKeyUse{"root", "authority", kDomainAndCluster + kSuccessionOrderMax}
+                               : TokenKeyUse{"authority", "root", kDomainAndCluster + kSignedContentMax};
 }
 
 Failure damaged_key(KeyRole role, const std::filesystem::path& file) {
@@ -73,14 +81,23 @@ Fallible<std::string> key_uri_of(Bytes stored, const std::filesystem::path& file
   return uri;
 }
 
-Fallible<NewKey> make_key(const std::string& uri, KeyRole role, const Passphrase& passphrase, Rng& secret_rng) {
+Fallible<NewKey> make_key(const std::string& uri, KeyRole role, const Passphrase& passphrase, Rng& secret_rng,
+                          const std::filesystem::path& attempt) {
   if (uri.empty()) {
     SigningKey key = SigningKey::generate(secret_rng);
     BOOST_OUTCOME_TRY(auto stored, seal_key(key, role, passphrase, secret_rng));
     return NewKey{std::move(key), std::move(stored), {}};
   }
   BOOST_OUTCOME_TRY(const std::string checked, check_token_uri(uri));
-  BOOST_OUTCOME_TRY(TokenKey made, open_or_generate_token_key(checked, passphrase));
+  const std::string_view name = std::string_view(checked).substr(0, checked.find('?'));
+  const auto note_attempt = [&]() -> Fallible<void> {
+    return attempt.empty() ? success() : write_file_atomically(attempt, as_bytes(name), Privacy::secret);
+  };
+  BOOST_OUTCOME_TRY(TokenKey made, open_or_generate_token_key(checked, passphrase, token_use(role), note_attempt));
+  if (!made.is_new && !attempt.empty()) {
+    BOOST_OUTCOME_TRY(const auto noted, read_file(attempt, kKeyFileBytesMax, Privacy::secret));
+    made.is_new = noted && as_text(*noted) == name;
+  }
   std::string warning = token_warning(made);
   return NewKey{std::move(made.key), WipedBytes(to_vector(as_bytes(checked + "\n"))), std::move(warning), !made.is_new};
 }

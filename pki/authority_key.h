@@ -43,7 +43,10 @@ KeyForm key_form_of(Bytes stored);
 Fallible<std::string> key_uri_of(Bytes stored, const std::filesystem::path& file);
 
 // Generates a key in memory if `uri` is empty. Otherwise uses the key that it names, or generates one in its token.
-Fallible<NewKey> make_key(const std::string& uri, KeyRole role, const Passphrase& passphrase, Rng& secret_rng);
+// Before it generates one, it writes the URI to `attempt`, if that is given. A key that this file names does not count
+// as having existed, so a command that needs a new key can be repeated. The caller removes the file when it succeeds.
+Fallible<NewKey> make_key(const std::string& uri, KeyRole role, const Passphrase& passphrase, Rng& secret_rng,
+                          const std::filesystem::path& attempt = {});
 // Seals the key if there is a passphrase. Requires: the key is not in a token.
 Fallible<WipedBytes> seal_key(const SigningKey& key, KeyRole role, const Passphrase& passphrase, Rng& secret_rng);
 Fallible<SigningKey> open_key(Bytes stored, KeyRole role, const Passphrase& passphrase,

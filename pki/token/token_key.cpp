@@ -78,6 +78,10 @@ CK_ATTRIBUTE attribute_of(CK_ATTRIBUTE_TYPE type, const T& content) noexcept {
   return {type, const_cast<T*>(&content), sizeof(T)};
 }
 
+CK_ATTRIBUTE text_attribute(CK_ATTRIBUTE_TYPE type, std::string_view text) noexcept {
+  return {type, input_of(as_bytes(text)), text.size()};
+}
+
 // The URI's object and id. Its type is ignored, because it names a pair of keys.
 Template names_in(const ParsedUri& uri) {
   Template out;
@@ -219,8 +223,9 @@ class Modules {
 // --- a session ---
 
 constexpr CK_BBOOL kTrue = CK_TRUE, kFalse = CK_FALSE;
-constexpr CK_OBJECT_CLASS kPrivateKey = CKO_PRIVATE_KEY, kPublicKey = CKO_PUBLIC_KEY;
-constexpr std::array<CK_BYTE, 5> kEd25519 = {0x06, 0x03, 0x2b, 0x65, 0x70};  // the OID 1.3.101.112 in DER
+constexpr CK_OBJECT_CLASS kPrivateKey = CKO_PRIVATE_KEY, kPublicKey = CKO_PUBLIC_KEY, kDataObject = CKO_DATA;
+// PKCS#11 allows both forms in DER: the OID 1.3.101.112, and the curve's name. A YubiHSM 2 takes only the name.
+constexpr std::string_view kCurveOid = "\x06\x03\x2b\x65\x70", kCurveName = "\023\014edwards25519";
 
 using Objects = std::vector<CK_OBJECT_HANDLE>;
 
@@ -243,6 +248,9 @@ class Session {
     BOOST_OUTCOME_TRYV(begin(0));
     return !pin_.view().empty() || (slot_.flags & CKF_LOGIN_REQUIRED) != 0 ? log_in(CKU_USER) : success();
   }
+
+  // Ends an operation that a token has left open after an error.
+  Fallible<void> reopen() { return begin(0); }
 
   // At most two, which is enough to tell that the template is ambiguous.
   Fallible<Objects> find(const CK_OBJECT_CLASS& kind, Template wanted) const {
@@ -282,18 +290,37 @@ class Session {
     BOOST_OUTCOME_TRYV(begin(CKF_RW_SESSION));
     Template public_half = names(), private_half = names();
     public_half.insert(public_half.end(), {attribute_of(CKA_TOKEN, kTrue), attribute_of(CKA_VERIFY, kTrue),
-                                           attribute_of(CKA_PRIVATE, kFalse), attribute_of(CKA_EC_PARAMS, kEd25519)});
+                                           attribute_of(CKA_PRIVATE, kFalse), CK_ATTRIBUTE{}});
     private_half.insert(private_half.end(), {attribute_of(CKA_TOKEN, kTrue), attribute_of(CKA_SIGN, kTrue),
                                              attribute_of(CKA_PRIVATE, kTrue), attribute_of(CKA_SENSITIVE, kTrue),
                                              attribute_of(CKA_EXTRACTABLE, kFalse)});
     CK_MECHANISM mechanism{CKM_EC_EDWARDS_KEY_PAIR_GEN, nullptr, 0};
     CK_OBJECT_HANDLE public_key = CK_INVALID_HANDLE, private_key = CK_INVALID_HANDLE;
-    const CK_RV result =
-        slot_.module->C_GenerateKeyPair(handle_, &mechanism, public_half.data(), public_half.size(),
-                                        private_half.data(), private_half.size(), &public_key, &private_key);
-    if (result == CKR_OK) return success();
+    CK_RV result = CKR_OK;
+    for (const std::string_view curve : {kCurveOid, kCurveName}) {
+      public_half.back() = text_attribute(CKA_EC_PARAMS, curve);
+      result = slot_.module->C_GenerateKeyPair(handle_, &mechanism, public_half.data(), public_half.size(),
+                                               private_half.data(), private_half.size(), &public_key, &private_key);
+      if (result == CKR_OK) return success();
+      // Tokens refuse a form with different codes. After a fault, the first key may exist.
+      if (const auto made = find(kPrivateKey, names()); !made || !made.value().empty()) break;
+    }
     return fail("cannot generate " + name_ + reason_of(result) +
                 "; generate an Ed25519 key with the token's own tool, then run the same command again");
+  }
+
+  // A note is a data object, of which only the label matters. Many smart cards store none, so errors are ignored.
+  bool has_note(const std::string& label) const {
+    const auto found = find(kDataObject, {text_attribute(CKA_LABEL, label)});
+    return found && !found.value().empty();
+  }
+
+  void add_note(const std::string& label) {
+    if (has_note(label) || !begin(CKF_RW_SESSION)) return;
+    Template note{attribute_of(CKA_CLASS, kDataObject), attribute_of(CKA_TOKEN, kTrue),
+                  text_attribute(CKA_LABEL, label), text_attribute(CKA_VALUE, label)};
+    CK_OBJECT_HANDLE object = CK_INVALID_HANDLE;
+    slot_.module->C_CreateObject(handle_, note.data(), note.size(), &object);
   }
 
   Fallible<Signature> sign(CK_OBJECT_HANDLE key, Bytes message) const {
@@ -409,6 +436,22 @@ Fallible<std::shared_ptr<TokenSigner>> find_signer(const std::shared_ptr<Session
   return std::make_shared<TokenSigner>(session, keys.front(), key);
 }
 
+// Ed25519 signs the whole message, and small cards limit its size. No signing domain begins as this text does, so the
+// signature is of no use elsewhere.
+Fallible<void> test_signer(Session& session, TokenSigner& signer, std::size_t message_max) {
+  const std::string text = "quorumor key test";
+  if (signer.sign(as_bytes(text + std::string(message_max - text.size(), ' ')))) return success();
+  BOOST_OUTCOME_TRYV(session.reopen());
+  BOOST_OUTCOME_TRYV(signer.sign(as_bytes(text)));
+  return fail(signer.name() + " signs short messages, but failed on one of " + std::to_string(message_max) +
+              " bytes, which this key will have to sign; use another kind of token, or a key file");
+}
+
+// Some tokens limit a label to 40 bytes.
+std::string role_note(std::string_view role, const PublicKey& key) {
+  return "quorumor " + std::string(role) + " " + to_hex(Bytes(key).first(8));
+}
+
 }  // namespace
 
 Fallible<SigningKey> open_token_key(const std::string& uri, const Passphrase& pin) {
@@ -417,17 +460,25 @@ Fallible<SigningKey> open_token_key(const std::string& uri, const Passphrase& pi
   return SigningKey::from_signer(std::move(signer));
 }
 
-Fallible<TokenKey> open_or_generate_token_key(const std::string& uri, const Passphrase& pin) {
+Fallible<TokenKey> open_or_generate_token_key(const std::string& uri, const Passphrase& pin, const TokenKeyUse& use,
+                                              const BeforeGenerating& before_generating) {
   BOOST_OUTCOME_TRY(const auto session, open_session(uri, pin));
   BOOST_OUTCOME_TRY(const Objects keys, session->find(kPrivateKey, session->names()));
   if (keys.empty()) {
     BOOST_OUTCOME_TRY(const Objects orphans, session->find(kPublicKey, session->names()));
     if (!orphans.empty()) return fail(session->name() + " is a public key without a private key; name another object");
+    if (before_generating) {
+      BOOST_OUTCOME_TRYV(before_generating());
+    }
     BOOST_OUTCOME_TRYV(session->generate());
   }
   BOOST_OUTCOME_TRY(auto signer, find_signer(session));
-  // Every record's signed bytes are longer than this text, so the signature is of no use elsewhere.
-  BOOST_OUTCOME_TRYV(signer->sign(as_bytes("quorumor key test")));
+  if (session->has_note(role_note(use.other_role, signer->public_key()))) {
+    return fail(session->name() + " has the role " + std::string(use.other_role) +
+                ", and no key serves as both a root key and an authority; name another object");
+  }
+  BOOST_OUTCOME_TRYV(test_signer(*session, *signer, use.message_max));
+  session->add_note(role_note(use.role, signer->public_key()));
   BOOST_OUTCOME_TRY(const bool is_extractable, signer->is_extractable());
   return TokenKey{SigningKey::from_signer(std::move(signer)), keys.empty(), is_extractable};
 }
@@ -442,7 +493,8 @@ Fallible<SigningKey> open_token_key(const std::string& /*uri*/, const Passphrase
   return fail("this quorumor was built without PKCS#11; install libp11-kit-dev and build it again");
 }
 
-Fallible<TokenKey> open_or_generate_token_key(const std::string& uri, const Passphrase& pin) {
+Fallible<TokenKey> open_or_generate_token_key(const std::string& uri, const Passphrase& pin, const TokenKeyUse& /*use*/,
+                                              const BeforeGenerating& /*before_generating*/) {
   return open_token_key(uri, pin).error();
 }
 

@@ -8,7 +8,9 @@
 #include "crypto/primitives/sign.h"
 #include "pki/files/passphrase_source.h"
 
+#include <functional>
 #include <string>
+#include <string_view>
 
 namespace quorumor {
 
@@ -18,10 +20,19 @@ struct TokenKey {
   bool is_extractable = false;
 };
 
+// What a new key is for.
+struct TokenKeyUse {
+  std::string_view role;        // "root" or "authority"
+  std::string_view other_role;  // which the same key must never have
+  std::size_t message_max = 0;  // the longest message that it will sign, in bytes
+};
+using BeforeGenerating = std::function<Fallible<void>()>;  // may be empty
+
 // Both require: `uri` has passed check_token_uri.
 Fallible<SigningKey> open_token_key(const std::string& uri, const Passphrase& pin);
-// Uses the key that the URI names, or generates one that cannot be extracted. Tests it with one signature. Never
-// deletes or replaces an object.
-Fallible<TokenKey> open_or_generate_token_key(const std::string& uri, const Passphrase& pin);
+// Uses the key that the URI names, or generates one that cannot be extracted. Tests it with the longest
+// message, and notes its role in a data object if the token stores those. Never deletes or replaces an object.
+Fallible<TokenKey> open_or_generate_token_key(const std::string& uri, const Passphrase& pin, const TokenKeyUse& use,
+                                              const BeforeGenerating& before_generating);
 
 }  // namespace quorumor

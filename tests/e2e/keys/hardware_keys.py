@@ -166,6 +166,35 @@ class Commands(Tokens):
         self.fails(1, "invalid signature", *init(self.uri("object=one"), "refused"))
         self.assertEqual(list((self.at / "refused").iterdir()), [])
 
+    def test_a_token_that_wants_the_name_of_the_curve(self):
+        self.ok(*init(self.uri(module=self.faulty_module())), env={**os.environ, "CURVE_BY_NAME": "1"})
+        self.ok(*ENABLE)
+
+    def test_a_new_key_must_sign_its_longest_message(self):
+        module = self.faulty_module()
+        small, large = ({**os.environ, "MESSAGE_MAX": size} for size in ("256", "1024"))
+        keygen = ["root", "keygen", "--out", "root.pub", "--key", self.uri("object=root", module)]
+        self.fails(1, "signs short messages", *keygen, env=small)
+        self.ok(*keygen, env=large)
+        self.fails(1, "signs short messages", *init(self.uri(module=module)), env=large)
+        self.ok(*init(self.uri(module=module)))
+
+    def test_no_key_is_both_a_root_key_and_an_authority(self):
+        endorse = ["authority", "endorse", "--authority", "auth", "--out", "standby", "--out-key"]
+        root, standby = self.uri("object=root"), self.uri("object=standby")
+        self.ok(*init(self.uri()))
+        self.ok("root", "keygen", "--key", root, "--out", "root.pub")
+        self.fails(1, "has the role root", *endorse, root)
+        self.fails(1, "has the role root", *init(root, "other"))
+        # A card that stores no data objects does not know the role, but the authority knows its root.
+        card, no_data = self.uri("object=card", self.faulty_module()), {**os.environ, "NO_DATA": "1"}
+        self.ok("root", "keygen", "--key", card, "--out", "card.pub", env=no_data)
+        self.ok("authority", "root", "--threshold", "1", "card.pub", "--authority", "auth", "--out", "order")
+        self.fails(1, "a root key cannot be an authority's key", *endorse, card, env=no_data)
+        self.ok(*endorse, standby)
+        for uri in (self.uri(), standby):
+            self.fails(1, "has the role authority", "root", "keygen", "--key", uri, "--out", "refused.pub")
+
     def test_wrong_uris(self):
         self.make_token("second")
         for code, says, uri in [(2, "PKCS#11 URI, such as", "key.pem"),

@@ -538,13 +538,27 @@ class Token(hardware_keys.Tokens):
     def test_a_root_key_and_the_new_authority_in_a_token(self):
         run_first_node(self)
         root, successor = self.uri("token=first;object=root"), self.uri("token=first;object=next")
+        card = self.uri("token=first;object=card", module=self.faulty_module())
+        self.ok("root", "keygen", "--key", card, "--out", "card.pub", env={**os.environ, "NO_DATA": "1"})
         self.fails(2, "needs --out", "root", "keygen", "--key", root)
         self.ok("root", "keygen", "--key", root, "--out", "token.pub")
         self.ok("root", "keygen", "--key", "alice")
-        self.ok("authority", "root", "--threshold", "2", "token.pub", "alice.pub", "--authority", "auth",
+        self.ok("authority", "root", "--threshold", "2", "token.pub", "alice.pub", "card.pub", "--authority", "auth",
                 "--out", "root")
-        for says, more in (("holds this key already", []), ("or a root key", ["--unused-key"])):
-            self.assertIn(says, self.run_program(*PROPOSE, "--leaked", "--key", root, *more).err)
+        self.assertIn("or a root key", self.run_program(*PROPOSE, "--leaked", "--key", card, "--unused-key",
+                                                        env={**os.environ, "NO_DATA": "1"}).err)
+        self.assertIn("has the role root", self.run_program(*PROPOSE, "--leaked", "--key", root, "--unused-key").err)
+        # The first command that fails generates the key. Only its repetitions may take that key.
+        late = self.uri("token=first;object=late", module=self.faulty_module())
+        words = ["root", "propose", "--planned", "--from", "n1", "--authority", "auth", "--key", late, "--new-authority"]
+        for number in "01":
+            self.assertIn("cannot sign with", self.run_program(*words, "late", "--out", "late.order",
+                                                               env={**os.environ, "REMOVED_AT": number}).err)
+        self.assertEqual(self.run_program(*words, "late", "--out", "missing/order").code, 1)
+        self.assertIn("holds this key already", self.run_program(*words, "other", "--out", "late.order").err)
+        self.ok(*words, "late", "--out", "late.order")
+        (self.at / "late").rename(self.at / "moved")
+        self.assertIn("holds this key already", self.run_program(*words, "late", "--out", "late.order").err)
         self.assertEqual(self.json(*PROPOSE, "--leaked", "--key", successor)["key_uri"], successor)
         for key in (root, "alice"):
             self.ok("root", "sign", "order", "--key", key)
