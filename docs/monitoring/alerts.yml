@@ -80,6 +80,18 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A member's credential expires within two weeks; run `quorumor authority renew --all`"
+      - alert: QuorumorInvitationNearlyUsedUp
+        expr: max by (job) (quorumor_invitations_nearly_used_up) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "An invitation has few or no uses left; quorumor status says how to replace or close it"
+      - alert: QuorumorInvitationExpires
+        expr: max by (job) (quorumor_invitations_expiring) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "An invitation expires soon or has expired; quorumor status says how to replace or close it"
       - alert: QuorumorDiskFailing
         expr: quorumor_disk_failing == 1
         for: 1m

@@ -18,6 +18,8 @@ tests:
       - {series: 'quorumor_health{instance="n1"}', values: '0x20 7x20'}
       - {series: 'quorumor_credential_expiry_seconds{instance="n1"}', values: '9999999x20 600000x20'}
       - {series: 'quorumor_earliest_expiry_seconds{instance="n1"}', values: '9999999x20 1200000x20'}
+      - {series: 'quorumor_invitations_nearly_used_up{instance="n1"}', values: '0x20 1x20'}
+      - {series: 'quorumor_invitations_expiring{instance="n1"}', values: '0x20 1x20'}
       - {series: 'quorumor_disk_failing{instance="n1"}', values: '0x20 1x20'}
       - {series: 'quorumor_foreign_chains{instance="n1"}', values: '0x20 1x20'}
       - {series: 'quorumor_address_conflicts{instance="n1"}', values: '0x20 1x20'}
@@ -38,7 +40,7 @@ tests:
       - expr: count(count by (alertname) (ALERTS{alertstate="firing"}))
         eval_time: 36m
         exp_samples:
-          - {labels: '{}', value: 13}  # all, without the two about what has grown: it grows no more
+          - {labels: '{}', value: 15}  # all, without the two about what has grown: it grows no more
   - interval: 1m
     input_series:
       # After twenty minutes, n1 stops, and n2 leaves a text file behind. n3 stays, and db was never an agent.

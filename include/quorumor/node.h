@@ -184,6 +184,7 @@ struct MemberInfo {
 //   clone_alarm revoked                             this node sends nothing any more: close it
 //   leave_done         the leave is complete
 //   view_alarm         agreed views have stopped, or a voter has contradicted itself; `reason` says which
+//   admission admission_refused                     this node has decided on the holder of an invitation (`reason`)
 //   admission_alarm    a keymaster has admitted two nodes under one number; `reason` names them
 //   term               this node has learnt its root, or has entered a new term (Node::term)
 //   term_alarm         a member obeys another root, or a term has begun without this node

@@ -45,7 +45,14 @@ Fallible<void> check_invited_name(const Grant& grant, const std::string& name, b
                 " does not match; give another with --name");
 }
 
-std::string waiting_reason(const Applicant& applicant, const std::string& name) {
+// The node cannot verify the member's term, so it keeps waiting, and takes a new invitation from its file.
+std::string unsigned_reason(std::uint32_t own_term, std::uint32_t members_term) {
+  if (members_term <= own_term) return "it does not accept the invitation's signatures";
+  return "the invitation belongs to the former term " + std::to_string(own_term) + ", and the authority of term " +
+         std::to_string(members_term) + " has taken over" + kAskAgain;
+}
+
+std::string waiting_reason(const Applicant& applicant, const InvitationToken& token, const std::string& name) {
   if (const auto refusal = applicant.refusal()) {
     if (*refusal == Refusal::could_not_open) return "it belongs to another cluster than the invitation";
     if (*refusal == Refusal::malformed) return "its release does not know invitations; upgrade it";
@@ -64,7 +71,7 @@ std::string waiting_reason(const Applicant& applicant, const std::string& name) 
     case Outcome::needs_protocol_2:
       return "invitations need the feature protocol-2; switch it on with `quorumor authority enable protocol-2 "
              "--authority DIR --out FILE`";
-    case Outcome::not_signed: return "it does not accept the invitation's signatures";
+    case Outcome::not_signed: return unsigned_reason(token.authorities().term().number, applicant.members_term());
     case Outcome::busy: return "it is busy, or has not joined yet";
   }
   return "it gave no valid answer";
@@ -207,7 +214,7 @@ void Enrolment::on_attempted(const std::string& address, const Fallible<void>& s
   if (applicant_->bundle()) return finish(applicant_->bundle());
   const std::optional<Outcome> outcome = sent ? applicant_->outcome() : std::nullopt;
   if (outcome == Outcome::used_up || outcome == Outcome::closed) return attempt_after(Duration{});  // the next grant
-  const std::string why = sent ? waiting_reason(*applicant_, name_) : sent.error().message;
+  const std::string why = sent ? waiting_reason(*applicant_, token_, name_) : sent.error().message;
   if (outcome || address == answered_by_) {
     answer_ = outcome ? why : "";
     answered_by_ = address;

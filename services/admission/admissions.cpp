@@ -21,6 +21,24 @@ bool is_sound_book(const ClusterId& cluster, Bytes content) {
   return AdmissionBook::decode(cluster, content).has_value();
 }
 
+// Empty if the outcome is no refusal, or passes by itself.
+std::string_view refusal_reason(Outcome outcome) noexcept {
+  switch (outcome) {
+    case Outcome::used_up: return "this share of it is used up; the node tries any other keymaster's";
+    case Outcome::closed: return "this share of it is closed";
+    case Outcome::expired: return "it has expired";
+    case Outcome::name_not_allowed: return "it does not allow that name";
+    case Outcome::name_taken: return "that name is in use";
+    case Outcome::no_keymaster: return "the keymaster of this share is not alive";
+    case Outcome::needs_protocol_2: return "this cluster lacks the feature protocol-2";
+    case Outcome::not_signed: return "it is of another term, or its signatures are wrong";
+    case Outcome::admitted:
+    case Outcome::no_answer:
+    case Outcome::busy: break;
+  }
+  return {};
+}
+
 }  // namespace
 
 constexpr ServiceDeclaration Admissions::kDeclaration{.name = "admission",
@@ -48,8 +66,35 @@ void Admissions::on_start() {
 void Admissions::on_written(bool on_disk) {
   for (const ByteVector& credential : admitter_.on_written(on_disk)) {
     if (announces_) announce(credential);
-    if (auto admission = decode_admission_record(credential)) issued_.add(std::move(*admission));
+    auto admission = decode_admission_record(credential);
+    if (!admission) continue;
+    const Grant grant = grant_of(credential);
+    const std::string& name = admission->credential.name;
+    notify(kAdmissionNotice, name,
+           "admitted " + name + " with the invitation " + invitation_text(grant.invitation) + "; this keymaster has " +
+               std::to_string(grant.end - admission->admitted.number - 1) + " of its " +
+               std::to_string(grant.end - grant.first) + " uses left");
+    issued_.add(std::move(*admission));
   }
+}
+
+void Admissions::notify(Event::Kind kind, const std::string& name, std::string sentence) {
+  Event notice;
+  notice.kind = kind;
+  notice.name = name;
+  notice.reason = std::move(sentence);
+  s_.out.push(std::move(notice));
+}
+
+// Anybody can make up an invitation, so all of those share one limit.
+void Admissions::notify_if_refused(const Application& application, Outcome outcome) {
+  const std::string reason(refusal_reason(outcome));
+  if (reason.empty()) return;
+  const std::string invitation = invitation_text(application.grant.invitation);
+  refusals_.collect(s_.now);
+  if (!refusals_.admit(outcome == Outcome::not_signed ? reason : invitation + reason, s_.now)) return;
+  notify(kAdmissionRefusedNotice, application.name,
+         "did not admit " + application.name + " with the invitation " + invitation + ": " + reason);
 }
 
 // Announces the admissions from before protocol 3 was switched on, or from before a crash.
@@ -68,13 +113,18 @@ bool Admissions::on_petition(Connection& connection, std::span<const Rumor> reco
   const auto application = decode_application(records.front().record);
   if (!application) return false;
   ++counters_["applications_received"];
-  if (const auto decision = serve(connection, *application, records.front().record)) answer(connection, *decision);
+  if (const auto decision = serve(connection, *application, records.front().record)) {
+    notify_if_refused(*application, decision->outcome);
+    answer(connection, *decision);
+  }
   return true;
 }
 
 std::optional<Decision> Admissions::serve(Connection& connection, const Application& application, Bytes record) {
   const Digest digest = application_digest(record);
-  if (!verify_application(s_.authorities, record)) return Decision{Outcome::not_signed, digest};
+  if (!verify_application(s_.authorities, record)) {
+    return Decision{Outcome::not_signed, digest, s_.authorities.term_record()};
+  }
   if (auto early = admitter_.early_decision(application, digest)) return early;
   GrantUse& use = use_of(application.grant);
   if (!use.used.take(s_.now, use.used_up.empty() ? kOfGrant : kOfSpentGrant)) {
@@ -130,9 +180,11 @@ MessageResult Admissions::on_application(Member& sender, Bytes record) {
       !verify_application(s_.authorities, record)) {
     return MessageResult::unexpected;
   }
-  const ByteVector decision = encode_decision(admitter_.decide(*application, record));
+  const Decision decision = admitter_.decide(*application, record);
+  notify_if_refused(*application, decision.outcome);
+  const ByteVector payload = encode_decision(decision);
   Message& message = sender_.blank(kDecisionMessage);
-  message.payload = decision;
+  message.payload = payload;
   sender_.send(sender, message, Sender::bare());
   return MessageResult::prove_sender;
 }

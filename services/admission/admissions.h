@@ -9,6 +9,7 @@
 #pragma once
 
 #include "base/gcra.h"
+#include "base/rate_limiter.h"
 #include "membership/parts/service.h"
 #include "membership/streams/connections.h"
 #include "membership/table/per_member.h"
@@ -30,6 +31,7 @@ class Admissions final : public Service, private ConnectionUser {
   // Once a grant is used up, a node whose answer was lost may still need its keymaster.
   static constexpr Rate kOfSpentGrant{2, 1s, 16};
   static constexpr Rate kOfMember{100, 1s, 300};  // applications that one member forwards to this node
+  static constexpr RateLimiter::Rule kRefusalNotices{5, 1min, 16, true};  // for each invitation and outcome
   static constexpr std::size_t kGrantsMost = 256;
   static constexpr Duration kRepeatAfter = 500ms;
   static constexpr unsigned kSendsMost = 6;
@@ -40,12 +42,13 @@ class Admissions final : public Service, private ConnectionUser {
       {"members_admitted", "Holders of an invitation that this keymaster has admitted."}};
   static const ServiceDeclaration kDeclaration;
   using Needs = quorumor::Needs<ReadsClock, ReadsCluster, ReadsAuthorities, ReadsSelf, ReadsRing, UsesTable,
-                                ReadsFloors, ReadsVerdicts, ReadsJoined, ReadsSilent, UsesServices>;
+                                ReadsFloors, ReadsVerdicts, ReadsJoined, ReadsSilent, UsesServices, UsesOutputs>;
 
   explicit Admissions(const ServiceHost& host);
 
   Account account() const;
   std::vector<OpenInvitation> open_invitations() const { return find_open_invitations(s_); }
+  std::vector<InvitationStock> invitation_stocks() const { return find_invitation_stocks(s_); }
   bool is_silent() const noexcept { return s_.silent; }  // then its account may be out of date
 
   void on_start() override;
@@ -87,6 +90,9 @@ class Admissions final : public Service, private ConnectionUser {
   using Service::on_frame;
 
   void announce(Bytes credential);
+  void notify(Event::Kind kind, const std::string& name, std::string sentence);
+  // For the decisions that this node has made itself.
+  void notify_if_refused(const Application& application, Outcome outcome);
   // Empty if the application now waits for a keymaster.
   std::optional<Decision> serve(Connection& connection, const Application& application, Bytes record);
   GrantUse& use_of(const Grant& grant);
@@ -101,6 +107,7 @@ class Admissions final : public Service, private ConnectionUser {
   Admitter admitter_;
   Issued& issued_;
   AdmissionVerdicts& verdicts_;
+  RateLimiter refusals_{kRefusalNotices};
   bool announces_ = false;
   std::map<StreamId, Waiting> waiting_;                         // at most streams_max
   std::map<std::pair<PublicKey, PublicKey>, GrantUse> grants_;  // by invitation and keymaster; at most kGrantsMost

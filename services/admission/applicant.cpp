@@ -57,6 +57,7 @@ void Applicant::on_decision(const Decision& decision) {
   if (outcome == Outcome::used_up && !proves_used_up(token_.cluster(), grant, decision.record)) return;
   if (outcome == Outcome::closed && !is_closed_by(decision.record, grant)) return;
   outcome_ = outcome;
+  if (outcome == Outcome::not_signed) members_term_ = decode_term_record(decision.record).value_or(Term{}).number;
   has_met_closure_ = has_met_closure_ || outcome == Outcome::closed;
   silences_ = outcome == Outcome::no_answer ? silences_ + 1 : 0;
   if (outcome == Outcome::used_up || outcome == Outcome::closed) {

@@ -28,6 +28,8 @@ class Applicant {
   bool is_answered() const noexcept { return is_answered_; }
   // This attempt's answer. Empty if there was none, or if its signature was wrong.
   std::optional<Outcome> outcome() const noexcept { return outcome_; }
+  // With not_signed: the member's term, by its own word.
+  std::uint32_t members_term() const noexcept { return members_term_; }
   // Why the member refused this attempt's stream, if it did.
   std::optional<Refusal> refusal() const noexcept { return refusal_; }
 
@@ -57,6 +59,7 @@ class Applicant {
   bool is_answered_ = true;
   std::optional<Outcome> outcome_;
   std::optional<Refusal> refusal_;
+  std::uint32_t members_term_ = 1;
 };
 
 }  // namespace quorumor

@@ -11,6 +11,7 @@ namespace {
 
 constexpr std::size_t kDecisionHead = 1 + sizeof(Digest) + 2;
 constexpr std::size_t kDecisionRecordMax = std::max(kClosureContentMax + limits::kSignature, kRepeatRecordMax);
+static_assert(kTermRecordMax <= kDecisionRecordMax);
 static_assert(is_record_size(kDecisionRecord, kDecisionHead + kDecisionRecordMax));
 
 // A rumor of a service's kind must be longer than a signature.

@@ -27,7 +27,7 @@ enum class Outcome : std::uint8_t {  // wire values
   no_keymaster,  // the grant's keymaster is not alive
   no_answer,     // from that keymaster, which may have admitted the node
   needs_protocol_2,
-  not_signed,  // by this cluster's authority and the invitation's key
+  not_signed,  // by this cluster's authority and the invitation's key; the record is the member's term record, or empty
   busy
 };
 

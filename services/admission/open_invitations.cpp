@@ -2,27 +2,76 @@
 
 #include "wire/admission_records.h"
 
+#include <algorithm>
+#include <functional>
 #include <map>
 #include <utility>
 
 namespace quorumor {
+namespace {
 
-std::vector<OpenInvitation> find_open_invitations(const OpenInvitationNeeds& node) {
-  std::map<std::pair<PublicKey, std::uint16_t>, Grant> grants;
+struct KnownGrant {
+  Grant grant;
+  std::uint16_t next = 0;  // number
+  WallTime first_used = WallTime::max();
+};
+using KnownGrants = std::map<std::pair<PublicKey, std::uint16_t>, KnownGrant>;  // by invitation and first number
+
+// Those of invitations that are not closed, and had not expired at `valid_at`.
+KnownGrants find_known_grants(const OpenInvitationNeeds& node, WallTime valid_at) {
+  KnownGrants grants;
   const auto learn = [&](Bytes credential) {
-    if (!decode_admission_record(credential)) return;
+    const auto admission = decode_admission_record(credential);
+    if (!admission) return;
     const Grant grant = grant_of(credential);
     // The closure of a whole invitation covers every number.
     const bool is_closed = !node.verdicts.closure_over(grant.invitation, kInvitationUsesMax - 1).record.empty();
-    if (!is_closed && grant.expires >= node.wall_now()) grants.try_emplace({grant.invitation, grant.first}, grant);
+    if (is_closed || grant.expires < valid_at) return;
+    KnownGrant& known = grants.try_emplace({grant.invitation, grant.first}, KnownGrant{grant}).first->second;
+    known.next = std::max(known.next, static_cast<std::uint16_t>(admission->admitted.number + 1));
+    known.first_used = std::min(known.first_used, admission->credential.not_before);
   };
   for (const Member* const member : node.table.all()) learn(member->credential->record);
   for (const Floor& floor : node.floors.all()) learn(node.floors.credential_of(floor.id));
   for (std::size_t i = 0; i < node.verdicts.size(); ++i) {
     if (node.verdicts.at(i).kind == kLatestAdmissionRumor) learn(node.verdicts.at(i).record);
   }
+  return grants;
+}
+
+}  // namespace
+
+std::vector<InvitationStock> find_invitation_stocks(const OpenInvitationNeeds& node) {
+  std::vector<InvitationStock> out;
+  for (const auto& [key, known] : find_known_grants(node, node.wall_now() - 24h)) {
+    const Grant& grant = known.grant;
+    if (out.empty() || out.back().grant.invitation != grant.invitation) out.push_back({grant});
+    InvitationStock& stock = out.back();
+    const auto last = static_cast<std::uint16_t>(grant.end - 1);
+    const bool is_closed = !node.verdicts.closure_over(grant.invitation, last).record.empty() ||
+                           !node.verdicts.repeat_under(grant).empty();
+    // Shares have no gaps, so the numbers before this one belong to keymasters that have admitted nobody.
+    stock.uses_left += grant.first - std::min<std::size_t>(stock.uses, grant.first);
+    if (!is_closed && known.next < grant.end) stock.uses_left += std::size_t{grant.end} - known.next;
+    stock.uses = grant.end;
+    stock.is_nearly_used_up = stock.uses_left * 5 <= stock.uses;
+    const auto left = grant.expires - node.wall_now();
+    if (left <= 7 * 24h && left <= (grant.expires - known.first_used) / 5) stock.is_expiring = true;
+  }
+  const auto sound = std::stable_partition(out.begin(), out.end(), std::mem_fn(&InvitationStock::is_ending));
+  const auto is_replaced = [&](const InvitationStock& one) {
+    return std::any_of(sound, out.end(), [&one](const InvitationStock& other) {
+      return other.grant.pattern == one.grant.pattern && other.grant.zone == one.grant.zone;
+    });
+  };
+  out.erase(std::remove_if(out.begin(), sound, is_replaced), sound);
+  return out;
+}
+
+std::vector<OpenInvitation> find_open_invitations(const OpenInvitationNeeds& node) {
   std::vector<OpenInvitation> out;
-  for (const auto& [key, grant] : grants) {
+  for (const auto& [key, known] : find_known_grants(node, node.wall_now())) {
+    const Grant& grant = known.grant;
     if (out.empty() || out.back().grant.invitation != grant.invitation) out.push_back({grant});
     for (std::uint16_t number = grant.first; number < grant.end; ++number) {
       const NodeId id = invited_id(grant.invitation, number);

@@ -1,4 +1,4 @@
-// The operations and the notice of invitations.
+// The operations and the notices of invitations.
 #pragma once
 
 #include "services/operations/fields.h"
@@ -8,6 +8,8 @@ namespace quorumor {
 
 // A keymaster has admitted two nodes under one number. The reason names them.
 inline constexpr Event::Kind kAdmissionAlarm{kFirstNoticeKind + 4};
+// This node has admitted or refused the holder of an invitation.
+inline constexpr Event::Kind kAdmissionNotice{37}, kAdmissionRefusedNotice{38};
 
 // The credentials that keymasters have signed, as text (account.h).
 struct ListAdmissions {

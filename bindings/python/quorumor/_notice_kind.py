@@ -36,6 +36,8 @@ class NoticeKind(str, enum.Enum):
     REVOKED = "revoked"
     LEAVE_DONE = "leave_done"
     VIEW_ALARM = "view_alarm"
+    ADMISSION = "admission"
+    ADMISSION_REFUSED = "admission_refused"
     ADMISSION_ALARM = "admission_alarm"
     TERM = "term"
     TERM_ALARM = "term_alarm"

@@ -7,6 +7,7 @@ import http.client
 import json
 import os
 import pathlib
+import re
 import shutil
 import socket
 import sys
@@ -98,6 +99,63 @@ class Invitations(unittest.TestCase):
         self.assertEqual([probe(port, path) for path in ("/healthz", "/readyz")], [200, 503])
         self.p.start("k2", join=["k1"])
         wait(lambda: self.p.all_alive_of(["k1", "web-2"]), 20)
+
+    def test_the_operator_sees_admissions_and_the_end_of_an_invitation(self):
+        p = self.p
+
+        def known(name="k2"):
+            return [(one["id"][:8], one["uses_left"], one["nearly_used_up"], one["expiring"])
+                    for one in p.ask(name, "status").get("invitations", {}).get("known", [])]
+
+        def said(command):
+            return p.call(command, "--dir", p.path("k2")).stdout
+
+        first = self.invite(2, "--keymaster", "k1")[:8]
+        self.join("web-1")
+        self.assertRegex(p.log("k1"), f"admitted web-1 with the invitation {first}.* 1 of its 2 uses left")
+        wait(lambda: known() == [(first, 1, False, False)], 15)
+        self.join("web-2")
+        self.refused("web-3", 1, "used up")
+        wait(lambda: re.search("did not admit web-3 .* used up", p.log("k1")), 15)
+        wait(lambda: known() == known("web-1") == [(first, 0, True, False)], 15)
+        self.assertRegex(said("status"), f"invitations {first}.* is used up")
+        self.assertRegex(said("check"), f"warning +invitations {first}")
+        self.assertIn("quorumor_invitations_nearly_used_up 1", said("metrics"))
+
+        # Its successor ends the warning. The shares of both keymasters count.
+        second = self.invite(20)[:8]
+        self.join("web-3", "web-4", "web-5", "web-6")
+        wait(lambda: known() == [(second, 16, False, False)], 15)
+
+        third = self.invite(10, "--expires", "20s", "--keymaster", "k1", pattern="db-*")[:8]
+        self.join("db-1")
+        wait(lambda: known()[0] == (third, 9, False, True), 40)
+        self.assertIn("quorumor_invitations_expiring 1", said("metrics"))
+
+    def test_an_invitation_of_a_former_term(self):
+        p = self.p
+        root, order, node = p.path("root"), p.path("succession"), ["--dir", p.path("k1")]
+        p.run("root", "keygen", "--key", root)
+        self.authority("root", "--threshold", "1", root + ".pub", *node, "--timeout", "30s")
+        self.invite(4)
+        self.join("web-1")
+        p.run("root", "propose", "--planned", "--from", p.path("k1"), "--authority", p.path("authority"),
+              "--new-authority", p.path("next"), "--out", order)
+        p.run("root", "sign", order, "--key", root)
+        p.run("succeed", order, *node)
+        wait(lambda: all((p.ask(name, "term") or {}).get("number") == 2 for name in KEYMASTERS), 30)
+        self.start("web-2")
+        wait(lambda: "belongs to the former term 1" in p.log("web-2"), 30)
+        self.assertIn("former term", p.call("status", "--dir", p.path("web-2")).stdout)
+        self.assertNotIn("invitations", p.ask("k1", "status"))
+
+        # The node applies again and again, and the keymasters do not log each time.
+        wait(lambda: sum(int(p.ask(name, "status")["counters"]["applications_refused"]) for name in KEYMASTERS) > 10, 60)
+        self.assertIn(max(p.log(name).count("did not admit web-2") for name in KEYMASTERS), range(1, 6))
+        os.rename(p.path("authority"), p.path("former"))
+        os.rename(p.path("next"), p.path("authority"))
+        self.invite(4)
+        wait(lambda: p.all_alive_of([*KEYMASTERS, "web-2"]), 30)
 
     def test_the_host_name_is_the_default_and_a_mailed_line_works(self):
         self.invite(1, "--zone", "eu", "--days", "7", pattern="*")

@@ -320,6 +320,7 @@ TEST_CASE("the header names every kind of notice, and none that does not exist")
   std::set<std::string> real{
       "note", "error", "stopped", event_name(kViewAlarm), event_name(kAdmissionAlarm), event_name(kChecksNotice)};
   for (const auto kind : {kTermNotice, kTermAlarm, kPoolTermNotice, kPoolAlarm}) real.insert(event_name(kind));
+  for (const auto kind : {kAdmissionNotice, kAdmissionRefusedNotice}) real.insert(event_name(kind));
   for (int i = 0; i <= static_cast<int>(Event::Kind::member_cloned); ++i) {
     const auto kind = static_cast<Event::Kind>(i);
     if (kind != Event::Kind::user_event) real.insert(event_name(kind));
