@@ -109,12 +109,27 @@ std::string unknown(const TomlEntry& e) {
          (near ? "; did you mean '" + *near + "'?" : "; `quorumor config example` prints all keys");
 }
 
+// Empty unless the tag is named like a setting.
+std::string tag_as_setting(const TomlEntry& e, bool is_of_pool) {
+  const auto settings = all_settings();
+  const auto found = std::ranges::find(settings, e.key, &Setting::key);
+  if (found == settings.end()) return {};
+  is_of_pool = is_of_pool && !is_process_setting(found->table(), e.key);
+  const std::string table = (is_of_pool ? "[pool." : "[") + std::string(found->table()) + "]";
+  return "if you mean the setting '" + e.key + "', move it " +
+         (!found->table().empty() ? "under " + table
+          : is_of_pool            ? "above [pool.tags]"
+                                  : "above the first table");
+}
+
 // [tags] has whatever keys the operator likes.
 void set_tag(const GivenSetting& given, Tags& out, Problems& problems) {
   const TomlEntry& e = given.entry;
   const std::string where = given.file.empty() ? what_of(given) + ": " : given.at_value();
   if (e.value.kind != Kind::text) {
-    problems.push_back(where + "tags." + e.key + ": takes text; put the value in quotes");
+    const std::string advice = tag_as_setting(e, false);
+    problems.push_back(where + "tags." + e.key + ": takes text; " +
+                       (advice.empty() ? "put the value in quotes" : advice));
   } else if (const auto checked = check_tag(e.key, e.value.text); !checked) {
     problems.push_back(where + checked.error().message);
   } else {
@@ -285,6 +300,17 @@ Result<std::vector<GivenSetting>, Problems> read_config_file(const std::filesyst
   if (!bytes) return Problems{bytes.error().message};
   if (!bytes.value()) return Problems{path.string() + " does not exist"};
   return parse_config(as_text(*bytes.value()), path.string());
+}
+
+std::vector<std::string> advise_on_tags(const std::vector<GivenSetting>& file) {
+  std::vector<std::string> out;
+  for (const GivenSetting& given : file) {
+    const TomlEntry& e = given.entry;
+    if (e.table != kTagsName && e.table != full_name(kPoolTable, kTagsName)) continue;
+    const std::string advice = tag_as_setting(e, e.table != kTagsName);
+    if (!advice.empty()) out.push_back(given.at_key() + "this line sets a tag; " + advice);
+  }
+  return out;
 }
 
 GivenSetting given_by_flag(std::string_view table, std::string_view key, TomlValue value) {

@@ -43,6 +43,8 @@ struct EffectiveSettings {
 Result<std::vector<GivenSetting>, Problems> read_config_file(const std::filesystem::path& path);
 // The same for a text; `name` replaces the file name in messages.
 Result<std::vector<GivenSetting>, Problems> parse_config(std::string_view text, const std::string& name);
+// One line for each tag that is named like a setting. A line at the end of a file belongs to its last table.
+std::vector<std::string> advise_on_tags(const std::vector<GivenSetting>& file);
 // The setting given by the flag for `key`: `--log-level` for log_level, without the table's name.
 GivenSetting given_by_flag(std::string_view table, std::string_view key, TomlValue value);
 // `flags` holds the variables, then the flags: a later entry overrides an earlier one.

@@ -26,6 +26,9 @@ int check_config(const AgentFlags& o) {
   const auto loaded = load_agent(o);
   if (!loaded) return report_all(loaded.error());
   for (const std::string& line : advise_on_rules(loaded.value().settings)) warn(line);
+  if (const auto file = read_config_file(o.config)) {
+    for (const std::string& line : advise_on_tags(file.value())) warn(line);
+  }
   const char* const needed = loaded.value().settings.dir.empty() ? "; the agent needs --dir" : "";
   return print_answer(false, o.config + " is valid" + needed + "\n", {});
 }

@@ -53,13 +53,15 @@ std::string route_text(const std::string& origin_pool, const std::string& gatewa
          (zone.empty() ? "" : " for zone " + zone);
 }
 
+// The authority may not know an invited member, so it first learns from the node's directory.
 std::string renewal_advice(const Subject& self) {
-  return "quorumor authority admit --authority DIR --name " + (self.name.empty() ? "NAME" : self.name) + " --dir " +
-         shell_word(self.directory);
+  return "quorumor authority renew " + (self.name.empty() ? "NAME" : self.name) + " --authority DIR --from " +
+         shell_word(self.directory) + " --out FILE";
 }
 
 std::string describe(Refusal refusal, const Subject& self) {
-  const std::string renew = renewal_advice(self);
+  const std::string admit = "quorumor authority admit --authority DIR --name " +
+                            (self.name.empty() ? "NAME" : self.name) + " --dir " + shell_word(self.directory);
   switch (refusal) {
     case Refusal::could_not_open:
       if (self.has_shared_secret) {
@@ -71,19 +73,19 @@ std::string describe(Refusal refusal, const Subject& self) {
              "its authority";
     case Refusal::expired:
       return "it says that this node's credential expired; if the clocks are right, ask your authority to renew it: " +
-             renew;
+             renewal_advice(self);
     case Refusal::revoked:
       return "it says that this node's credential is revoked or replaced; " + way_back_of_revoked(self.name, "");
     case Refusal::unknown_authority:
       return "it knows no authority that signed this node's credential; ask your authority for one that it knows: " +
-             renew;
+             admit;
     case Refusal::unknown_version:
       return "no protocol version in common: its cluster may need a feature that this release lacks; upgrade the older "
              "of the two nodes";
     case Refusal::busy: return "it is busy; trying again";
     case Refusal::bad_proof:
       return "it does not accept our proof of identity; the credential in " + self.directory +
-             " may be another node's; ask your authority for a new one: " + renew;
+             " may be another node's; ask your authority for a new one: " + admit;
     case Refusal::not_yet_valid: return "credential not valid yet; check the clocks of both machines; trying again";
     case Refusal::no_ring: return "it has not joined a cluster itself; trying again";
     case Refusal::malformed: return "it did not understand us; check that the address is a quorumor agent's";

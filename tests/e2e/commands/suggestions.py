@@ -6,13 +6,17 @@
 The commands are taken from the string literals of the sources, and are run on paths that cannot exist. So each must
 fail for that reason, and none with a usage error. A command without arguments that only says where something comes from
 ("the file that `quorumor audit` wrote") must merely exist.
+
+`Cures` causes problems in a real cluster, runs what the message suggests, and expects the problem to be gone.
 """
 import json
 import os
 import pathlib
 import re
+import shlex
 import subprocess
 import sys
+import time
 import unittest
 
 from agents import Place, end_well_on_signals, wait
@@ -154,6 +158,115 @@ class Suggestions(unittest.TestCase):
             suggested = re.search(r"`quorumor ([^`]*)`", p.call(*words).stderr)[1]
             done = subprocess.run(["sh", "-c", f'"$0" {suggested}', PROGRAM], capture_output=True, text=True)
             self.assertEqual(done.returncode, 0, f"{suggested}: {done.stderr}")
+
+
+class Cures(unittest.TestCase):
+    def setUp(self):
+        p = self.p = Place(PROGRAM)
+        self.addCleanup(p.close)
+        p.authority()
+        p.node("k1", roles=["keymaster"])
+        p.start("k1", bootstrap=True)
+        wait(lambda: (p.ask("k1", "status") or {}).get("joined"), 30)
+
+    def follow(self, message, about, node="k1", which=0):
+        """Runs a command of the last line with these words, and then the next steps that its output gives."""
+        p = self.p
+        line = [line for line in message.splitlines() if about in line][-1]
+        values = {"DIR": p.path("authority"), "NODEDIR": p.path(node), "FILE": p.path("file"),
+                  "HOST:PORT": p.address("k1")}
+        found = list(SUGGESTION.finditer(line))[which]
+        while found:
+            output = p.run(*[values.get(word, word) for word in shlex.split(found[1] or found[2])])
+            found = re.search(r"^  quorumor ((?!agent).*)()", output, re.M)
+
+    def said(self, command, node):
+        done = self.p.call(command, "--dir", self.p.path(node))
+        return done.stdout + done.stderr
+
+    def invite(self, *more):
+        self.p.run("authority", "invite", "--authority", self.p.path("authority"), "--introduce", self.p.address("k1"),
+                   "--out", self.p.path("file"), *more)
+
+    def start_invited(self, name):
+        return self.p.start(name, more=["--invitation", self.p.path("file"), "--name", name])
+
+    def join_invited(self, name):
+        self.start_invited(name)
+        wait(lambda: self.p.all_alive_of(["k1", name]), 30)
+
+    def expect_renewal(self, name, cure):
+        before = self.p.ask(name, "status")
+        cure()
+        wait(lambda: self.p.ask(name, "status")["credential"]["days_left"] > 300, 30)
+        self.assertEqual(self.p.ask(name, "status")["id"], before["id"])
+
+    def test_credentials_that_expire_soon(self):
+        p = self.p
+        p.node("durable", not_after=int(time.time()) + 86400)
+        p.start("durable", join=["k1"])
+        self.invite("--days", "3", "--uses", "2")
+        for name in ("web-1", "web-2"):
+            self.join_invited(name)
+        wait(lambda: p.all_alive_of(["k1", "durable", "web-1", "web-2"]), 30)
+        os.remove(p.path("file"))
+        for name in ("durable", "web-1"):
+            wait(lambda: "credential expires" in p.log(name), 30)
+            self.expect_renewal(name, lambda: self.follow(p.log(name), "credential expires"))
+        wait(lambda: "web-2 expires first" in self.said("check", "k1"), 30)
+        self.expect_renewal("web-2", lambda: self.follow(self.said("check", "k1"), "expires first"))
+
+    def test_an_expired_credential(self):
+        p = self.p
+        p.node("late", not_after=int(time.time()) - 86400)
+        p.start("late", join=["k1"])
+        wait(lambda: "credential expired" in p.log("late"), 30)
+        self.expect_renewal("late", lambda: self.follow(p.log("late"), "credential expired"))
+        wait(lambda: p.all_alive(["k1", "late"]), 60)
+
+    def test_a_missing_role(self):
+        p = self.p
+        p.node("n2", roles=["web"])
+        p.start("n2", join=["k1"])
+        wait(lambda: p.all_alive(["k1", "n2"]), 30)
+        self.follow(p.call("keys", "rotate", "--dir", p.path("n2")).stderr, "role keymaster", "n2")
+        wait(lambda: p.ask("n2", "keys")["keymaster"], 30)
+
+    def test_an_invitation_that_is_used_up(self):
+        p = self.p
+        self.invite("--name", "web-*", "--zone", "eu")
+        self.join_invited("web-1")
+        self.follow(self.said("status", "k1"), "used up")
+        self.join_invited("web-2")
+        self.assertEqual(p.states("k1")["web-2"]["zone"], "eu")
+        self.assertEqual(self.start_invited("web-3").wait(30), 1)
+        self.follow(p.log("web-3"), "used up")
+        self.join_invited("web-3")
+        for _ in range(3):
+            os.remove(p.path("file"))
+            self.follow(self.said("check", "k1"), "used up", which=1)
+        self.assertNotIn("invitations", self.said("check", "k1"))
+        self.assertTrue(p.all_alive(["k1", "web-1", "web-2", "web-3"]))
+
+    def test_a_setting_below_the_tags(self):
+        file = pathlib.Path(self.p.path("agent.toml"))
+
+        def check(text):
+            file.write_text(text, encoding="ascii")
+            done = self.p.call("config", "check", file)
+            return done.returncode, done.stderr
+
+        pool = '[[pool]]\nname = "a"\ndir = "/a"\n'
+        for start, tags, setting, code, says in (
+                ("", "[tags]\n", 'read_only_dir = "/run/q"\n', 0, "above the first table"),
+                ("", "[tags]\n", 'join = ["192.0.2.1"]\n', 2, "above the first table"),
+                (pool, "[pool.tags]\n", 'advertise = "192.0.2.1"\n', 0, "above [pool.tags]"),
+                ("[events]\n", "[tags]\n", 'refused = ["deploy"]\n', 2, "under [events]")):
+            with self.subTest(setting):
+                found = check(start + tags + 'role = "web"\n' + setting)
+                self.assertEqual((found[0], found[1].count("\n")), (code, 1), found)
+                self.assertIn(says, found[1])
+                self.assertEqual(check(start + setting + tags + 'role = "web"\n'), (0, ""))
 
 
 if __name__ == "__main__":
