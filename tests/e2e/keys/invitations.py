@@ -150,7 +150,7 @@ class Invitations(unittest.TestCase):
         self.assertNotIn("invitations", p.ask("k1", "status"))
 
         # The node applies again and again, and the keymasters do not log each time.
-        wait(lambda: sum(int(p.ask(name, "status")["counters"]["applications_refused"]) for name in KEYMASTERS) > 10, 60)
+        wait(lambda: sum(int(p.ask(k, "status")["counters"]["applications_refused"]) for k in KEYMASTERS) > 10, 60)
         self.assertIn(max(p.log(name).count("did not admit web-2") for name in KEYMASTERS), range(1, 6))
         os.rename(p.path("authority"), p.path("former"))
         os.rename(p.path("next"), p.path("authority"))

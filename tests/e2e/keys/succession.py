@@ -550,7 +550,8 @@ class Token(hardware_keys.Tokens):
         self.assertIn("has the role root", self.run_program(*PROPOSE, "--leaked", "--key", root, "--unused-key").err)
         # The first command that fails generates the key. Only its repetitions may take that key.
         late = self.uri("token=first;object=late", module=self.faulty_module())
-        words = ["root", "propose", "--planned", "--from", "n1", "--authority", "auth", "--key", late, "--new-authority"]
+        words = ["root", "propose", "--planned", "--from", "n1", "--authority", "auth", "--key", late,
+                 "--new-authority"]
         for number in "01":
             self.assertIn("cannot sign with", self.run_program(*words, "late", "--out", "late.order",
                                                                env={**os.environ, "REMOVED_AT": number}).err)
