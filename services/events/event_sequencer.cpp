@@ -1,6 +1,8 @@
 #include "services/events/event_sequencer.h"
 
+#include "services/events/events.h"
 #include "services/events/forwarding.h"
+#include "services/events/gateway_names.h"
 #include "services/events/restarts.h"
 #include "services/events/sync_progress.h"
 
@@ -33,6 +35,25 @@ bool may_sync_bring_earlier(const Needs<ReadsClock, ReadsTable, ReadsJoined, Rea
   return has_just_returned || node.services.get<SyncProgress>().needs_more_peers();
 }
 
+// A node that catches up applies another pool's orders before the forwarded events that come with them, whatever their
+// sequence. Otherwise it would deliver what that pool has since revoked, or what its former authority has admitted.
+bool is_overdue_order(const Needs<ReadsClock, ReadsServices>& node, std::string_view name, WallTime sent_at) {
+  if (name != kRevokedName) return false;
+  const SyncProgress& syncs = node.services.get<SyncProgress>();
+  return syncs.is_under_way() || syncs.needs_more_peers() || sent_at + EventSequencer::kPatience < node.wall_now();
+}
+
+// True if such orders lack their payload.
+bool awaits_orders(const Needs<ReadsClock, ReadsServices>& node, const std::set<EventKey>& awaited) {
+  const EventStore& store = node.services.get<Events>().store;
+  return std::ranges::any_of(awaited, [&](const EventKey& key) {
+    const EventStore::Held* const held = store.find(key);
+    if (held == nullptr) return false;
+    const EventHeader event = decode_event(held->rumor().content()).value();
+    return is_overdue_order(node, event.name, event.at);
+  });
+}
+
 }  // namespace
 
 bool EventSequencer::add(Event event) {
@@ -41,6 +62,12 @@ bool EventSequencer::add(Event event) {
   if (event.kind == Event::Kind::query) wait = std::min<Duration>(wait, event.ttl / 2);
   const EventKey key = key_of_notice(event);
   if (held_.contains(key)) return false;
+  if (event.kind == Event::Kind::user_event && !event.needs_quorum &&
+      is_overdue_order(s_, event.topic, event.sent_at)) {
+    gate_.deliver(event);
+    event.payload.clear();  // the event keeps its turn, and does nothing then
+    event.large = nullptr;
+  }
   awaited_.erase(key);
   const auto at = held_.emplace(key, Held{std::move(event), s_.now + wait, overtaken_.erase(key) > 0}).first;
   Instant& until = at->second.until;
@@ -106,6 +133,7 @@ bool EventSequencer::is_ready(const EventKey& key, const Held& held) {
   if (held.until <= s_.now) return true;
   if (key.origin != s_.id() && may_sync_bring_earlier(s_, deliveries_, key)) return false;
   if (has_earlier(awaited_, key) || (held.was_overtaken && has_earlier(overtaken_, key))) return false;
+  if (held.event.topic == kCarrierName && awaits_orders(s_, awaited_)) return false;
   const EventsTaken* const taken = taken_of(held.event);
   return taken == nullptr || held.event.sequence <= taken->told;
 }

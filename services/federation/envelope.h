@@ -11,14 +11,10 @@
 // pass for one.
 #pragma once
 
+#include "services/events/gateway_names.h"
 #include "wire/message.h"
 
 namespace quorumor {
-
-// The names of the events that gateways send.
-inline constexpr std::string_view kCarrierName = "quorumor.forward";  // an envelope with an event or a query
-inline constexpr std::string_view kBulletinName = "quorumor.sites";
-inline constexpr std::string_view kRevokedName = "quorumor.revoked";  // an envelope with revocations and orders
 
 // Selects a pool. Signatures cover the whole ClusterId.
 using PoolTag = std::uint64_t;

@@ -237,6 +237,20 @@ TEST_CASE("a new term of another pool voids its former revocations, and reaches 
   CHECK_FALSE(lab.takes(lab.admitted_by(heir)));
 }
 
+TEST_CASE("a member that was away applies another pool's orders before the events of the same sync") {
+  const RootKeys keys("root");
+  ReceiverLab lab(keys.root.fingerprint());
+  lab.world.crash(1);
+  REQUIRE(lab.takes(lab.admitted_by(lab.far.authority)));
+  lab.show(lab.orders(keys));
+  REQUIRE(lab.takes(lab.admitted_by(named_key("heir"))));
+  lab.world.set_edit_options([&](auto, CoreOptions& options) { options.service_options.emplace_back(lab.accepted); });
+  lab.world.start(1);
+  lab.world.run_for(5s);
+  CHECK(lab.site(1).term == 2);
+  CHECK(lab.heard(1).size() == 1);
+}
+
 TEST_CASE("only the pinned root, and then its successor, replaces another pool's authority") {
   const RootKeys keys("root"), next("next"), thief("thief");
   ReceiverLab lab(keys.root.fingerprint());
