@@ -13,6 +13,7 @@
 #include "cli/common/table.h"
 #include "node/io/clock.h"
 #include "node/io/runtime/boot.h"
+#include "node/io/store/introducer_file.h"
 #include "node/io/store/state_directory.h"
 #include "node/io/tls/hybrid.h"
 #include "node/io/udp/binding.h"
@@ -125,7 +126,8 @@ std::vector<HostPort> seeds_to_test(const AgentSettings& settings, const std::op
                                     std::vector<CheckResult>& findings) {
   std::vector<std::string> notes;
   const bool has_introducers = settings.join.empty() && identity;
-  const auto texts = has_introducers ? usable_introducers(identity->bundle.told(), notes) : settings.join;
+  const auto texts =
+      has_introducers ? usable_introducers(introducers_of(settings.dir, identity->bundle), notes) : settings.join;
   for (const std::string& note : notes) findings.push_back(CheckResult::warning("seed", note));
   std::vector<HostPort> out;
   for (const std::string& text : texts) {

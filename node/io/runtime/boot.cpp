@@ -4,6 +4,7 @@
 #include "node/core/services.h"
 #include "node/io/address_problem.h"
 #include "node/io/store/first_release.h"
+#include "node/io/store/introducer_file.h"
 #include "pki/files/system_rng.h"
 #include "services/revocation/eviction.h"
 #include "services/succession/terms.h"
@@ -152,7 +153,7 @@ Fallible<void> load(const StateDirectory& directory, const RuntimeOptions& optio
   out.core.cluster = bundle.cluster();
   out.core.authority = bundle.authority;
   std::vector<std::string> joins_by = options.join;
-  const Introducers told = bundle.told();
+  const Introducers told = introducers_of(directory.path(), bundle);
   out.core.members_told = told.members;
   out.core.members_told_at = wall_from_seconds(told.told_at);
   out.core.endorsements = std::move(bundle.endorsements);

@@ -5,6 +5,7 @@
 #include "node/core/reported_files.h"
 #include "node/io/runtime/boot.h"
 #include "node/io/store/given_renewals.h"
+#include "node/io/store/introducer_file.h"
 #include "node/io/tls/hybrid.h"
 #include "node/io/tls/openssl_secrets.h"
 #include "node/io/tls/streams.h"
@@ -398,7 +399,7 @@ Fallible<void> Runtime::renew() {
                 " is gone or of another cluster; install the right one");
   }
   BOOST_OUTCOME_TRYV(command(kInForce, Endorse{bundle->endorsements}));
-  const Introducers told = bundle->told();
+  const Introducers told = introducers_of(directory_.path(), *bundle);
   call([&](NodeCore& core, Instant now) {
     return core.tell_members(now, told.members, wall_from_seconds(told.told_at));
   });

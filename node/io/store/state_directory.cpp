@@ -5,6 +5,7 @@
 #include "membership/state/renewal_file.h"
 #include "node/io/store/first_release.h"
 #include "node/io/store/generation_file.h"
+#include "node/io/store/introducer_file.h"
 
 #include <algorithm>
 
@@ -144,6 +145,7 @@ Fallible<void> StateDirectory::store_renewal(Bytes encoded) const {
   BOOST_OUTCOME_TRY(auto bundle, this->bundle());
   const auto parsed = renewal ? decode_credential(content_of(renewal->credential)) : CredentialError::malformed;
   if (!bundle || !parsed) return fail("cannot store a newer credential in " + (path_ / kCredential).string());
+  const Bundle former = *bundle;
   const Term before = bundle->authorities().term();
   const Serial serial_before = bundle->credential.credential.serial;
   const Signature signature = signature_of(renewal->credential);
@@ -152,6 +154,7 @@ Fallible<void> StateDirectory::store_renewal(Bytes encoded) const {
   const Term term = bundle->authorities().term();
   if (term.is_same_term(before)) return parsed.value().serial <= serial_before ? success() : install_bundle(*bundle);
   if (term.number == 1) return success();
+  BOOST_OUTCOME_TRYV(keep_introducers(path_, former));
   bundle->introducers.clear();  // the former authority has signed them
   return write_file_atomically(path_ / kCredential, encode_bundle(*bundle), Privacy::secret);
 }
@@ -254,7 +257,13 @@ Fallible<ByteVector> StateDirectory::service_file(const ClusterId& cluster, cons
 }
 
 Fallible<void> StateDirectory::store_service_file(const StoredFile& declared, Bytes content) const {
-  return write_file_atomically(path_ / declared.name, content, Privacy::secret);
+  const fs::path file = path_ / declared.name;
+  if (!content.empty()) return write_file_atomically(file, content, Privacy::secret);
+  // To a service, no file and an empty one are the same. A removal also works on a full disk.
+  std::error_code error;
+  if (fs::remove(file, error)) error.assign(sync_folder(path_), std::generic_category());
+  if (error) return fail("cannot remove " + file.string() + ": " + error.message());
+  return success();
 }
 
 Fallible<std::optional<Generation>> StateDirectory::generation() const {
