@@ -34,6 +34,7 @@
 #include "services/admission/decision.h"
 #include "services/admission/issued.h"
 #include "services/revocation/verdict_file.h"
+#include "services/succession/bans.h"
 #include "target.h"
 #include "wire/renewals.h"
 
@@ -395,6 +396,11 @@ void read_addresses(Bytes bytes) {
     QUORUMOR_ASSERT(equal(Addresses::encode(cluster, *stored), bytes));
 }
 
+void read_bans(Bytes bytes) {
+  const ClusterId cluster = cluster_in(bytes);
+  if (const auto bans = Bans::decode(cluster, bytes)) QUORUMOR_ASSERT(equal(Bans::encode(cluster, *bans), bytes));
+}
+
 struct FileReader {
   void (*read)(Bytes);
   std::string_view checksum;  // its domain; empty: the file has none, or one that anybody can compute
@@ -420,6 +426,7 @@ constexpr FileReader kReaders[] = {
     {read_renewals, "quorumor renewals"},              // 'A'
     {read_invitation_formats, "quorumor admissions"},  // 'B'
     {read_addresses, "quorumor addresses"},            // 'C'
+    {read_bans, "quorumor bans"},                      // 'D'
 };
 
 }  // namespace

@@ -70,6 +70,8 @@ Verdicts::Fit Verdicts::judge(const Conviction& c) const noexcept {
   const auto held = convicted_.find(c.id);
   if (held == convicted_.end()) return convictions_.size() >= kConvictionsMax ? Fit::full : Fit::news;
   const Conviction& known = convictions_[held->second].of;
+  // A ban has no proof (services/succession/bans.h). It gives way to one, which counts in the sums of other members.
+  if (known.key == c.key && convictions_[held->second].proof.empty()) return Fit::news;
   if (known.key != c.key && convictions_[held->second].through == Serial{}) return Fit::news;  // it has evicted nobody
 
   return known.key == c.key || c.serial <= known.serial ? Fit::known : Fit::news;
@@ -324,6 +326,7 @@ Rumor Verdicts::proof_of(const NodeId& id) const noexcept {
 
 Rumor Verdicts::eviction_of(const NodeId& id) const noexcept {
   if (revoked_through(id) == evicted_through(id)) return revocation_of(id);
+  if (convicted_.contains(id) && proof_of(id).record.empty()) return {RumorKind::revocation, {}, {}};  // a ban
   const auto voided = voided_.find(id);
   if (voided == voided_.end() || convicted_.contains(id)) return proof_of(id);
   return {kClosureRumor, closures_[voided->second].record, {}};

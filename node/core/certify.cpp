@@ -47,6 +47,7 @@ ByteVector certify(const Certified& own, const Transitions& transitions, const M
   };
   if (subject.state == MemberState::evicted) {
     const Rumor by = own.verdicts.eviction_of(subject.id());
+    if (by.record.empty()) return {};                                                // a ban
     if (by.kind != RumorKind::proof && by.kind != RumorKind::revocation) return {};  // no certificate can state it
     take(by.kind == RumorKind::proof ? Verdict::proof : Verdict::revocation, by);
   } else if (subject.state == MemberState::left) {

@@ -8,6 +8,7 @@
 #include "services/joining/own_clock.h"
 #include "services/keys/foreign_chains.h"
 #include "services/keys/provisional.h"
+#include "services/succession/bans.h"
 #include "services/views/operations.h"
 #include "services/views/views.h"
 
@@ -130,11 +131,11 @@ void NodeCore::Impl::on_written(Persist::What what, bool on_disk) {
   if (what == Persist::What::credential) renewal.on_written(on_disk);
   if (what == Persist::What::credential) {
     if (const SuccessionPtr next = terms.on_credential_written(on_disk)) enter_term(*next);
-    if (terms.is_waiting() && !must_ask_for_term()) stop_asking_for_term();
   }
   for (const auto& [declaration, service] : state.services.all()) {
     if (declaration->file && &*declaration->file == declared_file(what)) service->on_written(on_disk);
   }
+  if (terms.is_waiting() && !must_ask_for_term()) stop_asking_for_term();
   if (what == Persist::What::members && !on_disk) {  // the file is gone: changes cannot follow what is not there
     writer.whole_bytes = 0;
     state.snapshot_dirty = true;
@@ -427,7 +428,7 @@ Stats NodeCore::stats() const {
   out.serial = s.self->credential->credential.serial;
   out.not_after = s.self->credential->credential.not_after;
   out.revocations = s.verdicts.revocations();
-  out.proofs = s.verdicts.convictions();
+  out.proofs = s.verdicts.convictions() - s.services.get<Bans>().unproven();
   out.force_leaves = s.verdicts.force_leaves();
   out.features = cluster_features(s);
   out.network = impl_->network.view();

@@ -23,6 +23,7 @@
 #include "services/renewal/renewals.h"
 #include "services/revocation/revocations.h"
 #include "services/state/member_state.h"
+#include "services/succession/bans.h"
 #include "services/succession/terms.h"
 #include "services/views/views.h"
 
@@ -43,7 +44,7 @@ std::span<const ServiceDeclaration* const> declared_services() noexcept {
       &Federation::kDeclaration,    &TagPacer::kDeclaration,
       &FailureDigest::kDeclaration, &Overload::kDeclaration,
       &CrashHints::kDeclaration,    &Leases::kDeclaration,
-      &Addresses::kDeclaration,
+      &Addresses::kDeclaration,     &Bans::kDeclaration,
   };
   return kServices;
 }

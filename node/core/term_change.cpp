@@ -1,11 +1,12 @@
 // How a node moves to the term of a new authority (docs/protocol/succession.md).
 //
 // The rule is that nothing which an earlier term signed counts. So this file keeps what the order lists, and drops the
-// rest: it has no list of things that a thief may have done.
+// rest: it has no list of things that a thief may have done. The exception is the bans of a planned order.
 #include "node/core/impl.h"
 
 #include "membership/parts/cluster_features.h"
 #include "membership/table/floor_record.h"
+#include "services/succession/bans.h"
 
 #include <algorithm>
 #include <limits>
@@ -58,7 +59,8 @@ void NodeCore::Impl::keep_listed_members(const Succession& succession) {
   for (Member* const member : std::vector<Member*>(state.table.all())) {
     if (member == state.self) continue;
     const auto* const listed = succession.find(member->id(), member->credential->credential.identity);
-    if (listed != nullptr && is_untouched(*member, *listed)) {
+    const bool is_banned = listed != nullptr && state.verdicts.is_evicted(listed->id, listed->serial);
+    if (is_banned || (listed != nullptr && is_untouched(*member, *listed))) {
       if (member->renewal() != nullptr) member->dossier.own().renewal.reset();
       member->credential = credential_of(*listed);
       state.contacts.on_restart(*member);
@@ -99,6 +101,7 @@ void NodeCore::Impl::enter_term(const Succession& succession) {
 
   state.authorities = succession.head().authorities();
   state.verdicts = Verdicts(succession.term().features);
+  state.services.get<Bans>().enforce();
   state.floors = {};
   state.members_told = 0;
   state.rejoins = state.rejoins || state.joined;

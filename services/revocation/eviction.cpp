@@ -14,6 +14,7 @@ constexpr const char* kVoided = "revoked by the authority: its invitation was cl
 }  // namespace
 
 std::string eviction_reason(const Rumor& record) {
+  if (record.record.empty()) return "banned: a former term has evicted its key";
   if (record.kind == RumorKind::proof) {
     const auto proof = decode_proof(record.content());
     return std::string(kProven) + " " + misdeed(proof ? proof.value() : Proof{});

@@ -17,17 +17,20 @@ ByteVector encode_verdicts(const ClusterId& cluster, const Verdicts& verdicts,
   QUORUMOR_ASSERT(endorsements.size() <= kChainRecordsMax);
   std::size_t size = kContainerOverhead + sizeof(ClusterId) + sizeof(std::uint32_t);
   for (const ByteVector& record : endorsements) size += 1 + 2 + record.size();
-  for (std::size_t i = 0; i < verdicts.size(); ++i) size += 1 + 2 + verdicts.at(i).record.size();
+  std::vector<Rumor> signed_ones;
+  for (std::size_t i = 0; i < verdicts.size(); ++i) {
+    if (verdicts.at(i).record.empty()) continue;  // bans have a file of their own
+    size += 1 + 2 + signed_ones.emplace_back(verdicts.at(i)).record.size();
+  }
   ByteVector out(size);
   ContainerWriter w(out, kVerdictMagic);
   w.raw(cluster);
-  w.u32(static_cast<std::uint32_t>(endorsements.size() + verdicts.size()));
+  w.u32(static_cast<std::uint32_t>(endorsements.size() + signed_ones.size()));
   for (const ByteVector& record : endorsements) {
     w.u8(static_cast<std::uint8_t>(is_term_record(record) ? kTermRumor : RumorKind::endorsement));
     w.bytes16(record);
   }
-  for (std::size_t i = 0; i < verdicts.size(); ++i) {
-    const Rumor verdict = verdicts.at(i);
+  for (const Rumor& verdict : signed_ones) {
     w.u8(static_cast<std::uint8_t>(verdict.kind));
     w.bytes16(verdict.record);
   }

@@ -17,6 +17,10 @@ constexpr Duration kFirstEpochPause = 200ms;  // for other members to show that 
 constexpr int kRankPeriods = 2;               // between the turns of two keymasters
 constexpr Rate kAfterRefusals{2, 1s, 8};
 
+bool is_in_cluster(const Member& member) noexcept {
+  return member.state != MemberState::left && member.state != MemberState::evicted;
+}
+
 }  // namespace
 
 TermCourier::TermCourier(const Needs& needs, Connections& connections, Sessions& sessions, const Joiner& joiner)
@@ -80,7 +84,7 @@ bool TermCourier::may_begin_epochs() const {
 unsigned TermCourier::rank() const {
   return static_cast<unsigned>(std::ranges::count_if(terms_.present()->members(), [this](const auto& listed) {
     const Member* const member = s_.table.find(listed.id);
-    const bool is_down = member != nullptr && (member->is_failed() || member->state == MemberState::left);
+    const bool is_down = member != nullptr && (member->is_failed() || !is_in_cluster(*member));
     return listed.is_keymaster && listed.id < s_.id() && !is_down;
   }));
 }
@@ -95,6 +99,9 @@ void TermCourier::postpone_first_epoch() noexcept { first_epoch_at_ = s_.now + k
 
 void TermCourier::on_exchange(const TermExchange::Outcome& outcome) {
   const TermGreeting& peer = outcome.peer;
+  // What a banned member says of its key must not delay the first epoch.
+  const Member* const member = s_.table.find(peer.id);
+  if (member != nullptr && is_revoked(*member) && !outcome.has_taken && peer.term == s_.authorities.term_id()) return;
   const bool is_in_term = outcome.has_taken || peer.term == s_.authorities.term_id();
   const bool has_key = is_in_term && peer.has_key;
   // A sync without a key would spread claims of the new term, and end their owners' truce too early.
@@ -161,7 +168,6 @@ void TermCourier::dial_remembered() {
 
 void TermCourier::dial_round() {
   round_at_ = s_.now + kTermRoundPause;
-  const auto is_there = [](const Member& member) { return member.state != MemberState::left; };
   if (asks_until_) {
     dial_seed();
     return dial_members([](const Member&) { return true; });
@@ -182,9 +188,9 @@ void TermCourier::dial_round() {
     dial_members([](const Member& member) { return member.credential->credential.is_keymaster; });
     if (!may_begin_epochs() && s_.now < entered_at_ + kKeymastersFirst) return;
     dial_seed();
-    dial_members(is_there);
+    dial_members([](const Member& member) { return is_in_cluster(member); });
   } else if (pushes) {
-    dial_members([&](const Member& member) { return is_there(member) && member.has_former_claim(); });
+    dial_members([](const Member& member) { return is_in_cluster(member) && member.has_former_claim(); });
   } else {
     round_at_ = remembered_.empty() ? std::nullopt : std::optional(s_.now + kFetchPause);
   }

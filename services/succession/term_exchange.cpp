@@ -123,7 +123,17 @@ bool TermExchange::on_head(Exchange& exchange, Bytes encoded) {
   if (!exchange.wanted) return false;
   const bool has_it = terms_.present() && exchange.wanted->newest() == terms_.present()->term();
   const Heir verdict = has_it ? Heir::older : terms_.judge(*exchange.wanted);
-  if (verdict != Heir::next && verdict != Heir::present) return finish(exchange), true;
+  if (verdict != Heir::next && verdict != Heir::present) {
+    const Outcome& outcome = exchange.outcome;
+    const Member* const member = s_.table.find(outcome.peer.id);
+    if (member != nullptr && member->credential->credential.identity == outcome.peer.identity) {
+      const std::string name(member->credential->credential.name);
+      if (!is_revoked(*member)) terms_.on_refused_order(verdict, *exchange.wanted, name);
+    } else if (outcome.dialed) {
+      terms_.on_refused_order(verdict, *exchange.wanted, outcome.dialed->to_string());
+    }
+    return finish(exchange), true;
+  }
   append_term_frame({TermFrame::Type::want}, exchange.unsent);
   return true;
 }

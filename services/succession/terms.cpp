@@ -5,6 +5,7 @@
 #include "membership/state/renewal_file.h"
 #include "membership/state/signed_by.h"
 #include "services/revocation/revocations.h"
+#include "services/succession/bans.h"
 #include "services/succession/operations.h"
 
 #include <algorithm>
@@ -16,8 +17,24 @@ namespace {
 constexpr RumorKind kTermRumors[] = {kTermRumor};
 constexpr Duration kRootSendPause = 2s;  // to one member
 constexpr Duration kRootAlarmPause = 10min;
+constexpr Duration kRefusalPause = 10s;  // between two checks of a refused order's signatures
+constexpr Duration kRefusalShownFor = 1h;
 
 std::string short_key(Bytes key) { return to_hex(key.first(8)); }
+
+bool has_signed_in(const SuccessionHead& head, const Digest& root) {
+  return std::ranges::any_of(head.orders, [&](const SuccessionOrder& order) {
+    return head.term(order.term.number - 1).root.fingerprint() == root;
+  });
+}
+
+Fallible<void> check_keymaster_remains(const Succession& order, const std::vector<Ban>& bans) {
+  const auto remains = [&bans](const Succession::Listed& listed) {
+    return listed.is_keymaster && !std::ranges::binary_search(bans, listed.id, {}, &Ban::id);
+  };
+  if (std::ranges::any_of(order.members(), remains)) return success();
+  return fail("all keymasters of the order have been evicted, so its term would have no key; propose a new order");
+}
 
 }  // namespace
 
@@ -41,20 +58,25 @@ Terms::Terms(const ServiceHost& host)
   follow_pin();
   told_root_ = s_.authorities.trusted_root();
   if (!stored || present_) return;
-  if (judge_succession(stored->head(), s_.authorities, takes_named_root()) != Heir::next) return;
-  if (const auto fits = check_entry(*stored); !fits) {
+  const Heir verdict = verdict_on(stored->head());
+  if (verdict != Heir::next) {
+    if (verdict == Heir::older || verdict == Heir::foreign) return;
+    left_out_ =
+        "the order in this node's directory is refused: " + refusal_text(verdict, stored->head(), s_.authorities);
+  } else if (const auto fits = check_entry(*stored); !fits) {
     left_out_ = fits.error().message;
   } else {
     next_ = stored;
   }
 }
 
+void Terms::on_start() {
+  if (!left_out_.empty()) raise_alarm(left_out_);
+}
+
 // A root that has handed over to another one does not come back by an old setting.
 void Terms::follow_pin() {
-  bool has_handed_over = false;
-  for (std::uint32_t number = 1; pin_ && present_ && number < present_->term().number; ++number) {
-    has_handed_over = has_handed_over || present_->head().term(number).root.fingerprint() == *pin_;
-  }
+  const bool has_handed_over = pin_ && present_ && has_signed_in(present_->head(), *pin_);
   s_.authorities.pin_root(has_handed_over ? std::nullopt : pin_);
 }
 
@@ -140,11 +162,28 @@ void Terms::on_call_end() {
 
 // --- orders ---
 
-// Only the operator can move a node back, from a term that another root has begun.
+// A thief's root can hand over to the root of the setting too. So an order of that root replaces a term in which it has
+// had no part, whatever the numbers are.
+Heir Terms::verdict_on(const SuccessionHead& head) const {
+  const Heir verdict = judge_succession(head, s_.authorities, takes_named_root());
+  if (verdict != Heir::older && verdict != Heir::other_root) return verdict;
+  return is_outranked_by(head) ? Heir::next : verdict;
+}
+
+bool Terms::is_outranked_by(const SuccessionHead& head) const {
+  if (!pin_ || !present_ || s_.authorities.pinned_root() || has_signed_in(present_->head(), *pin_)) return false;
+  Authorities by_setting(s_.authorities.root(), s_.authorities.cluster());
+  by_setting.pin_root(pin_);
+  return judge_succession(head, by_setting, false) == Heir::next;
+}
+
+// Otherwise only the operator can move a node back, from a term that another root has begun.
 Heir Terms::judge(const SuccessionHead& head) {
   const Term& own = s_.authorities.term();
-  if (head.newest().number <= own.number && head.newest() != own) return Heir::older;
-  const Heir verdict = judge_succession(head, s_.authorities, takes_named_root());
+  if (head.newest().number <= own.number && head.newest() != own) {
+    return is_outranked_by(head) ? Heir::next : Heir::older;
+  }
+  const Heir verdict = verdict_on(head);
   if (verdict != Heir::next && verdict != Heir::present && verdict != Heir::older) ++counters_["successions_refused"];
   return verdict;
 }
@@ -169,6 +208,7 @@ Fallible<void> Terms::take(SuccessionPtr succession) {
   if (is_present && present_) return success();
   if (!is_present) {
     BOOST_OUTCOME_TRYV(check_entry(*succession));
+    BOOST_OUTCOME_TRYV(check_keymaster_remains(*succession, s_.services.get<Bans>().bans_for(*succession)));
     if (s_.leaving || (s_.silent && !is_waiting_)) return fail("this node is about to end; start it again");
   }
   s_.out.push(Persist{slot_, true, to_vector(succession->file())});
@@ -184,13 +224,14 @@ Fallible<void> Terms::take(SuccessionPtr succession) {
 Fallible<void> Terms::take_order(Bytes file, Ticket ticket) {
   const SuccessionPtr succession = Succession::decode(file);
   if (!succession) return misuse("the body is not an order of the root");
-  const Heir verdict = judge_succession(succession->head(), s_.authorities, takes_named_root());
+  const Heir verdict = verdict_on(succession->head());
   if (verdict != Heir::next && verdict != Heir::present) {
     return fail(refusal_text(verdict, succession->head(), s_.authorities));
   }
   BOOST_OUTCOME_TRYV(take(succession));
   if (next_) {
     ticket_ = ticket;
+    is_commanded_ = true;
   } else if (ticket != kNoTicket) {
     s_.out.push(OperationNews{ticket, NoResult{}});
   }
@@ -199,20 +240,55 @@ Fallible<void> Terms::take_order(Bytes file, Ticket ticket) {
 
 void Terms::on_left_out(const SuccessionHead& head, const std::string& why) {
   left_out_ = "the root has begun term " + std::to_string(head.newest().number) + " without this node: " + why;
-  if (s_.now < alarm_at_) return;
-  alarm_at_ = s_.now + kRootAlarmPause;
-  s_.event(kTermAlarm, *s_.self, left_out_);
+  raise_alarm(left_out_);
 }
 
-void Terms::write_credential() {
-  const Bytes own = next_->find(s_.id(), s_.identity.public_key())->record;
-  s_.out.push(Persist{Persist::What::credential, true, encode_renewal(own, {next_->head().term_record()})});
-  writes_credential_ = true;
+// An order of an earlier term only shows that the peer is behind. The line has no fingerprint to copy, because a thief
+// may have made the order.
+void Terms::on_refused_order(Heir verdict, const SuccessionHead& head, const std::string& peer) {
+  const Term& own = s_.authorities.term();
+  const bool is_rival = verdict == Heir::older && head.newest().number == own.number && head.newest() != own;
+  if (!is_rival && verdict != Heir::no_root && verdict != Heir::other_root) return;
+  if (head.cluster() != s_.authorities.cluster() || s_.now < refusal_check_at_) return;
+  refusal_check_at_ = s_.now + kRefusalPause;
+  if (head.orders.back().signatures.size() < head.signers().threshold || !head.is_sound()) return;
+  refused_ = peer + " has an order for term " + std::to_string(head.newest().number) + " that this node refuses: ";
+  if (is_rival) {
+    refused_ += "it names the authority " + short_key(head.newest().authority) + ", and this node's names " +
+                short_key(own.authority) + "; join the halves by an order for the next term that lists both " +
+                "(`quorumor root propose --help`)";
+  } else {
+    refused_ += verdict == Heir::no_root ? "this node has no root" : "another root has signed it";
+    refused_ += "; if the order is yours, set `root` to the root that signed it, and restart this node";
+  }
+  refused_until_ = s_.now + kRefusalShownFor;
+  raise_alarm(refused_);
+}
+
+void Terms::raise_alarm(const std::string& text) {
+  if (s_.now < order_alarm_at_) return;
+  order_alarm_at_ = s_.now + kRootAlarmPause;
+  s_.event(kTermAlarm, *s_.self, text);
 }
 
 void Terms::on_written(bool on_disk) {
+  // Without room for the present order, no file is better than the wrong one. A member sends it again.
+  if (std::exchange(restores_order_, false) && !on_disk) return s_.out.push(Persist{slot_, true, {}});
   if (!next_ || writes_credential_) return;
-  on_disk ? write_credential() : give_up("the order is not on disk, so this node stays in its term");
+  if (on_disk) return write_credential();
+  is_commanded_ = false;  // the file is as it was
+  give_up("the order is not on disk, so this node stays in its term");
+}
+
+void Terms::write_credential() {
+  if (!s_.services.get<Bans>().prepare(*next_)) on_bans_written(true);
+}
+
+void Terms::on_bans_written(bool on_disk) {
+  if (!on_disk) return give_up("the bans are not on disk, so this node stays in its term");
+  const Bytes own = next_->find(s_.id(), s_.identity.public_key())->record;
+  s_.out.push(Persist{Persist::What::credential, true, encode_renewal(own, {next_->head().term_record()})});
+  writes_credential_ = true;
 }
 
 SuccessionPtr Terms::on_credential_written(bool on_disk) {
@@ -224,6 +300,10 @@ SuccessionPtr Terms::on_credential_written(bool on_disk) {
 // The courier fetches the order again.
 void Terms::give_up(const char* reason) {
   next_ = nullptr;
+  if (std::exchange(is_commanded_, false)) {
+    restores_order_ = present_ != nullptr;
+    s_.out.push(Persist{slot_, true, present_ ? to_vector(present_->file()) : ByteVector{}});
+  }
   const Ticket ticket = std::exchange(ticket_, kNoTicket);
   if (ticket != kNoTicket) s_.out.push(OperationNews{.ticket = ticket, .failure = fail(reason)});
 }
@@ -233,6 +313,8 @@ void Terms::on_term(const Succession& succession) {
   follow_pin();
   told_root_ = s_.authorities.trusted_root();
   left_out_.clear();
+  refused_.clear();
+  is_commanded_ = false;
   ++counters_["successions"];
   s_.event(kTermNotice, *s_.self,
            "term " + std::to_string(succession.term().number) + " has begun" +
@@ -244,8 +326,8 @@ void Terms::on_term(const Succession& succession) {
 }
 
 Terms::Status Terms::status() const {
-  Status out{.trouble = left_out_};
-  out.is_on = s_.authorities.trusted_root() || has_all(cluster_features(s_), kProtocol3);
+  Status out{.trouble = left_out_.empty() && s_.now < refused_until_ ? refused_ : left_out_};
+  out.is_on = !out.trouble.empty() || s_.authorities.trusted_root() || has_all(cluster_features(s_), kProtocol3);
   for (const Member* const member : s_.table.all()) {
     if (member == s_.self || member->state == MemberState::left || member->state == MemberState::evicted) continue;
     const std::string_view name = member->credential->credential.name;
@@ -262,6 +344,7 @@ Terms::Status Terms::status() const {
     out.trouble =
         "no keymaster has begun this term's first epoch; start one that is on the order's list (alone, it waits 30 s)";
   }
+  if (out.trouble.empty()) out.trouble = s_.services.get<Bans>().trouble();
   return out;
 }
 

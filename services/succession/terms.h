@@ -2,10 +2,11 @@
 //
 // * The authority names the first root. This node keeps the first one that it learns, sends it to each member whose
 //   claim states none, and raises an alarm if a member states another. A root in the settings overrides a learnt one,
-//   until an order of that root has replaced it.
-// * An order for a later term takes effect in three steps: its file is written, then the new credential, and then the
-//   core enters the term (node/core/term_change.cpp). The credential's file decides in which term a node starts. A node
-//   that stopped between the two writes, or was given the file while it was stopped, goes on at its start.
+//   until an order of that root has replaced it. The learnt root can still hand over to the root in the settings.
+// * An order for a later term takes effect in steps: its file is written, then the bans (bans.h), then the new
+//   credential, and then the core enters the term (node/core/term_change.cpp). The credential's file decides in which
+//   term a node starts. A node that stopped between the writes, or was given the file while it was stopped, goes on at
+//   its start. So a command that fails takes its file back.
 //
 // Orders travel on connections of their own (term_courier.h).
 #pragma once
@@ -24,7 +25,7 @@ struct PinnedRoot {
 inline constexpr RumorKind kGreetingRecord{78};  // term_courier.h
 // This node has learnt its root, or has entered a term.
 inline constexpr Event::Kind kTermNotice{41};
-// A member obeys another root, or a later term has begun without this node.
+// A member obeys another root, or this node has refused a signed order.
 inline constexpr Event::Kind kTermAlarm{42};
 
 class Terms final : public Service {
@@ -51,10 +52,13 @@ class Terms final : public Service {
   Heir judge(const SuccessionHead& head);
   Fallible<void> take(SuccessionPtr succession);
   void on_left_out(const SuccessionHead& head, const std::string& why);
+  // `peer` names a member, or an address that this node has dialed. Strangers must not raise alarms.
+  void on_refused_order(Heir verdict, const SuccessionHead& head, const std::string& peer);
   // Between its construction and its start, a node that is silent may take an order.
   void set_waiting(bool is_waiting) noexcept { is_waiting_ = is_waiting; }
   bool is_waiting() const noexcept { return is_waiting_; }
-  void write_credential();  // requires: next()
+  void write_credential();  // and the bans before it; requires: next()
+  void on_bans_written(bool on_disk);
 
   // For the core. If the result is not null, the core must enter that term now.
   SuccessionPtr on_credential_written(bool on_disk);
@@ -66,6 +70,7 @@ class Terms final : public Service {
   };
   Status status() const;
 
+  void on_start() override;
   IntakeResult on_rumor(RumorOffer& offer) override;
   void on_frame(Member& sender, const std::optional<Endpoint>& from, const Message& message) override;
   void on_term(const Succession& succession) override;
@@ -77,7 +82,10 @@ class Terms final : public Service {
   Stated root_stated_by(const Member& member) const;
   bool takes_named_root() const noexcept { return !s_.self->credential->credential.admitted_itself; }
   Fallible<void> check_entry(const Succession& succession) const;
+  Heir verdict_on(const SuccessionHead& head) const;
+  bool is_outranked_by(const SuccessionHead& head) const;
   void follow_pin();
+  void raise_alarm(const std::string& text);
   void give_up(const char* reason);
 
   Needs<ReadsClock, UsesAuthorities, ReadsIdentity, ReadsSelf, ReadsRing, ReadsTable, ReadsVerdicts, UsesCounters,
@@ -91,10 +99,14 @@ class Terms final : public Service {
   SuccessionPtr present_, next_;
   bool is_waiting_ = false;
   bool writes_credential_ = false;
-  Ticket ticket_ = kNoTicket;  // of the operator's order for `next_`
+  bool is_commanded_ = false;    // the operator has given `next_` to this process
+  bool restores_order_ = false;  // the file is being written back
+  Ticket ticket_ = kNoTicket;    // of the operator's order for `next_`
   std::optional<Digest> told_root_;
   PerMember<Instant> send_at_{s_.table};
-  Instant alarm_at_;
+  Instant alarm_at_, order_alarm_at_;
+  std::string refused_;  // why this node has refused a peer's order
+  Instant refused_until_, refusal_check_at_;
   std::string left_out_;  // why this node has not entered a later term that it knows of
 };
 

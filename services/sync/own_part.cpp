@@ -2,6 +2,7 @@
 
 #include "membership/parts/cluster_features.h"
 #include "services/events/budgets.h"
+#include "services/events/gateway_names.h"
 #include "services/keys/epoch_rules.h"
 #include "services/keys/provisional.h"
 #include "services/sync/foreign_exchange.h"
@@ -230,6 +231,10 @@ void OwnPart::sum_up() {
     const std::uint64_t digest = comparison_.event_digest(store_.find(key)->record);
     if (!std::binary_search(held.begin(), held.end(), digest)) events_.push_back(key);
   }
+  // The orders of other pools decide which forwarded events count.
+  std::stable_partition(events_.begin(), events_.end(), [this](const EventKey& key) {
+    return decode_event(store_.find(key)->rumor().content()).value().name == kRevokedName;
+  });
   std::reverse(events_.begin(), events_.end());
 }
 
@@ -237,8 +242,10 @@ void OwnPart::sum_up() {
 bool OwnPart::add_verdicts(StreamMessage& chunk, std::size_t& size) {
   while (verdicts_told_ < s_.verdicts.size()) {
     if (size >= kChunk || chunk.rumors.size() == limits::kStreamRumors) return false;
-    chunk.rumors.push_back(s_.verdicts.at(verdicts_told_++));
-    size += rumor_size(chunk.rumors.back());
+    const Rumor verdict = s_.verdicts.at(verdicts_told_++);
+    if (verdict.record.empty()) continue;  // a ban is this node's own
+    chunk.rumors.push_back(verdict);
+    size += rumor_size(verdict);
   }
   return true;
 }

@@ -17,8 +17,10 @@ class Convicted final : public Checker {
     const auto subject = evicted_by(stage, r.event);
     if (!subject || !stage.cast.is_honest(r.node) || !stage.world.is_running(r.node)) return;
     if (is_dropped_with_term(stage, r, *subject)) return;
-    const Rumor verdict = look_into(stage.world, r.node).verdicts.eviction_of(r.event.id);
-    if (verdict.record.empty()) return report(stage, r.node, *subject, "without a verdict");
+    const Verdicts& verdicts = look_into(stage.world, r.node).verdicts;
+    const Rumor verdict = verdicts.eviction_of(r.event.id);
+    const bool is_banned = !stage.cast.is_honest(*subject) && verdicts.evicted_through(r.event.id) != Serial{};
+    if (verdict.record.empty() && !is_banned) return report(stage, r.node, *subject, "without a verdict");
     const bool is_wronged = verdict.kind == RumorKind::proof && stage.cast.is_honest(*subject);
     if (is_wronged) report(stage, r.node, *subject, "by a proof, though it is honest");
   }

@@ -172,13 +172,18 @@ Heir judge_succession(const SuccessionHead& head, const Authorities& held, bool 
   const Term& own = held.term();
   const bool is_present = head.newest() == own;
   if (!is_present) {
-    if (!held.pinned_root() && head.newest().number <= own.number) return Heir::older;
-    const std::uint32_t from = held.pinned_root() ? term_of_root(head, *held.pinned_root()) : own.number;
+    // The setting may be ahead of the node, and name the root that the learnt one hands over to.
+    const auto& pin = held.pinned_root();
+    const bool is_pin_ahead = pin && takes_named_root && !own.root.empty() && term_of_root(head, *pin) == 0 &&
+                              head.newest().root.fingerprint() == *pin;
+    const bool is_by_pin = pin && !is_pin_ahead;
+    if (!is_by_pin && head.newest().number <= own.number) return Heir::older;
+    const std::uint32_t from = is_by_pin ? term_of_root(head, *pin) : own.number;
     if (from == 0) return Heir::other_root;
     if (!held.trusted_root()) {
       const bool is_named = held.verify(SignDomain::term, encode_term(head.first), head.first_signature);
       if (!takes_named_root || !is_named) return Heir::no_root;
-    } else if (!held.pinned_root() && head.term(from).root != own.root) {
+    } else if (!is_by_pin && head.term(from).root != own.root) {
       return Heir::other_root;
     }
     if (!has_enough_signatures(head)) return Heir::too_few_signatures;
@@ -195,18 +200,25 @@ std::string refusal_text(Heir verdict, const SuccessionHead& head, const Authori
     case Heir::older:
       return "this order begins term " + std::to_string(head.newest().number) + ", and this node is already in term " +
              std::to_string(held.term().number) +
+             (head.newest().number == held.term().number ? " by another order" : "") +
              "; give that term's order, or propose a new one from this node's directory";
     case Heir::foreign: return "this order is for another cluster, '" + head.label + "'";
     case Heir::no_root:
       return "this node has no root; if you trust this one, set root = \"" + to_hex(head.signers().fingerprint()) +
              "\" in its configuration and restart it";
     case Heir::other_root:
+      if (held.pinned_root() == head.newest().root.fingerprint()) {
+        return "this node's setting root names the order's new root, and it has not learnt the one that signed; if you "
+               "trust that one, set root = \"" +
+               to_hex(head.signers().fingerprint()) + "\" and restart it";
+      }
       return "another root has signed this order; this node obeys only the root " +
              to_hex(held.trusted_root().value_or(Digest{}));
     case Heir::too_few_signatures:
       return "this order has " + std::to_string(head.orders.back().signatures.size()) + " of the " +
              std::to_string(head.signers().threshold) +
-             " signatures that the root needs; add one with `quorumor root sign FILE --key KEY`";
+             " signatures that the root needs; add one with `quorumor root sign FILE --key KEY`, or put signed copies "
+             "into one file";
     case Heir::next:
     case Heir::present:
     case Heir::forged: break;
