@@ -10,9 +10,10 @@ namespace quorumor {
 Authorities stored_authorities(const Bundle& bundle, const std::vector<VerdictRecord>& verdicts);
 // Fails if the directory has no credential.
 Fallible<Bundle> member_bundle(const StateDirectory& directory);
-// `passphrase` opens a sealed directory.
+// What `root propose --from` takes: a node's directory, or a copy without the node's key. `passphrase` opens a sealed
+// directory.
 Fallible<NodeReport> read_node_report(const std::string& dir, const Passphrase& passphrase);
-// The ids of the listed members against which the node's files hold a proof, or a revocation without a pardon.
-Fallible<std::set<NodeId>> barred_at_node(const StateDirectory& directory, const Succession& order);
+// The same without the keyring, so without the epoch's parameters and features.
+Fallible<NodeReport> read_public_node_report(const std::string& dir);
 
 }  // namespace quorumor

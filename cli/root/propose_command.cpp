@@ -199,14 +199,17 @@ Fallible<int> propose_term(const ProposeOptions& o) {
   out["dir"] = o.new_authority;
   out["order"] = o.out;
   BOOST_OUTCOME_TRY(const std::string key, describe_key(out, authority));
-  return print_answer_beside(place, o.json,
-                             succession_text(*order) + left_out_text(plan.members.left_out) + "\n" + trust_text(o) +
-                                 "Made the new authority in " + o.new_authority + ", its key " + key +
-                                 ". Keep it offline and backed up.\n"
-                                 "Admissions and revocations from now until the succession will not count.\nWrote " +
-                                 (place.is_standard() ? "the order" : o.out) + " (no secret).\n" +
-                                 succession_next_step(*order, o.out),
-                             out);
+  return print_answer_beside(
+      place, o.json,
+      succession_text(*order) + left_out_text(plan.members.left_out) + "\n" + trust_text(o) +
+          "Made the new authority in " + o.new_authority + ", its key " + key +
+          ". Keep it offline and backed up.\n"
+          "The new term drops all invitations, standbys and unpublished orders, and all that the "
+          "present authority decides from now on.\nWrote " +
+          (place.is_standard() ? "the order" : o.out) +
+          ". Keep it secret once it is signed: any listed member can carry it out.\n" +
+          succession_next_step(*order, o.out),
+      out);
 }
 
 }  // namespace
@@ -216,7 +219,8 @@ void add_root_propose(CLI::App* group, Chosen& chosen) {
   const auto o = std::make_shared<ProposeOptions>();
   c->add_flag("--planned", o->planned, "No key has leaked, so trust the node; also for a lost key");
   c->add_flag("--leaked", o->leaked, "An authority's key or the shared secret has leaked, so trust only the ledger");
-  add_path(c, "--from", o->from, "A member's directory, running or not")->required();
+  add_path(c, "--from", o->from, "A member's directory, running or not, or a copy without the file identity")
+      ->required();
   add_path(c, "--from-passphrase-file", o->from_passphrase_file, "File with the passphrase of a sealed --from");
   add_path(c, "--authority", o->authority, "The present authority's directory, if it survives; its key is not needed");
   add_path(c, "--new-authority", o->new_authority, "The new authority's directory, to make")->required();

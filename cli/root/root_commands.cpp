@@ -18,6 +18,20 @@
 namespace quorumor {
 namespace {
 
+constexpr std::size_t kOrderCopiesMax = 5 * kSuccessionBytesMax;  // room for base64, quoting and UTF-16
+
+// Splits pasted characters at the first line of each block.
+std::vector<Bytes> blocks_in(std::string_view text) {
+  constexpr std::string_view kBegin = "BEGINQUORUMOR";
+  std::vector<Bytes> out;
+  for (std::size_t at = text.find(kBegin); at != std::string_view::npos;) {
+    const std::size_t next = text.find(kBegin, at + 1);
+    out.push_back(as_bytes(text.substr(at, next - at)));
+    at = next;
+  }
+  return out;
+}
+
 struct RootSignOptions {
   std::string file, key, out, digest, passphrase_file;
   bool json = false;
@@ -100,9 +114,37 @@ void add_root_signing(CLI::App* group, Chosen& chosen) {
 
 }  // namespace
 
+Fallible<SuccessionPtr> join_copies(const Succession& one, const Succession& other, const std::string& name) {
+  if (one.head().digest() != other.head().digest()) {
+    return fail(name + " holds different orders; only copies of one order can be joined");
+  }
+  SuccessionHead head = one.head();
+  std::vector<RootSignature>& both = head.orders.back().signatures;
+  both.clear();
+  std::ranges::set_union(one.order().signatures, other.order().signatures, std::back_inserter(both), {},
+                         &RootSignature::key, &RootSignature::key);
+  return Succession::assemble(std::move(head), one.body());
+}
+
 Fallible<SuccessionPtr> read_succession(const std::string& place) {
-  BOOST_OUTCOME_TRY(const auto content, read_carried(place, kSuccessionBytesMax));
-  return open_succession(content, input_name(place));
+  const std::string name = input_name(place);
+  BOOST_OUTCOME_TRY(const auto content, read_input(place, kOrderCopiesMax, Privacy::open));
+  if (content.view().empty() && is_stream_place(place)) {
+    return fail(name + " is empty; check the command that writes to it");
+  }
+  const WipedBytes pasted = pasted_characters(content.view());
+  std::vector<Bytes> copies = blocks_in(as_text(pasted.view()));
+  if (copies.size() < 2) copies = {content.view()};
+  SuccessionPtr joined;
+  for (const Bytes copy : copies) {
+    BOOST_OUTCOME_TRY(const auto record, from_carried(copy, kSuccessionBytesMax, name));
+    BOOST_OUTCOME_TRY(SuccessionPtr order, open_succession(record, name));
+    if (joined) {
+      BOOST_OUTCOME_TRY(order, join_copies(*joined, *order, name));
+    }
+    joined = std::move(order);
+  }
+  return joined;
 }
 
 Fallible<void> check_succession_place(const std::string& place, const Succession* signed_order) {
@@ -112,8 +154,8 @@ Fallible<void> check_succession_place(const std::string& place, const Succession
     return fail(place + " is in a node's directory; give --out a file elsewhere");
   }
   if (!may_exist(place)) return success();
-  const auto content = read_carried(place, kSuccessionBytesMax);
-  const SuccessionPtr held = content ? Succession::decode(content.value()) : nullptr;
+  const auto content = read_succession(place);
+  const SuccessionPtr held = content ? content.value() : nullptr;
   if (!held) return fail(place + " exists and is not an order for a new term; give --out another name");
   const auto survives = [&](const RootSignature& one) {
     return signed_order != nullptr && signed_order->head().digest() == held->head().digest() &&

@@ -22,10 +22,20 @@ inline constexpr std::string_view kSuccessionKind = "SUCCESSION";  // of its tex
 Fallible<PublicKey> read_public_key(const std::string& word);
 // `option` names the threshold in messages.
 Fallible<Root> read_root(const std::vector<std::string>& words, std::size_t threshold, const std::string& option);
-// Reads a file or "-", and checks it with open_succession.
+// Reads a file or "-", and checks it with open_succession. Several copies of one order are joined.
 Fallible<SuccessionPtr> read_succession(const std::string& place);
+// One order with the signatures of both. Fails unless they are copies of one order. `name` is for messages.
+Fallible<SuccessionPtr> join_copies(const Succession& one, const Succession& other, const std::string& name);
 // Refuses to replace any file but an order whose signatures `signed_order` has too, so that a mistyped path destroys
 // nothing. `signed_order`: nullptr for a new proposal.
 Fallible<void> check_succession_place(const std::string& place, const Succession* signed_order);
+
+struct SucceedOptions {
+  std::string dir, file, root;
+  Duration timeout = 10s;
+  bool force = false, json = false;
+};
+// `quorumor succeed` for an order that has been read, with all its guards.
+Fallible<int> carry_out_succession(const SucceedOptions& o, const Succession& order);
 
 }  // namespace quorumor

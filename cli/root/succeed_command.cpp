@@ -6,6 +6,7 @@
 #include "cli/common/table.h"
 #include "cli/common/value_options.h"
 #include "cli/root/node_report.h"
+#include "cli/root/planned_guard.h"
 #include "cli/root/root_commands.h"
 #include "services/succession/operations.h"
 #include "services/succession/order/root_text.h"
@@ -20,73 +21,34 @@ namespace {
 
 constexpr std::chrono::milliseconds kTermLookPause{250};
 
-struct SucceedOptions {
-  std::string dir, file, root;
-  Duration timeout = 10s;
-  bool force = false, json = false;
-};
-
-bool is_running_member(const api::Member& member) {
-  return (member.state == "alive" || member.state == "suspect") && !member.failed;
-}
-
-// A new term forgets all verdicts. `members`: those of a running agent, whose files may lag.
-Fallible<void> check_nobody_is_readmitted(const StateDirectory& directory, const Succession& order,
-                                          const api::Members& members) {
-  BOOST_OUTCOME_TRY(auto barred, barred_at_node(directory, order));
-  for (const api::Member& member : members) {
-    const auto id = array_from_hex<sizeof(NodeId)>(member.id);
-    if (id && member.state == "evicted") barred.insert(*id);
-  }
-  std::vector<std::string> names;
-  for (const Succession::Listed& member : order.members()) {
-    if (barred.contains(member.id)) names.push_back(decode_credential(content_of(member.record)).value().name);
-  }
-  if (names.empty()) return success();
-  return fail("these members are revoked or convicted, and the order would readmit them: " + some_of(names) +
-              "; propose the order again, or add --force");
-}
-
-// Members may have been admitted or revoked since the proposal. An order that the agent will refuse gets the agent's
-// own answer.
-Fallible<void> check_list_is_current(const SucceedOptions& o, const Succession& order) {
+// An order that the agent will refuse gets the agent's own answer.
+Fallible<void> check_order_is_current(const SucceedOptions& o, const Succession& order) {
   BOOST_OUTCOME_TRY(const auto status, ask_status(o.dir));
   BOOST_OUTCOME_TRY(const auto term, call_agent(o.dir, GetTerm{}));
   const bool is_signed = order.order().signatures.size() >= order.head().signers().threshold;
   if (!is_signed || status.cluster != to_hex(order.head().cluster()) || term.number >= order.term().number) {
     return success();
   }
-  BOOST_OUTCOME_TRY(const auto members, ask_members(o.dir));
-  BOOST_OUTCOME_TRY(const auto directory, StateDirectory::open(o.dir));
-  BOOST_OUTCOME_TRYV(check_nobody_is_readmitted(directory, order, members));
-  std::set<std::string> listed;
-  for (const Succession::Listed& member : order.members()) listed.insert(to_hex(member.id));
-  std::vector<std::string> cut_off;
-  for (const api::Member& member : members) {
-    if (is_running_member(member) && !listed.contains(member.id)) cut_off.push_back(member.name);
-  }
-  if (cut_off.empty()) return success();
-  return fail(printable("these running members are not on the order's list, and would be cut off: " + some_of(cut_off) +
-                        "; propose the order again, or add --force"));
+  return check_planned_order(o.dir, true, order);
 }
 
 // The names of the listed members that the agent has not seen running in the new term.
 Fallible<std::vector<std::string>> absent_from_term(const std::string& dir, const Succession& order,
                                                     const api::TermStatus& term) {
   BOOST_OUTCOME_TRY(const auto members, ask_members(dir));
-  std::set<std::string> running, absent(term.awaited.begin(), term.awaited.end());
+  std::set<std::string> settled, absent(term.awaited.begin(), term.awaited.end());
   for (const api::Member& member : members) {
-    if (is_running_member(member)) running.insert(member.id);
+    if (is_running_member(member) || member.state == "evicted") settled.insert(member.id);
   }
   for (const Succession::Listed& member : order.members()) {
-    if (!running.contains(to_hex(member.id))) absent.insert(decode_credential(content_of(member.record)).value().name);
+    if (!settled.contains(to_hex(member.id))) absent.insert(decode_credential(content_of(member.record)).value().name);
   }
   return std::vector<std::string>(absent.begin(), absent.end());
 }
 
 Fallible<int> succeed_at_agent(const SucceedOptions& o, const Succession& order) {
   if (order.order().is_planned && !o.force) {
-    BOOST_OUTCOME_TRYV(check_list_is_current(o, order));
+    BOOST_OUTCOME_TRYV(check_order_is_current(o, order));
   }
   BOOST_OUTCOME_TRYV(call_agent(o.dir, Succeed{make_payload(order.file())}));
   const auto until = std::chrono::steady_clock::now() + o.timeout;
@@ -100,7 +62,7 @@ Fallible<int> succeed_at_agent(const SucceedOptions& o, const Succession& order)
   if (term.reason) warn(*term.reason);
   std::string said = "Term " + text(term.number) + " has begun here, with the authority " + term.authority + ".\n";
   if (absent.empty()) {
-    said += "All " + text(order.members().size()) + " listed members have entered it.\n";
+    if (!term.reason) said += "All " + text(order.members().size()) + " listed members have entered it.\n";
   } else {
     said += "These members have not entered it yet: " + printable(some_of(absent)) +
             "\nStart their agents if they have stopped. Each gets the order from another member.\n";
@@ -131,7 +93,7 @@ Fallible<int> succeed_at_next_start(const SucceedOptions& o, const Succession& o
     return fail(term + " needs a feature that this release lacks; upgrade this node");
   }
   if (verdict == Heir::next && order.order().is_planned && !o.force) {
-    BOOST_OUTCOME_TRYV(check_nobody_is_readmitted(directory, order, {}));
+    BOOST_OUTCOME_TRYV(check_planned_order(o.dir, false, order));
   }
   BOOST_OUTCOME_TRYV(directory.store_service_file(Terms::kFile, order.file()));
   const std::string said = verdict == Heir::present
@@ -141,27 +103,32 @@ Fallible<int> succeed_at_next_start(const SucceedOptions& o, const Succession& o
   return print_answer(o.json, said, {{"term", order.term().number}, {"running", false}});
 }
 
-Fallible<int> carry_out_succession(const SucceedOptions& o) {
-  if (!o.root.empty() && !parse_root_fingerprint(o.root)) {
-    return misuse(std::string("--root takes ") + kRootTextRule);
-  }
+Fallible<int> succeed_from_file(const SucceedOptions& o) {
   BOOST_OUTCOME_TRY(const SuccessionPtr order, read_succession(o.file));
-  const bool is_running = AdminClient::connect(o.dir).has_value() || is_held(o.dir);
-  return is_running ? succeed_at_agent(o, *order) : succeed_at_next_start(o, *order);
+  return carry_out_succession(o, *order);
 }
 
 }  // namespace
 
+Fallible<int> carry_out_succession(const SucceedOptions& o, const Succession& order) {
+  if (!o.root.empty() && !parse_root_fingerprint(o.root)) {
+    return misuse(std::string("--root takes ") + kRootTextRule);
+  }
+  const bool is_running = AdminClient::connect(o.dir).has_value() || is_held(o.dir);
+  return is_running ? succeed_at_agent(o, order) : succeed_at_next_start(o, order);
+}
+
 void add_succeed_command(CLI::App& app, Chosen& chosen) {
   auto* c = app.add_subcommand("succeed", "Carry out the root's order that replaces the authority");
   const auto o = std::make_shared<SucceedOptions>();
-  add_path(c, "FILE", o->file, "The order, signed by enough root keys ('-': standard input)")->required();
+  add_path(c, "FILE", o->file, "The order, or its copies, signed by enough root keys ('-': standard input)")
+      ->required();
   add_node_directory(c, o->dir, "The directory of a listed member or a later gateway, running or not")->required();
-  c->add_flag("--force", o->force, "Carry out a planned order even if it omits running members or lists revoked ones");
+  c->add_flag("--force", o->force, "Carry out a planned order even if the cluster has changed since its proposal");
   c->add_option("--root", o->root, "For a stopped node that has the setting root: its value");
   add_duration(c, "--timeout", o->timeout, "How long to wait until all listed members have followed (10s)", 1ms, 24h);
   c->footer("Example:\n  quorumor succeed order.txt --dir /var/lib/quorumor");
-  run_with(c, o, chosen, carry_out_succession);
+  run_with(c, o, chosen, succeed_from_file);
 }
 
 }  // namespace quorumor

@@ -68,13 +68,22 @@ std::string parameters_text(const ClusterParameters& p) {
          std::to_string(p.interval_floor_s) + " s)";
 }
 
-std::string first_view_text(const ViewPtr& view) {
+std::vector<std::string> retained_names(const Succession& succession, const AgreedView& view) {
+  return api::list_of(view.retained, [&succession](const ViewVoter& voter) {
+    return listed_credential(*succession.find(voter.id, voter.identity)).name;
+  });
+}
+
+std::string first_view_text(const Succession& succession) {
+  const ViewPtr view = ordered_view(succession);
   if (!view) return order_line("first view", "none");
   const char* const voting = view->voting == Voting::named ? "named voters" : "all members vote";
   return order_line("first view", to_string(view->number) + ", " + voting + ", beta " + beta_text(view->beta_ppm) +
                                       " (" + std::to_string(view->liars) + " liars), lease " +
                                       to_text(Duration{view->lease})) +
-         order_line("", "by rank: " + comma_list(names_by_rank(*view)));
+         order_line("", "by rank: " + comma_list(names_by_rank(*view))) +
+         (view->retained.empty() ? ""
+                                 : order_line("", "absent voters: " + comma_list(retained_names(succession, *view))));
 }
 
 std::string draws_text(const Credential& c) {
@@ -127,7 +136,7 @@ std::string succession_text(const Succession& succession) {
                     std::string(order.is_planned ? "planned" : "AFTER A LEAK") + ", proposed at " + to_text(order.at));
   out += order_line("new authority", to_hex(order.term.authority)) + roots_text(succession);
   out += order_line("features", comma_list(feature_names(order.term.features)));
-  out += order_line("epochs", parameters_text(order.parameters)) + first_view_text(ordered_view(succession));
+  out += order_line("epochs", parameters_text(order.parameters)) + first_view_text(succession);
   return out + order_line("digest", to_hex(head.digest())) + "\n" + listed_members_text(succession);
 }
 
@@ -167,7 +176,8 @@ boost::json::object succession_json(const Succession& succession) {
                                             {"voting", view->voting == Voting::named ? "named" : "everybody"},
                                             {"beta", beta_text(view->beta_ppm)},
                                             {"lease_ms", view->lease.count()},
-                                            {"members", to_array(names_by_rank(*view))}};
+                                            {"members", to_array(names_by_rank(*view))},
+                                            {"retained", to_array(retained_names(succession, *view))}};
   }
   out["members"] = std::move(members);
   return out;

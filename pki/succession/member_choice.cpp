@@ -116,7 +116,7 @@ class MemberChooser {
     const bool is_revoked = one.is_in_ledger ? known_.is_revoked(c) : known_.find_revocation(c.id) != nullptr;
     one.is_barred = is_convicted || is_revoked;
     if (one.is_barred) {
-      one.why_out = is_convicted ? "convicted" : "revoked";
+      one.why_out = node_.convicted.contains(c.identity) ? "convicted" : is_revoked ? "revoked" : "convicted or banned";
     } else if (!one.is_in_ledger && wishes_.is_planned) {
       one.why_out = "superseded, or its admission is void";
     } else if (!one.is_in_ledger) {

@@ -1,6 +1,7 @@
 #include "pki/succession/term_plan.h"
 
 #include "base/text.h"
+#include "defense/quorum/committee.h"
 #include "pki/admission.h"
 #include "pki/succession/root_order.h"
 #include "services/views/chain/view_order.h"
@@ -42,9 +43,10 @@ class TermPlanner {
     order.parameters.features = order.term.features;
     order.term.root = wishes_.new_root.value_or(before.newest().root);
     if (order.term.root != before.newest().root) {
-      warnings_.push_back("after the succession, change the setting root to \"" +
+      warnings_.push_back("once all members have entered the term, change the setting root to \"" +
                           to_hex(order.term.root.fingerprint()) + "\" wherever it is set");
     }
+    warn_of_losses();
     std::vector<PublicKey> keys = authority_keys(before);
     for (const PublicKey& key : order.term.root.keys) {
       if (std::ranges::count(keys, key) == 0) continue;
@@ -59,6 +61,17 @@ class TermPlanner {
 
  private:
   const Term& term() const noexcept { return node_.authorities.term(); }
+
+  void warn_of_losses() {
+    const bool has_standby = (former_ != nullptr && !former_->authorities.endorsed().empty()) ||
+                             (wishes_.is_planned && !node_.authorities.endorsed().empty());
+    if (has_standby) {
+      warnings_.emplace_back("the new term drops all standby authorities; see `quorumor authority endorse --help`");
+    }
+    if (former_ != nullptr && !former_->ledger.invitations().empty()) {
+      warnings_.emplace_back("the new term drops all invitations; see `quorumor authority invite --help`");
+    }
+  }
 
   Fallible<void> check_former() const {
     if (former_ == nullptr) return success();
@@ -173,17 +186,41 @@ class TermPlanner {
     return out;
   }
 
-  // In their order of rank, so that all leaders stay. A stopped node does not know who is live.
-  std::vector<ViewMember> live_view_members(const Ledger& staying) const {
-    std::vector<ViewMember> ranked = node_.view->members, out;
+  // A node that is cut off may hold an outdated view. A stopped node does not know who answers.
+  Fallible<void> check_view_quorum(const AgreedView& view) const {
+    const auto answers = [this](const ViewVoter& voter) {
+      const auto seen = node_.evidence.presence.find(voter.id);
+      return seen != node_.evidence.presence.end() && seen->second.answers;
+    };
+    const auto reached = static_cast<std::size_t>(std::ranges::count_if(view.voters, answers));
+    if (!node_.evidence.is_running || reached >= view.quorum()) return success();
+    return fail(node_.place + " reaches " + std::to_string(reached) + " of the " + std::to_string(view.quorum()) +
+                " voters that a view needs; start more of them, or give --from a node that reaches them");
+  }
+
+  // The view as it is, without those that do not stay. With the same ranks and seed, leaders and voters stay too.
+  static ViewPtr continued_view(const AgreedView& held, std::uint32_t era, const Ledger& staying) {
+    std::vector<ViewMember> ranked = held.members, members;
     std::ranges::sort(ranked, {}, &ViewMember::rank);
     for (const ViewMember& member : ranked) {
-      const LedgerEntry* const entry = staying.find_id(member.id);
-      const auto seen = node_.evidence.presence.find(member.id);
-      const bool answers = seen != node_.evidence.presence.end() && seen->second.answers;
-      if (entry != nullptr && (answers || !node_.evidence.is_running)) out.push_back(ViewMember::of(*entry));
+      if (const LedgerEntry* const entry = staying.find_id(member.id)) members.push_back(ViewMember::of(*entry));
     }
-    return out;
+    const ViewPtr first = first_view(era, held.beta_ppm, held.seed, std::move(members), held.voting, held.lease);
+    if (!first) return nullptr;
+    AgreedView view = *first;
+    for (const ViewVoter& voter : held.retained) {
+      const LedgerEntry* const entry = staying.find_id(voter.id);
+      if (entry != nullptr && ViewMember::of(*entry).may_vote(held.voting)) {
+        view.retained.push_back({entry->id, entry->identity});
+      }
+    }
+    // As in apply_change, each candidate that is gone for good lowers the number of liars by one.
+    const std::size_t candidates = view.candidates(),
+                      gone = held.candidates() - std::min(held.candidates(), candidates);
+    const std::size_t kept = held.voting == Voting::named ? 0 : held.liars - std::min(held.liars, gone);
+    view.liars =
+        std::max<std::size_t>(tolerated_liars(candidates, held.beta_ppm), std::min(kept, (candidates - 1) / 3));
+    return seal_view(std::move(view));
   }
 
   Fallible<ViewPtr> plan_view(const Ledger& staying, Rng& rng) {
@@ -201,7 +238,10 @@ class TermPlanner {
           "--first-view, or start the views afterwards");
     }
     if (members.empty() && !(has_views && wishes_.is_planned)) return ViewPtr();
-    if (members.empty() && kept != nullptr) members = live_view_members(staying);
+    if (members.empty() && kept != nullptr) {
+      BOOST_OUTCOME_TRYV(check_view_quorum(*kept));
+      if (ViewPtr view = continued_view(*kept, era, staying)) return view;
+    }
     const Voting kept_voting = kept != nullptr ? kept->voting : Voting::everybody;
     Digest seed{};
     rng.fill(seed);
@@ -224,10 +264,20 @@ bool has_plain_first_view(const Succession& succession) {
   if (succession.first_view().empty()) return true;
   const auto order = decode_view_order(succession.first_view());
   if (!order || order->view->number.era != first_era_of(succession.term().number)) return false;
-  return order->view->retained.empty() && std::ranges::all_of(order->view->members, [&](const ViewMember& member) {
-           const Bytes record = succession.find(member.id, member.identity)->record;
-           return member.is_same(ViewMember::of(decode_credential(content_of(record)).value()));
-         });
+  const auto as_listed = [&succession](const NodeId& id, const PublicKey& key) -> std::optional<ViewMember> {
+    const Succession::Listed* const listed = succession.find(id, key);
+    if (listed == nullptr) return std::nullopt;
+    return ViewMember::of(decode_credential(content_of(listed->record)).value());
+  };
+  const auto is_plain = [&](const ViewMember& member) {
+    const auto listed = as_listed(member.id, member.identity);
+    return listed && member.is_same(*listed);
+  };
+  const auto may_vote = [&](const ViewVoter& voter) {
+    const auto listed = as_listed(voter.id, voter.identity);
+    return listed && listed->may_vote(order->view->voting);
+  };
+  return std::ranges::all_of(order->view->members, is_plain) && std::ranges::all_of(order->view->retained, may_vote);
 }
 
 }  // namespace

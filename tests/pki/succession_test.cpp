@@ -186,7 +186,7 @@ TEST_CASE("succession: a planned list follows the node, with or without a ledger
   check_message(message_of(c.plan()), {"is revoked"});
 }
 
-TEST_CASE("succession: a planned first view keeps the ranks of the live members") {
+TEST_CASE("succession: a planned first view keeps the ranks, the voters and f, and needs a quorum") {
   RootedCluster c;
   c.wishes.is_planned = true;
   std::vector<ViewMember> ranked;
@@ -195,11 +195,15 @@ TEST_CASE("succession: a planned first view keeps the ranks of the live members"
   c.node.features |= kViews | kVoters | kEventRate200;
   c.node.parameters->epsilon_exponent = 9;
   c.node.evidence.is_running = true;
-  for (const char* name : {"n3", "k1"}) c.node.evidence.presence[c.entry(name).id].answers = true;
+  c.node.evidence.presence[c.entry("n3").id].answers = true;
+  check_message(message_of(c.plan()), {"reaches 1 of the 2 voters"});
+  c.node.evidence.presence[c.entry("k1").id].answers = true;
   const TermPlan plan = c.plan().value();
   CHECK(plan.view->number == ViewNumber{first_era_of(2), 1});
-  REQUIRE(plan.view->members.size() == 2);
-  CHECK(plan.view->find(c.entry("n3").id)->rank == 0);
+  REQUIRE(plan.view->members.size() == 3);
+  CHECK(plan.view->find(c.entry("n3").id)->rank == 1);
+  CHECK(plan.view->voters == c.node.view->voters);
+  CHECK(plan.view->tolerated == c.node.view->tolerated);
   CHECK(plan.view->beta_ppm == 200'000);
   CHECK(plan.view->lease == 9s);
   CHECK(plan.order.term.features == (initial_features(3) | kViews | kEventRate200));
