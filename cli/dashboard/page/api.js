@@ -5,7 +5,7 @@
  * @typedef {{id: string, name: string, state: string, zone: string, endpoints: string[], roles: string[],
  *   tags: Record<string, string>, self: boolean, failed: boolean, lapsed: boolean, since_ms: number,
  *   round_trip_us: ?number, path: ?string, relay: ?string, release: string, generation: string,
- *   incarnation: string, superseded: boolean, checks?: Record<string, string>}} Member
+ *   incarnation: string, superseded: boolean, not_after?: string, checks?: Record<string, string>}} Member
  * @typedef {{view: ?string, leader: ?string, size: number, member: boolean, in_touch: boolean, voters: number,
  *   voters_reachable: number, quorum: number, reason: ?string}} Views
  * @typedef {{id: string, name: string, label: string, generation: string, joined: boolean, uptime_ms: number,

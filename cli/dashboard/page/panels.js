@@ -26,7 +26,7 @@ function leaseText({leads, held, wait_ms: wait}) {
 export function showView({status: {views}, lease}) {
   if (!views) {
     return show("view", hint("Agreed views are off, so there is no leader."),
-      hint("Turn them on with `quorumor start-views`, or add `--views` to `quorumor dev`."));
+      hint("Turn them on with `quorumor authority start-views`, or add `--views` to `quorumor dev`."));
   }
   if (!views.view) return show("view", note("quiet", withCode(`There is no view yet: ${views.reason}.`)));
   show("view",

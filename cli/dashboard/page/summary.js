@@ -1,6 +1,6 @@
 // The top of the page: the cluster's state in one sentence, and this node's warnings.
 import {el, show} from "./dom.js";
-import {capitalize, count, plural} from "./format.js";
+import {capitalize, count, names, plural} from "./format.js";
 import {STATE_TONES, conditionOf, failsCheck, icon, note, toneOf, withCode} from "./parts.js";
 import {siteProblem} from "./sites.js";
 
@@ -10,6 +10,8 @@ import {siteProblem} from "./sites.js";
  */
 
 const SITES_NAMED = 2;
+const DAY_MS = 86_400_000;
+const EXPIRY_DAYS = 30;  // as in the agent's first warning
 
 /**
  * @param {string[]} states
@@ -72,8 +74,21 @@ function quorumText({joined, observers: {k, tolerated}}) {
   return `${k} observers must agree before a member is declared dead${liars}.`;
 }
 
-/** @param {Status} status */
-function warnings(status) {
+/**
+ * Names the first to expire first. Members that left or were evicted need no renewal.
+ * @param {Snapshot["members"]} members
+ */
+function expiryText(members) {
+  const soon = members.filter(({state, superseded}) => state !== "left" && state !== "evicted" && !superseded)
+    .map(({name, not_after: end}) => ({name, days: Math.floor((Date.parse(end ?? "") - Date.now()) / DAY_MS)}))
+    .filter(({days}) => days < EXPIRY_DAYS)
+    .sort((a, b) => a.days - b.days)
+    .map(({name, days}) => `${name} (${days < 0 ? "expired" : plural(days, "day")})`);
+  return soon.length > 0 && `Credentials expire soon: ${names(soon)}. Renew them with \`quorumor authority renew\`.`;
+}
+
+/** @param {Snapshot} snapshot */
+function warnings({status, members}) {
   const {joined, census, declares_deaths: deaths, credential} = status;
   const expiry = credential.days_left < 0 ? "has expired" : `expires in ${plural(credential.days_left, "day")}`;
   return [
@@ -86,6 +101,7 @@ function warnings(status) {
     status.foreign_chains > 0 && "Some members hold keys of another chain. See `quorumor keys list`.",
     status.disk.failing && "This node cannot write to its directory. See `quorumor status`.",
     credential.days_left < 7 && `This node's credential ${expiry}. Renew it.`,
+    expiryText(members),
     ...status.address_conflicts.map(({silent, address, other}) =>
       `${silent} does not answer at ${address}, which ${other} also claims.`),
   ].filter((text) => typeof text === "string");
@@ -100,5 +116,5 @@ export function showSummary(snapshot) {
   show("headline", icon(tone), text);
   show("summary",
     el("p", {class: "muted"}, withCode(quorumText(status))),
-    warnings(status).map((warning) => el("div", {class: "notice"}, note("warn", withCode(warning)))));
+    warnings(snapshot).map((warning) => el("div", {class: "notice"}, note("warn", withCode(warning)))));
 }

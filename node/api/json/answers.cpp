@@ -1,6 +1,7 @@
 // The answers that list members, peers, syncs and the replies to a query.
 #include "node/api/json/answers.h"
 
+#include "base/duration_text.h"
 #include "membership/table/precedence.h"
 #include "node/core/services.h"
 #include "services/operations/payload_text.h"
@@ -45,6 +46,8 @@ void MembersJson::add(const MemberView& member, bool is_usable, const CheckResul
   if (member.state == MemberState::unknown) return;
   const auto credential = decode_credential(member.credential);
   const Tags tags = decode_tags(member.metadata);
+  api::Omittable<api::Text> not_after;
+  if (credential) not_after = to_text_ms(credential.value().not_after);
   if (out_.size() > 1) out_ += ',';
   out_ += api::json_text(api::Member{.id = to_hex(member.id),
                                      .name = std::string(member.name),
@@ -73,6 +76,7 @@ void MembersJson::add(const MemberView& member, bool is_usable, const CheckResul
                                      .hidden = member.is_hidden,
                                      .superseded = member.superseded,
                                      .usable = is_usable,
+                                     .not_after = not_after,
                                      .checks = check_words(checks)});
 }
 

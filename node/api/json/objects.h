@@ -85,13 +85,14 @@ QUORUMOR_JSON_OBJECT(Renewed, (U64, serial), (Text, zone), (Texts, roles), (Expi
 // `path` is "direct", "punched", "relayed" (by the member `relay`), "tcp" or "none". A `hidden` member uses relays.
 // Another member holds the name of a `superseded` one. A member is `usable` between the handlers' member-join and their
 // member-failed or member-leave. `checks` maps the name of each health check to "passing" or "failing".
+// `not_after` is the end of the credential that the member uses.
 QUORUMOR_JSON_OBJECT(Member, (Text, id), (Text, name), (Text, state), (U64, generation), (U64, incarnation),
                      (Texts, endpoints), (Text, zone), (Texts, roles), (Keyed<Text>, tags), (bool, self),
                      (bool, lapsed), (bool, failed), (Integer, since_ms), (optional<Text>, answers),
                      (optional<Integer>, heard_ms), (Hundredths, phi), (optional<Integer>, round_trip_us),
                      (optional<Count>, protocol), (Text, release), (Texts, features), (optional<Text>, path),
                      (optional<Text>, relay), (bool, hidden), (bool, superseded), (bool, usable),
-                     (Omittable<Keyed<Text>>, checks));
+                     (Omittable<Text>, not_after), (Omittable<Keyed<Text>>, checks));
 using Members = vector<Received<Member>>;
 
 // --- GET /v1/peers ---

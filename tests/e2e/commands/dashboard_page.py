@@ -7,6 +7,7 @@ import os
 import pathlib
 import re
 import sys
+import time
 import unittest
 
 from agents import end_well_on_signals, wait
@@ -233,6 +234,13 @@ class Page(unittest.TestCase):
         self.browser.driver.refresh()
         self.browser.wait_for("#members", "n1")
         self.ignore_failed_requests()
+
+    def test_6_names_the_members_that_expire_soon(self):
+        members = {member["name"]: member for member in self.simulate("expiring")["members"]}
+        self.assertNotIn("expire", self.browser.text("#summary"))
+        for name, days in (("n2", 12.5), ("n3", -1), ("n4", 31)):
+            members[name]["not_after"] = time.strftime("%Y-%m-%dT%H:%M:%S.000Z", time.gmtime(time.time() + days * 86400))
+        self.browser.wait_for("#summary", "Credentials expire soon: n3 (expired), n2 (12 days). Renew")
 
     def test_7_a_large_cluster_shows_its_problems_first(self):
         browser = self.browser

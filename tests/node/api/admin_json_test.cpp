@@ -60,7 +60,7 @@ TEST_CASE("a member has every key, its u64 values as strings") {
     "generation": "18446744073709551615", "incarnation": "3", "endpoints": ["127.0.0.1:7947", "10.0.0.1:80"],
     "zone": "z1", "roles": ["keymaster"], "tags": {"role": "web"}, "self": true, "lapsed": false, "failed": false, "since_ms": 2500, "answers": null, "heard_ms": null, "phi": 1.23, "round_trip_us": 1234,
     "protocol": null, "release": "", "features": [], "path": null, "relay": null, "hidden": false, "superseded": false,
-    "usable": false}])"));
+    "usable": false, "not_after": "1970-01-01T00:00:02.000Z"}])"));
 }
 
 TEST_CASE("a hidden member has a path and a relay") {
