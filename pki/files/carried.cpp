@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <optional>
+#include <set>
 #include <system_error>
 
 namespace quorumor {
@@ -157,36 +158,48 @@ std::string to_text_block(std::string_view kind, Bytes record) {
   return out + "-----END" + title;
 }
 
-Fallible<ByteVector> from_carried(Bytes content, std::size_t limit, const std::string& name) {
+Fallible<std::vector<ByteVector>> all_carried(Bytes content, const std::string& name) {
   // A binary record may hold text that looks like a block, such as a revocation's reason.
   const bool is_wide = is_utf16(as_text(content));
   const bool is_text = is_wide || as_text(content).find('\0') == std::string_view::npos;
   const WipedBytes pasted = pasted_characters(is_text ? content : Bytes{});
   const std::string_view text = as_text(pasted.view());
-  std::optional<ByteVector> found;
-  for (std::size_t at = text.find(kBlockBegin); at != std::string_view::npos; at = text.find(kBlockBegin, at + 1)) {
-    BOOST_OUTCOME_TRY(ByteVector record, block_at(text.substr(at + kBlockBegin.size()), name));
-    if (found && !equal(*found, record)) return fail(name + " holds several different records; give one at a time");
-    found = std::move(record);
+  std::vector<ByteVector> found;
+  std::set<Digest> seen;
+  for (std::string_view rest = text;;) {
+    const std::size_t begin = rest.find(kBlockBegin), end = rest.find(kBlockEnd);
+    if (end < begin) return fail(name + " is incomplete: the BEGIN line is missing; copy all lines again");
+    if (begin == std::string_view::npos) break;
+    BOOST_OUTCOME_TRY(ByteVector record, block_at(rest.substr(begin + kBlockBegin.size()), name));
+    if (seen.insert(hash("quorumor carried", {record})).second) found.push_back(std::move(record));
+    rest.remove_prefix(end + kBlockEnd.size());
   }
-  if (!found && text.find(kBlockEnd) != std::string_view::npos) {
-    return fail(name + " is incomplete: the BEGIN line is missing; copy all lines again");
-  }
-  if (!found && is_wide) {
+  if (found.empty() && is_wide) {
     return fail(
         name +
         " was converted to UTF-16, which destroys a binary file; copy it unchanged, or have it written with --text");
   }
-  if (!found) found = to_vector(content);
-  if (found->size() > limit) return too_large(name, limit);
-  return std::move(*found);
+  if (found.empty()) found.push_back(to_vector(content));
+  return found;
 }
 
-Fallible<ByteVector> read_carried(const std::string& place, std::size_t limit) {
-  BOOST_OUTCOME_TRY(const auto content, read_input(place, text_limit(limit), Privacy::open));
+Fallible<ByteVector> from_carried(Bytes content, std::size_t limit, const std::string& name) {
+  BOOST_OUTCOME_TRY(auto found, all_carried(content, name));
+  if (found.size() > 1) return fail(name + " holds several different records; give one at a time");
+  if (found.front().size() > limit) return too_large(name, limit);
+  return std::move(found.front());
+}
+
+Fallible<WipedBytes> read_carrier(const std::string& place, std::size_t limit) {
+  BOOST_OUTCOME_TRY(auto content, read_input(place, text_limit(limit), Privacy::open));
   if (content.view().empty() && is_stream_place(place)) {
     return fail(input_name(place) + " is empty; check the command that writes to it");
   }
+  return content;
+}
+
+Fallible<ByteVector> read_carried(const std::string& place, std::size_t limit) {
+  BOOST_OUTCOME_TRY(const auto content, read_carrier(place, limit));
   return from_carried(content.view(), limit, input_name(place));
 }
 

@@ -12,6 +12,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace quorumor {
 
@@ -30,7 +31,11 @@ std::string to_text_block(std::string_view kind, Bytes record);
 // The record in `content`: the content itself unless it is text with a block. Fails for a damaged or incomplete block,
 // for blocks that differ, and for a record of more than `limit` bytes. `name` is for messages.
 Fallible<ByteVector> from_carried(Bytes content, std::size_t limit, const std::string& name);
-// Reads either form from a file or "-".
+// The same for any number of blocks, each of which is listed once.
+Fallible<std::vector<ByteVector>> all_carried(Bytes content, const std::string& name);
+// Reads a file or "-" that holds `limit` bytes of records at most, in either form.
+Fallible<WipedBytes> read_carrier(const std::string& place, std::size_t limit);
+// Reads one record in either form from a file or "-".
 Fallible<ByteVector> read_carried(const std::string& place, std::size_t limit);
 
 // Where a command writes a record. A file is binary unless `text` is set, because earlier releases read only that form.
