@@ -1,5 +1,6 @@
 #include "cli/command_line.h"
 
+#include "cli/authority/node_source.h"
 #include "cli/client/pool_option.h"
 #include "cli/common/cli11.h"
 #include "cli/common/commands.h"
@@ -8,6 +9,7 @@
 #include "cli/common/suggestions.h"
 #include "cli/common/value_options.h"
 #include "cli/dashboard/dashboard_command.h"
+#include "cli/keys/order_commands.h"
 #include "cli/lead/lead_command.h"
 #include "cli/manual/manual_commands.h"
 #include "cli/render/render_command.h"
@@ -59,11 +61,12 @@ void add_commands(CLI::App& app, Chosen& chosen, const Program& program) {
   add_dashboard_command(app, chosen);
   add_render_command(app, chosen);
   add_service_commands(app, chosen);
+  add_export_command(app, chosen);
+  add_apply_command(app, chosen);
   add_key_commands(app, chosen);
   add_authority_commands(app, chosen);
   add_root_commands(app, chosen);
   add_node_commands(app, chosen);
-  add_order_commands(app, chosen);
   add_audit_command(app, chosen);
   add_verify_command(app, chosen);
   add_decode_command(app, chosen);
@@ -110,10 +113,9 @@ void group_commands(CLI::App& app) {
       {"Monitor a node", {"status", "check", "access", "metrics", "monitor", "events", "dashboard"}},
       {"Troubleshoot", {"why", "peers", "sync", "reachability", "rtt", "audit", "verify", "decode", "doctor", "debug"}},
       {"Send and share data", {"event", "query", "send", "state", "payloads", "render"}},
-      {"Manage keys and admission",
-       {"keys", "evict", "authority", "root", "succeed", "node", "renew", "revoke", "close", "force-leave", "enable",
-        "start-views"}},
-      {"Get help", {"version", "help", "completion", "man-pages"}}};
+      {"Manage keys and admission", {"export", "apply", "keys", "evict", "authority", "root", "node"}},
+      {"Get help", {"version", "help", "completion", "man-pages"}},
+      {kFormerCommands, {"succeed"}}};
   for (const auto& [task, commands] : groups) {
     for (const char* const command : commands) app.get_subcommand(command)->group(task);
   }
@@ -166,6 +168,8 @@ Chosen parse_words(const std::vector<std::string>& words, const Program& program
   add_commands(app, chosen, program);
   add_words(app, chosen, program);
   add_manual_commands(app, chosen);
+  add_order_commands(app, chosen);  // last, as their group is
+  add_succeed_command(app, chosen);
   add_pool_options(app, choice, pool_directory);
   group_commands(app);
   read_values_as_typed(app);

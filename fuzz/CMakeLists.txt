@@ -12,6 +12,7 @@ set(fuzz_targets
   "records|quorumor_core"
   "models|quorumor_core"
   "files|quorumor_cli"
+  "exported|quorumor_cli"
   "state|quorumor_core"
   "view_chain|quorumor_core"
   "federation|quorumor_world"

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "certificate.h"
 #include "cli/inspect/certificate_view.h"
+#include "cli/keys/order_commands.h"
 #include "crypto/identity/authority.h"
 #include "crypto/identity/request.h"
 #include "crypto/keys/keyring.h"
@@ -219,6 +220,9 @@ void read_token(Bytes bytes) {
 }
 
 void read_order(Bytes bytes) {
+  if (const auto found = find_orders(bytes, "FILE")) {
+    for (const FoundOrder& order : found.value()) QUORUMOR_ASSERT(order.kind->matches(order.content));
+  }
   if (const auto root = decode_root_order(bytes))
     QUORUMOR_ASSERT(decode_root_order(encode_root_order(*root)).has_value());
   if (const auto order = orders.note(decode_record(bytes, "FILE"))) {

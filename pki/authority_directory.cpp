@@ -412,7 +412,7 @@ Fallible<Reissued> AuthorityDirectory::reissue(const Admission& admission, const
   const LedgerEntry* old = known.find_name(admission.name);
   if (old == nullptr)
     return fail("no node has the name '" + admission.name +
-                "' yet; leave --replace out, or add --from NODEDIR if it was invited");
+                "' yet; leave --replace out, or add --from EXPORT if it was invited");
   Ledger then = known;
   Revocation revocation;
   bool is_new = false;
@@ -460,7 +460,7 @@ Fallible<RenewalResult> AuthorityDirectory::renew(const RenewalRequest& request,
       BOOST_OUTCOME_TRY(const NodeId id, find_member(word));
       entry = known.find_id(id);
     }
-    if (entry == nullptr) return fail("the ledger has no key of " + word + "; add --from NODEDIR to learn it first");
+    if (entry == nullptr) return fail("the ledger has no key of " + word + "; add --from EXPORT to learn it first");
     named.insert(entry->id);
   }
   Ledger then = known;
@@ -475,6 +475,11 @@ Fallible<RenewalResult> AuthorityDirectory::renew(const RenewalRequest& request,
     if (entry.not_after < now) {
       out.expired.push_back(entry.name);
       if (request.skips_expired) continue;
+    }
+    if (request.skipped.contains(entry.id)) {
+      if (entry.not_after < now) out.expired.pop_back();
+      out.skipped.push_back(entry.name);
+      continue;
     }
     // A renewal depends only on the member's own lines, and a search of the whole ledger for each would be quadratic.
     Ledger own(cluster());
@@ -517,7 +522,7 @@ Fallible<std::vector<ViewMember>> AuthorityDirectory::view_members(const std::ve
     const LedgerEntry* const entry = id ? known.find_id(*id) : known.find_name(word);
     if (entry == nullptr) {
       BOOST_OUTCOME_TRYV(find_member(word));
-      return fail("the ledger has no key of " + word + "; run `quorumor authority learn --from NODEDIR` first");
+      return fail("the ledger has no key of " + word + "; run `quorumor authority learn --from EXPORT` first");
     }
     if (known.is_revoked(*entry)) return fail(entry->name + " is revoked; leave it out");
     if (entry->not_after < now) return fail("the credential of " + entry->name + " has expired; renew it first");

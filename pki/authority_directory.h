@@ -28,6 +28,7 @@
 #include "pki/succession/term_plan.h"
 
 #include <optional>
+#include <set>
 
 namespace quorumor {
 
@@ -45,12 +46,14 @@ struct RenewalRequest {
   std::vector<std::string> members;  // names or ids; empty: all that are not revoked
   WallTime not_after;                // whole seconds
   bool skips_expired = false;        // of all
+  std::set<NodeId> skipped{};        // of all
 };
 struct RenewalResult {
   ByteVector file;  // wire/renewals.h
   std::vector<std::string> renewed;
   std::vector<std::string> revoked;  // skipped
   std::vector<std::string> expired;  // renewed, or skipped on request
+  std::vector<std::string> skipped;  // by their ids
 };
 
 struct EraRequest {

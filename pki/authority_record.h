@@ -1,5 +1,5 @@
 // An authority's order (a revocation, a force-leave or a feature order), as a file that an operator brings to any node
-// of the cluster with `quorumor revoke FILE --dir NODEDIR`. The file is signed and not secret.
+// of the cluster with `quorumor apply FILE --dir NODEDIR`. The file is signed and not secret.
 //
 // "QRECD1" | root authority's key 32 | label str8 | kind u8 (RumorKind: revocation 6, force_leave 7, features 11)
 // | content bytes16 | signature 64. A standby's file starts with "QRECD2" and has the standby's endorsements (count u8

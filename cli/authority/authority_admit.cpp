@@ -93,7 +93,7 @@ Fallible<void> check_admit_usage(const AdmitOptions& o) {
   if (o.no_roles && o.has_roles) return misuse("--role and --no-roles exclude each other; give one of them");
   if (o.name.empty() == o.renew.empty()) return misuse("give either --name NAME, or --renew NAME for a known node");
   if (!o.from.empty() && o.replace.empty()) return misuse("--from goes with --replace FILE");
-  if (o.voids_unknown && o.from.empty()) return misuse("--void-unknown goes with --replace FILE and --from NODEDIR");
+  if (o.voids_unknown && o.from.empty()) return misuse("--void-unknown goes with --replace FILE and --from EXPORT");
   if (!o.renew.empty()) return check_renew_usage(o);
   if (o.pardon) return misuse("--pardon goes with --renew NAME");
   if (o.dir.empty() == o.request.empty()) {
@@ -216,15 +216,15 @@ Fallible<Issue> admit_node(const AdmitOptions& o, WallTime now) {
 }
 
 std::string next_steps(const AdmitOptions& o, const Issue& issued) {
-  const std::string command = o.renew.empty() ? "install" : "renew";
+  const std::string command = o.renew.empty() ? "node install" : "apply";
   std::string out = !o.dir.empty() ? "Installed in " + o.dir + "; a running agent takes it at its next start.\n"
                                    : "Wrote " + (o.out.is_standard() ? "the bundle" : o.out.place) +
-                                         "; bring it to the node and run:\n  quorumor node " + command +
-                                         " --dir NODEDIR " + shell_word(o.out.place) + "\n";
+                                         "; bring it to the node and run:\n  quorumor " + command + " --dir NODEDIR " +
+                                         shell_word(o.out.place) + "\n";
   if (issued.order) {
     out += "Revoked " + to_hex(issued.order->id()) + ", which had the name before. Wrote " + o.replace +
            " (no secret); pass it to any other running node:\n"
-           "  quorumor revoke " +
+           "  quorumor apply " +
            shell_word(o.replace) +
            " --dir NODEDIR\nStart the new node, then rotate on a keymaster:\n  quorumor keys rotate --dir NODEDIR\n";
   }
@@ -251,7 +251,7 @@ Fallible<int> admit(const AdmitOptions& o) {
   if (o.from.empty() && !admitted.invitations.empty()) {
     warnings.push_back("the former keymaster's share of the invitations " + comma_list(admitted.invitations) +
                        " stays open, so a thief of its key and an invitation could add members; to close that share, "
-                       "repeat this command with --from NODEDIR and publish the new order");
+                       "repeat this command with --from EXPORT and publish the new order");
   }
   for (const std::string& warning : warnings) warn(warning);
 
@@ -297,8 +297,7 @@ void add_authority_admission(CLI::App* group, Chosen& chosen) {
   c->add_flag("--pardon", o->pardon, "With --renew: renew the credential although the node was revoked");
   add_path(c, "--replace", o->replace,
            "With --name: move the name to a new machine, and write the old machine's revocation to this file");
-  add_path(c, "--from", o->from,
-           "With --replace: a node's directory or a copy of its file `members`, to learn the invited members from");
+  add_from(c, o->from, "from which --replace learns the invited members");
   add_void_unknown(c, o->voids_unknown);
   const auto sets = [](bool& flag) { return [&flag](const std::string&) { flag = true; }; };
   c->add_option("--zone", o->zone, "Failure zone ('' for none; default: unchanged)")->each(sets(o->has_zone));
@@ -328,7 +327,7 @@ void add_authority_admission(CLI::App* group, Chosen& chosen) {
       "  quorumor authority admit --authority ~/authority --name n2 --zone b --request qreq2-... --out "
       "n2.bundle\n"
       "  quorumor authority admit --authority ~/authority --renew n2 --days 365 --out n2.bundle\n"
-      "  quorumor authority admit --authority ~/authority --name n2 --replace old-n2.revoked --from /var/lib/quorumor "
+      "  quorumor authority admit --authority ~/authority --name n2 --replace old-n2.revoked --from cluster.export "
       "--request qreq2-... --out "
       "n2.bundle");
   run_with(c, o, chosen, admit);

@@ -50,7 +50,7 @@ std::string next_steps(const AuthorityOptions& o) {
   if (!o.secret_file.empty()) {
     return "Nodes admit themselves with the passphrase. Before you revoke one, read their names from a node:\n"
            "  quorumor authority learn --authority " +
-           dir + " --from NODEDIR\n";
+           dir + " --from EXPORT\n";
   }
   return "Next, for the first node, which starts the cluster:\n"
          "  quorumor node init --dir NODEDIR\n"

@@ -28,11 +28,19 @@ struct LearnWishes {
   bool is_quiet = false;                             // the command does not depend on knowing every admission
   std::vector<std::string> preferred{}, excepted{};  // as in NodeEvidence
 };
-// `from`: a node's directory, or a copy of one of its files.
+// Adds --from. `use` says what the command takes from it.
+CLI::Option* add_from(CLI::App* command, std::string& into, const std::string& use);
+// `from`: as for read_source (node_source.h).
 Fallible<NodeEvidence> read_evidence(const ClusterId& cluster, const std::string& from);
 // What `authority learn --from` does, with its warnings.
 Fallible<Learned> learn_from(const AuthorityDirectory& authority, const std::string& from,
                              const LearnWishes& wishes = {});
+Fallible<Learned> learn_from(const AuthorityDirectory& authority, const std::string& from, NodeEvidence evidence,
+                             const LearnWishes& wishes);
+// Warns of Learned::excluded. Returns those members as "NAME (ID)".
+std::vector<std::string> warn_of_excluded(const Learned& learned, const std::string& from);
+// Refuses to replace any file but one that begins with `magic`, so that a mistyped --out destroys nothing.
+Fallible<void> check_output_place(const std::string& path, std::string_view magic, std::size_t limit, const char* noun);
 // Warns of the members that keymasters have admitted and the ledger lacks. Returns their ids.
 Fallible<std::vector<std::string>> warn_of_unknown(const AuthorityDirectory& authority);
 // Warns if the word is a name that an invitation may have given to a member that the ledger lacks.

@@ -2,7 +2,7 @@
 #include "base/duration_text.h"
 #include "base/text.h"
 #include "cli/authority/authority_commands.h"
-#include "cli/client/asking.h"
+#include "cli/authority/node_source.h"
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"
 #include "cli/common/value_options.h"
@@ -29,8 +29,7 @@ struct EraOptions {
 };
 
 // The ids of the members that the agent holds for alive. Those of its view keep their order, so a live leader stays.
-Fallible<std::vector<std::string>> live_members_by_rank(const std::string& dir, const api::WholeView& view) {
-  BOOST_OUTCOME_TRY(auto members, ask_members(dir));
+std::vector<std::string> live_members_by_rank(api::Members members, const api::WholeView& view) {
   std::erase_if(members,
                 [](const api::Member& m) { return m.state != "alive" || m.failed || m.lapsed || m.superseded; });
   std::map<std::string, std::uint64_t> ranks;
@@ -44,28 +43,35 @@ Fallible<std::vector<std::string>> live_members_by_rank(const std::string& dir, 
 }
 
 // Takes the era, beta and, unless they are named, the members from a running agent.
-Fallible<void> complete_from_agent(const AuthorityDirectory& authority, const std::string& dir, EraRequest& request) {
-  BOOST_OUTCOME_TRY(const auto status, ask_status(dir));
-  if (status.cluster != to_hex(authority.cluster())) return fail("the agent of " + dir + " is in another cluster");
-  BOOST_OUTCOME_TRYV(exit_if_joined(dir, status));
-  BOOST_OUTCOME_TRYV(learn_from(authority, dir, {.is_quiet = true}));
+Fallible<void> complete_from_agent(const AuthorityDirectory& authority, const std::string& from, EraRequest& request) {
+  BOOST_OUTCOME_TRY(const NodeSource source, read_source(from));
+  const auto agent = source.agent();
+  if (!agent || !agent->status.joined) {
+    return fail(source.place +
+                " is not of an agent that runs and has joined; export from one, or leave --from out and " +
+                "name the members of the first view");
+  }
+  const auto& status = agent->status;
+  if (status.cluster != to_hex(authority.cluster()))
+    return fail("the agent of " + source.place + " is in another cluster");
+  BOOST_OUTCOME_TRY(auto evidence, evidence_of(authority.cluster(), source));
+  BOOST_OUTCOME_TRYV(learn_from(authority, from, std::move(evidence), {.is_quiet = true}));
   api::WholeView view;
   const boost::json::value* const section = status.source.if_contains(api::kViewsSection);
   if (section != nullptr && api::from_json<api::AgreedViews>(*section).view) {
-    BOOST_OUTCOME_TRY(view, call_agent(dir, GetView{}));
+    if (!agent->view) return fail("the agent of " + source.place + " has not told its view; export again");
+    view = *agent->view;
     if (view.lease_ms > 0) request.lease = std::chrono::milliseconds{view.lease_ms};
   } else {
-    BOOST_OUTCOME_TRY(const auto keys, ask_for<api::Keys>(dir, "/v1/keys"));
-    const auto newest = std::ranges::find(keys.epochs, "newest", &api::KeyEpoch::state);
-    view.beta = newest == keys.epochs.end() ? beta_text(request.beta_ppm) : newest->beta;
+    const auto& epochs = agent->keys.epochs;
+    const auto newest = std::ranges::find(epochs, "newest", &api::KeyEpoch::state);
+    view.beta = newest == epochs.end() ? beta_text(request.beta_ppm) : newest->beta;
     if (status.protocol && std::ranges::count(status.protocol->features, "voters") != 0) view.voting = "named";
   }
   BOOST_OUTCOME_TRY(request.beta_ppm, parse_beta(view.beta, "the agent's beta"));
   if (view.voting == "named") request.voting = Voting::named;
   request.era_least = std::max(request.era_least, view.era + 1);
-  if (request.members.empty()) {
-    BOOST_OUTCOME_TRY(request.members, live_members_by_rank(dir, view));
-  }
+  if (request.members.empty()) request.members = live_members_by_rank(agent->members, view);
   return success();
 }
 
@@ -89,13 +95,13 @@ int print_era_order(const EraOptions& o, const AgreedView& view) {
                            ", leader " + names.front() + ", members: " + comma_list(names) +
                            (is_named ? ".\nNamed voters: " + comma_list(voters) : ".\nAll members vote") + ".\nWrote " +
                            (o.out.is_standard() ? "the order" : o.out.place) +
-                           " (no secret); pass it to any running node:\n  quorumor start-views " +
-                           shell_word(o.out.place) + " --dir NODEDIR\n";
+                           " (no secret); pass it to any running node:\n  quorumor apply " + shell_word(o.out.place) +
+                           " --dir NODEDIR\n";
   return print_answer_beside(o.out, o.json, said, out);
 }
 
 Fallible<int> sign_era(const EraOptions& o) {
-  if (o.members.empty() && o.from.empty()) return misuse("name the members of the first view, or give --from NODEDIR");
+  if (o.members.empty() && o.from.empty()) return misuse("name the members of the first view, or give --from EXPORT");
   if (o.era > kEraMax) return misuse("--era takes at most " + std::to_string(kEraMax));
   BOOST_OUTCOME_TRYV(check_order_place(o.out.place));
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
@@ -129,8 +135,7 @@ void add_authority_eras(CLI::App* group, Chosen& chosen) {
       ->transform(typed_member);
   add_authority_path(c, o->authority);
   add_carried_out(c, o->out, "Where to write the signed order")->required();
-  add_path(c, "--from", o->from,
-           "A running node's directory, for its era, its beta, who votes and, without NAME, its live members");
+  add_from(c, o->from, "for a running node's era, its beta, who votes and, without NAME, its live members");
   c->add_option("--beta", o->beta, "The share of members that may lie (that of --from, otherwise 0.1)");
   add_duration(c, "--lease", o->lease,
                "The length of the leader's lease (that of --from, otherwise 5s). Any but 5s switches on protocol-3",
@@ -147,7 +152,7 @@ void add_authority_eras(CLI::App* group, Chosen& chosen) {
   c->footer(
       "Without --from or --voters, all members vote in the new era, even if the cluster has named voters now.\n"
       "Members that are cut off continue the old era until the order reaches them.\n"
-      "Example:\n  quorumor authority start-views --from /var/lib/quorumor --authority ~/authority --out views.order");
+      "Example:\n  quorumor authority start-views --from cluster.export --authority ~/authority --out views.order");
   run_with(c, o, chosen, sign_era);
 }
 

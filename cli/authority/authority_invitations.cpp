@@ -97,14 +97,19 @@ boost::json::array invited_names(const Ledger& ledger, const LedgerInvitation& i
 
 Fallible<int> list_invitations(const CloseOptions& o) {
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
+  Learned learned;
   if (!o.from.empty()) {
-    BOOST_OUTCOME_TRYV(learn_from(authority, o.from));
+    BOOST_OUTCOME_TRY(learned, learn_from(authority, o.from));
   }
   BOOST_OUTCOME_TRY(const auto unknown, warn_of_unknown(authority));
-  BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
+  const std::vector<std::string> excluded = warn_of_excluded(learned, o.from);
+  BOOST_OUTCOME_TRY(auto ledger, authority.ledger());
   std::vector<Row> rows;
   boost::json::array list;
-  for (const LedgerInvitation& one : ledger.invitations()) {
+  for (LedgerInvitation& one : ledger.invitations()) {
+    for (const Credential& member : learned.excluded) {  // these count in USED, but are not stored
+      if (member.admitted && member.admitted->invitation == one.key) one.admitted[member.admitted->number];
+    }
     const char* const state = state_of(one, wall_now());
     rows.push_back({one.id(), one.pattern, one.zone.empty() ? "-" : one.zone, std::to_string(one.used()),
                     std::to_string(one.uses()), to_text(one.expires), state});
@@ -118,16 +123,17 @@ Fallible<int> list_invitations(const CloseOptions& o) {
                                           {"members", invited_names(ledger, one)}});
   }
   std::string text = render_table({"ID", "NAME", "ZONE", "USED", "USES", "EXPIRES", "STATE"}, rows);
-  if (o.from.empty() && !rows.empty()) text += "USED may be out of date; add --from NODEDIR to ask a member.\n";
+  if (o.from.empty() && !rows.empty()) text += "USED may be out of date; add --from EXPORT.\n";
   boost::json::object out;
   out["invitations"] = std::move(list);
   out["unknown"] = to_array(unknown);
+  out["excluded"] = to_array(excluded);
   return print_answer(o.json, text, out);
 }
 
 Fallible<int> write_closure(const CloseOptions& o) {
   if (o.from.empty() && !o.voiding.all) {
-    return misuse("give --from NODEDIR, so that the members that this invitation has admitted stay; or --keep-none");
+    return misuse("give --from EXPORT, so that the members that this invitation has admitted stay; or --keep-none");
   }
   BOOST_OUTCOME_TRYV(check_order_place(o.out.place));
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
@@ -157,7 +163,7 @@ Fallible<int> write_closure(const CloseOptions& o) {
   return print_answer_beside(o.out, o.json,
                              "The order closes invitation " + closed.id() +
                                  ". Admissions that stay valid: " + std::to_string(kept) +
-                                 ".\nIt is no secret; pass it to any running node:\n  quorumor close " +
+                                 ".\nIt is no secret; pass it to any running node:\n  quorumor apply " +
                                  shell_word(o.out.place) + (evicts ? " --force" : "") + " --dir NODEDIR\n",
                              out);
 }
@@ -223,7 +229,7 @@ Fallible<void> warn_of_open_invitation(const AuthorityDirectory& authority, cons
 Fallible<void> learn_before_revoking(const AuthorityDirectory& authority, const std::string& member,
                                      const std::string& from, bool closes_invitation) {
   if (closes_invitation && from.empty()) {
-    return misuse("--close-invitation needs --from NODEDIR, so that the invitation's other members stay");
+    return misuse("--close-invitation needs --from EXPORT, so that the invitation's other members stay");
   }
   if (!from.empty()) {
     BOOST_OUTCOME_TRY(const auto before, authority.ledger());
@@ -239,10 +245,10 @@ Fallible<void> learn_before_revoking(const AuthorityDirectory& authority, const 
   if (ledger.has_open_grants(entry->identity)) {
     return misuse("'" + entry->name +
                   "' is the keymaster of invitations, and its revocation voids the admissions that " +
-                  "the authority does not know; add --from NODEDIR, so that those of your members stay");
+                  "the authority does not know; add --from EXPORT, so that those of your members stay");
   }
   if (entry->name == member && ledger.invited().contains(id)) {
-    return misuse("an invitation may have given the name '" + member + "' to a new member; add --from NODEDIR, or " +
+    return misuse("an invitation may have given the name '" + member + "' to a new member; add --from EXPORT, or " +
                   "give the id from `quorumor members --json`");
   }
   warn_of_heir(ledger, member);
@@ -256,7 +262,7 @@ void warn_of_heir(const Ledger& ledger, const std::string& member) {
   };
   if (entry == nullptr || !entry->roles.empty() || std::ranges::none_of(ledger.invitations(), may_give_name)) return;
   warn("'" + member + "' means " + to_hex(entry->id) + " here; if an invitation has given that name to a new member, " +
-       "run `quorumor authority learn --from NODEDIR` first");
+       "run `quorumor authority learn --from EXPORT` first");
 }
 
 void add_void_unknown(CLI::App* command, bool& flag) {
@@ -265,28 +271,26 @@ void add_void_unknown(CLI::App* command, bool& flag) {
 
 void add_authority_invitations(CLI::App* group, Chosen& chosen) {
   add_invite(group, chosen);
-  const char* const kFrom = "A node's directory, a copy of its file `members`, or the output of `quorumor admissions`";
 
   auto* c = group->add_subcommand("invitations", "List the invitations and their use");
   auto o = std::make_shared<CloseOptions>();
   add_authority_path(c, o->authority);
-  add_path(c, "--from", o->from, kFrom);
-  c->footer("Example:\n  quorumor authority invitations --authority ~/authority --from /var/lib/quorumor");
+  add_from(c, o->from, "to learn the admissions from");
+  c->footer("Example:\n  quorumor authority invitations --authority ~/authority --from cluster.export");
   run_with(c, o, chosen, list_invitations);
 
   c = group->add_subcommand("close", "Sign an order that closes an invitation");
   o = std::make_shared<CloseOptions>();
   c->add_option("ID", o->invitation, "The invitation's id, or its beginning")->required()->transform(typed_member);
   add_authority_path(c, o->authority);
-  add_path(c, "--from", o->from, kFrom);
+  add_from(c, o->from, "to learn the admissions from");
   c->add_option("--except", o->voiding.members, "A member of this invitation to evict; may repeat")
       ->transform(typed_member);
   c->add_flag("--keep-none", o->voiding.all, "Evict all members of this invitation that were not renewed");
   add_void_unknown(c, o->voiding.unknown);
   add_carried_out(c, o->out, "Where to write the signed order")->required();
   add_key_passphrase(c, o->passphrase_file);
-  c->footer(
-      "Example:\n  quorumor authority close 3fa9c04d --authority ~/authority --from /var/lib/quorumor --out closed");
+  c->footer("Example:\n  quorumor authority close 3fa9c04d --authority ~/authority --from cluster.export --out closed");
   run_with(c, o, chosen, write_closure);
 }
 

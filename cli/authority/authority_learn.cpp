@@ -3,8 +3,7 @@
 // revoked nodes.
 #include "base/text.h"
 #include "cli/authority/authority_commands.h"
-#include "cli/client/asking.h"
-#include "cli/client/closures.h"
+#include "cli/authority/node_source.h"
 #include "cli/common/answer.h"
 #include "cli/common/path_option.h"
 #include "crypto/identity/record.h"
@@ -12,6 +11,7 @@
 #include "membership/table/member_log.h"
 #include "pki/files/file.h"
 #include "pki/times.h"
+#include "services/admission/account.h"
 #include "services/admission/admission_book.h"
 #include "services/admission/issued.h"
 #include "services/revocation/verdict_file.h"
@@ -27,6 +27,7 @@ struct LearnOptions {
 };
 
 using Evidence = AuthorityDirectory::Evidence;
+using MemberListing = Evidence::Presence::Listing;
 
 void add_repeat(Bytes record, Evidence& out) {
   if (auto repeat = decode_repeat(record)) {
@@ -39,12 +40,17 @@ WallTime start_of(const Coordinate& claim) {
 }
 
 void add_members(const Snapshot& snapshot, Evidence& out) {
+  out.has_member_list = true;
   for (const Floor& floor : snapshot.floors) out.presence[floor.id].started = start_of(floor.at);
   for (const SnapshotRecord& member : snapshot.members) {
     out.credentials.push_back(is_floor_record(member) ? member.body : member.credential);
     if (!is_signed_record(member.core)) continue;
     if (const auto core = decode_core(content_of(member.core))) {
-      out.presence[core.value().id].started = start_of(core.value().at);
+      Evidence::Presence& presence = out.presence[core.value().id];
+      presence.started = start_of(core.value().at);
+      presence.listing = !member.gone                                 ? MemberListing::running
+                         : member.gone->state == MemberState::evicted ? MemberListing::evicted
+                                                                      : MemberListing::gone;
     }
   }
 }
@@ -115,8 +121,7 @@ Fallible<void> add_evidence(const ClusterId& cluster, Bytes bytes, const std::st
   if (add_book(cluster, bytes, out)) return success();
   const auto bundle = decode_bundle(bytes);
   if (!bundle)
-    return fail(file +
-                " is damaged, or is not a node's `verdicts` or `members` file, or the output of `quorumor admissions`");
+    return fail(file + " is damaged, or is not an export; write one on a node with `quorumor export --out FILE`");
   if (bundle.value().cluster() != cluster) return foreign;
   out.credentials.push_back(join_record(bundle.value().credential.content, bundle.value().credential.signature));
   out.own_key = bundle.value().credential.credential.identity;
@@ -124,15 +129,20 @@ Fallible<void> add_evidence(const ClusterId& cluster, Bytes bytes, const std::st
   return success();
 }
 
-// A running agent writes `members` only every few seconds, and that file does not say who answers.
-void add_running_agent(const ClusterId& cluster, const std::string& dir, Evidence& out) {
-  if (const auto account = ask_admissions(dir)) add_account(cluster, account.value(), out);
-  const auto members = ask_members(dir);
-  if (!members) return;
-  for (const api::Member& member : members.value()) {
+// The agent's list is newer than its file, but incomplete until the agent has joined.
+void add_agent_members(const api::AgentAnswers& agent, Evidence& out) {
+  if (agent.status.joined) {
+    out.has_member_list = true;
+    for (auto& [id, presence] : out.presence) presence.listing = MemberListing::forgotten;
+  }
+  for (const api::Member& member : agent.members) {
     const auto id = array_from_hex<sizeof(NodeId)>(member.id);
-    const bool is_live = member.state == "alive" || member.state == "suspect";
-    if (id) out.presence[*id].answers = is_live && !member.failed && !member.lapsed;
+    if (!id) continue;
+    const bool is_live = (member.state == "alive" || member.state == "suspect") && !member.failed;
+    out.presence[*id].answers = is_live && !member.lapsed;
+    out.presence[*id].listing = is_live                     ? MemberListing::running
+                                : member.state == "evicted" ? MemberListing::evicted
+                                                            : MemberListing::gone;
   }
 }
 
@@ -158,7 +168,7 @@ void warn_of_repeat(const Learned::Repeated& repeat) {
   const std::string others = comma_list(repeat.others);
   if (repeat.winner.empty()) {
     warn("a keymaster has admitted " + others + " under one id; choose the one that stays with `quorumor authority " +
-         "renew NAME --from NODEDIR`, or by its key if the names are equal");
+         "renew NAME --from EXPORT`, or by its key if the names are equal");
   } else {
     warn("a keymaster has admitted " + repeat.winner + " and " + others +
          " under one id; a renewal or a closure keeps " +
@@ -168,24 +178,35 @@ void warn_of_repeat(const Learned::Repeated& repeat) {
 
 }  // namespace
 
-// A node has only the files that it needs. Its credential decides its term, so that file comes after `verdicts`.
-Fallible<NodeEvidence> read_evidence(const ClusterId& cluster, const std::string& from) {
-  std::error_code ignored;
-  std::vector<std::string> files{from};
-  if (std::filesystem::is_directory(from, ignored)) {
-    files.clear();
-    for (const char* name : {"verdicts", "members", "credential", "admissions", "issued"}) {
-      files.push_back((std::filesystem::path(from) / name).string());
+// A node's credential decides its term, so that part comes after `verdicts`.
+Fallible<NodeEvidence> evidence_of(const ClusterId& cluster, const NodeSource& source) {
+  NodeEvidence out;
+  for (const char* name : {"verdicts", "members", "credential", "admissions", "issued", "account", "file"}) {
+    if (const ByteVector* const part = source.find(name)) {
+      BOOST_OUTCOME_TRYV(add_evidence(cluster, *part, source.name_of(name), out));
     }
   }
-  NodeEvidence out;
-  for (const std::string& file : files) {
-    BOOST_OUTCOME_TRY(const auto bytes, read_file(file, std::max(kVerdictBytesMax, kMemberLogBytesMax), Privacy::open));
-    if (!bytes && files.size() > 1) continue;
-    if (!bytes) return fail(file + " does not exist; give a node's directory, or `verdicts` or `members` of one");
-    BOOST_OUTCOME_TRYV(add_evidence(cluster, *bytes, file, out));
-  }
-  if (files.size() > 1) add_running_agent(cluster, from, out);
+  if (const auto agent = source.agent()) add_agent_members(*agent, out);
+  return out;
+}
+
+Fallible<NodeEvidence> read_evidence(const ClusterId& cluster, const std::string& from) {
+  BOOST_OUTCOME_TRY(const NodeSource source, read_source(from));
+  return evidence_of(cluster, source);
+}
+
+CLI::Option* add_from(CLI::App* command, std::string& into, const std::string& use) {
+  return add_path(command, "--from", into, "The file from `quorumor export`, or a node's directory, " + use);
+}
+
+std::vector<std::string> warn_of_excluded(const Learned& learned, const std::string& from) {
+  std::vector<std::string> out;
+  out.reserve(learned.excluded.size());
+  for (const Credential& member : learned.excluded) out.push_back(member.name + " (" + to_hex(member.id) + ")");
+  if (out.empty()) return out;
+  warn("these members get no renewal, because of an order that " + input_name(from) + " lacks: " + comma_list(out) +
+       "; publish it with `quorumor apply FILE`. To keep members that joined after you closed their invitation, " +
+       "first write that order again with --from");
   return out;
 }
 
@@ -199,13 +220,18 @@ Fallible<std::vector<std::string>> warn_of_unknown(const AuthorityDirectory& aut
   }
   if (!unknown.empty()) {
     warn("this leaves out " + describe_unknown(ledger, unknown) +
-         "; give --from the directory of that keymaster or of an older member");
+         "; give --from an export of that keymaster or of an older member");
   }
   return ids;
 }
 
 Fallible<Learned> learn_from(const AuthorityDirectory& authority, const std::string& from, const LearnWishes& wishes) {
   BOOST_OUTCOME_TRY(auto evidence, read_evidence(authority.cluster(), from));
+  return learn_from(authority, from, std::move(evidence), wishes);
+}
+
+Fallible<Learned> learn_from(const AuthorityDirectory& authority, const std::string& from, NodeEvidence evidence,
+                             const LearnWishes& wishes) {
   evidence.even_closed = wishes.even_closed;
   evidence.preferred = wishes.preferred;
   evidence.excepted = wishes.excepted;
@@ -227,7 +253,7 @@ Fallible<Learned> learn_from(const AuthorityDirectory& authority, const std::str
   }
   if (!learned.unasked.empty() && !wishes.is_quiet) {
     warn(from + " may not know every member that " + comma_list(learned.unasked) +
-         " admitted; to be sure, give --from that keymaster's directory, or its output of `quorumor admissions`");
+         " admitted; to be sure, give --from an export of that keymaster");
   }
   return learned;
 }
@@ -236,11 +262,11 @@ void add_authority_learn(CLI::App* group, Chosen& chosen) {
   auto* c = group->add_subcommand("learn", "Import a node's admissions and revocations into the ledger");
   const auto o = std::make_shared<LearnOptions>();
   add_authority_path(c, o->authority);
-  add_path(c, "--from", o->from, "A node's directory, or a copy of its file `members` or `verdicts`")->required();
+  add_from(c, o->from, "to learn from")->required();
   c->footer(
       "Run this after a restore, to recover decisions made since the backup.\n"
       "Example:\n"
-      "  quorumor authority learn --authority ~/authority --from /var/lib/quorumor");
+      "  quorumor authority learn --authority ~/authority --from cluster.export");
   run_with(c, o, chosen, learn);
 }
 

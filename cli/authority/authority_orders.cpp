@@ -55,7 +55,7 @@ Fallible<int> sign_revoke(const VerdictOptions& o) {
                                  std::to_string(revocation.serial.value) + ".\nWrote " +
                                  (o.out.is_standard() ? "the order" : o.out.place) +
                                  " (no secret); pass it to any running node of the cluster:\n"
-                                 "  quorumor revoke " +
+                                 "  quorumor apply " +
                                  shell_word(o.out.place) +
                                  " --dir NODEDIR\n"
                                  "Then rotate, so that the keys that it holds become useless:\n"
@@ -80,7 +80,7 @@ Fallible<int> sign_force_leave(const VerdictOptions& o) {
                              "Wrote " + (o.out.is_standard() ? "the order" : o.out.place) + ": generation " +
                                  std::to_string(o.generation) + " of " + o.member +
                                  " counts as left. Pass it to any running node:\n"
-                                 "  quorumor force-leave " +
+                                 "  quorumor apply " +
                                  shell_word(o.out.place) + " --dir NODEDIR\n",
                              out);
 }
@@ -88,7 +88,7 @@ Fallible<int> sign_force_leave(const VerdictOptions& o) {
 Fallible<int> sign_enable(const VerdictOptions& o) {
   BOOST_OUTCOME_TRY(const Features features, parse_features(o.features));
   if ((features & (kViews | kVoters)) != 0)
-    return misuse("views need a first view; use `quorumor authority start-views --from NODEDIR`");
+    return misuse("views need a first view; use `quorumor authority start-views --from EXPORT`");
   BOOST_OUTCOME_TRYV(check_order_place(o.out.place));
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
   BOOST_OUTCOME_TRY(const auto key, key_of(authority, o.passphrase_file));
@@ -101,7 +101,7 @@ Fallible<int> sign_enable(const VerdictOptions& o) {
       o.out, o.json,
       "Wrote " + (o.out.is_standard() ? "the order" : o.out.place) +
           " (no secret). When every member is upgraded, pass it to any running node. This cannot be "
-          "undone:\n  quorumor enable " +
+          "undone:\n  quorumor apply " +
           shell_word(o.out.place) + " --dir NODEDIR\n",
       out);
 }
@@ -136,8 +136,7 @@ void add_authority_orders(CLI::App* group, Chosen& chosen) {
   add_member(c, *o);
   add_places(c, *o);
   c->add_option("--reason", o->reason, "The reason; every node keeps it")->required();
-  add_path(c, "--from", o->from,
-           "A node's directory, to learn the invited members from; a keymaster's admissions stay");
+  add_from(c, o->from, "to learn the invited members from; a keymaster's admissions stay");
   add_close_invitation(c, o->closes_invitation);
   add_void_unknown(c, o->voids_unknown);
   c->add_flag("--anew", o->anew,

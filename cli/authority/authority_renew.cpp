@@ -1,4 +1,5 @@
 // `quorumor authority renew`: newer credentials for many members, in one file that any node takes.
+#include "base/text.h"
 #include "cli/authority/authority_commands.h"
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"
@@ -18,21 +19,8 @@ struct RenewOptions {
   CarriedOut out;
   std::vector<std::string> members;
   int days = 365;
-  bool all = false, skip_expired = false, json = false;
+  bool all = false, skip_expired = false, skip_gone = false, json = false;
 };
-
-// A mistyped --out must not destroy another file.
-Fallible<void> check_renewals_place(const std::string& path) {
-  if (path == kStandardStream) return success();
-  BOOST_OUTCOME_TRYV(check_names_file(path));
-  if (may_exist(folder_of(path) / "identity")) {
-    return fail("--out " + path + " is in a node's directory; write it elsewhere, and then run `quorumor renew FILE`");
-  }
-  if (!may_exist(path)) return success();
-  const auto bytes = read_carried(path, kRenewalsBytesMax);
-  if (bytes && (bytes.value().empty() || decode_renewals(bytes.value()))) return success();
-  return fail(path + " exists and is not a file of renewals; give --out another name");
-}
 
 std::string some_names(const std::vector<std::string>& names) { return some_of(names, 5); }
 
@@ -48,37 +36,87 @@ std::vector<std::string> first_renewals(const Ledger& before, std::vector<std::s
   return out;
 }
 
+// The ledger's members that the node does not list as running. `forgotten`: those that it does not list at all.
+struct AbsentMembers {
+  std::set<std::string> names;
+  std::set<NodeId> forgotten;
+};
+
+AbsentMembers absent_members(const Ledger& ledger, const NodeEvidence& node) {
+  using Listing = NodeEvidence::Presence::Listing;
+  AbsentMembers out;
+  if (!node.has_member_list) return out;
+  for (const LedgerEntry& entry : ledger.entries()) {
+    const auto seen = node.presence.find(entry.id);
+    const Listing listing = seen != node.presence.end() ? seen->second.listing : Listing::forgotten;
+    if (listing == Listing::running || entry.identity == node.own_key) continue;
+    out.names.insert(entry.name);
+    if (listing == Listing::forgotten) out.forgotten.insert(entry.id);
+  }
+  return out;
+}
+
+// Only a list of members that get no renewal must be complete.
+std::string renewal_text(const RenewOptions& o, const RenewalResult& done, const std::vector<std::string>& invited,
+                         const std::vector<std::string>& gone) {
+  std::string out;
+  const auto add = [&out](const char* title, const std::string& names) {
+    if (!names.empty()) out += title + names + "\n";
+  };
+  add("Admitted by invitation, and new to the authority: ", some_names(invited));
+  add("Skipped as revoked: ", some_names(done.revoked));
+  add("Skipped as expired: ", o.skip_expired ? comma_list(done.expired) : "");
+  add("Had expired, and may now return: ", o.skip_expired ? "" : some_names(done.expired));
+  add("Skipped as gone: ", comma_list(done.skipped));
+  add("Not running, but renewed: ", comma_list(gone));
+  if (!gone.empty() && o.all && !o.skip_gone) out += "To let retired machines expire, add --skip-gone.\n";
+  return out + "The renewals are no secret. Bring them to any one node and run:\n  quorumor apply " +
+         shell_word(o.out.place) + " --dir NODEDIR\n";
+}
+
 Fallible<int> renew_credentials(const RenewOptions& o) {
   if (o.all != o.members.empty()) return misuse("give either --all or the names of members");
   if (o.skip_expired && !o.all) return misuse("--skip-expired goes with --all");
+  if (o.skip_gone && (!o.all || o.from.empty())) return misuse("--skip-gone goes with --all and --from EXPORT");
   BOOST_OUTCOME_TRYV(check_days(o.days));
-  BOOST_OUTCOME_TRYV(check_renewals_place(o.out.place));
+  BOOST_OUTCOME_TRYV(check_output_place(o.out.place, kRenewalsMagic, kRenewalsBytesMax, "a file of renewals"));
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
   BOOST_OUTCOME_TRY(const auto key, key_of(authority, o.passphrase_file));
-  std::vector<std::string> members = o.members, displaced, unknown;
+  std::vector<std::string> members = o.members, displaced, unknown, excluded;
+  NodeEvidence node;
   if (!o.from.empty()) {
-    BOOST_OUTCOME_TRY(auto learned, learn_from(authority, o.from, {false, !o.all, members}));
+    BOOST_OUTCOME_TRY(node, read_evidence(authority.cluster(), o.from));
+    if (o.skip_gone && !node.has_member_list) {
+      return fail(input_name(o.from) + " has no list of members, which --skip-gone needs; export from a running node");
+    }
+    BOOST_OUTCOME_TRY(auto learned, learn_from(authority, o.from, node, {false, !o.all, members}));
     for (std::string& word : members) {
       if (const auto chosen = learned.choices.find(word); chosen != learned.choices.end())
         word = to_hex(chosen->second);
     }
+    if (o.all) excluded = warn_of_excluded(learned, o.from);
     displaced = std::move(learned.displaced);
   }
   if (o.all) {
     BOOST_OUTCOME_TRY(unknown, warn_of_unknown(authority));
   }
   BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
-  const auto is_open = [](const LedgerInvitation& one) { return !one.is_closed() && one.used() < one.uses(); };
+  // The order that closes an invitation may never have been published.
+  const auto is_open = [](const LedgerInvitation& one) { return one.used() < one.uses(); };
   if (o.all && o.from.empty() && std::any_of(ledger.invitations().begin(), ledger.invitations().end(), is_open)) {
     warn(
-        "invitations may have admitted members that this authority does not know; add --from NODEDIR to renew them "
+        "invitations may have admitted members that this authority does not know; add --from EXPORT to renew them "
         "too");
   }
   const WallTime now = wall_now();
   const WallTime not_after = wall_from_seconds(unix_seconds(now)) + std::chrono::hours{24} * o.days;
   SystemRng rng;
   const auto hand_over = [&o](const RenewalResult& result) { return stage_carried(o.out, "RENEWALS", result.file); };
-  BOOST_OUTCOME_TRY(const auto done, authority.renew({members, not_after, o.skip_expired}, key, now, rng, hand_over));
+  const AbsentMembers absent = absent_members(ledger, node);
+  const RenewalRequest request{members, not_after, o.skip_expired, o.skip_gone ? absent.forgotten : std::set<NodeId>{}};
+  BOOST_OUTCOME_TRY(const auto done, authority.renew(request, key, now, rng, hand_over));
+  std::vector<std::string> gone = done.renewed;
+  std::erase_if(gone, [&absent](const std::string& name) { return !absent.names.contains(name); });
 
   boost::json::object out;
   describe(out, authority);
@@ -91,19 +129,27 @@ Fallible<int> renew_credentials(const RenewOptions& o) {
   out["expired"] = to_array(done.expired);
   out["superseded"] = to_array(displaced);
   out["unknown"] = to_array(unknown);
-  std::string text = "Renewed until " + to_text(not_after) + ": " + some_names(done.renewed) + "\n";
-  if (!invited.empty()) text += "Admitted by invitation, and new to the authority: " + some_names(invited) + "\n";
-  if (!done.revoked.empty()) text += "Skipped as revoked: " + some_names(done.revoked) + "\n";
-  if (!done.expired.empty()) {
-    text += (o.skip_expired ? "Skipped as expired: " : "Had expired, and may now return: ") + some_names(done.expired) +
-            "\n";
-  }
-  text += "The renewals are no secret. Bring them to any one node and run:\n  quorumor renew --dir NODEDIR " +
-          shell_word(o.out.place) + "\n";
+  out["excluded"] = to_array(excluded);
+  out["skipped"] = to_array(done.skipped);
+  out["not_running"] = to_array(gone);
+  const std::string text = "Renewed until " + to_text(not_after) + ": " + some_names(done.renewed) + "\n" +
+                           renewal_text(o, done, invited, gone);
   return print_answer_beside(o.out, o.json, text, out);
 }
 
 }  // namespace
+
+Fallible<void> check_output_place(const std::string& path, std::string_view magic, std::size_t limit,
+                                  const char* noun) {
+  if (path == kStandardStream) return success();
+  BOOST_OUTCOME_TRYV(check_names_file(path));
+  if (may_exist(folder_of(path) / "identity"))
+    return fail("--out " + path + " is in a node's directory; write it elsewhere");
+  if (!may_exist(path)) return success();
+  const auto bytes = read_carried(path, limit);
+  if (bytes && (bytes.value().empty() || as_text(bytes.value()).starts_with(magic))) return success();
+  return fail(path + " exists and is not " + noun + "; give --out another name");
+}
 
 void add_authority_renewal(CLI::App* group, Chosen& chosen) {
   auto* c = group->add_subcommand("renew", "Renew the credentials of all or some members into one file");
@@ -111,15 +157,18 @@ void add_authority_renewal(CLI::App* group, Chosen& chosen) {
   c->add_option("NAME", o->members, "Renew only these members (names or ids)");
   c->add_flag("--all", o->all, "Renew every member in the ledger that is not revoked");
   c->add_flag("--skip-expired", o->skip_expired, "With --all: leave out members whose credential has expired");
+  c->add_flag("--skip-gone", o->skip_gone,
+              "With --all: leave out members that --from does not list. A node forgets a member one day after it left, "
+              "and three days after a crash");
   add_authority_path(c, o->authority);
-  add_path(c, "--from", o->from, "First learn the members from a node's directory, or a copy of its file `members`");
+  add_from(c, o->from, "to learn the members from");
   c->add_option("--days", o->days, "Valid for this many days from now (365)");
   add_carried_out(c, o->out, "Where to write the renewals")->required();
   add_key_passphrase(c, o->passphrase_file);
   c->footer(
       "Example:\n"
-      "  quorumor authority renew --authority ~/authority --all --from /var/lib/quorumor --out renewals\n"
-      "  quorumor renew --dir /var/lib/quorumor renewals");
+      "  quorumor authority renew --authority ~/authority --all --from cluster.export --out renewals\n"
+      "  quorumor apply renewals --dir /var/lib/quorumor");
   run_with(c, o, chosen, renew_credentials);
 }
 

@@ -65,7 +65,7 @@ std::vector<CheckResult> advise_on_access(const api::GetAccess::Result& any_memb
     if (open.evicted == 0) continue;
     out.push_back(CheckResult::warning("invitation", "an evicted member may return by the invitation " + open.id +
                                                          " until " + open.expires + "; run `quorumor authority close " +
-                                                         open.id + " --from NODEDIR`"));
+                                                         open.id + " --from EXPORT`"));
   }
   return out;
 }

@@ -1,18 +1,24 @@
+#include "cli/keys/order_commands.h"
+
+#include "base/typed_text.h"
 #include "cli/client/agent_term.h"
 #include "cli/client/asking.h"
 #include "cli/client/closures.h"
 #include "cli/client/embedded_node.h"
 #include "cli/client/voters.h"
 #include "cli/common/answer.h"
-#include "cli/common/commands.h"
+#include "cli/common/value_options.h"
 #include "cli/keys/renewal_command.h"
 #include "cli/keys/rotation.h"
 #include "cli/node/node_commands.h"
+#include "cli/root/root_commands.h"
 #include "node/api/operations.h"
 #include "node/io/store/state_directory.h"
 #include "pki/authority_record.h"
 #include "pki/era_order.h"
 #include "pki/files/carried.h"
+#include "pki/succession/root_order.h"
+#include "pki/succession/term_plan.h"
 #include "services/views/operations.h"
 #include "wire/verdict_kinds.h"
 
@@ -24,10 +30,13 @@ namespace {
 
 namespace json = boost::json;
 
-struct OrderOptions {
-  std::string dir, file;
-  bool json = false, force = false;
-};
+constexpr std::size_t kOrderFileBytesMax = std::max({kRenewalsBytesMax, kEraOrderMax, kSuccessionBytesMax});
+constexpr int kOrderCutsMax = 64;  // marks inside one order; each costs a decoding
+
+Fallible<ByteVector> order_content(const OrderOptions& o, std::size_t limit) {
+  if (o.content) return *o.content;
+  return read_carried(o.file, limit);
+}
 
 Fallible<void> check_order_cluster(const OrderOptions& o, const AuthorityRecord& record) {
   BOOST_OUTCOME_TRY(const auto status, ask_status(o.dir));
@@ -48,10 +57,10 @@ Fallible<AuthorityRecord> read_order(const OrderOptions& o, RumorKind wanted) {
     return fail("there is no file " + o.file + "; give the order that `quorumor authority " +
                 find_verdict(wanted)->command + " " + find_verdict(wanted)->arguments + " --out FILE` wrote");
   }
-  BOOST_OUTCOME_TRY(const auto record, read_record(o.file));
+  BOOST_OUTCOME_TRY(const auto record, o.content ? decode_record(*o.content, input_name(o.file)) : read_record(o.file));
   if (record.kind() != wanted) {
-    const VerdictKind& given = *find_verdict(record.kind());
-    return fail(o.file + " is " + given.noun + "; run `quorumor " + given.command + " " + shell_word(o.file) + "`");
+    return fail(o.file + " is " + find_verdict(record.kind())->noun + "; run `quorumor apply " + shell_word(o.file) +
+                "`");
   }
   BOOST_OUTCOME_TRYV(check_order_cluster(o, record));
   return record;
@@ -94,7 +103,7 @@ Fallible<api::Texts> check_voided(const OrderOptions& o, const AuthorityRecord& 
   return fail("this order also evicts " + text(voided) +
               ", because it does not list their admissions; add --force if you mean that. Otherwise delete it, and "
               "have the authority "
-              "write it again with a current --from");
+              "write it again from a new export");
 }
 
 Fallible<int> close_invited(const OrderOptions& o) {
@@ -212,7 +221,7 @@ Fallible<void> check_quorum_lives(const OrderOptions& o, const AgreedView& view)
 
 // The feature order goes first: it checks the members' versions, and carries the endorsements that the view may need.
 Fallible<int> publish_era(const OrderOptions& o) {
-  BOOST_OUTCOME_TRY(const auto content, read_carried(o.file, kEraOrderMax));
+  BOOST_OUTCOME_TRY(const auto content, order_content(o, kEraOrderMax));
   const auto order = decode_era_order(content);
   if (!order) {
     return fail(input_name(o.file) + " is damaged, or is not an order from `quorumor authority start-views`");
@@ -245,7 +254,7 @@ Fallible<Bundle> renewed_bundle(Bytes content, const std::string& place) {
 // Installs first: what a running agent takes is what its next start would take.
 Fallible<int> renew(const OrderOptions& o) {
   BOOST_OUTCOME_TRY(const auto directory, StateDirectory::open(o.dir));
-  BOOST_OUTCOME_TRY(const auto content, read_carried(o.file, kRenewalsBytesMax));
+  BOOST_OUTCOME_TRY(const auto content, order_content(o, kRenewalsBytesMax));
   if (as_text(content).starts_with(kRenewalsMagic))
     return renew_members(directory, content, input_name(o.file), o.json, o.force);
   BOOST_OUTCOME_TRY(const auto bundle, renewed_bundle(content, o.file));
@@ -272,8 +281,96 @@ Fallible<int> renew(const OrderOptions& o) {
   return print_answer(o.json, "Installed serial " + serial + " in " + o.dir + ", and its agent uses it.\n", out);
 }
 
+Fallible<int> apply_succession(const OrderOptions& o) {
+  BOOST_OUTCOME_TRY(const SuccessionPtr order, open_succession(*o.content, input_name(o.file)));
+  const Duration timeout = o.timeout != Duration{} ? o.timeout : SucceedOptions{}.timeout;
+  return carry_out_succession({o.dir, o.file, o.root, timeout, o.force, o.json}, *order);
+}
+
+template <RumorKind kKind>
+constexpr OrderKind verdict_order(Fallible<int> (*run)(const OrderOptions&)) {
+  const auto matches = [](Bytes content) {
+    const auto record = decode_record(content, {});
+    return record && record.value().kind() == kKind;
+  };
+  return {find_verdict(kKind)->noun, matches, run};
+}
+
+constexpr OrderKind kOrderKinds[] = {
+    verdict_order<RumorKind::revocation>(revoke),
+    verdict_order<kClosureRumor>(close_invited),
+    verdict_order<RumorKind::force_leave>(force_leave),
+    verdict_order<RumorKind::features>(enable),
+    {"the start of an era of views", [](Bytes b) { return decode_era_order(b).has_value(); }, publish_era},
+    {"a list of renewals", [](Bytes b) { return decode_renewals(b).has_value(); }, renew},
+    {"one node's credential", [](Bytes b) { return decode_bundle(b).has_value(); }, renew},
+    {"the naming of a root", [](Bytes b) { return decode_root_order(b).has_value(); }, apply_root_order},
+    {"a succession", [](Bytes b) { return Succession::decode(b) != nullptr; }, apply_succession},
+};
+
+// The next place after `from` at which a file of these kinds may begin, or the end.
+std::size_t next_order_mark(std::string_view text, std::size_t from) {
+  constexpr std::string_view kMarks[] = {"QRECD", "QVERA", "QRENW", "QBNDL", "QROOT", "QTERM", "-----BEGIN QUORUMOR"};
+  for (std::size_t at = from + 1; at < text.size(); ++at) {
+    if (text[at] != 'Q' && text[at] != '-') continue;
+    if (std::ranges::any_of(kMarks, [&](std::string_view mark) { return text.substr(at).starts_with(mark); }))
+      return at;
+  }
+  return text.size();
+}
+
+// `piece`: one binary order, or text.
+Fallible<std::vector<FoundOrder>> orders_in_piece(Bytes piece, const std::string& name) {
+  BOOST_OUTCOME_TRY(auto records, all_carried(piece, name));
+  std::vector<FoundOrder> out;
+  for (ByteVector& record : records) {
+    const auto* const kind = std::ranges::find_if(kOrderKinds, [&](const OrderKind& k) { return k.matches(record); });
+    if (kind == std::end(kOrderKinds)) {
+      return fail(name + " is damaged, or is not an order; give the file that the authority wrote, unchanged. " +
+                  "Mail and editors may change a binary file, so have it written with --text");
+    }
+    out.push_back({kind, std::move(record)});
+  }
+  return out;
+}
+
+// Copies of a succession that were signed in parallel become one order, at the place of the first.
+Fallible<void> join_successions(std::vector<FoundOrder>& orders, const std::string& name) {
+  const auto is_succession = [](const FoundOrder& order) { return order.kind->carry_out == apply_succession; };
+  const auto first = std::ranges::find_if(orders, is_succession);
+  if (first == orders.end()) return success();
+  BOOST_OUTCOME_TRY(SuccessionPtr joined, open_succession(first->content, name));
+  for (auto other = first + 1; other != orders.end(); ++other) {
+    if (!is_succession(*other)) continue;
+    BOOST_OUTCOME_TRY(const SuccessionPtr copy, open_succession(other->content, name));
+    BOOST_OUTCOME_TRY(joined, join_copies(*joined, *copy, name));
+  }
+  first->content = to_vector(joined->file());
+  orders.erase(std::remove_if(first + 1, orders.end(), is_succession), orders.end());
+  return success();
+}
+
+// Stops at the first order that fails, because a later one may depend on it.
+Fallible<int> apply_orders(const OrderOptions& given) {
+  const std::string name = input_name(given.file);
+  BOOST_OUTCOME_TRY(const auto file, read_carrier(given.file, kOrderFileBytesMax));
+  BOOST_OUTCOME_TRY(auto orders, find_orders(file.view(), name));
+  BOOST_OUTCOME_TRYV(join_successions(orders, name));
+  OrderOptions o = given;
+  for (std::size_t i = 0; i < orders.size(); ++i) {
+    const std::string which = "order " + text(i + 1) + " of " + text(orders.size());
+    if (!o.json) print_now((orders.size() > 1 ? which + " in " : "") + name + " is " + orders[i].kind->noun + ".\n");
+    o.content = std::move(orders[i].content);
+    auto done = orders[i].kind->carry_out(o);
+    if (!done && orders.size() > 1) done.error().message.insert(0, "stopped at " + which + ": ");
+    if (!done || done.value() != 0) return done;
+  }
+  return 0;
+}
+
 OrderOptions& add_order(CLI::App* c, Chosen& chosen, const char* file, Fallible<int> (*run)(const OrderOptions&)) {
   auto o = std::make_shared<OrderOptions>();
+  c->group(kFormerCommands);
   add_node_directory(c, o->dir, "The running node's directory")->required();
   add_path(c, "FILE", o->file, std::string(file) + " ('-': standard input)")->required();
   run_with(c, o, chosen, run);
@@ -281,6 +378,44 @@ OrderOptions& add_order(CLI::App* c, Chosen& chosen, const char* file, Fallible<
 }
 
 }  // namespace
+
+// A binary order does not state its length. It ends at the first mark up to which it decodes, signatures included.
+Fallible<std::vector<FoundOrder>> find_orders(Bytes file, const std::string& name) {
+  const bool is_text = is_utf16(as_text(file)) || as_text(file).find('\0') == std::string_view::npos;
+  std::vector<FoundOrder> out;
+  std::size_t begin = 0, end = 0;
+  for (int cuts = 0; out.empty() || begin < file.size();) {
+    end = is_text || ++cuts > kOrderCutsMax ? file.size() : next_order_mark(as_text(file), end);
+    auto found = orders_in_piece(file.subspan(begin, end - begin), name);
+    if (!found && end == file.size()) return found.error();
+    if (!found) continue;
+    for (FoundOrder& order : found.value()) {
+      if (std::ranges::count(out, order.content, &FoundOrder::content) == 0) out.push_back(std::move(order));
+      if (out.size() > kFileOrdersMax)
+        return fail(name + " has more than " + text(kFileOrdersMax) + " orders; split it");
+    }
+    begin = end;
+    cuts = 0;
+  }
+  return out;
+}
+
+void add_apply_command(CLI::App& app, Chosen& chosen) {
+  auto* c = app.add_subcommand("apply", "Carry out orders and renewals that the authority or the root has signed");
+  const auto o = std::make_shared<OrderOptions>();
+  add_path(c, "FILE", o->file, "One order, or several joined with cat ('-': standard input)")->required();
+  add_node_directory(c, o->dir, "A member's directory; only renewals and a succession work without its agent")
+      ->required();
+  c->add_flag("--force", o->force, "Go on after a refusal that names this option; it holds for every order in FILE");
+  c->add_option("--root", o->root, "For a succession at a stopped node that has the setting root: its value");
+  add_duration(c, "--timeout", o->timeout, "How long to wait until all members have a root (5s) or a new term (10s)",
+               1ms, 24h);
+  c->footer(
+      "Nothing is carried out if any order is damaged. Orders run in the sequence of the file, until one fails.\n"
+      "With --json, each order prints one line.\n"
+      "Example:\n  quorumor apply n5.revoked --dir /var/lib/quorumor");
+  run_with(c, o, chosen, apply_orders);
+}
 
 void add_order_commands(CLI::App& app, Chosen& chosen) {
   const char* const kEvicts = "Publish it even if it evicts invited members that it does not list";

@@ -1,4 +1,4 @@
-// `quorumor renew` with a file of renewals, on a running or a stopped node.
+// `quorumor apply` with a file of renewals, on a running or a stopped node.
 #pragma once
 
 #include "node/io/store/state_directory.h"

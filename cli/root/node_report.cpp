@@ -1,6 +1,7 @@
 #include "cli/root/node_report.h"
 
 #include "cli/authority/authority_commands.h"
+#include "cli/authority/node_source.h"
 #include "crypto/identity/record.h"
 #include "defense/proof/equivocation.h"
 #include "membership/parts/cluster_features.h"
@@ -31,80 +32,50 @@ void add_verdict(const VerdictRecord& held, NodeReport& out) {
   }
 }
 
-// A copy that has crossed to the authority's machine may have lost its modes.
-Fallible<std::optional<ByteVector>> read_node_file(const std::filesystem::path& dir, std::string_view name,
-                                                   std::size_t limit) {
-  return read_file(dir / name, limit, Privacy::open);
+Failure damaged_part(const NodeSource& node, std::string_view part) {
+  return fail(node.name_of(part) + " is damaged or of another cluster; give --from another node");
 }
 
-Failure damaged_node_file(const std::filesystem::path& dir, std::string_view name) {
-  return fail((dir / name).string() + " is damaged or of another cluster; use another node's directory");
-}
-
-Fallible<ViewPtr> stored_view(const std::string& dir, const Authorities& authorities, Features features) {
-  BOOST_OUTCOME_TRY(const auto bytes, read_node_file(dir, "views", kViewChainBytesMax));
-  if (!bytes) return ViewPtr();
+Fallible<ViewPtr> stored_view(const NodeSource& node, const Authorities& authorities, Features features) {
+  const ByteVector* const bytes = node.find("views");
+  if (bytes == nullptr) return ViewPtr();
   const auto log = ViewLog::decode(authorities.cluster(), *bytes);
-  if (!log) return damaged_node_file(dir, "views");
+  if (!log) return damaged_part(node, "views");
   const bool is_of_term = has_all(features, kViews) && is_era_of_term(log->view()->number.era, authorities);
   const bool is_former = authorities.term().number > 1 && !is_of_term;
   return is_former || log->is_orphaned() ? ViewPtr() : log->view();
 }
 
-Fallible<NodeReport> read_node_verdicts(const std::string& dir) {
-  std::error_code ignored;
-  if (!std::filesystem::is_directory(dir, ignored)) {
-    return fail(dir + " is not a directory; give the directory of a member, or a copy of it without the file identity");
-  }
-  BOOST_OUTCOME_TRY(const auto credential, read_node_file(dir, "credential", kBundleMax));
-  if (!credential) return fail(dir + " has no credential; give the directory of a member");
-  const auto bundle = decode_bundle(*credential);
-  if (!bundle) return damaged_node_file(dir, "credential");
-  const ClusterId cluster = bundle.value().cluster();
-  BOOST_OUTCOME_TRY(const auto stored, read_node_file(dir, "verdicts", kVerdictBytesMax));
-  const auto verdicts = stored ? decode_verdicts(cluster, *stored) : std::vector<VerdictRecord>{};
-  if (!verdicts) return damaged_node_file(dir, "verdicts");
-  NodeReport out{dir, bundle.value().label, stored_authorities(bundle.value(), verdicts.value())};
+Fallible<NodeReport> report_of(const NodeSource& node) {
+  BOOST_OUTCOME_TRY(const Bundle bundle, node.bundle());
+  const ClusterId cluster = bundle.cluster();
+  const ByteVector* const stored = node.find("verdicts");
+  const auto verdicts = stored != nullptr ? decode_verdicts(cluster, *stored) : std::vector<VerdictRecord>{};
+  if (!verdicts) return damaged_part(node, "verdicts");
+  NodeReport out{node.place, bundle.label, stored_authorities(bundle, verdicts.value())};
   out.features = out.authorities.term().features;
   for (const VerdictRecord& held : verdicts.value()) add_verdict(held, out);
 
   // Like a conviction by draws, a ban counts only if no key has leaked.
-  BOOST_OUTCOME_TRY(const auto banned, read_node_file(dir, Bans::kFile.name, Bans::kFile.bytes_max));
-  const auto bans = banned ? Bans::decode(cluster, *banned) : std::vector<Ban>{};
-  if (!bans) return damaged_node_file(dir, Bans::kFile.name);
+  const ByteVector* const banned = node.find(Bans::kFile.name);
+  const auto bans = banned != nullptr ? Bans::decode(cluster, *banned) : std::vector<Ban>{};
+  if (!bans) return damaged_part(node, Bans::kFile.name);
   for (const Ban& ban : *bans) {
     if (ban.authority == out.authorities.term().authority) out.convicted_by_draws.insert(ban.key);
   }
-  return out;
-}
-
-// Only a sealed ring needs the file `identity`.
-Fallible<std::optional<Keyring>> read_node_ring(const NodeReport& node, const Passphrase& passphrase) {
-  const std::string& dir = node.place;
-  if (may_exist(std::filesystem::path(dir) / "identity")) {
-    BOOST_OUTCOME_TRY(auto directory, StateDirectory::open(dir));
-    BOOST_OUTCOME_TRY(const bool is_sealed, directory.is_sealed());
-    if (is_sealed && !passphrase) return fail(dir + " is sealed; give its passphrase with --from-passphrase-file FILE");
-    BOOST_OUTCOME_TRYV(directory.unlock(passphrase));
-    return directory.ring(node.authorities.cluster());
+  if (const ByteVector* const part = node.find("epoch")) {
+    const auto epoch = decode_announcement(*part);
+    if (!epoch) return damaged_part(node, "epoch");
+    out.parameters = epoch.value().parameters;
+    out.features |= announced_features(epoch.value());
   }
-  BOOST_OUTCOME_TRY(auto bytes, read_node_file(dir, "ring", 2 * kRingBytesMax));
-  if (!bytes) return std::optional<Keyring>{};
-  const WipedBytes secret(std::move(*bytes));
-  auto ring = Keyring::deserialize(node.authorities.term_id(), secret.view());
-  if (ring) return std::optional<Keyring>(std::move(ring).value());
-  if (ring.error() == RingError::wrong_cluster) return std::optional<Keyring>{};  // of a former term
-  return fail(dir + "/ring is damaged, or sealed; a copy of a sealed directory also needs its sealed file identity");
-}
-
-Fallible<NodeReport> add_node_state(NodeReport out) {
-  const ClusterId cluster = out.authorities.cluster();
-  BOOST_OUTCOME_TRY(const auto order, read_node_file(out.place, Terms::kFile.name, Terms::kFile.bytes_max));
-  if (order) out.succession = Succession::decode(*order);
-  if (order && !out.succession) return damaged_node_file(out.place, Terms::kFile.name);
-  if (out.succession && out.succession->head().cluster() != cluster) out.succession = nullptr;
-  BOOST_OUTCOME_TRY(out.view, stored_view(out.place, out.authorities, out.features));
-  BOOST_OUTCOME_TRY(out.evidence, read_evidence(cluster, out.place));
+  if (const ByteVector* const order = node.find(Terms::kFile.name)) {
+    out.succession = Succession::decode(*order);
+    if (!out.succession) return damaged_part(node, Terms::kFile.name);
+    if (out.succession->head().cluster() != cluster) out.succession = nullptr;
+  }
+  BOOST_OUTCOME_TRY(out.view, stored_view(node, out.authorities, out.features));
+  BOOST_OUTCOME_TRY(out.evidence, evidence_of(cluster, node));
   return out;
 }
 
@@ -125,19 +96,21 @@ Fallible<Bundle> member_bundle(const StateDirectory& directory) {
   return std::move(*bundle);
 }
 
-Fallible<NodeReport> read_node_report(const std::string& dir, const Passphrase& passphrase) {
-  BOOST_OUTCOME_TRY(NodeReport out, read_node_verdicts(dir));
-  BOOST_OUTCOME_TRY(const auto ring, read_node_ring(out, passphrase));
-  if (const Keyring::Entry* const epoch = ring ? ring->newest_with_key() : nullptr) {
-    out.parameters = epoch->announcement.announcement.parameters;
-    out.features |= epoch_features(*ring);
+Fallible<NodeReport> read_node_report(const std::string& from, const Passphrase& passphrase) {
+  BOOST_OUTCOME_TRY(NodeSource node, read_source(from));
+  if (node.is_directory) {
+    BOOST_OUTCOME_TRYV(add_epoch_part(node, passphrase));
   }
-  return add_node_state(std::move(out));
+  if (node.find("sealed") != nullptr) {
+    return fail(node.place + (node.is_directory ? " is sealed; give its passphrase with --from-passphrase-file FILE"
+                                                : " is of a sealed node; export again with --passphrase-file FILE"));
+  }
+  return report_of(node);
 }
 
 Fallible<NodeReport> read_public_node_report(const std::string& dir) {
-  BOOST_OUTCOME_TRY(NodeReport out, read_node_verdicts(dir));
-  return add_node_state(std::move(out));
+  BOOST_OUTCOME_TRY(const NodeSource node, read_source(dir));
+  return report_of(node);
 }
 
 }  // namespace quorumor

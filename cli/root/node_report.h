@@ -10,9 +10,8 @@ namespace quorumor {
 Authorities stored_authorities(const Bundle& bundle, const std::vector<VerdictRecord>& verdicts);
 // Fails if the directory has no credential.
 Fallible<Bundle> member_bundle(const StateDirectory& directory);
-// What `root propose --from` takes: a node's directory, or a copy without the node's key. `passphrase` opens a sealed
-// directory.
-Fallible<NodeReport> read_node_report(const std::string& dir, const Passphrase& passphrase);
+// `from`: as for read_source. `passphrase` opens a sealed directory.
+Fallible<NodeReport> read_node_report(const std::string& from, const Passphrase& passphrase);
 // The same without the keyring, so without the epoch's parameters and features.
 Fallible<NodeReport> read_public_node_report(const std::string& dir);
 

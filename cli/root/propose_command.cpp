@@ -219,8 +219,7 @@ void add_root_propose(CLI::App* group, Chosen& chosen) {
   const auto o = std::make_shared<ProposeOptions>();
   c->add_flag("--planned", o->planned, "No key has leaked, so trust the node; also for a lost key");
   c->add_flag("--leaked", o->leaked, "An authority's key or the shared secret has leaked, so trust only the ledger");
-  add_path(c, "--from", o->from, "A member's directory, running or not, or a copy without the file identity")
-      ->required();
+  add_from(c, o->from, "of a member")->required();
   add_path(c, "--from-passphrase-file", o->from_passphrase_file, "File with the passphrase of a sealed --from");
   add_path(c, "--authority", o->authority, "The present authority's directory, if it survives; its key is not needed");
   add_path(c, "--new-authority", o->new_authority, "The new authority's directory, to make")->required();
@@ -246,7 +245,7 @@ void add_root_propose(CLI::App* group, Chosen& chosen) {
   c->add_option("--new-root", o->new_root, "The public keys of a root that replaces the present one");
   c->add_option("--new-threshold", o->new_threshold, "How many keys of --new-root must sign");
   c->footer(
-      "Example:\n  quorumor root propose --planned --authority ~/authority --from /var/lib/quorumor --new-authority "
+      "Example:\n  quorumor root propose --planned --authority ~/authority --from cluster.export --new-authority "
       "~/authority-2 --out order.txt");
   run_with(c, o, chosen, propose_term);
 }

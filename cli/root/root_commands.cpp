@@ -18,20 +18,6 @@
 namespace quorumor {
 namespace {
 
-constexpr std::size_t kOrderCopiesMax = 5 * kSuccessionBytesMax;  // room for base64, quoting and UTF-16
-
-// Splits pasted characters at the first line of each block.
-std::vector<Bytes> blocks_in(std::string_view text) {
-  constexpr std::string_view kBegin = "BEGINQUORUMOR";
-  std::vector<Bytes> out;
-  for (std::size_t at = text.find(kBegin); at != std::string_view::npos;) {
-    const std::size_t next = text.find(kBegin, at + 1);
-    out.push_back(as_bytes(text.substr(at, next - at)));
-    at = next;
-  }
-  return out;
-}
-
 struct RootSignOptions {
   std::string file, key, out, digest, passphrase_file;
   bool json = false;
@@ -128,16 +114,10 @@ Fallible<SuccessionPtr> join_copies(const Succession& one, const Succession& oth
 
 Fallible<SuccessionPtr> read_succession(const std::string& place) {
   const std::string name = input_name(place);
-  BOOST_OUTCOME_TRY(const auto content, read_input(place, kOrderCopiesMax, Privacy::open));
-  if (content.view().empty() && is_stream_place(place)) {
-    return fail(name + " is empty; check the command that writes to it");
-  }
-  const WipedBytes pasted = pasted_characters(content.view());
-  std::vector<Bytes> copies = blocks_in(as_text(pasted.view()));
-  if (copies.size() < 2) copies = {content.view()};
+  BOOST_OUTCOME_TRY(const auto content, read_carrier(place, kSuccessionBytesMax));
+  BOOST_OUTCOME_TRY(const auto copies, all_carried(content.view(), name));
   SuccessionPtr joined;
-  for (const Bytes copy : copies) {
-    BOOST_OUTCOME_TRY(const auto record, from_carried(copy, kSuccessionBytesMax, name));
+  for (const ByteVector& record : copies) {
     BOOST_OUTCOME_TRY(SuccessionPtr order, open_succession(record, name));
     if (joined) {
       BOOST_OUTCOME_TRY(order, join_copies(*joined, *order, name));
@@ -174,16 +154,15 @@ void add_root_commands(CLI::App& app, Chosen& chosen) {
       "  quorumor authority root --threshold 2 alice.pub bob.pub carol.pub --authority ~/authority --dir "
       "/var/lib/quorumor\n"
       "And to begin a new term, with a new authority:\n"
-      "  quorumor root propose --planned --authority ~/authority --from /var/lib/quorumor --new-authority "
+      "  quorumor root propose --planned --authority ~/authority --from cluster.export --new-authority "
       "~/authority-2 --out order.txt\n"
       "  quorumor root sign order.txt --key alice\n"
       "  quorumor root sign order.txt --key bob\n"
-      "  quorumor succeed order.txt --dir /var/lib/quorumor");
+      "  quorumor apply order.txt --dir /var/lib/quorumor");
   add_root_keys(group, chosen);
-  add_root_publish(group, chosen);
   add_root_propose(group, chosen);
   add_root_signing(group, chosen);
-  add_succeed_command(app, chosen);
+  add_root_publish(group, chosen);
 }
 
 }  // namespace quorumor

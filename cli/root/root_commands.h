@@ -9,7 +9,7 @@
 
 namespace quorumor {
 
-void add_root_commands(CLI::App& app, Chosen& chosen);     // root, and succeed
+void add_root_commands(CLI::App& app, Chosen& chosen);     // root
 void add_root_keys(CLI::App* group, Chosen& chosen);       // keygen | fingerprint
 void add_root_publish(CLI::App* group, Chosen& chosen);    // publish
 void add_root_propose(CLI::App* group, Chosen& chosen);    // propose

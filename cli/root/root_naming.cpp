@@ -5,6 +5,7 @@
 #include "cli/common/answer.h"
 #include "cli/common/table.h"
 #include "cli/common/value_options.h"
+#include "cli/keys/order_commands.h"
 #include "cli/root/root_commands.h"
 #include "services/succession/operations.h"
 #include "services/views/view_objects.h"
@@ -104,20 +105,24 @@ Fallible<int> sign_root_order(const RootNamingOptions& o) {
   return print_answer_beside(o.out, o.json,
                              root_line(root) + "From now on, this authority's bundles and orders need protocol-3.\n" +
                                  "Wrote " + (o.out.is_standard() ? "the order" : o.out.place) +
-                                 " (no secret); pass it to any running node:\n  quorumor root publish " +
+                                 " (no secret); pass it to any running node:\n  quorumor apply " +
                                  shell_word(o.out.place) + " --dir NODEDIR\n",
                              {{"root", to_hex(root.fingerprint())}, {"order", o.out.place}});
 }
 
-Fallible<int> publish_root_order(const RootNamingOptions& o) {
-  BOOST_OUTCOME_TRY(const auto content, read_carried(o.file, kSuccessionBytesMax));
+Fallible<int> publish_root_content(const RootNamingOptions& o, Bytes content) {
   const auto order = decode_root_order(content);
   if (!order && Succession::decode(content)) {
-    return fail(input_name(o.file) + " begins a new term; carry it out with `quorumor succeed FILE`");
+    return fail(input_name(o.file) + " begins a new term; carry it out with `quorumor apply FILE`");
   }
   if (!order) return fail(input_name(o.file) + " is damaged, or is not an order from `quorumor authority root`");
   BOOST_OUTCOME_TRYV(hand_in_root(o.dir, *order, input_name(o.file)));
   return report_root_spread(o, order->authorities.term().root);
+}
+
+Fallible<int> publish_root_order(const RootNamingOptions& o) {
+  BOOST_OUTCOME_TRY(const auto content, read_carried(o.file, kSuccessionBytesMax));
+  return publish_root_content(o, content);
 }
 
 void add_root_timeout(CLI::App* command, RootNamingOptions& o) {
@@ -125,6 +130,15 @@ void add_root_timeout(CLI::App* command, RootNamingOptions& o) {
 }
 
 }  // namespace
+
+Fallible<int> apply_root_order(const OrderOptions& o) {
+  RootNamingOptions own;
+  own.dir = o.dir;
+  own.file = o.file;
+  own.json = o.json;
+  if (o.timeout != Duration{}) own.timeout = o.timeout;
+  return publish_root_content(own, *o.content);
+}
 
 void add_authority_root(CLI::App* group, Chosen& chosen) {
   auto* c = group->add_subcommand("root", "Name the root: offline keys that can replace this authority");
@@ -144,7 +158,8 @@ void add_authority_root(CLI::App* group, Chosen& chosen) {
 }
 
 void add_root_publish(CLI::App* group, Chosen& chosen) {
-  auto* c = group->add_subcommand("publish", "Publish the authority's order that names the root");
+  auto* c =
+      group->add_subcommand("publish", "Publish the authority's order that names the root")->group(kFormerCommands);
   const auto o = std::make_shared<RootNamingOptions>();
   add_path(c, "FILE", o->file, "The order from `quorumor authority root` ('-': standard input)")->required();
   add_node_directory(c, o->dir, "The running node's directory")->required();

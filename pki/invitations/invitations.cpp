@@ -56,7 +56,7 @@ void void_numbers(Ledger& ledger, const std::vector<UnknownAdmission>& numbers, 
 
 Failure refuse_to_void(const Ledger& ledger, const std::vector<UnknownAdmission>& unknown) {
   return fail("the order would evict " + describe_unknown(ledger, unknown) +
-              "; give --from the directory of that keymaster or of an older member, or add --void-unknown");
+              "; give --from an export of that keymaster or of an older member, or add --void-unknown");
 }
 
 }  // namespace

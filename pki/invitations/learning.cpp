@@ -73,6 +73,9 @@ class Learner {
       return std::tie(b.serial, b.id) < std::tie(a.serial, a.id);
     });
     for (Credential& credential : credentials_) learn_entry(std::move(credential));
+    for (auto& [id, credential] : accepted_) {
+      if (is_excluded(credential)) out_.excluded.push_back(std::move(credential));
+    }
     return std::move(out_);
   }
 
@@ -83,6 +86,8 @@ class Learner {
       const auto revocation = decode_revocation(content_of(order));
       if (!revocation || !signers_.verify(SignDomain::revocation, content_of(order), signature_of(order))) continue;
       ++out_.verified_revocations;
+      Serial& revoked = revoked_at_node_[revocation.value().id];
+      revoked = std::max(revoked, revocation.value().serial);
       const Revocation* const held = ledger_.find_revocation(revocation.value().id);
       if (held != nullptr && held->serial >= revocation.value().serial) continue;
       ledger_.put(revocation.value());
@@ -107,14 +112,28 @@ class Learner {
     auto verified = verify_credential(signers_, content_of(record), signature_of(record));
     if (!verified) return;
     Credential& credential = verified.value().credential;
+    if (credential.admitted && is_voided(*credential.admitted)) return;
+    Credential& newest = accepted_.try_emplace(credential.id, credential).first->second;
+    if (newest.serial < credential.serial) newest = credential;
     const std::optional<Admitted> admitted = std::exchange(credential.admitted, std::nullopt);
     if (!admitted) return credentials_.push_back(std::move(credential));
-    if (is_voided(*admitted)) return;
     (is_held ? joined_ : only_issued_).insert(credential.id);
     Contest& contest = contests_[credential.id];
     contest.grant = grant_of(record);
     contest.number = admitted->number;
     add_contender(contest.contenders, {std::move(credential), admitted->digest, is_held});
+  }
+
+  // Asks nothing about the kind of order, so that no way of leaving a member out can be silent.
+  bool is_excluded(const Credential& held) const {
+    const auto revoked = revoked_at_node_.find(held.id);
+    const auto seen = evidence_.presence.find(held.id);
+    if (revoked != revoked_at_node_.end() && held.serial <= revoked->second) return false;
+    if (seen != evidence_.presence.end() && seen->second.listing == NodeEvidence::Presence::Listing::evicted)
+      return false;
+    if (reported_.contains(held.id) || check_validity(held, now_) == Validity::expired) return false;
+    const LedgerEntry* const entry = ledger_.find_key(held.identity);
+    return entry == nullptr || ledger_.is_revoked(*entry);
   }
 
   // The ledger may lack the invitation or the grant after a restore. nullptr if it takes no admission of this number.
@@ -175,6 +194,7 @@ class Learner {
     for (const Contender* const one : left) {
       if (winner == nullptr && standing != nullptr && one->digest == *standing) winner = one;
     }
+    reported_.insert(id);
     Learned::Repeated& report = out_.repeats.emplace_back();
     for (const Contender& one : all) {
       (&one == winner ? report.winner : report.others.emplace_back()) = label_of(one);
@@ -304,6 +324,7 @@ class Learner {
     const std::string named = loser.name + " (" + to_hex(loser.id) + ")";
     const bool is_listed = std::ranges::count(out_.displaced, named) > 0;  // several files may have its credential
     if (!is_revoked && rival->identity != credential.identity && !is_listed) out_.displaced.push_back(named);
+    if (!is_revoked) reported_.insert(loser.id);
     if (wins) ledger_.forget(NodeId(rival->id));
     return wins;
   }
@@ -324,6 +345,7 @@ class Learner {
     if (is_in_the_way(ledger_.find_name(credential.name)) || is_in_the_way(ledger_.find_key(credential.identity)) ||
         (is_new && !ledger_.has_room(now_))) {
       out_.conflicts.push_back(credential.name);
+      reported_.insert(credential.id);
       return;
     }
     if (is_new) ledger_.make_room(now_);
@@ -342,6 +364,9 @@ class Learner {
   std::set<NodeId> joined_, only_issued_;
   std::vector<Credential> credentials_;  // verified, and not void
   std::map<NodeId, Ledger::Invited> invited_;
+  std::map<NodeId, Credential> accepted_;  // the newest of each id that no closure at the node voids
+  std::map<NodeId, Serial> revoked_at_node_;
+  std::set<NodeId> reported_;  // as displaced, as a conflict or as a repeat
 };
 
 }  // namespace

@@ -32,9 +32,12 @@ struct NodeEvidence {
     bool answers = false;
     std::optional<WallTime> started{};
     bool holds_name = false;  // it answers, and the node prefers it to its namesakes
+    // A member that is `gone` has left or failed. A node forgets such a member after one to three days.
+    enum class Listing : std::uint8_t { forgotten, evicted, gone, running } listing = Listing::forgotten;
   };
   std::map<NodeId, Presence> presence{};
-  bool is_running = false;  // a running agent has said who answers
+  bool has_member_list = false;  // so a member without a presence is unknown to the node
+  bool is_running = false;       // a running agent has said who answers
 
   PublicKey own_key{};
   std::map<NodeId, std::uint16_t> next_numbers{};  // of the node's admission book, by invitation id
@@ -60,6 +63,9 @@ struct Learned {
   std::map<std::string, NodeId> choices;  // the words of `preferred` and `excepted` that named such an admission
   std::vector<std::string> unjoined;      // names of admitted nodes that the node has never seen as members
   std::vector<std::string> unasked;       // keymasters that may have admitted members unknown to the node
+  // Members that the node accepts and the ledger does not, mostly because of an order that was never published. The
+  // ledger must not take them: a renewed credential would survive a closure.
+  std::vector<Credential> excluded;
 };
 
 // Ignores records that `signers` have not signed.

@@ -186,7 +186,7 @@ class Keys(unittest.TestCase):
         generation = p.states("n1")["n3"]["generation"]
         p.run("authority", "force-leave", "n3", "--generation", generation, *authority, "--out", p.path("left"))
         p.run("authority", "revoke", "n2", *authority, "--reason", "sold", "--out", p.path("order"))
-        self.fails(["forced leave", "quorumor force-leave"], "revoke", p.path("left"), "--dir", p.path("n1"))
+        self.fails(["forced leave", "quorumor apply"], "revoke", p.path("left"), "--dir", p.path("n1"))
         self.kill("n3")
         p.run("force-leave", p.path("left"), "--dir", p.path("n1"))
         wait(lambda: all(p.states(n)["n3"]["state"] == "left" for n in names[:2]), 5)

@@ -1,0 +1,182 @@
+#include "cli/authority/node_source.h"
+
+#include "cli/authority/authority_commands.h"
+#include "cli/client/asking.h"
+#include "cli/client/closures.h"
+#include "cli/common/answer.h"
+#include "cli/common/value_options.h"
+#include "membership/table/floor_record.h"
+#include "node/io/store/state_directory.h"
+#include "pki/times.h"
+#include "services/views/operations.h"
+
+#include <boost/json/serialize.hpp>
+
+namespace quorumor {
+namespace {
+
+// All are public. Never add `identity`, `ring`, `state` or `pending`.
+constexpr const char* kExportedFiles[] = {"verdicts", "members",    "credential", "admissions",
+                                          "issued",   "succession", "views",      "bans"};
+constexpr std::size_t kNodeFileBytesMax = std::max(kVerdictBytesMax, kMemberLogBytesMax);
+constexpr std::chrono::hours kExportFresh{24};
+
+struct ExportOptions {
+  std::string dir, out, passphrase_file;
+  bool json = false;
+};
+
+boost::json::object fields_of(const boost::json::object& all, std::initializer_list<std::string_view> names) {
+  boost::json::object out;
+  for (const std::string_view name : names) {
+    if (const boost::json::value* const value = all.if_contains(name)) out[name] = *value;
+  }
+  return out;
+}
+
+// A running agent writes `members` only every few seconds, and that file does not say who answers.
+Fallible<void> add_agent_parts(const std::string& dir, NodeExport& out) {
+  BOOST_OUTCOME_TRY(const auto status, ask_status(dir));
+  BOOST_OUTCOME_TRY(const auto members, ask_members(dir));
+  if (const auto account = ask_admissions(dir)) {
+    out.parts["account"] = to_vector(as_bytes(encode_account(account.value())));
+  }
+  boost::json::array listed;
+  for (const auto& member : members) {
+    listed.emplace_back(fields_of(member.source, {"id", "name", "state", "self", "failed", "lapsed", "superseded"}));
+  }
+  boost::json::object answers;
+  answers["status"] = fields_of(status.source, {"cluster", "joined", "protocol", api::kViewsSection});
+  answers["members"] = std::move(listed);
+  if (const auto view = call_agent(dir, GetView{})) answers["view"] = api::to_json(view.value());
+  if (const auto keys = ask_for<api::Keys>(dir, "/v1/keys"))
+    answers["keys"] = fields_of(keys.value().source, {"epochs"});
+  out.parts["agent"] = to_vector(as_bytes(boost::json::serialize(answers)));
+  return success();
+}
+
+// A node has only the files that it needs.
+Fallible<NodeSource> read_directory_source(const std::string& dir) {
+  NodeSource out{{wall_from_seconds(unix_seconds(wall_now()))}, dir, true};
+  static_cast<void>(add_agent_parts(dir, out));  // the files are enough; read second, they are at least as new
+  for (const char* const name : kExportedFiles) {
+    BOOST_OUTCOME_TRY(auto bytes, read_file(std::filesystem::path(dir) / name, kNodeFileBytesMax, Privacy::open));
+    if (bytes) out.parts[name] = std::move(*bytes);
+  }
+  return out;
+}
+
+// The file `members` also holds tags and the node's live events, which are the applications' data.
+void strip_member_data(const ClusterId& cluster, NodeExport& node) {
+  const auto part = node.parts.find("members");
+  if (part == node.parts.end()) return;
+  Snapshot held = decode_members(cluster, part->second).value().snapshot, kept;
+  kept.members = std::move(held.members);
+  kept.floors = std::move(held.floors);
+  for (SnapshotRecord& member : kept.members) {
+    if (!is_floor_record(member)) member.body.clear();
+  }
+  part->second = encode_members(cluster, kept);
+}
+
+// Only a sealed ring needs the file `identity`. A copy may have lost its modes.
+Fallible<std::optional<Keyring>> read_copied_ring(const std::string& dir, const ClusterId& term) {
+  BOOST_OUTCOME_TRY(auto bytes, read_file(std::filesystem::path(dir) / "ring", 2 * kRingBytesMax, Privacy::open));
+  if (!bytes) return std::optional<Keyring>{};
+  const WipedBytes secret(std::move(*bytes));
+  auto ring = Keyring::deserialize(term, secret.view());
+  if (ring) return std::optional<Keyring>(std::move(ring).value());
+  if (ring.error() == RingError::wrong_cluster) return std::optional<Keyring>{};  // of a former term
+  return fail(dir + "/ring is damaged, or sealed; a copy of a sealed directory also needs its sealed file identity");
+}
+
+Fallible<int> export_node(const ExportOptions& o) {
+  BOOST_OUTCOME_TRYV(check_output_place(o.out, kExportMagic, kExportBytesMax, "an export"));
+  BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase({o.passphrase_file, {}}));
+  BOOST_OUTCOME_TRY(NodeSource node, read_directory_source(o.dir));
+  BOOST_OUTCOME_TRY(const Bundle bundle, node.bundle());
+  BOOST_OUTCOME_TRYV(evidence_of(bundle.cluster(), node));  // damage must show here, and not at the authority
+  strip_member_data(bundle.cluster(), node);
+  BOOST_OUTCOME_TRYV(add_epoch_part(node, passphrase));
+  const CarriedOut place{o.out, true};
+  BOOST_OUTCOME_TRY(const Finish finish, stage_carried(place, "EXPORT", encode_export(node)));
+  BOOST_OUTCOME_TRYV(finish());
+  const bool is_running = node.find("agent") != nullptr;
+  return print_answer_beside(place, o.json,
+                             "Wrote " + (place.is_standard() ? "the export" : o.out) +
+                                 " (no secret). Give it to --from at the authority.\n" +
+                                 (is_running ? "" : "No agent answers in " + o.dir + ", so it may be out of date.\n"),
+                             {{"file", o.out}, {"running", is_running}});
+}
+
+}  // namespace
+
+std::optional<api::AgentAnswers> NodeSource::agent() const {
+  const ByteVector* const part = find("agent");
+  if (part == nullptr) return std::nullopt;
+  return api::from_json<api::AgentAnswers>(parse_or_null(as_text(*part)));
+}
+
+Fallible<Bundle> NodeSource::bundle() const {
+  const ByteVector* const part = find("credential");
+  if (part == nullptr) return fail(place + " has no credential; give the directory or the export of a member");
+  auto decoded = decode_bundle(*part);
+  if (!decoded) return fail(name_of("credential") + " is damaged; use another node");
+  return std::move(decoded).value();
+}
+
+Fallible<void> add_epoch_part(NodeSource& node, const Passphrase& passphrase) {
+  BOOST_OUTCOME_TRY(const Bundle bundle, node.bundle());
+  std::optional<Keyring> ring;
+  if (may_exist(std::filesystem::path(node.place) / "identity")) {
+    BOOST_OUTCOME_TRY(auto directory, StateDirectory::open(node.place));
+    BOOST_OUTCOME_TRY(const bool is_sealed, directory.is_sealed());
+    if (is_sealed && !passphrase) {
+      node.parts["sealed"] = {};
+      return success();
+    }
+    BOOST_OUTCOME_TRYV(directory.unlock(passphrase));
+    BOOST_OUTCOME_TRY(ring, directory.ring(bundle.cluster()));
+  } else {
+    BOOST_OUTCOME_TRY(ring, read_copied_ring(node.place, bundle.authorities().term_id()));
+  }
+  if (const Keyring::Entry* const epoch = ring ? ring->newest_with_key() : nullptr) {
+    node.parts["epoch"] = encode_announcement(epoch->announcement.announcement);
+  }
+  return success();
+}
+
+Fallible<NodeSource> read_source(const std::string& from) {
+  std::error_code ignored;
+  if (std::filesystem::is_directory(from, ignored)) return read_directory_source(from);
+  if (!is_stream_place(from) && !may_exist(from)) {
+    return fail(from + " does not exist; give --from the file that `quorumor export --out FILE` writes on a node");
+  }
+  BOOST_OUTCOME_TRY(ByteVector content, read_carried(from, kExportBytesMax));
+  NodeSource out{{}, input_name(from)};
+  auto exported = decode_export(content);
+  if (!exported) {
+    out.parts["file"] = std::move(content);
+    return out;
+  }
+  static_cast<NodeExport&>(out) = std::move(*exported);
+  if (out.time + kExportFresh < wall_now()) {
+    warn(out.place + " is from " + to_text(out.time) + ", and lacks all later changes; export again if there were any");
+  }
+  return out;
+}
+
+void add_export_command(CLI::App& app, Chosen& chosen) {
+  auto* c = app.add_subcommand("export", "Write what the authority's --from needs into one file, without secrets");
+  const auto o = std::make_shared<ExportOptions>();
+  add_node_directory(c, o->dir, "A member's directory, running or not; a running keymaster knows most")->required();
+  add_path(c, "--out", o->out, "Where to write the export, as text ('-': standard output)")->required();
+  add_path(c, "--passphrase-file", o->passphrase_file,
+           "File with the passphrase of a sealed node; only an export for `root propose` needs it");
+  c->footer(
+      "The file is not signed, so carry it over a path that you trust.\n"
+      "Example:\n  quorumor export --dir /var/lib/quorumor --out cluster.export");
+  run_with(c, o, chosen, export_node);
+}
+
+}  // namespace quorumor

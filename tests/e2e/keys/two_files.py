@@ -1,0 +1,233 @@
+#!/usr/bin/env python3
+"""`quorumor export` and `quorumor apply`, and renewals that account for every member.
+
+    two_files.py PATH_TO_QUORUMOR [unittest's arguments]
+"""
+import base64
+import json
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import unittest
+
+from agents import Place, end_well_on_signals, wait
+
+PROGRAM = os.path.abspath(sys.argv.pop(1))
+PATIENCE = 30
+
+
+class Case(unittest.TestCase):
+    """The keymaster k1, with an invitation. Commands run in the temporary directory."""
+
+    def setUp(self):
+        p = self.p = Place(PROGRAM)
+        self.addCleanup(p.close)
+        self.addCleanup(os.chdir, os.getcwd())
+        os.chdir(p.root)
+        self.run_words(f"init --dir k1 --name k1 --authority ca --address {p.bind_words('k1')[1]} "
+                       "--invitation invitation --uses 9")
+        p.start("k1", bootstrap=True)
+        wait(lambda: (p.ask("k1", "status") or {}).get("joined"), PATIENCE)
+
+    def run_words(self, line):
+        return self.p.run(*line.split())
+
+    def refused(self, says, line, code=1):
+        done = self.p.call(*line.split())
+        self.assertEqual((done.returncode, done.stderr.count("\n")), (code, 1), done.stderr)
+        self.assertIn(says, done.stderr)
+
+    def state(self, name):
+        return self.p.states("k1").get(name, {}).get("state")
+
+    def invite(self, *names):
+        for name in names:
+            self.p.start(name, more=["--invitation", "invitation", "--name", name])
+        wait(lambda: all(self.state(name) == "alive" for name in names), PATIENCE)
+
+    def stop(self, name):
+        self.p.agents[name].terminate()
+        self.p.agents[name].wait(PATIENCE)
+
+    def sign(self, line):
+        """A command of the authority, which gets nothing but a fresh export."""
+        self.run_words("export --dir k1 --out export")
+        done = self.p.call("authority", *line.split(), "--authority", "ca", "--from", "export")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return done
+
+    def renewal(self, more=""):
+        return json.loads(self.sign(f"renew --all --days 700 --out renewals --json {more}").stdout)
+
+    def invitation(self):
+        return json.loads(self.sign("invitations --json").stdout)["invitations"][0]
+
+    def days_left(self, name):
+        return self.p.ask(name, "status")["credential"]["days_left"]
+
+
+def read(name):
+    return pathlib.Path(name).read_bytes()
+
+
+def write(name, content):
+    pathlib.Path(name).write_bytes(content)
+
+
+def mailed(text):
+    return ("Hello,\r\n" + "".join(f"> {line}\r\n" for line in text.decode().splitlines())).encode("utf-16")
+
+
+class Export(Case):
+    def test_it_holds_no_key_and_no_data(self):
+        self.invite("web-1")
+        self.run_words("tags --set color=private-tag --dir web-1")
+        self.run_words("event deploy private-payload --dir k1")
+        wait(lambda: self.p.states("k1")["web-1"]["tags"], PATIENCE)
+        self.stop("k1")
+        self.assertIn(b"private-tag", read("k1/members"))
+        self.assertIn(b"private-payload", read("k1/members"))
+        self.assertIn("out of date", self.run_words("export --dir k1 --out stopped"))
+        self.p.start("k1", join=["web-1"])
+        wait(lambda: self.state("web-1") == "alive", PATIENCE)
+        self.run_words("export --dir k1 --out running")
+        for name in ("stopped", "running"):
+            content = base64.b64decode(b"".join(read(name).splitlines()[1:-1]))
+            self.assertIn(b"web-1", content)
+            for secret in (b"private-", read("k1/identity")[6:38], b"QRING"):
+                self.assertNotIn(secret, content)
+        self.assertIn("web-1", self.run_words("authority renew --all --authority ca --from stopped --out renewals"))
+        self.refused("runs and has joined", "authority start-views --authority ca --from stopped --out views")
+
+    def test_a_succession_needs_only_the_two_files(self):
+        self.invite("web-1")
+        self.run_words("root keygen --key alice")
+        self.run_words("authority root --threshold 1 alice.pub --authority ca --out root")
+        self.run_words("apply root --dir k1")
+        propose = "root propose --planned --authority ca --new-authority ca2 --out order --json --from "
+        self.stop("k1")
+        write("passphrase", b"tundra-ANVIL-7731-mosaic-plinth-quorum")
+        os.chmod("passphrase", 0o600)
+        self.run_words("node seal --dir k1 --passphrase-file passphrase")
+        self.run_words("export --dir k1 --out export")
+        self.refused("export again with --passphrase-file", propose + "export")
+        self.run_words("export --dir k1 --out export --passphrase-file passphrase")
+        direct = json.loads(self.run_words(propose + "k1 --dry-run --from-passphrase-file passphrase"))
+        exported = json.loads(self.run_words(propose + "export"))
+        self.assertEqual(exported["features"], direct["features"])
+        self.assertEqual(sorted(member["name"] for member in exported["members"]), ["k1", "web-1"])
+        self.run_words("root sign order --key alice")
+        self.assertIn("order is a succession", self.run_words("apply order --dir k1"))
+        self.p.start("k1", join=["web-1"], more=["--passphrase-file", "passphrase"])
+        wait(lambda: (self.p.ask("web-1", "term") or {}).get("number") == 2, PATIENCE)
+
+    def test_mistakes(self):
+        self.run_words("export --dir k1 --out export")
+        self.run_words("export --dir k1 --out export")
+        self.refused("is not an export", "export --dir k1 --out invitation")
+        self.refused("node's directory", "export --dir k1 --out k1/verdicts")
+        self.refused("is not an order", "apply export --dir k1")
+        learn = "authority learn --authority ca --from "
+        write("mail", mailed(read("export")))
+        self.run_words(learn + "mail")
+        write("cut", read("export")[:-200])
+        self.refused("incomplete", learn + "cut")
+        self.refused("quorumor export", learn + "invitation")
+        self.refused("quorumor export", learn + "missing")
+        self.p.authority("other")
+        self.refused("another cluster", "authority learn --authority other --from export")
+
+
+class Apply(Case):
+    def test_every_kind_in_one_file(self):
+        self.invite("web-1", "web-2", "web-3")
+        self.stop("web-3")
+        wait(lambda: self.state("web-3") == "left", PATIENCE)
+        self.sign("revoke web-2 --reason QRECD1 --out 1")  # the reason looks like the start of an order
+        self.sign(f"close {self.invitation()['id']} --text --out 2")
+        generation = self.p.states("k1")["web-3"]["generation"]
+        self.run_words(f"authority force-leave web-3 --generation {generation} --authority ca --out 3")
+        self.run_words("authority enable event-rate-200 --authority ca --out 4")
+        self.sign("start-views k1 --out 5")
+        self.sign("renew --all --days 700 --out 6")
+        self.run_words("authority admit --renew k1 --days 800 --authority ca --out 7")
+        self.run_words("root keygen --key alice")
+        self.run_words("authority root --threshold 1 alice.pub --authority ca --out 8")
+        orders = b"".join(map(read, "123456781"))
+
+        write("damaged", orders[:-1])
+        self.refused("damaged", "apply damaged --dir k1")
+        self.assertEqual(self.state("web-2"), "alive")
+        done = subprocess.run([PROGRAM, "apply", "-", "--dir", "k1", "--timeout", "1ms"], input=orders,
+                              capture_output=True, timeout=120)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(re.findall(r"order \d of 8 in standard input is (.*)\.", done.stdout.decode()),
+                         ["a revocation", "the closure of an invitation", "a forced leave", "a feature order",
+                          "the start of an era of views", "a list of renewals", "one node's credential",
+                          "the naming of a root"])
+        self.assertEqual(self.state("web-2"), "evicted")
+        self.assertTrue(self.p.ask("k1", "term")["root"])
+        self.assertGreater(self.days_left("k1"), 790)
+        wait(lambda: self.days_left("web-1") > 690, PATIENCE)
+
+    def test_an_order_keeps_its_guard_and_stops_the_rest(self):
+        self.invite("web-1")
+        self.sign(f"close {self.invitation()['id']} --text --out close")
+        self.sign("revoke web-1 --reason stolen --text --out revoke")
+        self.invite("web-2")
+        both = read("close") + read("revoke")
+        write("both", mailed(both))
+        self.refused("stopped at order 1 of 2: this order also evicts web-2", "apply both --dir k1")
+        write("headless", read("close") + read("revoke").split(b"\n", 1)[1])
+        self.refused("BEGIN line is missing", "apply headless --force --dir k1")
+        self.assertEqual((self.state("web-1"), self.state("web-2")), ("alive", "alive"))
+        lines = self.run_words("apply both --force --json --dir k1").splitlines()
+        self.assertEqual([json.loads(line)["accepted"] for line in lines], [True, True])
+        wait(lambda: (self.state("web-1"), self.state("web-2")) == ("evicted", "evicted"), PATIENCE)
+
+    def test_the_former_commands_come_last_in_the_help(self):
+        last = self.run_words("--help").split("Former commands")[1].split("Example")[0]
+        self.assertEqual(set(re.findall(r"^  ([a-z-]+)  ", last, re.M)),
+                         {"revoke", "close", "force-leave", "enable", "start-views", "renew", "succeed"})
+
+
+class Renewal(Case):
+    def excluded(self):
+        return sorted(member.split()[0] for member in self.renewal()["excluded"])
+
+    def test_members_that_an_unpublished_order_excludes_are_named(self):
+        self.invite("excepted", "revoked", "replaced", "kept")
+        self.sign("revoke revoked --reason test --out 1")
+        token = json.loads(self.run_words("node init --dir new --json"))["request"]
+        self.sign(f"admit --name replaced --replace 2 --request {token} --out bundle")
+        self.sign(f"close {self.invitation()['id']} --except excepted --out 3")
+        self.invite("late")
+        self.assertEqual(self.excluded(), ["excepted", "late", "replaced", "revoked"])
+        self.assertRegex(self.sign("renew --all --out renewals").stderr, "get no renewal.*late")
+        self.assertEqual(self.invitation()["used"], 5)
+        self.assertEqual(sorted(self.renewal()["renewed"]), ["k1", "kept", "replaced"])
+        write("orders", b"".join(map(read, "123")))
+        self.run_words("apply orders --force --dir k1")
+        wait(lambda: self.excluded() == [], PATIENCE)
+
+    def test_retired_machines_are_named_or_skipped(self):
+        self.invite("running", "rebooting", "retired")
+        for name in ("rebooting", "retired"):
+            self.stop(name)
+            wait(lambda name=name: self.state(name) == "left", PATIENCE)
+        self.run_words("forget retired --dir k1")
+        for _ in ("a running node", "a stopped node"):
+            limited = self.renewal("--skip-gone")
+            self.assertEqual((limited["skipped"], sorted(limited["renewed"])), (["retired"], ["k1", "rebooting", "running"]))
+            self.assertEqual(sorted(self.renewal()["not_running"]), ["rebooting", "retired"])
+            self.stop("k1")
+        self.assertRegex(self.sign("renew --all --out renewals").stdout, "Not running, but renewed: .*retired")
+        self.refused("--from", "authority renew --all --skip-gone --authority ca --out renewals", code=2)
+        self.refused("no list of members", "authority renew --all --skip-gone --authority ca --from k1/credential --out renewals")
+
+
+if __name__ == "__main__":
+    end_well_on_signals()
+    unittest.main()
