@@ -92,9 +92,12 @@ class Runbook(unittest.TestCase):
     def places(self, **more):
         p = self.place
         out = {"NODEDIR": p.path("n1"), "KEYMASTERDIR": p.path("n1"), "authority": p.path("authority"),
-               "n5.revoked": p.path("n5.revoked")}
+               "n5.revoked": p.path("n5.revoked"), "cluster.export": p.path("cluster.export")}
         out.update(more)
         return out
+
+    def export(self):
+        self.place.run("export", "--dir", self.place.path("n1"), "--out", self.place.path("cluster.export"))
 
     def test_rotating(self):
         names = self.form(3)
@@ -112,7 +115,7 @@ class Runbook(unittest.TestCase):
 
     def test_a_stolen_node_by_an_order(self):
         names = self.form(5)
-        self.assertEqual(self.run_all("A stolen node", self.places(), skip=["evict"]), 3)
+        self.assertEqual(self.run_all("A stolen node", self.places(), skip=["evict"]), 4)
         wait(lambda: all(self.place.states(n)["n5"]["state"] == "evicted" for n in names[:4]), 2)
         wait(lambda: all(self.newest(n) == 2 for n in names[:4]), 5)
 
@@ -206,16 +209,17 @@ class Runbook(unittest.TestCase):
         wait(lambda: p.states("n1")["n3"]["state"] == "evicted", 5)
         wait(lambda: os.path.exists(p.path("n1") + "/verdicts") and p.has_stored_members("n1", 1), 30)
         shutil.rmtree(p.path("authority"))
+        self.export()
         self.run_block(restored, places)
         done = p.call("authority", "admit", "--authority", p.path("authority-restored"), "--renew", "n3", "--out", p.path("c"))
         self.assertEqual(done.returncode, 1, done)  # its revocation came after the backup
         self.assertIn("--pardon", done.stderr)
 
-        # An offline authority learns the same from copies of two files.
+        # Copies of two files, which earlier releases asked for, still teach the same.
         offline = {**places, "authority-restored": p.path("offline")}
         self.run_block(restored[:1], offline)
         for file in ("members", "verdicts"):
-            self.run_block(restored[1:], {**offline, "NODEDIR": shutil.copy(p.path(f"n1/{file}"), p.root)})
+            self.run_block(restored[1:], {**offline, "cluster.export": shutil.copy(p.path(f"n1/{file}"), p.root)})
         done = p.call("authority", "admit", "--authority", p.path("offline"), "--renew", "n3", "--out", p.path("c"))
         self.assertIn("--pardon", done.stderr)
 
@@ -288,7 +292,8 @@ class Runbook(unittest.TestCase):
     def test_a_lost_authority_key_with_a_root(self):
         names, places = self.form_with_root()
         shutil.rmtree(self.place.path("authority"))
-        self.run_block(blocks(self.LOST)[1] + blocks("Replace the authority")[0][1:], places)
+        self.export()
+        self.run_block(blocks(self.LOST)[1] + blocks("Replace the authority")[0][2:], places)
         self.expect_term_2(names)
 
     def test_a_leaked_authority_key(self):
@@ -297,6 +302,7 @@ class Runbook(unittest.TestCase):
         p.node("thief", authority="stolen")
         p.start("thief", join=["n1"], more=self.more)
         wait(lambda: p.all_alive(names + ["thief"]), 20)
+        self.export()
         self.assertEqual(self.run_all("A leaked authority key", places), 5)
         self.expect_term_2(names)
         self.assertEqual(set(p.states("n2")), set(names))

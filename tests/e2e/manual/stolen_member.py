@@ -170,12 +170,12 @@ class Fleet:
         assert "address" not in self.harms()
 
     def it_cannot_return_after_the_runbook(self):
-        revoke, publish, rotate = (line.partition("#")[0] for line in next(
+        export, revoke, publish, rotate = (line.partition("#")[0] for line in next(
             b.text for b in blocks("docs/guide/recovery.md") if b.section == "A stolen node").splitlines())
         for name, more in (("runner-1", "--close-invitation"), ("runner-2", "")):
-            wait(lambda: self.k1.succeeds("quorumor decode /var/lib/quorumor/members | grep runner-2"), PATIENCE)
-            shutil.copy(os.path.join(self.k1.directory, "var/lib/quorumor/members"), self.offline.directory)
-            self.offline.run(f"{revoke.replace('n5', name).replace('NODEDIR', 'members')} {more}")
+            self.k1.run(export.replace("--dir KEYMASTERDIR", NODE))
+            self.k1.give("cluster.export", self.offline)
+            self.offline.run(f"{revoke.replace('n5', name)} {more}")
             self.offline.give(f"{name}.revoked", self.k1)
             self.k1.run(publish.replace("n5", name).replace("--dir NODEDIR", NODE))
         self.k1.run(rotate.replace("--dir KEYMASTERDIR", NODE))

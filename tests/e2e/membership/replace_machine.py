@@ -39,7 +39,8 @@ class Replacing(unittest.TestCase):
         token = json.loads(p.run("node", "init", "--dir", p.path("new"), "--json"))["request"]
         real = {"authority": p.path("authority"), "n2": name, "TOKEN": token, "NODEDIR": p.path(witness),
                 "old-n2.revoked": p.path("order"), "n2.bundle": p.path("bundle"), "HOST:PORT": p.address(witness),
-                "KEYMASTERDIR": p.path(keymaster)}
+                "KEYMASTERDIR": p.path(keymaster), "cluster.export": p.path("cluster.export")}
+        p.run("export", "--dir", p.path(witness), "--out", p.path("cluster.export"))
         admit, revoke, rotate = [[words[0]] + [real.get(word, word) for word in words[1:]]
                                  for words in documented_commands()]
         given = admit[:admit.index(without)] + admit[admit.index(without) + 2:] if without else admit
