@@ -214,7 +214,7 @@ Fallible<Action> forbid_force_leave(const Body& /*body*/) {
   return fail(
       "only the authority can force a member to leave; run `quorumor authority force-leave NODE --generation N "
       "--authority DIR --out FILE`, then publish the "
-      "order with `quorumor force-leave FILE --dir NODEDIR`");
+      "order with `quorumor apply FILE --dir NODEDIR`");
 }
 
 Fallible<Action> forbid_key_change(const Body& /*body*/) {

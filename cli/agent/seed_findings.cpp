@@ -10,7 +10,7 @@ namespace {
 
 constexpr const char* kEnableProtocol2 =
     "the cluster has not switched on protocol-2. Upgrade all members, then run `quorumor authority enable protocol-2 "
-    "--authority DIR --out FILE` and `quorumor enable FILE`";
+    "--authority DIR --out FILE` and `quorumor apply FILE`";
 
 bool has_ticket(const SeedReport& report) {
   return report.stage == SeedReport::Stage::greeted && report.answer.kind == VisitAnswer::Kind::ticket;

@@ -120,7 +120,7 @@ std::vector<std::pair<const char*, std::string>> warnings_of(const api::Status& 
                      "possibly eclipsed: this node knows a small part of about " + text(s.census->members) +
                          " members" + (s.census->may_judge ? "" : ", and declares nobody dead") +
                          "; join by more members, or correct the number: `quorumor authority admit --renew " +
-                         text(s.name) + " --members N --out FILE`, then `quorumor node renew FILE`");
+                         text(s.name) + " --members N --out FILE`, then `quorumor apply FILE`");
   }
   if (!s.holds_all_members.value_or(true)) {
     out.emplace_back("warning", "no room for all members: this node declares nobody dead; raise members_max");

@@ -60,7 +60,7 @@ Fallible<int> verify_file(const VerifyOptions& o) {
     if (as_text(carried.value()).starts_with(kViewChainMagic)) return verify_chain(o, authority, carried.value());
     if (decode_era_order(carried.value())) {
       return fail(input_name(o.file) +
-                  " is an order for `quorumor start-views`; `quorumor view --export FILE` writes a chain");
+                  " is an order for `quorumor apply`; `quorumor view --export FILE` writes a chain");
     }
   }
   if (is_stream_place(o.file))

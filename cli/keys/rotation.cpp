@@ -36,7 +36,7 @@ std::string naming(const char* before, const api::Texts& names, const char* afte
 std::string expired_text(const api::Keys& keys) {
   return naming(
       "expired credential, so no key is given to: ", keys.expired,
-      " (`quorumor authority admit --renew NAME --out FILE`, then `quorumor node renew FILE --dir NODEDIR` there)");
+      " (`quorumor authority admit --renew NAME --out FILE`, then `quorumor apply FILE --dir NODEDIR` there)");
 }
 
 std::string waits_for(const api::Keys& keys) {

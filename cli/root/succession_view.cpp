@@ -187,7 +187,7 @@ std::string succession_next_step(const Succession& succession, const std::string
   const std::size_t held = succession.order().signatures.size(), needed = succession.head().signers().threshold;
   const std::string file = place == kStandardStream ? "FILE" : shell_word(place);
   const std::string count = "Signatures: " + text(held) + ", and the root needs " + text(needed) + ". ";
-  if (held >= needed) return count + "Carry it out at any member:\n  quorumor succeed " + file + " --dir NODEDIR\n";
+  if (held >= needed) return count + "Carry it out at any member:\n  quorumor apply " + file + " --dir NODEDIR\n";
   return count + "Each signer compares the digest with the proposer's, and runs:\n  quorumor root sign " + file +
          " --key KEY\n";
 }

@@ -52,7 +52,7 @@ Fallible<void> check_same_term(const Term& of_signer, const std::string& signer,
   }
   if (of_node.number < of_signer.number) {
     return fail(belongs + ", and " + node + " is still in " + node_term +
-                "; first give that node the root's order with `quorumor succeed FILE`");
+                "; first give that node the root's order with `quorumor apply FILE`");
   }
   return fail(belongs + ", but " + node + " has entered that term under another authority; use that one, " +
               to_hex(of_node.authority));

@@ -307,7 +307,7 @@ Fallible<SuccessionPtr> sign_term_plan(const TermPlan& plan, const SigningKey& k
 Fallible<SuccessionPtr> open_succession(Bytes bytes, const std::string& file) {
   SuccessionPtr out = Succession::decode(bytes);
   if (!out && decode_root_order(bytes)) {
-    return fail(file + " names a root; publish it with `quorumor root publish FILE`");
+    return fail(file + " names a root; publish it with `quorumor apply FILE`");
   }
   if (!out) return fail(file + " is damaged, or is not an order from `quorumor root propose`");
   if (!out->head().is_sound() || !out->check_members() || !has_plain_first_view(*out)) {

@@ -103,7 +103,7 @@ void TermExchange::on_frame(Connection& connection, Bytes frame) {
       if (!is_in_turn) break;
       if (exchange.wanted->newest() != s_.authorities.term()) {
         terms_.on_left_out(*exchange.wanted,
-                           "a peer says that it is not on the list; `quorumor succeed FILE` tells for sure");
+                           "a peer says that it is not on the list; `quorumor apply FILE` tells for sure");
       }
       finish(exchange);
   }

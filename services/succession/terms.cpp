@@ -339,7 +339,7 @@ Terms::Status Terms::status() const {
     }
   }
   if (is_waiting_) {
-    out.trouble = "this node cannot run in its term, and asks for an order of the root; see `quorumor succeed --help`";
+    out.trouble = "this node cannot run in its term, and asks for an order of the root; see `quorumor apply --help`";
   } else if (out.trouble.empty() && present_ && s_.ring.newest() == nullptr) {
     out.trouble =
         "no keymaster has begun this term's first epoch; start one that is on the order's list (alone, it waits 30 s)";

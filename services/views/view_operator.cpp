@@ -161,7 +161,7 @@ Fallible<void> Views::take_order(Bytes encoded) {
   if (order->view->needs_protocol_3() && !has_all(cluster_features(s_), kProtocol3)) {
     return fail(
         std::string(order->view->voting == Voting::named ? "named voters need" : "this length of the lease needs") +
-        " protocol-3; pass the whole order to `quorumor start-views FILE --dir NODEDIR`");
+        " protocol-3; pass the whole order to `quorumor apply FILE --dir NODEDIR`");
   }
   has_news_ = true;
   const std::uint32_t era = order->view->number.era;

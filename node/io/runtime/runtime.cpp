@@ -381,7 +381,7 @@ Fallible<void> Runtime::take_renewals() {
   if (list && list->cluster != authorities.term_id() && authorities.term().number > 1) return success();  // void now
   if (!list || list->cluster != authorities.term_id()) {
     return fail((directory_.path() / kGivenRenewalsFile).string() +
-                " is damaged or of another cluster; run `quorumor renew FILE --dir " + shell_word(directory_.path()) +
+                " is damaged or of another cluster; run `quorumor apply FILE --dir " + shell_word(directory_.path()) +
                 "` again, or remove it");
   }
   std::vector<ByteVector> endorsements;

@@ -63,7 +63,7 @@ std::string keymaster_without_draws(const std::string& name) {
          name +
          " --request TOKEN --out FILE` with the request that `quorumor node show --json --dir NODEDIR` prints on that "
          "node, then "
-         "`quorumor node renew FILE --dir NODEDIR` there";
+         "`quorumor apply FILE --dir NODEDIR` there";
 }
 
 std::optional<std::string> rotation_problem(const Credential& credential) {

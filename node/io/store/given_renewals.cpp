@@ -16,7 +16,7 @@ Fallible<ByteVector> read_given_renewals(const std::filesystem::path& directory)
 
 Fallible<void> add_given_renewals(const std::filesystem::path& directory, const RenewalList& list, WallTime now) {
   BOOST_OUTCOME_TRY(const auto guard, FileLock::acquire(directory / "renewals.lock",
-                                                        "another `quorumor renew` runs on this node; try again"));
+                                                        "another `quorumor apply` runs on this node; try again"));
   BOOST_OUTCOME_TRY(const ByteVector file, read_given_renewals(directory));
   RenewalList before = decode_renewals(file).value_or(RenewalList{});
   if (before.cluster != list.cluster) before = {};

@@ -123,7 +123,7 @@ Fallible<void> StateDirectory::install_bundle(const Bundle& bundle) const {
   } else if (const auto term = old ? old.value().authorities().term() : Term{}; old && !is_of_term(bundle, term)) {
     // A bundle states its term on its own authority's word, so it must not replace the root.
     const std::string advice = bundle.authorities().term().number > term.number
-                                   ? "give this node the root's order with `quorumor succeed FILE --dir " +
+                                   ? "give this node the root's order with `quorumor apply FILE --dir " +
                                          shell_word(path_) + "`, or use a new directory"
                                    : "ask the authority of that term for a bundle";
     return fail(path_.string() + " is in term " + std::to_string(term.number) +

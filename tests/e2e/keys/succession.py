@@ -505,8 +505,8 @@ class Commands(cli_offline.Offline):
         self.ok(*PROPOSE, "--planned", "--dry-run")
         self.assertFalse((self.at / "next").exists() or (self.at / "order").exists())
         digest = self.json(*PROPOSE, "--planned")["digest"]
-        self.fails(1, "root publish", "succeed", "root", "--dir", "n1")
-        self.fails(1, "quorumor succeed", "root", "publish", "order", "--dir", "n1")
+        self.fails(1, "quorumor apply", "succeed", "root", "--dir", "n1")
+        self.fails(1, "quorumor apply", "root", "publish", "order", "--dir", "n1")
         self.fails(1, "0 of the 1", "succeed", "order", "--dir", "n1")
         self.fails(1, "not a root key", "root", "sign", "order", "--key", "auth/key")
 
