@@ -75,7 +75,7 @@ class Help:
         self.footer = ""
         for block in blocks:
             heading, _, body = block.partition(":\n")
-            if not re.fullmatch("[A-Z][a-z ]+", heading) or not body or body.startswith("  " + program.name):
+            if not re.fullmatch("[A-Z][a-z ,]+", heading) or not body or body.startswith("  " + program.name):
                 self.footer += block + "\n"
             else:
                 self.lists[heading] = entries(body)
