@@ -176,6 +176,7 @@ class Fleet:
             self.k1.run(export.replace("--dir KEYMASTERDIR", NODE))
             self.k1.give("cluster.export", self.offline)
             self.offline.run(f"{revoke.replace('n5', name)} {more}")
+            self.offline.run("rm cluster.export")
             self.offline.give(f"{name}.revoked", self.k1)
             self.k1.run(publish.replace("n5", name).replace("--dir NODEDIR", NODE))
         self.k1.run(rotate.replace("--dir KEYMASTERDIR", NODE))
