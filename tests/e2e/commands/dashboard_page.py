@@ -239,7 +239,8 @@ class Page(unittest.TestCase):
         members = {member["name"]: member for member in self.simulate("expiring")["members"]}
         self.assertNotIn("expire", self.browser.text("#summary"))
         for name, days in (("n2", 12.5), ("n3", -1), ("n4", 31)):
-            members[name]["not_after"] = time.strftime("%Y-%m-%dT%H:%M:%S.000Z", time.gmtime(time.time() + days * 86400))
+            end = time.gmtime(time.time() + days * 86400)
+            members[name]["not_after"] = time.strftime("%Y-%m-%dT%H:%M:%S.000Z", end)
         self.browser.wait_for("#summary", "Credentials expire soon: n3 (expired), n2 (12 days). Renew")
 
     def test_7_a_large_cluster_shows_its_problems_first(self):

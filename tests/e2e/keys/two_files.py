@@ -220,12 +220,14 @@ class Renewal(Case):
         self.run_words("forget retired --dir k1")
         for _ in ("a running node", "a stopped node"):
             limited = self.renewal("--skip-gone")
-            self.assertEqual((limited["skipped"], sorted(limited["renewed"])), (["retired"], ["k1", "rebooting", "running"]))
+            self.assertEqual(limited["skipped"], ["retired"])
+            self.assertEqual(sorted(limited["renewed"]), ["k1", "rebooting", "running"])
             self.assertEqual(sorted(self.renewal()["not_running"]), ["rebooting", "retired"])
             self.stop("k1")
         self.assertRegex(self.sign("renew --all --out renewals").stdout, "Not running, but renewed: .*retired")
         self.refused("--from", "authority renew --all --skip-gone --authority ca --out renewals", code=2)
-        self.refused("no list of members", "authority renew --all --skip-gone --authority ca --from k1/credential --out renewals")
+        self.refused("no list of members",
+                     "authority renew --all --skip-gone --authority ca --from k1/credential --out renewals")
 
 
 if __name__ == "__main__":
