@@ -103,8 +103,9 @@ class Export(Case):
 
     def test_a_succession_needs_only_the_two_files(self):
         self.invite("web-1")
-        self.run_words("root keygen --key alice")
-        self.run_words("authority root --threshold 1 alice.pub --authority ca --out root")
+        for key in ("alice", "bob"):
+            self.run_words(f"root keygen --key {key}")
+        self.run_words("authority root --threshold 2 alice.pub bob.pub --authority ca --out root")
         self.run_words("apply root --dir k1")
         propose = "root propose --planned --authority ca --new-authority ca2 --out order --json --from "
         self.stop("k1")
@@ -118,7 +119,9 @@ class Export(Case):
         exported = json.loads(self.run_words(propose + "export"))
         self.assertEqual(exported["features"], direct["features"])
         self.assertEqual(sorted(member["name"] for member in exported["members"]), ["k1", "web-1"])
-        self.run_words("root sign order --key alice")
+        for key in ("alice", "bob"):
+            self.run_words(f"root sign order --key {key} --out {key}.signed")
+        write("order", read("alice.signed") + read("bob.signed"))
         self.assertIn("order is a succession", self.run_words("apply order --dir k1"))
         self.p.start("k1", join=["web-1"], more=["--passphrase-file", "passphrase"])
         wait(lambda: (self.p.ask("web-1", "term") or {}).get("number") == 2, PATIENCE)
