@@ -120,10 +120,11 @@ class PlannedGuard {
       are_new = are_new && held_.contains(*id) && is_later(held_.at(*id));
     }
     if (names.empty()) return success();
-    return fail(printable("these running members are not on the order's list, and would be cut off: " + some_of(names) +
-                          (are_new ? "; they are newer than the order, so propose it again, or add --force"
-                                   : "; add --force if they are to leave; to keep them, see why `quorumor root "
-                                     "propose` lists them as left out, or give its --from a node that knows them")));
+    return fail(printable(
+        "these running members are not on the order's list, and would be cut off: " + some_of(names) +
+        (are_new ? "; they are newer than the order, so propose it again, or add --force"
+                 : "; add --force if they are to leave; to keep them, see why the output of "
+                   "`quorumor root propose` lists them as left out, or give its --from a node that knows them")));
   }
 
   // An order may have been signed before the proposal and published after it, so its time says nothing.
