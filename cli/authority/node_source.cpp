@@ -8,6 +8,7 @@
 #include "membership/table/floor_record.h"
 #include "node/io/store/state_directory.h"
 #include "pki/times.h"
+#include "services/succession/order/succession.h"
 #include "services/views/operations.h"
 
 #include <boost/json/serialize.hpp>
@@ -57,7 +58,10 @@ Fallible<void> add_agent_parts(const std::string& dir, NodeExport& out) {
 
 // A node has only the files that it needs.
 Fallible<NodeSource> read_directory_source(const std::string& dir) {
-  NodeSource out{{wall_from_seconds(unix_seconds(wall_now()))}, dir, true};
+  NodeSource out;
+  out.time = wall_from_seconds(unix_seconds(wall_now()));
+  out.place = dir;
+  out.is_directory = true;
   static_cast<void>(add_agent_parts(dir, out));  // the files are enough; read second, they are at least as new
   for (const char* const name : kExportedFiles) {
     BOOST_OUTCOME_TRY(auto bytes, read_file(std::filesystem::path(dir) / name, kNodeFileBytesMax, Privacy::open));
@@ -67,16 +71,32 @@ Fallible<NodeSource> read_directory_source(const std::string& dir) {
 }
 
 // The file `members` also holds tags and the node's live events, which are the applications' data.
-void strip_member_data(const ClusterId& cluster, NodeExport& node) {
+Fallible<void> strip_member_data(const ClusterId& cluster, NodeSource& node) {
   const auto part = node.parts.find("members");
-  if (part == node.parts.end()) return;
-  Snapshot held = decode_members(cluster, part->second).value().snapshot, kept;
+  if (part == node.parts.end()) return success();
+  auto log = decode_members(cluster, part->second);
+  if (!log) return fail(node.name_of("members") + " is damaged; use another node");
+  Snapshot held = std::move(log.value().snapshot), kept;
   kept.members = std::move(held.members);
   kept.floors = std::move(held.floors);
   for (SnapshotRecord& member : kept.members) {
     if (!is_floor_record(member)) member.body.clear();
   }
   part->second = encode_members(cluster, kept);
+  return success();
+}
+
+// A signed order is secret until it is carried out. A proposal only needs to know that one is waiting.
+Fallible<void> strip_waiting_signatures(const Term& term, NodeSource& node) {
+  const auto part = node.parts.find("succession");
+  if (part == node.parts.end()) return success();
+  const SuccessionPtr order = Succession::decode(part->second);
+  if (!order) return fail(node.name_of("succession") + " is damaged; use another node");
+  if (order->term().number <= term.number) return success();
+  SuccessionHead head = order->head();
+  head.orders.back().signatures.clear();
+  part->second = to_vector(Succession::assemble(std::move(head), order->body())->file());
+  return success();
 }
 
 // Only a sealed ring needs the file `identity`. A copy may have lost its modes.
@@ -96,7 +116,8 @@ Fallible<int> export_node(const ExportOptions& o) {
   BOOST_OUTCOME_TRY(NodeSource node, read_directory_source(o.dir));
   BOOST_OUTCOME_TRY(const Bundle bundle, node.bundle());
   BOOST_OUTCOME_TRYV(evidence_of(bundle.cluster(), node));  // damage must show here, and not at the authority
-  strip_member_data(bundle.cluster(), node);
+  BOOST_OUTCOME_TRYV(strip_member_data(bundle.cluster(), node));
+  BOOST_OUTCOME_TRYV(strip_waiting_signatures(bundle.authorities().term(), node));
   BOOST_OUTCOME_TRYV(add_epoch_part(node, passphrase));
   const CarriedOut place{o.out, true};
   BOOST_OUTCOME_TRY(const Finish finish, stage_carried(place, "EXPORT", encode_export(node)));
@@ -153,7 +174,8 @@ Fallible<NodeSource> read_source(const std::string& from) {
     return fail(from + " does not exist; give --from the file that `quorumor export --out FILE` writes on a node");
   }
   BOOST_OUTCOME_TRY(ByteVector content, read_carried(from, kExportBytesMax));
-  NodeSource out{{}, input_name(from)};
+  NodeSource out;
+  out.place = input_name(from);
   auto exported = decode_export(content);
   if (!exported) {
     out.parts["file"] = std::move(content);

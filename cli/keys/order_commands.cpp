@@ -321,7 +321,7 @@ std::size_t next_order_mark(std::string_view text, std::size_t from) {
 
 // `piece`: one binary order, or text.
 Fallible<std::vector<FoundOrder>> orders_in_piece(Bytes piece, const std::string& name) {
-  BOOST_OUTCOME_TRY(auto records, all_carried(piece, name));
+  BOOST_OUTCOME_TRY(auto records, all_carried(piece, name, StrayEnd::refused));
   std::vector<FoundOrder> out;
   for (ByteVector& record : records) {
     const auto* const kind = std::ranges::find_if(kOrderKinds, [&](const OrderKind& k) { return k.matches(record); });
@@ -334,7 +334,8 @@ Fallible<std::vector<FoundOrder>> orders_in_piece(Bytes piece, const std::string
   return out;
 }
 
-// Copies of a succession that were signed in parallel become one order, at the place of the first.
+// Copies of a succession that were signed in parallel become one order. It goes last, because it ends
+// the term of the others, and its guard must see them.
 Fallible<void> join_successions(std::vector<FoundOrder>& orders, const std::string& name) {
   const auto is_succession = [](const FoundOrder& order) { return order.kind->carry_out == apply_succession; };
   const auto first = std::ranges::find_if(orders, is_succession);
@@ -345,8 +346,9 @@ Fallible<void> join_successions(std::vector<FoundOrder>& orders, const std::stri
     BOOST_OUTCOME_TRY(const SuccessionPtr copy, open_succession(other->content, name));
     BOOST_OUTCOME_TRY(joined, join_copies(*joined, *copy, name));
   }
-  first->content = to_vector(joined->file());
-  orders.erase(std::remove_if(first + 1, orders.end(), is_succession), orders.end());
+  const OrderKind* const kind = first->kind;
+  std::erase_if(orders, is_succession);
+  orders.push_back({kind, to_vector(joined->file())});
   return success();
 }
 
@@ -412,7 +414,7 @@ void add_apply_command(CLI::App& app, Chosen& chosen) {
                1ms, 24h);
   c->footer(
       "Nothing is carried out if any order is damaged. Orders run in the sequence of the file, until one fails.\n"
-      "With --json, each order prints one line.\n"
+      "A succession runs last. With --json, each order prints one line.\n"
       "Example:\n  quorumor apply n5.revoked --dir /var/lib/quorumor");
   run_with(c, o, chosen, apply_orders);
 }

@@ -97,6 +97,12 @@ class PlannedGuard {
     for (const api::Member& member : members_) {
       if (member.state == "evicted") evicted.insert(member.id);
     }
+    for (const ByteVector& record : node_.evidence.closures) {
+      const auto closure = decode_closure(content_of(record));
+      for (const auto& [id, held] : held_) {
+        if (closure && held.admitted && closure.value().voids(*held.admitted)) evicted.insert(to_hex(id));
+      }
+    }
     std::vector<std::string> names;
     for (const auto& [id, listed] : listed_) {
       const LedgerEntry* const entry = known.find_id(id);

@@ -115,7 +115,7 @@ Fallible<SuccessionPtr> join_copies(const Succession& one, const Succession& oth
 Fallible<SuccessionPtr> read_succession(const std::string& place) {
   const std::string name = input_name(place);
   BOOST_OUTCOME_TRY(const auto content, read_carrier(place, kSuccessionBytesMax));
-  BOOST_OUTCOME_TRY(const auto copies, all_carried(content.view(), name));
+  BOOST_OUTCOME_TRY(const auto copies, all_carried(content.view(), name, StrayEnd::skipped));
   SuccessionPtr joined;
   for (const ByteVector& record : copies) {
     BOOST_OUTCOME_TRY(SuccessionPtr order, open_succession(record, name));

@@ -158,7 +158,7 @@ std::string to_text_block(std::string_view kind, Bytes record) {
   return out + "-----END" + title;
 }
 
-Fallible<std::vector<ByteVector>> all_carried(Bytes content, const std::string& name) {
+Fallible<std::vector<ByteVector>> all_carried(Bytes content, const std::string& name, StrayEnd stray) {
   // A binary record may hold text that looks like a block, such as a revocation's reason.
   const bool is_wide = is_utf16(as_text(content));
   const bool is_text = is_wide || as_text(content).find('\0') == std::string_view::npos;
@@ -168,11 +168,14 @@ Fallible<std::vector<ByteVector>> all_carried(Bytes content, const std::string& 
   std::set<Digest> seen;
   for (std::string_view rest = text;;) {
     const std::size_t begin = rest.find(kBlockBegin), end = rest.find(kBlockEnd);
-    if (end < begin) return fail(name + " is incomplete: the BEGIN line is missing; copy all lines again");
-    if (begin == std::string_view::npos) break;
+    const bool is_last = begin == std::string_view::npos;
+    if (end < begin && (stray == StrayEnd::refused || (is_last && found.empty()))) {
+      return fail(name + " is incomplete: the BEGIN line is missing; copy all lines again");
+    }
+    if (is_last) break;
     BOOST_OUTCOME_TRY(ByteVector record, block_at(rest.substr(begin + kBlockBegin.size()), name));
     if (seen.insert(hash("quorumor carried", {record})).second) found.push_back(std::move(record));
-    rest.remove_prefix(end + kBlockEnd.size());
+    rest.remove_prefix(rest.find(kBlockEnd, begin) + kBlockEnd.size());
   }
   if (found.empty() && is_wide) {
     return fail(
@@ -184,7 +187,7 @@ Fallible<std::vector<ByteVector>> all_carried(Bytes content, const std::string& 
 }
 
 Fallible<ByteVector> from_carried(Bytes content, std::size_t limit, const std::string& name) {
-  BOOST_OUTCOME_TRY(auto found, all_carried(content, name));
+  BOOST_OUTCOME_TRY(auto found, all_carried(content, name, StrayEnd::skipped));
   if (found.size() > 1) return fail(name + " holds several different records; give one at a time");
   if (found.front().size() > limit) return too_large(name, limit);
   return std::move(found.front());

@@ -31,8 +31,10 @@ std::string to_text_block(std::string_view kind, Bytes record);
 // The record in `content`: the content itself unless it is text with a block. Fails for a damaged or incomplete block,
 // for blocks that differ, and for a record of more than `limit` bytes. `name` is for messages.
 Fallible<ByteVector> from_carried(Bytes content, std::size_t limit, const std::string& name);
+// An END line without its BEGIN, beside a whole block. It may be a quotation, or the rest of a lost record.
+enum class StrayEnd : std::uint8_t { skipped, refused };
 // The same for any number of blocks, each of which is listed once.
-Fallible<std::vector<ByteVector>> all_carried(Bytes content, const std::string& name);
+Fallible<std::vector<ByteVector>> all_carried(Bytes content, const std::string& name, StrayEnd stray);
 // Reads a file or "-" that holds `limit` bytes of records at most, in either form.
 Fallible<WipedBytes> read_carrier(const std::string& place, std::size_t limit);
 // Reads one record in either form from a file or "-".

@@ -92,6 +92,7 @@ TEST_CASE("each refusal of a carried record names its cause") {
   const auto refusal = [](const std::string& text) { return message_of(from_carried(as_bytes(text), 100, "F")); };
   check_message(refusal(block.substr(0, 90)), {"END line is missing"});
   check_message(refusal(block.substr(40)), {"BEGIN line is missing"});
+  CHECK(from_carried(as_bytes(block.substr(40) + block + block.substr(40)), 1 << 20, "mail"));
   check_message(refusal(block + to_text_block("BUNDLE", carried_sample(9))), {"several different"});
   check_message(refusal(to_text_block("BUNDLE", carried_sample(101))), {"too large"});
   check_message(refusal(std::string(101, '\0')), {"too large"});

@@ -64,6 +64,12 @@ class Case(unittest.TestCase):
     def invitation(self):
         return json.loads(self.sign("invitations --json").stdout)["invitations"][0]
 
+    def planned_order(self):
+        self.run_words("root keygen --key alice")
+        self.run_words("authority root --threshold 1 alice.pub --authority ca --dir k1")
+        self.run_words("root propose --planned --authority ca --from k1 --new-authority ca2 --out order")
+        self.run_words("root sign order --key alice")
+
     def days_left(self, name):
         return self.p.ask(name, "status")["credential"]["days_left"]
 
@@ -126,6 +132,14 @@ class Export(Case):
         self.p.start("k1", join=["web-1"], more=["--passphrase-file", "passphrase"])
         wait(lambda: (self.p.ask("web-1", "term") or {}).get("number") == 2, PATIENCE)
 
+    def test_it_lacks_the_signatures_of_a_waiting_order(self):
+        self.planned_order()
+        self.stop("k1")
+        self.run_words("apply order --dir k1")
+        self.run_words("export --dir k1 --out export")
+        self.assertNotIn(read("k1/succession"), base64.b64decode(b"".join(read("export").splitlines()[1:-1])))
+        self.refused("holds the order for term 2", "root propose --planned --from export --new-authority ca3 --out 3")
+
     def test_mistakes(self):
         self.run_words("export --dir k1 --out export")
         self.run_words("export --dir k1 --out export")
@@ -141,6 +155,9 @@ class Export(Case):
         self.refused("quorumor export", learn + "missing")
         self.p.authority("other")
         self.refused("another cluster", "authority learn --authority other --from export")
+        self.stop("k1")
+        write("k1/members", read("k1/credential"))
+        self.refused("k1/members is damaged", "export --dir k1 --out export")
 
 
 class Apply(Case):
@@ -189,6 +206,17 @@ class Apply(Case):
         lines = self.run_words("apply both --force --json --dir k1").splitlines()
         self.assertEqual([json.loads(line)["accepted"] for line in lines], [True, True])
         wait(lambda: (self.state("web-1"), self.state("web-2")) == ("evicted", "evicted"), PATIENCE)
+
+    def test_a_succession_comes_last_and_readmits_no_voided_member(self):
+        self.invite("web-1")
+        self.planned_order()
+        self.sign(f"close {self.invitation()['id']} --except web-1 --text --out close")
+        write("both", read("order") + read("close"))
+        self.refused("stopped at order 1 of 2: this order also evicts web-1", "apply both --dir k1")
+        self.run_words("apply close --force --dir k1")
+        wait(lambda: self.state("web-1") == "evicted", PATIENCE)
+        self.stop("k1")
+        self.refused("would readmit them: web-1", "apply order --dir k1")
 
     def test_the_former_commands_come_last_in_the_help(self):
         last = self.run_words("--help").split("Former commands")[1].split("Example")[0]
