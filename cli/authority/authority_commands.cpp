@@ -119,9 +119,9 @@ Fallible<int> restore(const AuthorityOptions& o) {
       "Restored the authority '" + authority.label() + "' with " + std::to_string(ledger.entries().size()) +
           " members into " + o.out + ".\n" +
           "What was decided after this backup is not in it: an admission again would give a node a second id, and a "
-          "renewal could let a revoked one in.\nBefore either, fetch the files `members` and `verdicts` from a node's "
-          "directory, and run for both\n  quorumor authority learn --authority " +
-          shell_word(o.out) + " --from FILE\n",
+          "renewal could let a revoked one in.\nBefore either, run `quorumor export` on a keymaster, "
+          "and then here\n  quorumor authority learn --authority " +
+          shell_word(o.out) + " --from EXPORT\n",
       out);
 }
 

@@ -72,7 +72,7 @@ class MemberChooser {
     }
     if (learned.unasked.empty()) return;
     out_.warnings.push_back(node_.place + " may not know every member that " + some_of(learned.unasked) +
-                            " admitted; to be sure, give --from the directory of a running node");
+                            " admitted; to be sure, give --from an export of a running node");
   }
 
   // One credential for each id and key. After a leak it is the oldest, which is the least likely to be the thief's.
