@@ -26,7 +26,8 @@ void draw_blips(Draws& draw, Scenario& s) {
   for (int blip = 0; blip < 3; ++blip) {
     const auto what = draw.chance(70) ? Action::What::cut : Action::What::pause;
     const Duration lasts = blip == 1 ? 14 * period : draw.between(period, 3 * period);
-    add_outage(s, what, member, begin + (blip == 2 ? 30 : 8 * blip) * period, lasts).rejects = draw.chance(60);
+    const bool rejects = draw.chance(60) && what == Action::What::cut;
+    add_outage(s, what, member, begin + (blip == 2 ? 30 : 8 * blip) * period, lasts).rejects = rejects;
   }
   add_outage(s, Action::What::crash, 1, begin + 36 * period, period / 10);
   add_outage(s, Action::What::crash, 0, begin + 140 * period, 15 * period);
