@@ -179,7 +179,7 @@ class Fleet:
             self.offline.run("rm cluster.export")
             self.offline.give(f"{name}.revoked", self.k1)
             self.k1.run(publish.replace("n5", name).replace("--dir NODEDIR", NODE))
-        self.k1.run(rotate.replace("--dir KEYMASTERDIR", NODE))
+        wait(lambda: self.k1.succeeds(rotate.replace("--dir KEYMASTERDIR", NODE)), 3 * PATIENCE)  # once a minute
         self.start_thief("runner-3")
         wait(lambda: self.runner.succeeds("grep closed runner-3.log"), PATIENCE)
         wait(lambda: "runner" not in self.rendered() and self.served() == {"web-1"}, PATIENCE)
