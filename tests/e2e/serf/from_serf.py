@@ -244,7 +244,7 @@ def check_a_member_that_crashed(place, used):
     assert "every alive member (3)" in rotated, rotated
     used.run("authority", "force-leave", "n4", "--generation", generation, "--authority", place.path("authority"), "--out",
              place.path("n4.left"))
-    said = used.run("force-leave", place.path("n4.left"), *n1)
+    said = used.run("apply", place.path("n4.left"), *n1)
     assert "n4" in said, said
     wait(lambda: place.states("n2")["n4"]["state"] == "left", 20)
     used.run("forget", "n4", *n1)
