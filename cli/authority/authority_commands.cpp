@@ -120,8 +120,7 @@ Fallible<int> restore(const AuthorityOptions& o) {
           " members into " + o.out + ".\n" +
           "What was decided after this backup is not in it: an admission again would give a node a second id, and a "
           "renewal could let a revoked one in.\nBefore either, run `quorumor export --dir NODEDIR --out EXPORT` on a "
-          "keymaster, "
-          "and then here\n  quorumor authority learn --authority " +
+          "keymaster, and then here\n  quorumor authority learn --authority " +
           shell_word(o.out) + " --from EXPORT\n",
       out);
 }
