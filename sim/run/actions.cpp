@@ -46,6 +46,7 @@ void Run::perform(const Action& action) {
     case What::leave: on_leave(action); break;
     case What::pause: on_pause(action); break;
     case What::block: on_block(action); break;
+    case What::starve: on_starve(action); break;
     case What::join: on_join(action); break;
     case What::churn: on_churn(action); break;
     case What::cut:
@@ -116,12 +117,38 @@ void Run::on_pause(const Action& action) {
 
 void Run::on_block(const Action& action) {
   for (const Index i : pick(action.who, world_, cast_, Eligible::running, rng_)) {
-    if (!world_.is_running(i) || cast_[i].blocked) continue;
+    if (!world_.is_running(i) || world_.is_blocked(i)) continue;
     set_block(i, true);
     later(*action.lasts, [this, i, boot = world_.boot(i)] {
       if (cast_[i].blocked && world_.boot(i) == boot) set_block(i, false);
     });
   }
+}
+
+void Run::on_starve(const Action& action) {
+  const auto entry = starved_.emplace(&action, pick(action.who, world_, cast_, Eligible::any, rng_));
+  share_host();
+  if (!action.lasts) return;
+  later(*action.lasts, [this, entry] {
+    starved_.erase(entry);
+    share_host();
+  });
+}
+
+// To the checkers of deadlines, a starved member is a blocked one.
+void Run::share_host() {
+  Duration cpu = Duration::max();
+  for (const auto& [action, who] : starved_) cpu = std::min(cpu, *action->cpu);
+  world_.set_shared_host(cpu, [this](Index i) {
+    return std::ranges::any_of(starved_, [i](const auto& entry) {
+      return entry.first->who.kind == Picks::Kind::all || std::ranges::count(entry.second, i) != 0;
+    });
+  });
+  for (Index i = 0; i < cast_.size(); ++i) {
+    const bool is_held_up = world_.is_on_shared_host(i) || world_.is_blocked(i);
+    if (cast_[i].running && cast_[i].blocked != is_held_up) cast_.note_blocked(i, is_held_up, world_.now());
+  }
+  mark(starved_.empty() ? "starvation ends" : "starve");
 }
 
 void Run::on_join(const Action& action) {

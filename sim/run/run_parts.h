@@ -67,6 +67,8 @@ class Run : private Watcher {
   void on_leave(const Action& action);
   void on_pause(const Action& action);
   void on_block(const Action& action);
+  void on_starve(const Action& action);
+  void share_host();
   void on_join(const Action& action);
   void on_churn(const Action& action);
   void on_links(const Action& action);
@@ -151,6 +153,8 @@ class Run : private Watcher {
   std::set<Index> links_touched_;               // whose links an action has cut or degraded
   std::multimap<Index, const Action*> closed_;  // the actions `close` that are in force
   std::uint32_t era_ = 1;                       // of the authority's last order for views
+  // The actions `starve` that are in force, with their members.
+  std::multimap<const Action*, std::vector<Index>> starved_;
   std::size_t reach_pairs_ = 0;
   std::vector<double> reached_, first_reached_;  // seconds
   double cpu_begin_ = 0;

@@ -135,6 +135,7 @@ void Run::heal() {
   if (!scenario_.check.liveness || is_stopped()) return;
   on_mend();
   mend_disks();
+  if (!std::exchange(starved_, {}).empty()) share_host();
   LinkProfile clean = scenario_.network;
   clean.loss_ppm = clean.duplication_ppm = clean.reorder_ppm = 0;
   clean.datagram_max.reset();

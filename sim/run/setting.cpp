@@ -108,6 +108,7 @@ void Run::start_member(Index i, bool bootstrap) {
   }
   cast_.note_term(i, world_.term_of(i));
   cast_.note_started(i, world_.now());  // first: what it does as it starts is of this boot
+  if (world_.is_on_shared_host(i)) cast_.note_blocked(i, true, world_.now());
   world_.start(i, bootstrap);
   ablate(i);
   note("start", i);
@@ -141,7 +142,7 @@ void Run::set_pause(Index i, bool paused) {
 
 void Run::set_block(Index i, bool blocked) {
   world_.set_block(i, blocked);
-  cast_.note_blocked(i, blocked, world_.now());
+  cast_.note_blocked(i, blocked || world_.is_on_shared_host(i), world_.now());
   note(blocked ? "block" : "unblock", i);
 }
 

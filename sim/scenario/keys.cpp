@@ -19,12 +19,50 @@ constexpr std::array<std::string_view, 4> kEndings = {"container", "process", "m
 constexpr std::array<std::string_view, 3> kPresets = {"lan", "wan", "local"};
 constexpr std::array<std::string_view, 2> kSuites = {"chacha20-poly1305", "aes-256-gcm"};
 constexpr std::array<std::string_view, 3> kShapes = {"uniform", "exponential", "lognormal"};
-constexpr std::array<std::string_view, 43> kActions = {
-    "crash",     "restart", "leave",    "pause",   "block",     "join",    "churn",  "cut",         "flip-flop",
-    "degrade",   "mend",    "skew",     "event",   "rotate",    "retire",  "revoke", "renew",       "fall",
-    "disk",      "roam",    "renumber", "close",   "reach",     "message", "state",  "order-views", "roll",
-    "replace",   "grow",    "shrink",   "stop",    "start",     "lose",    "invite", "reinstall",   "close-invitations",
-    "renew-all", "enable",  "backup",   "restore", "name-root", "succeed", "leak"};
+constexpr std::array<std::string_view, 44> kActions = {"crash",
+                                                       "restart",
+                                                       "leave",
+                                                       "pause",
+                                                       "block",
+                                                       "join",
+                                                       "churn",
+                                                       "cut",
+                                                       "flip-flop",
+                                                       "degrade",
+                                                       "mend",
+                                                       "skew",
+                                                       "event",
+                                                       "rotate",
+                                                       "retire",
+                                                       "revoke",
+                                                       "renew",
+                                                       "fall",
+                                                       "disk",
+                                                       "roam",
+                                                       "renumber",
+                                                       "close",
+                                                       "reach",
+                                                       "message",
+                                                       "state",
+                                                       "order-views",
+                                                       "starve",
+                                                       "roll",
+                                                       "replace",
+                                                       "grow",
+                                                       "shrink",
+                                                       "stop",
+                                                       "start",
+                                                       "lose",
+                                                       "invite",
+                                                       "reinstall",
+                                                       "close-invitations",
+                                                       "renew-all",
+                                                       "enable",
+                                                       "backup",
+                                                       "restore",
+                                                       "name-root",
+                                                       "succeed",
+                                                       "leak"};
 constexpr std::array<std::string_view, 3> kFeatures = {"protocol-3", "views", "post-quantum"};
 constexpr std::array<std::string_view, 6> kNats = {"one-to-one", "address-filtered", "port-filtered",
                                                    "symmetric",  "firewall",         "mixed"};
@@ -344,7 +382,8 @@ constexpr ScenarioKey kActionKeys[] = {
      "on), \"join\", \"churn\", \"cut\", \"flip-flop\", \"degrade\", \"mend\", \"skew\", \"event\", \"rotate\", "
      "\"retire\", \"revoke\", \"renew\" (newer credentials), \"fall\" (it crashes in the middle of a call), \"disk\" "
      "(a disk fails), \"roam\" (a new address), \"renumber\" (a new address of the member's router), \"close\" (ports "
-     "close), \"reach\" (measures reached_s), \"message\" (a direct message), \"state\" (a change of member state) or "
+     "close), \"reach\" (measures reached_s), \"message\" (a direct message), \"state\" (a change of member state), "
+     "\"starve\" (members share a host with limited `cpu`) or "
      "\"order-views\" (the authority begins an era of views with the running members). Operations follow one another, "
      "and wait as the manual says: \"roll\" (a rolling restart), \"replace\", \"grow\", \"shrink\", \"stop\", "
      "\"start\", \"lose\" (a machine is destroyed), \"invite\", \"reinstall\" (a machine loses its disk and returns "
@@ -367,14 +406,18 @@ constexpr ScenarioKey kActionKeys[] = {
      "(default: one random member).",
      [](Scenario& s, unsigned i, V v) { return read_picks(v, action(s, i).peers); }},
     {"action", "for", "a duration",
-     "How long a pause, block, cut, flip-flop, degradation, skew (default: for ever), disk fault or closed port lasts, "
-     "or a churned "
+     "How long a pause, block, starvation, cut, flip-flop, degradation, skew (default: for ever), disk fault or closed "
+     "port lasts, or a churned "
      "or fallen member stays away. For a renewal with `peers`: when the owners' operators install it (default: never). "
      "For an event: its TTL (default: 60 s; at most 1 h). For a message: its timeout (default: 10 s; at most 1 h). "
      "For `roll` and `reinstall`: the downtime. For `stop` and `start`: the time between two machines. For `grow`: "
      "when the rollout is cancelled (default: never). For `lose`: the time until the operator goes on. For `restore`: "
      "how long the machine is cut off after its start. For `leak`: the time between the harm and the order.",
      [](Scenario& s, unsigned i, V v) { return optional_duration(v, 1us, kLong, action(s, i).lasts); }},
+    {"action", "cpu", "a duration",
+     "With `starve`: the CPU time that `who` share in each second, so \"2s\" is two cores. \"all\" includes later "
+     "members. There is one host: overlapping actions share the least of their times.",
+     [](Scenario& s, unsigned i, V v) { return optional_duration(v, 10us, 1000s, action(s, i).cpu); }},
     {"action", "rejects", "true or false", "With `cut`: a router rejects the packets, with ICMP errors.",
      [](Scenario& s, unsigned i, V v) { return read_flag(v, action(s, i).rejects); }},
     {"action", "one_way", "true or false", "Affect only traffic from `who` to `peers`.",

@@ -176,6 +176,7 @@ struct Action {
     message,      // each of `who` sends a direct message to each of `peers` (default: one random member)
     state,        // each of `who` sets or deletes one of `count` keys of its state
     order_views,  // the authority begins the next era of views with the running members, and tells `who`
+    starve,       // `who` share a host with `cpu`, for `lasts` or to the end
     // Operations (sim/run/operator.h). `count` machines at a time, where it applies.
     roll,               // `who` leave, and start again `lasts` later
     replace,            // new machines take over from `who`, which are discarded
@@ -202,6 +203,7 @@ struct Action {
   std::optional<Duration> until;
   Picks who, peers;
   std::optional<Duration> lasts;
+  std::optional<Duration> cpu;                                                // starve: in each second
   std::optional<Duration> offset;                                             // skew; zero: the right time again
   Duration open = std::chrono::seconds(20), shut = std::chrono::seconds(20);  // flip_flop
   bool one_way = false, wipe = false, behind = false, deletes = false;

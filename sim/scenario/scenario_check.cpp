@@ -114,6 +114,8 @@ void check_action(const Scenario& s, const Action& a, Problems& out) {
         ": `peers` and `one_way` belong to cut, flip-flop and degrade; `peers` also to join, renew, reach and message");
   }
   if (a.rejects && a.what != What::cut) out.push_back(where + ": `rejects` belongs to cut");
+  if ((a.what == What::starve) != a.cpu.has_value())
+    out.push_back(where + (a.cpu ? ": `cpu` belongs to starve" : ": `cpu` is missing"));
   const bool halts = a.what == What::pause || a.what == What::block;
   if ((halts || a.what == What::churn) && !a.lasts) out.push_back(where + ": `for` is missing");
   if (a.what == What::churn && !a.every) out.push_back(where + ": `every` is missing");

@@ -264,7 +264,7 @@ void World::happen(Slot slot) {
   if (!node.core || node.boot != h.boot) return free_.push_back(slot);
   if (is_routed_ && h.to != Endpoint{} && !enters_network(h)) return free_.push_back(slot);
   h.to = {};
-  if (node.paused || node.blocked) {
+  if (node.paused || node.blocked || must_await_turn(h.node)) {
     if (!h.is_stream && ++node.held_datagrams > kSocketBuffer) {
       ++socket_overflows_;
       return free_.push_back(slot);
@@ -335,15 +335,19 @@ void World::step_timers() {
   }
   std::sort(due_.begin(), due_.end());
   for (const Index index : due_) {
-    Node& node = *nodes_[index];
-    if (node.core && !node.paused) carry_out(index, node.core->on_timer(now_));
-    if (node.core && !node.paused && !node.fallen && node.core->needs_entropy()) {
-      ByteArray<32> entropy;
-      rng_.fill(entropy);
-      carry_out(index, node.core->renew_session_key(now_, entropy));
-    }
-    settle_falls();
+    if (!must_await_turn(index)) fire_timer(index);
   }
+}
+
+void World::fire_timer(Index index) {
+  Node& node = *nodes_[index];
+  if (node.core && !node.paused) carry_out(index, node.core->on_timer(now_));
+  if (node.core && !node.paused && !node.fallen && node.core->needs_entropy()) {
+    ByteArray<32> entropy;
+    rng_.fill(entropy);
+    carry_out(index, node.core->renew_session_key(now_, entropy));
+  }
+  settle_falls();
 }
 
 bool World::run_until(const std::function<bool()>& done, Duration limit) {

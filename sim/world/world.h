@@ -164,6 +164,14 @@ class World {
   std::uint64_t add_meddler(Index node, Meddler meddler);
   void remove_meddler(Index node, std::uint64_t meddler);  // not from within it
 
+  // --- CPU time (shared_host.cpp) ---
+  static constexpr Duration kIdleCost = 650us;  // of one member in a probe period, at most
+  // The machines for which `has` is true share this much CPU time; 2 s are two cores. Without `has`, none does.
+  void set_shared_host(Duration cpu_per_second, std::function<bool(Index)> has);
+  bool is_on_shared_host(Index node) const { return host_.has && host_.has(node); }
+  Duration host_cpu_per_second() const noexcept { return host_.cpu_per_second; }
+  Duration host_cpu_used() const noexcept { return host_.used; }
+
   // --- routers, roaming and closed ports (routing.cpp) ---
   // A machine gets behind a router by NodeSpec::router or by `roam`. Its `endpoint` is then its own, private address.
   using RouterId = std::size_t;
@@ -282,6 +290,19 @@ class World {
     SigningKey authority;
     std::shared_ptr<const Succession> order;
   };
+  struct SharedHost {
+    Duration cpu_per_second{}, used{};
+    std::function<bool(Index)> has;
+    std::multimap<Duration, Index> waiting;  // by Node::served
+    Duration served{};                       // of the last turn's process, before that turn
+    Index running = kNobody;
+    std::uint64_t turns = 0;
+    bool is_busy = false;
+  };
+  bool must_await_turn(Index node);  // if so, queues the process
+  void plan_turn(Duration after);
+  void take_turn();
+  void fire_timer(Index node);
   Index make(NodeSpec spec, const Node* twin_of);
   Endpoint next_address(std::optional<std::uint32_t> zone);
   void number_router(RouterId router);
@@ -340,6 +361,7 @@ class World {
   std::priority_queue<Deadline> deadlines_;
   std::vector<Index> due_, touched_;  // scratch
   NetworkModel network_;
+  SharedHost host_;
   std::unique_ptr<Streams> streams_;
   std::map<std::optional<std::uint32_t>, std::size_t> machines_of_zone_;
   std::map<PathId, std::function<PathEffect(Index, Index, Bytes)>> paths_;

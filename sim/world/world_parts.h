@@ -45,6 +45,8 @@ struct World::Node {
   std::unique_ptr<NodeCore> core;
   std::uint64_t boot = 0;  // what is still due for an earlier boot is dropped
   bool paused = false, blocked = false;
+  bool awaits_turn = false;           // on the shared host
+  Duration served{};                  // its CPU time there, for fair turns
   Ending ending = Ending::container;  // of its last process, while it does not run
   bool is_lost() const noexcept { return !core && ending == Ending::machine; }
   bool refuses() const noexcept { return !core && ending == Ending::process; }
