@@ -25,7 +25,10 @@ std::int64_t unused_bytes(const struct mallinfo2& heap) {
 
 }  // namespace
 
-HeapTrimmer::HeapTrimmer() noexcept { ::mallopt(M_ARENA_MAX, 1); }
+HeapTrimmer::HeapTrimmer() noexcept {
+  ::mallopt(M_ARENA_MAX, 1);
+  ::malloc_trim(0);  // the command line's parser is freed, and buffers that reuse its pages may never touch them
+}
 
 bool HeapTrimmer::is_due() {
   const struct mallinfo2 heap = ::mallinfo2();

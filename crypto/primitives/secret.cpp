@@ -4,6 +4,7 @@
 
 #include <sodium.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <mutex>
@@ -12,11 +13,12 @@
 namespace quorumor {
 namespace {
 
-constexpr std::size_t kSlabBytes = 64 * 1024;
+// The slabs of a class double from one page to 64 KiB. Each leaves room for libsodium's canary.
+constexpr std::size_t kFirstSlabBytes = 4 * 1024, kDoublingsMax = 4, kCanaryRoom = 256;
 constexpr std::size_t kSmallestSlot = 32;
 constexpr std::size_t kClasses = 4;  // 32, 64, 128, 256
 static_assert(kSmallestSlot << (kClasses - 1) == 256, "Secret<N> allows N up to 256");
-static_assert(kSlabBytes % (kSmallestSlot << (kClasses - 1)) == 0, "a slab divides into slots of any class");
+static_assert(kCanaryRoom % (kSmallestSlot << (kClasses - 1)) == 0, "a slab divides into slots of any class");
 
 // A free slot's first bytes link to the next one; all its other bytes are zero.
 struct FreeSlot {
@@ -28,6 +30,7 @@ static_assert(sizeof(FreeSlot) <= kSmallestSlot);
 struct Pool {
   std::mutex mutex;
   FreeSlot* free[kClasses] = {};
+  std::size_t slabs[kClasses] = {};
   SecretMemory memory;
 };
 constinit Pool pool;
@@ -45,15 +48,16 @@ std::size_t class_of(std::size_t size) noexcept {
 
 // Requires: pool.mutex is held.
 void add_slab(std::size_t index) noexcept {
-  auto* slab = static_cast<std::byte*>(sodium_malloc(kSlabBytes));
+  const std::size_t bytes = (kFirstSlabBytes << std::min(pool.slabs[index]++, kDoublingsMax)) - kCanaryRoom;
+  auto* slab = static_cast<std::byte*>(sodium_malloc(bytes));
   if (slab == nullptr) stop("no guarded memory for keys: raise the limits on memory or mappings (ulimit -v)");
   // sodium_malloc locks as well, and does not say when that fails (RLIMIT_MEMLOCK). Asking again costs nothing: locks
   // do not add up. The guards and the exclusion from core dumps remain in any case.
-  pool.memory.bytes += kSlabBytes;
-  if (sodium_mlock(slab, kSlabBytes) != 0) pool.memory.unlocked += kSlabBytes;
-  sodium_memzero(slab, kSlabBytes);  // libsodium fills with a pattern
+  pool.memory.bytes += bytes;
+  if (sodium_mlock(slab, bytes) != 0) pool.memory.unlocked += bytes;
+  sodium_memzero(slab, bytes);  // libsodium fills with a pattern
   const std::size_t slot = kSmallestSlot << index;
-  for (std::size_t offset = kSlabBytes; offset >= slot; offset -= slot) {
+  for (std::size_t offset = bytes; offset >= slot; offset -= slot) {
     pool.free[index] = ::new (slab + offset - slot) FreeSlot{pool.free[index]};
   }
 }

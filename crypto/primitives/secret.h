@@ -2,7 +2,7 @@
 //
 // A `Secret<N>` is a move-only handle to N bytes inside a process-wide slab that libsodium's allocator made (guard
 // pages at both ends, mlock, MADV_DONTDUMP). One mapping for each key would cost 14 us and 8 KB and run into the
-// kernel's limit of 65,530 mappings, so slots of 32, 64, 128 and 256 bytes share slabs of 64 KiB. Released slots are
+// kernel's limit of 65,530 mappings, so slots of 32, 64, 128 and 256 bytes share growing slabs. Released slots are
 // zeroed at once and reused; slabs are never returned to the system.
 //
 // Thread rules: allocation and release take a lock and may happen on any thread; the bytes themselves belong

@@ -42,6 +42,17 @@ using Certificate = std::unique_ptr<X509, Freed<X509_free>>;
 
 Key make_key() noexcept { return Key{EVP_PKEY_Q_keygen(nullptr, nullptr, "ED25519")}; }
 
+// X509_set_pubkey would load all of OpenSSL's encoders, which then stay in memory.
+bool set_public_key(X509* certificate, const EVP_PKEY* key) noexcept {
+  std::size_t size = 32;
+  auto* const raw = static_cast<unsigned char*>(OPENSSL_malloc(size));
+  const bool is_set = raw != nullptr && EVP_PKEY_get_raw_public_key(key, raw, &size) == 1 &&
+                      X509_PUBKEY_set0_param(X509_get_X509_PUBKEY(certificate), OBJ_nid2obj(NID_ED25519), V_ASN1_UNDEF,
+                                             nullptr, raw, static_cast<int>(size)) == 1;
+  if (!is_set) OPENSSL_free(raw);
+  return is_set;
+}
+
 // The subject is a constant and the serial is random, so that the certificate says nothing about who this is and two
 // starts of one node cannot be linked by it.
 Certificate make_certificate(EVP_PKEY* key) noexcept {
@@ -57,9 +68,15 @@ Certificate make_certificate(EVP_PKEY* key) noexcept {
                     X509_gmtime_adj(X509_getm_notBefore(made.get()), -kValiditySeconds) != nullptr &&
                     X509_gmtime_adj(X509_getm_notAfter(made.get()), kValiditySeconds) != nullptr &&
                     X509_NAME_add_entry_by_txt(name, "CN", MBSTRING_ASC, subject, -1, -1, 0) == 1 &&
-                    X509_set_issuer_name(made.get(), name) == 1 && X509_set_pubkey(made.get(), key) == 1 &&
+                    X509_set_issuer_name(made.get(), name) == 1 && set_public_key(made.get(), key) &&
                     X509_sign(made.get(), key, nullptr) > 0;  // Ed25519 has its own digest
-  return done ? std::move(made) : nullptr;
+  // Only a certificate that was parsed has a key object.
+  unsigned char* encoded = nullptr;
+  const int size = done ? i2d_X509(made.get(), &encoded) : 0;
+  const unsigned char* cursor = encoded;
+  made.reset(size > 0 ? d2i_X509(nullptr, &cursor, size) : nullptr);
+  OPENSSL_free(encoded);
+  return made;
 }
 
 int select_alpn(SSL*, const unsigned char** out, unsigned char* out_size, const unsigned char* offered,

@@ -60,7 +60,7 @@ void TlsStream::on_handshake(const Error& error) {
   event.is_hybrid = is_hybrid_session(stream_.native_handle());
   state_ = State::open;
   arm(times_.lifetime);
-  read_buffer_.resize(kReadSize);
+  read_buffer_.resize(kFirstReadSize);
   owner_->on_event(id_, event);
   write();  // what was sent before the stream was up
   read();
@@ -99,6 +99,7 @@ void TlsStream::on_read(const Error& error, std::size_t size) {
   }
   if (state_ != State::open) return;  // the core closed it over that
   if (error) return finish();
+  if (size == read_buffer_.size()) read_buffer_.resize(kReadSize);
   read();
 }
 

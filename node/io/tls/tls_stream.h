@@ -53,6 +53,7 @@ class StreamOwner {
 class TlsStream : public std::enable_shared_from_this<TlsStream> {
  public:
   static constexpr std::size_t kReadSize = 16 * 1024;
+  static constexpr std::size_t kFirstReadSize = 1024;  // enough for an idle link, which reads only a hello
   // Between two `drained` events the core sends a few messages. A queue above this limit is a defect, and the stream is
   // closed.
   static constexpr std::size_t kQueueMax = 4 << 20;
