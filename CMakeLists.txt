@@ -79,7 +79,8 @@ endforeach()
 quorumor_library(main COLD SOURCES cli/main.cpp ${generated}/commit.cpp
   LINKS quorumor_cli)
 add_dependencies(quorumor_main quorumor_commit)
-quorumor_program(quorumor COLD SOURCES ${generated}/empty.cpp LINKS quorumor_main)
+quorumor_program(quorumor COLD SOURCES ${generated}/empty.cpp LINKS quorumor_main
+  FIRST quorumor_wire quorumor_membership quorumor_core)
 set(cluster_libraries quorumor_wire quorumor_membership quorumor_core quorumor_world)  # what a simulated cluster runs
 quorumor_program(quorumor-sim COLD SOURCES ${generated}/empty.cpp LINKS quorumor_sim_main
   FIRST ${cluster_libraries} quorumor_sim)
