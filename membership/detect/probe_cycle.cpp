@@ -9,7 +9,9 @@
 namespace quorumor {
 namespace {
 
-constexpr int kOverloadSlowdown = 10;  // of proving pings
+// A late node sends its proving pings in bursts, because a wake-up costs more than a ping.
+constexpr int kProvingBurst = 8;
+constexpr int kLagsBetweenBursts = 4;
 
 }  // namespace
 
@@ -28,7 +30,7 @@ std::optional<Instant> ProbeCycle::next_deadline() const {
 void ProbeCycle::on_timer() {
   if (!started_) return;
   if (s_.now >= period_at_) begin_period();
-  if (!to_prove_.empty() && s_.now >= prove_at_) prove_one();
+  if (!to_prove_.empty() && s_.now >= prove_at_) prove_some();
 }
 
 void ProbeCycle::on_gap() {
@@ -160,12 +162,18 @@ void ProbeCycle::prove(const NodeId& id) {
   if (to_prove_.size() < s_.table.size()) to_prove_.push_back(id);
 }
 
-void ProbeCycle::prove_one() {
-  const bool is_overloaded = s_.services.get<Overload>().is_on();
-  prove_at_ = s_.now + Duration{1s} * (is_overloaded ? kOverloadSlowdown : 1) / s_.config.proving_pings;
+void ProbeCycle::prove_some() {
+  const Overload& overload = s_.services.get<Overload>();
+  const bool is_late = overload.is_on() || overload.is_crowded();
+  const int count = is_late ? kProvingBurst : 1;
+  prove_at_ = s_.now + Duration{1s} * count / s_.config.proving_pings + kLagsBetweenBursts * overload.lag();
+  for (int i = 0; i < count; ++i) prove_one(is_late);
+}
+
+void ProbeCycle::prove_one(bool is_shuffled) {
   while (!to_prove_.empty()) {
     // All newcomers have the same list. In its order, they would all ping, gossip to and sync with its first members.
-    if (is_overloaded) {
+    if (is_shuffled) {
       std::swap(to_prove_.front(), to_prove_[static_cast<std::size_t>(s_.secret_rng.below(to_prove_.size()))]);
     }
     Member* member = s_.table.find(to_prove_.front());

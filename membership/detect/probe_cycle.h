@@ -44,7 +44,8 @@ class ProbeCycle {
   void ping_a_lost_one();
   void ask_for_parts();
   bool needs_proof(const Member& member) const;
-  void prove_one();
+  void prove_some();
+  void prove_one(bool is_shuffled);
 
   Needs s_;
   Sender& sender_;

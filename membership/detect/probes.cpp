@@ -85,7 +85,7 @@ bool Probes::begin(Member& target, ProbeKind kind) {
   probe.at = target.core ? target.core->core.at : Coordinate{};
   probe.address = *address;
   probe.sequence = sequence;
-  probe.sent_at = s_.now;
+  probe.sent_at = probe.asked_at = s_.now;
   probe.second_at = s_.now + stretch(usual, target, kind);
   probe.fails_at = s_.now + (is_urgent(kind) ? fixed : 2 * fixed);
   // Relays come first; a handshake is dear, and has what is left of the time.
@@ -113,6 +113,7 @@ bool Probes::has_room(ProbeKind kind) const noexcept {
 // The second ping keeps the first one's sequence: any answer will do.
 void Probes::second_try(Flight& probe) {
   probe.second_sent = true;
+  probe.asked_at = s_.now;
   Member* target = s_.table.find(probe.target);
   if (target == nullptr) return;
   Sender::Options options;
@@ -214,9 +215,12 @@ bool Probes::on_ack(Member& from, Sequence sequence, bool direct, bool agrees) {
   for (std::size_t i = 0; i < probes_.size(); ++i) {
     Flight& probe = probes_[i];
     if (probe.target != from.id() || !probe.asked_with(sequence)) continue;
-    if (direct && !probe.second_sent) add_round_trip(from, s_.now - probe.sent_at);
+    // The lag would pass for the path's delay.
+    const Duration took = s_.now - probe.sent_at;
+    const bool is_sample = direct && (took < s_.config.probe_timeout_min || !s_.services.get<Overload>().is_on());
+    if (is_sample && !probe.second_sent) add_round_trip(from, took);
     // A zone that is farther than the timeout would otherwise never be measured.
-    if (direct && probe.second_sent) s_.services.get<Zones>().on_round_trip(from, s_.now - probe.sent_at);
+    if (is_sample && probe.second_sent) s_.services.get<Zones>().on_round_trip(from, took);
     if (probe.kind == ProbeKind::cycle) {
       s_.health.apply(-1);
       if (agrees) s_.effects.post(DigestConfirmed{from.id()});
@@ -280,17 +284,30 @@ void Probes::end(std::size_t at, bool answered) {
   probes_.pop_back();
 }
 
+Instant Probes::Flight::due() const noexcept {
+  if (is_urgent(kind)) return std::min(again_at, fails_at);
+  return !second_sent ? second_at : !stream_tried ? stream_at : fails_at;
+}
+
+// Postpones the remaining steps, by a period at a time because the patience may shrink. A crash probe rests on a
+// refusal, which no delay causes.
+bool Probes::outwaits_overload(Flight& probe) {
+  const Member* const target = s_.table.find(probe.target);
+  if (target == nullptr || probe.kind == ProbeKind::crash) return false;
+  const Duration patience = s_.services.get<Overload>().patience_with(*target);
+  if (patience == Duration::zero()) return false;
+  const Instant until = std::clamp(probe.asked_at + patience, s_.now, s_.now + s_.config.probe_interval);
+  // A last probe repeats its step, so lateness alone must not prolong it.
+  if (until == s_.now && probe.second_sent) return false;
+  const Duration wait = until - probe.due();
+  for (Instant* const at : {&probe.second_at, &probe.stream_at, &probe.again_at, &probe.fails_at}) *at += wait;
+  return until > s_.now;
+}
+
 bool Probes::is_over(Flight& probe) {
+  if (s_.now >= probe.due() && outwaits_overload(probe)) return false;
   if (is_urgent(probe.kind)) return is_urgent_probe_over(probe);
-  if (!probe.second_sent && s_.now >= probe.second_at) {
-    const Member* const target = s_.table.find(probe.target);
-    if (target != nullptr && s_.services.get<Overload>().excuses(*target)) {
-      const Duration wait = s_.now + s_.config.probe_interval - probe.second_at;
-      for (Instant* const at : {&probe.second_at, &probe.stream_at, &probe.fails_at}) *at += wait;
-      return false;
-    }
-    second_try(probe);
-  }
+  if (!probe.second_sent && s_.now >= probe.second_at) second_try(probe);
   if (!probe.stream_tried && s_.now >= probe.stream_at) {
     try_elsewhere(probe);
     try_stream(probe);
@@ -357,11 +374,20 @@ void Probes::on_timer() {
     return target != nullptr && has_relays(*target) &&
            std::ranges::all_of(probe.asked, [](const Asked& a) { return a.word == Word::none; });
   };
-  for (std::size_t i = 0; i < probes_.size(); ++i) {
-    if (!is_over(probes_[i])) continue;
-    fail(probes_[i]);
-    if (is_inconclusive(probes_[i])) probes_[i].kind = ProbeKind::first;
-    end(i--, false);
+  // A verify probe asks about one claim, so a refutation answers it.
+  std::erase_if(probes_, [this](const Flight& probe) {
+    const bool is_due = probe.kind == ProbeKind::verify && s_.now >= probe.due();
+    const Member* const target = is_due ? s_.table.find(probe.target) : nullptr;
+    return target != nullptr && target->core && target->core->core.at != probe.at;
+  });
+  // Last probes end last, because the other results can change which accusers count.
+  for (const bool is_last : {false, true}) {
+    for (std::size_t i = 0; i < probes_.size(); ++i) {
+      if ((probes_[i].kind == ProbeKind::last) != is_last || !is_over(probes_[i])) continue;
+      fail(probes_[i]);
+      if (is_inconclusive(probes_[i])) probes_[i].kind = ProbeKind::first;
+      end(i--, false);
+    }
   }
 }
 
@@ -374,13 +400,7 @@ void Probes::on_gap() { probes_.clear(); }
 
 std::optional<Instant> Probes::next_deadline() const {
   std::optional<Instant> next;
-  for (const Flight& probe : probes_) {
-    const Instant due = is_urgent(probe.kind) ? std::min(probe.again_at, probe.fails_at)
-                        : !probe.second_sent  ? probe.second_at
-                        : !probe.stream_tried ? probe.stream_at
-                                              : probe.fails_at;
-    if (!next || due < *next) next = due;
-  }
+  for (const Flight& probe : probes_) keep_earlier(next, probe.due());
   return next;
 }
 

@@ -28,7 +28,8 @@
 // answers over relays have enough time. Both come later for a process that has just begun: it verifies the whole list
 // and answers everybody's first ping, so on a busy machine it is silent for seconds, and accusations would only give
 // all members more to do. Its own signed generation says when it began, so nobody can say that of another.
-// Timeouts also grow with the round trip to the zone of the target, and of each relay (zones.h).
+// Timeouts also grow with the round trip to the zone of the target, and of each relay (zones.h), and with this node's
+// own lag (overload.h).
 #pragma once
 
 #include "membership/detect/address_conflicts.h"
@@ -123,6 +124,7 @@ class Probes {
     Sequence sequence;  // of its pings
     Sequence carried;   // of those that relays carry; Sequence{} before the first
     boost::container::static_vector<Sequence, Paths::static_capacity> elsewhere;  // of pings on its other paths
+    Instant asked_at;  // of its first ping, and then of its second
     Instant sent_at, second_at, stream_at, fails_at;
     bool second_sent = false, stream_tried = false;
     bool dialled = false;
@@ -132,6 +134,7 @@ class Probes {
     unsigned pings = 1;
     boost::container::static_vector<Asked, 16> asked;
 
+    Instant due() const noexcept;  // its next step
     bool asked_with(Sequence s) const noexcept {
       return s == sequence || (s == carried && s != Sequence{}) ||
              std::count(elsewhere.begin(), elsewhere.end(), s) != 0;
@@ -144,6 +147,7 @@ class Probes {
   bool may_relay(const Member& relay, const Member& target) const noexcept;
   void ask(Member& relay, Member& target, Flight& probe);
   void try_stream(Flight& probe);
+  bool outwaits_overload(Flight& probe);
   bool is_over(Flight& probe);
   bool is_urgent_probe_over(Flight& probe);
   bool says_enough(const Member& target, const Flight& probe) const noexcept;

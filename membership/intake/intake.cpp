@@ -37,11 +37,10 @@ void update_link(const Intake::Needs& state, const Member& member, const Core& c
   }
 }
 
-// True if an overloaded node has a new process's record from a third member. Syncs spread those for less CPU time.
-bool is_left_to_syncs(const Intake::Needs& state, const Member& member, const NodeId* told_by) noexcept {
-  if (told_by == nullptr || *told_by == member.id()) return false;
+// True for the first records of a new process in a crowd, which are not gossiped (overload.h).
+bool is_left_to_syncs(const Intake::Needs& state, const Member& member) noexcept {
   const Overload& overload = state.services.get<Overload>();
-  return overload.is_on() && (!member.core || overload.is_young(member));
+  return overload.is_crowded() && (!member.core || overload.is_young(member));
 }
 
 Witness witness_of(const Accusation& a, Instant now) {
@@ -160,7 +159,7 @@ IntakeResult Intake::credential(const Rumor& rumor) {
   transitions_.names().on_credential(member);
   if (!restoring_) s_.effects.post(RecordHeld{RumorKind::credential, member.id()});
   if (restoring_ || is_revoked(member) || !is_passed_on(id)) return IntakeResult::accepted;
-  if (held != nullptr || !is_left_to_syncs(s_, member, told_by_)) s_.queue.push({RumorKind::credential, id, {}}, rumor);
+  if (held != nullptr || !is_left_to_syncs(s_, member)) s_.queue.push({RumorKind::credential, id, {}}, rumor);
   return IntakeResult::accepted;
 }
 
@@ -280,7 +279,7 @@ IntakeResult Intake::apply_core(Member& member, const Rumor& rumor, const Core& 
   if (is_as_before) return transitions_.hold_gone(member, MemberState::dead, s_.now), IntakeResult::accepted;
   const RumorKey key{RumorKind::core, core.id, {}};
   const bool only_starts = (!before || restarts) && !refutes && !core.leaving;
-  if (is_spread && is_passed_on(core.id) && !(only_starts && is_left_to_syncs(s_, member, told_by_))) {
+  if (is_spread && is_passed_on(core.id) && !(only_starts && is_left_to_syncs(s_, member))) {
     using Purpose = RumorQueue::Purpose;
     Purpose purpose = refutes ? Purpose::refutation : purpose_of(s_, member, Channel::claims);
     if (purpose == Purpose::news && lives_on) purpose = Purpose::again;
@@ -337,7 +336,9 @@ IntakeResult Intake::body(const Rumor& rumor) {
   s_.snapshot_dirty = true;
   if (restoring_) return IntakeResult::accepted;
   s_.counters.unknown_fields += member->body->fields().skipped;
-  if (is_passed_on(*id) && !is_left_to_syncs(s_, *member, told_by_)) s_.queue.push({RumorKind::body, *id, {}}, rumor);
+  const bool is_first = !member->met || member->state_since == s_.now;
+  if (is_passed_on(*id) && !(is_first && is_left_to_syncs(s_, *member)))
+    s_.queue.push({RumorKind::body, *id, {}}, rumor);
   if (!update) return IntakeResult::accepted;
   // The former address stays in use until BodyChanged is handled.
   const Endpoints claimed = endpoints_of(s_, *member);

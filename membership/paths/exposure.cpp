@@ -1,6 +1,7 @@
 #include "membership/paths/exposure.h"
 
 #include "membership/parts/detour.h"
+#include "membership/spread/overload.h"
 
 #include <algorithm>
 #include <utility>
@@ -290,7 +291,7 @@ void Exposure::on_timer() {
   judge_neighbors();
   judge_transport(is_final);
   judge_filter();
-  due_ = s_.now + s_.config.probe_timeout;
+  due_ = s_.now + s_.services.get<Overload>().patience(s_.config.probe_timeout);
   if (!is_final) {
     for (const Witness& witness : witnesses_) ask(witness);
     for (const Knock& each : knocks_) knock(each);

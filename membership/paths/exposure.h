@@ -39,7 +39,7 @@ class Exposure {
   };
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, ReadsTable, ReadsContacts,
-                                ReadsAblation, UsesSampler, UsesLinks>;
+                                ReadsAblation, UsesSampler, UsesLinks, ReadsServices>;
 
   Exposure(const Needs& needs, Sender& sender, Routes& routes) : s_(needs), sender_(sender), routes_(routes) {}
 

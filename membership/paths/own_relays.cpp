@@ -1,5 +1,7 @@
 #include "membership/paths/own_relays.h"
 
+#include "membership/spread/overload.h"
+
 #include <algorithm>
 
 namespace quorumor {
@@ -175,7 +177,7 @@ void OwnRelays::proceed(Entry& entry, const Member& relay) {
     entry.tries = 0;
   }
   if (entry.tries++ == kTries) return rest(entry, true);
-  entry.due = s_.now + s_.config.probe_timeout;
+  entry.due = s_.now + s_.services.get<Overload>().patience(s_.config.probe_timeout);
   if (entry.step == Step::testing) return test(entry, relay);
   const bool has_udp = !found_.lacks_udp && !reach_of(relay).lacks_udp;
   if (const auto path = has_udp ? endpoint_of(s_, relay) : by_stream(relay.id()))

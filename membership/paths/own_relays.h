@@ -32,7 +32,7 @@ class OwnRelays {
   static constexpr Duration kTemporaryMin = 3s;  // until another accusation replaces it
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, ReadsTable, ReadsContacts,
-                                UsesSampler, ReadsAblation, UsesCounters, UsesLinks>;
+                                UsesSampler, ReadsAblation, UsesCounters, UsesLinks, ReadsServices>;
 
   OwnRelays(const Needs& needs, Sender& sender, const Exposure::Findings& found)
       : s_(needs), sender_(sender), found_(found) {}

@@ -2,6 +2,7 @@
 
 #include "membership/parts/detour.h"
 #include "membership/parts/service.h"
+#include "membership/spread/overload.h"
 
 #include <algorithm>
 
@@ -128,7 +129,8 @@ bool PathFinder::proceed(const Member& member, Search& search) {
   try_addresses(member, search);
   try_relays(member, search);
   // The last responses get more time.
-  search.due = s_.now + s_.config.probe_timeout / (++search.round == kRounds ? 1 : 2);
+  search.due =
+      s_.now + s_.services.get<Overload>().patience(s_.config.probe_timeout / (++search.round == kRounds ? 1 : 2));
   return true;
 }
 

@@ -42,7 +42,7 @@ class PathFinder {
   static constexpr Rate kReviews{1, 10s, 1};
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, ReadsTable, ReadsContacts,
-                                UsesSampler, UsesLinks>;
+                                UsesSampler, UsesLinks, ReadsServices>;
 
   PathFinder(const Needs& needs, Sender& sender, Routes& routes) : s_(needs), sender_(sender), routes_(routes) {}
 

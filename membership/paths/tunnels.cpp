@@ -2,6 +2,7 @@
 
 #include "membership/parts/cluster_features.h"
 #include "membership/parts/service.h"
+#include "membership/spread/overload.h"
 
 #include <algorithm>
 
@@ -31,7 +32,9 @@ void Tunnels::stand_by(StreamId id, const Endpoint& to) {
     // Frames to a member without UDP may depend on this very connection.
     if (!m->is_live() || !s_.contacts[*m].proven || is_stream(*s_.contacts[*m].proven)) continue;
     if (endpoint_of(s_, *m) != to) continue;
-    add(id, m->id(), s_.public_rng.next_u64(), s_.now + kHeadStart).races_tcp = true;
+    // The tunnel needs the second half of the stream's time.
+    const Duration patience = std::min(s_.services.get<Overload>().patience_with(*m), s_.config.stream_deadline / 2);
+    add(id, m->id(), s_.public_rng.next_u64(), s_.now + std::max(kHeadStart, patience)).races_tcp = true;
     return;
   }
 }

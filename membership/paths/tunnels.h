@@ -23,7 +23,7 @@ class Tunnels final : private Tunneller {
   static constexpr StreamId kFirstInbound = kInboundStream | StreamId{1} << 62;  // no driver counts this far
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, ReadsTable, ReadsContacts,
-                                ReadsRing, ReadsVerdicts, UsesPublicRng, UsesCounters, UsesOutputs>;
+                                ReadsRing, ReadsVerdicts, UsesPublicRng, UsesCounters, UsesOutputs, ReadsServices>;
 
   Tunnels(const Needs& needs, Sender& sender, Connections& connections);
 

@@ -11,21 +11,25 @@
 namespace quorumor {
 namespace {
 
-// The peer of this node's zone with the next higher id, if a member has joined, returned or left after `since`.
+// The peer of this node's zone with the next higher id, if a member has joined, returned, left or been accused after
+// `since`. A member that keeps refuting is no news.
 //
 // Random partners miss one member in some hundred, which then waits seconds for a sync. Successors form a ring, so
 // without loss they miss nobody. The datagram counts as one of the rumors' transmissions, and costs no further bytes.
 Member* successor_to_tell(const Gossiper::Needs& state, Instant since) {
   const Zones& zones = state.services.get<Zones>();
   const std::uint64_t own = id_prefix(state.id());
-  bool has_news = false;
   Member* next = nullptr;
   std::uint64_t least = std::numeric_limits<std::uint64_t>::max();
-  for (Member* const m : state.table.all()) {
-    has_news =
-        has_news || (m->state_since > since && (m->state == MemberState::alive || m->state == MemberState::left));
-  }
-  if (!has_news) return nullptr;
+  const auto has_news = [&](const Member* m) {
+    const auto is_new = [since](const Witness& w) { return w.heard_at > since; };
+    const bool has_changed = m->state_since > since;
+    if (m->state == MemberState::left) return has_changed;
+    const bool is_news = m->state == MemberState::suspect ? std::ranges::any_of(m->evidence().witnesses(), is_new)
+                                                          : m->state == MemberState::alive && has_changed;
+    return is_news && !state.muting[*m].keeps_refuting(state.now);
+  };
+  if (std::ranges::none_of(state.table.all(), has_news)) return nullptr;
   for (Member* const m : state.table.all()) {
     const std::uint64_t distance = id_prefix(m->id()) - own;  // wraps around
     if (distance >= least || !is_peer(state, *m) || m->is_failed() || !zones.is_near(*m)) continue;
@@ -46,11 +50,13 @@ Duration Gossiper::interval() const noexcept {
   if (vain_at_ == s_.queue.pushes()) return slow;
   const bool is_flooded = s_.quotas.is_flooded(s_.now);
   const bool is_behind = is_backlog(s_.queue.hurried_bytes() / (is_flooded ? kFloodBacklog : 1));
-  if (is_behind && !s_.services.get<Overload>().is_on()) return s_.config.gossip_interval_min;
+  const Overload& overload = s_.services.get<Overload>();
+  if (is_behind && !overload.is_on() && !overload.is_crowded()) return s_.config.gossip_interval_min;
   if (s_.queue.has_event_below(kSoon)) return std::max(s_.config.gossip_interval / 4, s_.config.gossip_interval_min);
+  if (s_.queue.has(RumorQueue::Class::orders) && (!is_flooded || is_behind)) return s_.config.gossip_interval;
   if (is_flooded || is_behind) return slow;
   const bool is_hurried = s_.queue.hurried_bytes() > 0 || is_backlog(s_.queue.bytes());
-  return is_hurried ? s_.config.gossip_interval : slow;
+  return is_hurried ? std::min(overload.patience(s_.config.gossip_interval), slow) : slow;
 }
 
 std::optional<Instant> Gossiper::next_deadline() const {

@@ -13,6 +13,8 @@
 //   a backlog of kFloodBacklog ticks. Why: flooders that accuse everybody cause several refutations a second, each of
 //   which would hurry the tick again. Datagrams that wait carry more of them. A refutation has several seconds before
 //   any window ends.
+// * An overloaded node never hurries for a backlog, and waits its patience between ticks (overload.h), up to a probe
+//   interval. Orders and new events keep their pace.
 // * Never more than gossip_bandwidth over any second, backlog or not; a tick that this limit cuts short continues
 //   later.
 // * If a tick sent nothing (all queued rumors are about the only peer, or no endpoint is proven), the next comes after
@@ -37,7 +39,7 @@ class Gossiper {
   static constexpr std::size_t kFloodBacklog = 6;
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, UsesSampler, ReadsTable, ReadsContacts, UsesQueue,
-                                UsesCounters, ReadsLive, ReadsQuotas, ReadsServices>;
+                                UsesCounters, ReadsLive, ReadsQuotas, ReadsMuting, ReadsServices>;
 
   Gossiper(const Needs& needs, Sender& sender) : s_(needs), sender_(sender), budget_(needs.config.gossip_bandwidth) {}
   void on_timer();

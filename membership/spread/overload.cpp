@@ -1,5 +1,6 @@
 #include "membership/spread/overload.h"
 
+#include <algorithm>
 #include <chrono>
 
 namespace quorumor {
@@ -10,7 +11,7 @@ constexpr ServiceDeclaration Overload::kDeclaration{.name = "overload", .make = 
 bool Overload::is_young(const Member& member) const noexcept {
   if (!member.core) return false;
   const auto age = s_.wall_now() - began_at(member.core->core.at.generation);
-  return std::chrono::abs(age) < std::chrono::ceil<std::chrono::seconds>(kYouth * s_.config.probe_interval);
+  return std::chrono::abs(age) < std::chrono::ceil<std::chrono::seconds>(periods(kYouth));
 }
 
 void Overload::count_start() noexcept {
@@ -24,7 +25,33 @@ void Overload::on_member(const Member& member) {
 
 void Overload::on_late(Duration delay) noexcept {
   if (delay < s_.config.probe_timeout / kLateDivisor) return;
-  if (!s_.joined || (starts_ >= kStartsMin && !has_paused())) until_ = s_.now + s_.config.probe_interval;
+  stalled_at_ = s_.now;
+  if (s_.now - delay > longest_.at + periods(kMemory)) longest_ = {};
+  repeated_.at = std::min(repeated_.at + delay, s_.now);
+  const Duration again = std::min({delay, longest_.length, periods(kPatienceMax)});
+  if (again >= lag()) repeated_ = {again, s_.now};
+  if (delay >= longest_.length) longest_ = {delay, s_.now};
+}
+
+Duration Overload::lag() const noexcept {
+  if (repeated_.length == Duration::zero()) return {};
+  const auto halvings = std::min<std::int64_t>((s_.now - repeated_.at) / periods(kHalfLife), 62);
+  const Duration left = repeated_.length / (std::int64_t{1} << halvings);
+  return left >= s_.config.probe_timeout / kLateDivisor ? left : Duration::zero();
+}
+
+Duration Overload::patience(Duration usual) const noexcept {
+  return std::max(usual, std::min(kPatienceFactor * lag(), periods(kPatienceMax)));
+}
+
+Duration Overload::patience_with(const Member& member) const noexcept {
+  return is_crowded() && is_young(member) ? periods(kPatienceMax) : patience();
+}
+
+// A node that has not joined cannot count the new processes.
+bool Overload::is_crowded() const noexcept {
+  if (!stalled_at_ || s_.now >= *stalled_at_ + periods(kMemory)) return false;
+  return !s_.joined || (starts_ >= kStartsMin && !has_paused());
 }
 
 }  // namespace quorumor

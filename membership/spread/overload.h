@@ -1,18 +1,20 @@
-// Detects a mass start that has run out of CPU, so that other machines can postpone work that would prolong it.
+// Overload control: measures how late this node runs, so that it does less and blames nobody for its own delay. Without
+// it, late answers cause second pings, relays, TLS probes and accusations, and that load never ends.
 //
-// This node is overloaded for one probe period after a timer that ran late, if it has not joined yet or a mass start
-// is under way. A mass start is a series of at least kStartsMin new processes, without a pause of kPause periods.
-// While this node is overloaded:
+// The *lag* is the length of this node's repeated stalls. One stall in kMemory periods is a pause, and no lag. The lag
+// halves in every kHalfLife periods that the node runs. A node is *overloaded* while it has a lag.
 //
-// * Probes of new processes wait for their answer, without relays, TLS or an accusation (membership/detect/probes.h).
-//   This lasts kPatience periods longer, because the target may still have a backlog.
-// * First pings go out at a lower rate (membership/detect/probe_cycle.h).
-// * New processes are gossiped only by the members that hear them directly (membership/intake/intake.h), and a backlog
-//   slows gossip down (gossiper.h). Syncs spread them instead, one at a time (services/joining/joiner.h).
-// * A slow join gets no second connection (services/sync/sessions.h).
+//  * Timeouts that blame a member or a path last at least the *patience*: kPatienceFactor lags, and at most
+//    kPatienceMax periods. Members on this host are as late as this node, and an answer needs several turns.
+//  * Work that can wait is paced by the lag: first pings, gossip and anti-entropy syncs.
+//  * Acks, votes, lease rounds and the gossip of orders and new events never wait.
 //
-// An attacker needs new processes and this node's CPU. It can then hide the crash of a process until that process is
-// kYouth periods old. Older processes are probed as always.
+// A *crowd* is a mass start at a node that has stalled in the last kMemory periods. A mass start is a series of at
+// least kStartsMin new processes, without a pause of kPause periods. In a crowd, new processes get the most patience,
+// because they have the most work. Their records spread by introductions and syncs, which cost less than gossip.
+//
+// An attacker that uses up this node's CPU can delay its detection of a crash by at most 120 periods: a probe waits
+// twice, and no verdict needs more than four probes in a row.
 #pragma once
 
 #include "membership/parts/service.h"
@@ -25,18 +27,21 @@ namespace quorumor {
 class Overload final : public Service {
  public:
   static const ServiceDeclaration kDeclaration;
+  static constexpr int kLateDivisor = 20;  // a stall is a call that comes probe_timeout / kLateDivisor late
+  static constexpr int kPatienceFactor = 8;
   static constexpr std::size_t kStartsMin = 16;
-  static constexpr int kPatience = 10, kPause = 15, kYouth = 120;  // probe periods
-  static constexpr int kLateDivisor = 20;                          // a timer is late after probe_timeout / kLateDivisor
+  // In probe periods.
+  static constexpr int kMemory = 60, kHalfLife = 2, kPatienceMax = 12, kPause = 15, kYouth = 120;
 
   explicit Overload(const ServiceHost& host) : s_(host) {}
 
-  bool is_on() const noexcept { return until_ && s_.now < *until_; }
+  Duration lag() const noexcept;
+  bool is_on() const noexcept { return lag() > Duration::zero(); }
+  // The usual timeout, or the patience if that is longer.
+  Duration patience(Duration usual = {}) const noexcept;
+  Duration patience_with(const Member& member) const noexcept;
+  bool is_crowded() const noexcept;
   bool is_young(const Member& member) const noexcept;  // its process is less than kYouth periods old
-  // True if the overload may explain why the member does not answer.
-  bool excuses(const Member& member) const noexcept {
-    return until_ && s_.now < *until_ + kPatience * s_.config.probe_interval && is_young(member);
-  }
 
   // The core was called this long after its deadline.
   void on_late(Duration delay) noexcept;
@@ -44,13 +49,19 @@ class Overload final : public Service {
   void on_restart(const Member& /*member*/) override { count_start(); }
 
  private:
-  bool has_paused() const noexcept { return s_.now - last_start_ >= kPause * s_.config.probe_interval; }
+  struct Stall {
+    Duration length{};
+    Instant at{};
+  };
+  Duration periods(int count) const noexcept { return count * s_.config.probe_interval; }
+  bool has_paused() const noexcept { return s_.now - last_start_ >= periods(kPause); }
   void count_start() noexcept;
 
   Needs<ReadsClock, ReadsConfig, ReadsJoined> s_;
+  Stall longest_, repeated_;
+  std::optional<Instant> stalled_at_;
   std::size_t starts_ = 0;  // in the present series
   Instant last_start_;
-  std::optional<Instant> until_;
 };
 
 }  // namespace quorumor

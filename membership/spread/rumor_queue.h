@@ -93,6 +93,7 @@ class RumorQueue {
   std::size_t bytes() const noexcept { return bytes_; }                          // sum of rumor_size
   std::size_t hurried_bytes() const noexcept { return bytes_ - excess_bytes_; }  // without Purpose::excess
   std::uint64_t pushes() const noexcept { return next_age_; }  // grows with each push that was not dropped
+  bool has(Class of) const noexcept { return !by_class_[static_cast<std::size_t>(of)].empty(); }
   // True if an event was sent fewer than `times` times. Events in excess do not count.
   bool has_event_below(unsigned times) const noexcept;
 

@@ -2,6 +2,7 @@
 
 #include "membership/parts/cluster_features.h"
 #include "membership/parts/service.h"
+#include "membership/spread/overload.h"
 #include "membership/spread/rumor_queue.h"
 #include "membership/spread/zones.h"
 #include "membership/table/suspicion.h"
@@ -100,6 +101,9 @@ bool Sender::add_rumors(Member& to, Message& message, std::size_t budget, const 
   if (!message.rumors.empty()) used += kRumorListOverhead;
   if (used > budget) return false;
   if (options.with_own_core) add({RumorKind::core, s_.self->core->record, {}});
+  // With its body, one introduction is enough for a member that has not heard of this node.
+  if (options.introduce && !to.met && s_.services.get<Overload>().is_crowded())
+    add({RumorKind::body, s_.self->body->record, {}});
   // Gossip tells nobody of itself, and this is no word of its own: whoever pings it tells it until it uses it.
   const HeldCredential* renewal = message.kind == MessageKind::ping ? to.renewal() : nullptr;
   if (renewal != nullptr && s_.wall_now() <= renewal->credential.not_after) {
@@ -194,6 +198,7 @@ bool Sender::send(Member& to, Message& message, const Options& options) {
   const std::size_t most = used > 0 ? with_introduction : most_to(to, *address, false);
   if (used + bare > most) return false;
   Options rumors = options;
+  rumors.introduce = used > 0;
   rumors.gossip = options.gossip && is_valid && !is_refused;
   rumors.with_own_core = options.with_own_core && !is_refused;
   if (!add_rumors(to, message, most - used - bare, rumors)) return false;

@@ -41,6 +41,13 @@ bool Muting::is_muted(const NodeId& accuser, Instant now) const noexcept {
   return refutations(accuser, now) >= kRefutationsToMute;
 }
 
+bool Muting::keeps_refuting(Instant now) const noexcept {
+  const auto is_recent = [now](const Entry& e) { return now < e.last + kForgiveness; };
+  const auto first = std::ranges::find_if(entries_, is_recent);
+  return std::any_of(first, entries_.end(),
+                     [&](const Entry& e) { return is_recent(e) && (e.refuted > 1 || e.last != first->last); });
+}
+
 void Muting::muted(Instant now, std::vector<NodeId>& out) const {
   for (const Entry& e : entries_) {
     if (is_muted(e.accuser, now)) out.push_back(e.accuser);

@@ -20,6 +20,7 @@ class Muting {
 
   void refuted(const NodeId& accuser, Instant now);
   bool is_muted(const NodeId& accuser, Instant now) const noexcept;
+  bool keeps_refuting(Instant now) const noexcept;  // at two different times in the last kForgiveness
   unsigned refutations(const NodeId& accuser, Instant now) const noexcept;  // that are not forgiven
   bool empty() const noexcept { return entries_.empty(); }
   // Appends the muted accusers.

@@ -43,16 +43,23 @@ void NodeCore::Impl::begin(Instant now) {
   state.out.begin();
   state.has_met_old_key = false;
   state.quotas.set_event_rate(event_rate(cluster_features(state)));
-  if (due && now > *due) state.services.get<Overload>().on_late(now - *due);
-  if (due && now > *due + state.config.probe_timeout) on_gap();
+  if (!due || now <= *due) return;
+  const Duration delay = now - *std::exchange(due, now);  // each stall counts once
+  state.services.get<Overload>().on_late(delay);
+  if (delay > state.config.probe_timeout) on_gap(delay);
 }
 
 // This process did not run when it should have: it was stopped, or its machine was. What it did not hear meanwhile
 // waits in its sockets, so nothing is concluded from it: probes are forgotten, windows start again.
-void NodeCore::Impl::on_gap() {
+// The probes of an overloaded node outwait its stalls instead. If each stall ended them, it would detect no crash.
+void NodeCore::Impl::on_gap(Duration delay) {
   ++state.counters.gaps;
-  forget_silence();
-  due = state.now;  // this gap is seen; whatever comes of it begins now
+  if (delay >= state.services.get<Overload>().patience()) return forget_silence();
+  each(*this, []<class Machine>(Machine& m) {
+    constexpr bool kDetects =
+        std::is_same_v<Machine, Probes> || std::is_same_v<Machine, Watch> || std::is_same_v<Machine, Transitions>;
+    if constexpr (!kDetects && requires { m.on_gap(); }) m.on_gap();
+  });
 }
 
 void NodeCore::Impl::forget_silence() {

@@ -101,7 +101,7 @@ struct NodeCore::Impl {
 
   void begin(Instant now);
   void start();
-  void on_gap();
+  void on_gap(Duration delay);
   void forget_silence();
   void begin_first_epoch(const ClusterParameters& parameters, std::uint32_t census);
   // term_change.cpp. A node that its term has stopped, or that holds an order for a later one, asks before it starts.

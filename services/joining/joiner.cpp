@@ -13,6 +13,8 @@
 namespace quorumor {
 namespace {
 
+constexpr int kCrowdSyncMembers = 100;  // a crowd of this size syncs once in a sync_patience
+
 // When this node wrote its list, before its start.
 bool was_gone(const Member& member) noexcept {
   return member.state == MemberState::dead || member.state == MemberState::left;
@@ -272,7 +274,14 @@ bool Joiner::needs_syncs() const noexcept {
 
 std::optional<Instant> Joiner::sync_at() const {
   if (!s_.joined) return std::nullopt;
-  const Duration patience = s_.config.sync_patience * sync_scale(s_.live);
+  const Overload& overload = s_.services.get<Overload>();
+  Duration patience = s_.config.sync_patience * sync_scale(s_.live);
+  // In a crowd no gossip is on its way, so only a sync's cost is a reason to wait.
+  if (overload.is_crowded()) {
+    patience = s_.config.sync_patience * static_cast<std::int64_t>(s_.live) / kCrowdSyncMembers + 4 * overload.lag();
+  } else {
+    patience += overload.patience() * sync_scale(s_.live);
+  }
   if (needs_syncs()) return last_sync_ ? *last_sync_ + s_.config.sync_patience / 4 : s_.now;
   const auto differs_since = frames_.differs_since();
   if (!differs_since) return std::nullopt;
@@ -284,7 +293,11 @@ std::optional<Instant> Joiner::sync_at() const {
 void Joiner::sync_with_somebody() {
   last_sync_ = s_.now;
   const SyncCause cause = needs_syncs() ? SyncCause::joined : SyncCause::digests;
-  const auto fits = [this](const Member& m) {
+  const Overload& overload = s_.services.get<Overload>();
+  const auto fits = [&](const Member& m) {
+    // At first the seed is the only peer, and in a crowd all newcomers wait for its CPU.
+    if (cause == SyncCause::joined && overload.is_crowded() && std::ranges::count(s_.synced_with, m.id()) != 0)
+      return false;
     const bool recently = synced_at_[m] && s_.now - *synced_at_[m] < s_.config.sync_interval;
     return is_peer(s_, m) && !recently && dial_address_of(s_, m);
   };
@@ -294,7 +307,7 @@ void Joiner::sync_with_somebody() {
   synced_at_.own(*whom) = s_.now;
   const bool has_begun = sessions_.begin(*dial_address_of(s_, *whom), cause).has_value();
   // The next sync waits for the end of this one (on_sync_ended), so their rate follows the available CPU.
-  if (has_begun && s_.services.get<Overload>().is_on()) last_sync_ = s_.now + s_.config.stream_deadline;
+  if (has_begun && (overload.is_on() || overload.is_crowded())) last_sync_ = s_.now + s_.config.stream_deadline;
 }
 
 std::optional<Instant> Joiner::next_deadline() const {

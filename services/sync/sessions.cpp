@@ -72,7 +72,7 @@ bool Sessions::dial(const Endpoint& to, Purpose purpose, std::optional<Duration>
   for (const auto& [id, session] : sessions_) {
     if (session->connection.is_inbound()) continue;
     if (session->connection.endpoint == to) {
-      const bool is_slow = s_.now - session->connection.moved_at >= kSlow && !s_.services.get<Overload>().is_on();
+      const bool is_slow = s_.now - session->connection.moved_at >= kSlow && !s_.services.get<Overload>().is_crowded();
       if (purpose != Purpose::join || !is_slow || ++slow > 1) return false;
     }
     probes += session->purpose == Purpose::probe ? 1 : 0;

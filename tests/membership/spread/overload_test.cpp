@@ -1,6 +1,7 @@
-// A mass start on too few cores: every timer runs late, and some processes do not run for many seconds.
+// Too few cores: every timer runs late, and some processes do not run for many seconds.
 #include "membership/spread/overload.h"
 
+#include "sim/world/authority.h"
 #include "sim/world/formed.h"
 #include "support/labs/support.h"
 
@@ -34,6 +35,10 @@ void starve(sim::World& world, Duration time, std::size_t but) {
   }
 }
 
+const Overload& overload_of(const sim::World& world, std::size_t node) {
+  return CoreAccess::impl(world.peek(node)).state.services.get<Overload>();
+}
+
 }  // namespace
 
 TEST_CASE("overload: in a starved mass start, a process that is silent for 12 s is not suspected") {
@@ -65,9 +70,47 @@ TEST_CASE("overload: a starved mass start converges by syncs, and all members me
   }
 }
 
-TEST_CASE("overload: late timers alone do not count") {
+TEST_CASE("overload: one pause is no lag, a second one is, and the lag ends") {
   sim::World world(64);
+  start_formed(world, 4, Config::lan());
+  for (const bool is_second : {false, true}) {
+    world.run_for(3s);
+    world.set_pause(0, true);
+    world.run_for(2s);
+    world.set_pause(0, false);
+    world.run_for(1ms);
+    CHECK(overload_of(world, 0).is_on() == is_second);
+  }
+  CHECK(!overload_of(world, 0).is_crowded());
+  world.run_for(15s);
+  CHECK(!overload_of(world, 0).is_on());
+}
+
+TEST_CASE("overload: a flood that stalls all members every few seconds cannot hide a crash") {
+  sim::World world(65);
+  start_formed(world, 10, Config::lan());
+  world.crash(kSilent);
+  for (int round = 0; round < 24; ++round) {
+    for (const bool paused : {true, false}) {
+      for (std::size_t i = 0; i < world.size(); ++i) {
+        if (i != kSilent) world.set_pause(i, paused);
+      }
+      world.run_for(paused ? 2s : 3s);
+    }
+  }
+  CHECK(world.all_see(MemberState::dead, kSilent));
+  CHECK(world.count(Event::Kind::member_failed) == 9);
+}
+
+TEST_CASE("overload: a revocation is gossiped at the usual pace") {
+  sim::World world(66);
   start_formed(world, kClusterNodes, Config::lan());
-  starve(world, 3s, kClusterNodes);
-  CHECK(!CoreAccess::impl(world.peek(0)).state.services.get<Overload>().is_on());
+  starve(world, 10s, kClusterNodes);
+  REQUIRE(overload_of(world, 0).patience() >= 500ms);
+  const Counters& counters = CoreAccess::impl(world.peek(0)).state.counters;
+  const std::uint64_t& gossiped = counters.messages_out[static_cast<std::size_t>(MessageKind::want)];
+  const std::uint64_t before = gossiped;
+  REQUIRE_FALSE(sim::revoke(world, kSilent, 0));
+  world.run_for(450ms);
+  CHECK(gossiped - before > Config::lan().gossip_fanout + 1);
 }

@@ -1,6 +1,7 @@
 // The leader's lease (services/lease/leases.h).
 #include "services/lease/leases.h"
 
+#include "membership/spread/overload.h"
 #include "services/views/views_lab.h"
 #include "support/labs/term_lab.h"
 
@@ -70,6 +71,19 @@ struct LeaseLab : ViewsLab {
 };
 
 }  // namespace
+
+TEST_CASE("the leader keeps the lease on an overloaded host") {
+  LeaseLab lab;
+  lab.first_lease(0);
+  lab.world.set_shared_host(6ms, [](std::size_t) { return true; });
+  bool was_overloaded = false;
+  for (int round = 0; round < 60; ++round) {
+    REQUIRE(lab.ask(0).held);
+    lab.world.run_for(1s);
+    was_overloaded = was_overloaded || lab.world.peek(0).services().get<Overload>().is_on();
+  }
+  CHECK(was_overloaded);
+}
 
 TEST_CASE("the leader gets the lease, and other members do not") {
   LeaseLab lab;
