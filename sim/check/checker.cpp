@@ -39,6 +39,7 @@ std::vector<std::unique_ptr<Checker>> safety_checkers(const Stage& stage) {
   out.push_back(unheard_checker(shared));
   out.push_back(crash_is_failed_checker(shared));
   out.push_back(early_failure_checker(shared));
+  out.push_back(overload_ends_checker(shared));
   out.push_back(on_disk_checker(shared));
   out.push_back(memory_bound_checker(shared));
   out.push_back(no_oversize_checker(shared));

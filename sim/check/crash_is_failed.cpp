@@ -4,7 +4,8 @@
 // The limit, in probe periods, depends on the most members that ever ran at once: 45 up to 10, 60 up to 50, and 300
 // above. It starts at the latest of: the crash; the last frame of the member at the reader; the moment at which the
 // reader first lists that process; the reader's own join, the end of its last pause, or the end of the 30 periods for
-// which it awaits the member in a new term.
+// which it awaits the member in a new term. A reader that is short of CPU has 120 periods more, and its stalls do not
+// count as pauses.
 //
 // Not demanded without the defense. Each second looks at kSample readers. Bound: one entry for each pair of a reader
 // and a crashed member that it has not reported yet.
@@ -40,6 +41,7 @@ class CrashIsFailed final : public Checker {
   struct Owed {
     Generation generation;
     Instant since;
+    bool is_starved = false;  // the reader, at some time since then
   };
   struct Reader {
     std::uint64_t boot = 0, gaps = 0;
@@ -49,7 +51,8 @@ class CrashIsFailed final : public Checker {
   int periods() const noexcept { return most_running_ <= 10 ? 45 : most_running_ <= 50 ? 60 : 300; }
 
   static bool must_report(const Stage& stage, World::Index reader) {
-    if (!stage.cast.is_reader(reader) || stage.cast[reader].blocked || !stage.world.is_running(reader)) return false;
+    if (!stage.cast.is_reader(reader) || stage.world.is_blocked(reader) || !stage.world.is_running(reader))
+      return false;
     const NodeParts& state = look_into(stage.world, reader);
     return state.joined && !state.leaving && !state.silent && state.policy->probes_itself();
   }
@@ -61,23 +64,26 @@ class CrashIsFailed final : public Checker {
     const Instant now = stage.world.now();
     const Reader before = std::exchange(readers_[index], {stage.world.boot(index), state.counters.gaps, {}});
     Reader& reader = readers_[index];
-    const bool ran_on = before.boot == reader.boot && before.gaps == reader.gaps;
+    const bool is_starved = stage.world.is_on_shared_host(index);
+    const bool ran_on = before.boot == reader.boot && (before.gaps == reader.gaps || is_starved);
     for (const World::Index subject : crashed_) {
       const Member* const m = state.table.find(stage.world.id(subject));
       if (m == nullptr || m->is_failed() || !(m->is_live() || m->state == MemberState::unreachable)) continue;
       if (is_awaited(stage, index, *m)) continue;
-      Owed owed{m->core->core.at.generation, now};
+      Owed owed{m->core->core.at.generation, now, is_starved};
       const auto held = before.owed.find(subject);
       if (ran_on && held != before.owed.end() && held->second.generation == owed.generation) {
         owed.since = std::max({held->second.since, *stage.cast[subject].stopped_at, state.contacts[*m].last_heard});
+        owed.is_starved = is_starved || held->second.is_starved;
       }
-      if (now - owed.since < periods() * state.config.probe_interval) {
+      const int limit = periods() + (owed.is_starved ? 120 : 0);
+      if (now - owed.since < limit * state.config.probe_interval) {
         reader.owed[subject] = owed;
         continue;
       }
       violated(stage,
                name_of(stage, index) + " has not reported " + name_of(stage, subject) + " as failed within " +
-                   std::to_string(periods()) + " periods of its crash",
+                   std::to_string(limit) + " periods of its crash",
                shared_->trace.window(stage, index, subject));
     }
     return true;

@@ -108,7 +108,7 @@ class DeliveredOnce final : public Checker {
   void on_second(const Stage& stage) override {
     note_disks(stage);
     for (World::Index i = 0; i < nodes_.size(); ++i) {
-      if (stage.cast.is_reader(i)) ++nodes_[i].seconds_run[stage.world.boot(i)];
+      if (stage.cast.is_reader(i) && !stage.world.awaits_cpu(i)) ++nodes_[i].seconds_run[stage.world.boot(i)];
     }
     check_deadlines(stage);
     if (phase_ != Phase::healed || has_given_up_) return;

@@ -41,6 +41,7 @@ std::unique_ptr<Checker> heard_is_alive_checker(SharedPtr shared);
 std::unique_ptr<Checker> unheard_checker(SharedPtr shared);
 std::unique_ptr<Checker> crash_is_failed_checker(SharedPtr shared);
 std::unique_ptr<Checker> early_failure_checker(SharedPtr shared);
+std::unique_ptr<Checker> overload_ends_checker(SharedPtr shared);
 std::unique_ptr<Checker> on_disk_checker(SharedPtr shared);
 std::unique_ptr<Checker> no_reflection_checker(SharedPtr shared);
 std::unique_ptr<Checker> views_go_on_checker(SharedPtr shared);

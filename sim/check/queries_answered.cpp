@@ -50,6 +50,7 @@ class QueriesAnswered final : public Checker {
     for (auto& [ticket, asked] : asked_) {
       if (!is_open(stage, asked) || stage.world.now() < asked.in_touch.since() + asked.sent.timeout + 1s) continue;
       if (stage.cast[asked.sent.from].resumed_at == stage.world.now()) continue;
+      if (stage.world.awaits_cpu(asked.sent.from)) continue;
       asked.has_ended = true;
       report(stage, asked, asked.sent.from, "never ends at");
     }

@@ -315,6 +315,7 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
     draw_workload(seed, s);
     draw_advertise(seed, s);
     draw_rules(seed, s);
+    draw_starvation(seed, s);
     return s;
   }
   ClusterPart& c = s.cluster;
@@ -333,6 +334,10 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
   s.network = draw_network(draw);
   s.warm_up = draw.between(1s, 5s);
   s.duration = draw.between(30s, std::max<Duration>(31s, options.duration_most));
+  if (!options.views && draw_small_host(seed, s)) {
+    c.parameters.features = initial_features(3);
+    return s;
+  }
   for (std::size_t actions = draw.between(2, 10); actions > 0; --actions) s.actions.push_back(draw_action(draw, s));
   if (draw.chance(35)) draw_epochs(draw, s);
   if (draw.chance(20)) {
@@ -357,6 +362,7 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
   if (options.views) draw_views(seed, s);
   if (has_all(c.parameters.features, kProtocol2) && versions.chance(60)) c.parameters.features = initial_features(3);
   draw_rules(seed, s);
+  draw_starvation(seed, s);
   return s;
 }
 

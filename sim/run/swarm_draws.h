@@ -15,6 +15,10 @@ LinkProfile draw_network(Draws& draw);
 void draw_operations(std::uint64_t seed, std::size_t nodes_most, Scenario& scenario);
 // In a third of the small scenarios of operations: outages that must not leave the cluster without a leader for long.
 void draw_outages(std::uint64_t seed, Scenario& scenario);
+// In 12 % of the scenarios: some or all members are short of CPU for a while, whatever else happens.
+void draw_starvation(std::uint64_t seed, Scenario& scenario);
+// True for 5 % of the seeds, whose whole cluster starves, recovers and grows on one small host, without other faults.
+bool draw_small_host(std::uint64_t seed, Scenario& scenario);
 // Several keymasters, some of which lie.
 void draw_keymasters(std::uint64_t seed, Scenario& scenario);
 // In a tenth of the scenarios one keymaster, the only liar, begins an epoch by a draw that is not due.

@@ -50,6 +50,8 @@ void World::set_shared_host(Duration cpu_per_second, std::function<bool(Index)> 
   }
 }
 
+bool World::awaits_cpu(Index index) const { return nodes_[index]->awaits_turn; }
+
 bool World::must_await_turn(Index index) {
   if (!is_on_shared_host(index) || host_.running == index) return false;
   Node& node = *nodes_[index];

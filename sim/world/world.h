@@ -169,6 +169,7 @@ class World {
   // The machines for which `has` is true share this much CPU time; 2 s are two cores. Without `has`, none does.
   void set_shared_host(Duration cpu_per_second, std::function<bool(Index)> has);
   bool is_on_shared_host(Index node) const { return host_.has && host_.has(node); }
+  bool awaits_cpu(Index node) const;  // it stands still, as a paused process does
   Duration host_cpu_per_second() const noexcept { return host_.cpu_per_second; }
   Duration host_cpu_used() const noexcept { return host_.used; }
 

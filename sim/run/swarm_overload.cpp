@@ -1,0 +1,58 @@
+// The swarm's hosts that are short of CPU.
+#include "sim/run/swarm_draws.h"
+#include "sim/world/world.h"
+
+namespace quorumor::sim {
+namespace {
+
+Action& add_at(Scenario& s, Action::What what, Picks who, Duration at) {
+  Action& action = s.actions.emplace_back();
+  action.what = what;
+  action.who = std::move(who);
+  action.at = at;
+  return action;
+}
+
+// `members` get this share of their idle cost. All of them, if that is the cluster's size or more.
+void add_starvation(Scenario& s, std::size_t members, std::uint64_t percent, Duration at, Duration lasts) {
+  Action& action = add_at(s, Action::What::starve, random_members(members), at);
+  if (members >= s.cluster.nodes) {
+    action.who.kind = Picks::Kind::all;
+    action.who.text = "all";
+  }
+  action.lasts = lasts;
+  action.cpu =
+      static_cast<std::int64_t>(members * percent) * World::kIdleCost * 10 / (s.cluster.config.probe_interval / 1ms);
+}
+
+}  // namespace
+
+void draw_starvation(std::uint64_t seed, Scenario& s) {
+  Draws draw(seed, "swarm starvation");
+  if (!draw.chance(12)) return;
+  const Duration period = s.cluster.config.probe_interval;
+  const std::size_t members = draw.chance(50) ? s.cluster.nodes : draw.between(1, s.cluster.nodes);
+  const std::uint64_t percent = draw.between(30, 400);
+  const Duration at = draw.between(Duration{}, s.duration * 3 / 4);
+  add_starvation(s, members, percent, at, draw.between(5 * period, 60 * period));
+}
+
+bool draw_small_host(std::uint64_t seed, Scenario& s) {
+  Draws draw(seed, "swarm small host");
+  if (!draw.chance(5)) return false;
+  const Duration period = s.cluster.config.probe_interval;
+  const std::size_t newcomers = draw.between(1, s.cluster.nodes), members = s.cluster.nodes + newcomers;
+  const Duration starved = draw.between(30 * period, 250 * period);
+  s.network.loss_ppm.reset();
+  s.cluster.links_active = 0;
+  s.cluster.joins_by = 3;
+  s.duration = starved + 100 * period;
+  add_starvation(s, members, draw.between(300, 500), Duration{}, s.duration);
+  add_starvation(s, s.cluster.nodes, draw.between(30, 150), period, starved);
+  add_at(s, Action::What::crash, random_members(1), draw.between(period, starved / 4));
+  add_at(s, Action::What::event, random_members(1), draw.between(period, starved));
+  add_at(s, Action::What::join, {}, starved + 2 * period).count = newcomers;
+  return true;
+}
+
+}  // namespace quorumor::sim
