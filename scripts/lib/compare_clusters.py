@@ -382,6 +382,7 @@ class Serf(Cluster):
 class Quorumor(Cluster):
     system = "quorumor"
     ROLES: list[str] = []  # of every member
+    EVENTS = "/v1/events?since=0"
 
     def __init__(self, network, count, program):
         super().__init__(network, count)
@@ -454,7 +455,7 @@ class Quorumor(Cluster):
         except OSError:
             stream.close()
             return False
-        stream.sendall(b"GET /v1/events?since=0 HTTP/1.1\r\nHost: localhost\r\n\r\n")
+        stream.sendall(f"GET {self.EVENTS} HTTP/1.1\r\nHost: localhost\r\n\r\n".encode())
         self.lines.follow(name, stream)
         return True
 

@@ -5,20 +5,24 @@
 
 It prints the mean CPU time of an agent until all see all, and until no rumor is queued. The floor is the time of an
 agent's signature checks alone: their number, times the time of one check by libsodium, measured during the start.
+Then it kills one agent, and times its failure.
 """
 import collections
 import ctypes
 import ctypes.util
 import os
+import re
 import signal
 import statistics
 import sys
 import time
+from datetime import datetime
 
 from agents import Place, cpu_seconds, end_well_on_signals, wait
 
 HOLD = ["sh", "-c", 'kill -STOP $$; exec "$@"', "sh"]  # the command after these words starts at SIGCONT
 LIMIT = 120  # seconds
+KILL_AFTER = 10
 
 
 class SignatureTimer:
@@ -76,6 +80,17 @@ def report(place, names, title, timer):
         print("  each:", ", ".join(f"{key} {value / len(names):.1f}" for key, value in sums.items() if value))
 
 
+def report_kill(place, names, begun):
+    *readers, victim = names
+    after, killed = time.monotonic() - begun, time.time()
+    place.agents[victim].kill()
+    time.sleep(2)  # reading the logs would slow the agents down
+    pattern = re.compile(rf"^(\S+)Z .* {victim} has failed", re.MULTILINE)
+    wait(lambda: all(pattern.search(place.log(name)) for name in readers), LIMIT)
+    last = datetime.fromisoformat(max(pattern.search(place.log(name))[1] for name in readers) + "+00:00")
+    print(f"a process that is killed after {after:.1f} s has failed everywhere {last.timestamp() - killed:.2f} s later")
+
+
 def main():
     end_well_on_signals()
     words = [word for word in sys.argv[1:] if word != "--counters"]
@@ -98,6 +113,10 @@ def main():
         report(place, names, f"{goal if is_reached else 'GAVE UP'} after {time.monotonic() - begun:.1f} s", timer)
         if not is_reached:
             sys.exit(1)
+    time.sleep(max(0.0, begun + KILL_AFTER - time.monotonic()))
+    report_kill(place, names, begun)
+    for agent in place.agents.values():  # at once, or the others would work on each end
+        agent.kill()
     place.close()
 
 
