@@ -26,7 +26,7 @@ inline constexpr VerdictKind kVerdictKinds[] = {
     {RumorKind::force_leave, "force-leave", SignDomain::force_leave, 7, "a forced leave", "force-leave",
      "NAME --generation N"},
     {RumorKind::features, "feature-order", SignDomain::features, 8, "a feature order", "enable", "FEATURE"},
-    {kClosureRumor, "closure", SignDomain::closure, 8, "the closure of an invitation", "close", "ID --from NODEDIR"},
+    {kClosureRumor, "closure", SignDomain::closure, 8, "the closure of an invitation", "close", "ID --from EXPORT"},
     {RumorKind::endorsement, "endorsement", SignDomain::endorsement},
     {RumorKind::proof, "proof"},
     {kRepeatRumor, "repeat"},

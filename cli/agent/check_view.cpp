@@ -68,7 +68,7 @@ CheckResult renewal_of(const api::MemberExpiry& first, std::int64_t least) {
   const std::string when = days < 0 ? " has expired" : " expires first, in " + counted(days, "day", "days");
   const std::string said = "the credential of " + text(first.member) + when;
   if (days >= least) return {"renewal", true, said};
-  return CheckResult::warning("renewal", said + "; run `quorumor authority renew --all --from NODEDIR`");
+  return CheckResult::warning("renewal", said + "; run `quorumor authority renew --all --from EXPORT`");
 }
 
 CheckResult epoch_of(const api::Keys& keys, const std::optional<Duration>& most) {

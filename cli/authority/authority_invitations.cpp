@@ -75,7 +75,8 @@ Fallible<int> invite(const InviteOptions& o) {
   return print_answer_beside({o.out, true}, o.json,
                              "Invitation " + id + " admits " + std::to_string(o.uses) +
                                  (o.uses == 1 ? " node" : " nodes") + named + " until " + to_text(expires) +
-                                 ".\nKeep it secret. Copy it to each new node, and run there:\n" +
+                                 ".\nNo node can warn of that date before the first use.\n" +
+                                 "Keep it secret. Copy it to each new node, and run there:\n" +
                                  "  quorumor agent --dir NODEDIR --invitation " + file + "\n",
                              out);
 }

@@ -74,7 +74,7 @@ void add_account(const ClusterId& cluster, const Account& account, Evidence& out
       continue;
     }
     (line.mark == Mark::issued ? out.issued : out.credentials).push_back(line.record);
-    if (line.mark == Mark::issued) continue;
+    if (line.mark == Mark::issued || line.mark == Mark::direct) continue;
     Evidence::Presence& presence = out.presence[credential.value().id];
     presence.answers = presence.answers || (line.mark != Mark::member && line.mark != Mark::namesake);
     presence.holds_name = presence.holds_name || line.mark == Mark::holder;
@@ -242,8 +242,8 @@ Fallible<Learned> learn_from(const AuthorityDirectory& authority, const std::str
          "ids: "
          "revoke the wrong one by its id, not by the name");
   }
-  if (!learned.displaced.empty()) {
-    warn("the ledger leaves out these members, because their names have newer holders: " + some_of(learned.displaced) +
+  if (!learned.contested.empty()) {
+    warn("the ledger leaves out these members, because their names have newer holders: " + some_of(learned.contested) +
          "; if one is still needed, admit it under another name");
   }
   for (const Learned::Repeated& repeat : learned.repeats) warn_of_repeat(repeat);

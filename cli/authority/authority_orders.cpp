@@ -1,6 +1,7 @@
 #include "base/text.h"
 #include "base/typed_text.h"
 #include "cli/authority/authority_commands.h"
+#include "cli/client/closures.h"
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"
 #include "cli/common/path_option.h"
@@ -52,7 +53,7 @@ Fallible<int> sign_revoke(const VerdictOptions& o) {
   out["order"] = o.out.place;
   return print_answer_beside(o.out, o.json,
                              "Revoked " + o.member + " (" + to_hex(id) + "), serials up to " +
-                                 std::to_string(revocation.serial.value) + ".\nWrote " +
+                                 std::to_string(revocation.serial.value) + ".\n" + closures_text(record) + "Wrote " +
                                  (o.out.is_standard() ? "the order" : o.out.place) +
                                  " (no secret); pass it to any running node of the cluster:\n"
                                  "  quorumor apply " +

@@ -58,7 +58,7 @@ AbsentMembers absent_members(const Ledger& ledger, const NodeEvidence& node) {
 
 // Only a list of members that get no renewal must be complete.
 std::string renewal_text(const RenewOptions& o, const RenewalResult& done, const std::vector<std::string>& invited,
-                         const std::vector<std::string>& gone) {
+                         const std::vector<std::string>& gone, const std::vector<std::string>& displaced) {
   std::string out;
   const auto add = [&out](const char* title, const std::string& names) {
     if (!names.empty()) out += title + names + "\n";
@@ -67,6 +67,7 @@ std::string renewal_text(const RenewOptions& o, const RenewalResult& done, const
   add("Skipped as revoked: ", some_names(done.revoked));
   add("Skipped as expired: ", o.skip_expired ? comma_list(done.expired) : "");
   add("Had expired, and may now return: ", o.skip_expired ? "" : some_names(done.expired));
+  add("Skipped as replaced: ", comma_list(displaced));
   add("Skipped as gone: ", comma_list(done.skipped));
   add("Not running, but renewed: ", comma_list(gone));
   if (!gone.empty() && o.all && !o.skip_gone) out += "To let retired machines expire, add --skip-gone.\n";
@@ -133,7 +134,7 @@ Fallible<int> renew_credentials(const RenewOptions& o) {
   out["skipped"] = to_array(done.skipped);
   out["not_running"] = to_array(gone);
   const std::string text = "Renewed until " + to_text(not_after) + ": " + some_names(done.renewed) + "\n" +
-                           renewal_text(o, done, invited, gone);
+                           renewal_text(o, done, invited, gone, o.all ? displaced : std::vector<std::string>{});
   return print_answer_beside(o.out, o.json, text, out);
 }
 

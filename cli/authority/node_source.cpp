@@ -87,12 +87,13 @@ Fallible<void> strip_member_data(const ClusterId& cluster, NodeSource& node) {
 }
 
 // A signed order is secret until it is carried out. A proposal only needs to know that one is waiting.
+// The order of a pinned root may wait although its term has no higher number.
 Fallible<void> strip_waiting_signatures(const Term& term, NodeSource& node) {
   const auto part = node.parts.find("succession");
   if (part == node.parts.end()) return success();
   const SuccessionPtr order = Succession::decode(part->second);
   if (!order) return fail(node.name_of("succession") + " is damaged; use another node");
-  if (order->term().number <= term.number) return success();
+  if (order->term().is_same_term(term)) return success();
   SuccessionHead head = order->head();
   head.orders.back().signatures.clear();
   part->second = to_vector(Succession::assemble(std::move(head), order->body())->file());

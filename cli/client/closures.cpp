@@ -5,6 +5,7 @@
 #include "services/admission/operations.h"
 
 #include <algorithm>
+#include <map>
 
 namespace quorumor {
 namespace {
@@ -40,6 +41,21 @@ Fallible<std::vector<std::string>> voided_members(const std::string& dir, const 
     const Admitted admitted = credential.value().admitted.value_or(Admitted{});
     const auto voids = [&admitted](const Closure& closure) { return closure.voids(admitted); };
     if (std::any_of(closures.begin(), closures.end(), voids)) out.push_back(name_or_id(credential.value(), members));
+  }
+  return out;
+}
+
+std::string closures_text(const AuthorityRecord& order) {
+  std::map<PublicKey, bool> is_whole;  // by invitation
+  for (const ByteVector& record : order.closures) {
+    const Closure closure = decode_closure(content_of(record)).value();
+    bool& whole = is_whole[closure.invitation];
+    whole = whole || closure.covers(closure.invitation, kInvitationUsesMax - 1);
+  }
+  std::string out;
+  for (const auto& [invitation, whole] : is_whole) {
+    out += whole ? "The order also closes invitation " : "The order also closes this keymaster's share of invitation ";
+    out += invitation_text(invitation) + ".\n";
   }
   return out;
 }

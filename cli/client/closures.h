@@ -15,5 +15,7 @@ Fallible<Account> ask_admissions(const std::string& dir);
 Fallible<std::vector<std::string>> voided_members(const std::string& dir, const AuthorityRecord& order);
 // Publishes the order's further closures.
 Fallible<void> publish_closures(const std::string& dir, const AuthorityRecord& order);
+// One line for each invitation that a revocation closes, wholly or in part.
+std::string closures_text(const AuthorityRecord& order);
 
 }  // namespace quorumor

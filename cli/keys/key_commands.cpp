@@ -216,7 +216,10 @@ Fallible<int> evict(const KeyOptions& o) {
                 " is still a member and has no new key: its credential is newer than this machine's clock; set the "
                 "clock, then run the same command again");
   }
-  if (!o.json) std::printf("%s (%s) is revoked; rotating the key.\n", o.member.c_str(), to_hex(id).c_str());
+  if (!o.json) {
+    std::printf("%s (%s) is revoked; rotating the key.\n%s", o.member.c_str(), to_hex(id).c_str(),
+                closures_text(revoked).c_str());
+  }
 
   RotationOrder order = order_of(o);
   order.patient = true;

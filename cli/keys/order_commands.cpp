@@ -137,7 +137,7 @@ Fallible<int> revoke(const OrderOptions& o) {
       o, record,
       "is revoked here, and every member will hear of it. Rotate next, so that the keys that it holds become useless:\n"
       "  quorumor keys rotate --dir " +
-          shell_word(o.dir) + "\n");
+          shell_word(o.dir) + "\n" + closures_text(record));
 }
 
 // An order for a generation that the member never had says nothing now, or is about a process that is still to come.

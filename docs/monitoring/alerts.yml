@@ -79,7 +79,7 @@ groups:
         expr: min by (job) (quorumor_earliest_expiry_seconds) - time() < 14 * 86400
         labels: {severity: warning}
         annotations:
-          summary: "A member's credential expires within two weeks; run `quorumor authority renew --all --from NODEDIR`"
+          summary: "A member's credential expires within two weeks; run `quorumor authority renew --all --from EXPORT`"
       - alert: QuorumorInvitationNearlyUsedUp
         expr: max by (job) (quorumor_invitations_nearly_used_up) > 0
         for: 5m

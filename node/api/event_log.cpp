@@ -53,10 +53,10 @@ std::string route_text(const std::string& origin_pool, const std::string& gatewa
          (zone.empty() ? "" : " for zone " + zone);
 }
 
-// The authority may not know an invited member, so it first learns from the node's directory.
+// The authority may not know an invited member, so it first learns from an export.
 std::string renewal_advice(const Subject& self) {
-  return "quorumor authority renew " + (self.name.empty() ? "NAME" : self.name) + " --authority DIR --from " +
-         shell_word(self.directory) + " --out FILE";
+  return "quorumor authority renew " + (self.name.empty() ? "NAME" : self.name) +
+         " --authority DIR --from EXPORT --out FILE";
 }
 
 std::string describe(Refusal refusal, const Subject& self) {

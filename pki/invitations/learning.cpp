@@ -308,6 +308,12 @@ class Learner {
            *seen->second.started > invited->second.at + std::chrono::seconds(1);
   }
 
+  bool may_run(const NodeId& id) const {
+    const auto seen = evidence_.presence.find(id);
+    if (seen == evidence_.presence.end()) return false;
+    return seen->second.answers || seen->second.listing == NodeEvidence::Presence::Listing::running;
+  }
+
   // Settles a name that an invitation has given away. False if the credential's member does not get it.
   bool contest_name(const Credential& credential) {
     const LedgerEntry* const rival = ledger_.find_name(credential.name);
@@ -323,7 +329,10 @@ class Learner {
     if (may_hold && !is_revoked) return true;  // a conflict
     const std::string named = loser.name + " (" + to_hex(loser.id) + ")";
     const bool is_listed = std::ranges::count(out_.displaced, named) > 0;  // several files may have its credential
-    if (!is_revoked && rival->identity != credential.identity && !is_listed) out_.displaced.push_back(named);
+    if (!is_revoked && rival->identity != credential.identity && !is_listed) {
+      out_.displaced.push_back(named);
+      if (may_run(loser.id) || (wins && !added_.contains(loser.id))) out_.contested.push_back(named);
+    }
     if (!is_revoked) reported_.insert(loser.id);
     if (wins) ledger_.forget(NodeId(rival->id));
     return wins;
@@ -348,7 +357,10 @@ class Learner {
       reported_.insert(credential.id);
       return;
     }
-    if (is_new) ledger_.make_room(now_);
+    if (is_new) {
+      ledger_.make_room(now_);
+      added_.insert(credential.id);
+    }
     ledger_.put(std::move(credential));
     ++out_.credentials;
   }
@@ -366,6 +378,7 @@ class Learner {
   std::map<NodeId, Ledger::Invited> invited_;
   std::map<NodeId, Credential> accepted_;  // the newest of each id that no closure at the node voids
   std::map<NodeId, Serial> revoked_at_node_;
+  std::set<NodeId> added_;     // to the ledger, in this run
   std::set<NodeId> reported_;  // as displaced, as a conflict or as a repeat
 };
 

@@ -54,7 +54,8 @@ struct Learned {
   std::size_t verified_credentials = 0, verified_revocations = 0;
   std::size_t credentials = 0, revocations = 0;  // new to the ledger
   std::vector<std::string> displaced;            // members whose name has a newer holder, as "NAME (ID)"
-  std::vector<std::string> conflicts;            // names that the ledger has given to another id or key since
+  std::vector<std::string> contested;  // those of them that may still run, or that the ledger has just dropped
+  std::vector<std::string> conflicts;  // names that the ledger has given to another id or key since
   struct Repeated {
     std::string winner;  // empty if the operator must choose
     std::vector<std::string> others;

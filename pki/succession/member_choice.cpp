@@ -68,7 +68,7 @@ class MemberChooser {
     const Learned learned = learn_evidence(known_, node_.evidence, node_.authorities, now_);
     if (const auto unknown = unknown_admissions(known_, now_); !unknown.empty()) {
       out_.warnings.push_back("the order leaves out " + describe_unknown(known_, unknown) +
-                              "; give --from the directory of that keymaster or of an older member");
+                              "; give --from an export of that keymaster or of an older member");
     }
     if (learned.unasked.empty()) return;
     out_.warnings.push_back(node_.place + " may not know every member that " + some_of(learned.unasked) +

@@ -165,7 +165,7 @@ class TermPlanner {
 
   Fallible<ClusterParameters> plan_parameters(const SuccessionHead& before) const {
     if (!node_.parameters && before.orders.empty()) {
-      return fail(node_.place + " has not been in its cluster; give --from the directory of a member");
+      return fail(node_.place + " has not been in its cluster; give --from an export of a member");
     }
     const ClusterParameters& held = node_.parameters ? *node_.parameters : before.orders.back().parameters;
     if (wishes_.is_planned) return held;

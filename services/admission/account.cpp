@@ -12,9 +12,9 @@ namespace quorumor {
 namespace {
 
 constexpr std::string_view kAccountHeader = "quorumor-admissions-1";
-constexpr std::array<std::string_view, 10> kAccountMarks = {"",          "@answers",  "@issued", "@repeat",
-                                                            "@self",     "@current",  "@book",   "@holder",
-                                                            "@namesake", "@keymaster"};
+constexpr std::array<std::string_view, 11> kAccountMarks = {"",          "@answers",   "@issued", "@repeat",
+                                                            "@self",     "@current",   "@book",   "@holder",
+                                                            "@namesake", "@keymaster", "@direct"};
 
 }  // namespace
 

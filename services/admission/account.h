@@ -13,6 +13,7 @@
 //   @holder    the credential of a member that answers, and holds a name that other members have too
 //   @namesake  the credential of any other member with such a name
 //   @keymaster the credential of another keymaster that answers this node
+//   @direct    the credential of a listed member that the authority itself has signed
 #pragma once
 
 #include "base/bytes.h"
@@ -26,7 +27,19 @@
 namespace quorumor {
 
 struct AccountLine {
-  enum class Mark : std::uint8_t { member, answers, issued, repeat, self, current, book, holder, namesake, keymaster };
+  enum class Mark : std::uint8_t {
+    member,
+    answers,
+    issued,
+    repeat,
+    self,
+    current,
+    book,
+    holder,
+    namesake,
+    keymaster,
+    direct
+  };
   Mark mark = Mark::member;
   ByteVector record;  // longer than a signature
   friend bool operator==(const AccountLine&, const AccountLine&) = default;

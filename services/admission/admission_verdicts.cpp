@@ -32,7 +32,7 @@ std::string repeat_alarm(const Repeat& repeat, const Member* keymaster) {
                                                : std::string("a keymaster");
   return who + " has admitted both " + repeat[0].credential.name + " and " + repeat[1].credential.name +
          " under one id, so its share of the invitation is closed; renew the one that should stay with `quorumor "
-         "authority renew NAME --from NODEDIR --authority DIR --out FILE`, and revoke the keymaster unless it was "
+         "authority renew NAME --from EXPORT --authority DIR --out FILE`, and revoke the keymaster unless it was "
          "restored from a backup";
 }
 

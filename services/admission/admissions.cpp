@@ -239,6 +239,9 @@ Account Admissions::account() const {
     const bool answers = member->is_live() && may_answer(*member);
     const ByteVector record = to_vector(member->credential->record);
     add(answers ? Mark::answers : Mark::member, record);
+    if (!decode_admission_record(record) && member != s_.self && member->state != MemberState::evicted) {
+      out.push_back({Mark::direct, record});
+    }
     if (member->has_namesake && member->state != MemberState::evicted) {
       out.push_back({answers && !member->superseded ? Mark::holder : Mark::namesake, record});
     }

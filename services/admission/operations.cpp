@@ -52,7 +52,7 @@ CheckResult check_invitations(const boost::json::value& value) {
                                                  first.pattern + "'" + zone + " --uses " + std::to_string(first.uses) +
                                                  " --introduce HOST:PORT`, or end this warning with `quorumor "
                                                  "authority close " +
-                                                 first.id + " --from NODEDIR`");
+                                                 first.id + " --from EXPORT`");
 }
 
 std::string invitations_line(const boost::json::value& section) { return check_invitations(section).text; }

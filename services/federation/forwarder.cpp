@@ -135,7 +135,7 @@ void Forwarder::drain(Side& to, Federation& pool, WallTime now) {
       note_("events expired before this gateway could send them in the pool " + to.name +
             (knows_term(item) ? "; check that it has joined, and its event rate and payload_memory there"
                               : ", because it could not send the root's order first; give it the order with `quorumor "
-                                "succeed FILE`, and check that it has joined that pool with protocol-2"));
+                                "apply FILE`, and check that it has joined that pool with protocol-2"));
     } else if (!knows_term(item)) {
       ++refused;
       continue;

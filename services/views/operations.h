@@ -92,7 +92,7 @@ struct TakeViewOrder {
                                        .text =
                                            "Publishes the first view of an era. The body is the authority's order in "
                                            "binary form. The feature `views` must "
-                                           "be on; `quorumor start-views FILE` does both.",
+                                           "be on; `quorumor apply FILE` does both.",
                                        .status = 202,
                                        .wait = OperationInfo::Wait::disk,
                                        .without_disk = "the order is not on disk"};

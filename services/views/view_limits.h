@@ -21,7 +21,7 @@ inline constexpr std::uint32_t kViewsBehindMax = 2;
 
 // Advice for the operator, at the end of a message.
 inline constexpr const char* kRestartViews =
-    "restart the views with `quorumor authority start-views --from NODEDIR --authority DIR --out FILE`";
+    "restart the views with `quorumor authority start-views --from EXPORT --authority DIR --out FILE`";
 
 inline constexpr ServiceCounter kViewCounters[] = {
     {"views_adopted", "Agreed views that this node has adopted."},

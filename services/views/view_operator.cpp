@@ -59,7 +59,7 @@ std::string Views::missing_voters() const {
 std::string Views::trouble() const {
   if (!is_on()) {
     return s_.joined ? "this cluster has no agreed views; switch them on with `quorumor authority start-views --from "
-                       "NODEDIR --authority DIR --out FILE`"
+                       "EXPORT --authority DIR --out FILE`"
                      : "this node has no view, because it has not joined a cluster yet";
   }
   if (!view()) {

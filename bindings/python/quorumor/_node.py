@@ -85,7 +85,7 @@ class Node:
         check(c.quorumor_join(self._handle, encode(endpoint)))
 
     def renew(self) -> None:
-        """Adopts the credential that `quorumor node renew` has put into the directory."""
+        """Adopts the credential that `quorumor apply` has put into the directory."""
         check(c.quorumor_renew(self._handle))
 
     def leave(self, timeout: float = 6) -> bool:

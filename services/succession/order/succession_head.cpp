@@ -201,7 +201,7 @@ std::string refusal_text(Heir verdict, const SuccessionHead& head, const Authori
       return "this order begins term " + std::to_string(head.newest().number) + ", and this node is already in term " +
              std::to_string(held.term().number) +
              (head.newest().number == held.term().number ? " by another order" : "") +
-             "; give that term's order, or propose a new one from this node's directory";
+             "; give that term's order, or propose a new one from this node's export";
     case Heir::foreign: return "this order is for another cluster, '" + head.label + "'";
     case Heir::no_root:
       return "this node has no root; if you trust this one, set root = \"" + to_hex(head.signers().fingerprint()) +

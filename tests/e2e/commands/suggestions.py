@@ -30,6 +30,7 @@ DESCRIPTIONS = ("agent/settings.cpp", "agent/config_text.cpp", "agent/handler_se
 NOT_COMPLETED = ("agent/", "node/io/", "node/api/event_log.cpp")
 # These would start servers or contact addresses, so only their options are looked up.
 NOT_RUN = {"dev", "doctor", "dashboard", "init", "render"}
+FORMER = {"revoke", "close", "force-leave", "enable", "start-views", "renew", "node renew", "succeed", "root publish"}
 
 LITERAL = r'"(?:[^"\\\n]|\\.)*"'
 TOKEN = re.compile(rf"//[^\n]*|R\"\(.*?\)\"|{LITERAL}|'(?:[^'\\]|\\.)'|[\w.]+|::|\S", re.S)
@@ -113,6 +114,8 @@ class Suggestions(unittest.TestCase):
             if self.help(path) is None:
                 return "no such command"
         rest = words[len(path):]
+        if "--from NODEDIR" in " ".join(rest) or (" ".join(path) in FORMER and not before.endswith("Example:\n")):
+            return "suggest `export` and `apply`"
         if not rest and (ORIGIN.search(before) or file in DESCRIPTIONS):
             return None
         if path[0] in NOT_RUN or file in DESCRIPTIONS:
@@ -174,7 +177,8 @@ class Cures(unittest.TestCase):
         p = self.p
         line = [line for line in message.splitlines() if about in line][-1]
         values = {"DIR": p.path("authority"), "NODEDIR": p.path(node), "FILE": p.path("file"),
-                  "HOST:PORT": p.address("k1")}
+                  "HOST:PORT": p.address("k1"), "EXPORT": p.path("export")}
+        p.run("export", "--dir", p.path("k1"), "--out", p.path("export"))
         found = list(SUGGESTION.finditer(line))[which]
         while found:
             output = p.run(*[values.get(word, word) for word in shlex.split(found[1] or found[2])])

@@ -131,6 +131,7 @@ class Story:
         assert "its eviction" in self.at("lb", "access", "runner-1").stdout
         done = self.at("k1", *evict, "--close-invitation")
         assert done.returncode == 0 and "invitation" not in done.stderr, done
+        assert "also closes invitation" in done.stdout, done
         wait(lambda: "invitation" not in self.at("lb", "check").stdout, PATIENCE)
         self.start("thief", "", "--invitation", p.path("invitation"), "--name", "web-9")
         wait(lambda: "closed" in p.log("thief"), PATIENCE)

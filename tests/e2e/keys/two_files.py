@@ -8,11 +8,13 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 import unittest
 
 from agents import Place, end_well_on_signals, wait
+from documents import blocks
 
 PROGRAM = os.path.abspath(sys.argv.pop(1))
 PATIENCE = 30
@@ -132,6 +134,31 @@ class Export(Case):
         self.p.start("k1", join=["web-1"], more=["--passphrase-file", "passphrase"])
         wait(lambda: (self.p.ask("web-1", "term") or {}).get("number") == 2, PATIENCE)
 
+    def test_it_has_a_change_at_once(self):
+        self.invite("web-1")
+        self.run_words("authority backup --authority ca --out backup")
+        self.run_words("authority restore --from backup --out restored")
+        self.sign("learn")
+        for role in ("first", "second"):
+            self.run_words(f"authority admit --renew web-1 --role {role} --authority ca --out bundle")
+            self.run_words("apply bundle --dir web-1")
+            wait(lambda role=role: self.p.states("k1")["web-1"]["roles"] == [role], PATIENCE)
+            self.run_words("export --dir k1 --out export")
+            self.run_words("authority learn --authority restored --from export")
+            self.assertIn(f'["{role}"]', self.run_words("authority list --json --authority restored"))
+
+    def test_a_restored_authority_is_warned_of_a_used_era(self):
+        self.run_words("authority backup --authority ca --out backup")
+        self.assertEqual(self.sign("start-views --out views").stderr, "")
+        self.run_words("apply views --dir k1")
+        shutil.rmtree("ca")
+        self.run_words("authority restore --from backup --out ca")
+        again = self.p.call(*"authority start-views k1 --no-voters --authority ca --out again".split())
+        self.assertRegex(again.stderr, "begins era 2; .* --from EXPORT")
+        os.remove("again")
+        self.sign("start-views --out again")
+        self.assertIn("view 3.1", self.run_words("apply again --dir k1"))
+
     def test_it_lacks_the_signatures_of_a_waiting_order(self):
         self.planned_order()
         self.stop("k1")
@@ -242,6 +269,42 @@ class Renewal(Case):
         write("orders", b"".join(map(read, "123")))
         self.run_words("apply orders --force --dir k1")
         wait(lambda: self.excluded() == [], PATIENCE)
+
+    def test_a_replaced_machine_causes_one_warning_unless_it_runs(self):
+        self.invite("web-1")
+        self.sign("learn")
+        self.stop("web-1")
+        wait(lambda: self.state("web-1") == "left", PATIENCE)
+        self.p.start("heir", more=["--invitation", "invitation", "--name", "web-1"])
+
+        def alive():
+            return sum(member["state"] == "alive" for member in self.p.ask("k1", "members"))
+
+        wait(lambda: alive() == 2, PATIENCE)
+        self.assertIn("newer holders: web-1", self.sign("learn").stderr)
+        done = self.sign("renew --all --out renewals")
+        self.assertEqual(done.stderr, "")
+        self.assertIn("Skipped as replaced: web-1", done.stdout)
+        self.p.start("web-1", join=["k1"])
+        wait(lambda: alive() == 3, PATIENCE)
+        self.assertIn("newer holders: web-1", self.sign("learn").stderr)
+
+    def test_the_units_of_the_recipe(self):
+        service, timer = (b.text.replace("ExecStart=quorumor", f"ExecStart={PROGRAM}")
+                          for b in blocks("docs/recipes/renewal.md") if b.language == "ini")
+        self.invite("web-1")
+        for command in re.findall(r"^ExecStart=\S+ (.*)$", service, re.M):
+            self.run_words(command.replace("/var/lib/quorumor-authority", "ca").replace("/var/lib/quorumor", "k1")
+                           .replace("/run/quorumor-renew/", ""))
+        wait(lambda: {self.days_left("k1"), self.days_left("web-1")} <= {89, 90}, PATIENCE)
+        if not shutil.which("systemd-analyze"):
+            self.skipTest("no systemd here")
+        write("quorumor-renew.service", service.encode())
+        write("quorumor-renew.timer", timer.encode())
+        done = subprocess.run(["systemd-analyze", "verify", "./quorumor-renew.service", "./quorumor-renew.timer"],
+                              capture_output=True, text=True, timeout=120)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertNotIn("quorumor-renew", done.stderr)  # an unknown key is only a warning
 
     def test_retired_machines_are_named_or_skipped(self):
         self.invite("running", "rebooting", "retired")

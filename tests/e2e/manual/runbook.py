@@ -320,6 +320,7 @@ class Runbook(unittest.TestCase):
             places[f"{name}=KEY{name[1]}"] = name + "=" + p.run("node", "public-key", "--dir", p.path(name)).strip()
             wait(lambda: p.ask(name, "status"), 10)
         wait(lambda: p.all_alive(names) and p.has_stored_members("n1", 1), 40)
+        self.export()
         self.run_block([propose] + blocks("A leaked authority key")[0][1:], places)
         self.expect_term_2(names)
 

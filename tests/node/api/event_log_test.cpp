@@ -202,7 +202,7 @@ TEST_CASE("a refusal says by whom, why, and what to do") {
   CHECK(out.text ==
         "refused by 127.0.0.1:7001: it says that this node's credential expired; if the clocks are right, ask your "
         "authority "
-        "to renew it: quorumor authority renew n1 --authority DIR --from /var/lib/q --out FILE");
+        "to renew it: quorumor authority renew n1 --authority DIR --from EXPORT --out FILE");
   for (unsigned i = 1; i <= 10; ++i) {
     const std::string text = describe(static_cast<Refusal>(i), kSelf);
     CHECK(text.find(';') != std::string::npos);  // why; what to do
