@@ -165,6 +165,7 @@ quorumor_e2e(runbook COST 40)
 quorumor_e2e(three_hosts)
 quorumor_e2e(production LABELS main)
 quorumor_e2e(stolen_member COST 80)
+quorumor_e2e(year COST 150)
 quorumor_command_test(docs_reference LABELS e2e main COMMAND ${scripts}/reference.py check $<TARGET_FILE_DIR:quorumor>)
 quorumor_command_test(docs_results LABELS e2e main COMMAND ${scripts}/figures.py check)
 

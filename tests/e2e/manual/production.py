@@ -13,12 +13,10 @@ the package, under systemd.
 import os
 import re
 import shutil
-import sys
 
-from agents import Place, end_well_on_signals, wait
+from agents import end_well_on_signals, wait
 from documents import PRELUDE, blocks, read, same
-from networks import missing_for_namespaces
-from three_hosts import Host, Hosts
+from three_hosts import Host, hosts_named
 
 SECTION = "Run under systemd"
 SYSTEMCTL = """
@@ -131,22 +129,8 @@ def run_section(k1, k2, k3, web1, web2, offline):
 
 
 def main():
-    why = missing_for_namespaces()
-    if why:
-        print(f"skip  this machine gives no network namespaces: {why}")
-        return
-    network = Hosts()
-    place = Place(os.path.abspath(sys.argv[1]))
-    machines = []
-    try:
-        for name in ("k1", "k2", "k3", "web-1", "web-2", "offline"):
-            machines.append(Machine(network, place, name))
+    with hosts_named(["k1", "k2", "k3", "web-1", "web-2", "offline"], Machine) as machines:
         run_section(*machines)
-    finally:
-        for machine in machines:
-            machine.close()
-        place.close()
-        network.close()
 
 
 if __name__ == "__main__":

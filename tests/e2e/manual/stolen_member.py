@@ -10,14 +10,12 @@ import json
 import os
 import re
 import shutil
-import sys
 
-from agents import Place, end_well_on_signals, wait
+from agents import end_well_on_signals, wait
 from documents import blocks
-from networks import missing_for_namespaces
 from production import Machine, Page, settings_of
 from rendering import installed, nginx_configuration
-from three_hosts import Hosts
+from three_hosts import hosts_named, run_steps
 
 NODE = "--dir /var/lib/quorumor"
 PATIENCE = 60
@@ -187,30 +185,13 @@ class Fleet:
 
 
 def main():
-    why = missing_for_namespaces() or (None if installed("nginx") else "nginx is not installed")
-    if why:
-        print(f"skip  {why}")
+    if not installed("nginx"):
+        print("skip  nginx is not installed")
         return
-    network = Hosts()
-    place = Place(os.path.abspath(sys.argv[1]))
-    machines = []
-    try:
-        for name in ("k1", "k2", "k3", "web-1", "web-2", "runner-1", "offline"):
-            machines.append(Machine(network, place, name))
+    with hosts_named(["k1", "k2", "k3", "web-1", "web-2", "runner-1", "offline"], Machine) as machines:
         fleet = Fleet(machines)
-        for step in (fleet.set_up, fleet.steal, fleet.the_runner_gains_nothing, fleet.the_operators_still_can,
-                     fleet.without_the_rules_it_gains_all_but_the_address, fleet.it_cannot_return_after_the_runbook):
-            step()
-            print("ok   ", step.__name__.replace("_", " "), flush=True)
-    except AssertionError:
-        for machine in machines:
-            os.system(f"cd {machine.directory} && tail -v -n 8 ./*.log")
-        raise
-    finally:
-        for machine in machines:
-            machine.close()
-        place.close()
-        network.close()
+        run_steps(fleet.set_up, fleet.steal, fleet.the_runner_gains_nothing, fleet.the_operators_still_can,
+                  fleet.without_the_rules_it_gains_all_but_the_address, fleet.it_cannot_return_after_the_runbook)
 
 
 if __name__ == "__main__":

@@ -7,6 +7,7 @@ with a directory and a shell of its own.
 Only what the section tells the reader to do by hand is done here: to copy the invitation,
 and to do the same for the third host.
 """
+import contextlib
 import os
 import re
 import shutil
@@ -74,23 +75,32 @@ def run_section(hosts):
     return len(hosts)
 
 
-def main():
-    why = missing_for_namespaces()
-    if why:
+@contextlib.contextmanager
+def hosts_named(names, kind=Host):
+    """The hosts of one network. Prints their logs after a failure. Without network namespaces, it skips the test."""
+    if why := missing_for_namespaces():
         print(f"skip  this machine gives no network namespaces: {why}")
-        return
-    network = Hosts()
-    place = Place(os.path.abspath(sys.argv[1]))
-    hosts = []
-    try:
-        for number in (1, 2, 3):
-            hosts.append(Host(network, place, f"host-{number}"))
+        sys.exit(0)
+    with contextlib.ExitStack() as stack:
+        network = stack.enter_context(contextlib.closing(Hosts()))
+        place = stack.enter_context(contextlib.closing(Place(os.path.abspath(sys.argv[1]))))
+        hosts = [stack.enter_context(contextlib.closing(kind(network, place, name))) for name in names]
+        try:
+            yield hosts
+        except AssertionError:
+            subprocess.run("tail -v -n 12 */*.log", shell=True, cwd=place.root, check=False)
+            raise
+
+
+def run_steps(*steps):
+    for step in steps:
+        step()
+        print("ok   ", step.__name__.replace("_", " "), flush=True)
+
+
+def main():
+    with hosts_named(["host-1", "host-2", "host-3"]) as hosts:
         print(f"ok    {run_section(hosts)} hosts see one another by the page's commands")
-    finally:
-        for host in hosts:
-            host.close()
-        place.close()
-        network.close()
 
 
 if __name__ == "__main__":
