@@ -27,6 +27,20 @@ HeldCredential credential_of(const Succession::Listed& listed) {
   return {decode_credential(content_of(listed.record)).value(), to_vector(listed.record)};
 }
 
+// Without its floor, an old claim would bring a forgotten member back. Any claim of the new term is above these floors.
+Floors floors_of_listed(const Floors& former, const Succession& succession) {
+  Floors out;
+  for (const Floor& floor : former.all()) {
+    const Bytes record = former.credential_of(floor.id);
+    if (record.empty()) continue;
+    const auto* const listed = succession.find(floor.id, decode_credential(content_of(record)).value().identity);
+    if (listed == nullptr || floor.at.serial >= listed->serial) continue;
+    out.add(floor);
+    out.keep_credential(listed->record);
+  }
+  return out;
+}
+
 }  // namespace
 
 bool NodeCore::Impl::must_ask_for_term() const {
@@ -102,7 +116,7 @@ void NodeCore::Impl::enter_term(const Succession& succession) {
   state.authorities = succession.head().authorities();
   state.verdicts = Verdicts(succession.term().features);
   state.services.get<Bans>().enforce();
-  state.floors = {};
+  state.floors = floors_of_listed(state.floors, succession);
   state.members_told = 0;
   state.rejoins = state.rejoins || state.joined;
   state.joined = false;  // until this node has the new term's key
@@ -164,11 +178,18 @@ void NodeCore::Impl::carry_over(Snapshot& snapshot) {
            !verify_credential(state.authorities, content_of(record.credential), signature_of(record.credential));
   };
   if (std::ranges::none_of(snapshot.members, is_former_self)) return;
-  snapshot.floors.clear();
+  Floors floors;
+  for (const Floor& floor : snapshot.floors) floors.add(floor);
+  for (const SnapshotRecord& record : snapshot.members) {
+    if (is_floor_record(record)) floors.keep_credential(record.body);
+  }
+  floors = terms.present() ? floors_of_listed(floors, *terms.present()) : Floors();
+  snapshot.floors = floors.all();
   snapshot.absences.clear();
   if (terms.present()) count_only_listed(*terms.present());
   snapshot.live_peak = static_cast<std::uint32_t>(state.persisted_basis);
   std::vector<SnapshotRecord> kept;
+  for (const Floor& floor : floors.all()) kept.push_back(floor_record(floors.credential_of(floor.id)));
   for (SnapshotRecord& record : snapshot.members) {
     if (!terms.present() || is_floor_record(record) || !is_signed_record(record.credential)) continue;
     const auto former = decode_credential(content_of(record.credential));

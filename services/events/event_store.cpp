@@ -2,6 +2,7 @@
 
 #include "membership/parts/names.h"
 #include "services/events/zoned_event.h"
+#include "services/succession/order/succession.h"
 
 #include <algorithm>
 
@@ -162,11 +163,17 @@ void EventStore::trim(const NodeId& id, std::size_t kept) {
   while (origin.events.size() > kept) erase(id, origin, origin.events.begin());
 }
 
-std::vector<NodeId> EventStore::keep_members() {
+std::vector<NodeId> EventStore::keep_members(const Succession& succession) {
   std::vector<NodeId> others;
   for (const auto& [id, origin] : origins_) {
-    const Member* const member = s_.table.find(id);
-    member != nullptr ? static_cast<void>(open(member->credential)) : others.push_back(id);
+    const auto* const listed = succession.find(id, origin.credential->credential.identity);
+    if (const Member* const member = s_.table.find(id)) {
+      open(member->credential);
+    } else if (listed != nullptr && succession.order().is_planned && !s_.verdicts.is_evicted(id, listed->serial)) {
+      open(HeldCredential(decode_credential(content_of(listed->record)).value(), to_vector(listed->record)));
+    } else {
+      others.push_back(id);
+    }
   }
   for (const NodeId& id : others) {
     trim(id, 0);

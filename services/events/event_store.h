@@ -94,9 +94,9 @@ class EventStore {
   void add(Origin& origin, const EventHeader& event, const Rumor& rumor);
   // Drops all but the newest `kept` events of the origin.
   void trim(const NodeId& origin, std::size_t kept);
-  // After a change of term: keeps only the events of members in the table, under their new credentials. Returns the
-  // other origins.
-  std::vector<NodeId> keep_members();
+  // After a change of term: keeps only the events of members in the table, and of all that a planned order lists,
+  // under their new credentials. Returns the other origins.
+  std::vector<NodeId> keep_members(const Succession& succession);
   // Drops what has ended or is void, about once a second.
   void on_timer();
 

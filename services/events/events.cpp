@@ -184,8 +184,8 @@ void Events::withdraw(const NodeId& origin) {
   tree_.withdraw(origin, RumorKind::event);
 }
 
-void Events::on_term(const Succession& /*succession*/) {
-  for (const NodeId& origin : store.keep_members()) withdraw(origin);
+void Events::on_term(const Succession& succession) {
+  for (const NodeId& origin : store.keep_members(succession)) withdraw(origin);
 }
 
 void Events::on_erase(const Member& member) {

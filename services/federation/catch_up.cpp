@@ -55,7 +55,11 @@ void Federation::catch_up() {
 }
 
 Federation::Again Federation::take_again(const EventKey& key) {
-  if (events_.store.find(key) == nullptr) return Again::lost;
+  const EventStore::Held* const held = events_.store.find(key);
+  if (held == nullptr) return Again::lost;
+  // A succession has undone the origin's renewal. Other pools refuse the event until the new authority repeats it.
+  const Bytes credential = events_.store.credential_for(key.origin, *held);
+  if (decode_credential(content_of(credential)).value().serial < held->serial) return Again::waits;
   Event notice = events_.store.notice_of(key);
   if (!events_.large.complete(notice) || !complete_carrier(notice)) return Again::waits;
   if (notice.topic == kCarrierName) {

@@ -2,6 +2,7 @@
 
 #include "node/core/services.h"
 #include "services/succession/operations.h"
+#include "services/succession/order/planned_order.h"
 #include "services/succession/terms.h"
 #include "services/views/chain/view_order.h"
 #include "sim/world/authority.h"
@@ -39,13 +40,18 @@ Credential listed_credential(const World& world, const TermPlan& plan, World::In
 
 // Empty if the plan has no views, or its view has no voter.
 ByteVector first_view_order(const World& world, const SigningKey& authority, const TermPlan& plan) {
-  if (plan.view.empty()) return {};
+  const std::uint32_t era = first_era_of(world.term() + 1);
+  const auto staying = [&](const NodeId& id) {
+    const auto machine = world.find(id);
+    return machine && std::ranges::count(plan.members, *machine) > 0 ? &world.ledger_entry(*machine) : nullptr;
+  };
   std::vector<ViewMember> members;
   members.reserve(plan.view.size());
   for (const World::Index member : plan.view) members.push_back(ViewMember::of(world.ledger_entry(member)));
   const Digest seed = hash("quorumor simulated first view", {authority.public_key()});
-  const ViewPtr view =
-      first_view(first_era_of(world.term() + 1), world.parameters().beta_ppm, seed, std::move(members), plan.voting);
+  const ViewPtr view = plan.continued
+                           ? continued_view(*plan.continued, era, staying)
+                           : first_view(era, world.parameters().beta_ppm, seed, std::move(members), plan.voting);
   return view ? encode_view_order(sign_view_order(authority, world.cluster(), view)) : ByteVector{};
 }
 
@@ -70,6 +76,10 @@ std::optional<Failure> name_root(World& world, World::Index by, const RootKeys& 
   return failure;
 }
 
+SigningKey next_authority(const World& world) {
+  return machine_key("authority of term " + std::to_string(world.term() + 1));
+}
+
 SuccessionPtr sign_succession(const World& world, const RootKeys& keys, const SigningKey& authority,
                               const TermPlan& plan) {
   SuccessionOrder order{.is_planned = plan.is_planned, .at = world.wall_of(0), .parameters = world.parameters()};
@@ -83,8 +93,10 @@ SuccessionPtr sign_succession(const World& world, const RootKeys& keys, const Si
         issue_credential(authority, world.cluster(), listed_credential(world, plan, member));
     credentials.push_back(join_record(issued.content, issued.signature));
   }
-  SuccessionPtr out = propose_succession(authority, head_before(world, keys.root), std::move(order),
-                                         first_view_order(world, authority, plan), std::move(credentials));
+  const ByteVector view = first_view_order(world, authority, plan);
+  if (plan.continued && view.empty()) return nullptr;
+  SuccessionPtr out =
+      propose_succession(authority, head_before(world, keys.root), std::move(order), view, std::move(credentials));
   for (const SigningKey& key : keys.signers) {
     if (out) out = add_root_signature(*out, key);
   }
@@ -92,7 +104,7 @@ SuccessionPtr sign_succession(const World& world, const RootKeys& keys, const Si
 }
 
 bool begin_term(World& world, const RootKeys& keys, const TermPlan& plan) {
-  SigningKey authority = machine_key("authority of term " + std::to_string(world.term() + 1));
+  SigningKey authority = next_authority(world);
   SuccessionPtr order = sign_succession(world, keys, authority, plan);
   if (!order) return false;
   world.begin_term(std::move(authority), std::move(order));

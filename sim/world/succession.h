@@ -31,7 +31,9 @@ struct TermPlan {
   Features features = initial_features(3);   // views follow from `view`
   std::vector<World::Index> view{};          // some of `members`, the leader first; empty: no views
   Voting voting = Voting::everybody;
+  ViewPtr continued{};  // if set, the first view continues this one, in place of `view`
 };
+SigningKey next_authority(const World& world);
 // The order for the term after the world's newest, signed by `keys.signers`. The world does not change. Null if the
 // plan breaks a rule of the format, or if a later term has another root.
 SuccessionPtr sign_succession(const World& world, const RootKeys& keys, const SigningKey& authority,

@@ -1,6 +1,7 @@
 // How an order of the root reaches the members, and what they keep.
 #include "succession_lab.h"
 
+#include "membership/state/forget_member.h"
 #include "services/succession/terms.h"
 #include "services/views/chain/view_order.h"
 #include "sim/world/invitations.h"
@@ -231,4 +232,45 @@ TEST_CASE("succession: keymasters that start with the order begin one chain") {
     lab.world.start(i);
   }
   check_one_chain(lab);
+}
+
+TEST_CASE("succession: the last claim of a forgotten member stays old, and the member can return") {
+  for (const bool crashes : {false, true}) {
+    CAPTURE(crashes);
+    SuccessionLab lab;
+    sim::World& world = lab.world;
+    const ByteVector claim = to_vector(lab.parts(3).self->core->record);
+    world.crash(3);
+    REQUIRE(lab.within(60s, [&] { return world.all_see(MemberState::dead, 3); }));
+    REQUIRE_FALSE(sim::bring(world, 1, [&](NodeCore& core) { return core.call(world.now(), ForgetMember{"n3"}); }));
+    world.run_for(12s);
+    lab.sign(false);
+    if (crashes) sim::fall_while_entering(world, 1, 2);
+    lab.give(1);
+    REQUIRE(lab.within(5s, [&] { return world.term_of(1) == 2 && world.is_running(1) != crashes; }));
+    if (crashes) world.start(1);
+    REQUIRE(lab.gathers(60s));
+    const Bytes credential = world.order().find(world.id(3), world.ledger_entry(3).identity)->record;
+    test::offer(world, 1, RumorKind::credential, to_vector(credential));
+    test::offer(world, 1, RumorKind::core, claim);
+    CHECK(world.state_of(3, 1) == MemberState::unknown);
+    world.start(3);
+    CHECK(lab.gathers(60s));
+  }
+}
+
+TEST_CASE("succession: events outlive a planned order that undoes their origin's renewal") {
+  SuccessionLab lab;
+  sim::World& world = lab.world;
+  const SuccessionPtr order = sim::sign_succession(world, lab.root, sim::next_authority(world), lab.plan());
+  world.crash(2);
+  REQUIRE_FALSE(world.broadcast(3, "kept", "x"));
+  REQUIRE_FALSE(sim::renew(world, 3));
+  world.run_for(6s);
+  world.crash(3);
+  world.begin_term(sim::next_authority(world), order);
+  lab.give(0);
+  REQUIRE(lab.gathers());
+  world.start(2);
+  CHECK(lab.within(30s, [&] { return lab.has_told(2, Event::Kind::user_event); }));
 }
