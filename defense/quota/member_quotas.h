@@ -13,6 +13,9 @@
 // nobody's gossip, and while this node is flooded it sends its news in fewer and fuller datagrams
 // (membership/spread/gossiper.h).
 //
+// After a pause, a node reads at once what members have sent over many seconds. So each such use is charged at the
+// earliest time of the pause at which the budget allowed it. A member gets no more than if this node had run.
+//
 // An attacker can still: use its own budgets without end. All that they allow together must be harmless.
 //
 // Memory: 16 bytes for each channel that a member has used; most members use frames, pings and claims. 8 bytes more for
@@ -39,6 +42,8 @@ class MemberQuotas final : public Quotas {
   // forgotten after two seconds.
   static constexpr Rate kTolerated{2, 1s, 4};
   static constexpr Duration kFloodedFor = 10s;
+  static constexpr Duration kPauseMax = 1min;   // of a pause, so much earns budget
+  static constexpr Duration kBacklogTime = 1s;  // to read what has arrived in a pause
 
   // Keeps references: the detector's period, and the number of live members.
   // `budgets`: indexed by Channel.
@@ -51,7 +56,9 @@ class MemberQuotas final : public Quotas {
   }
   bool take(Instant now, const Member& member, Channel channel, std::uint32_t units = 1) override {
     Bucket& bucket = buckets(channel).own(member);
-    if (!bucket.spent.take(now, rate(now, channel), units) && !is_lifted_) return refuse(now, member, channel);
+    const Rate& rate = this->rate(now, channel);
+    if (!bucket.spent.take(charged_at(now, bucket.spent, rate, units), rate, units) && !is_lifted_)
+      return refuse(now, member, channel);
     bucket.used += units;
     return true;
   }
@@ -93,6 +100,11 @@ class MemberQuotas final : public Quotas {
     return {bucket.used, bucket.refused, bucket.spent.share(now, rate(now, channel))};
   }
   Crowd crowd() const noexcept override { return {period_, live_, event_rate_}; }
+  // This process has not run from `since` until `now`.
+  void on_pause(Instant since, Instant now) noexcept {
+    backlog_since_ = std::max(since, now - kPauseMax);
+    backlog_until_ = now + kBacklogTime;
+  }
   void set_event_rate(std::uint32_t rate);
   // In experiments, to measure what floods cost without budgets. The daemon never does this.
   void lift() noexcept { is_lifted_ = true; }
@@ -122,6 +134,10 @@ class MemberQuotas final : public Quotas {
     if (live_ != rates_for_) follow_live(now);
     return rates_[static_cast<std::size_t>(channel)];
   }
+  Instant charged_at(Instant now, const Gcra& spent, const Rate& rate, std::uint32_t units) const noexcept {
+    if (now >= backlog_until_ || units > rate.burst()) return now;
+    return std::min(now, std::max(backlog_since_, spent.ready_at(rate, units)));
+  }
   void set_rates() const;
   void follow_live(Instant now) const;
 
@@ -130,6 +146,7 @@ class MemberQuotas final : public Quotas {
   std::vector<std::unique_ptr<PerMember<Bucket>>> buckets_;
   PerMember<Instant> refused_at_;
   Gcra checks_, tolerated_;
+  Instant backlog_since_, backlog_until_;
   std::vector<std::uint64_t> refused_;
   bool is_lifted_ = false;
   std::uint32_t event_rate_ = kEventRateDefault;

@@ -39,14 +39,16 @@ bool goes_on_as_only_voter(const NodeParts& state, const Joiner& joiner) {
 
 void NodeCore::Impl::begin(Instant now) {
   QUORUMOR_ASSERT(now >= state.now);
-  state.now = now;
+  const Instant before = std::exchange(state.now, now);
   state.out.begin();
   state.has_met_old_key = false;
   state.quotas.set_event_rate(event_rate(cluster_features(state)));
   if (!due || now <= *due) return;
   const Duration delay = now - *std::exchange(due, now);  // each stall counts once
   state.services.get<Overload>().on_late(delay);
-  if (delay > state.config.probe_timeout) on_gap(delay);
+  if (delay <= state.config.probe_timeout) return;
+  state.quotas.on_pause(before, now);
+  on_gap(delay);
 }
 
 // This process did not run when it should have: it was stopped, or its machine was. What it did not hear meanwhile

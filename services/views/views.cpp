@@ -215,7 +215,9 @@ void Views::advance() {
   if (view() && file_.is_due()) file_.write(log_.encode(), std::exchange(is_write_urgent_, false));
   advance_readiness();
   if (!view() && is_on() && s_.joined) poll_.ask();
-  if (is_on()) keep_earlier(due_, poll_.advance(view() && !out_of_touch_since_));
+  // An only voter whose votes are ahead of its view was restored from a backup. No voter of that view can witness.
+  const bool is_set_back = view() && !voter_ && view()->voters.size() == 1 && view()->voter_index(s_.id());
+  if (is_on()) keep_earlier(due_, poll_.advance(view() && !out_of_touch_since_ && !is_set_back));
   fetcher_.drop_if([this](const Parcel& parcel) { return !needs(parcel); });
   keep_earlier(due_, fetcher_.advance());
   outbox_.flush();

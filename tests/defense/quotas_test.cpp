@@ -179,3 +179,15 @@ TEST_CASE("quotas: a budget that refills faster after deaths keeps what is left 
   lab.live = 4;
   CHECK(lab.flood(asker, Channel::relays) == budgets::relays({}).burst() - 20);
 }
+
+TEST_CASE("quotas: a pause earns a member what it could have used meanwhile, for the backlog only") {
+  const auto taken_after = [](Duration pause, Duration delay) {
+    QuotasLab lab;
+    lab.quotas.on_pause(lab.now, lab.now + pause);
+    lab.now += pause + delay;
+    return lab.flood(lab.add(), Channel::keys) - budgets::kKeys.burst();
+  };
+  CHECK(taken_after(20s, 0s) == 20);
+  CHECK(taken_after(1h, 0s) == 60);
+  CHECK(taken_after(20s, MemberQuotas::kBacklogTime) == 0);
+}

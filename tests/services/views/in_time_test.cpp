@@ -1,5 +1,6 @@
 // A leader in time: refused changes, quarantine, and voters that are gone for long.
 #include "membership/state/forget_member.h"
+#include "node/core/services.h"
 #include "services/views/views_lab.h"
 
 using namespace quorumor;
@@ -92,4 +93,34 @@ TEST_CASE("in time: a voter is not forgotten") {
   CHECK(lab.parts(0).table.find(lab.world.id(4)) == nullptr);
   CHECK(lab.parts(0).table.find(lab.world.id(2)) != nullptr);
   CHECK(sim::bring(lab.world, 0, [&](NodeCore& core) { return core.call(lab.world.now(), ForgetMember{"n2"}); }));
+}
+
+TEST_CASE("views: a node that is restored to a view in which it was the only voter finds the present one") {
+  ViewsLab lab(1, ViewsLab::Named{0});
+  lab.world.run_for(2s);
+  const sim::Disk backup = lab.world.disk(0);
+  // n2 joins later than n1, so it lacks the step after the backup.
+  for (std::size_t members = 2; members <= 3; ++members) {
+    lab.add();
+    REQUIRE(lab.agree_on(members, 20s));
+  }
+  lab.leave(1);
+  lab.leave(0);
+  lab.world.restore_disk(0, backup, slot_of(*Votes::kDeclaration.file));
+  lab.world.set_seeds(0, {2});
+  lab.world.start(0);
+  REQUIRE(lab.view(0)->number == ViewNumber{1, 1});
+  CHECK(lab.settle(30s));
+}
+
+TEST_CASE("views: a paused node takes its whole backlog from a member that kept to the rate limit") {
+  ViewsLab lab(3);
+  lab.world.set_pause(1, true);
+  for (int sent = 0; sent < 220; ++sent) {
+    lab.say(0, 1, ViewMessage::Notice{});
+    lab.world.run_for(15ms);
+  }
+  lab.world.set_pause(1, false);
+  lab.world.run_for(100ms);
+  CHECK(std::ranges::max(lab.parts(1).quotas.refused()) == 0);
 }
