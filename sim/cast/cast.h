@@ -28,6 +28,9 @@ inline constexpr std::string_view kOverdue = "overdue: ";
 
 // The runner's notes that the operator gives a planned order of the root, and that a thief has got an order's list.
 inline constexpr std::string_view kPlannedOrder = "planned succession", kListLeaked = "the thief gets the list";
+// The note of a planned order names the node at which `apply` has accepted it, or no node if the operator forces it.
+// This one says that a proposal lacks a voter of its node's view, although that voter stays.
+inline constexpr std::string_view kVoterDropped = "proposes to drop a voter";
 
 class Cast {
  public:

@@ -24,7 +24,11 @@ bool has_lost_votes(const World& world, World::Index node) {
 bool ViewHistory::note(const Stage& stage, const Recorded& r) {
   if (r.event.kind != kViewNotice || !stage.cast.is_honest(r.node)) return false;
   const ViewPtr& view = r.event.details<NewView>().view;
-  return views_.try_emplace(view->number, view).second;
+  const auto [first, is_new] = views_.try_emplace(view->number, view);
+  if (first->second->digest != view->digest) forked_eras_.insert(view->number.era);
+  const unsigned wipes = stage.world.disk(r.node).wipes();
+  if (wipes != 0 && losses_[r.node].wipes != wipes) losses_[r.node] = {wipes, views_.rbegin()->first};
+  return is_new;
 }
 
 void ViewHistory::on_phase(Phase phase) {
@@ -49,15 +53,25 @@ std::vector<World::Index> ViewHistory::removed_by(const World& world, const Agre
   return out;
 }
 
+bool ViewHistory::may_vote_twice(const World& world, World::Index voter, const ViewNumber& number) const {
+  if (!has_lost_votes(world, voter)) return false;
+  const auto loss = losses_.find(voter);
+  return loss == losses_.end() || loss->second.wipes != world.disk(voter).wipes() || number <= loss->second.newest;
+}
+
 bool ViewHistory::is_within_bounds(const Stage& stage, const ViewNumber& number) const {
-  const auto is_faulty = [&](const ViewVoter& voter) {
-    const auto machine = stage.world.find(voter.id);
-    return !machine || stage.cast[*machine].byzantine || has_lost_votes(stage.world, *machine);
-  };
   for (auto at = views_.lower_bound({number.era, 0}); at != views_.end() && at->first <= number; ++at) {
     const AgreedView& view = *at->second;
     // Nobody lies before the measured time, and the small views of a bootstrap tolerate nobody.
     if (first_measured_ && view.number < *first_measured_) continue;
+    const bool counts_losses = view.number == number || forked_eras_.contains(number.era);
+    const auto is_faulty = [&](const ViewVoter& voter) {
+      const auto machine = stage.world.find(voter.id);
+      if (!machine || stage.cast[*machine].byzantine) return true;
+      if (!may_vote_twice(stage.world, *machine, view.number)) return false;
+      const ViewPtr held = view_of(stage.world, *machine);
+      return counts_losses || (held && held->number == view.number);
+    };
     if (static_cast<std::size_t>(std::ranges::count_if(view.voters, is_faulty)) > view.tolerated) return false;
   }
   return true;

@@ -7,6 +7,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 namespace quorumor::sim {
@@ -32,11 +33,20 @@ class ViewHistory {
   // The machines that are members of the view before this one, and not of this one.
   std::vector<World::Index> removed_by(const World& world, const AgreedView& view) const;
   // False if this view or an earlier one of its era has more faulty voters than it tolerates. Then nothing is promised
-  // of later views. A voter that has lost its votes is faulty too.
+  // of later views. A voter that has lost its votes is faulty in the views that existed at the loss. That affects
+  // later views only if the era has forked, or while that voter still holds such a view.
   bool is_within_bounds(const Stage& stage, const ViewNumber& number) const;
 
  private:
+  struct Loss {
+    unsigned wipes = 0;
+    ViewNumber newest{};
+  };
+  bool may_vote_twice(const World& world, World::Index voter, const ViewNumber& number) const;
+
   std::map<ViewNumber, ViewPtr> views_;
+  std::map<World::Index, Loss> losses_;  // the last of each machine
+  std::set<std::uint32_t> forked_eras_;
   std::optional<ViewNumber> first_measured_;
 };
 

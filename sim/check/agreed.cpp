@@ -28,6 +28,7 @@ class Agreed final : public QuorumChecker {
       }
       return false;
     });
+    in_force();
     if (is_twice) return report(stage, r, "and counts a signer twice");
     if (signers.size() < quorum.threshold) return report(stage, r, "with too few signers");
     if (!has_honest && stage.cast.byzantine() <= quorum.tolerated) report(stage, r, "that liars alone have signed");

@@ -2,8 +2,10 @@
 // than it tolerates (ViewHistory::is_within_bounds).
 #include "services/views/view_limits.h"
 #include "services/views/view_notices.h"
+#include "services/views/view_roles.h"
 #include "sim/cast/inspect.h"
 #include "sim/cast/view_watch.h"
+#include "sim/check/in_touch.h"
 #include "sim/check/parts.h"
 
 #include <algorithm>
@@ -43,8 +45,8 @@ class OneView final : public ViewChecker {
       complain(stage, r.node, r.node, holds + " after " + to_string(before->number));
     }
     if (history_.note(stage, r)) first_holders_[view.number] = r.node;
+    if (!in_force(history_.is_within_bounds(stage, {view.number.era, view.number.count - 1}))) return;
     if (history_.find(view.number)->digest == view.digest) return;
-    if (!history_.is_within_bounds(stage, {view.number.era, view.number.count - 1})) return;
     const World::Index other = first_holders_[view.number];
     complain(stage, r.node, other, holds + ", but " + name_of(stage, other) + " had another view under that number");
   }
@@ -75,8 +77,9 @@ class CurrentViews final : public ViewChecker {
     // The manual's exception: a node that is restored to a view in which it is the only voter decides the next again.
     const ViewPtr& before = r.event.details<NewView>().before;
     const bool decided_alone = before && before->voters.size() == 1 && before->voters[0].id == stage.world.id(r.node);
-    if (decided_alone && restored_.contains(r.node)) return;
+    if (decided_alone && restored_.contains(r.node)) return void(in_force(false));
     if (before) restored_.erase(r.node);  // it has reached the others
+    if (!in_force(history_.is_within_bounds(stage, view.number))) return;
     const Instant started = stage.cast[r.node].started_at.value_or(r.at);
     const auto had_moved_on = [&](const ViewVoter& voter) {
       const auto& views = held_since_[stage.world.find(voter.id).value_or(World::kNobody)];
@@ -84,7 +87,6 @@ class CurrentViews final : public ViewChecker {
       return later != views.end() && later->second < started;
     };
     if (static_cast<std::size_t>(std::ranges::count_if(view.voters, had_moved_on)) < least_safe_quorum(view)) return;
-    if (!history_.is_within_bounds(stage, view.number)) return;
     complain(stage, r.node, r.node,
              name_of(stage, r.node) + " tells its application of view " + to_string(view.number) +
                  ", which was out of date before the process started");
@@ -96,7 +98,8 @@ class CurrentViews final : public ViewChecker {
 };
 
 // No honest, reachable member is removed. A member counts as reachable unless a fault has touched it in this run, or
-// the voters that lie or may have lost its answers could be a quorum.
+// the voters that lie or may have lost its answers could be a quorum. It counts as reachable again once it and a
+// quorum of the voters have been in touch (in_touch.h) for as long as accusations count.
 class NoFalseRemoval final : public ViewChecker {
  public:
   static constexpr std::uint32_t kHarmlessLossPpm = 20'000;
@@ -106,6 +109,16 @@ class NoFalseRemoval final : public ViewChecker {
 
   void on_action(const Stage&, const std::string& what, World::Index node) override {
     if (what == "leave" || what == "retire-voter") leavers_.push_back(node);
+  }
+
+  // Every removal that is judged is a violation, so the coverage is sampled: one member each second.
+  void on_second(const Stage& stage) override {
+    const ViewPtr view = history_.newest();
+    if (!view) return;
+    const auto member = stage.world.find(view->members[++samples_ % view->members.size()].id);
+    if (!member || !stage.cast.is_reader(*member)) return;
+    if (!is_with_quorum(stage, *view, *member)) in_touch_.insert_or_assign(*member, InTouch(stage, *member));
+    in_force(is_reachable(stage, *view, *member) && history_.is_within_bounds(stage, view->number));
   }
 
   void on_event(const Stage& stage, const Recorded& r) override {
@@ -121,7 +134,27 @@ class NoFalseRemoval final : public ViewChecker {
   }
 
  private:
+  static constexpr int kEvidencePeriods = 60;
+
+  // Ever since its entry in `in_touch_`.
+  bool is_with_quorum(const Stage& stage, const AgreedView& view, World::Index member) const {
+    const auto found = in_touch_.find(member);
+    std::vector<World::Index> peers =
+        found != in_touch_.end() ? found->second.remaining(stage) : std::vector<World::Index>();
+    if (peers.empty()) return false;
+    const Member& self = *look_into(stage.world, member).self;
+    if (self.superseded || has_retired(self) || !is_direct(stage.world, member)) return false;
+    peers.push_back(member);
+    const auto votes = [&](World::Index i) {
+      return view.voter_index(stage.world.id(i)) && is_direct(stage.world, i) &&
+             stage.world.disk(i).fault() == Disk::Fault::none && (i == member || is_good_link(stage, i, member));
+    };
+    return static_cast<std::size_t>(std::ranges::count_if(peers, votes)) >= least_safe_quorum(view);
+  }
+
   bool is_reachable(const Stage& stage, const AgreedView& view, World::Index member) const {
+    const Instant evidence_from = stage.world.now() - kEvidencePeriods * stage.scenario.cluster.config.probe_interval;
+    if (is_with_quorum(stage, view, member) && in_touch_.at(member).since() <= evidence_from) return true;
     const auto attacks_paths = [](const AdversaryPart& part) { return part.behaviour.starts_with("path-"); };
     if (std::ranges::any_of(stage.scenario.adversaries, attacks_paths)) return false;
     if (!is_untouched(stage, member) || std::ranges::count(leavers_, member) > 0) return false;
@@ -132,11 +165,13 @@ class NoFalseRemoval final : public ViewChecker {
     return static_cast<std::size_t>(std::ranges::count_if(view.voters, may_accuse)) < least_safe_quorum(view);
   }
 
+  static bool is_direct(const World& world, World::Index node) {
+    return !world.router_of(node) && world.ports(node) == Ports{} && !world.readdressed_at(node);
+  }
+
   static bool is_untouched(const Stage& stage, World::Index node) {
     const Cast::Role& role = stage.cast[node];
-    const World& world = stage.world;
-    const bool is_direct = !world.router_of(node) && world.ports(node) == Ports{} && !world.readdressed_at(node);
-    return is_direct && !role.byzantine && !role.disturbed && !role.revoked;
+    return is_direct(stage.world, node) && !role.byzantine && !role.disturbed && !role.revoked;
   }
 
   static bool is_good_link(const Stage& stage, World::Index a, World::Index b) {
@@ -149,6 +184,8 @@ class NoFalseRemoval final : public ViewChecker {
   }
 
   std::vector<World::Index> leavers_;
+  std::map<World::Index, InTouch> in_touch_;
+  std::size_t samples_ = 0;
 };
 
 // After healing, and if a quorum of the newest view's voters is honest and runs: all honest members hold that view, it
@@ -174,6 +211,8 @@ class ViewsCatchUp final : public ViewChecker {
     ViewChecker::on_phase(stage, phase);
     if (phase == Phase::healed) caught_up_at_ = stage.world.now();
     if (phase != Phase::over || !caught_up_at_) return;
+    if (const ViewPtr last = history_.newest())
+      in_force(has_quorum(stage, *last) && history_.is_within_bounds(stage, last->number));
     const auto lag = find_lag(stage);
     if (!lag || stage.world.now() - *caught_up_at_ < liveness_limit(stage) - 2s) return;
     complain(stage, lag->member, lag->member, name_of(stage, lag->member) + " " + lag->what);

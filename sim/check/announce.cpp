@@ -21,6 +21,7 @@ class Announce final : public Checker {
       if (!impl.keymaster.is_keymaster() || impl.keymaster.check()) continue;
       const Announcement& newest = impl.state.ring.newest_with_key()->announcement.announcement;
       const std::chrono::seconds interval{newest.parameters.min_interval_s};
+      in_force();
       if (impl.keymaster.forbidden_for() <= interval) continue;
       complain(stage, i, name_of(stage, i) + " may not announce an epoch for longer than the minimum interval");
     }

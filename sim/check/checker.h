@@ -18,6 +18,11 @@ struct Violation {
 };
 inline constexpr std::size_t kViolationsMax = 64;  // kept per run; more are counted
 
+// How often a checker met a case that its invariant is about, and how many of those no exemption excused.
+struct Coverage {
+  std::uint64_t checks = 0, in_force = 0;
+};
+
 class Checker : public Watcher {
  public:
   virtual std::string_view promise() const noexcept = 0;
@@ -25,13 +30,21 @@ class Checker : public Watcher {
   virtual bool is_waiting(const Stage&) const { return false; }
   const std::vector<Violation>& violations() const noexcept { return violations_; }
   std::uint64_t count() const noexcept { return count_; }
+  const Coverage& coverage() const noexcept { return coverage_; }
 
  protected:
+  // Counts one check, and returns `applies`.
+  bool in_force(bool applies = true) noexcept {
+    ++coverage_.checks;
+    coverage_.in_force += applies ? 1 : 0;
+    return applies;
+  }
   void violated(const Stage& stage, std::string what, std::vector<std::string> trace);
 
  private:
   std::vector<Violation> violations_;
   std::uint64_t count_ = 0;
+  Coverage coverage_;
 };
 
 // All safety checkers. If a scenario is out of bounds (more liars than B of n, faults out of bounds), the checkers

@@ -1,8 +1,12 @@
 // Nobody is evicted without a verdict: an honest member that holds another for Evicted has the authority's revocation
-// of it, or a proof against its key; and no proof ever convicts an honest member. Nor is anybody pardoned whose key a
-// proof convicts, whatever newer credentials it has for that key.
+// of it, a ban, or a proof against its key; and no proof ever convicts an honest member. Nor is anybody pardoned whose
+// key a proof convicts, whatever newer credentials it has for that key.
 #include "defense/proof/equivocation.h"
+#include "node/core/services.h"
+#include "services/succession/bans.h"
 #include "sim/check/parts.h"
+
+#include <algorithm>
 
 namespace quorumor::sim {
 namespace {
@@ -16,16 +20,27 @@ class Convicted final : public Checker {
     look_for_pardon(stage, r);
     const auto subject = evicted_by(stage, r.event);
     if (!subject || !stage.cast.is_honest(r.node) || !stage.world.is_running(r.node)) return;
-    if (is_dropped_with_term(stage, r, *subject)) return;
+    if (!in_force(!is_dropped_with_term(stage, r, *subject))) return;
     const Verdicts& verdicts = look_into(stage.world, r.node).verdicts;
     const Rumor verdict = verdicts.eviction_of(r.event.id);
-    const bool is_banned = !stage.cast.is_honest(*subject) && verdicts.evicted_through(r.event.id) != Serial{};
-    if (verdict.record.empty() && !is_banned) return report(stage, r.node, *subject, "without a verdict");
+    if (verdict.record.empty() && !is_banned(stage, r.node, *subject))
+      return report(stage, r.node, *subject, "without a verdict");
     const bool is_wronged = verdict.kind == RumorKind::proof && stage.cast.is_honest(*subject);
     if (is_wronged) report(stage, r.node, *subject, "by a proof, though it is honest");
   }
 
  private:
+  // A ban has no record. It must be on the reader's disk, and only a liar or a revoked machine can have earned it.
+  static bool is_banned(const Stage& stage, World::Index reader, World::Index subject) {
+    const World& world = stage.world;
+    if (!stage.cast[subject].byzantine && !stage.cast[subject].revoked) return false;
+    const auto bans = Bans::decode(world.cluster(), world.disk(reader).durable_file(slot_of(*Bans::kDeclaration.file)));
+    return bans && std::ranges::any_of(*bans, [&](const Ban& ban) {
+             return ban.id == world.id(subject) &&
+                    ban.authority == world.authority_of(world.term_of(reader)).public_key();
+           });
+  }
+
   void look_for_pardon(const Stage& stage, const Recorded& r) {
     const auto subject = subject_of(stage, r.event);
     if (!subject || !stage.cast.is_honest(r.node) || !stage.world.is_running(r.node)) return;

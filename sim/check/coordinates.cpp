@@ -60,6 +60,7 @@ class OwnIncarnations final : public Checker {
 
   void check_held(const Stage& stage, World::Index reader, World::Index subject, Generation generation,
                   Incarnation incarnation) {
+    in_force();
     const auto greatest = shared_->records.greatest(subject);
     if (greatest && std::tie(generation, incarnation) <= std::tie(greatest->generation, greatest->incarnation)) return;
     if (generation == Generation{} && incarnation == Incarnation{}) return;  // its core is not known

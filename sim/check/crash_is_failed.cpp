@@ -69,7 +69,7 @@ class CrashIsFailed final : public Checker {
     for (const World::Index subject : crashed_) {
       const Member* const m = state.table.find(stage.world.id(subject));
       if (m == nullptr || m->is_failed() || !(m->is_live() || m->state == MemberState::unreachable)) continue;
-      if (is_awaited(stage, index, *m)) continue;
+      if (!in_force(!is_awaited(stage, index, *m))) continue;
       Owed owed{m->core->core.at.generation, now, is_starved};
       const auto held = before.owed.find(subject);
       if (ran_on && held != before.owed.end() && held->second.generation == owed.generation) {

@@ -11,6 +11,7 @@ class DataIntact final : public Checker {
   std::string_view promise() const noexcept override { return "data-intact"; }
 
   void on_event(const Stage& stage, const Recorded& r) override {
+    if (TestData::parse(r.event.topic)) in_force(stage.cast.is_honest(r.node));
     if (!stage.cast.is_honest(r.node) || !is_corrupt(r.event)) return;
     const auto origin = stage.world.find(r.event.id).value_or(World::kNobody);
     violated(stage,

@@ -14,8 +14,8 @@
 //
 // The cluster holds an event while a process runs that has sent or delivered it. When the last such process leaves, its
 // heirs hold the event, unless `leave_linger` is too short for the transfer. The checker cannot tell which heir, so
-// from then on any crash, and any leave without heirs, may lose the event. An origin with an intact disk also holds the
-// events that the manual says it stores.
+// any process that ran at that leave may lose the event, by a crash or a leave without heirs. An origin with an intact
+// disk also holds the events that the manual says it stores.
 //
 // With [[allow]] rules, an event is due at a node whose rules have admitted its origin since it was sent.
 //
@@ -55,7 +55,7 @@ class DeliveredOnce final : public Checker {
     sent.term = stage.world.term_of(event.from);
     sent.holders[event.from] = stage.world.now() + event.ttl;
     const Duration transfer = transfer_time(stage, event.size);
-    if (event.ttl < kExchangeTime + transfer) return;
+    if (event.ttl < kExchangeTime + transfer) return void(in_force(false));
     const Instant due = stage.world.now() + std::min<Duration>(event.ttl, patience(stage) + transfer);
     deadlines_.emplace(due, std::pair{key, InTouch(stage, event.from)});
   }
@@ -78,8 +78,9 @@ class DeliveredOnce final : public Checker {
     if (!origin || (origin != kFarPool && stage.cast[*origin].byzantine)) return;
     const Key key{*origin, event.generation, event.sequence};
     const bool may_be_new = origin != kFarPool && stage.cast.is_honest(*origin) && sent_.size() < kEventsMost;
-    if ((!may_be_new || guard_of(event.topic) != Guard::none) && !sent_.contains(key)) return;
+    if (!may_be_new && !sent_.contains(key)) return;
     Sent& sent = sent_[key];
+    sent.guard = guard_of(event.topic);
     sent.at = event.sent_at;
     sent.ends = now.ends;
     sent.size = event.data().size();
@@ -145,6 +146,7 @@ class DeliveredOnce final : public Checker {
     std::uint32_t term = 0;                       // of the origin; 0 unless the runner has sent the event
     std::map<World::Index, Instant> holders;      // running processes, and the TTL's end there
     std::optional<Instant> inherited_until;       // some heir of a leaver holds it
+    Instant inherited_at;                         // a process that has started later is no heir
     std::map<World::Index, Delivery> deliveries;  // the last at each node
   };
   struct Node {
@@ -181,11 +183,14 @@ class DeliveredOnce final : public Checker {
   void on_process_end(const Stage& stage, World::Index node, bool has_heirs) {
     for (auto& [key, sent] : sent_) {
       const auto holder = sent.holders.extract(node);
+      const bool may_hold = holder || node == World::kNobody || stage.cast[node].started_at <= sent.inherited_at;
+      if (!may_hold) continue;
       if (!has_heirs || transfer_time(stage, sent.size) >= handover_time(stage)) {
         sent.inherited_until.reset();
-      } else if (holder) {
-        sent.inherited_until = holder.mapped();
+        continue;
       }
+      sent.inherited_at = stage.world.now();
+      if (holder) sent.inherited_until = holder.mapped();
     }
   }
 
@@ -193,7 +198,9 @@ class DeliveredOnce final : public Checker {
     while (!deadlines_.empty() && deadlines_.begin()->first <= stage.world.now()) {
       const auto due = deadlines_.extract(deadlines_.begin());
       const auto& [key, in_touch] = due.mapped();
-      for (const World::Index reader : in_touch.remaining(stage)) {
+      const auto readers = in_touch.remaining(stage);
+      in_force(!readers.empty());
+      for (const World::Index reader : readers) {
         if (lacks(stage, reader, key, sent_.at(key))) report(stage, reader, "is in touch, but does not get", key);
       }
     }
@@ -202,6 +209,8 @@ class DeliveredOnce final : public Checker {
   // An origin that crashes while it sends may never tell its own application.
   static bool lacks(const Stage& stage, World::Index reader, const Key& key, const Sent& sent) {
     if (sent.guard == Guard::pair && has_rules(stage, reader)) return false;  // rules_hold.cpp
+    // The permits are known only for the runner's events.
+    if (sent.guard != Guard::none && sent.term == 0 && has_rules(stage, reader)) return false;
     return reader != std::get<0>(key) && is_in_zone(stage.world, reader, sent.zone) &&
            !sent.deliveries.contains(reader) && sent.permits.hold_at(stage, reader);
   }

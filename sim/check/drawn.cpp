@@ -32,7 +32,7 @@ class Drawn final : public Checker {
   // True if it shows the due link; false too if that cannot be said now.
   bool check(const Stage& stage, World::Index holder, const Announcement& a) {
     const auto signer = stage.world.find(a.signer);
-    if (!signer || !stage.world.is_running(*signer)) return false;
+    if (!in_force(signer && stage.world.is_running(*signer))) return false;
     if (due_link(look_into(stage.world, *signer), a.signed_at) == a.link) return true;
     violated(stage,
              name_of(stage, holder) + " holds epoch " + std::to_string(a.epoch.value) + ", for which " +

@@ -2,7 +2,8 @@
 //  * No honest reader fails a running process early, whether it is paused, blocked, cut off or lied about. Not demanded
 //    once an attacker has been on the path.
 //  * A reader that watches a member fails it early within kPeriods of the crash of its process. Demanded only in runs
-//    without loss, faults of the network, pauses and liars.
+//    without loss, faults of the network, pauses and liars. After kSteadyPeriods without a change, the member's
+//    predecessor by id must do so, whether or not it says that it watches.
 // Bound: one entry for each watcher of a member that has crashed lately.
 #include "services/crashes/crashes.h"
 #include "sim/cast/inspect.h"
@@ -10,6 +11,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 #include <vector>
 
 namespace quorumor::sim {
@@ -33,6 +35,9 @@ class EarlyFailure final : public Checker {
 
   void on_event(const Stage& stage, const Recorded& r) override {
     has_had_paths_ = has_had_paths_ || stage.world.has_paths();
+    if (state_told_by(r.event.kind) != MemberState::unknown || stage.world.term_since(r.node) == r.at ||
+        r.event.kind == Event::Kind::member_failed)
+      changed_at_ = r.at;
     if (r.event.kind != Event::Kind::member_failed || r.event.reason != Crashes::kReason) return;
     const auto subject = stage.world.find(r.event.id);
     if (!subject || !stage.cast.is_honest(r.node) || !stage.cast.is_honest(*subject)) return;
@@ -44,12 +49,17 @@ class EarlyFailure final : public Checker {
   }
 
   void on_action(const Stage& stage, const std::string& what, World::Index node) override {
-    if (what != "crash" || stage.world.ending_of(node) != Ending::process || !is_undisturbed(stage.scenario)) return;
+    if (what != "crash" && what != "start" && what != "left") return;
+    const Duration steady_for = stage.world.now() - std::exchange(changed_at_, stage.world.now());
+    if (what != "crash" || stage.world.ending_of(node) != Ending::process) return;
+    if (!in_force(is_undisturbed(stage.scenario))) return;
+    const bool is_steady = steady_for >= kSteadyPeriods * stage.scenario.cluster.config.probe_interval;
+    const auto watcher = is_steady ? predecessor_of(stage, node) : std::nullopt;
     for (World::Index reader = 0; reader < stage.cast.size(); ++reader) {
       if (!stage.cast.is_reader(reader) || !stage.world.is_running(reader)) continue;
       const NodeParts& state = look_into(stage.world, reader);
       const Member* const member = state.table.find(stage.world.id(node));
-      if (member == nullptr || !state.services.get<Crashes>().is_watching(*member)) continue;
+      if (member == nullptr || (reader != watcher && !state.services.get<Crashes>().is_watching(*member))) continue;
       if (is_awaited(stage, reader, *member)) continue;
       const Instant due = stage.world.now() + kPeriods * state.config.probe_interval + kRoundTrips;
       owed_.push_back({reader, node, stage.world.boot(reader), stage.world.boot(node), due});
@@ -69,13 +79,30 @@ class EarlyFailure final : public Checker {
   }
 
  private:
-  static constexpr int kPeriods = 2;
+  static constexpr int kPeriods = 2, kSteadyPeriods = 20;
   static constexpr Duration kRoundTrips = 500ms;  // the swarm's longest latency is 85 ms
   struct Owed {
     World::Index reader = 0, subject = 0;
     std::uint64_t reader_boot = 0, subject_boot = 0;
     Instant due;
   };
+
+  // The running member before it in the ring of ids, if that one lists only running members and `subject`.
+  static std::optional<World::Index> predecessor_of(const Stage& stage, World::Index subject) {
+    const World& world = stage.world;
+    const ClusterPart& cluster = stage.scenario.cluster;
+    if (!cluster.is_defended() || kCrashSettings[0].read(cluster.config) == 0) return std::nullopt;
+    const auto place = [&](World::Index i) { return std::pair(world.id(i) < world.id(subject), world.id(i)); };
+    std::optional<World::Index> out;
+    for (World::Index i = 0; i < stage.cast.size(); ++i) {
+      if (world.is_running(i) && (!out || place(*out) < place(i))) out = i;
+    }
+    for (World::Index i = 0; out && i < stage.cast.size(); ++i) {
+      const Member* const member = i != subject && !world.is_running(i) ? held_by(world, *out, world.id(i)) : nullptr;
+      if (member != nullptr && member->is_live() && !member->is_failed()) return std::nullopt;
+    }
+    return stage.scenario.advertise == Advertise::own ? out : std::nullopt;
+  }
 
   // Another machine may have taken the address.
   static bool is_still_owed(const Stage& stage, const Owed& owed) {
@@ -91,6 +118,7 @@ class EarlyFailure final : public Checker {
 
   SharedPtr shared_;
   std::vector<Owed> owed_;
+  Instant changed_at_;  // a process, a term, or the state of a member
   bool has_had_paths_ = false;
 };
 

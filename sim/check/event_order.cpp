@@ -1,4 +1,5 @@
 // One process delivers the events of one honest origin in the order in which they were sent, whatever their size.
+// An event with several signers takes the place of the one that completes its count.
 //
 // The manual has two exceptions. An event that is several seconds late may be overtaken; its delay counts from its
 // sending or from the reader's start, whichever is later. And an event that a starting node hears by gossip may
@@ -25,7 +26,6 @@ class EventsInOrder final : public Checker {
   void on_event(const Stage& stage, const Recorded& r) override {
     if (r.event.kind == Event::Kind::joined) joined_at_[r.node] = r.at;
     if (r.event.kind != Event::Kind::user_event || r.event.needs_quorum || !stage.cast.is_honest(r.node)) return;
-    if (r.event.senders.size() > 1) return;  // it has waited for its signers
     const auto origin = stage.world.find(r.event.id);
     if (!origin || !stage.cast.is_honest(*origin)) return;
     const Position position{r.event.generation, r.event.sequence};
@@ -33,9 +33,10 @@ class EventsInOrder final : public Checker {
     if (sent == sent_at_.end()) return;
     const Delivered now{position, sent->second};
     Delivered& newest = newest_.try_emplace({r.node, stage.world.boot(r.node), *origin}, now).first->second;
+    const bool applies = in_force(!is_excused(stage, r.node, now, newest));
     if (newest.position <= position) {
       newest = now;
-    } else if (!is_excused(stage, r.node, now, newest)) {
+    } else if (applies) {
       violated(stage,
                name_of(stage, r.node) + " delivers event " + std::to_string(position.second.value) + " of " +
                    name_of(stage, *origin) + " (" + r.event.topic + ") after event " +

@@ -17,7 +17,8 @@ class Evicted final : public Checker {
   }
 
   void on_delivered(const Stage& stage, World::Index from, World::Index to, Bytes) override {
-    if (!evicted_ || accepted_messages(look_into(stage.world, to)) == before_ || !is_evicted(stage, to, from)) return;
+    if (!evicted_ || !in_force(is_evicted(stage, to, from))) return;
+    if (accepted_messages(look_into(stage.world, to)) == before_) return;
     violated(stage, name_of(stage, to) + " accepted a message of " + name_of(stage, from) + ", which is evicted",
              shared_->trace.window(stage, to, from));
   }

@@ -68,6 +68,17 @@ class NoFalseDeath final : public Checker {
   }
   void on_phase(const Stage& stage, Phase) override { changed_at_ = stage.world.now(); }
 
+  // Every death that is judged is a violation, so the coverage is sampled: could one pair's death be judged now?
+  void on_second(const Stage& stage) override {
+    const std::size_t n = stage.cast.size();
+    if (n < 2) return;
+    const World::Index reader = ++samples_ % n, subject = samples_ / n % n;
+    const auto runs = [&](World::Index i) { return stage.cast.is_reader(i) && stage.world.is_running(i); };
+    if (reader == subject || !runs(reader) || !runs(subject)) return;
+    in_force(stage.cast.byzantine() <= look_into(stage.world, reader).policy->quorum().tolerated &&
+             was_reachable(stage, reader, subject, probed_since(stage, reader)));
+  }
+
   void on_datagram(const Stage& stage, World::Index from, const Transmit& t) override {
     if (doubted_.empty() && !in_hand_) return;
     const auto to = receiver_of(stage.world, from, t);
@@ -243,6 +254,7 @@ class NoFalseDeath final : public Checker {
   std::optional<InHand> in_hand_;
   std::optional<InHand> answer_;  // to such a ping, that the reader is being handed
   Instant changed_at_;
+  std::size_t samples_ = 0;
 };
 
 }  // namespace

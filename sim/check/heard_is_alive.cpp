@@ -47,7 +47,8 @@ class HeardIsAlive final : public Checker {
       const NodeParts& state = look_into(stage.world, reader);
       for (const Member* member : state.table.unsettled()) {
         const auto subject = stage.world.find(member->id());
-        if (!subject || *subject == reader || !is_owed(stage, reader, *subject, *member)) continue;
+        if (!subject || *subject == reader || !is_doubted(*member) || !takes_part(stage, *subject)) continue;
+        if (!in_force(is_owed(stage, reader, *subject, *member))) continue;
         still.insert(follow(stage, reader, *subject, *member));
       }
     }
@@ -105,10 +106,13 @@ class HeardIsAlive final : public Checker {
     return 2 * static_cast<int>(stage.world.size()) * stage.scenario.cluster.config.probe_interval;
   }
 
+  static bool is_doubted(const Member& member) {
+    return member.state == MemberState::suspect || member.state == MemberState::unreachable ||
+           member.state == MemberState::dead;
+  }
+
   static bool is_owed(const Stage& stage, World::Index reader, World::Index subject, const Member& member) {
-    const bool doubted = member.state == MemberState::suspect || member.state == MemberState::unreachable ||
-                         member.state == MemberState::dead;
-    if (!doubted || !takes_part(stage, subject) || stage.world.has_paths()) return false;
+    if (stage.world.has_paths()) return false;
     const NodeParts& own = look_into(stage.world, subject);
     const Instant last_heard = look_into(stage.world, reader).contacts[member].last_heard;
     const bool heard = stage.world.now() - last_heard <= 2 * turn(stage) &&

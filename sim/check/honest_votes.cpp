@@ -29,7 +29,7 @@ class HonestVotes final : public Checker {
 
   void on_datagram(const Stage& stage, World::Index from, const Transmit& t) override {
     const World& world = stage.world;
-    if (!is_bound(stage, from) || !world.is_running(from)) return;
+    if (!stage.cast.is_honest(from) || !world.is_running(from)) return;
     const auto message = view_message_in(frame_.open_message(world, from, world.destination(from, t.to), t.datagram));
     if (!message) return;
     if (const auto* vote = std::get_if<ViewMessage::Vote>(&message->body)) {
@@ -48,6 +48,7 @@ class HonestVotes final : public Checker {
   }
 
   void check(const Stage& stage, World::Index voter, const ViewStatement& said) {
+    if (!in_force(is_bound(stage, voter))) return;
     const auto [first, is_new] = said_.try_emplace({voter, said.number, said.round, said.kind}, said.value);
     if (std::exchange(first->second, said.value) != said.value) complain(stage, voter, said, "for a second value");
     if (!is_new) return;

@@ -102,7 +102,8 @@ class FailoverInTime final : public Overdue {
       const auto machine = stage.world.find(member.id);
       if (machine && !stage.world.is_running(*machine)) stopped.push_back(*machine);
     }
-    if (stopped.empty() || stopped.size() == e->view->members.size() || !are_in_touch(stage, e->voters)) return;
+    if (stopped.empty() || stopped.size() == e->view->members.size() || !in_force(are_in_touch(stage, e->voters)))
+      return;
     for (const World::Index gone : stopped) {
       bool is_gone = true, has_crashed = stopped.size() == 1;
       for (const World::Index voter : e->voters) {
@@ -139,7 +140,7 @@ class ScopesLed final : public Overdue {
         return leader_of(*e->view, {role, {}}) == nullptr || leader_of(*e->view, {role, credential.zone}) == nullptr;
       };
       if (!lacks_leader({}) && std::ranges::none_of(credential.roles, lacks_leader)) continue;
-      if (is_in_touch_with(stage, i, e->voters) && are_in_touch(stage, e->voters))
+      if (in_force(is_in_touch_with(stage, i, e->voters) && are_in_touch(stage, e->voters)))
         note_due(stage, i, kPeriods, "answers, and one of its scopes has no leader");
     }
   }
@@ -163,13 +164,14 @@ class OneHolder final : public Overdue {
     }
   }
 
-  static bool are_split(const Stage& stage, World::Index a, World::Index b) {
+  bool are_split(const Stage& stage, World::Index a, World::Index b) {
     std::set<std::pair<bool, bool>> opinions;
     for (const World::Index reader : InTouch(stage, a).remaining(stage)) {
       if (!is_in_touch_with(stage, reader, {a, b})) continue;
       opinions.emplace(held_by(stage.world, reader, stage.world.id(a))->superseded,
                        held_by(stage.world, reader, stage.world.id(b))->superseded);
     }
+    in_force(!opinions.empty());
     return opinions.size() > 1 || opinions.contains({false, false});
   }
 };
@@ -185,7 +187,8 @@ class RoundsEnd final : public Checker {
       return look_into(stage.world, i).services.get<quorumor::Views>().voter();
     };
     const auto is_busy = [&](World::Index i) { return voting(i) != nullptr && voting(i)->is_deciding(); };
-    if (!e || !std::ranges::all_of(e->voters, is_busy) || !are_in_touch(stage, e->voters)) return busy_since_.reset();
+    if (!e || !std::ranges::all_of(e->voters, is_busy) || !in_force(are_in_touch(stage, e->voters)))
+      return busy_since_.reset();
     const World::Index voter = e->voters.front();
     const std::pair now{e->view->number, voting(voter)->state().round};
     if (!busy_since_ || busy_since_->first != now.first) busy_since_ = now;

@@ -1,5 +1,6 @@
 #include "sim/check/in_touch.h"
 
+#include "sim/adversary/adversary.h"
 #include "sim/cast/inspect.h"
 
 #include <algorithm>
@@ -72,6 +73,15 @@ bool is_steady_pair(const Stage& stage, World::Index member, World::Index peer, 
          has_stable_relays(stage, member, peer, since);
 }
 
+// A liar that attacks only the views carries data like an honest member. A fuzzer's liars have no behaviour.
+bool has_data_attacker(const Stage& stage) {
+  if (stage.scenario.adversaries.empty()) return stage.cast.byzantine() > 0;
+  return std::ranges::any_of(stage.scenario.adversaries, [](const AdversaryPart& part) {
+    const Behaviour* const behaviour = find_behaviour(part.behaviour);
+    return behaviour == nullptr || !behaviour->insider || !behaviour->needs_views || behaviour->needs_twins;
+  });
+}
+
 bool lists_process(const World& world, World::Index reader, World::Index subject) {
   const Member* const member = held_by(world, reader, world.id(subject));
   return member != nullptr && member->state == MemberState::alive && !member->is_failed() && member->core &&
@@ -86,7 +96,7 @@ Duration transfer_time(const Stage& stage, std::size_t size) {
 
 InTouch::InTouch(const Stage& stage, World::Index member) : member_(member), since_(stage.world.now()) {
   const Scenario& scenario = stage.scenario;
-  if (!scenario.adversaries.empty() || stage.cast.byzantine() > 0 || scenario.uplink_kbit) return;
+  if (has_data_attacker(stage) || scenario.uplink_kbit) return;
   if (!scenario.cluster.is_defended() || scenario.latency_matrix) return;
   for (World::Index peer = 0; peer < stage.cast.size(); ++peer) {
     if (peer == member || !is_steady_pair(stage, member, peer, since_)) continue;
@@ -106,7 +116,8 @@ std::vector<World::Index> InTouch::staying(const Stage& stage) const {
 }
 
 void Leaves::on_action(const Stage& stage, const std::string& what, World::Index node) {
-  if (what == "leave") begun_.insert_or_assign(node, InTouch(stage, node));
+  // A leaver may choose a liar as its heir.
+  if (what == "leave" && stage.cast.byzantine() == 0) begun_.insert_or_assign(node, InTouch(stage, node));
 }
 
 std::vector<World::Index> Leaves::heirs_of(const Stage& stage, World::Index leaver) const {

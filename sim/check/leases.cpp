@@ -1,5 +1,6 @@
 #include "sim/check/leases.h"
 
+#include "services/views/chain/view_order.h"
 #include "services/views/operations.h"
 #include "sim/check/parts.h"
 
@@ -8,15 +9,37 @@
 
 namespace quorumor::sim {
 
+void LeaseChecker::on_action(const Stage& stage, const std::string& what, World::Index node) {
+  if (what != kPlannedOrder || node == World::kNobody) return;
+  if (ViewPtr held = view_of(stage.world, node)) continued_[first_era_of(stage.world.term())] = std::move(held);
+}
+
+bool LeaseChecker::is_exclusive(const Stage& stage, std::uint64_t token, std::uint64_t other) const {
+  const auto earlier = static_cast<std::uint32_t>(std::min(token, other) >> 32);
+  const auto later = static_cast<std::uint32_t>(std::max(token, other) >> 32);
+  for (const std::uint64_t one : {token, other}) {
+    const auto era = static_cast<std::uint32_t>(one >> 32);
+    if (!history_.is_within_bounds(stage, {era, static_cast<std::uint32_t>(one)})) return false;
+    if (!history_.is_within_bounds(stage, {era, std::numeric_limits<std::uint32_t>::max()})) return false;
+  }
+  if (earlier == later) return true;
+  const auto continued = continued_.find(later);
+  if (continued == continued_.end() || continued->second->number.era != earlier) return false;
+  for (ViewPtr view = continued->second; view; view = history_.find(view->number.next())) {
+    if (view->voters != continued->second->voters) return false;
+  }
+  return true;
+}
+
 void LeaseChecker::on_held(const Stage& stage, World::Index member, std::uint64_t token, Instant until) {
-  const auto era = static_cast<std::uint32_t>(token >> 32);
   held_[member] = {token, until};
   lacking_since_.erase(member);
+  if (!in_force(is_exclusive(stage, token, token))) return;
   for (const auto& [other, held] : held_) {
-    if (other == member || held.token >> 32 != era || (held.until <= stage.world.now() && held.token < token)) continue;
+    if (other == member || (held.until <= stage.world.now() && held.token < token)) continue;
     // A member that has returned with its own key on another machine is still the same leader.
     if (held.until <= stage.world.now() && stage.world.id(other) == stage.world.id(member)) continue;
-    if (!history_.is_within_bounds(stage, {era, std::numeric_limits<std::uint32_t>::max()})) continue;
+    if (!is_exclusive(stage, token, held.token)) continue;
     violated(stage,
              name_of(stage, member) + " gets the lease, although " + name_of(stage, other) +
                  (held.until > stage.world.now() ? " still holds it" : " had it with a token that is not lower"),

@@ -1,6 +1,8 @@
 // The promises of the leader's lease, in one scope. The applications say for how long they act on a lease.
 //
 //  * Within an era, no two honest members act at once, and the later one has the higher token.
+//  * The same holds across a planned order that `apply` has accepted, unless the former term changes its voters after
+//    the view of that node.
 //  * After healing, a leader that is in touch with a quorum gets the lease.
 #pragma once
 
@@ -23,6 +25,7 @@ class LeaseChecker final : public Checker {
 
   void on_phase(const Stage& stage, Phase phase) override;
   void on_event(const Stage& stage, const Recorded& r) override { history_.note(stage, r); }
+  void on_action(const Stage& stage, const std::string& what, World::Index node) override;
   void on_second(const Stage& stage) override;
   bool is_waiting(const Stage&) const override { return !lacking_since_.empty(); }
 
@@ -32,7 +35,10 @@ class LeaseChecker final : public Checker {
     Instant until{};
   };
 
+  bool is_exclusive(const Stage& stage, std::uint64_t token, std::uint64_t other) const;
+
   GetLease scope_;
+  std::map<std::uint32_t, ViewPtr> continued_;  // by the first era of a planned term
   ViewHistory history_;
   std::map<World::Index, Held> held_;  // the latest
   std::map<World::Index, Instant> lacking_since_;

@@ -147,6 +147,7 @@ class LivenessChecker final : public Checker {
   void on_phase(const Stage& stage, Phase phase) override {
     if (phase == Phase::healed) healed_at_ = stage.world.now();
     if (phase != Phase::over || !healed_at_) return;
+    in_force(!honest_running(stage).empty());
     // Who stops the run before the limit has stopped it because it settled, or has been interrupted.
     if (stage.world.now() - *healed_at_ < liveness_limit(stage)) return;
     if (const auto what = find_outside_term(stage)) return violated(stage, *what, {});

@@ -33,7 +33,7 @@ class Malformed final : public Checker {
   void on_delivered(const Stage& stage, World::Index, World::Index to, Bytes datagram) override {
     const NodeParts& state = look_into(stage.world, to);
     const bool is_malformed = count(state) != before_;
-    if (!prefix_ || (!is_malformed && count_unexpected(state) == unexpected_before_)) return;
+    if (!in_force(prefix_.has_value()) || (!is_malformed && count_unexpected(state) == unexpected_before_)) return;
     World::Index sealed_by = World::kNobody;
     for (World::Index i = 0; i < stage.cast.size(); ++i) {
       if (id_prefix(stage.world.id(i)) == *prefix_) sealed_by = i;

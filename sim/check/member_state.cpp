@@ -37,7 +37,7 @@ class StatesSigned final : public Checker {
     const HeldState held = held_state(stage.world, r.node, *owner);
     if (held.is_empty()) return;
     if (r.node == *owner) had_.emplace(*owner, held.content);
-    if (!stage.cast[*owner].byzantine && !had_.contains({*owner, held.content})) {
+    if (in_force(!stage.cast[*owner].byzantine) && !had_.contains({*owner, held.content})) {
       report(stage, r.node, *owner, " holds a state that it never got from ");
     }
     const Version version{held.generation, held.version};
@@ -63,7 +63,10 @@ class StatesAgree final : public Checker {
   explicit StatesAgree(SharedPtr shared) : shared_(std::move(shared)) {}
   std::string_view promise() const noexcept override { return "states-agree"; }
 
-  void on_phase(const Stage&, Phase phase) override { phase_ = phase; }
+  void on_phase(const Stage&, Phase phase) override {
+    if (phase == Phase::healed && !owners_.empty()) in_force();
+    phase_ = phase;
+  }
 
   void on_event(const Stage& stage, const Recorded& r) override {
     if (r.event.kind == Event::Kind::left && owners_.contains(r.node) && shows_state_of(stage.world, r.node, r.node)) {
@@ -121,8 +124,8 @@ class StatesAgree final : public Checker {
       return stage.cast.is_reader(i) && stage.cast[i].started_at <= bequest.left_at &&
              shows_state_of(world, i, bequest.owner);
     };
-    if (bequest.heirs.empty() || !std::ranges::all_of(bequest.heirs, is_there)) return;
-    if (stage.cast[bequest.owner].started_at >= bequest.left_at) return;
+    const bool has_heirs = !bequest.heirs.empty() && std::ranges::all_of(bequest.heirs, is_there);
+    if (!in_force(has_heirs && stage.cast[bequest.owner].started_at < bequest.left_at)) return;
     for (World::Index i = 0; i < stage.cast.size(); ++i) {
       if (is_there(i) && held_state(world, i, bequest.owner).content == bequest.content) return;
     }

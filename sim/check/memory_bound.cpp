@@ -75,6 +75,7 @@ class MemoryBound final : public Checker {
  private:
   void check(const Stage& stage, World::Index node) {
     if (!stage.world.is_running(node) || !stage.cast.is_honest(node)) return;
+    in_force();
     const std::string over = find_overflow(stage.world, node);
     if (!over.empty()) {
       return violated(stage, name_of(stage, node) + "'s " + over, shared_->trace.window(stage, node, node));

@@ -44,8 +44,8 @@ class MessagesOnce final : public Checker {
     if (!news.failure && !f.is_delivered && stage.cast.is_honest(f.sent.to)) {
       report(stage, f, "is acknowledged, but was not delivered");
     }
-    if (news.failure && f.sent.timeout >= kExchangeTime &&
-        std::ranges::count(f.in_touch.remaining(stage), f.sent.to) > 0) {
+    if (in_force(f.sent.timeout >= kExchangeTime && std::ranges::count(f.in_touch.remaining(stage), f.sent.to) > 0) &&
+        news.failure) {
       report(stage, f, "fails without any fault");
     }
   }

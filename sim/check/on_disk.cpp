@@ -94,6 +94,7 @@ class OnDisk final : public Checker {
     if (i >= stage.world.size() || !stage.world.is_running(i) || !stage.cast.is_honest(i)) return;
     const NodeParts& state = look_into(stage.world, i);
     Known& known = read(stage, i);
+    in_force();
     if (state.generation.value > stage.world.disk(i).generation()) {
       complain(stage, i, "speaks under a generation that its disk does not hold");
     }

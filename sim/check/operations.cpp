@@ -22,6 +22,7 @@ class ViewsGoOn final : public Checker {
   void on_phase(const Stage& stage, Phase phase) override {
     history_.on_phase(phase);
     if (phase == Phase::healed) healed_at_ = stage.world.now();
+    if (phase == Phase::over && healed_at_ && history_.newest()) in_force(is_promised(stage));
     if (phase != Phase::over || !healed_at_ || stage.world.now() - *healed_at_ < liveness_limit(stage)) return;
     if (const auto stop = find_stop(stage)) {
       violated(stage, "only `start-views` can help: " + stop->what,
@@ -37,10 +38,14 @@ class ViewsGoOn final : public Checker {
     std::string what;
   };
 
-  std::optional<Stop> find_stop(const Stage& stage) const {
+  bool is_promised(const Stage& stage) const {
     const ViewPtr decided = history_.newest();
-    if (stage.cast.stolen_term() == stage.world.term()) return std::nullopt;  // no order has followed the leak
-    if (!decided || !history_.is_within_bounds(stage, decided->number)) return std::nullopt;
+    if (stage.cast.stolen_term() == stage.world.term()) return false;  // no order has followed the leak
+    return decided && history_.is_within_bounds(stage, decided->number);
+  }
+
+  std::optional<Stop> find_stop(const Stage& stage) const {
+    if (!is_promised(stage)) return std::nullopt;
     const ViewPtr held = newest_held(stage);
     if (!held) return Stop{World::kNobody, "no member holds a view"};
     Stop stop;
@@ -88,6 +93,7 @@ class NobodyStranded final : public Checker {
   }
 
   void on_action(const Stage& stage, const std::string& what, World::Index node) override {
+    if (what.starts_with("operation: ")) in_force(stage.cast.is_calm_since(stage.world.now()));
     if (!what.starts_with(kOverdue)) return;
     const std::string where = node == World::kNobody ? "" : " at " + name_of(stage, node);
     violated(stage, "without any fault, the operator waited in vain for " + what.substr(kOverdue.size()) + where,

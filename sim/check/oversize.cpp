@@ -11,6 +11,7 @@ class NoOversize final : public Checker {
   std::string_view promise() const noexcept override { return "no-oversize"; }
 
   void on_datagram(const Stage& stage, World::Index from, const Transmit& t) override {
+    in_force();
     if (t.datagram.size() <= limits::kDatagram) return;
     violated(stage,
              name_of(stage, from) + " sent a datagram of " + std::to_string(t.datagram.size()) + " bytes, " +

@@ -97,9 +97,11 @@ class QueriesAnswered final : public Checker {
 
   void end(const Stage& stage, Asked& asked) {
     asked.has_ended = true;
-    if (asked.sent.timeout < kAnswerDelayMax + kExchangeTime + transfer_time(stage, asked.sent.answer_size)) return;
+    const Duration needed = kAnswerDelayMax + kExchangeTime + transfer_time(stage, asked.sent.answer_size);
+    const auto members = asked.in_touch.remaining(stage);
+    if (!in_force(asked.sent.timeout >= needed && !members.empty())) return;
     const bool may_cut = lacks_time(stage, asked);
-    for (const World::Index member : asked.in_touch.remaining(stage)) {
+    for (const World::Index member : members) {
       if (!is_in_zone(stage.world, member, asked.sent.zone)) continue;
       const auto answer = asked.is_whole.find(member);
       if (answer == asked.is_whole.end()) {

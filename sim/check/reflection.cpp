@@ -42,7 +42,7 @@ class NoReflection final : public Checker {
   void on_delivered(const Stage& stage, World::Index, World::Index to, Bytes) override {
     if (!std::exchange(forged_, false) || !stage.cast.is_honest(to)) return;
     excused_ = excused_ || is_proven(stage, to, source_);
-    if (!excused_ && out_ > limits::kAmplification * in_) {
+    if (in_force(!excused_) && out_ > limits::kAmplification * in_) {
       violated(stage,
                name_of(stage, to) + " sent " + std::to_string(out_) + " bytes to " + source_.to_string() + " for " +
                    std::to_string(in_) + " that seemed to come from there",

@@ -30,6 +30,7 @@ class NoReplay final : public Checker {
 
   void on_delivered(const Stage& stage, World::Index from, World::Index to, Bytes datagram) override {
     if (!stage.cast.is_honest(to) || accepted_messages(look_into(stage.world, to)) == before_) return;
+    in_force();
     const std::uint64_t key = identity_of(datagram, to, stage.cast[to].boots);
     if (!seen_.insert(key).second) {
       if (is_sealed_by_twins(stage, to, datagram)) return;

@@ -48,9 +48,9 @@ class Retirements final : public Checker {
     if (newest == nullptr || newest->epoch() <= floor) return complain(stage, r.node, "without a newer key");
     // Who was alive as it obeyed is not known where the same call has moved somebody.
     const auto& all = state.table.all();
-    if (std::any_of(all.begin(), all.end(), [&](const auto& m) { return m->state_since == state.now; })) return;
+    const bool has_moved = std::ranges::any_of(all, [&](const auto& m) { return m->state_since == state.now; });
     // A member's restart in the same call has erased the record of its wrapped frames before note_wrapped read it.
-    if (restart_seen_ == std::pair(r.node, r.at)) return;
+    if (!in_force(!has_moved && restart_seen_ != std::pair(r.node, r.at))) return;
     const std::size_t alive = alive_members(state.table);
     const std::size_t needed = std::min({(alive + 1) / 2, std::size_t{32}, alive > 0 ? alive - 1 : 0});
     std::size_t heard = 0;

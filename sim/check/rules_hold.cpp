@@ -33,6 +33,7 @@ class RulesHold final : public Checker {
         event.kind == Event::Kind::user_event || event.kind == Event::Kind::query || event.kind == kMessageNotice;
     if (!is_data || guard == Guard::none || !has_rules(stage, r.node) || !stage.cast.is_honest(r.node)) return;
     const World::Index sender = stage.world.find(event.id).value_or(World::kNobody);
+    in_force();
     if (is_refused(stage, r.node, sender, guard)) report(stage, r.node, "delivers " + event.topic + " of ", sender);
     if (guard != Guard::pair) return;
     Pair& pair = pairs_[event.topic];

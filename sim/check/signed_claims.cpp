@@ -67,6 +67,7 @@ class SignedClaims final : public Checker {
     if (!stage.cast.is_honest(reader)) return;
     const Member* member = held_by(stage.world, reader, id);
     if (member == nullptr) return;
+    in_force();
     const std::string what = find_fault(stage, look_into(stage.world, reader).authorities.term().number, *member);
     if (what.empty()) return;
     const auto subject = stage.world.find(id).value_or(World::kNobody);

@@ -58,8 +58,8 @@ class Unheard final : public Checker {
       const std::uint64_t pair = pair_key(reader, *subject);
       const Contact& contact = state.contacts[*m];
       const bool kept = contact.unanswered_since || stage.cast.size() <= kAllKept;
-      if (!asked || !kept || role.blocked || m->state != MemberState::alive || !m->core ||
-          is_awaited(stage, reader, *m)) {
+      if (m->state != MemberState::alive || !m->core ||
+          !in_force(asked && kept && !role.blocked && !is_awaited(stage, reader, *m))) {
         held_.erase(pair);
         continue;
       }

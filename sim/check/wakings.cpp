@@ -78,10 +78,12 @@ class EqualIncarnation final : public Checker {
     // A change of term ends accusations, forced leaves and evictions, but not a death.
     const bool is_same_boot = was && was->stint / kTermsMax == now.stint / kTermsMax;
     if (!is_same_boot || to >= was->state) return;
-    if (was->stint != now.stint && (was->state != MemberState::dead || stage.cast[subject].is_victim)) return;
+    const bool has_ended =
+        was->stint != now.stint && (was->state != MemberState::dead || stage.cast[subject].is_victim);
+    const bool may_wake =
+        to == MemberState::alive && (was->unheard || (was->state < MemberState::dead && has_lapsed(stage, r)));
+    if (!in_force(!has_ended && !may_wake)) return;
     if (std::tie(was->generation, was->incarnation) < std::tie(now.generation, now.incarnation)) return;
-    if (to == MemberState::alive && was->unheard) return;
-    if (to == MemberState::alive && was->state < MemberState::dead && has_lapsed(stage, r)) return;
     violated(stage,
              name_of(stage, r.node) + " took " + name_of(stage, subject) + " back from " + to_string(was->state) +
                  " to " + to_string(to) + " without a greater coordinate of its own",

@@ -17,7 +17,8 @@ class WithinLimits final : public Checker {
   std::string_view promise() const noexcept override { return "within-rate-limits"; }
 
   void on_second(const Stage& stage) override {
-    if (!stage.scenario.workload || !stage.scenario.adversaries.empty() || stage.cast.stolen_term() != 0) return;
+    if (!in_force(stage.scenario.workload && stage.scenario.adversaries.empty() && stage.cast.stolen_term() == 0))
+      return;
     for (World::Index reader = 0; reader < stage.cast.size(); ++reader) {
       if (!stage.world.is_running(reader)) continue;
       stage.world.peek(reader).for_each_peer(stage.world.now(),

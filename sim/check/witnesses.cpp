@@ -30,7 +30,8 @@ class Verdicts final : public QuorumChecker {
     if (std::exchange(call_, {r.node, state.now}) != std::pair(r.node, state.now)) told_.clear();
     if (state_told_by(r.event.kind) != MemberState::unknown) told_.push_back(r.event.id);
     const bool has_given_up_an_epoch = note_lowest_epoch(state, r.node);
-    if (r.event.kind != Event::Kind::member_dead || has_given_up_an_epoch || !state.policy->probes_itself()) return;
+    if (r.event.kind != Event::Kind::member_dead) return;
+    if (!in_force(!has_given_up_an_epoch && state.policy->probes_itself())) return;
     const Member* member = state.table.find(r.event.id);
     // The same call has taken it back already.
     if (member == nullptr || member->state != MemberState::dead) return;

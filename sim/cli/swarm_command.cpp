@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <map>
 #include <memory>
 
 namespace quorumor::sim {
@@ -43,6 +44,27 @@ void print_failure(const Scenario& scenario, const RunResult& run, const SwarmOp
   std::printf("  again: quorumor-sim swarm --first-seed %llu --seeds 1%s\n", static_cast<unsigned long long>(run.seed),
               words_of(options).c_str());
   std::fflush(stdout);
+}
+
+// An invariant is in force in a run if at least one of its checks is.
+void print_coverage(const std::vector<RunResult>& runs) {
+  std::map<std::string, std::pair<std::uint64_t, Coverage>> sums;
+  for (const RunResult& run : runs) {
+    for (const auto& [name, coverage] : run.coverage) {
+      auto& [runs_in_force, sum] = sums[name];
+      runs_in_force += coverage.in_force > 0 ? 1 : 0;
+      sum.checks += coverage.checks;
+      sum.in_force += coverage.in_force;
+    }
+  }
+  const auto percent = [](std::uint64_t part, std::uint64_t all) {
+    return all == 0 ? 0.0 : 100.0 * static_cast<double>(part) / static_cast<double>(all);
+  };
+  std::printf("%-20s %14s %16s %12s\n", "invariant", "runs in force", "checks in force", "checks");
+  for (const auto& [name, sum] : sums) {
+    std::printf("%-20s %12.1f %% %14.1f %% %12llu\n", name.c_str(), percent(sum.first, runs.size()),
+                percent(sum.second.in_force, sum.second.checks), static_cast<unsigned long long>(sum.second.checks));
+  }
 }
 
 int swarm(const AskedSwarm& asked) {
@@ -91,6 +113,7 @@ int swarm(const AskedSwarm& asked) {
   }
   bar.clear();
   results.interrupted = stop;
+  if (asked.seeds > 1) print_coverage(point.runs);
   std::printf("%zu of %u seeds run, %zu not passed; %.0f node-seconds, %.0f a second of processor; trace %016llx\n",
               point.runs.size(), asked.seeds, failed, virtual_seconds, virtual_seconds / std::max(cpu, 1e-9),
               static_cast<unsigned long long>(hash));

@@ -53,6 +53,7 @@ struct RunResult {
   std::map<std::string, std::uint64_t> counters;       // sums of the cores' own over all honest members
   std::vector<Violation> violations;
   std::uint64_t violation_count = 0;
+  std::map<std::string, Coverage> coverage;  // by invariant
   std::vector<ExpectationResult> expectations;
   std::vector<Second> seconds;
   std::vector<Mark> marks;

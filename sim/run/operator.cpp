@@ -5,6 +5,7 @@
 #include "sim/cast/inspect.h"
 #include "sim/cast/view_watch.h"
 #include "sim/run/run_parts.h"
+#include "sim/world/succession.h"
 
 #include <algorithm>
 
@@ -42,6 +43,11 @@ void Operator::work() {
     perform(*action);
     refresh_seeds();
   }
+  // The last machine of a cluster dials the members that it remembers for two minutes, before it joins alone.
+  const Machines remaining = world_.term() > 1 ? plan_term(true).members : Machines{};
+  if (remaining.size() == 1 && cast_[remaining.front()].running) {
+    wait_until([this] { return !members().empty(); }, 2min);
+  }
 }
 
 void Operator::perform(const Action& action) {
@@ -61,6 +67,10 @@ void Operator::perform(const Action& action) {
     case What::backup: return back_up(action);
     case What::restore: return restore(action);
     case What::name_root: give_root(); return;
+    case What::promote: return promote(action);
+    case What::evict: return evict(action);
+    case What::propose: return propose(action);
+    case What::force_order: return force_order(action);
     case What::succeed:
     case What::leak: return succeed(action);
     default: QUORUMOR_ASSERT(!is_operation(action.what));
@@ -271,7 +281,8 @@ void Operator::discard(Index machine) {
 Operator::Machines Operator::seeds_for(Index machine) {
   Machines out, others;
   for (Index i = 0; i < cast_.size(); ++i) {
-    if (i == machine || cast_[i].byzantine || cast_[i].is_discarded || !is_public(world_, i)) continue;
+    if (i == machine || cast_[i].byzantine || cast_[i].is_discarded || cast_[i].revoked || !is_public(world_, i))
+      continue;
     const bool is_member =
         world_.is_running(i) && is_in_term(i) && look_into(world_, i).joined && !look_into(world_, i).leaving;
     (is_member ? out : others).push_back(i);

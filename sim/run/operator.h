@@ -10,8 +10,11 @@
 //  * Seeds behave like a DNS name: they name machines that still exist.
 //  * A voter is restored only while the other voters run.
 //  * An order of the root lists every machine that is neither discarded, revoked nor convicted. The operator gives it
-//  to
-//    one member, and again while no running member has it. Agents that a thief has stopped are restarted.
+//    to one member, and again while no running member has it. Agents that a thief has stopped are restarted.
+//  * A planned order that `apply` refuses is proposed again. After ten refusals, the operator names the running
+//    machines as the first view, and forces the order.
+//  * Where `apply` warns that an order undoes a renewal, the operator of a calm cluster proposes again. Otherwise it
+//    repeats the renewal in the new term.
 //  * Machines that are still in an earlier term are left alone.
 //
 // The cluster is calm from the moment at which all members agree on the view and no fault is in force, until the next
@@ -19,6 +22,7 @@
 // noted as overdue, which the checker `nobody-stranded` reports.
 #pragma once
 
+#include "services/succession/order/succession.h"
 #include "services/views/chain/view.h"
 #include "sim/cast/cast.h"
 #include "sim/measure/result.h"
@@ -121,6 +125,7 @@ class Operator {
   void reinstall_frozen(const Action& action);
   bool learn_admissions(const Invitation& invitation, Index from);
   bool close_invitations();
+  Machines publish_renewals(Index by);
   void renew_all();
   void enable(const Action& action);
   void back_up(const Action& action);
@@ -135,10 +140,24 @@ class Operator {
   void harm(AuthorityThief& thief, const Machines& victims);
   bool is_convicted(Index machine) const;
   TermPlan plan_term(bool is_planned) const;
-  void adopt_term(const TermPlan& plan);
+  Machines adopt_term(SuccessionPtr order);
   void succeed(const Action& action);
+  void force_order(const Action& action);
+  void carry_out(const Action& action, SuccessionPtr order, const std::function<void()>& give);
   void attend_term();
   void restart_stopped(Index machine);
+
+  // operator_proposals.cpp
+  SuccessionPtr propose_at(Index node);
+  void propose(const Action& action);
+  bool undoes_renewal(const Succession& order) const;
+  bool lists_fleet(const Succession& order) const;
+  std::optional<Index> find_accepting_node();
+  Machines revoked_in(const Succession& order) const;
+  void evict_again(const Machines& banned);
+  void revoke_at(Index by, Index machine);
+  void evict(const Action& action);
+  void promote(const Action& action);
 
   Run& run_;
   World& world_;
@@ -154,8 +173,12 @@ class Operator {
   std::set<Index> learnt_;  // invited machines that are in the authority's ledger
   std::size_t applicants_ = 0;
   bool has_protocol_3_ = false, is_post_quantum_ = false;
+  SuccessionPtr proposal_;  // signed, and not yet used
+  std::optional<Index> proposer_;
+  Instant gives_order_from_;  // until then, only a revoked member spreads it
   std::deque<AuthorityThief> thieves_;
   bool is_list_leaked_ = false;
+  bool owes_renewal_ = false;  // an order has undone one
   std::vector<double> succession_seconds_;
 };
 

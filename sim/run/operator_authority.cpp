@@ -156,7 +156,7 @@ void Operator::reinstall(const Action& action) {
   if (action.returns) return reinstall_frozen(action);
   Machines chosen = choose(action);
   const auto may_have_role = [this](Index i) {
-    return !world_.spec(i).roles.empty() || (scenario_.has_rules && run_.issued_.contains(i));
+    return !world_.ledger_entry(i).roles.empty() || (scenario_.has_rules && run_.issued_.contains(i));
   };
   std::erase_if(chosen, may_have_role);
   chosen = spare(chosen);
@@ -219,10 +219,10 @@ bool Operator::close_invitations() {
 
 // --- renewals and features ---
 
-void Operator::renew_all() {
-  const auto by = any_of(members());
-  if (!by) return;
-  for (const Invitation& invitation : invitations_) learn_admissions(invitation, *by);
+// Returns the renewed members that run.
+Operator::Machines Operator::publish_renewals(Index by) {
+  owes_renewal_ = false;
+  for (const Invitation& invitation : invitations_) learn_admissions(invitation, by);
   std::vector<ByteVector> records;
   Machines running;
   for (Index i = 0; i < cast_.size(); ++i) {
@@ -236,9 +236,16 @@ void Operator::renew_all() {
     if (cast_.is_reader(i) && is_in_term(i)) running.push_back(i);
   }
   const std::vector<Bytes> credentials(records.begin(), records.end());
-  run_.note("renew", *by);
-  world_.act(*by, [&](NodeCore& core) { return core.call(world_.now(), TakeRenewals{credentials}); });
-  expect("the renewal", running, [this](Index i) { return world_.credential(i).credential.serial >= run_.issued_[i]; });
+  run_.note("renew", by);
+  world_.act(by, [&](NodeCore& core) { return core.call(world_.now(), TakeRenewals{credentials}); });
+  return running;
+}
+
+void Operator::renew_all() {
+  const auto by = any_of(members());
+  if (!by) return;
+  expect("the renewal", publish_renewals(*by),
+         [this](Index i) { return world_.credential(i).credential.serial >= run_.issued_[i]; });
 }
 
 // An order for views lists the live members, so the operator first waits until the list is right.

@@ -97,9 +97,7 @@ void Operator::retire(Index voter) {
   // The manual advises a revocation too, but the views must not depend on it.
   const auto by = any_of(members());
   if (!cast_[voter].is_discarded || !by || run_.rng_.below(2) == 0) return;
-  cast_.revoke(voter);
-  run_.note("revoke", voter);
-  revoke(world_, voter, *by, {}, run_.newest_serial_of(voter));
+  revoke_at(*by, voter);
 }
 
 // With `for`, the rollout is cancelled after that time, wherever the newcomers have got to.

@@ -17,6 +17,7 @@ namespace {
 
 constexpr std::size_t kThiefMachinesDefault = 2;
 constexpr int kThiefJoinPeriods = 10;
+constexpr int kForcedPeriods = 10;          // until the operator reacts to a forced order
 constexpr std::size_t kWritesOfChange = 6;  // the order, the credential, the ring, the verdicts, the views, the members
 
 // Victims get these in turn.
@@ -124,30 +125,64 @@ TermPlan Operator::plan_term(bool is_planned) const {
   return plan;
 }
 
-// The new authority knows every listed machine, and the former one's invitations are void.
-void Operator::adopt_term(const TermPlan& plan) {
-  for (const Index i : plan.members) {
-    run_.issued_[i] = world_.ledger_entry(i).serial;
+// The new authority knows every listed machine, and the former one's invitations are void. Returns the honest ones.
+Operator::Machines Operator::adopt_term(SuccessionPtr order) {
+  world_.begin_term(next_authority(world_), std::move(order));
+  Machines listed;
+  for (Index i = 0; i < cast_.size(); ++i) {
+    if (world_.is_left_out(i)) continue;
+    run_.issued_[i] = std::max(run_.issued_[i], world_.ledger_entry(i).serial);
     learnt_.insert(i);
+    if (!cast_[i].byzantine && !cast_[i].revoked) listed.push_back(i);
   }
   invitations_.clear();
+  proposal_ = nullptr;
+  proposer_.reset();
   has_protocol_3_ = true;
   run_.era_ = first_era_of(world_.term());
-  if (const auto order = decode_view_order(world_.order().first_view())) newest_view_ = order->view;
+  if (const auto first = decode_view_order(world_.order().first_view())) newest_view_ = first->view;
+  return listed;
 }
 
 void Operator::succeed(const Action& action) {
   if (!prepare_succession()) return;
-  const bool is_planned = action.what == Action::What::succeed;
+  const bool is_planned = action.what != Action::What::leak;
+  const Instant began = world_.now();
+  if (const auto node = is_planned ? find_accepting_node() : std::nullopt) {
+    return carry_out(action, proposal_, [this, to = *node] {
+      run_.note(std::string(kPlannedOrder), to);
+      give_order(world_, to, world_.order());
+    });
+  }
   if (!is_planned) steal(action);
   const ClusterPart& cluster = scenario_.cluster;
   if (!is_planned && (cluster.protocol != Protocol::quorumor || !cluster.defenses.succession)) return;
-  const TermPlan plan = plan_term(is_planned);
-  if (!begin_term(world_, root_keys(), plan)) return run_.mark("gave up on the root's order");
-  adopt_term(plan);
-  Machines listed = plan.members;
-  std::erase_if(listed, [this](Index i) { return cast_[i].byzantine; });
+  if (is_planned && is_calm_since(began)) {
+    run_.mark(std::string(kOverdue) + "an order that `apply` accepts");
+  }
+  SuccessionPtr order = sign_succession(world_, root_keys(), next_authority(world_), plan_term(is_planned));
+  if (!order) return run_.mark("gave up on the root's order");
+  carry_out(action, std::move(order),
+            [&] { run_.mark(is_planned ? std::string(kPlannedOrder) : "succession after a leak"); });
+}
 
+// A revoked member starts with its copy of the order. If there is none, or if the order would strand machines, the
+// operator goes first.
+void Operator::force_order(const Action& action) {
+  const auto by = proposal_ && lists_fleet(*proposal_) ? any_of(revoked_in(*proposal_)) : std::nullopt;
+  if (!by || cast_[*by].is_discarded || world_.is_running(*by)) return succeed(action);
+  on_fault(world_.now());
+  gives_order_from_ = world_.now() + kForcedPeriods * period_;
+  carry_out(action, proposal_, [this, machine = *by] {
+    run_.note("forces the order", machine);
+    place_order(world_, machine, world_.order());
+    run_.start_member(machine);
+  });
+}
+
+void Operator::carry_out(const Action& action, SuccessionPtr order, const std::function<void()>& give) {
+  const Machines banned = revoked_in(*order), listed = adopt_term(std::move(order));
+  owes_renewal_ = undoes_renewal(world_.order());
   const Index faller = action.cuts_power ? any_of(listed).value_or(World::kNobody) : World::kNobody;
   std::uint64_t meddler = 0;
   if (faller != World::kNobody) {
@@ -156,21 +191,26 @@ void Operator::succeed(const Action& action) {
     meddler = fall_while_entering(world_, faller, static_cast<std::size_t>(run_.rng_.below(kWritesOfChange)));
   }
   const Instant ordered_at = world_.now();
-  run_.mark(is_planned ? std::string(kPlannedOrder) : "succession after a leak");
+  give();
   if (world_.term() == 2) attend_term();
-  if (!is_planned) thieves_.back().press();
+  if (action.what == Action::What::leak) thieves_.back().press();
   const auto is_together = [this](Index i) {
     return !cast_[i].running || (is_in_term(i) && is_ready(i) && sees_all_alive(i));
   };
   if (expect("the new term", listed, is_together)) succession_seconds_.push_back(seconds_of(world_.now() - ordered_at));
   if (faller != World::kNobody) world_.remove_meddler(faller, meddler);
+  if (owes_renewal_) renew_all();
+  if (banned.empty()) return;
+  sleep(kForcedPeriods * period_);
+  evict_again(banned);
 }
 
 // Once a second, from the first order to the end of the run.
 void Operator::attend_term() {
   world_.call_at(world_.now() + 1s, [this] { attend_term(); });
+  if (const auto by = owes_renewal_ ? any_of(members()) : std::nullopt) publish_renewals(*by);
   Machines behind;
-  bool is_held = false;
+  bool is_held = world_.now() < gives_order_from_;
   for (Index i = 0; i < cast_.size(); ++i) {
     const Cast::Role& role = cast_[i];
     if (role.byzantine || role.revoked || !role.running || role.paused || world_.is_left_out(i)) continue;

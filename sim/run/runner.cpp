@@ -179,6 +179,7 @@ RunResult Run::report() {
   report_reached(out);
   const auto collect = [&](const Checker& c) {
     out.violation_count += c.count();
+    out.coverage[std::string(c.promise())] = c.coverage();
     out.violations.insert(out.violations.end(), c.violations().begin(), c.violations().end());
   };
   for (const auto& c : checkers_) collect(*c);

@@ -72,6 +72,20 @@ class Plan {
     add(What::shrink, random_members(draw_.between(2, 6)));
   }
 
+  // From a proposal until its use. Returns true if a member is evicted meanwhile.
+  bool sign_order() {
+    Action& proposal = add(What::propose);
+    if (draw_.chance(25)) proposal.lasts = periods(1, 20);
+    if (draw_.chance(30)) add(What::renew_all);
+    if (draw_.chance(25)) add(What::promote, random_members(1)).lasts = periods(0, 6) + 1ms;
+    if (draw_.chance(30)) add_any();
+    if (s_.cluster.hybrid_tls && draw_.chance(30)) enable(Action::Feature::post_quantum);
+    const bool evicts = draw_.chance(50);
+    if (evicts) add(What::evict, all_members()).lasts = periods(0, 8) + 1ms;
+    if (s_.cluster.nodes > 2 && draw_.chance(25)) add(What::stop, random_members(1)).cuts_power = draw_.chance(50);
+    return evicts;
+  }
+
  private:
   Duration periods(int least, int most) { return draw_.between(least * period_, most * period_); }
   Picks some() { return draw_.chance(50) ? all_members() : random_members(draw_.between(1, s_.cluster.nodes)); }
@@ -269,6 +283,22 @@ std::vector<Action> draw_term_change(Draws& draw, const Scenario& s) {
   return out;
 }
 
+// Operations and a fault between the proposal of a planned order and its use.
+void add_with_signing(Draws& draw, Scenario& s, Action order) {
+  const std::size_t first = s.actions.size();
+  const Duration at = order.at;
+  if (Plan(draw, s).sign_order() && draw.chance(75)) order.what = What::force_order;
+  s.actions.push_back(std::move(order));
+  Action& start = s.actions.emplace_back();
+  start.what = What::start;
+  start.who = all_members();
+  for (Action& action : std::span(s.actions).subspan(first)) action.at = at;
+  if (!draw.chance(40)) return;
+  Action fault = draw_passing_fault(draw, s);
+  fault.at = at + draw.between(Duration{}, 9 * s.cluster.config.probe_interval);
+  s.actions.push_back(std::move(fault));
+}
+
 // Inserts operations among those of the plan, also within a sequence such as backup and restore. An operation that has
 // the time of an earlier one follows it at once.
 void draw_terms(std::uint64_t seed, Scenario& s) {
@@ -295,9 +325,14 @@ void draw_terms(std::uint64_t seed, Scenario& s) {
   if (!has_succession) return;
   const Duration at = draw_time();
   add(What::name_root, std::min(at, draw_time()));
+  Draws signing(seed, "swarm signing");
   for (Action& action : draw_term_change(draw, s)) {
     action.at = at;
-    s.actions.push_back(std::move(action));
+    if (action.what == What::succeed && signing.chance(80)) {
+      add_with_signing(signing, s, std::move(action));
+    } else {
+      s.actions.push_back(std::move(action));
+    }
   }
   if (!draw.chance(30)) return;
   Action fault = draw_passing_fault(draw, s);

@@ -19,7 +19,7 @@ constexpr std::array<std::string_view, 4> kEndings = {"container", "process", "m
 constexpr std::array<std::string_view, 3> kPresets = {"lan", "wan", "local"};
 constexpr std::array<std::string_view, 2> kSuites = {"chacha20-poly1305", "aes-256-gcm"};
 constexpr std::array<std::string_view, 3> kShapes = {"uniform", "exponential", "lognormal"};
-constexpr std::array<std::string_view, 44> kActions = {"crash",
+constexpr std::array<std::string_view, 48> kActions = {"crash",
                                                        "restart",
                                                        "leave",
                                                        "pause",
@@ -61,7 +61,11 @@ constexpr std::array<std::string_view, 44> kActions = {"crash",
                                                        "backup",
                                                        "restore",
                                                        "name-root",
+                                                       "promote",
+                                                       "evict",
+                                                       "propose",
                                                        "succeed",
+                                                       "force-order",
                                                        "leak"};
 constexpr std::array<std::string_view, 3> kFeatures = {"protocol-3", "views", "post-quantum"};
 constexpr std::array<std::string_view, 6> kNats = {"one-to-one", "address-filtered", "port-filtered",
@@ -388,7 +392,9 @@ constexpr ScenarioKey kActionKeys[] = {
      "and wait as the manual says: \"roll\" (a rolling restart), \"replace\", \"grow\", \"shrink\", \"stop\", "
      "\"start\", \"lose\" (a machine is destroyed), \"invite\", \"reinstall\" (a machine loses its disk and returns "
      "under its name), \"close-invitations\", \"renew-all\", \"enable\", \"backup\", \"restore\", \"name-root\", "
-     "\"succeed\" (a planned order of the root) and \"leak\" (a thief of the authority's key harms `who`, and then "
+     "\"promote\" (a new role), \"evict\", \"propose\" (a planned order of the root is signed), \"succeed\" (it is "
+     "carried out), \"force-order\" (by an evicted member) and \"leak\" (a thief of the authority's key harms `who`, "
+     "and then "
      "the root gives its order).",
      [](Scenario& s, unsigned i, V v) { return word(v, kActions, action(s, i).what); }},
     {"action", "at", "a duration", "When the action happens, from the beginning of the measured time.",

@@ -193,7 +193,11 @@ struct Action {
     backup,             // of the disks of `who`
     restore,            // `who` start from their backups; with `lasts`, cut off for that long
     name_root,          // 2 of 3 keys
+    promote,            // `who` get the role voter where voters are named, and otherwise the role ops
+    evict,              // the first of `who` that the cluster can spare is revoked, and ends `lasts` later
+    propose,            // a planned order, for the next `succeed`; with `lasts`, at a node that is cut off
     succeed,            // a planned order of the root begins the next term
+    force_order,        // a revoked member carries out the proposed order
     leak                // a thief admits `count` machines and harms `who`; the root's order follows `lasts` later
   };
   enum class Feature : std::uint8_t { protocol_3, views, post_quantum };

@@ -57,7 +57,7 @@ bool takes_links(What what) { return what == What::cut || what == What::flip_flo
 bool takes_members(What what) {
   return !adds_members(what) && what != What::mend && what != What::rotate && what != What::retire &&
          what != What::close_invitations && what != What::renew_all && what != What::enable &&
-         what != What::name_root && what != What::succeed;
+         what != What::name_root && what != What::propose && what != What::succeed && what != What::force_order;
 }
 
 void check_operation(const Scenario& s, const Action& a, const std::string& where, Problems& out) {
@@ -74,7 +74,8 @@ void check_operation(const Scenario& s, const Action& a, const std::string& wher
   if (a.feature == Action::Feature::post_quantum && (!s.cluster.hybrid_tls || !gets_protocol_3)) {
     out.push_back(where + ": set hybrid_tls = true and wire_protocol = 3 in [cluster]");
   }
-  if ((a.what == What::name_root || begins_term(a.what)) && (!gets_protocol_3 || s.cluster.shared_secret)) {
+  if ((a.what == What::name_root || a.what == What::propose || begins_term(a.what)) &&
+      (!gets_protocol_3 || s.cluster.shared_secret)) {
     out.push_back(where + ": a root needs wire_protocol = 3 in [cluster], and no shared secret");
   }
   if (!is_operation(a.what)) return;

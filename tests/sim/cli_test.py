@@ -214,6 +214,7 @@ class Results(Sim):
     def test_a_swarm_says_of_each_seed_what_it_drew(self):
         done, data = self.data("swarm", "--seeds", "2", "--nodes-most", "6")
         self.assertEqual(done.returncode, 0, done)
+        self.assertRegex(done.stdout, r"no-oversize +100.0 % +100.0 % +[1-9]")
         point, = data["points"]
         self.assertFalse({"nodes", "duration_s", "protocol"} & set(point))
         for run in point["runs"]:

@@ -170,6 +170,39 @@ TEST_CASE("events-in-order: a returning member gets its backlog in order, but go
   }
 }
 
+TEST_CASE("events-in-order: an event with two signers keeps its place") {
+  DataLab lab;
+  Event earlier = lab.announce(1, 10, 1h);
+  earlier.senders.resize(2);
+  lab.make_up(1, lab.announce(2, 10, 1h));
+  lab.make_up(1, earlier);
+  CHECK(lab.count("events-in-order") == 1);
+}
+
+TEST_CASE("events-once: a guarded event is not repeated, even if the runner has not sent it") {
+  DataLab lab;
+  Event event = lab.announce(1, 10, 1h);
+  event.sequence = Sequence{2};
+  event.topic = "role-1";
+  lab.make_up(1, event);
+  lab.make_up(1, event);
+  CHECK(lab.count("events-once") == 1);
+}
+
+TEST_CASE("evicted-by-verdict: a liar's eviction without a record needs a ban") {
+  DataLab lab;
+  lab.cast.corrupt(2);
+  const Credential& liar = lab.world.credential(2).credential;
+  auto& verdicts = inside(lab, 1).state.verdicts;
+  verdicts.add(Conviction{.id = liar.id, .key = liar.identity, .serial = liar.serial, .is_invited = true}, {});
+  verdicts.note_credential(liar.id, liar.identity, liar.serial);
+  Event event;
+  event.kind = Event::Kind::member_evicted;
+  event.id = liar.id;
+  lab.make_up(1, event);
+  CHECK(lab.count("evicted-by-verdict") == 1);
+}
+
 TEST_CASE("messages-once: a message may fail only with a fault") {
   for (const bool has_fault : {false, true}) {
     DataLab lab;
@@ -177,6 +210,8 @@ TEST_CASE("messages-once: a message may fail only with a fault") {
     if (has_fault) lab.cut(1, 0, true);
     lab.make_up(0, OperationNews{.ticket = 1, .failure = fail("timed out")});
     CHECK(lab.count("messages-once") == (has_fault ? 0 : 1));
+    CHECK(checker(lab, "messages-once").coverage().checks == 1);
+    CHECK(checker(lab, "messages-once").coverage().in_force == (has_fault ? 0 : 1));
   }
 }
 

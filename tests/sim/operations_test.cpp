@@ -153,6 +153,36 @@ TEST_CASE("all operations of the authority work in a later term, and a backup of
   CHECK(result.passed());
 }
 
+TEST_CASE("an outdated order is refused and proposed again") {
+  for (const std::string& change :
+       {operation("grow", "count = 1"), operation("promote", "who = \"n1\""), operation("evict", "who = \"n1\""),
+        operation("stop", "who = \"n1\""), operation("enable", "feature = \"post-quantum\"")}) {
+    CAPTURE(change);
+    const RunResult result =
+        run_fleet("views = true\nhybrid_tls = true\n" + operation("propose") + change + operation("succeed"));
+    CHECK(story_of(result, {"refuses"}).starts_with("refuses the order"));
+    CHECK(result.coverage.at("nothing-undone").in_force == 1);
+    CHECK(result.passed());
+  }
+}
+
+TEST_CASE("a cut-off node refuses to propose, and a stopped voter keeps its vote") {
+  const std::string voters = "views = true\nvoters = 3\n";
+  const RunResult cut = run_fleet(voters + operation("propose", "for = \"40s\""));
+  CHECK(story_of(cut, {"refuses", "proposes"}).starts_with("refuses to propose"));
+  const RunResult stopped = run_fleet(voters + operation("stop", "who = \"n2\"") + operation("succeed"));
+  CHECK(stopped.coverage.at("nothing-undone").in_force == 1);
+  CHECK(stopped.passed());
+}
+
+TEST_CASE("an evicted member that forces the order stays out") {
+  const RunResult result =
+      run_fleet(operation("propose") + operation("evict", "who = \"n2\"") + operation("force-order"));
+  CHECK(story_of(result, {"revoke", "forces"}) == "revoke n2, forces the order n2, revoke n2");
+  CHECK(result.coverage.at("bans-hold").in_force > 0);
+  CHECK(result.passed());
+}
+
 TEST_CASE("liveness reports a listed member that stays in its term") {
   const RunResult result = run_fleet(operation("name-root") + operation("succeed"), [](World& world) {
     world.add_meddler(2, [](NodeCore&, std::span<const Output> outputs) {
