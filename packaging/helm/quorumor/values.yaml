@@ -17,6 +17,8 @@ keymasters:
   replicas: 3
   # The first keymaster starts a new cluster if its volume holds no keys. Set this to false once the cluster runs.
   bootstrap: true
+  # The scheduler prefers different nodes for them. With true, a pod stays pending rather than make the spread uneven.
+  requireSpread: false
   storage: 1Gi
   storageClassName: ""
 

@@ -77,6 +77,19 @@ class Templates(unittest.TestCase):
             self.assertIn(part, shown)
         self.assertIn('join = ["x-keymaster.default.svc:7947"]', self.settings("--set", "settings=null"))
 
+    def test_voters_are_spread_and_drained_one_at_a_time(self):
+        def labels(text, after):
+            return re.search(rf"(?s){after}.*?[lL]abels:((?:\s+app\.\S+ \S+)+)", text)[1].split()
+
+        keymasters, members = self.render().split("kind: StatefulSet")[1:]
+        self.assertNotIn("topologySpreadConstraints", members)
+        self.assertRegex(keymasters, r"kubernetes.io/hostname\s+maxSkew: 1\s+whenUnsatisfiable: ScheduleAnyway")
+        self.assertIn("DoNotSchedule", self.render("--set", "keymasters.requireSpread=true"))
+        self.assertEqual(labels(keymasters, "topologySpreadConstraints:"), labels(keymasters, "template:"))
+        budget = self.render("--show-only", "templates/disruption-budget.yaml")
+        self.assertIn("maxUnavailable: 1\n", budget)
+        self.assertEqual(labels(budget, "selector:"), labels(keymasters, "template:"))
+
     def test_wrong_values_are_named(self):
         for flag, value, part in (("--set", "settings.http=:9000", "remove settings.http"),
                                   ("--set", r"settings.tags.a=1\,b=2", "settings.tags.a has a comma"),

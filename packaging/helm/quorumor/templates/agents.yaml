@@ -64,6 +64,17 @@ spec:
       nodeSelector: {{- toYaml $.Values.nodeSelector | nindent 8 }}
       tolerations: {{- toYaml $.Values.tolerations | nindent 8 }}
       affinity: {{- toYaml $.Values.affinity | nindent 8 }}
+      {{- if $isKeymaster }}
+      # The keymasters vote, so the loss of one machine should cost only one of them.
+      topologySpreadConstraints:
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: {{ $group.requireSpread | default false | ternary "DoNotSchedule" "ScheduleAnyway" }}
+          nodeTaintsPolicy: Honor
+          labelSelector:
+            matchLabels: {{- include "quorumor.labels" $ | nindent 14 }}
+              app.kubernetes.io/component: keymaster
+      {{- end }}
       securityContext:
         runAsNonRoot: true
         runAsUser: 7947
