@@ -84,9 +84,13 @@ void Commands::run(const Client& client, std::uint64_t /*seq*/, const Leave& /*l
 
 void Commands::run(const Client& client, std::uint64_t /*seq*/, const Join& join) {
   const WallTime began = runtime_.wall_now();
-  const std::string body = api::json_text(api::JoinSeeds{join.addresses});
-  const std::string error = error_of(admin_.answer({"POST", "/v1/join", body}));
-  if (!error.empty()) return client->reply(error, join_reply(0));
+  if (join.addresses.empty()) return client->reply("", join_reply(0));
+  for (auto first = join.addresses.begin(), last = first; first != join.addresses.end(); first = last) {
+    std::ranges::advance(last, std::ptrdiff_t{kJoinEndpointsMax}, join.addresses.end());
+    const std::string body = api::json_text(api::JoinSeeds{std::vector(first, last)});
+    const std::string error = error_of(admin_.answer({"POST", "/v1/join", body}));
+    if (!error.empty()) return client->reply(error, join_reply(0));
+  }
   joining_.push_back({client, join.addresses, began, runtime_.now() + kJoinPatience});
 }
 

@@ -11,8 +11,8 @@
 namespace quorumor::serf {
 namespace {
 
-constexpr std::size_t kExpressionMax = 1024;
-constexpr std::int64_t kExpressionMemory = 256 << 10;
+constexpr std::size_t kExpressionMax = 16 << 10;  // a list of several hundred names
+constexpr std::int64_t kExpressionMemory = 1 << 20;
 
 std::string_view status_of(const MemberView& member, bool is_node_leaving) {
   if (member.state == MemberState::left || member.state == MemberState::evicted) return "left";
@@ -66,7 +66,7 @@ Packed pack_member(const std::string& name, const ListedMember& member) {
 }
 
 Fallible<Pattern> Pattern::compile(const std::string& expression) {
-  if (expression.size() > kExpressionMax) return misuse("Failed to compile regex: it has more than 1024 bytes");
+  if (expression.size() > kExpressionMax) return misuse("Failed to compile regex: it has more than 16 KiB");
   RE2::Options options(RE2::Quiet);
   options.set_max_mem(kExpressionMemory);
   Pattern out;

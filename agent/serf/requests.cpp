@@ -4,6 +4,7 @@
 #include "base/typed_text.h"
 #include "node/api/address.h"
 #include "node/api/operations.h"
+#include "node/io/address_problem.h"
 #include "services/operations/described.h"
 #include "wire/event_names.h"
 
@@ -109,16 +110,22 @@ Fallible<Action> read_event(const Body& body) {
   return Action(std::move(out));
 }
 
+// As in Serf, a wrong address is an error only if there is no other.
 Fallible<Action> read_join(const Body& body) {
+  BOOST_OUTCOME_TRY(const Texts given, field<Texts>(body, "Existing"));
   Join out;
-  BOOST_OUTCOME_TRY(out.addresses, field<Texts>(body, "Existing"));
-  if (out.addresses.empty() || out.addresses.size() > kJoinEndpointsMax) {
-    return misuse("give 1 to " + std::to_string(kJoinEndpointsMax) + " addresses");
-  }
-  for (std::string& address : out.addresses) {
+  std::optional<Failure> failure;
+  for (const std::string& text : given) {
     // Serf also takes NAME/HOST:PORT.
-    BOOST_OUTCOME_TRY(address, complete_address(address.substr(address.find('/') + 1), "address"));
+    const auto address = complete_address(text.substr(text.find('/') + 1), "address");
+    if (address) {
+      out.addresses.push_back(address.value());
+    } else {
+      failure = address.error();
+    }
+    if (out.addresses.size() == kSeedsMax) break;
   }
+  if (failure && out.addresses.empty()) return *failure;
   return Action(std::move(out));
 }
 
@@ -144,6 +151,15 @@ Fallible<Action> read_tags(const Body& body) {
   return Action(std::move(out));
 }
 
+// Serf takes any text as a name, and an empty one matches all names.
+Fallible<Trigger> parse_stream_filter(std::string_view text) {
+  const std::size_t colon = text.find(':');
+  const std::string word = word_from(text.substr(0, colon));
+  if (colon == std::string_view::npos || (word != "user" && word != "query")) return parse_trigger(text);
+  constexpr std::size_t kKeptMax = 256;  // longer than any event's name
+  return Trigger{word, std::string(trim(text.substr(colon + 1)).substr(0, kKeptMax))};
+}
+
 Fallible<Action> read_stream(const Body& body) {
   constexpr std::string_view kWords[] = {"*",           "member-join", "member-leave", "member-failed", "member-update",
                                          "member-reap", "user",        "query"};
@@ -152,7 +168,7 @@ Fallible<Action> read_stream(const Body& body) {
   Subscribe out;
   for (std::size_t from = 0, end = 0; from <= list.size(); from = end + 1) {
     end = std::min(list.find(',', from), list.size());
-    const auto trigger = parse_trigger(std::string_view(list).substr(from, end - from));
+    const auto trigger = parse_stream_filter(std::string_view(list).substr(from, end - from));
     const bool is_valid = trigger && std::count(std::begin(kWords), std::end(kWords), trigger.value().word) > 0;
     if (!is_valid || out.triggers.size() == kFiltersMax) return misuse("Invalid event filter");
     out.triggers.push_back(trigger.value());

@@ -77,13 +77,14 @@ void ClientStreams::on_event(const Event& event) {
     if (!serf_word(event).empty()) roster_due_ = {};
     return;
   }
+  const std::uint64_t number = ++(is_query ? last_query_ : last_event_);
   const std::vector<const Stream*> streams = wanting(event);
   if (streams.empty()) return;
   PackedFields fields{{"Event", pack_text(serf_word(event))},
-                      {"LTime", pack_number(static_cast<std::uint64_t>(unix_millis(event.sent_at)))},
+                      {"LTime", pack_number(number)},
                       {"Name", pack_text(event.topic)}};
   fields.emplace_back("Payload", pack_bytes(as_text(event.data())));
-  fields.emplace_back(is_query ? "ID" : "Coalesce", is_query ? pack_number(++last_query_) : pack_flag(false));
+  fields.emplace_back(is_query ? "ID" : "Coalesce", is_query ? pack_number(number) : pack_flag(false));
   const Payload record = make_payload(pack_map(fields).bytes);
   for (const Stream* stream : streams) stream->client->send_record(stream->seq, record);
   if (!is_query) return;
@@ -91,7 +92,7 @@ void ClientStreams::on_event(const Event& event) {
   if (queries_.size() == kQueriesMax) release(queries_.begin());
   const auto left =
       std::clamp<std::chrono::milliseconds>(event.sent_at + event.ttl - runtime_.wall_now(), 0s, event.ttl);
-  WaitingQuery& waiting = queries_[last_query_];
+  WaitingQuery& waiting = queries_[number];
   waiting = {.event = event, .until = runtime_.now() + left * 9 / 10 - kTick};
   for (const Stream* stream : streams) waiting.clients.push_back(stream->client);
 }

@@ -63,7 +63,7 @@ class ClientStreams {
   const LogRing& log_;
   std::vector<Stream> streams_;
   WaitingQueries queries_;
-  std::uint64_t last_query_ = 0;
+  std::uint64_t last_event_ = 0, last_query_ = 0;  // their LTime; Serf also has a clock for each
   MemberRoster roster_;
   MemberList announced_;  // as of each name's last join or update
   Instant roster_due_{};

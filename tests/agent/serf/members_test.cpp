@@ -51,7 +51,8 @@ TEST_CASE("a query keeps a filter that all listed members match") {
 
 TEST_CASE("an expression is bounded") {
   CHECK_FALSE(Pattern::compile("(").has_value());
-  CHECK_FALSE(Pattern::compile(std::string(1025, 'a')).has_value());
+  CHECK(Pattern::compile(std::string(16384, 'a')).has_value());
+  CHECK_FALSE(Pattern::compile(std::string(16385, 'a')).has_value());
   CHECK_FALSE(Pattern::compile("(\\pL{30}){30}").has_value());
   CHECK_FALSE(Pattern::compile("^(a+)+$").value().matches(std::string(500, 'a') + "b"));
 }

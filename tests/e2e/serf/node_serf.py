@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the unchanged tests of npm's node-serf against quorumor agents.
+"""Runs the unchanged tests of npm's node-serf against quorumor agents, and a client of npm's serf-rpc.
 
     node_serf.py PATH_TO_QUORUMOR
 
@@ -13,10 +13,10 @@ import shutil
 import subprocess
 import sys
 
-from agents import Place, die_with_parent, end_well_on_signals
+from agents import Place, die_with_parent, end_well_on_signals, wait
 from networks import Refused, own_namespace
 
-PACKAGES = ["node-serf@2.0.0", "mocha@6.1.4", "power-assert@1.6.1"]
+PACKAGES = ["node-serf@2.0.0", "mocha@6.1.4", "power-assert@1.6.1", "serf-rpc@0.2.1"]
 # The package has no test bodies for these. All but auth are commands that quorumor forbids.
 PENDING = ["auth", "force-leave", "install-key", "list-keys", "remove-key", "use-key"]
 # agent-two starts the cluster. agent-one needs a seed to start, and gets a closed port, so the tests' join is real.
@@ -33,6 +33,28 @@ if [ "$name" = agent-two ]; then start=--bootstrap; else start=--join=127.0.0.1:
 exec setpriv --pdeathsig KILL sh -c 'setpriv --pdeathsig KILL "$@"; exit' sh \\
   "$AGENT" agent --dir "$name" --bind "$bind" --serf-rpc "$rpc" $start 2> "$name.log"
 """
+# This library reads numbers of at most 32 bits. It drops a record that arrives together with the stream's reply.
+SERF_RPC_CLIENT = """
+const serf = new (require("serf-rpc"))();
+serf.connect({rpc_host: "127.0.0.1", rpc_port: 7400}, () => {
+  serf.listen("user,query", (record) => {
+    console.log(record.Event, record.Name, record.LTime);
+    if (record.Event === "query") process.exit(0);
+    serf.query({Name: "load", Payload: "x"}, () => {});
+  });
+  serf.members(() => serf.event({Name: "deploy", Payload: "v2"}, () => {}));
+});
+"""
+
+
+def check_serf_rpc(place):
+    place.node("alone", roles=["keymaster"])
+    place.start("alone", bootstrap=True, more=["--serf-rpc", "127.0.0.1:7400"])
+    wait(lambda: place.ask("alone", "status"), 30)
+    done = subprocess.run(["node", "-e", SERF_RPC_CLIENT], cwd=place.root, capture_output=True, text=True, timeout=60,
+                          preexec_fn=die_with_parent)
+    assert done.stdout == "user deploy 1\nquery load 1\n", done.stdout + done.stderr
+    print("ok    serf-rpc gets events and queries")
 
 
 def skip(reason):
@@ -57,6 +79,7 @@ def main():
         skip(f"no network namespace: {error}")
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True, timeout=20)
     place.authority()
+    check_serf_rpc(place)
     place.node("agent-one")
     place.node("agent-two", roles=["keymaster"])
     with open(place.path("serf"), "w", encoding="ascii") as wrapper:

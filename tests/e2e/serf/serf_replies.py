@@ -80,14 +80,34 @@ def one(command, body=NO_BODY):
     return lambda client: client.greet().call(command, body)
 
 
-def event(body):
+def event(body, kind="user"):
     def converse(client):
-        client.subscribe("user")
+        client.subscribe(kind)
+        if client.heard[-2]["Error"]:
+            return
         sender = Client(client.socket.getpeername())
         with sender.socket, sender.stream:
             client.heard += sender.greet().call("event", body).heard
         if not client.heard[-1]["Error"]:
             client.record()
+    return converse
+
+
+def event_times(client):
+    client.subscribe("user:tick")
+    sender = Client(client.socket.getpeername())
+    with sender.socket, sender.stream:
+        sender.greet()
+        for _ in range(10):
+            sender.call("event", {"Name": "tick", "Payload": "v"})
+    times = [client.record()["LTime"] for _ in range(10)]
+    client.heard.append({"small": times[0] < 1000, "steps": [each - times[0] for each in times]})
+
+
+def join(addresses):
+    def converse(client):
+        port = client.greet().call("members").heard[-1]["Members"][0]["Port"]
+        client.call("join", {"Existing": addresses(f"127.0.0.1:{port}")})
     return converse
 
 
@@ -159,6 +179,13 @@ SAME = {
     "query as an array": query([["n1", None], {"role": "e"}, True, 0, TIMEOUT, "q"]),
     "tags": tags({"Tags": {"a": "1", "b": None}, "DeleteTags": {}}, [{"a": "2"}, ["a", "b"]]),
     "member event": member_update,
+    "join without an address": join(lambda own: []),
+    "join with many addresses": join(lambda own: [own] * 17),
+    "join with a wrong address": join(lambda own: ["127.0.0.1:99999", own]),
+    "long list of names": one("members-filtered", {"Name": "".join(f"{n}.example.org|" for n in range(900)) + "n1"}),
+    "filter with an empty name": event({"Name": "e", "Payload": "v"}, "query:,user:"),
+    "filter with an impossible name": event({"Name": "e", "Payload": "v"}, "user:two words,user:e"),
+    "rising LTime": event_times,
 }
 # By the words of the entry in docs/protocol/serf-rpc.md.
 DIFFERENT = {
@@ -174,7 +201,7 @@ DIFFERENT = {
     "an unknown log level": one("monitor", {"LogLevel": "loud"}),
     "tags that are too long": one("tags", {"Tags": {"long": "x" * 600}}),
     "An unknown member's coordinate": one("get-coordinate", {"Node": "n9"}),
-    "`join` needs 1 to 16 addresses": one("join", {"Existing": []}),
+    "`join` uses the first 64 addresses": join(lambda own: [own] * 65),
     "An event without a payload": event({"Name": "e"}),
     "A map that is not empty": one("tags", {"DeleteTags": {"x": "y"}}),
     "A header without `Seq`": lambda c: c.greet().call("members", header={"Command": "members"}),
