@@ -393,9 +393,15 @@ void Events::apply(const EventHeader& event, const Signer& signer, Member* origi
 
 void Events::deliver(const EventHeader& event, Member* origin) {
   if (is_current(event, origin)) gaps.on_taken(*origin, event.sequence);
-  // The process that asked no longer waits for answers.
+  // The process that asked may have ended. Otherwise deliver_question follows.
   if (!is_current(event, origin) && event.policy == EventPolicy::question) return;
   release(store.notice_of(key_in_store(event)));
+}
+
+void Events::deliver_question(const EventKey& key) {
+  const EventStore::Held* const held = store.find(key);
+  if (held == nullptr || held->policy != EventPolicy::question || deliveries.has(key.origin, key.at)) return;
+  release(store.notice_of(key));
 }
 
 // Gives the notice all payloads that it depends on. False if one is missing: on_payload follows then.

@@ -91,6 +91,9 @@ class Events final : public Service {
   // the next non-const call.
   Rumor find(const NodeId& origin, Sequence sequence) const;
 
+  // Delivers a held question of an earlier generation, once its origin has said that it still waits (queries.h).
+  void deliver_question(const EventKey& key);
+
   // Call once at the start, after the snapshot's members are restored.
   void restore(const Snapshot& snapshot);
   // Everything that a restart needs, or only what has changed since note_written.

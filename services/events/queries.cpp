@@ -3,6 +3,7 @@
 #include "base/utf8.h"
 #include "membership/parts/cluster_features.h"
 #include "membership/parts/names.h"
+#include "membership/parts/paths.h"
 #include "services/events/budgets.h"
 #include "services/events/forwarding.h"
 #include "services/payloads/chunk_set.h"
@@ -10,6 +11,7 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
 
 namespace quorumor {
 namespace {
@@ -24,6 +26,15 @@ void set_whole(QueryNews& news, Payload answer) {
   news.large = std::move(answer);
   news.payload.clear();
   news.is_truncated = false;
+}
+
+Message& blank_receipt(Sender& sender, Sequence query, AnswerStatus status) {
+  Message& receipt = sender.blank(MessageKind::answer, query);
+  receipt.status = status;
+  receipt.is_receipt = true;
+  receipt.answer = {};
+  receipt.is_truncated = false;
+  return receipt;
 }
 
 // A short lease is renewed while the query needs the answer. So a download ends soon after its query.
@@ -77,6 +88,7 @@ std::optional<BroadcastError> Queries::ask(const Question& question) {
   for (const Member* m : s_.table.all()) {
     if (m->counts() && is_asked(question.of, *m)) query.asked.push_back({m->id(), {}});
   }
+  query.asked_in = query.told_in = s_.generation;
   query.left = query.asked.size();
   query.large_left = question.wants_large_answers ? kLargeMost : 0;
   if (Forwarding* const forwarding = events_.gate.forwarding)
@@ -100,6 +112,7 @@ Queries::Asked* Queries::Open::find(const NodeId& id) noexcept {
 }
 
 void Queries::tell_directly(Open& query) {
+  if (query.asked_in != s_.generation) return remind(query);
   query.tell_at = ++query.told == kToldMost ? Instant::max() : s_.now + query.told * kAgain;
   const Rumor event = events_.find(s_.id(), query.sequence);
   if (event.record.empty()) return;
@@ -114,6 +127,26 @@ void Queries::tell_directly(Open& query) {
     message.rumors.push_back(event);
     sender_.send(*member, message, options);
   }
+}
+
+// Each call reminds at most Events::kDirectMost members. The pause grows after each round through all of them.
+void Queries::remind(Open& query) {
+  query.tell_at = Instant::max();
+  const EventStore::Held* const question = events_.store.find({s_.id(), {query.asked_in, query.sequence}});
+  if (question == nullptr) return;
+  for (std::size_t sent = 0; sent < Events::kDirectMost && query.next_reminded < query.asked.size();) {
+    const Asked& asked = query.asked[query.next_reminded++];
+    Member* const member = s_.table.find(asked.id);
+    if (asked.is_done() || member == nullptr || member == s_.self || !member->is_live()) continue;
+    const auto path = path_to(s_, *member);
+    if (!path || !is_validated(s_, *member, *path)) continue;
+    Message& reminder = blank_receipt(sender_, query.sequence, AnswerStatus::working);
+    reminder.rumors.push_back(question->rumor());
+    sender_.send(*member, reminder, Sender::bare());
+    ++sent;
+  }
+  if (query.next_reminded == query.asked.size()) query.next_reminded = 0;
+  query.tell_at = s_.now + (query.next_reminded == 0 ? ++query.told : 1) * kAgain;
 }
 
 // False if the answer is not expected. `own_whole`: the whole answer, if it is this node's own and was cut.
@@ -245,7 +278,9 @@ void Queries::answer(const Event& query, AnswerStatus status, Bytes payload) {
     take(*s_.self, own, whole);
     return;
   }
-  std::erase_if(sending_, [&](const Sending& s) { return s.asker == query.id && s.query == query.sequence; });
+  std::erase_if(sending_, [&](const Sending& s) {
+    return s.asker == query.id && s.generation == query.generation && s.query == query.sequence;
+  });
   if (sending_.size() == kSendingMost) drop_one();
   const auto left = std::clamp<Duration>(query.sent_at + query.ttl - s_.wall_now(), 0s, query.ttl);
   sending_.push_back({query.id, query.generation, query.sequence, status, to_vector(payload), s_.now + left, s_.now,
@@ -258,11 +293,11 @@ void Queries::answer(const Event& query, AnswerStatus status, Bytes payload) {
 
 bool Queries::send(Sending& answer) {
   Member* const asker = s_.table.find(answer.asker);
-  const bool is_there = asker != nullptr && asker->core && asker->core->core.at.generation == answer.generation;
-  if (!is_there || s_.now > answer.until) return false;
+  if (asker == nullptr || !asker->core || s_.now > answer.until) return false;
   answer.due = s_.now + answer.pause;
   answer.pause = std::min(2 * answer.pause, std::max<Duration>(kAgainMost, (s_.now - answer.since) / 8));
-  if (!asker->is_live()) return true;  // it may come back, and then waits for the answer still
+  if (!asker->is_live()) return true;            // it may come back, and then waits for the answer still
+  if (!is_awaited(answer, *asker)) return true;  // a reminder may come
   const bool is_proven = s_.contacts[*asker].proven.has_value();
   if (!is_proven && !knocks_.own(*asker).take(s_.now, budgets::kKnocks)) return true;
   Message& message = sender_.blank(MessageKind::answer, answer.query);
@@ -296,7 +331,31 @@ bool Queries::is_sending_to(const NodeId& asker) const noexcept {
   return std::any_of(sending_.begin(), sending_.end(), [&](const Sending& s) { return s.asker == asker; });
 }
 
+bool Queries::is_awaited(const Sending& answer, const Member& asker) const noexcept {
+  if (!asker.core) return false;
+  const Generation present = asker.core->core.at.generation;
+  const Reminder& reminder = reminders_[asker];
+  return answer.generation == present || (answer.generation == reminder.asked_in && reminder.sent_in == present);
+}
+
+// The question's signature does not matter here: it only names an event of the frame's authenticated sender.
+void Queries::on_reminder(const Member& from, const Rumor& question) {
+  const auto event = decode_event(question.content());
+  if (!event || event.value().origin != from.id() || !from.core) return;
+  const EventKey key = key_in_store(event.value());
+  const Generation present = from.core->core.at.generation;
+  if (key.at.generation >= present) return;
+  reminders_.own(from) = {key.at.generation, present};
+  events_.deliver_question(key);
+  for (Sending& answer : sending_) {
+    if (answer.asker == from.id() && answer.query == key.at.sequence) send(answer);
+  }
+}
+
 void Queries::on_receipt(const Member& from, const Message& receipt) {
+  for (const Rumor& rumor : receipt.rumors) {
+    if (rumor.kind == RumorKind::event) return on_reminder(from, rumor);
+  }
   std::erase_if(sending_, [&](const Sending& s) {
     return s.asker == from.id() && s.query == receipt.sequence && s.status == receipt.status;
   });
@@ -306,12 +365,7 @@ MessageResult Queries::on_message(Member& from, const Endpoint& at, const Messag
   if (message.is_receipt) return on_receipt(from, message), MessageResult::prove_sender;
   if (!take(from, message)) ++counters_["answers_refused"];
   // For whatever came: a member must not send again what nobody waits for.
-  Message& receipt = sender_.blank(MessageKind::answer, message.sequence);
-  receipt.status = message.status;
-  receipt.is_receipt = true;
-  receipt.answer = {};
-  receipt.is_truncated = false;
-  sender_.send(from, receipt, Sender::bare(at));
+  sender_.send(from, blank_receipt(sender_, message.sequence, message.status), Sender::bare(at));
   return MessageResult::prove_sender;  // a long answer goes to a proven address alone
 }
 
@@ -325,6 +379,10 @@ void Queries::on_timer() {
   }
   end_finished();
   for (Open& query : open_) {
+    if (std::exchange(query.told_in, s_.generation) != s_.generation) {
+      query.told = 0;
+      query.tell_at = s_.now;
+    }
     if (query.tell_at <= s_.now) tell_directly(query);
   }
   std::erase_if(sending_, [this](Sending& answer) { return answer.due <= s_.now && !send(answer); });
@@ -333,6 +391,7 @@ void Queries::on_timer() {
 std::optional<Instant> Queries::next_deadline() const {
   std::optional<Instant> next;
   for (const Open& query : open_) {
+    if (query.told_in != s_.generation) return s_.now;
     keep_earlier(next, std::min(query.until, query.tell_at));
     if (!query.fetches.empty()) keep_earlier(next, query.fetch_at);
   }

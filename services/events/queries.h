@@ -17,6 +17,9 @@
 //   asked; the asker's receipt leads to the proof (node/core/receiver.cpp).
 // * An answer of more than limits::kAnswer bytes is cut. In a cluster of protocol 2 it also has a manifest, and the
 //   asker may fetch the whole (services/payloads). If that fails in the query's time, the asker reports the cut answer.
+// * An answer names only the query's sequence, which a restarted asker uses again. So members hold their answers back
+//   once the asker has a new generation. If it is still the same process, as after a suspend, it sends reminders to
+//   the members that have not answered. A reminder is a receipt that carries the question.
 // * If gateways forward the query, it also waits for the members of other pools (foreign_answers.h).
 //
 // An attacker can still: answer with a lie about itself, or not at all; ask, within its budget of events, what handlers
@@ -55,7 +58,7 @@ class Queries final : public Service {
                                                               // an eighth of the answer's age, if that is more
 
   using Needs = quorumor::Needs<ReadsClock, ReadsSelf, UsesTable, ReadsContacts, ReadsNextEvent, ReadsLive, ReadsRing,
-                                ReadsVerdicts, UsesOutputs>;
+                                ReadsVerdicts, ReadsGeneration, ReadsAddresses, UsesOutputs>;
 
   explicit Queries(const ServiceHost& host);
 
@@ -98,12 +101,14 @@ class Queries final : public Service {
     std::vector<Fetch> fetches{};  // of members that count in `left`
     Instant fetch_at{};            // when their leases are renewed
     ForeignAnswers foreign{};
+    Generation asked_in{}, told_in{};  // of this node; `told` starts again in each generation
+    std::size_t next_reminded = 0;     // in `asked`
     bool is_done() const noexcept { return left == 0 && foreign.is_done(); }
     Asked* find(const NodeId& id) noexcept;
   };
   struct Sending {
     NodeId asker{};
-    Generation generation;  // of the asker: a later process has asked nothing
+    Generation generation;  // in which the asker asked
     Sequence query;
     AnswerStatus status = AnswerStatus::received;
     ByteVector payload;
@@ -112,11 +117,17 @@ class Queries final : public Service {
     std::optional<Manifest> manifest{};
     Duration pause = kAgain;
   };
+  struct Reminder {
+    Generation asked_in, sent_in;
+  };
   bool take(const Member& from, const Message& answer, Bytes own_whole = {});
   void fetch(Open& query, const Fetch& answer);
   void on_payload(Open& query, const Manifest& manifest, const Payload& payload);
   void end_finished();
   void tell_directly(Open& query);
+  void remind(Open& query);
+  void on_reminder(const Member& from, const Rumor& question);
+  bool is_awaited(const Sending& answer, const Member& asker) const noexcept;
   void end(const Open& query);
   void on_receipt(const Member& from, const Message& receipt);
   bool send(Sending& answer);  // false: it is of no use any more
@@ -128,8 +139,9 @@ class Queries final : public Service {
   Events& events_;
   Payloads& payloads_;
   std::vector<Open> open_;
-  std::vector<Sending> sending_;      // oldest first
-  PerMember<Gcra> knocks_{s_.table};  // of askers: what was sent to an address that is not proven
+  std::vector<Sending> sending_;             // oldest first
+  PerMember<Gcra> knocks_{s_.table};         // of askers: what was sent to an address that is not proven
+  PerMember<Reminder> reminders_{s_.table};  // the last one of each asker
 };
 
 }  // namespace quorumor

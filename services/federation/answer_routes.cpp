@@ -1,6 +1,7 @@
 #include "services/federation/answer_routes.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace quorumor {
 namespace {
@@ -66,7 +67,18 @@ void AnswerRoutes::flush(Route& route) {
   }
 }
 
+void AnswerRoutes::on_restart(const NodeId& member) {
+  for (auto& [query, route] : routes_) {
+    for (Route::Hop& hop : route.hops) {
+      if (member != hop.member && member != s_.id()) continue;
+      hop.sent = 0;
+      keep_earlier(due_, s_.now + kSendAgain);
+    }
+  }
+}
+
 void AnswerRoutes::on_timer() {
+  if (std::exchange(generation_, s_.generation) != s_.generation) on_restart(s_.id());
   if (!due_ || s_.now < *due_) return;
   due_.reset();
   for (auto at = routes_.begin(); at != routes_.end();) {

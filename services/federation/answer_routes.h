@@ -2,7 +2,8 @@
 //
 // Each reply goes to every member that has brought the query into this pool, or to the asker in its own pool. Replies
 // are kept until the query ends, so a gateway that brings it later gets them too. So a gateway that is first and then
-// drops the replies, or crashes, loses nothing.
+// drops the replies, or crashes, loses nothing. A new generation at either end of a hop ends the open messages, so that
+// hop gets all replies again.
 //
 // Bounds: kRoutesMost queries, of which the oldest gives way; kHopsMost gateways for each; kBytesMost of replies,
 // of which those of the largest other query give way.
@@ -33,7 +34,9 @@ class AnswerRoutes {
     std::size_t bytes = 0;
   };
 
-  AnswerRoutes(const Needs<ReadsClock, ReadsSelf>& needs, Messages& messages) : s_(needs), messages_(messages) {}
+  using Needs = quorumor::Needs<ReadsClock, ReadsSelf, ReadsGeneration>;
+
+  AnswerRoutes(const Needs& needs, Messages& messages) : s_(needs), messages_(messages) {}
 
   // `from` has asked or brought the query. The reference is valid until the next `open` or `on_timer`.
   Route& open(const Digest& query, Instant until, const NodeId& from);
@@ -43,18 +46,20 @@ class AnswerRoutes {
   // The same test for a reply that ends at this node.
   bool take(Route& route, const Digest& key);
 
+  void on_restart(const NodeId& member);
   void on_timer();
-  std::optional<Instant> next_deadline() const noexcept { return due_; }
+  std::optional<Instant> next_deadline() const noexcept { return due_ && generation_ != s_.generation ? s_.now : due_; }
 
  private:
   bool charge(Route& route, std::size_t bytes) noexcept;
   void flush(Route& route);
 
-  Needs<ReadsClock, ReadsSelf> s_;
+  Needs s_;
   Messages& messages_;
   std::map<Digest, Route> routes_;
   std::size_t bytes_ = 0;
   std::optional<Instant> due_;
+  Generation generation_ = s_.generation;  // of this node at the last `on_timer`
 };
 
 }  // namespace quorumor

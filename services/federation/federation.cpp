@@ -74,6 +74,11 @@ Federation::Federation(const ServiceHost& host)
   pools_.accept(accepted);
 }
 
+void Federation::on_restart(const Member& member) {
+  ++restarts_;
+  routes_.on_restart(member.id());
+}
+
 // Afterwards a carrier's `payload` is the envelope, and its `large` is the payload of the event inside. Fetching before
 // the signature check is harmless: any member can have a payload of its own fetched.
 bool Federation::complete_carrier(Event& notice) {

@@ -88,7 +88,7 @@ class Federation final : public Service, private Forwarding {
   SiteReport count_members() const;
   std::uint64_t unaccepted() const noexcept { return counters_["forwarded_unaccepted"]; }
 
-  void on_restart(const Member&) override { ++restarts_; }
+  void on_restart(const Member& member) override;
   void on_term(const Succession& succession) override;
   void on_effect(const Effect& effect) override;
   void on_timer() override;

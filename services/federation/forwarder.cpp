@@ -3,6 +3,7 @@
 #include "wire/event_names.h"
 
 #include <algorithm>
+#include <limits>
 
 namespace quorumor {
 
@@ -104,12 +105,24 @@ void Forwarder::enqueue(Side& to, Export item) {
   }
 }
 
-void Forwarder::pop(Side& side, NodeId origin) {
+void Forwarder::pop(Side& side, NodeId origin, std::size_t index) {
   Queue& queue = side.queues.at(origin);
-  queue.bytes -= queue.items.front().bytes();
-  side.bytes -= queue.items.front().bytes();
-  queue.items.pop_front();
+  const auto item = queue.items.begin() + static_cast<std::ptrdiff_t>(index);
+  queue.bytes -= item->bytes();
+  side.bytes -= item->bytes();
+  queue.items.erase(item);
+  if (index == 0) queue.lacks_room_since.reset();
   if (queue.items.empty()) side.queues.erase(origin);
+}
+
+// Requires: the queue's first item lacks room.
+bool Forwarder::may_overtake(const Side& to, Queue& queue, WallTime now) {
+  const WallTime since = std::min(queue.lacks_room_since.value_or(now), now);
+  queue.lacks_room_since = since;
+  if (now - since < kRoomPatience) return false;
+  note_("events wait for room in the pool " + to.name +
+        ", and smaller ones overtake them; use shorter TTLs, or raise payload_memory");
+  return true;
 }
 
 // Ends when each origin in turn has been refused.
@@ -122,12 +135,25 @@ void Forwarder::drain(Side& to, Federation& pool, WallTime now) {
              return entry.first.second == item.envelope.pool && entry.second.version.orders >= item.term;
            });
   };
+  struct Overtaken {
+    std::size_t count = 0;                                       // of the queue's first items
+    std::size_t size = std::numeric_limits<std::size_t>::max();  // of the smallest that lacked room
+  };
+  std::map<NodeId, Overtaken> overtaken;
+  const auto size_of = [](const Export& item) { return item.bytes() + item.envelope.payload.size(); };
   NodeId cursor = to.served;
   for (std::size_t refused = 0; refused < to.queues.size();) {
     auto next = to.queues.upper_bound(cursor);
     if (next == to.queues.end()) next = to.queues.begin();
     cursor = next->first;
-    const Export& item = next->second.items.front();
+    Queue& queue = next->second;
+    Overtaken& skipped = overtaken[cursor];
+    while (skipped.count < queue.items.size() && size_of(queue.items[skipped.count]) >= skipped.size) ++skipped.count;
+    if (skipped.count == queue.items.size()) {
+      ++refused;
+      continue;
+    }
+    const Export& item = queue.items[skipped.count];
     if (item.term < term_of(item.envelope.pool)) {
       // The origin's gateways export it again if its signer is still a member.
     } else if (now > item.ends + Events::kSkew) {
@@ -144,11 +170,15 @@ void Forwarder::drain(Side& to, Federation& pool, WallTime now) {
         note_("forwarding into the pool " + to.name + " needs protocol-2; " + kEnableProtocol2);
       }
       ++refused;
+      if (error == BroadcastError::payloads_full && may_overtake(to, queue, now)) {
+        skipped.size = size_of(item);
+        refused = 0;
+      }
       continue;
     } else {
       to.served = cursor;
     }
-    pop(to, cursor);
+    pop(to, cursor, skipped.count);
     refused = 0;
   }
 }

@@ -7,6 +7,8 @@
 // * A gateway never relies on another one: it forwards even what the target pool already has.
 // * Events wait while the gateway is above its event rate in the target pool. Origins take turns, and a full queue
 //   drops from the origin with the most bytes. So one flooding origin does not block the others.
+// * An event whose payload has no room in the target pool delays its origin's later events for kRoomPatience. Then
+//   the gateway logs that, and lets smaller ones overtake it, as a receiver does with a missing payload.
 // * Each rule also carries site reports, revocations and the root's orders. New orders go before all events, so the new
 //   term's events do not overtake them, and a flood cannot hold them back. Waiting events of earlier terms are dropped.
 //
@@ -24,6 +26,7 @@ class Forwarder {
  public:
   static constexpr std::size_t kRememberedMost = 65'536;                  // events; the oldest is forgotten
   static constexpr std::size_t kQueuedBytesMost = std::size_t{64} << 20;  // for each pool
+  static constexpr Duration kRoomPatience = EventSequencer::kPatience;
 
   struct Pool {
     std::string name{};
@@ -51,6 +54,7 @@ class Forwarder {
   struct Queue {
     std::deque<Export> items{};
     std::size_t bytes = 0;
+    std::optional<WallTime> lacks_room_since{};  // of the first item
   };
   struct Told {
     AuthorityVersion version{};
@@ -71,7 +75,8 @@ class Forwarder {
   void route(std::size_t from, const Export& item);
   void enqueue(Side& to, Export item);
   void drain(Side& to, Federation& pool, WallTime now);
-  static void pop(Side& side, NodeId origin);
+  static void pop(Side& side, NodeId origin, std::size_t index = 0);
+  bool may_overtake(const Side& to, Queue& queue, WallTime now);
   Bulletin bulletin_for(std::size_t to);
   std::uint32_t term_of(PoolTag pool) const noexcept;
   bool owes_orders(const Rule& rule) const;

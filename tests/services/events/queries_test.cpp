@@ -334,3 +334,54 @@ TEST_CASE("a query: a long answer is marked as truncated, and text is cut betwee
     CHECK(answer->is_truncated == (said[node] != got[node]));
   }
 }
+
+TEST_CASE("a query: an asker that begins new generations gets each answer once") {
+  for (const bool is_question_late : {false, true}) {
+    CAPTURE(is_question_late);
+    QueryLab lab(5, 6);
+    sim::World& world = lab.world;
+    lab.respond = [&](auto node, const Event& query) {
+      world.call_at(world.now() + 3s, [&lab, node, query] { lab.act(node, query, AnswerStatus::answered, "late"); });
+    };
+    world.set_loss(is_question_late ? 1'000'000 : 0);
+    Question longest = question();
+    longest.payload.resize(490);
+    REQUIRE_FALSE(lab.ask(0, longest));
+    for (const std::byte entropy : {std::byte{1}, std::byte{2}}) {
+      world.run_for(100ms);
+      world.act(0, [&](NodeCore& core) { return core.resume(world.now(), world.wall_of(0), {entropy}); });
+      world.set_loss(0);
+      world.run_for(1s);
+    }
+    REQUIRE(lab.run_to_end(11s));
+    CHECK(lab.answers.size() == 6);
+    CHECK(lab.told == 6);
+  }
+}
+
+TEST_CASE("a query: a restarted asker gets no answer that was meant for its earlier process") {
+  QueryLab lab(5, 3);
+  sim::World& world = lab.world;
+  std::vector<Event> queries;
+  lab.respond = [&](auto node, const Event& query) {
+    if (node == 1) queries.push_back(query);
+  };
+  Question slow = question();
+  slow.timeout = 60s;
+  REQUIRE_FALSE(lab.ask(0, slow));
+  world.run_for(1s);
+  world.act(0, [&](NodeCore& core) { return core.resume(world.now(), world.wall_of(0), {}); });
+  world.run_for(3s);
+  world.restart(0);
+  world.run_for(5s);
+  REQUIRE_FALSE(lab.ask(0, slow));
+  world.run_for(5s);
+  REQUIRE(queries.size() == 2);
+  REQUIRE(queries[0].sequence == queries[1].sequence);
+  lab.act(1, queries[0], AnswerStatus::answered, "old");
+  world.run_for(3s);
+  lab.act(1, queries[1], AnswerStatus::answered, "new");
+  world.run_for(3s);
+  REQUIRE(lab.answers.size() == 1);
+  CHECK(as_text(lab.answers[0].payload) == "new");
+}

@@ -18,7 +18,7 @@ struct AskedQuery {
 
 // Each member of b but `silent` answers with `answer`.
 AskedQuery ask(PoolLab& lab, Site::Index asker, const Question& question, const std::string& answer,
-               std::optional<Site::Index> silent = std::nullopt) {
+               std::optional<Site::Index> silent = std::nullopt, Duration time = 3s) {
   for (LabPool* const pool : {&lab.a, &lab.b}) {
     sim::World* const world = &pool->world;
     const bool is_far = pool == &lab.b;
@@ -42,7 +42,7 @@ AskedQuery ask(PoolLab& lab, Site::Index asker, const Question& question, const 
     return outputs;
   });
   lab.a.world.act(asker, [&](NodeCore& core) { return core.call(lab.a.world.now(), AskQuery{question}).value(); });
-  lab.run(3s);
+  lab.run(time);
   lab.a.world.remove_meddler(asker, meddler);
   return out;
 }
@@ -329,4 +329,42 @@ TEST_CASE("an event that overtakes its sender's claim under a renewed credential
   lab.run(2s);
   REQUIRE(lab.a.member(3, 0).renewal() != nullptr);
   CHECK(lab.b.all_heard(1));
+}
+
+TEST_CASE("smaller events overtake those that lack room at the gateway, which logs that") {
+  PoolLab lab;
+  lab.stop_gateway(1);
+  sim::with_core(lab.wan.world, 0, [&](auto&) {
+    Payloads& payloads = lab.wan.state(0).services.get<Payloads>();
+    const Payloads::Lease lease{lab.wan.world.id(0), std::nullopt, lab.wan.world.now() + 15s};
+    for (char fill = 'a'; fill < 'h'; ++fill) REQUIRE(payloads.publish(sample_payload(9 * kMiB, fill), lease));
+    REQUIRE_FALSE(payloads.has_room(2 * kMiB));
+  });
+  const std::vector<std::string> sent{std::string(2 * kMiB, 'a'), "b", std::string(2 * kMiB, 'c'),
+                                      std::string(2000, 'd')};
+  for (const std::string& payload : sent) REQUIRE_FALSE(lab.a.world.broadcast(3, "deploy", payload, 10min));
+  lab.run(Forwarder::kRoomPatience);
+  CHECK(lab.b.heard(3).empty());
+  lab.run(6s);
+  CHECK(outline_heard(lab.b, 3) == outline({sent[1], sent[3]}));
+  REQUIRE_FALSE(lab.notes.empty());
+  CHECK(lab.notes.front().starts_with("events wait for room in the pool wan"));
+  lab.run(20s);
+  CHECK(outline_heard(lab.b, 3) == outline({sent[1], sent[3], sent[0], sent[2]}));
+}
+
+TEST_CASE("forwarded answers arrive although the asker or its gateway begins a new generation") {
+  for (const Site::Index node : {3U, 0U}) {
+    CAPTURE(node);
+    PoolLab lab;
+    lab.stop_gateway(1);
+    sim::World& world = lab.a.world;
+    world.call_at(world.now() + 100ms, [&] { world.set_loss(1'000'000); });  // the answers stay on their last hop
+    world.call_at(world.now() + 1s, [&] {
+      world.act(node, [&](NodeCore& core) { return core.resume(world.now(), world.wall_of(node), {}); });
+      world.set_loss(0);
+    });
+    const AskedQuery asked = ask(lab, 3, load(), "up", std::nullopt, 10s);
+    CHECK(asked.answers.size() == 7);
+  }
 }

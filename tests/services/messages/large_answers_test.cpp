@@ -130,3 +130,13 @@ TEST_CASE("the large answers to one query are bounded") {
   lab.ask(0, 14 * kMiB, true, 120s);
   CHECK(lab.whole(14 * kMiB) == Queries::kLargeMost / (14 * kMiB));
 }
+
+TEST_CASE("an asker that begins a new generation still gets large answers") {
+  AnswerLab lab(4);
+  sim::World& world = lab.world;
+  lab.after_answer = [&](sim::World::Index node) {
+    if (node == 1) world.act(0, [&](NodeCore& core) { return core.resume(world.now(), world.wall_of(0), {}); });
+  };
+  lab.ask(0, 100'000, true, 20s);
+  CHECK(lab.whole(100'000) == 4);
+}
