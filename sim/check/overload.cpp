@@ -40,6 +40,7 @@ class OverloadEnds final : public Checker {
     for (World::Index i = 0; i < stage.cast.size(); ++i) running += stage.cast[i].running ? 1 : 0;
     const Duration idle = running * World::kIdleCost * (1s / 1ms) / (period / 1ms);
     const bool is_owed = is_promised(stage) && stage.world.host_cpu_per_second() >= kEnough * idle;
+    if (stage.world.is_on_shared_host(0)) in_force(is_owed);
     if (!is_owed || (used <= idle * 5 / 4 && !has_suspect(stage))) idle_at_ = stage.world.now();
     if (stage.world.now() <= idle_at_ + std::max(kRecovery, has_newcomers_ ? running : 0) * period + kWindow * 1s)
       return;
