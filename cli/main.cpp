@@ -8,6 +8,8 @@
 #include "quorumor/version.h"
 #include "wire/limits.h"
 
+#include <openssl/crypto.h>
+
 #include <csignal>
 #include <exception>
 #include <string>
@@ -41,6 +43,7 @@ int main(int argc, char** argv) {
   std::signal(SIGPIPE, SIG_IGN);
   std::signal(SIGXFSZ, SIG_IGN);
   quorumor::make_openssl_wipe();
+  OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CRYPTO_STRINGS, nullptr);  // 60 KB; the texts of TLS errors remain
   quorumor::crypto_init();
   // Every command: `node` and `authority` hold keys too, and their children (`dev`) harden themselves.
   if (const auto hardened = quorumor::forbid_core_dumps(); !hardened) return quorumor::report(hardened.error());
