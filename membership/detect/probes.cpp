@@ -297,8 +297,8 @@ bool Probes::outwaits_overload(Flight& probe) {
   const Duration patience = s_.services.get<Overload>().patience_with(*target);
   if (patience == Duration::zero()) return false;
   const Instant until = std::clamp(probe.asked_at + patience, s_.now, s_.now + s_.config.probe_interval);
-  // A last probe repeats its step, so lateness alone must not prolong it.
-  if (until == s_.now && probe.second_sent) return false;
+  // A step that is taken late keeps its time. A last probe repeats its step, so it would never end that way.
+  if (until == s_.now && probe.second_sent && (probe.stream_tried || is_urgent(probe.kind))) return false;
   const Duration wait = until - probe.due();
   for (Instant* const at : {&probe.second_at, &probe.stream_at, &probe.again_at, &probe.fails_at}) *at += wait;
   return until > s_.now;
@@ -309,6 +309,7 @@ bool Probes::is_over(Flight& probe) {
   if (is_urgent(probe.kind)) return is_urgent_probe_over(probe);
   if (!probe.second_sent && s_.now >= probe.second_at) second_try(probe);
   if (!probe.stream_tried && s_.now >= probe.stream_at) {
+    probe.fails_at += s_.services.get<Overload>().patience() / 3;
     try_elsewhere(probe);
     try_stream(probe);
   }

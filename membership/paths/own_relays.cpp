@@ -177,7 +177,8 @@ void OwnRelays::proceed(Entry& entry, const Member& relay) {
     entry.tries = 0;
   }
   if (entry.tries++ == kTries) return rest(entry, true);
-  entry.due = s_.now + s_.services.get<Overload>().patience(s_.config.probe_timeout);
+  const Duration usual = s_.config.probe_timeout;
+  entry.due = s_.now + (entry.tries == kTries ? s_.services.get<Overload>().patience(usual) : usual);
   if (entry.step == Step::testing) return test(entry, relay);
   const bool has_udp = !found_.lacks_udp && !reach_of(relay).lacks_udp;
   if (const auto path = has_udp ? endpoint_of(s_, relay) : by_stream(relay.id()))

@@ -129,8 +129,8 @@ bool PathFinder::proceed(const Member& member, Search& search) {
   try_addresses(member, search);
   try_relays(member, search);
   // The last responses get more time.
-  search.due =
-      s_.now + s_.services.get<Overload>().patience(s_.config.probe_timeout / (++search.round == kRounds ? 1 : 2));
+  const Duration usual = s_.config.probe_timeout / (++search.round == kRounds ? 1 : 2);
+  search.due = s_.now + (search.round > kPatience ? s_.services.get<Overload>().patience(usual) : usual);
   return true;
 }
 

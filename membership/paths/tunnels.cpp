@@ -167,9 +167,10 @@ void Tunnels::transmit(StreamId id, Tunnel& tunnel) {
 }
 
 std::optional<Instant> Tunnels::gives_up_at(const Tunnel& tunnel) const noexcept {
-  if (!tunnel.is_connected) return tunnel.start_at + kOpenPatience * s_.config.probe_timeout;
+  const Overload& overload = s_.services.get<Overload>();
+  if (!tunnel.is_connected) return tunnel.start_at + overload.patience(kOpenPatience * s_.config.probe_timeout);
   const auto since = tunnel.stream.stalled_since();
-  return since ? std::optional(*since + s_.config.stream_deadline) : std::nullopt;
+  return since ? std::optional(*since + overload.patience(s_.config.stream_deadline)) : std::nullopt;
 }
 
 void Tunnels::serve(TunnelMap::iterator entry) {

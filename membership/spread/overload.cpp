@@ -14,13 +14,17 @@ bool Overload::is_young(const Member& member) const noexcept {
   return std::chrono::abs(age) < std::chrono::ceil<std::chrono::seconds>(periods(kYouth));
 }
 
-void Overload::count_start() noexcept {
-  starts_ = has_paused() ? 1 : starts_ + 1;
+// A member that restarts again and again neither begins nor prolongs a series.
+void Overload::count_start(const Member& member) {
+  if (has_paused()) starters_.clear();
+  if (std::ranges::count(starters_, member.id()) != 0) return;
+  if (starters_.size() == kStartsMin) starters_.erase(starters_.begin());
+  starters_.push_back(member.id());
   last_start_ = s_.now;
 }
 
 void Overload::on_member(const Member& member) {
-  if (member.state == MemberState::alive && !member.met && is_young(member)) count_start();
+  if (member.state == MemberState::alive && !member.met && is_young(member)) count_start(member);
 }
 
 void Overload::on_late(Duration delay) noexcept {
@@ -51,7 +55,7 @@ Duration Overload::patience_with(const Member& member) const noexcept {
 // A node that has not joined cannot count the new processes.
 bool Overload::is_crowded() const noexcept {
   if (!stalled_at_ || s_.now >= *stalled_at_ + periods(kMemory)) return false;
-  return !s_.joined || (starts_ >= kStartsMin && !has_paused());
+  return !s_.joined || (starters_.size() == kStartsMin && !has_paused());
 }
 
 }  // namespace quorumor

@@ -9,15 +9,17 @@
 //  * Work that can wait is paced by the lag: first pings, gossip and anti-entropy syncs.
 //  * Acks, votes, lease rounds and the gossip of orders and new events never wait.
 //
-// A *crowd* is a mass start at a node that has stalled in the last kMemory periods. A mass start is a series of at
-// least kStartsMin new processes, without a pause of kPause periods. In a crowd, new processes get the most patience,
+// A *crowd* is a mass start at a node that has stalled in the last kMemory periods. A mass start is a series of starts
+// of kStartsMin different members, without a pause of kPause periods. In a crowd, new processes get the most patience,
 // because they have the most work. Their records spread by introductions and syncs, which cost less than gossip.
 //
 // An attacker that uses up this node's CPU can delay its detection of a crash by at most 120 periods: a probe waits
-// twice, and no verdict needs more than four probes in a row.
+// 28 periods at most, and no verdict needs more than four in a row. A stall of kPatienceMax periods is always a pause.
 #pragma once
 
 #include "membership/parts/service.h"
+
+#include <boost/container/static_vector.hpp>
 
 #include <cstddef>
 #include <optional>
@@ -46,7 +48,7 @@ class Overload final : public Service {
   // The core was called this long after its deadline.
   void on_late(Duration delay) noexcept;
   void on_member(const Member& member) override;
-  void on_restart(const Member& /*member*/) override { count_start(); }
+  void on_restart(const Member& member) override { count_start(member); }
 
  private:
   struct Stall {
@@ -55,12 +57,12 @@ class Overload final : public Service {
   };
   Duration periods(int count) const noexcept { return count * s_.config.probe_interval; }
   bool has_paused() const noexcept { return s_.now - last_start_ >= periods(kPause); }
-  void count_start() noexcept;
+  void count_start(const Member& member);
 
   Needs<ReadsClock, ReadsConfig, ReadsJoined> s_;
   Stall longest_, repeated_;
   std::optional<Instant> stalled_at_;
-  std::size_t starts_ = 0;  // in the present series
+  boost::container::static_vector<NodeId, kStartsMin> starters_;  // the last of the present series
   Instant last_start_;
 };
 

@@ -2,6 +2,7 @@
 
 #include "membership/parts/cluster_features.h"
 #include "membership/parts/names.h"
+#include "membership/spread/overload.h"
 #include "membership/state/transitions.h"
 #include "services/crashes/crashes.h"
 #include "services/views/chain/ownership.h"
@@ -109,7 +110,9 @@ void ViewEvidence::on_change(const ViewChange& change) {
   }
 }
 
+// An overloaded voter's checks outwait its stalls. If each stall ended them, it would remove nobody.
 void ViewEvidence::on_gap() {
+  if (s_.now < checked_at_ + 2 * s_.services.get<Overload>().patience()) return;
   for (auto& entry : records_) entry.second.is_checked = false;
 }
 
@@ -194,6 +197,10 @@ bool ViewEvidence::is_open(const NodeId& id, const Record& record, const Member*
 }
 
 void ViewEvidence::on_period(bool is_voter, bool in_touch) {
+  const auto is_awaited = [](const auto& entry) { return entry.second.is_checked && !entry.second.has_replied; };
+  if (s_.now < checked_at_ + s_.services.get<Overload>().patience() && std::ranges::any_of(records_, is_awaited))
+    return;
+  checked_at_ = s_.now;
   const bool is_named_voter = is_voter && view_->voting == Voting::named;
   if (is_named_voter) watch_leaders();
   std::vector<NodeId> checked;

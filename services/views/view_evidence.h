@@ -113,7 +113,7 @@ class ViewEvidence {
   bool is_kept_out(const Record& record, const Member& member, Standard standard) const;
 
   Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsTable, ReadsContacts, ReadsFloors, ReadsVerdicts, UsesPolicy,
-        ReadsLeaving, ReadsRing>
+        ReadsLeaving, ReadsRing, ReadsServices>
       s_;
   const Transitions& transitions_;
   const Crashes& crashes_;
@@ -121,6 +121,7 @@ class ViewEvidence {
   ViewOutbox& outbox_;
   std::map<NodeId, Record> records_;
   std::uint32_t ticket_ = 0;  // of this period's checks
+  Instant checked_at_;
   std::optional<Instant> repeat_at_;
 };
 

@@ -86,6 +86,16 @@ TEST_CASE("overload: one pause is no lag, a second one is, and the lag ends") {
   CHECK(!overload_of(world, 0).is_on());
 }
 
+TEST_CASE("overload: one member that keeps restarting is no mass start") {
+  sim::World world(67);
+  start_formed(world, 10, Config::lan());
+  for (std::size_t i = 0; i < 2 * Overload::kStartsMin; ++i) {
+    world.restart(kSilent);
+    starve(world, 10s, kSilent);
+  }
+  CHECK(!overload_of(world, 0).is_crowded());
+}
+
 TEST_CASE("overload: a flood that stalls all members every few seconds cannot hide a crash") {
   sim::World world(65);
   start_formed(world, 10, Config::lan());

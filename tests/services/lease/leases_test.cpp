@@ -85,6 +85,19 @@ TEST_CASE("the leader keeps the lease on an overloaded host") {
   CHECK(was_overloaded);
 }
 
+TEST_CASE("voters that stall in every other period still replace a lost leader") {
+  LeaseLab lab;
+  lab.world.crash(0, sim::Ending::machine);
+  for (int round = 0; round < 60; ++round) {
+    for (const bool paused : {true, false}) {
+      for (const std::size_t i : lab.running()) lab.world.set_pause(i, paused);
+      lab.world.run_for(paused ? 1600ms : 400ms);
+    }
+  }
+  CHECK(lab.view(1)->find(lab.world.id(0)) == nullptr);
+  CHECK(lab.view(1)->members.size() == 3);
+}
+
 TEST_CASE("the leader gets the lease, and other members do not") {
   LeaseLab lab;
   CHECK_FALSE(lab.world.peek(0).read(GetLease{}).value().held);
