@@ -53,6 +53,10 @@ quorumor_status quorumor_join(quorumor_node* node, const char* endpoint) {
   return with_open_node(node, [&](Node& self) { self.join({text_from(endpoint, "endpoint")}); });
 }
 
+quorumor_status quorumor_wait_joined(quorumor_node* node, uint32_t timeout_ms) {
+  return with_open_node(node, [&](Node& self) { self.wait_joined(Milliseconds(timeout_ms)); });
+}
+
 quorumor_status quorumor_renew(quorumor_node* node) {
   return with_open_node(node, [](Node& self) { self.renew(); });
 }

@@ -34,6 +34,7 @@ void set_option(NodeOptions& options, const std::string& name, const std::string
                                                        {"passphrase_file", &options.passphrase_file},
                                                        {"invitation", &options.invitation},
                                                        {"name", &options.name},
+                                                       {"test_cluster", &options.test_cluster},
                                                        {"root", &options.root}};
   const std::map<std::string_view, std::vector<std::string>*> lists{{"bind", &options.bind},
                                                                     {"join", &options.join},

@@ -125,6 +125,19 @@ func get[From, To any](n *Node, a *arguments, convert func(*From) To,
 	return convert(result), nil
 }
 
+// WaitJoined waits until this node is in its cluster and can send. After the timeout, by default 1 minute, it returns
+// ErrFailed with the reason, and the node keeps trying.
+func (n *Node) WaitJoined(timeout time.Duration) error {
+	return n.WaitJoinedContext(context.Background(), timeout)
+}
+
+// WaitJoinedContext is WaitJoined with a context.
+func (n *Node) WaitJoinedContext(ctx context.Context, timeout time.Duration) error {
+	a := arguments{ctx: ctx}
+	wait := a.milliseconds(timeout, time.Minute)
+	return n.call(&a, func(h *C.quorumor_node) C.quorumor_status { return C.quorumor_wait_joined(h, wait) })
+}
+
 // Join also joins through this HOST[:PORT], in the background.
 func (n *Node) Join(endpoint string) error {
 	var a arguments

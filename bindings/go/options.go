@@ -36,6 +36,8 @@ type Options struct {
 	Root string // the fingerprint of the root that may replace the authority; default: the one that it names
 
 	Allow []Allow // the first whose On matches decides
+
+	TestCluster string // in place of Directory: this process's nodes with the same text form a throw-away cluster
 }
 
 // Allow says which members may send what to a node, as an [[allow]] table of an agent.
@@ -62,7 +64,7 @@ func (o *Options) apply(a *arguments, to *C.quorumor_options) {
 		"directory": o.Directory, "advertise": o.Advertise, "preset": o.Preset, "passphrase_file": o.PassphraseFile,
 		"log_level": o.LogLevel, "bootstrap": strconv.FormatBool(o.Bootstrap), "views": strconv.FormatBool(o.Views),
 		"admin_socket": strconv.FormatBool(o.AdminSocket), "voters": strconv.FormatBool(o.Voters),
-		"invitation": o.Invitation, "name": o.Name, "root": o.Root,
+		"invitation": o.Invitation, "name": o.Name, "root": o.Root, "test_cluster": o.TestCluster,
 	} {
 		if value != "" {
 			set(name, value)

@@ -6,6 +6,7 @@
 //   options.advertise = "192.0.2.7:7947";
 //   options.join = {"192.0.2.1:7947"};
 //   auto node = quorumor::Node::start(options, {});   // throws quorumor::Error
+//   node->wait_joined();
 //   for (const auto& m : node->members()) use(m.name, m.state);
 //
 // Thread rules. A Node owns one thread for its protocol. Every method may be called from any thread and, unless stated
@@ -129,6 +130,10 @@ struct NodeOptions {
   // names.
   std::string root{};
   std::vector<Allow> allow{};  // at most 64; the first whose `on` matches decides
+  // For tests: the running nodes of this process with the same text here form a cluster that needs no files. Each is a
+  // keymaster and voter, with a temporary directory that `close` removes. `name` defaults to n1, n2, ..., and `bind` to
+  // a free port on 127.0.0.1. Leave `directory`, `invitation`, `join` and `bootstrap` unset.
+  std::string test_cluster{};
 };
 
 // `unconfirmed`: the member claims to be alive, but this process has not heard from it yet. After a start, each live
@@ -552,6 +557,10 @@ class Node {
   // Until the term's first key arrives, this node sends no events. Throws Error if the node's root has not signed the
   // order, or the order does not list this node. Must not be called from a callback.
   virtual void succeed(const std::string& order);
+
+  // Waits until this node is in its cluster and can send. Throws Error if the node ends first, or after `timeout`, with
+  // the reason of the last failed attempt; the node then keeps trying. Must not be called from a callback.
+  virtual void wait_joined(std::chrono::milliseconds timeout = std::chrono::seconds{60});
 };
 
 inline void Node::propose(const std::string& /*name*/, const std::string& /*payload*/,
@@ -658,6 +667,10 @@ inline TermInfo Node::term() const { throw Error("this subclass of Node does not
 
 inline void Node::succeed(const std::string& /*order*/) {
   throw Error("this subclass of Node does not override succeed");
+}
+
+inline void Node::wait_joined(std::chrono::milliseconds /*timeout*/) {
+  throw Error("this subclass of Node does not override wait_joined");
 }
 
 }  // namespace quorumor

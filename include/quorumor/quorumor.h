@@ -229,6 +229,8 @@ void quorumor_options_destroy(quorumor_options* options);  // NULL is allowed
 //   advertise                                    HOST[:PORT], as for an agent
 //   bind, join                                   the same; each call adds one. Without bind: all addresses
 //   invitation, name                             a file from `quorumor authority invite`; by default the host name
+//   test_cluster                                 any text, in place of a directory: the nodes of this process with the
+//                                                same text form a throw-away cluster
 //   invitation_timeout                           how long quorumor_start waits for admission; by default 60s
 //   root                                         the fingerprint of the root that may replace the authority
 //   quorum_events, refused_events                an event's name, or a prefix and `*`; each call adds one
@@ -256,8 +258,8 @@ quorumor_status quorumor_options_receive(quorumor_options* options, uint32_t kin
 
 // Passes items to `handler` on the node's thread, one at a time, in place of the queue. The first call may come before
 // quorumor_start returns. The handler owns each item. It must not block, throw or longjmp, and must not call
-// quorumor_leave, quorumor_query, quorumor_send, quorumor_ask_lease, quorumor_rotate_key or quorumor_succeed, which
-// fail there.
+// quorumor_leave, quorumor_query, quorumor_send, quorumor_ask_lease, quorumor_rotate_key, quorumor_succeed or
+// quorumor_wait_joined, which fail there.
 typedef void (*quorumor_handler)(void* context, quorumor_node* node, const quorumor_item* item);
 quorumor_status quorumor_options_set_handler(quorumor_options* options, quorumor_handler handler, void* context);
 
@@ -271,6 +273,8 @@ quorumor_status quorumor_options_set_logger(quorumor_options* options, quorumor_
 // Returns once the sockets are bound. The node joins in the background. You may destroy or reuse `options` afterwards.
 // With an invitation and no credential in the directory, it first waits until the node is admitted.
 quorumor_status quorumor_start(const quorumor_options* options, quorumor_node** node);
+// Waits until the node is in its cluster and can send. If this fails at the timeout, the node keeps trying.
+quorumor_status quorumor_wait_joined(quorumor_node* node, uint32_t timeout_ms);
 quorumor_status quorumor_join(quorumor_node* node, const char* endpoint);
 // Adopts the credential that `quorumor node renew` has put into the directory.
 quorumor_status quorumor_renew(quorumor_node* node);
@@ -371,8 +375,9 @@ quorumor_status quorumor_succeed(quorumor_node* node, const void* order, size_t 
 // --- Cancellation ---
 
 // Between quorumor_scope_begin and quorumor_scope_end, another thread can cancel this thread's waits in quorumor_start,
-// quorumor_leave, quorumor_send, quorumor_query, quorumor_change_state, quorumor_ask_lease, quorumor_rotate_key and
-// quorumor_succeed. They return QUORUMOR_CANCELLED. What the node has begun continues, as after a timeout.
+// quorumor_leave, quorumor_send, quorumor_query, quorumor_change_state, quorumor_ask_lease, quorumor_rotate_key,
+// quorumor_succeed and quorumor_wait_joined. They return QUORUMOR_CANCELLED. What the node has begun continues, as
+// after a timeout.
 typedef struct quorumor_scope quorumor_scope;
 
 // A thread has at most one scope.

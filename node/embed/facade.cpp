@@ -1,5 +1,6 @@
 #include "node/embed/facade.h"
 
+#include "base/duration_text.h"
 #include "base/text.h"
 #include "node/api/member_lookup.h"
 #include "node/embed/held_leases.h"
@@ -28,6 +29,10 @@ namespace {
 
 [[noreturn]] void throw_failure(const Failure& failure) {
   if (failure.usage) throw UsageError(failure.message);
+  if (failure.message == to_string(BroadcastError::no_ring) ||
+      failure.message == to_string(BroadcastError::not_joined)) {
+    throw Error(std::string(to_string(BroadcastError::not_joined)) + "; call wait_joined first");
+  }
   throw Error(failure.message);
 }
 
@@ -292,6 +297,20 @@ class Facade final : public Node {
     wait_for_end(*outcome);
   }
 
+  void wait_joined(std::chrono::milliseconds timeout) override {
+    host_->check_process();
+    refuse_in_callback("the join; wait");
+    const Duration limit = to_wait(timeout), began = host_->boot_time();
+    const auto has_joined = [&] {
+      if (driver_.is_closed()) throw Error("this node has ended");
+      if (driver_.core().stats().joined && keys_of(driver_.core()).epoch > 0) return true;
+      if (host_->boot_time() - began < limit) return false;
+      throw Error("not joined within " + to_text(limit) + " (" + one_line(host_->join_problem_) +
+                  "); check NodeOptions::join");
+    };
+    while (!ask(has_joined)) host_->wait(kJoinedPause, [] { return false; });
+  }
+
   int descriptor() const override { return mailbox()->descriptor(); }
 
   // The copy of the pointer lets a callback destroy the node.
@@ -305,7 +324,7 @@ class Facade final : public Node {
   }
 
   static constexpr Duration kDiskWait = 60s;  // as for a command (HttpLimits::disk)
-  static constexpr Duration kHoldersPause = 50ms;
+  static constexpr Duration kHoldersPause = 50ms, kJoinedPause = 10ms;
 
   // `advice` names what the call waits for, and what to do instead.
   void refuse_in_callback(const std::string& advice) const {

@@ -63,6 +63,7 @@ class Host : public std::enable_shared_from_this<Host> {
   void tell_sent(const SendDone& done, const std::string& name, const Fallible<void>& result);
 
   RateLimiter notes_{RateLimiter::kNotes};
+  std::string join_problem_ = "no member has answered";  // the last one
 
   enum class Leave : std::uint8_t { not_done, unacknowledged, acknowledged };
   std::atomic<Leave> leave_ = Leave::not_done;

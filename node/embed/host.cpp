@@ -85,6 +85,10 @@ void Host::tell(const Event& event, WallTime at) {
     default: break;
   }
   Notice out = to_notice(event, at);
+  using Kind = Event::Kind;
+  if (event.kind == Kind::join_failed || event.kind == Kind::join_refused || event.kind == Kind::seed_refused) {
+    join_problem_ = out.kind + " at " + out.endpoint + ": " + out.reason;
+  }
   if (hyphenates_) std::replace(out.kind.begin(), out.kind.end(), '_', '-');
   if (hyphenates_ && !out.endpoint.empty()) out.reason += " (" + out.endpoint + ")";
   notice(out);

@@ -15,6 +15,7 @@ constexpr std::pair<const char*, const char*> kWords[] = {
     {"--bind HOST:PORT", "NodeOptions::bind, HOST:PORT"},
     {"use a shorter --dir", "use a shorter NodeOptions::directory"},
     {"give another with --name", "give another with NodeOptions::name"},
+    {"start it with --invitation FILE", "set NodeOptions::invitation, use NodeOptions::test_cluster instead"},
     {"--invitation takes", "NodeOptions::invitation takes"},
     {"--invitation joins", "NodeOptions::invitation joins"},
     {"--advertise", "NodeOptions::advertise"},

@@ -14,6 +14,8 @@
 #include "node/embed/node_addresses.h"
 #include "node/embed/node_log.h"
 #include "node/embed/node_settings.h"
+#include "node/embed/test_cluster.h"
+#include "node/embed/told.h"
 #include "node/io/blocked_signals.h"
 #include "services/coordinates/coordinates.h"
 #include "services/federation/foreign_pool.h"
@@ -101,11 +103,13 @@ RuntimeOptions to_runtime_options(const NodeOptions& options) {
 
 class ThreadHost final : public Host {
  public:
-  ThreadHost(const NodeOptions& options, Callbacks callbacks);
+  ThreadHost(const NodeOptions& options, Callbacks callbacks, std::shared_ptr<TestMember> test_member = nullptr);
   ~ThreadHost() override {
     if (thread_.joinable()) thread_.detach();  // a callback has destroyed the node
   }
   void start_thread();
+  // Requires: the thread has not started.
+  std::string address() const { return members_of(runtime_->core()).front().endpoints.at(0); }
 
  private:
   Driver& driver() override { return *runtime_; }
@@ -131,7 +135,8 @@ class ThreadHost final : public Host {
   asio::executor_work_guard<asio::io_context::executor_type> work_{loop_.get_executor()};
   const pid_t process_ = ::getpid();
   Callbacks own_callbacks_;
-  std::optional<NodeLog> log_;  // only with Callbacks::on_log
+  std::shared_ptr<TestMember> test_member_;  // only with NodeOptions::test_cluster
+  std::optional<NodeLog> log_;               // only with Callbacks::on_log
   std::unique_ptr<Runtime> runtime_;
   std::unique_ptr<RuntimeAdmin> admin_;  // only with NodeOptions::admin_socket
   bool asked_to_leave_ = false;          // by a command
@@ -146,7 +151,8 @@ class ThreadHost final : public Host {
   std::thread::id thread_id_;  // set before the loop runs
 };
 
-ThreadHost::ThreadHost(const NodeOptions& options, Callbacks callbacks) : own_callbacks_(std::move(callbacks)) {
+ThreadHost::ThreadHost(const NodeOptions& options, Callbacks callbacks, std::shared_ptr<TestMember> test_member)
+    : own_callbacks_(std::move(callbacks)), test_member_(std::move(test_member)) {
   if (options.polled) {
     mailbox_ = std::make_shared<Mailbox>(std::move(own_callbacks_));
     own_callbacks_ = mailbox_->queueing();
@@ -168,6 +174,9 @@ ThreadHost::ThreadHost(const NodeOptions& options, Callbacks callbacks) : own_ca
   }
   const auto on_change = [this](const Event& event, WallTime at) { on_event(event, at); };
   RuntimeOptions chosen = to_runtime_options(options);
+  if (options.directory.empty()) {
+    throw UsageError("set NodeOptions::directory, or NodeOptions::test_cluster for a throw-away node");
+  }
   const std::vector<std::string> seeds = chosen.join;
   require(use_invitation(options, chosen));
   auto started = Runtime::start(loop_, std::move(chosen), on_change, sink("note"), sink("error"));
@@ -299,6 +308,7 @@ void ThreadHost::run_loop() {
   runtime_->close();  // before the lock: it ends open messages, which wakes their senders
   const std::lock_guard lock{mutex_};
   admin_.reset();
+  test_member_.reset();
   ended_ = true;
   // Callers of `run` that posted before `ended_` was set still wait. A second `close` may stop the loop again.
   do {
@@ -312,7 +322,15 @@ void ThreadHost::run_loop() {
 
 std::unique_ptr<Node> Node::start(const NodeOptions& options, Callbacks callbacks) {
   try {
-    const auto host = std::make_shared<ThreadHost>(options, std::move(callbacks));
+    std::shared_ptr<ThreadHost> host;
+    if (options.test_cluster.empty()) {
+      host = std::make_shared<ThreadHost>(options, std::move(callbacks));
+    } else {
+      start_in_test_cluster(options, [&](const NodeOptions& completed, std::shared_ptr<TestMember> member) {
+        host = std::make_shared<ThreadHost>(completed, std::move(callbacks), std::move(member));
+        return host->address();
+      });
+    }
     auto node = make_node(host);
     host->start_thread();
     return node;

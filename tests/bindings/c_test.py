@@ -51,6 +51,7 @@ class Example(support.Case):
         flags = run("pkg-config", "--cflags", "--libs", "quorumor-c", env=environment).split()
         run("cc", "-Wall", "-Werror", "-xc", "-", *flags, "-o", place.path("page"),
             input=support.first_block("library/c.md", "c"))
+        self.assertEqual(run(place.path("page"), env=environment), "deploy from n2\n")
 
         place.admit("c")
         roster = Path(place.path("roster"))

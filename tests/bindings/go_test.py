@@ -38,6 +38,7 @@ class Module(support.Case):
         page = Path(place.path("page.go"))
         page.write_text(support.first_block("library/go.md", "go"))
         run("go", "vet", page, cwd=example, env=environment)
+        self.assertEqual(run("go", "run", page, cwd=example, env=environment), "deploy from n2\n")
         self.check_example(place, environment["LD_LIBRARY_PATH"])
 
     def check_example(self, place, libraries):

@@ -74,6 +74,12 @@ class Package(support.Case):
         run(python, "-X", "dev", SOURCE / "tests/bindings/python_cases.py", support.QUORUMOR, place.root,
             place.address("n1"), env=PLAIN)
 
+    def test_without_another_program(self):
+        environment = dict(WITH_LIBRARY, PYTHONPATH=str(SOURCE / "bindings/python"))
+        page = support.first_block("library/python.md", "python")
+        self.assertEqual(run(PYTHON, "-B", "-c", page, env=environment), "deploy from n2\n")
+        run(PYTHON, "-B", SOURCE / "tests/bindings/python_first_steps.py", env=environment)
+
     def test_addresses(self):
         """The default port is free only in a network namespace."""
         namespace = ["unshare", "--net", "--map-root-user", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"]

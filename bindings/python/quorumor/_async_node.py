@@ -109,6 +109,7 @@ class AsyncNode:
             raise UsageError("this node has not started; use it in `async with`")
         return self._node
 
+    wait_joined = _awaitable(Node.wait_joined)
     join = _awaitable(Node.join)
     renew = _awaitable(Node.renew)
     leave = _awaitable(Node.leave)

@@ -76,7 +76,7 @@ _WITH_STATUS = {
     "broadcast": "psszus", "propose": "psszus", "send": "pssszu", "query": "psszupbp", "change_state": "ppz",
     "get_states": "psp", "get_view": "pp", "get_leader": "pssp", "get_owners": "pszzssp", "get_quorum": "pp",
     "get_keys": "pp", "rotate_key": "pup", "ask_lease": "pssp", "release_lease": "pss", "scope_begin": "p",
-    "options_set_pool_root": "pss", "get_term": "pp", "succeed": "psz", "options_allow": "pssz"}
+    "options_set_pool_root": "pss", "get_term": "pp", "succeed": "psz", "options_allow": "pssz", "wait_joined": "pu"}
 _WITH_BOOL = {"holds_lease": "pssu"}
 _WITHOUT_RESULT = {"free": "p", "options_destroy": "p", "close": "p", "destroy": "p", "scope_cancel": "p",
                    "scope_end": "p"}

@@ -20,6 +20,21 @@ from ._values import Answers, Item, Keys, Lease, Member, Quorum, State, Term, Vi
 T = TypeVar("T")
 
 
+def _run_interruptibly(work: Callable[[], None]) -> None:
+    """Python runs signal handlers only on the main thread and between calls, so another thread waits."""
+    if threading.current_thread() is not threading.main_thread():
+        return work()
+    scope = CancelScope()
+    with futures.ThreadPoolExecutor(1, "quorumor") as worker:
+        try:
+            running = worker.submit(lambda: scope.run(work))
+            while not futures.wait([running], 1).done:  # a signal to another thread does not end this wait
+                pass
+            running.result()
+        finally:
+            scope.cancel()
+
+
 class Node:
     """A member of a cluster. It starts at once, or when its invitation has admitted it, and joins in the background.
 
@@ -32,10 +47,14 @@ class Node:
         self._handle = ctypes.c_void_p()
         # Other threads may still use the handle after `close`, so only the garbage collector destroys it.
         weakref.finalize(self, c.quorumor_destroy, self._handle).atexit = False
-        if options.invitation and threading.current_thread() is threading.main_thread():
-            self._start_interruptibly(options)
-        else:
-            self._start(options)
+        try:
+            if options.invitation:
+                _run_interruptibly(lambda: self._start(options))
+            else:
+                self._start(options)
+        except BaseException:
+            self.close()  # an interrupted start may have succeeded meanwhile
+            raise
 
     def __enter__(self) -> "Node":
         return self
@@ -79,6 +98,10 @@ class Node:
         descriptor = ctypes.c_int()
         check(c.quorumor_descriptor(self._handle, ctypes.byref(descriptor)))
         return descriptor.value
+
+    def wait_joined(self, timeout: float = 60) -> None:
+        """Waits until this node is in its cluster and can send. Raises Error with the reason at the timeout."""
+        _run_interruptibly(lambda: check(c.quorumor_wait_joined(self._handle, milliseconds(timeout))))
 
     def join(self, endpoint: str) -> None:
         """Also joins through this HOST[:PORT], in the background."""
@@ -208,21 +231,6 @@ class Node:
         with c_options(options) as converted:
             check(c.quorumor_start(converted, ctypes.byref(self._handle)))
         _nodes.add(self)
-
-    def _start_interruptibly(self, options: Options) -> None:
-        """Python runs signal handlers only on the main thread and between calls, so another thread waits."""
-        scope = CancelScope()
-        with futures.ThreadPoolExecutor(1, "quorumor") as worker:
-            try:
-                started = worker.submit(lambda: scope.run(lambda: self._start(options)))
-                while not futures.wait([started], 1).done:  # a signal to another thread does not end this wait
-                    pass
-                started.result()
-            except BaseException:
-                scope.cancel()
-                worker.shutdown()
-                self.close()  # the start may have succeeded meanwhile
-                raise
 
     def _get(self, function: Any, struct: Any, convert: Callable[[Any], T], *arguments: object) -> T:
         result = values.Result(struct)

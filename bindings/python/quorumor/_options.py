@@ -34,7 +34,7 @@ class Allow:
 @dataclass(frozen=True)
 class Options:
     """How a node starts. Addresses are HOST[:PORT] as for an agent, and port 0 in `bind` picks a free port."""
-    directory: str | os.PathLike[str]
+    directory: str | os.PathLike[str] = ""
     _: KW_ONLY
     bind: Sequence[str] = ()  # empty: all addresses
     advertise: str | None = None
@@ -57,6 +57,7 @@ class Options:
     invitation_timeout: float = 60  # how long the start waits for admission
     root: str = ""  # the fingerprint of the root that may replace the authority; empty: the one that it names
     allow: Sequence[Allow] = ()  # the first whose `on` matches decides
+    test_cluster: str = ""  # in place of `directory`: this process's nodes with the same text form a throw-away cluster
 
 
 def _named_values(options: Options) -> Iterator[tuple[str, str]]:
@@ -64,6 +65,7 @@ def _named_values(options: Options) -> Iterator[tuple[str, str]]:
     yield "passphrase_file", os.fspath(options.passphrase_file)
     yield "invitation", os.fspath(options.invitation)
     yield "name", options.name
+    yield "test_cluster", options.test_cluster
     yield "root", options.root
     yield "invitation_timeout", f"{lib.milliseconds(options.invitation_timeout)}ms"
     for name in ("bind", "join", "quorum_events", "refused_events"):

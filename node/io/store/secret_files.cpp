@@ -7,6 +7,8 @@
 #include "pki/files/seed_file.h"
 #include "pki/files/system_rng.h"
 
+#include <algorithm>
+
 namespace quorumor {
 namespace {
 
@@ -79,6 +81,13 @@ Fallible<WipedBytes> SecretFiles::identity_file() const {
   if (bytes) return WipedBytes(std::move(*bytes));
   if (may_exist(identity_path().parent_path() / "authority")) {
     return fail(identity_path().parent_path().string() + " is an authority's directory; give the node's");
+  }
+  const fs::path directory = identity_path().parent_path();
+  const auto traces = {"request", "credential", "ring", "generation", "members"};
+  if (std::ranges::none_of(traces, [&](const char* name) { return may_exist(directory / name); })) {
+    return fail(directory.string() +
+                " holds no node yet; start it with --invitation FILE, or run `quorumor node init --dir " +
+                shell_word(directory) + "`");
   }
   return fail(identity_path().string() +
               " is missing; restore it from a backup, or make a new node with"

@@ -103,6 +103,15 @@ def check_page(quorumor, node):
         raise Failed(f"{page}:{block.line} shows\n{block.shown}but this is printed:\n{printed}")
 
 
+def check_first_example(prefix, tool, folder):
+    source = shutil.copytree(SOURCE / "examples" / "embed", folder / "first-example")
+    (source / "main.cpp").write_text(documents.read("docs/library/cpp.md").split("```cpp\n")[1].split("```")[0])
+    run("cmake", *tool, "-S", source, "-B", source / "build", f"-DCMAKE_PREFIX_PATH={prefix}")
+    run("cmake", "--build", source / "build")
+    if (printed := run(source / "build" / "embed")) != "pong from n1\n":
+        raise Failed(f"the first example of docs/library/cpp.md prints: {printed}")
+
+
 def check_cluster(program, quorumor, folder):
     run(quorumor, "authority", "init", "--out", folder / "authority", "--label", "install/test")
     first_directory = admit(quorumor, folder, "first", "--role", "keymaster")
@@ -163,6 +172,7 @@ def main():
             run("cmake", *tool, "-S", SOURCE / "examples" / name, "-B", folder / name, f"-DCMAKE_PREFIX_PATH={prefix}")
             run("cmake", "--build", folder / name)
         run(prefix / "bin" / "quorumor", "--version")
+        check_first_example(prefix, tool, folder)
         check_cluster(folder / "embed" / "embed", prefix / "bin" / "quorumor", folder)
         if shutil.which("clang++"):  # scripts/test --ci installs it
             run("cmake", *tool, "-S", SOURCE / "examples" / "fuzz", "-B", folder / "fuzz", f"-DCMAKE_PREFIX_PATH={prefix}",

@@ -102,7 +102,9 @@ TEST_CASE("identity: missing, damaged, readable by others, a link") {
   check_message(message_of(n.directory.identity()), {"chmod 600 " + n.file("identity").string()});
   REQUIRE(::chmod(n.file("identity").c_str(), 0600) == 0);
   fs::rename(n.file("identity"), n.folder / "elsewhere");
-  check_message(message_of(n.directory.identity()), {"missing", "quorumor node init"});
+  check_message(message_of(n.directory.identity()), {"no node yet", "quorumor node init"});
+  REQUIRE(n.directory.store_generation(Generation{1}).has_value());
+  check_message(message_of(n.directory.identity()), {"missing", "backup", "quorumor node init"});
   fs::create_symlink(n.folder / "elsewhere", n.file("identity"));
   check_message(message_of(n.directory.identity()), {"symbolic link"});
 }
