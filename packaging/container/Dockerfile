@@ -11,7 +11,8 @@ COPY scripts/prepare scripts/prepare
 RUN scripts/prepare
 COPY . .
 RUN cmake --preset release -DQUORUMOR_TESTS=OFF -DQUORUMOR_BENCH=OFF && \
-    cmake --build --preset release --target quorumor && strip build/release/bin/quorumor
+    cmake --build --preset release --target quorumor && strip build/release/bin/quorumor && \
+    python3 scripts/lib/notices.py static >NOTICE
 
 # Debian instead of an empty base, because handlers need a shell.
 FROM ${BASE}
@@ -20,6 +21,7 @@ RUN groupadd --gid 7947 quorumor && \
     useradd --uid 7947 --gid 7947 --home-dir /var/lib/quorumor --shell /usr/sbin/nologin quorumor && \
     install -d -o quorumor -g quorumor -m 700 /var/lib/quorumor /var/lib/quorumor-authority /var/lib/quorumor-invitation
 COPY --from=build /src/build/release/bin/quorumor /usr/local/bin/quorumor
+COPY --from=build /src/LICENSE /src/NOTICE /usr/local/share/doc/quorumor/
 # Numeric, so that Kubernetes can verify runAsNonRoot.
 USER 7947:7947
 # Inside the volume, whose root may belong to root and be open to all.

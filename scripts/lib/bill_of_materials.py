@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Prints a CycloneDX 1.5 bill of materials for the packages that scripts/package has just built on this system.
 
-    bill_of_materials.py DEB...
+    bill_of_materials.py DEB... [WHEEL] [STATIC_TARBALL]
 
 It lists each package with its hash, the shared libraries that it needs, and the libraries that are compiled into it.
 Their versions are those of this system. The output depends only on these and on SOURCE_DATE_EPOCH.
@@ -18,12 +18,9 @@ import sys
 import urllib.parse
 import uuid
 
-Component = dict[str, object]
+from notices import CONTENTS, package_of
 
-# Libraries with code in their headers: one header of each, and the license. Keep packaging/debian/copyright in step.
-IN_ALL = {"boost/version.hpp": "BSL-1.0", "capnp/common.h": "MIT"}
-IN_PROGRAMS = {"CLI/CLI.hpp": "BSD-3-Clause", "fmt/core.h": "MIT", "kainjow/mustache.hpp": "BSL-1.0",
-               "msgpuck.h": "BSD-2-Clause", "spdlog/spdlog.h": "MIT", "toml++/toml.h": "MIT"}
+Component = dict[str, object]
 
 
 def output(*words: str) -> str:
@@ -61,7 +58,7 @@ def installed(package: str) -> Component:
 
 
 def compiled_in(header: str, spdx_license: str) -> Component:
-    owner = output("dpkg-query", "--search", f"/usr/include/{header}").split(":")[0]
+    owner = package_of(header)
     return installed(owner) | {"description": "Compiled in", "licenses": [{"license": {"id": spdx_license}}]}
 
 
@@ -69,12 +66,16 @@ def field(deb: str, name: str) -> str:
     return output("dpkg-deb", "--field", deb, name)
 
 
+def own_file(path: str) -> Component:
+    return {"licenses": [{"license": {"id": "Apache-2.0"}}],
+            "hashes": [{"alg": "SHA-256", "content": hashlib.sha256(pathlib.Path(path).read_bytes()).hexdigest()}]}
+
+
 def built(deb: str) -> Component:
     name, version = field(deb, "Package"), field(deb, "Version")
     return {"type": "application" if name == "quorumor" else "library", "bom-ref": name, "name": name,
             "version": version, "purl": purl("quorumor", name, version, arch=field(deb, "Architecture")),
-            "licenses": [{"license": {"id": "Apache-2.0"}}],
-            "hashes": [{"alg": "SHA-256", "content": hashlib.sha256(pathlib.Path(deb).read_bytes()).hexdigest()}]}
+            **own_file(deb)}
 
 
 def libraries(deb: str) -> list[Component]:
@@ -82,11 +83,12 @@ def libraries(deb: str) -> list[Component]:
     names = [dependency.split()[0] for dependency in field(deb, "Depends").split(",")]
     shared = [installed(name) | {"description": "Loaded at run time; the version is that of the build"}
               for name in names if name.startswith("lib") and not name.startswith("libquorumor")]
-    headers = IN_ALL | (IN_PROGRAMS if field(deb, "Package") == "quorumor" else {})
+    headers = CONTENTS["programs" if field(deb, "Package") == "quorumor" else "libraries"]
     return shared + [compiled_in(*entry) for entry in headers.items()]
 
 
-def main(debs: list[str]) -> None:
+def main(files: list[str]) -> None:
+    debs = [path for path in files if path.endswith(".deb")]
     components: dict[str, Component] = {}
     needs: dict[str, list[str]] = {"release": sorted(field(deb, "Package") for deb in debs)}
     for deb in debs:
@@ -94,6 +96,13 @@ def main(debs: list[str]) -> None:
         components |= {str(each["bom-ref"]): each for each in [built(deb), *used]}
         own = [name for name in needs["release"] if name in field(deb, "Depends").split()]
         needs[field(deb, "Package")] = sorted(own + [str(each["bom-ref"]) for each in used])
+    for path in sorted(set(files) - set(debs)):
+        name = os.path.basename(path)
+        used = [compiled_in(*entry) for entry in CONTENTS["wheel" if name.endswith(".whl") else "static"].items()]
+        components |= {str(each["bom-ref"]): each for each in used}
+        components[name] = {"type": "file", "bom-ref": name, "name": name, **own_file(path)}
+        needs["release"].append(name)
+        needs[name] = sorted(str(each["bom-ref"]) for each in used)
     made = datetime.datetime.fromtimestamp(int(os.environ["SOURCE_DATE_EPOCH"]), datetime.timezone.utc)
     release = {"type": "application", "bom-ref": "release", "name": "quorumor", "version": field(debs[0], "Version")}
     content = {"metadata": {"timestamp": made.isoformat(), "component": release},

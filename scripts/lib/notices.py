@@ -1,0 +1,56 @@
+#!/usr/bin/env python3
+"""Prints the copyright notices and license texts of the third-party code in one kind of package.
+
+    notices.py libraries|programs|wheel|static
+
+The texts come from this system's Debian packages, so they match the code that was built. A missing text is an error.
+The package must also have the Apache License, to which some of them only refer.
+"""
+import pathlib
+import re
+import subprocess
+import sys
+
+# Each library is named by one of its headers, as a pattern for dpkg-query, and has its SPDX license.
+IN_ALL = {"boost/version.hpp": "BSL-1.0", "capnp/common.h": "MIT"}
+IN_PROGRAMS = {"CLI/CLI.hpp": "BSD-3-Clause", "fmt/core.h": "MIT", "kainjow/mustache.hpp": "BSL-1.0",
+               "msgpuck.h": "BSD-2-Clause", "re2/re2.h": "BSD-3-Clause", "spdlog/spdlog.h": "MIT",
+               "toml++/toml.h": "MIT"}
+IN_WHEEL = {"ares.h": "MIT", "sodium.h": "ISC"}
+IN_STATIC = {"openssl/ssl.h": "Apache-2.0", "*maxminddb.h": "Apache-2.0",
+             "c++/*/cstddef": "GPL-3.0-with-GCC-exception"}
+CONTENTS = {"libraries": IN_ALL, "programs": IN_ALL | IN_PROGRAMS, "wheel": IN_ALL | IN_WHEEL,
+            "static": IN_ALL | IN_PROGRAMS | IN_WHEEL | IN_STATIC}
+
+
+def package_of(header: str) -> str:
+    found = subprocess.run(["dpkg-query", "--search", f"/usr/include/{header}"], text=True, capture_output=True)
+    if found.returncode != 0:
+        sys.exit(f"quorumor: no Debian package has /usr/include/{header}; run scripts/prepare")
+    return found.stdout.split(":")[0]
+
+
+def notice(header: str, spdx_license: str) -> str:
+    package = package_of(header)
+    path = pathlib.Path("/usr/share/doc", package, "copyright")
+    text = path.read_text(encoding="utf-8") if path.exists() else ""
+    if header.startswith("boost/"):
+        # Boost's list of authors has 2 MB, and its license does not require it for object code.
+        text = "".join(re.findall(r"(?m)^License: BSL-1\.0\n(?: .*\n)+", text)[:1])
+    if not text:
+        sys.exit(f"quorumor: {path} is missing or has no license; install {package} again, with its documentation")
+    if spdx_license.startswith("GPL-3"):
+        text += "\n" + pathlib.Path("/usr/share/common-licenses/GPL-3").read_text(encoding="utf-8")
+    return f"\n======== {package} ({spdx_license}) ========\n\n{text}"
+
+
+def main(arguments: list[str]) -> None:
+    if len(arguments) != 1 or arguments[0] not in CONTENTS:
+        sys.exit(f"usage: notices.py {'|'.join(CONTENTS)}")
+    intro = ("This package contains code from the libraries below. Each text is the\n"
+             "distribution's, and also covers source files that are not included here.\n")
+    sys.stdout.buffer.write((intro + "".join(notice(*entry) for entry in CONTENTS[arguments[0]].items())).encode())
+
+
+if __name__ == "__main__":
+    main(sys.argv[1:])
