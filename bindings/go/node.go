@@ -145,7 +145,7 @@ func (n *Node) Join(endpoint string) error {
 	return n.call(&a, func(h *C.quorumor_node) C.quorumor_status { return C.quorumor_join(h, text) })
 }
 
-// Renew adopts the credential that `quorumor node renew` has put into the directory.
+// Renew adopts the credential that `quorumor apply` has put into the directory.
 func (n *Node) Renew() error {
 	return n.call(new(arguments), func(h *C.quorumor_node) C.quorumor_status { return C.quorumor_renew(h) })
 }

@@ -276,7 +276,7 @@ quorumor_status quorumor_start(const quorumor_options* options, quorumor_node** 
 // Waits until the node is in its cluster and can send. If this fails at the timeout, the node keeps trying.
 quorumor_status quorumor_wait_joined(quorumor_node* node, uint32_t timeout_ms);
 quorumor_status quorumor_join(quorumor_node* node, const char* endpoint);
-// Adopts the credential that `quorumor node renew` has put into the directory.
+// Adopts the credential that `quorumor apply` has put into the directory.
 quorumor_status quorumor_renew(quorumor_node* node);
 // Tells the other members that this node leaves. QUORUMOR_TIMEOUT: too few of them have acknowledged that.
 quorumor_status quorumor_leave(quorumor_node* node, uint32_t timeout_ms);
