@@ -11,7 +11,6 @@ namespace {
 
 // A late node sends its proving pings in bursts, because a wake-up costs more than a ping.
 constexpr int kProvingBurst = 8;
-constexpr int kLagsBetweenBursts = 4;
 
 }  // namespace
 
@@ -166,7 +165,7 @@ void ProbeCycle::prove_some() {
   const Overload& overload = s_.services.get<Overload>();
   const bool is_late = overload.is_on() || overload.is_crowded();
   const int count = is_late ? kProvingBurst : 1;
-  prove_at_ = s_.now + Duration{1s} * count / s_.config.proving_pings + kLagsBetweenBursts * overload.lag();
+  prove_at_ = s_.now + Duration{1s} * count / s_.config.proving_pings + overload.patience() / 4;
   for (int i = 0; i < count; ++i) prove_one(is_late);
 }
 

@@ -54,9 +54,8 @@ Duration Gossiper::interval() const noexcept {
   if (is_behind && !overload.is_on() && !overload.is_crowded()) return s_.config.gossip_interval_min;
   if (s_.queue.has_event_below(kSoon)) return std::max(s_.config.gossip_interval / 4, s_.config.gossip_interval_min);
   if (s_.queue.has(RumorQueue::Class::orders)) return s_.config.gossip_interval;
-  if (is_flooded || is_behind) return slow;
   const bool is_hurried = s_.queue.hurried_bytes() > 0 || is_backlog(s_.queue.bytes());
-  return is_hurried ? std::min(overload.patience(s_.config.gossip_interval), slow) : slow;
+  return overload.patience(is_hurried && !is_flooded && !is_behind ? s_.config.gossip_interval : slow);
 }
 
 std::optional<Instant> Gossiper::next_deadline() const {

@@ -13,8 +13,8 @@
 //   a backlog of kFloodBacklog ticks. Why: flooders that accuse everybody cause several refutations a second, each of
 //   which would hurry the tick again. Datagrams that wait carry more of them. A refutation has several seconds before
 //   any window ends.
-// * An overloaded node never hurries for a backlog, and waits its patience between ticks (overload.h), up to a probe
-//   interval. Orders and new events keep their pace.
+// * An overloaded node never hurries for a backlog, and waits its patience between ticks (overload.h). Pings and acks
+//   still carry rumors, and orders and new events keep their pace.
 // * Never more than gossip_bandwidth over any second, backlog or not; a tick that this limit cuts short continues
 //   later.
 // * If a tick sent nothing (all queued rumors are about the only peer, or no endpoint is proven), the next comes after

@@ -45,7 +45,8 @@ Duration Overload::lag() const noexcept {
 }
 
 Duration Overload::patience(Duration usual) const noexcept {
-  return std::max(usual, std::min(kPatienceFactor * lag(), periods(kPatienceMax)));
+  const auto lags = static_cast<std::int64_t>(std::max(kLagsMin, s_.live / kMembersPerLag));
+  return std::max(usual, std::min(lags * lag(), periods(kPatienceMax)));
 }
 
 Duration Overload::patience_with(const Member& member) const noexcept {
@@ -55,7 +56,7 @@ Duration Overload::patience_with(const Member& member) const noexcept {
 // A node that has not joined cannot count the new processes.
 bool Overload::is_crowded() const noexcept {
   if (!stalled_at_ || s_.now >= *stalled_at_ + periods(kMemory)) return false;
-  return !s_.joined || (starters_.size() == kStartsMin && !has_paused());
+  return !s_.joined || patience() >= periods(1) || (starters_.size() == kStartsMin && !has_paused());
 }
 
 }  // namespace quorumor

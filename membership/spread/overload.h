@@ -4,14 +4,16 @@
 // The *lag* is the length of this node's repeated stalls. One stall in kMemory periods is a pause, and no lag. The lag
 // halves in every kHalfLife periods that the node runs. A node is *overloaded* while it has a lag.
 //
-//  * Timeouts that blame a member or a path last at least the *patience*: kPatienceFactor lags, and at most
-//    kPatienceMax periods. Members on this host are as late as this node, and an answer needs several turns.
-//  * Work that can wait is paced by the lag: first pings, gossip and anti-entropy syncs.
+//  * Timeouts that blame a member or a path last at least the *patience*: a lag for each kMembersPerLag members, at
+//    least kLagsMin, and at most kPatienceMax periods. A member on this host gets one turn in a lag, and its work, such
+//    as a join, grows with the cluster.
+//  * Work that can wait is paced by the patience: first pings, gossip and anti-entropy syncs.
 //  * Acks, votes, lease rounds and the gossip of orders and new events never wait.
 //
-// A *crowd* is a mass start at a node that has stalled in the last kMemory periods. A mass start is a series of starts
-// of kStartsMin different members, without a pause of kPause periods. In a crowd, new processes get the most patience,
-// because they have the most work. Their records spread by introductions and syncs, which cost less than gossip.
+// A node is *crowded* if its patience is a period or more, or during a mass start if it has stalled in the last kMemory
+// periods. A mass start is a series of starts of kStartsMin different members, without a pause of kPause periods. In a
+// crowd, new processes get the most patience, because they have the most work. Their records spread by introductions
+// and syncs, which cost less than gossip.
 //
 // An attacker that uses up this node's CPU can delay its detection of a crash by at most 120 periods: a probe waits
 // 28 periods at most, and no verdict needs more than four in a row. A stall of kPatienceMax periods is always a pause.
@@ -30,7 +32,7 @@ class Overload final : public Service {
  public:
   static const ServiceDeclaration kDeclaration;
   static constexpr int kLateDivisor = 20;  // a stall is a call that comes probe_timeout / kLateDivisor late
-  static constexpr int kPatienceFactor = 8;
+  static constexpr std::size_t kLagsMin = 8, kMembersPerLag = 8;
   static constexpr std::size_t kStartsMin = 16;
   // In probe periods.
   static constexpr int kMemory = 60, kHalfLife = 2, kPatienceMax = 12, kPause = 15, kYouth = 120;
@@ -59,7 +61,7 @@ class Overload final : public Service {
   bool has_paused() const noexcept { return s_.now - last_start_ >= periods(kPause); }
   void count_start(const Member& member);
 
-  Needs<ReadsClock, ReadsConfig, ReadsJoined> s_;
+  Needs<ReadsClock, ReadsConfig, ReadsJoined, ReadsLive> s_;
   Stall longest_, repeated_;
   std::optional<Instant> stalled_at_;
   boost::container::static_vector<NodeId, kStartsMin> starters_;  // the last of the present series

@@ -279,8 +279,7 @@ std::optional<Instant> Joiner::sync_at() const {
   const Duration usual = s_.config.sync_patience * sync_scale(s_.live), most = usual * kFloodPatience;
   // In a crowd, digests differ until the newcomers have introduced themselves.
   const Duration introductions = Duration{1s} * static_cast<std::int64_t>(s_.live) / s_.config.proving_pings;
-  const Duration wait =
-      overload.is_crowded() ? overload.patience(introductions) : usual + overload.patience() * sync_scale(s_.live);
+  const Duration wait = (overload.is_crowded() ? introductions : usual) + 2 * overload.patience();
   const Instant since = last_sync_ ? std::max(*differs_since, *last_sync_) : *differs_since;
   return since + (s_.quotas.is_flooded(s_.now) ? most : std::min(wait, most));
 }
