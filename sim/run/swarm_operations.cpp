@@ -75,7 +75,8 @@ class Plan {
   // From a proposal until its use. Returns true if a member is evicted meanwhile.
   bool sign_order() {
     Action& proposal = add(What::propose);
-    if (draw_.chance(25)) proposal.lasts = periods(1, 20);
+    if (draw_.chance(25)) proposal.lasts = periods(1, 45);
+    if (proposal.lasts && draw_.chance(60)) return false;  // the node is still cut off at the use
     if (draw_.chance(30)) add(What::renew_all);
     if (draw_.chance(25)) add(What::promote, random_members(1)).lasts = periods(0, 6) + 1ms;
     if (draw_.chance(30)) add_any();
