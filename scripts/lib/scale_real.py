@@ -7,6 +7,7 @@ import argparse
 import os
 import re
 import resource
+import signal
 import statistics
 import subprocess
 import sys
@@ -15,13 +16,13 @@ from typing import Any, Callable
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from compare import memory_kib, traffic  # noqa: E402
-from compare_clusters import Quorumor  # noqa: E402
+from compare_clusters import HOLD, Quorumor  # noqa: E402
 from agents import cpu_seconds, die_with_parent, end_well_on_signals  # type: ignore[import]  # noqa: E402
 from networks import Namespaces, Refused  # type: ignore[import]  # noqa: E402
 
 BATCH = 50
 LEAVES = 10
-LIMIT = 180       # seconds, for each wait
+LIMIT = 400       # seconds, for each wait
 IDLE = 20         # seconds
 QUIET = 2.5       # packets that an agent sends in a second; a ping and an ack are 2
 STARVATION = 60   # seconds
@@ -71,9 +72,14 @@ class RealCluster(Quorumor):
 
     def grow(self) -> str:
         begun = time.monotonic()
+        self.launch(self.names[0])
         while batch := self.names[len(self.running):][:BATCH]:
-            for name in batch:
-                self.launch(name)
+            newcomers = [name for name in batch if name != self.names[0]]
+            for name in newcomers:
+                self.launch(name, HOLD)
+                os.waitid(os.P_PID, self.agents[name].pid, os.WSTOPPED)
+            for name in newcomers:
+                self.agents[name].send_signal(signal.SIGCONT)
             self.running += batch
             self.until_statuses(lambda status: sum(status["counts"].values()) == len(self.running), "list all members")
             print(f"  {len(self.running)} after {time.monotonic() - begun:.0f} s and {self.cpu():.0f} s of CPU",
@@ -168,6 +174,8 @@ def main() -> int:
             cluster.follow()
             print(f"{name}: {PARTS[name](cluster)}", flush=True)
     finally:
+        for agent in cluster.agents.values():  # or the last ones would report the end of the first
+            agent.send_signal(signal.SIGSTOP)
         cluster.stop()
         failed = cluster.logged("has failed")
         print(f"about running members, all logs have {cluster.logged('is suspect')} suspicions and {failed} failures")
