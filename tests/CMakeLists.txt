@@ -109,6 +109,8 @@ quorumor_sim_test(swarm_views COMMAND ${sim} swarm --views --nodes-most 8 --seed
 quorumor_sim_test(swarm_operations COMMAND ${sim} swarm --operations --seeds 60 --fast-crypto)
 # Gateways that join after a succession have events to forward before they have its orders.
 quorumor_sim_test(swarm_new_gateways COMMAND ${sim} swarm --operations --first-seed 521566726 --seeds 1)
+# Members keep arriving while a zone has no leader.
+quorumor_sim_test(swarm_unled_zone COMMAND ${sim} swarm --operations --first-seed 3394 --seeds 1)
 
 foreach(folder services/example bindings e2e compat)
   add_subdirectory(${folder})

@@ -1,6 +1,7 @@
 #include "services/views/view_planner.h"
 
 #include "membership/state/transitions.h"
+#include "services/views/chain/ownership.h"
 
 #include <algorithm>
 #include <bit>
@@ -16,6 +17,11 @@ std::set<NodeId> items_of(const ViewChange& change, const AgreedView& view) {
   for (const ViewRemoval& removal : change.removed) out.insert(removal.id);
   if (change.seed != view.seed) out.insert(NodeId{});
   return out;
+}
+
+bool would_lead(const AgreedView& view, const ViewMember& added) {
+  const auto lacks_leader = [&](const std::string& role) { return leader_of(view, {role, added.zone}) == nullptr; };
+  return lacks_leader({}) || std::ranges::any_of(added.roles, lacks_leader);
 }
 
 }  // namespace
@@ -125,6 +131,10 @@ void ViewPlanner::plan() {
     const auto quiet = static_cast<int>(std::clamp<std::size_t>(found.candidates, 1, kQuietPeriodsMax));
     keep_earlier(due_, std::max(arrived_at_, *additions_since_) + quiet * period);
     keep_earlier(due_, *additions_since_ + kJoinPeriodsMax * period);
+    // A role or zone without a leader waits half as long.
+    const Instant halfway = *additions_since_ + kJoinPeriodsMax / 2 * period;
+    const auto leads = [this](const ViewMember& added) { return would_lead(*view_, added); };
+    if (due_ > halfway && std::ranges::any_of(wanted_.added, leads)) due_ = halfway;
   }
 }
 
