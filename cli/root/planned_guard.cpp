@@ -8,6 +8,7 @@
 #include "node/io/store/given_renewals.h"
 #include "pki/times.h"
 #include "services/renewal/renewals.h"
+#include "services/succession/order/planned_order.h"
 #include "services/views/chain/view_order.h"
 
 #include <algorithm>
@@ -17,16 +18,6 @@
 
 namespace quorumor {
 namespace {
-
-// The members that may vote, and the retained voters.
-std::set<NodeId> candidates_in(const AgreedView& view) {
-  std::set<NodeId> out;
-  for (const ViewMember& member : view.members) {
-    if (member.may_vote(view.voting)) out.insert(member.id);
-  }
-  for (const ViewVoter& voter : view.retained) out.insert(voter.id);
-  return out;
-}
 
 class PlannedGuard {
  public:
@@ -67,12 +58,18 @@ class PlannedGuard {
   }
 
   Fallible<void> run() const {
-    BOOST_OUTCOME_TRYV(check_nobody_is_readmitted());
-    BOOST_OUTCOME_TRYV(check_nobody_is_cut_off());
-    BOOST_OUTCOME_TRYV(check_features());
-    BOOST_OUTCOME_TRYV(check_credentials());
-    BOOST_OUTCOME_TRYV(check_voters());
-    BOOST_OUTCOME_TRYV(check_quorum());
+    KnownCluster known{.credentials = held_, .evicted = find_evicted(), .features = node_.features, .view = node_.view};
+    for (const api::Member& member : members_) {
+      const auto id = array_from_hex<sizeof(NodeId)>(member.id);
+      if (id && is_running_member(member)) known.running.insert(*id);
+    }
+    const OrderConflicts found = find_conflicts(order_, known, wall_now());
+    BOOST_OUTCOME_TRYV(check_nobody_is_readmitted(names_of(found.readmitted)));
+    BOOST_OUTCOME_TRYV(check_nobody_is_cut_off(found.cut_off));
+    BOOST_OUTCOME_TRYV(check_features(found.lost_features));
+    BOOST_OUTCOME_TRYV(check_credentials(names_of(found.changed), names_of(found.expired)));
+    BOOST_OUTCOME_TRYV(check_voters(names_of(found.changed_voters)));
+    BOOST_OUTCOME_TRYV(check_quorum(names_of(found.missing_voters)));
     warn_of_renewals();
     return success();
   }
@@ -89,8 +86,12 @@ class PlannedGuard {
     return listed_.contains(id) ? listed_.at(id).name : held_.contains(id) ? held_.at(id).name : to_hex(id);
   }
 
+  api::Texts names_of(const std::vector<NodeId>& ids) const {
+    return api::list_of(ids, [this](const NodeId& id) { return name_of(id); });
+  }
+
   // A running agent's files may lag, so its members count too.
-  Fallible<void> check_nobody_is_readmitted() const {
+  std::set<NodeId> find_evicted() const {
     Ledger known(node_.authorities.cluster());
     learn_evidence(known, node_.evidence, node_.authorities, wall_now());
     std::set<std::string> evicted;
@@ -103,28 +104,27 @@ class PlannedGuard {
         if (closure && held.admitted && closure.value().voids(*held.admitted)) evicted.insert(to_hex(id));
       }
     }
-    std::vector<std::string> names;
+    std::set<NodeId> out;
     for (const auto& [id, listed] : listed_) {
       const LedgerEntry* const entry = known.find_id(id);
       const bool is_revoked = entry != nullptr ? known.is_revoked(*entry) : known.find_revocation(id) != nullptr;
       const bool is_convicted =
           node_.convicted.contains(listed.identity) || node_.convicted_by_draws.contains(listed.identity);
-      if (is_revoked || is_convicted || evicted.contains(to_hex(id))) names.push_back(listed.name);
+      if (is_revoked || is_convicted || evicted.contains(to_hex(id))) out.insert(id);
     }
+    return out;
+  }
+
+  static Fallible<void> check_nobody_is_readmitted(const api::Texts& names) {
     if (names.empty()) return success();
     return fail("these members are revoked or convicted, and the order would readmit them: " + some_of(names) +
                 "; propose the order again with --drop NAME for each, or add --force and evict them in the new term");
   }
 
-  Fallible<void> check_nobody_is_cut_off() const {
-    std::vector<std::string> names;
-    bool are_new = true;
-    for (const api::Member& member : members_) {
-      const auto id = array_from_hex<sizeof(NodeId)>(member.id);
-      if (!id || !is_running_member(member) || listed_.contains(*id)) continue;
-      names.push_back(member.name);
-      are_new = are_new && held_.contains(*id) && is_later(held_.at(*id));
-    }
+  Fallible<void> check_nobody_is_cut_off(const std::vector<NodeId>& ids) const {
+    api::Texts names = names_of(ids);
+    std::ranges::sort(names);
+    const bool are_new = std::ranges::all_of(ids, [this](const NodeId& id) { return is_later(held_.at(id)); });
     if (names.empty()) return success();
     return fail(printable(
         "these running members are not on the order's list, and would be cut off: " + some_of(names) +
@@ -133,25 +133,13 @@ class PlannedGuard {
                    "`quorumor root propose` lists them as left out, or give its --from a node that knows them")));
   }
 
-  // An order may have been signed before the proposal and published after it, so its time says nothing.
-  Fallible<void> check_features() const {
-    const Features lost = node_.features & kSupportedFeatures & ~kVoters & ~order_.term().features;
+  static Fallible<void> check_features(Features lost) {
     if (lost == 0) return success();
     return fail("the order would switch off " + comma_list(feature_names(lost)) +
                 "; add --force if that is intended, or write a new proposal without --feature");
   }
 
-  Fallible<void> check_credentials() const {
-    std::vector<std::string> expired, changed;
-    for (const auto& [id, listed] : listed_) {
-      if (listed.not_after <= wall_now()) expired.push_back(listed.name);
-      const auto held = held_.find(id);
-      if (held == held_.end() || !is_later(held->second)) continue;
-      const Credential& now = held->second;
-      const bool has_same_roles = std::ranges::is_permutation(now.roles, listed.roles);
-      const bool is_same = has_same_roles && now.zone == listed.zone && now.identity == listed.identity;
-      if (!is_same && !now.has_role(kSharedSecretRole)) changed.push_back(listed.name);
-    }
+  static Fallible<void> check_credentials(const api::Texts& changed, const api::Texts& expired) {
     if (!changed.empty()) {
       return fail("the roles, zone or key of these members have changed since the proposal, and the order would undo " +
                   ("that: " + some_of(changed)) + "; propose the order again, or add --force");
@@ -161,29 +149,15 @@ class PlannedGuard {
                 "; renew those that are to stay and propose the order again, or add --force");
   }
 
-  Fallible<void> check_voters() const {
-    if (!node_.view || !first_view_) return success();
-    std::vector<NodeId> differing;
-    std::ranges::set_symmetric_difference(candidates_in(*node_.view), candidates_in(*first_view_),
-                                          std::back_inserter(differing));
-    if (differing.empty()) return success();
-    const auto names = api::list_of(differing, [this](const NodeId& id) { return name_of(id); });
+  static Fallible<void> check_voters(const api::Texts& names) {
+    if (names.empty()) return success();
     return fail("the order's first view and this node's view differ in these voters: " + some_of(names) +
                 "; add --force if that is intended or the new term has begun elsewhere; if the voters have changed "
                 "since the proposal, write a new one");
   }
 
-  Fallible<void> check_quorum() const {
-    if (!first_view_ || members_.empty()) return success();
-    std::set<std::string> running;
-    for (const api::Member& member : members_) {
-      if (is_running_member(member)) running.insert(member.id);
-    }
-    std::vector<std::string> missing;
-    for (const ViewVoter& voter : first_view_->voters) {
-      if (!running.contains(to_hex(voter.id))) missing.push_back(name_of(voter.id));
-    }
-    if (first_view_->voters.size() - missing.size() >= first_view_->quorum()) return success();
+  Fallible<void> check_quorum(const api::Texts& missing) const {
+    if (missing.empty()) return success();
     return fail("the order's first view needs " + text(first_view_->quorum()) + " of its " +
                 text(first_view_->voters.size()) + " voters, and these do not answer here: " + some_of(missing) +
                 "; start them, give --dir a node that reaches them, or add --force");

@@ -1,9 +1,9 @@
 #include "pki/succession/term_plan.h"
 
 #include "base/text.h"
-#include "defense/quorum/committee.h"
 #include "pki/admission.h"
 #include "pki/succession/root_order.h"
+#include "services/succession/order/planned_order.h"
 #include "services/views/chain/view_order.h"
 
 #include <algorithm>
@@ -188,39 +188,15 @@ class TermPlanner {
 
   // A node that is cut off may hold an outdated view. A stopped node does not know who answers.
   Fallible<void> check_view_quorum(const AgreedView& view) const {
-    const auto answers = [this](const ViewVoter& voter) {
-      const auto seen = node_.evidence.presence.find(voter.id);
-      return seen != node_.evidence.presence.end() && seen->second.answers;
-    };
-    const auto reached = static_cast<std::size_t>(std::ranges::count_if(view.voters, answers));
-    if (!node_.evidence.is_running || reached >= view.quorum()) return success();
+    std::set<NodeId> answering;
+    for (const auto& [id, presence] : node_.evidence.presence) {
+      if (presence.answers) answering.insert(id);
+    }
+    const std::size_t missing = voters_missing_for_quorum(view, answering).size();
+    if (!node_.evidence.is_running || missing == 0) return success();
+    const std::size_t reached = view.voters.size() - missing;
     return fail(node_.place + " reaches " + std::to_string(reached) + " of the " + std::to_string(view.quorum()) +
                 " voters that a view needs; start more of them, or give --from a node that reaches them");
-  }
-
-  // The view as it is, without those that do not stay. With the same ranks and seed, leaders and voters stay too.
-  static ViewPtr continued_view(const AgreedView& held, std::uint32_t era, const Ledger& staying) {
-    std::vector<ViewMember> ranked = held.members, members;
-    std::ranges::sort(ranked, {}, &ViewMember::rank);
-    for (const ViewMember& member : ranked) {
-      if (const LedgerEntry* const entry = staying.find_id(member.id)) members.push_back(ViewMember::of(*entry));
-    }
-    const ViewPtr first = first_view(era, held.beta_ppm, held.seed, std::move(members), held.voting, held.lease);
-    if (!first) return nullptr;
-    AgreedView view = *first;
-    for (const ViewVoter& voter : held.retained) {
-      const LedgerEntry* const entry = staying.find_id(voter.id);
-      if (entry != nullptr && ViewMember::of(*entry).may_vote(held.voting)) {
-        view.retained.push_back({entry->id, entry->identity});
-      }
-    }
-    // As in apply_change, each candidate that is gone for good lowers the number of liars by one.
-    const std::size_t candidates = view.candidates(),
-                      gone = held.candidates() - std::min(held.candidates(), candidates);
-    const std::size_t kept = held.voting == Voting::named ? 0 : held.liars - std::min(held.liars, gone);
-    view.liars =
-        std::max<std::size_t>(tolerated_liars(candidates, held.beta_ppm), std::min(kept, (candidates - 1) / 3));
-    return seal_view(std::move(view));
   }
 
   Fallible<ViewPtr> plan_view(const Ledger& staying, Rng& rng) {
@@ -240,7 +216,7 @@ class TermPlanner {
     if (members.empty() && !(has_views && wishes_.is_planned)) return ViewPtr();
     if (members.empty() && kept != nullptr) {
       BOOST_OUTCOME_TRYV(check_view_quorum(*kept));
-      if (ViewPtr view = continued_view(*kept, era, staying)) return view;
+      if (ViewPtr view = continued_view(*kept, era, [&](const NodeId& id) { return staying.find_id(id); })) return view;
     }
     const Voting kept_voting = kept != nullptr ? kept->voting : Voting::everybody;
     Digest seed{};
