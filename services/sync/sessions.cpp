@@ -18,6 +18,16 @@ bool shows_other_keys(const Keyring& ring, const std::vector<Rumor>& rumors) {
   });
 }
 
+// True if the peer's budget has room for another sync. One more stays free, because dials take unequal times.
+bool has_sync_budget(const SessionLog& log, const Endpoint& to, Instant now) {
+  Gcra spent;
+  for (const SyncReport& past : log.all()) {
+    if (past.cause != SyncCause::peer && past.endpoint == to && past.peer != NodeId{})
+      spent.take(past.began, budgets::kSyncs);
+  }
+  return spent.allows(now, budgets::kSyncs, 2);
+}
+
 }  // namespace
 
 struct Sessions::Session {
@@ -67,6 +77,7 @@ Sessions::Session& Sessions::add(Connection& connection, Purpose purpose, SyncCa
 }
 
 bool Sessions::dial(const Endpoint& to, Purpose purpose, std::optional<Duration> deadline, bool last_probe) {
+  if (purpose == Purpose::sync && !has_sync_budget(log_, to, s_.now)) return false;
   const std::size_t most = s_.config.streams_max;
   std::size_t probes = 0, slow = 0;
   for (const auto& [id, session] : sessions_) {

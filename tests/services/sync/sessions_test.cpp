@@ -223,3 +223,20 @@ TEST_CASE("a member begins as many syncs as its budget allows, and its probes ar
   CHECK(sync());
   CHECK_FALSE(sync());
 }
+
+TEST_CASE("a node that wishes for a sync every second stays within its peer's budget") {
+  sim::World world(1);
+  form_cluster(world, 2);
+  for (int wishes = 0; wishes < 40; ++wishes) {
+    world.act(1, [&](NodeCore& core) {
+      auto& impl = CoreAccess::impl(core);
+      impl.begin(world.now());
+      impl.state.effects.post(SyncWished{world.id(0)});
+      return impl.end();
+    });
+    world.run_for(1s);
+  }
+  const NodeParts& peer = CoreAccess::impl(world.peek(0)).state;
+  CHECK(peer.counters.syncs >= 20);
+  CHECK(peer.quotas.refused()[static_cast<std::size_t>(Channel::syncs)] == 0);
+}
