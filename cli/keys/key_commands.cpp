@@ -249,7 +249,7 @@ void add_rotation(CLI::App* c, KeyOptions& o) {
       ->check(CLI::IsMember({"on", "off"}));
   c->add_option("--epoch-interval-min", o.interval,
                 "The shortest time to the next rotation, such as 30s (default: unchanged)");
-  c->add_flag("--keep", o.keep, "Do not retire the older epochs");
+  c->add_flag("--keep", o.keep, "Leave the older epochs to automatic retirement");
   c->add_option("--timeout", o.timeout, "How long to wait until all members hold the new key (60s)")
       ->check(duration_between(1s, 24h));
 }
