@@ -219,10 +219,13 @@ void add_close_invitation(CLI::App* c, bool& out) {
 Fallible<void> warn_of_open_invitation(const AuthorityDirectory& authority, const NodeId& member) {
   BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
   const LedgerInvitation* const open = invitation_of(ledger, member);
-  if (open == nullptr || open->is_closed() || open->expires < wall_now() || open->used() >= open->uses()) {
-    return success();
-  }
-  warn("its invitation " + open->id() + " is open until " + to_text(open->expires) +
+  if (open == nullptr || open->is_closed() || open->expires < wall_now()) return success();
+  // An authority that has learnt the invitation from a node lacks the shares that have admitted nobody.
+  const auto is_keymaster = [](const LedgerEntry& entry) { return entry.has_role(kKeymasterRole); };
+  const bool is_used_up = open->used() >= open->uses();
+  if (is_used_up && std::ssize(open->ranges) >= std::ranges::count_if(ledger.entries(), is_keymaster)) return success();
+  warn("its invitation " + open->id() + (is_used_up ? " may be open until " : " is open until ") +
+       to_text(open->expires) +
        ", so a copy on its disk can admit it again; repeat this command with --close-invitation");
   return success();
 }

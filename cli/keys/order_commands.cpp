@@ -135,7 +135,7 @@ Fallible<int> revoke(const OrderOptions& o) {
   BOOST_OUTCOME_TRYV(check_effect(o, record));
   return report(
       o, record,
-      "is revoked here, and every member will hear of it. Rotate next, so that the keys that it holds become useless:\n"
+      "is revoked here, and every member will hear of it. Rotate next on a keymaster, to make its keys useless:\n"
       "  quorumor keys rotate --dir " +
           shell_word(o.dir) + "\n" + closures_text(record));
 }

@@ -81,6 +81,18 @@ class Invitations(unittest.TestCase):
         self.assertEqual(published["evicted"], [])
         self.assertTrue(self.p.all_alive([*names, *KEYMASTERS]))
 
+    def test_a_restored_authority_warns_of_shares_that_it_has_not_seen(self):
+        p = self.p
+        shutil.copytree(p.path("authority"), p.path("restored"))
+        self.invite(2)
+        p.run("leave", "--dir", p.path("k2"))
+        p.agents["k2"].wait(10)
+        self.start("web-1")
+        wait(lambda: p.all_alive_of(["k1", "web-1"]), 30)
+        done = p.call("authority", "revoke", "web-1", "--authority", p.path("restored"), "--from", p.path("k1"),
+                      "--reason", "stolen", "--out", self.order)
+        self.assertRegex(done.stderr, "open until .* --close-invitation")
+
     def test_refusals(self):
         self.invite(2, "--expires", "1s")
         self.refused("db-1", 2, "name not allowed")
