@@ -16,6 +16,9 @@ bool Relayer::forward(Member& asker, const Endpoint& from, const Message& messag
   Member* target = s_.table.find(message.peer);
   // What a target sends back to an asker is the answer that was asked for.
   const bool answers = target != nullptr && is_awaited(target->id(), asker.id());
+  // A member that was paused answers its whole backlog. Those late answers must not make it a flooder.
+  const bool is_late = !answers && message.sequence == Sequence{};
+  if (is_late && s_.quotas.is_nearly_used(s_.now, asker, Channel::relays)) return false;
   if (!answers && !serves(asker, target)) return false;
   const bool carried = target != nullptr && carry(asker, *target, message, answers);
   const bool promised = carried && note_forward(asker, *target, message.sequence);
