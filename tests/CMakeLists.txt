@@ -111,6 +111,9 @@ quorumor_sim_test(swarm_operations COMMAND ${sim} swarm --operations --seeds 60 
 quorumor_sim_test(swarm_new_gateways COMMAND ${sim} swarm --operations --first-seed 521566726 --seeds 1)
 # Members keep arriving while a zone has no leader.
 quorumor_sim_test(swarm_unled_zone COMMAND ${sim} swarm --operations --first-seed 3394 --seeds 1)
+# A paused member answers its backlog of relayed pings. The only holder of a leaver's state leaves at the same moment.
+quorumor_sim_test(swarm_late_answers COMMAND ${sim} swarm --operations --first-seed 750093 --seeds 1 --fast-crypto)
+quorumor_sim_test(swarm_two_leavers COMMAND ${sim} swarm --operations --first-seed 750654 --seeds 1 --fast-crypto)
 
 foreach(folder services/example bindings e2e compat)
   add_subdirectory(${folder})

@@ -38,7 +38,7 @@ void OwnLeave::draw_heir() {
 }
 
 void OwnLeave::hand_over() {
-  ping_at_ = std::min(s_.now + kPingAgain, *claim_by_);
+  ping_at_ = std::min(s_.now + kPingAgain, claim_by_.value_or(*until_));
   if (s_.now >= draw_at_) draw_heir();
   boost::container::static_vector<const Member*, kHeirsMax> heirs;
   for (const NodeId& id : heirs_) {
@@ -66,6 +66,11 @@ void OwnLeave::on_timer() {
   const auto is_answering = [this](const Member* m) { return m != s_.self && m->counts() && !m->is_failed(); };
   const auto answering = static_cast<std::size_t>(std::ranges::count_if(s_.table.all(), is_answering));
   const bool is_heard = acked_.size() >= std::min({kAcksEnough, s_.live - 1, std::max<std::size_t>(answering, 1)});
+  // The member that held this node's data may have left at the same moment.
+  if (is_heard && s_.now < *until_ - s_.config.leave_linger * 2 / 5 && is_delayed(LeaveStep::claim)) {
+    if (s_.now >= ping_at_) hand_over();
+    return;
+  }
   if ((is_heard && !is_delayed(LeaveStep::end)) || s_.now >= *until_) {
     until_.reset();
     s_.services.tell(&Service::on_leave_step, LeaveStep::end);
