@@ -1,5 +1,6 @@
 #include "membership/paths/network.h"
 
+#include "membership/detect/probe_cycle.h"
 #include "membership/parts/cluster_features.h"
 
 #include <algorithm>
@@ -180,9 +181,12 @@ bool Network::is_claim_outdated() const {
 void Network::claim() {
   const Exposure::Findings& found = exposure_.found();
   const auto relays = relays_.granted();
+  const bool regains_udp = reach_.lacks_udp && !found.lacks_udp;
   reach_ = {found.is_hidden(), found.is_narrow, found.lacks_udp, {relays.begin(), relays.end()}};
   // This also ends the leases of clients that do not name this node. If it is hidden now, they never will.
   routes.route_all();
+  // Hidden members are out of reach until their relays' addresses are proven.
+  if (regains_udp) s_.services.get<ProbeCycle>().prove_all();
   claimed_at_ = s_.now;
   self_.advance();
   relays_.refresh();  // this node's earlier claim may have ended their leases
