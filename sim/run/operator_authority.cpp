@@ -253,6 +253,7 @@ void Operator::enable(const Action& action) {
   const bool is_views = action.feature == Action::Feature::views;
   const Features features = action.feature == Action::Feature::post_quantum ? kPostQuantum : initial_features(3);
   if (is_views) wait_until([this] { return is_agreed(); }, kAgreedWaitPeriods * period_);
+  wait_until([this] { return !members().empty(); }, kAgreedWaitPeriods * period_);  // later orders depend on this one
   const auto has_it = [&](Index i) {
     if (!cast_.is_reader(i)) return true;
     const NodeParts& state = look_into(world_, i);
