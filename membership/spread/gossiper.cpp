@@ -11,6 +11,9 @@
 namespace quorumor {
 namespace {
 
+// Members. In a smaller cluster, a node that misses an accusation soon probes the subject itself.
+constexpr std::size_t kRingAccusationsFrom = 16;
+
 // The peer of this node's zone with the next higher id, if a member has joined, returned, left or been accused after
 // `since`. A member that keeps refuting is no news.
 //
@@ -25,6 +28,7 @@ Member* successor_to_tell(const Gossiper::Needs& state, Instant since) {
     const auto is_new = [since](const Witness& w) { return w.heard_at > since; };
     const bool has_changed = m->state_since > since;
     if (m->state == MemberState::left) return has_changed;
+    if (m->state == MemberState::suspect && state.live < kRingAccusationsFrom) return false;
     const bool is_news = m->state == MemberState::suspect ? std::ranges::any_of(m->evidence().witnesses(), is_new)
                                                           : m->state == MemberState::alive && has_changed;
     return is_news && !state.muting[*m].keeps_refuting(state.now);

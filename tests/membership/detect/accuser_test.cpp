@@ -39,7 +39,7 @@ TEST_CASE("accuser: findings of a tenth of a second go under one signature, 24 a
   setup.parameters.defense = false;
   DetectorLab lab(setup);
   for (std::size_t i = 1; i < 61; ++i) lab.answers.erase(i);
-  const auto queued = lab.impl.state.queue.size();
+  const auto queued = lab.impl.state.queue.pushes();
   fail(lab, 2, 42);
   lab.pass(50ms);
   fail(lab, 42, 60);
@@ -48,7 +48,7 @@ TEST_CASE("accuser: findings of a tenth of a second go under one signature, 24 a
   CHECK(lab.counters().accusations_signed == 0);
   lab.pass(1ms);
   CHECK(lab.counters().accusations_signed == 3);  // 58 subjects
-  CHECK(lab.impl.state.queue.size() == queued + 3);
+  CHECK(lab.impl.state.queue.pushes() == queued + 3);
   std::size_t subjects = 0;
   for (const Accusation& a : own(lab)) {
     CHECK(a.subjects.size() <= limits::kAccusedSubjects);

@@ -339,7 +339,14 @@ TEST_CASE("forged introductions cost a bounded number of signature checks, and k
 TEST_CASE("a peer's frames above its budget are not decoded, and another peer's are") {
   ForgeryLab lab;
   const Message news = lab.f.blank(MessageKind::want);  // asks for nothing
-  lab.f.advance(10s);                                   // no frame of the set-up counts any more
+  // With timers, because a node that was paused takes its backlog.
+  const auto run_for = [&](Duration time) {
+    for (; time > 0s; time -= 20ms) {
+      lab.f.advance(20ms);
+      lab.f.node().on_timer(lab.f.now());
+    }
+  };
+  run_for(10s);  // no frame of the set-up counts any more
   const auto read = [&](std::size_t from, std::uint32_t frames) {
     const auto before = messages_in(lab.f.node().stats());
     for (std::uint32_t i = 0; i < frames; ++i) {
@@ -351,7 +358,7 @@ TEST_CASE("a peer's frames above its budget are not decoded, and another peer's 
   CHECK(read(1, burst + 100) == burst);
   CHECK(dropped(lab.f.node().stats(), DropReason::over_limit) == 100);
   CHECK(read(3, 10) == 10);
-  lab.f.advance(1s);
+  run_for(1s);
   CHECK(read(1, burst) == 200);
 }
 

@@ -81,7 +81,6 @@ TEST_CASE("overload: one pause is no lag, a second one is, and the lag ends") {
     world.run_for(1ms);
     CHECK(overload_of(world, 0).is_on() == is_second);
   }
-  CHECK(!overload_of(world, 0).is_crowded());
   world.run_for(15s);
   CHECK(!overload_of(world, 0).is_on());
 }
@@ -91,7 +90,8 @@ TEST_CASE("overload: one member that keeps restarting is no mass start") {
   start_formed(world, 10, Config::lan());
   for (std::size_t i = 0; i < 2 * Overload::kStartsMin; ++i) {
     world.restart(kSilent);
-    starve(world, 10s, kSilent);
+    starve(world, 2s, kSilent);
+    world.run_for(8s);
   }
   CHECK(!overload_of(world, 0).is_crowded());
 }

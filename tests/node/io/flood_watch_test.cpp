@@ -25,7 +25,11 @@ struct FloodLab {
     }
   }
   void look() {
-    f.advance(FloodWatch::kEvery);
+    // With timers, because a node that was paused takes its backlog.
+    for (Duration left = FloodWatch::kEvery; left > 0s; left -= 250ms) {
+      f.advance(250ms);
+      f.node().on_timer(f.now());
+    }
     watch.look(f.now(), f.node(), [this](const std::string& line) { told.push_back(line); });
   }
 };
