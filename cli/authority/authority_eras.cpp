@@ -5,6 +5,7 @@
 #include "cli/authority/node_source.h"
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"
+#include "cli/common/path_option.h"
 #include "cli/common/value_options.h"
 #include "node/api/cluster_options.h"
 #include "pki/files/system_rng.h"
