@@ -22,7 +22,10 @@ bool is_undisturbed(const Scenario& scenario) {
   constexpr std::array kDisturbing{What::pause,   What::block, What::cut,      What::flip_flop, What::degrade,
                                    What::skew,    What::roam,  What::renumber, What::close,     What::revoke,
                                    What::restore, What::leak,  What::starve};
-  const auto disturbs = [&](const Action& action) { return std::ranges::count(kDisturbing, action.what) != 0; };
+  const auto disturbs = [&](const Action& action) {
+    const bool is_cut = action.what == What::propose && action.lasts;  // of the proposer
+    return is_cut || std::ranges::count(kDisturbing, action.what) != 0;
+  };
   return scenario.adversaries.empty() && scenario.nats.empty() && scenario.ports.empty() &&
          scenario.zone_links.empty() && scenario.network.loss_ppm.value_or(0) == 0 &&
          std::ranges::none_of(scenario.actions, disturbs);
