@@ -379,7 +379,9 @@ void Probes::on_timer() {
   std::erase_if(probes_, [this](const Flight& probe) {
     const bool is_due = probe.kind == ProbeKind::verify && s_.now >= probe.due();
     const Member* const target = is_due ? s_.table.find(probe.target) : nullptr;
-    return target != nullptr && target->core && target->core->core.at != probe.at;
+    if (target == nullptr || !target->core) return false;
+    const Coordinate& at = target->core->core.at;
+    return at.generation == probe.at.generation && at != probe.at;
   });
   // Last probes end last, because the other results can change which accusers count.
   for (const bool is_last : {false, true}) {

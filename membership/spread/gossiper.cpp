@@ -11,8 +11,8 @@
 namespace quorumor {
 namespace {
 
-// Members. In a smaller cluster, a node that misses an accusation soon probes the subject itself.
-constexpr std::size_t kRingAccusationsFrom = 16;
+// Members. In a smaller cluster, a node that misses an accusation probes the subject within the longest window.
+constexpr std::size_t kRingAccusationsFrom = 32;
 
 // The peer of this node's zone with the next higher id, if a member has joined, returned, left or been accused after
 // `since`. A member that keeps refuting is no news.
