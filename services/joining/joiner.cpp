@@ -13,6 +13,8 @@
 namespace quorumor {
 namespace {
 
+constexpr std::size_t kSmallCrowdMax = 128;  // members; their syncs are cheap, and faster than the introductions
+
 // When this node wrote its list, before its start.
 bool was_gone(const Member& member) noexcept {
   return member.state == MemberState::dead || member.state == MemberState::left;
@@ -279,7 +281,8 @@ std::optional<Instant> Joiner::sync_at() const {
   const Duration usual = s_.config.sync_patience * sync_scale(s_.live), most = usual * kFloodPatience;
   // In a crowd, digests differ until the newcomers have introduced themselves.
   const Duration introductions = Duration{1s} * static_cast<std::int64_t>(s_.live) / s_.config.proving_pings;
-  const Duration wait = (overload.is_crowded() ? introductions : usual) + 2 * overload.patience();
+  Duration wait = (overload.is_crowded() ? introductions : usual) + 2 * overload.patience();
+  if (overload.is_crowded() && s_.live <= kSmallCrowdMax) wait /= 5;
   const Instant since = last_sync_ ? std::max(*differs_since, *last_sync_) : *differs_since;
   return since + (s_.quotas.is_flooded(s_.now) ? most : std::min(wait, most));
 }
