@@ -3,6 +3,8 @@
 The agents have default settings, and share one network namespace. A batch starts when all running agents list all
 others. Exits with 1 if a part times out, or if an agent reports a running member as failed.
 """
+# The modules of scripts/compare have no annotations.
+# mypy: allow-untyped-calls
 import argparse
 import os
 import re
@@ -43,7 +45,7 @@ class RealCluster(Quorumor):
     def cpu(self) -> float:
         return float(sum(cpu_seconds(self.agents[name].pid) for name in self.running))
 
-    def until_statuses(self, holds: Callable[[Any], bool], what: str) -> None:
+    def until_statuses(self, holds: Callable[[Any], Any], what: str) -> None:
         """Asks few agents at a time, and seldom, because the answers cost the CPU time that is measured."""
         end = time.monotonic() + LIMIT
         for name in reversed(self.running):
@@ -157,7 +159,7 @@ PARTS = {"idle": RealCluster.idle, "starve": RealCluster.starve, "kill": RealClu
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="scripts/scale", description=__doc__)
-    parser.add_argument("program", type=os.path.abspath, help=argparse.SUPPRESS)
+    parser.add_argument("program", help=argparse.SUPPRESS)
     parser.add_argument("--real", metavar="N", type=int, required=True, help="the number of agents, 20 to 5000")
     parser.add_argument("--only", default=",".join(PARTS), help="parts, from %(default)s")
     given = parser.parse_args()
@@ -167,7 +169,7 @@ def main() -> int:
         parser.error("--real needs root, for a network namespace; run it with sudo")
     end_well_on_signals()
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-    cluster = RealCluster(given.program, given.real)
+    cluster = RealCluster(os.path.abspath(given.program), given.real)
     try:
         print(f"join: {cluster.grow()}", flush=True)
         for name in (name for name in PARTS if name in given.only.split(",")):
