@@ -60,9 +60,9 @@ void Views::on_stated(const Member& sender, const ViewNumber& held) {
   if (held.era == own.era && (log_.is_orphaned() || forks_.is_other_side(sender.id()))) return;
   if (view() && evidence_.on_stated(sender, held)) on_member(sender);
   if (confirmers_ && held > own) confirmers_->erase(sender.id());
-  if (confirmers_ && held <= own && view()->voter_index(sender.id()) && confirmers_->insert(sender.id()).second) {
-    has_news_ = true;
-  }
+  // A former voter answers a poll without its view, which may be newer.
+  const bool confirms = confirmers_ && held != ViewNumber{} && held <= own && view()->voter_index(sender.id());
+  if (confirms && confirmers_->insert(sender.id()).second) has_news_ = true;
   if (held <= own) return;
   if (held.era == own.era && view()) {
     fetcher_.offer(sender.id(), {Parcel::Kind::step, own.next()});

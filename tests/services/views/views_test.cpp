@@ -319,3 +319,26 @@ TEST_CASE("views: a member that missed more steps than the others keep starts fr
   lab.world.start(3);
   CHECK(lab.agree_on(4, 20s));
 }
+
+TEST_CASE("views: a reply without a view does not confirm the view of a restarted voter") {
+  ViewsLab lab(3, ViewsLab::Named{});
+  lab.world.run_for(3s);
+  lab.world.crash(1);
+  lab.world.crash(2);
+  lab.world.set_loss(0, 2, 1'000'000);
+  lab.world.start(2);
+  REQUIRE(lab.world.run_until([&] { return lab.parts(2).joined; }, 5s));
+  for (const bool has_view : {false, true}) {
+    const ByteVector reply =
+        encode_view_message({has_view ? lab.view(2)->number : ViewNumber{}, ViewMessage::Reply{kPollTicket}});
+    lab.world.act(2, [&](NodeCore& core) {
+      auto& impl = CoreAccess::impl(core);
+      impl.begin(lab.world.now());
+      Message& message = impl.sender.blank(kViewMessage);
+      message.payload = reply;
+      lab.views(2).on_message(*impl.state.table.find(lab.world.id(0)), {}, message);
+      return impl.end();
+    });
+    CHECK(lab.views(2).is_confirmed() == has_view);
+  }
+}
