@@ -109,10 +109,10 @@ bool Watch::on_hint(Member& from, const Endpoint& from_endpoint, const Message& 
     for (const Witness& w : subject->evidence().witnesses()) {
       if (w.accuser == s_.id()) answer.rumors.push_back({RumorKind::accusation, *w.record, {}});
     }
-    if (answer.rumors.empty() && endpoint_of(s_, *subject)) {
-      if (intake_.may_probe_now(*subject)) verify(*subject);
-      return true;
-    }
+    // As with relays, a flooder is served only if the subject is accused.
+    const bool is_heeded = !s_.quotas.floods(s_.now, from) || !subject->evidence().witnesses().empty();
+    if (answer.rumors.empty() && is_heeded && intake_.may_probe_now(*subject)) verify(*subject);
+    if (answer.rumors.empty() && endpoint_of(s_, *subject)) return true;
     // Without its addresses it cannot be probed: the sender of the hint knows them.
     if (answer.rumors.empty()) answer.wants.push_back({RumorKind::body, subject->id(), 0});
   }
@@ -129,7 +129,8 @@ void Watch::verify(Member& subject) {
   if (probes_.is_running(subject.id(), ProbeKind::verify)) return;
   if (!probes_.begin(subject, ProbeKind::verify)) {
     // It was not heard for a longest window, and nobody can say where it is: a probe would find no more than that.
-    if (subject.state == MemberState::unreachable && !endpoint_of(s_, subject)) accuser_.accuse(subject);
+    const bool is_lost = subject.state == MemberState::unreachable || subject.state == MemberState::dead;
+    if (is_lost && !endpoint_of(s_, subject)) accuser_.accuse(subject);
     return;
   }
   ++verifications_;
@@ -200,12 +201,11 @@ void Watch::ask_suspect(std::size_t first) {
 
 // Of those who have lapsed one a period has its turn: they may be many, and nothing about them is urgent.
 void Watch::probe_lapsed(Member& member) {
-  if (!member.lapsed || member.is_live()) return;
   if (member.state == MemberState::unreachable) {
     transitions_.reconsider(member);
-    hint_observers(member);
+    hint_observers(member);  // an observer that needs fewer accusers may have declared the death without accusing
   }
-  verify(member);
+  if (member.lapsed && !member.is_live()) verify(member);
 }
 
 void Watch::want_accusations() {

@@ -449,3 +449,37 @@ TEST_CASE("watch: nor does one that was met, and has never shown its addresses")
   REQUIRE(bool{lab.member(7).met});
   CHECK(lab.pass_until([&] { return lab.state(7) != MemberState::alive; }, 90s));
 }
+
+TEST_CASE("watch: a node that lacks accusers of an unreachable member hints its observers") {
+  WatchLab lab;
+  const std::size_t subject = lab.subject(false);
+  lab.answers.erase(subject);
+  lab.act([&](Impl& i) { i.transitions.on_unheard(lab.member(subject)); });
+  lab.forget();
+  lab.pass(2s);
+  for (const std::size_t observer : lab.observers_of(subject)) CHECK(lab.hints_to(observer) > 0);
+}
+
+TEST_CASE("watch: a hinted observer accuses a dead member that has no address") {
+  WatchLab lab;
+  const std::size_t subject = lab.subject(true);
+  lab.answers.erase(subject);
+  lab.member(subject).body = {};
+  lab.contact(subject).proven.reset();
+  for (const std::size_t observer : lab.observers_of(subject)) lab.accuse(observer, subject);
+  REQUIRE(lab.pass_until([&] { return lab.state(subject) == MemberState::dead; }, 60s));
+  REQUIRE(lab.counters().accusations_signed == 0);
+  lab.hint(1, subject);
+  lab.pass(1s);
+  CHECK(lab.counters().accusations_signed == 1);
+}
+
+TEST_CASE("watch: a flooder's hint starts no probe of a member that nobody accuses") {
+  WatchLab lab;
+  const Rate rate = budgets::hints({lab.impl.state.config.probe_interval, kMany});
+  for (std::uint32_t i = 0; i <= rate.burst(); ++i) lab.hint(1, lab.subject(false));
+  lab.pass(rate.time_of(1));
+  lab.hint(1, lab.subject(true));
+  REQUIRE(lab.counters().hints_in == rate.burst() + 1);
+  CHECK(lab.counters().verifications == 0);
+}
