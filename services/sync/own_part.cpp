@@ -158,6 +158,13 @@ void OwnPart::begin(Features peer_features, bool tells_all, bool is_hybrid, Byte
   members_ = {id_prefix(peer_), id_prefix(s_.id())};
 }
 
+void OwnPart::add_newcomers(Instant since) {
+  for (const Member* const member : s_.table.all()) {
+    if (member->is_live() && member->state_since >= since && member != s_.self && member->id() != peer_)
+      members_.push_back(id_prefix(member->id()));
+  }
+}
+
 // Revocations and force-leaves; the ring; credential, core, body of as many members as fit one message; then the tree's
 // branches that differ. Once none does: accusations, then the live events that the peer does not hold. What does not
 // fit waits for the next chunk: a full one ends each loop.

@@ -39,6 +39,8 @@ class OwnPart {
   void begin(Features peer_features, bool tells_all, bool is_hybrid, ByteVector& out);
   // Appends the next chunk. If it is the last of this turn, returns the message that it ends with: `done` or `over`.
   std::optional<StreamKind> append_chunk(ByteVector& out);
+  // The next turn tells the members that have become alive since then.
+  void add_newcomers(Instant since);
   std::size_t members_told() const noexcept { return members_told_; }  // other than the two sides
 
  private:

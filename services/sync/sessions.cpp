@@ -18,6 +18,12 @@ bool shows_other_keys(const Keyring& ring, const std::vector<Rumor>& rumors) {
   });
 }
 
+bool is_claim_of(const Rumor& rumor, const NodeId& member) {
+  if (rumor.kind != RumorKind::core) return false;
+  const auto core = decode_core(rumor.content());
+  return core && core.value().id == member;
+}
+
 // True if the peer's budget has room for another sync. One more stays free, because dials take unequal times.
 bool has_sync_budget(const SessionLog& log, const Endpoint& to, Instant now) {
   Gcra spent;
@@ -45,13 +51,15 @@ struct Sessions::Session {
   Turn turn = first_turn(side());
   Comparison comparison;
   std::optional<OwnPart> part;  // set once this side's first part has begun
-  bool tells_all = false;       // a server whose client knows no member but itself
+  bool tells_all = false;       // the client knows no member but itself
+  Instant listed_at;            // when this side's first part began
   bool peer_describes = false;  // in this turn of the peer's
   std::size_t turns = 0;        // the peer's, that are over
   std::size_t records = 0;      // records and digests taken from the peer
   std::size_t forged = 0;       // of those, records with a bad signature
   std::size_t old_keys = 0;     // and those that do not verify and name a former key (signed_by.h)
   bool was_given_ring = false;  // by the peer: once is enough
+  bool has_claimed = false;     // the peer has told its own claim; an honest one does so once
 
   // Findings that are reported when the session ends (StreamEnded, SyncReport).
   std::uint64_t bytes_in = 0, bytes_out = 0;
@@ -111,8 +119,9 @@ std::optional<StreamId> Sessions::begin(const Endpoint& to, SyncCause cause) {
 
 void Sessions::on_connected(Connection& connection) {
   Hello wishes;
-  wishes.probe = sessions_.at(connection.id)->purpose == Purpose::probe;
-  wishes.wants_all = !wishes.probe && s_.table.size() == 1;
+  Session& session = *sessions_.at(connection.id);
+  wishes.probe = session.purpose == Purpose::probe;
+  session.tells_all = wishes.wants_all = !wishes.probe && s_.table.size() == 1;
   connections_.append_hello(connection, wishes);
   connections_.send(connection);
 }
@@ -200,6 +209,8 @@ void Sessions::on_rumors(Session& session, const std::vector<Rumor>& rumors) {
   if (session.records > kRecordsMax) return refuse(session);
   Comparison& comparison = session.comparison;
   for (const Rumor& rumor : rumors) {
+    const bool is_repeated = is_claim_of(rumor, session.peer()) && std::exchange(session.has_claimed, true);
+    if (is_repeated && !s_.quotas.is_lifted()) continue;
     const bool may_have_old_key = session.old_keys < kForgedMost;  // else such a record is dropped unread
     s_.has_met_old_key = !may_have_old_key;
     const IntakeResult result = frames_.take(session.peer(), rumor);
@@ -291,6 +302,15 @@ void Sessions::on_done(Session& session) {
   if (session.turn == Turn::closing) return succeed(session);  // the peer has read everything
   if (++session.turns > kTurnsMost) return refuse(session);
   session.comparison.is_peer_told = !std::exchange(session.peer_describes, false);
+  // Clients that join at the same time are missing from each other's lists. A crowd does not gossip their records, so
+  // there the server gets a second turn. Of any two newcomers, the later one then knows the other, and pings it.
+  if (session.tells_all && session.turns == 1) {
+    if (session.part) {
+      session.part->add_newcomers(session.listed_at);
+    } else if (s_.services.get<Overload>().is_crowded()) {
+      session.comparison.is_peer_told = false;
+    }
+  }
   proceed(session);
 }
 
@@ -327,8 +347,9 @@ void Sessions::send_next_chunk(Session& session) {
   if (!session.part) {
     intake_.adapt_own_claim();  // the keyring may have come in this very call
     session.part.emplace(s_, event_store_, events_sent_, session.comparison, session.peer());
-    session.part->begin(connection.peer_features, session.tells_all, connection.tls == Connection::Tls::hybrid,
-                        connection.out);
+    session.listed_at = s_.now;
+    session.part->begin(connection.peer_features, session.tells_all && connection.is_inbound(),
+                        connection.tls == Connection::Tls::hybrid, connection.out);
     if (connection.is_inbound() && !session.tells_all) differences(session).begin();
   }
   if (const auto end = session.part->append_chunk(connection.out)) {

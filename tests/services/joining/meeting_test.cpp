@@ -3,6 +3,8 @@
 #include "sim/world/formed.h"
 #include "support/labs/support.h"
 
+#include <set>
+
 using namespace quorumor;
 using namespace quorumor::test;
 
@@ -115,4 +117,24 @@ TEST_CASE("members that have met send each other no introduction in their first 
   // Of 900 probes. A pair that has met only in a sync has not exchanged an ack yet.
   CHECK(introductions() - before <= 2 * world.size());
   CHECK(world.count(Event::Kind::member_suspect) == 0);
+}
+
+TEST_CASE("of any two that join at once on a busy host, one knows the other when it has joined") {
+  sim::World world(45);
+  world.start(world.add(spec("n0")), true);
+  world.run_for(1s);
+  for (std::size_t i = 1; i <= 20; ++i) world.start(world.add(spec("n" + std::to_string(i), {0})));
+  for (std::size_t i = 1; i <= 20; ++i) world.set_pause(i, true);
+  world.run_for(700ms);
+  for (std::size_t i = 1; i <= 20; ++i) world.set_pause(i, false);
+  REQUIRE(world.run_until([&] { return world.count(Event::Kind::joined) == world.size(); }, 5s));
+  std::set<std::size_t> joined;
+  std::set<std::pair<std::size_t, std::size_t>> pairs;
+  for (const sim::Recorded& r : world.events()) {
+    if (r.event.kind == Event::Kind::joined) joined.insert(r.node);
+    if (r.event.kind != Event::Kind::member_alive || joined.contains(r.node)) continue;
+    const std::size_t other = *world.find(r.event.id);
+    pairs.insert(std::minmax<std::size_t>({r.node, other}));
+  }
+  CHECK(pairs.size() == world.size() * (world.size() - 1) / 2);
 }
