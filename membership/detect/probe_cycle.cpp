@@ -11,6 +11,9 @@ namespace {
 
 // A late node sends its proving pings in bursts, because a wake-up costs more than a ping.
 constexpr int kProvingBurst = 8;
+// Once in a process, it may send those of some seconds early, because a crowd learns of a newcomer by its pings.
+constexpr std::uint64_t kUnpacedSeconds = 3;
+constexpr int kUnpacedBurst = 32;
 
 }  // namespace
 
@@ -164,8 +167,10 @@ void ProbeCycle::prove(const NodeId& id) {
 void ProbeCycle::prove_some() {
   const Overload& overload = s_.services.get<Overload>();
   const bool is_late = overload.is_on() || overload.is_crowded();
-  const int count = is_late ? kProvingBurst : 1;
-  prove_at_ = s_.now + Duration{1s} * count / s_.config.proving_pings + overload.patience() / 4;
+  const Duration pause = Duration{1s} / s_.config.proving_pings;
+  const bool is_unpaced = is_late && s_.counters.introductions_out < kUnpacedSeconds * s_.config.proving_pings;
+  const int count = is_unpaced ? kUnpacedBurst : is_late ? kProvingBurst : 1;
+  prove_at_ = s_.now + (is_unpaced ? pause : pause * count + overload.patience() / 4);
   for (int i = 0; i < count; ++i) prove_one(is_late);
 }
 

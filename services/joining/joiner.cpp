@@ -13,8 +13,6 @@
 namespace quorumor {
 namespace {
 
-constexpr std::size_t kSmallCrowdMax = 128;  // members; their syncs are cheap, and faster than the introductions
-
 // When this node wrote its list, before its start.
 bool was_gone(const Member& member) noexcept {
   return member.state == MemberState::dead || member.state == MemberState::left;
@@ -274,17 +272,16 @@ bool Joiner::needs_syncs() const noexcept {
 
 std::optional<Instant> Joiner::sync_at() const {
   if (!s_.joined) return std::nullopt;
-  if (needs_syncs()) return last_sync_ ? *last_sync_ + s_.config.sync_patience / 4 : s_.now;
-  const auto differs_since = frames_.differs_since();
-  if (!differs_since) return std::nullopt;
   const Overload& overload = s_.services.get<Overload>();
+  if (needs_syncs() && !overload.is_crowded()) return last_sync_ ? *last_sync_ + s_.config.sync_patience / 4 : s_.now;
+  const auto differs_since = needs_syncs() ? s_.self->state_since : frames_.differs_since();
+  if (!differs_since) return std::nullopt;
   const Duration usual = s_.config.sync_patience * sync_scale(s_.live), most = usual * kFloodPatience;
-  // In a crowd, digests differ until the newcomers have introduced themselves.
+  // In a crowd, all syncs wait for the introductions, which bring the same records for less.
   const Duration introductions = Duration{1s} * static_cast<std::int64_t>(s_.live) / s_.config.proving_pings;
-  Duration wait = (overload.is_crowded() ? introductions : usual) + 2 * overload.patience();
-  if (overload.is_crowded() && s_.live <= kSmallCrowdMax) wait /= 5;
+  const Duration wait = usual + (overload.is_crowded() ? introductions : Duration{}) + 2 * overload.patience();
   const Instant since = last_sync_ ? std::max(*differs_since, *last_sync_) : *differs_since;
-  return since + (s_.quotas.is_flooded(s_.now) ? most : std::min(wait, most));
+  return since + (s_.quotas.is_flooded(s_.now) && !needs_syncs() ? most : std::min(wait, most));
 }
 
 // With a member that chance picks, not with whoever showed the difference, and with each at most once an interval.
@@ -292,10 +289,7 @@ void Joiner::sync_with_somebody() {
   last_sync_ = s_.now;
   const SyncCause cause = needs_syncs() ? SyncCause::joined : SyncCause::digests;
   const Overload& overload = s_.services.get<Overload>();
-  // At first the seed is the only peer, and in a crowd all newcomers wait for its CPU.
-  const bool spares_seed = overload.is_crowded() && s_.now < s_.self->state_since + s_.config.sync_interval;
   const auto fits = [&](const Member& m) {
-    if (spares_seed && cause == SyncCause::joined && std::ranges::count(s_.synced_with, m.id()) != 0) return false;
     const bool recently = synced_at_[m] && s_.now - *synced_at_[m] < s_.config.sync_interval;
     return is_peer(s_, m) && !recently && dial_address_of(s_, m);
   };
