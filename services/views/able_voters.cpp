@@ -69,6 +69,16 @@ bool AbleVoters::has_answered(const NodeId& id) const {
 
 bool AbleVoters::has_quorum(const AgreedView& next) {
   if (next.voters == view_->voters) return true;
+  // An answer from before a voter's leave was for another change, and its member may have crashed before the leave.
+  Instant left_at;
+  for (const ViewVoter& voter : view_->voters) {
+    const Member* const member = s_.table.find(voter.id);
+    if (member != nullptr && member->state == MemberState::left && !next.voter_index(voter.id))
+      left_at = std::max(left_at, member->state_since);
+  }
+  for (auto& entry : answers_) {
+    if (entry.second.able_at < left_at) entry.second.able_at.reset();
+  }
   const auto answered = [this](const ViewVoter& voter) { return has_answered(voter.id); };
   if (static_cast<std::size_t>(std::ranges::count_if(next.voters, answered)) >= next.quorum()) return true;
   for (const ViewVoter& voter : next.voters) {

@@ -107,8 +107,9 @@ bool Views::dispatch(const Member& sender, const ViewMessage& message) {
 void Views::on_check(const Member& sender, const ViewMessage::Check& check) {
   // See view_leave.h and view_poll.h.
   if (check.ticket == kLeaveTicket && voter_ && voter_->may_add(sender.id())) return;
-  // The reply lets the member go, and its signed leave may have been lost. So it must not count as a new voter.
-  if (check.ticket == kLeaveTicket && view() && !view()->lists(sender.id())) able_.on_reply(sender, false);
+  // The reply lets the member go, and its signed leave may have been lost. So it must not count as a new voter,
+  // even if an earlier reply arrives after this check.
+  if (check.ticket == kLeaveTicket && view() && !view()->lists(sender.id())) able_.on_note(sender, true);
   if (!view() || log_.is_orphaned() || (check.ticket == kPollTicket && !view()->lists(s_.id()))) {
     return outbox_.send_without_view(sender.id(), ViewMessage::Reply{check.ticket});
   }

@@ -155,6 +155,19 @@ struct ViewsLab {
       return impl.end();
     });
   }
+  // Without the network, so the sender need not run.
+  void deliver(Index from, Index to, const ViewMessage& said) {
+    const ByteVector payload = encode_view_message(said);
+    world.act(to, [&](NodeCore& core) {
+      auto& impl = CoreAccess::impl(core);
+      impl.begin(world.now());
+      Message message;
+      message.kind = said.kind();
+      message.payload = payload;
+      views(to).on_message(*impl.state.table.find(world.id(from)), {}, message);
+      return impl.end();
+    });
+  }
   void propose(Index from, std::uint32_t round, const ViewChange& change) {
     const ViewPtr held = view(from);
     const ByteVector encoded = encode_view_change(change);

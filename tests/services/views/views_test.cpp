@@ -329,16 +329,32 @@ TEST_CASE("views: a reply without a view does not confirm the view of a restarte
   lab.world.start(2);
   REQUIRE(lab.world.run_until([&] { return lab.parts(2).joined; }, 5s));
   for (const bool has_view : {false, true}) {
-    const ByteVector reply =
-        encode_view_message({has_view ? lab.view(2)->number : ViewNumber{}, ViewMessage::Reply{kPollTicket}});
-    lab.world.act(2, [&](NodeCore& core) {
-      auto& impl = CoreAccess::impl(core);
-      impl.begin(lab.world.now());
-      Message& message = impl.sender.blank(kViewMessage);
-      message.payload = reply;
-      lab.views(2).on_message(*impl.state.table.find(lab.world.id(0)), {}, message);
-      return impl.end();
-    });
+    lab.deliver(0, 2, {has_view ? lab.view(2)->number : ViewNumber{}, ViewMessage::Reply{kPollTicket}});
     CHECK(lab.views(2).is_confirmed() == has_view);
   }
+}
+
+TEST_CASE("views: a leaver keeps its vote if another voter has crashed since its last answer") {
+  ViewsLab lab(3);
+  lab.world.run_for(3s);
+  const ViewPtr view = lab.view(0);
+  for (const ViewsLab::Index to : {0U, 2U})
+    lab.deliver(1, to, {view->number, ViewMessage::Reply{kUnaskedTicket, view->digest, true}});
+  lab.world.crash(1);
+  lab.world.run_for(1ms);
+  lab.world.leave(0);
+  lab.world.run_for(2 * lab.parts(2).config.probe_interval);
+  CHECK(lab.view(2)->voter_index(lab.world.id(0)).has_value());
+}
+
+TEST_CASE("views: a reply that a newcomer's leave has overtaken does not make it a voter") {
+  ViewsLab lab(1, ViewsLab::Start::bootstrap);
+  const ViewPtr view = lab.view(0);
+  const auto newcomer = lab.add();
+  REQUIRE(lab.world.run_until([&] { return !lab.views(0).wanted().added.empty(); }, 10s));
+  lab.world.crash(newcomer);
+  lab.deliver(newcomer, 0, {view->number, ViewMessage::Check{kLeaveTicket}});
+  lab.deliver(newcomer, 0, {view->number, ViewMessage::Reply{kUnaskedTicket, view->digest, true}});
+  lab.world.run_for(5s);
+  CHECK(!lab.has(0, newcomer));
 }
