@@ -8,14 +8,11 @@
 namespace quorumor {
 
 // How much of the origin's budget of refutations must be left for one more claim. The burst is smaller in a flood,
-// except for a claim that may prevent a false death. It is also smaller for a member that became alive too recently to
-// have made that many claims since. After a pause this node cannot tell, because it reads old claims all at once.
+// except for a claim that may prevent a false death.
 std::uint32_t LateClaims::refutations_needed(const Member& origin, bool is_doubted) const {
   constexpr std::uint32_t kExtra = budgets::kRefutations.burst() - budgets::kRefutationsInFlood;
-  const auto is_recent = [this](Instant at) { return s_.now < at + budgets::kRefutations.time_of(kExtra); };
   const bool is_flood = s_.quotas.floods(s_.now, origin) || s_.quotas.is_flooded(s_.now);
-  const bool is_new = is_recent(origin.state_since) && !(resumed_at_ && is_recent(*resumed_at_));
-  return (is_flood || is_new) && !is_doubted ? 1 + kExtra : 1;
+  return is_flood && !is_doubted ? 1 + kExtra : 1;
 }
 
 bool LateClaims::admits(const Member& origin, Urgency urgency) {

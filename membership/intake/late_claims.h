@@ -40,7 +40,6 @@ class LateClaims {
   // This node doubts the member from now on.
   void on_doubted(const Member& member);
   void on_erase(const Member& member);
-  void on_gap() noexcept { resumed_at_ = s_.now; }
   void on_timer();
   std::optional<Instant> next_deadline() const;
   std::size_t size() const noexcept { return late_.size(); }
@@ -57,7 +56,6 @@ class LateClaims {
   Needs s_;
   Sender& sender_;
   std::vector<Late> late_;
-  std::optional<Instant> resumed_at_;  // the end of this process's last pause
 };
 
 }  // namespace quorumor

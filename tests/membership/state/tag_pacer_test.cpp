@@ -73,7 +73,7 @@ TEST_CASE("tags: rapid changes across quick restarts stay within the rate limits
   CHECK(lab.refusals() == 0);
 }
 
-TEST_CASE("tags: changes just before and after a restart stay within the smaller burst of a new neighbour") {
+TEST_CASE("tags: changes just before and after a restart stay within the limits of a new neighbour") {
   TagLab lab;
   lab.world.restart(0);
   lab.world.run_for(1s);
