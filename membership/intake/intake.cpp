@@ -227,6 +227,10 @@ IntakeResult Intake::core(const Rumor& rumor, const NodeId* sender) {
     const Digest digest = core_digest(rumor.content());
     const CoreOrder order = compare_cores(member->core->core.at, member->core->digest(), offered.at, digest);
     if (order == CoreOrder::older || order == CoreOrder::duplicate) return IntakeResult::known;
+    // An earlier succession may have lowered the serial, so a claim from before it would bring an ended process back.
+    // The rule ends with the wait, so that all members come to hold the same claim.
+    const bool is_former = transitions_.awaits(*member) && offered.at.serial < member->credential->credential.serial;
+    if (is_former && offered.at.generation < member->core->core.at.generation) return IntakeResult::known;
   }
   if (offered.at.serial > member->newest_serial()) return orphan(RumorKind::credential, offered.id);
   using Urgency = LateClaims::Urgency;

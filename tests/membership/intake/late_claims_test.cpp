@@ -161,3 +161,17 @@ TEST_CASE("a member whose claim did not come behind its credential is asked abou
   lab.pass(10s);
   CHECK(questions() == 0);
 }
+
+TEST_CASE("claims: in a new term, a former claim's higher serial does not bring an ended process back") {
+  ClaimsLab lab;
+  lab.move_on(2, true);
+  const Coordinate held = lab.member(2).core->core.at;
+  HeldCredential listed(lab.member(2).credential->whole(), lab.member(2).credential->record);
+  listed.credential.serial = Serial{held.serial.value + 2};  // as after two successions
+  lab.member(2).credential = std::move(listed);
+  lab.act([](Impl& i) { i.transitions.on_term(); });
+  Core core = lab.member(2).core->whole();
+  core.at = {Serial{held.serial.value + 1}, Generation{held.generation.value - 1}, Incarnation{1}};
+  lab.tell(1, RumorKind::core, lab.signed_by(2, SignDomain::core, to_vector(encode_core(core))));
+  CHECK(lab.member(2).core->core.at == held);
+}
