@@ -57,7 +57,7 @@ class MemberStates final : public Service {
   void on_channel_closed(const NodeId& peer) override;
   void on_start() override;
   bool delays_leave(LeaveStep step) const noexcept override {
-    return step == LeaveStep::claim && handover_.is_unconfirmed();
+    return step == LeaveStep::claim && (handover_.is_unconfirmed() || repair_.may_find_own_head());
   }
   void hand_over(Heirs heirs) override;
   void on_leave_step(LeaveStep step) override;

@@ -9,6 +9,7 @@ namespace quorumor {
 
 void StateHandover::on_held(const Member& holder, const StateRank& rank) {
   if (peers_[holder].held_tag != rank.tag_low) peers_.own(holder).held_tag = rank.tag_low;
+  if (s_.leaving) peers_.own(holder).was_leaving = true;
 }
 
 void StateHandover::on_lost(const Member& member) { on_held(member, {}); }

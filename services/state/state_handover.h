@@ -3,7 +3,7 @@
 //  * An offer is a request for this node's own head. The answer shows whether the member holds that head, and a member
 //    that lacks it pulls it over the same connection.
 //  * A leave (membership/detect/own_leave.h) offers the state to its heirs, until the answer or the summary of one
-//    member shows that it holds the head.
+//    member shows that it holds the head. Earlier confirmations do not count: their member may be leaving too.
 //  * A node that is leaving itself confirms nothing: it answers offers without the head, and sends no summary.
 //  * While all accepted connections are in use, perhaps by liars, no other member can dial this node. It then offers
 //    the state to each member that acks a probe.
@@ -34,14 +34,16 @@ class StateHandover {
   void report();
 
  private:
-  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsTable, UsesOutputs, UsesServices>;
+  using Needs =
+      quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsTable, ReadsLeaving, UsesOutputs, UsesServices>;
   struct Peer {
     Gcra offers;
     std::uint64_t held_tag = 0;  // of this node's head
+    bool was_leaving = false;    // this node, when the member showed that
   };
 
   bool holds_newest(const Member& member) const noexcept {
-    return peers_[member].held_tag == store_.rank(s_.id()).tag_low;
+    return peers_[member].held_tag == store_.rank(s_.id()).tag_low && peers_[member].was_leaving == s_.leaving;
   }
   bool is_crowded() const;
 

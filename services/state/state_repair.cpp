@@ -94,7 +94,14 @@ void StateRepair::on_answer_end(const NodeId& peer) {
   if (partner_ == peer) end_turn();
 }
 
+bool StateRepair::may_find_own_head() const noexcept {
+  if (has_reconciled_ || store_.find(s_.id()) != nullptr) return false;
+  const auto has_own_bucket = [this](const auto& entry) { return entry.second.buckets[StateBuckets::of(s_.id())]; };
+  return partner_ || std::ranges::any_of(candidates_, has_own_bucket);
+}
+
 void StateRepair::end_turn() {
+  has_reconciled_ = true;
   partner_.reset();
   paused_until_ = has_brought_news_ ? s_.now : s_.now + pause_;
   pause_ = has_brought_news_ ? kPauseMin : std::min(2 * pause_, kPauseMax);

@@ -47,6 +47,8 @@ class StateRepair {
   void on_applied_from(const NodeId& peer);
   void on_answer_end(const NodeId& peer);
   void on_erase(const NodeId& member) { candidates_.erase(member); }
+  // True while the first reconciliation may still show that this node has lost a state (OwnState::on_own_head).
+  bool may_find_own_head() const noexcept;
 
   void on_timer();
   std::optional<Instant> next_deadline() const noexcept;
@@ -80,7 +82,7 @@ class StateRepair {
   Gcra greetings_;
   unsigned probes_ = 0;
   std::optional<NodeId> partner_;  // of the running reconciliation
-  bool has_brought_news_ = false;
+  bool has_brought_news_ = false, has_reconciled_ = false;
   Duration pause_ = kPauseMin;
   Instant paused_until_;  // with a partner: the end of its turn
   Instant settled_at_;    // of the oldest candidate

@@ -152,3 +152,27 @@ TEST_CASE("a member that was off gets the state of a member that has returned an
   lab.world.start(2);
   CHECK(lab.within(90s, [&] { return lab.all_see(3, {{"k", "new"}}); }));
 }
+
+TEST_CASE("a leave does not rely on a holder that has crashed since it confirmed the state") {
+  StateLab lab(2);
+  lab.set(0, "k", "v");
+  lab.world.run_for(10s);
+  lab.world.crash(1);
+  lab.world.leave(0);
+  lab.world.run_for(lab.config.leave_linger * 4 / 5);
+  CHECK(lab.world.count(Event::Kind::undeliverable) == 1);
+}
+
+TEST_CASE("a node that has lost its file withdraws its old state, although it leaves just after its join") {
+  StateLab lab(4);
+  lab.set(1, "old", "1");
+  lab.world.run_for(5s);
+  lab.world.crash(1);
+  lab.world.wipe_disk(1);
+  lab.world.start(1);
+  lab.world.run_for(50ms);
+  lab.world.leave(1);
+  REQUIRE(lab.world.run_until([&] { return lab.world.count(Event::Kind::left) == 1; }, 6s));
+  lab.world.crash(1);
+  CHECK(lab.within(5s, [&] { return lab.all_see(1, {}); }));
+}
