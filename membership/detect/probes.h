@@ -93,6 +93,7 @@ class Probes {
   void on_erase(const Member& member);
   // The process was paused: running probes prove nothing and are dropped.
   void on_gap();
+  void assume_earlier_process() noexcept { relay_pace_.assume_earlier_process(); }
   std::optional<Instant> next_deadline() const;
 
   const AddressConflicts& conflicts() const noexcept { return conflicts_; }

@@ -23,6 +23,11 @@ class RequestPace {
   bool allows(const Member& to) { return s_.quotas.is_lifted() || used_[to].allows(paced_now(), rate_); }
   // False, and nothing is charged, if the request must not be sent.
   bool take(const Member& to) { return s_.quotas.is_lifted() || used_.own(to).take(paced_now(), rate_); }
+  // Members go on counting when this node restarts, so a new process begins with the quarter that the last one spared.
+  void assume_earlier_process() noexcept {
+    refreshed_at_ = s_.now;
+    paced_ = Instant{} - rate_.time_of(rate_.burst() * 2 / 3);
+  }
 
  private:
   // The buckets run on a clock of their own, on which a request costs one millisecond. So they keep their share of the

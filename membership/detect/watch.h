@@ -51,6 +51,7 @@ class Watch {
   // A newer claim of this member was accepted.
   void on_claim(const NodeId& id);
   void on_gap();
+  void assume_earlier_process() noexcept { hint_pace_.assume_earlier_process(); }
   void on_erase(const Member& member);
   std::optional<Instant> next_deadline() const;
 
