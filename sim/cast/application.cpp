@@ -58,14 +58,17 @@ bool is_corrupt(const Event& event) {
 
 HeldState held_state(const World& world, World::Index reader, World::Index owner) {
   const std::vector<StateView> views = world.peek(reader).read(ReadStates{to_hex(world.id(owner)), ""});
-  if (views.empty()) return {};
+  return views.empty() ? HeldState{} : held_state(views.front());
+}
+
+HeldState held_state(const StateView& view) {
   std::string all;
-  for (const auto& [key, value] : views.front().values) {
+  for (const auto& [key, value] : view.values) {
     if (guard_of(key) != Guard::none) continue;
     all += std::to_string(key.size()) + ":" + key + std::to_string(value->size()) + ":" + *value;
   }
   if (all.empty()) return {};
-  return {views.front().generation, views.front().version, event_payload_digest(as_bytes(all))};
+  return {view.generation, view.version, event_payload_digest(as_bytes(all))};
 }
 
 bool shows_state_of(const World& world, World::Index reader, World::Index owner) {

@@ -4,6 +4,7 @@
 // So each delivery can be checked alone, and no two payloads or chunks are equal.
 #pragma once
 
+#include "services/state/state_change.h"
 #include "sim/cast/watcher.h"
 
 #include <optional>
@@ -49,6 +50,7 @@ struct HeldState {
 };
 // Requires: `reader` runs.
 HeldState held_state(const World& world, World::Index reader, World::Index owner);
+HeldState held_state(const StateView& view);
 // False if the reader has forgotten or evicted the owner, or has given its name to another member. Requires: `reader`
 // runs.
 bool shows_state_of(const World& world, World::Index reader, World::Index owner);

@@ -7,6 +7,7 @@
 // `patience`, even if that member lies or is gone (find_split_state). They also hold the same tags and check results of
 // each running member. And the last state of a member that leaves is at another member afterwards, if the leaver had
 // heirs (in_touch.h).
+#include "services/state/member_state.h"
 #include "services/state/operations.h"
 #include "services/state/state_change.h"
 #include "sim/cast/application.h"
@@ -43,6 +44,20 @@ class StatesSigned final : public Checker {
     const Version version{held.generation, held.version};
     if (version < std::exchange(newest_[holder], version) && stage.cast.is_honest(r.node))
       report(stage, r.node, *owner, " goes back to an older state of ");
+  }
+
+  // A node whose name another member holds tells its application nothing, so its state is read when it sends.
+  void on_datagram(const Stage& stage, World::Index from, const Transmit&) override { on_stream_request(stage, from); }
+  void on_stream_request(const Stage& stage, World::Index from) override {
+    if (from >= stage.world.size() || !stage.world.is_running(from)) return;
+    const NodeParts& node = look_into(stage.world, from);
+    const auto* const own = node.self->superseded ? node.services.get<MemberStates>().store().find(node.id()) : nullptr;
+    if (own == nullptr) return;
+    StateView view{};
+    for (const auto& entry : own->image.entries()) {
+      if (entry->value) view.values.emplace(entry->key, entry->value);
+    }
+    had_.emplace(from, held_state(view).content);
   }
 
  private:

@@ -65,15 +65,16 @@ class ThiefShutOut final : public TermChecker {
   std::set<World::Index> reported_;
 };
 
-// A planned succession in a calm cluster reports no member as failed or gone, and keeps the leader. This is about the
-// processes that ran at the order, until the next fault. The next operation may change the leader.
+// A planned succession in a calm cluster reports no member as failed or gone, and keeps the leader of its proposal.
+// This is about the processes that ran at the order, until the next fault. The next operation may change the leader.
 class PlannedUnnoticed final : public TermChecker {
  public:
   using TermChecker::TermChecker;
   std::string_view promise() const noexcept override { return "planned-unnoticed"; }
 
-  void on_action(const Stage& stage, const std::string& what, World::Index) override {
+  void on_action(const Stage& stage, const std::string& what, World::Index node) override {
     if (what.starts_with("operation: ")) leader_.reset();
+    if (what == "proposes") proposed_ = view_of(stage.world, node);
     if (what != kPlannedOrder) return;
     ordered_at_ = stage.world.now();
     in_force(stage.cast.is_calm_since(stage.world.now()));
@@ -82,6 +83,7 @@ class PlannedUnnoticed final : public TermChecker {
       const ViewPtr held = view_of(stage.world, i);
       if (held && (!newest || held->number > newest->number)) newest = held;
     }
+    if (node != World::kNobody) newest = proposed_;
     leader_ = newest ? stage.world.find(leader_of(*newest)->id) : std::nullopt;
   }
 
@@ -118,6 +120,7 @@ class PlannedUnnoticed final : public TermChecker {
   }
 
   std::optional<Instant> ordered_at_;
+  ViewPtr proposed_;
   std::optional<World::Index> leader_;
 };
 
