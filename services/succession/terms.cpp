@@ -321,6 +321,13 @@ void Terms::on_term(const Succession& succession) {
                (succession.order().is_planned ? " as planned" : " after a leak") + ", with the authority " +
                short_key(succession.term().authority) + " and " + std::to_string(succession.members().size()) +
                " members");
+  // This node cannot tell a genuine former root from a thief's. No earlier alarm may suppress this one.
+  if (pin_ && !has_signed_in(succession.head(), *pin_)) {
+    s_.event(kTermAlarm, *s_.self,
+             "the root of this node's setting has not signed term " + std::to_string(succession.term().number) +
+                 ": a learnt root has handed over to it. If the authority " + short_key(succession.term().authority) +
+                 " is not yours, apply an order of your root");
+  }
   const Ticket ticket = std::exchange(ticket_, kNoTicket);
   if (ticket != kNoTicket) s_.out.push(OperationNews{ticket, NoResult{}});
 }

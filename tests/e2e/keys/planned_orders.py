@@ -169,6 +169,8 @@ class PlannedOrders(unittest.TestCase):
         self.assertEqual(self.succeed().returncode, 0)
         p.launch("n3", ["n1"], ["--root", proposed["next_root"]["fingerprint"]])
         operator.together(THREE, 2)
+        wait(lambda: "setting has not signed term 2" in p.log("n3"), 30)
+        self.assertNotIn("has not signed", p.log("n2"))
 
     def test_a_rival_order_raises_an_alarm(self):
         p = self.p
