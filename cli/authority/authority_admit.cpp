@@ -220,13 +220,13 @@ std::string next_steps(const AdmitOptions& o, const Issue& issued) {
   std::string out = !o.dir.empty() ? "Installed in " + o.dir + "; a running agent takes it at its next start.\n"
                                    : "Wrote " + (o.out.is_standard() ? "the bundle" : o.out.place) +
                                          "; bring it to the node and run:\n  quorumor " + command + " --dir NODEDIR " +
-                                         shell_word(o.out.place) + "\n";
+                                         file_word(o.out.place) + "\n";
   if (issued.order) {
-    out += "Revoked " + to_hex(issued.order->id()) + ", which had the name before. Wrote " + o.replace +
-           " (no secret); pass it to any other running node:\n"
-           "  quorumor apply " +
-           shell_word(o.replace) +
-           " --dir NODEDIR\nStart the new node, then rotate on a keymaster:\n  quorumor keys rotate --dir NODEDIR\n";
+    out = "Revoked " + to_hex(issued.order->id()) + ", which had the name before. Wrote " + o.replace +
+          " (no secret); pass it to any other running node:\n"
+          "  quorumor apply " +
+          file_word(o.replace) + " --dir NODEDIR\n" + out +
+          "Start the new node, then rotate on a keymaster:\n  quorumor keys rotate --dir NODEDIR\n";
   }
   if (!issued.invitations.empty()) {
     out += "The new node cannot admit with the former keymaster's invitations (" + comma_list(issued.invitations) +

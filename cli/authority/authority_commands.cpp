@@ -5,6 +5,7 @@
 #include "cli/common/path_option.h"
 #include "cli/common/weak_passphrase.h"
 #include "cli/root/root_commands.h"
+#include "pki/files/carried.h"
 #include "pki/files/system_rng.h"
 #include "pki/shared_secret.h"
 #include "pki/token/token_uri.h"
@@ -158,6 +159,8 @@ void add_backup_and_restore(CLI::App* group, Chosen& chosen) {
 }
 
 }  // namespace
+
+std::string file_word(const std::string& place) { return place == kStandardStream ? "FILE" : shell_word(place); }
 
 Fallible<SigningKey> key_of(const AuthorityDirectory& authority, const std::string& passphrase_file) {
   BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase({passphrase_file, {}}));

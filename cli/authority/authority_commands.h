@@ -55,6 +55,8 @@ Fallible<void> warn_of_open_invitation(const AuthorityDirectory& authority, cons
 // Makes an invitation and writes its line. Returns its id.
 Fallible<std::string> write_invitation(const AuthorityDirectory& authority, const SigningKey& key,
                                        const InvitationRequest& request, const std::string& place);
+// An output's place as a word of a suggested command: FILE for standard output.
+std::string file_word(const std::string& place);
 // protocol-3 implies protocol-2.
 Fallible<Features> parse_features(const std::vector<std::string>& names);
 // True if `inner` is `outer`, or lies below it.

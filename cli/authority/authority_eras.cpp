@@ -96,7 +96,7 @@ int print_era_order(const EraOptions& o, const AgreedView& view) {
                            ", leader " + names.front() + ", members: " + comma_list(names) +
                            (is_named ? ".\nNamed voters: " + comma_list(voters) : ".\nAll members vote") + ".\nWrote " +
                            (o.out.is_standard() ? "the order" : o.out.place) +
-                           " (no secret); pass it to any running node:\n  quorumor apply " + shell_word(o.out.place) +
+                           " (no secret); pass it to any running node:\n  quorumor apply " + file_word(o.out.place) +
                            " --dir NODEDIR\n";
   return print_answer_beside(o.out, o.json, said, out);
 }

@@ -70,7 +70,7 @@ Fallible<int> invite(const InviteOptions& o) {
   warn_of_thieves(ledger, o.uses);
   const boost::json::object out{
       {"id", id}, {"name", request.pattern}, {"uses", o.uses}, {"expires", to_text(expires)}, {"invitation", o.out}};
-  const std::string file = o.out == kStandardStream ? "FILE" : shell_word(o.out);
+  const std::string file = file_word(o.out);
   const std::string named = request.pattern == "*" ? "" : " named '" + request.pattern + "'";
   return print_answer_beside({o.out, true}, o.json,
                              "Invitation " + id + " admits " + std::to_string(o.uses) +
@@ -85,6 +85,12 @@ const char* state_of(const LedgerInvitation& invitation, WallTime now) {
   if (invitation.is_closed()) return "closed";
   if (invitation.used() >= invitation.uses()) return "used up";
   return now > invitation.expires ? "expired" : "open";
+}
+
+// An authority that has learnt the invitation from a node lacks the shares that have admitted nobody.
+bool may_have_unknown_shares(const Ledger& ledger, const LedgerInvitation& invitation) {
+  const auto is_keymaster = [](const LedgerEntry& entry) { return entry.has_role(kKeymasterRole); };
+  return std::ssize(invitation.ranges) < std::ranges::count_if(ledger.entries(), is_keymaster);
 }
 
 boost::json::array invited_names(const Ledger& ledger, const LedgerInvitation& invitation) {
@@ -107,11 +113,16 @@ Fallible<int> list_invitations(const CloseOptions& o) {
   BOOST_OUTCOME_TRY(auto ledger, authority.ledger());
   std::vector<Row> rows;
   boost::json::array list;
+  std::string doubts;
   for (LedgerInvitation& one : ledger.invitations()) {
     for (const Credential& member : learned.excluded) {  // these count in USED, but are not stored
       if (member.admitted && member.admitted->invitation == one.key) one.admitted[member.admitted->number];
     }
     const char* const state = state_of(one, wall_now());
+    if (std::string_view(state) == "used up" && wall_now() <= one.expires && may_have_unknown_shares(ledger, one)) {
+      doubts +=
+          one.id() + " may be open at other keymasters if this ledger is from an earlier backup; if so, close it.\n";
+    }
     rows.push_back({one.id(), one.pattern, one.zone.empty() ? "-" : one.zone, std::to_string(one.used()),
                     std::to_string(one.uses()), to_text(one.expires), state});
     list.emplace_back(boost::json::object{{"id", one.id()},
@@ -123,7 +134,7 @@ Fallible<int> list_invitations(const CloseOptions& o) {
                                           {"state", state},
                                           {"members", invited_names(ledger, one)}});
   }
-  std::string text = render_table({"ID", "NAME", "ZONE", "USED", "USES", "EXPIRES", "STATE"}, rows);
+  std::string text = render_table({"ID", "NAME", "ZONE", "USED", "USES", "EXPIRES", "STATE"}, rows) + doubts;
   if (o.from.empty() && !rows.empty()) text += "USED may be out of date; add --from EXPORT.\n";
   boost::json::object out;
   out["invitations"] = std::move(list);
@@ -165,7 +176,7 @@ Fallible<int> write_closure(const CloseOptions& o) {
                              "The order closes invitation " + closed.id() +
                                  ". Admissions that stay valid: " + std::to_string(kept) +
                                  ".\nIt is no secret; pass it to any running node:\n  quorumor apply " +
-                                 shell_word(o.out.place) + (evicts ? " --force" : "") + " --dir NODEDIR\n",
+                                 file_word(o.out.place) + (evicts ? " --force" : "") + " --dir NODEDIR\n",
                              out);
 }
 
@@ -220,10 +231,8 @@ Fallible<void> warn_of_open_invitation(const AuthorityDirectory& authority, cons
   BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
   const LedgerInvitation* const open = invitation_of(ledger, member);
   if (open == nullptr || open->is_closed() || open->expires < wall_now()) return success();
-  // An authority that has learnt the invitation from a node lacks the shares that have admitted nobody.
-  const auto is_keymaster = [](const LedgerEntry& entry) { return entry.has_role(kKeymasterRole); };
   const bool is_used_up = open->used() >= open->uses();
-  if (is_used_up && std::ssize(open->ranges) >= std::ranges::count_if(ledger.entries(), is_keymaster)) return success();
+  if (is_used_up && !may_have_unknown_shares(ledger, *open)) return success();
   warn("its invitation " + open->id() + (is_used_up ? " may be open until " : " is open until ") +
        to_text(open->expires) +
        ", so a copy on its disk can admit it again; repeat this command with --close-invitation");

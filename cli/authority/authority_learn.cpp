@@ -158,9 +158,11 @@ Fallible<int> learn(const LearnOptions& o) {
   out["learned"] = learned.revocations;
   out["unknown"] = to_array(unknown);
   return print_answer(o.json,
-                      o.from + " has " + std::to_string(credentials) + " credentials and " +
-                          std::to_string(revocations) + " revocations; " + std::to_string(learned.credentials) +
-                          " and " + std::to_string(learned.revocations) + " of them were not in the ledger.\n",
+                      o.from + " has " + std::to_string(credentials) +
+                          (credentials == 1 ? " credential and " : " credentials and ") + std::to_string(revocations) +
+                          (revocations == 1 ? " revocation; " : " revocations; ") +
+                          std::to_string(learned.credentials) + " and " + std::to_string(learned.revocations) +
+                          " of them were not in the ledger.\n",
                       out);
 }
 

@@ -57,7 +57,7 @@ Fallible<int> sign_revoke(const VerdictOptions& o) {
                                  (o.out.is_standard() ? "the order" : o.out.place) +
                                  " (no secret); pass it to any running node of the cluster:\n"
                                  "  quorumor apply " +
-                                 shell_word(o.out.place) +
+                                 file_word(o.out.place) +
                                  " --dir NODEDIR\n"
                                  "Then rotate, so that the keys that it holds become useless:\n"
                                  "  quorumor keys rotate --dir NODEDIR\n",
@@ -82,7 +82,7 @@ Fallible<int> sign_force_leave(const VerdictOptions& o) {
                                  std::to_string(o.generation) + " of " + o.member +
                                  " counts as left. Pass it to any running node:\n"
                                  "  quorumor apply " +
-                                 shell_word(o.out.place) + " --dir NODEDIR\n",
+                                 file_word(o.out.place) + " --dir NODEDIR\n",
                              out);
 }
 
@@ -103,7 +103,7 @@ Fallible<int> sign_enable(const VerdictOptions& o) {
       "Wrote " + (o.out.is_standard() ? "the order" : o.out.place) +
           " (no secret). When every member is upgraded, pass it to any running node. This cannot be "
           "undone:\n  quorumor apply " +
-          shell_word(o.out.place) + " --dir NODEDIR\n",
+          file_word(o.out.place) + " --dir NODEDIR\n",
       out);
 }
 

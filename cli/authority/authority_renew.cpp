@@ -72,7 +72,7 @@ std::string renewal_text(const RenewOptions& o, const RenewalResult& done, const
   add("Not running, but renewed: ", comma_list(gone));
   if (!gone.empty() && o.all && !o.skip_gone) out += "To let retired machines expire, add --skip-gone.\n";
   return out + "The renewals are no secret. Bring them to any one node and run:\n  quorumor apply " +
-         shell_word(o.out.place) + " --dir NODEDIR\n";
+         file_word(o.out.place) + " --dir NODEDIR\n";
 }
 
 Fallible<int> renew_credentials(const RenewOptions& o) {

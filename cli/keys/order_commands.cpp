@@ -358,6 +358,11 @@ Fallible<int> apply_orders(const OrderOptions& given) {
   BOOST_OUTCOME_TRY(const auto file, read_carrier(given.file, kOrderFileBytesMax));
   BOOST_OUTCOME_TRY(auto orders, find_orders(file.view(), name));
   BOOST_OUTCOME_TRYV(join_successions(orders, name));
+  // A member that enters the term before it hears of an eviction lacks the ban. Only the guard prevents that.
+  if (given.force && orders.size() > 1 && orders.back().kind->carry_out == apply_succession) {
+    return fail("a forced succession could overtake and undo the other orders in " + name +
+                "; apply those first, and the succession alone once every member has them");
+  }
   OrderOptions o = given;
   for (std::size_t i = 0; i < orders.size(); ++i) {
     const std::string which = "order " + text(i + 1) + " of " + text(orders.size());
@@ -414,7 +419,7 @@ void add_apply_command(CLI::App& app, Chosen& chosen) {
                1ms, 24h);
   c->footer(
       "Nothing is carried out if any order is damaged. Orders run in the sequence of the file, until one fails.\n"
-      "A succession runs last. With --json, each order prints one line.\n"
+      "A succession runs last, and needs its own file for --force. With --json, each order prints one line.\n"
       "Example:\n  quorumor apply n5.revoked --dir /var/lib/quorumor");
   run_with(c, o, chosen, apply_orders);
 }

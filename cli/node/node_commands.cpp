@@ -40,8 +40,8 @@ std::string next_start(const std::string& dir, const Bundle& bundle) {
   const std::string agent = "  quorumor agent --dir " + shell_word(dir) + " --bind THIS_HOST:7947 ";
   const bool is_introduced = !bundle.told().addresses.empty();
   const std::string join = agent + (is_introduced ? "  # joins by the bundle's introducers\n" : "--join MEMBER:7947\n");
-  const bool may_bootstrap =
-      bundle.credential.credential.has_role(kKeymasterRole) && bundle.authorities().term().number == 1;
+  const bool may_bootstrap = !is_introduced && bundle.credential.credential.has_role(kKeymasterRole) &&
+                             bundle.authorities().term().number == 1;
   return "Next:\n" + join + (may_bootstrap ? agent + "--bootstrap   # instead, for a cluster's first node\n" : "");
 }
 

@@ -106,7 +106,7 @@ Fallible<int> sign_root_order(const RootNamingOptions& o) {
                              root_line(root) + "From now on, this authority's bundles and orders need protocol-3.\n" +
                                  "Wrote " + (o.out.is_standard() ? "the order" : o.out.place) +
                                  " (no secret); pass it to any running node:\n  quorumor apply " +
-                                 shell_word(o.out.place) + " --dir NODEDIR\n",
+                                 file_word(o.out.place) + " --dir NODEDIR\n",
                              {{"root", to_hex(root.fingerprint())}, {"order", o.out.place}});
 }
 

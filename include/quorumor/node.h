@@ -455,7 +455,7 @@ class Node {
   // Replaces NodeOptions::tags; every member gets the new ones. Throws Error if they cannot be tags: then nothing
   // changes.
   virtual void set_tags(const std::map<std::string, std::string>& tags);
-  // Adopts the credential that `quorumor node renew` has put into the directory, without a restart. Throws Error if the
+  // Adopts the credential that `quorumor apply` has put into the directory, without a restart. Throws Error if the
   // credential cannot be used: then the previous one stays in force. Called from a callback, it does so after the
   // callback has returned, and on_notice gets the failure as an `error`.
   virtual void renew();

@@ -40,7 +40,8 @@ CheckResult check_invitations(const boost::json::value& value) {
   std::string said;
   for (const ShownInvitation& one : std::span(section.known).first(shown)) {
     said += (said.empty() ? "" : "; ") + one.id + " for '" + one.pattern + "'";
-    if (one.nearly_used_up) said += one.uses_left == 0 ? " is used up," : " is nearly used up,";
+    // A node cannot know the shares of keymasters that have admitted nobody.
+    if (one.nearly_used_up) said += one.uses_left == 0 ? " may be used up," : " may be nearly used up,";
     said += " has " + std::to_string(one.uses_left) + " of " + std::to_string(one.uses) + " known uses left, and " +
             (one.expiring ? "is near or past its expiry at " : "expires at ") + one.expires;
   }
@@ -48,11 +49,13 @@ CheckResult check_invitations(const boost::json::value& value) {
   if (shown == 0 || !(section.known[0].nearly_used_up || section.known[0].expiring)) return {"invitations", true, said};
   const ShownInvitation& first = section.known[0];
   const std::string zone = first.zone.empty() ? "" : " --zone " + first.zone;
-  return CheckResult::warning("invitations", said + "; write a new one with `quorumor authority invite --name '" +
-                                                 first.pattern + "'" + zone + " --uses " + std::to_string(first.uses) +
-                                                 " --introduce HOST:PORT`, or end this warning with `quorumor "
-                                                 "authority close " +
-                                                 first.id + " --from EXPORT`");
+  return CheckResult::warning(
+      "invitations", said + "; write a new one with `quorumor authority invite --name '" + first.pattern + "'" + zone +
+                         " --uses " + std::to_string(first.uses) +
+                         " --introduce HOST:PORT`, or end this warning with `quorumor "
+                         "authority close " +
+                         first.id +
+                         " --from EXPORT`; `quorumor authority invitations --from EXPORT` also counts unused shares");
 }
 
 std::string invitations_line(const boost::json::value& section) { return check_invitations(section).text; }

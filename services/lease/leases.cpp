@@ -124,6 +124,8 @@ void Leases::add_own_scopes() {
 // --- applications ---
 
 Fallible<api::Lease> Leases::status(const Among& among) const {
+  // This is normal at a first start, so it gets no advice to restart the views.
+  if (!view_ && views_.is_on()) return fail("this node has no view yet; if that lasts, see `quorumor status`");
   if (!view_ || views_.is_orphaned()) return fail(views_.trouble());
   if (!has_all(cluster_features(s_), kProtocol3)) {
     return fail(

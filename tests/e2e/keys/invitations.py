@@ -92,6 +92,9 @@ class Invitations(unittest.TestCase):
         done = p.call("authority", "revoke", "web-1", "--authority", p.path("restored"), "--from", p.path("k1"),
                       "--reason", "stolen", "--out", self.order)
         self.assertRegex(done.stderr, "open until .* --close-invitation")
+        for authority in ("restored", "authority"):
+            listed = p.run("authority", "invitations", "--authority", p.path(authority), "--from", p.path("k1"))
+            self.assertEqual("may be open at other keymasters" in listed, authority == "restored", listed)
 
     def test_refusals(self):
         self.invite(2, "--expires", "1s")
@@ -130,7 +133,7 @@ class Invitations(unittest.TestCase):
         self.refused("web-3", 1, "used up")
         wait(lambda: re.search("did not admit web-3 .* used up", p.log("k1")), 15)
         wait(lambda: known() == known("web-1") == [(first, 0, True, False)], 15)
-        self.assertRegex(said("status"), f"invitations {first}.* is used up")
+        self.assertRegex(said("status"), f"invitations {first}.* may be used up.*authority invitations")
         self.assertRegex(said("check"), f"warning +invitations {first}")
         self.assertIn("quorumor_invitations_nearly_used_up 1", said("metrics"))
 

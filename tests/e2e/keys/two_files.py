@@ -215,6 +215,7 @@ class Apply(Case):
                           "the start of an era of views", "a list of renewals", "one node's credential",
                           "the naming of a root"])
         self.assertEqual(self.state("web-2"), "evicted")
+        self.assertIn(" and 1 revocation;", self.sign("learn").stdout)
         self.assertTrue(self.p.ask("k1", "term")["root"])
         self.assertGreater(self.days_left("k1"), 790)
         wait(lambda: self.days_left("web-1") > 690, PATIENCE)
@@ -240,10 +241,27 @@ class Apply(Case):
         self.sign(f"close {self.invitation()['id']} --except web-1 --text --out close")
         write("both", read("order") + read("close"))
         self.refused("stopped at order 1 of 2: this order also evicts web-1", "apply both --dir k1")
+        self.refused("the succession alone", "apply both --force --dir k1")
+        self.assertEqual((self.state("web-1"), self.p.ask("k1", "term")["number"]), ("alive", 1))
         self.run_words("apply close --force --dir k1")
         wait(lambda: self.state("web-1") == "evicted", PATIENCE)
         self.stop("k1")
         self.refused("would readmit them: web-1", "apply order --dir k1")
+
+    def test_an_order_on_standard_output_is_called_a_file(self):
+        self.invite("web-1")
+        for command in ("renew --all", "start-views k1", "revoke web-1 --reason test"):
+            self.assertIn("quorumor apply FILE --dir", self.sign(f"{command} --out -").stderr)
+
+    def test_the_manual_closes_one_of_two_invitations(self):
+        invite = f"authority invite --authority ca --name web-* --introduce {self.p.address('k1')} --out web --json"
+        ids = [json.loads(self.run_words(invite))["id"] for _ in range(2)]
+        self.run_words("export --dir k1 --out cluster.export")
+        script = next(b.text for b in blocks("docs/guide/members.md") if "authority close" in b.text)
+        script = script.replace("quorumor", '"$0"').replace("--authority authority", "--authority ca")
+        subprocess.run(["sh", "-ec", script.replace("NODEDIR", "k1"), PROGRAM], check=True, capture_output=True)
+        states = {one["id"]: one["state"] for one in json.loads(self.sign("invitations --json").stdout)["invitations"]}
+        self.assertEqual([states[one] for one in ids], ["open", "closed"])
 
     def test_the_former_commands_come_last_in_the_help(self):
         last = self.run_words("--help").split("Former commands")[1].split("Example")[0]

@@ -273,6 +273,15 @@ class Commands(Case):
         self.assertIn("start-views", refused.stderr)
         self.assertEqual(len(self.states_of("n1")), 1)
 
+    def test_a_node_that_awaits_its_first_view_is_not_told_to_restart_the_views(self):
+        c = self.cluster()
+        c.kill(*c.form(2))
+        os.remove(c.path("n2/views"))
+        c.launch("n2", ["n1"])
+        self.lead("n2", ["true"])
+        self.wait_for_line("n2", "no view yet")
+        self.assertNotIn("start-views", "".join(self.states_of("n2")))
+
 
 class Faults(Case):
     NAMES = ["n1", "n2", "n3"]
