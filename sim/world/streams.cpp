@@ -218,6 +218,12 @@ bool World::Streams::deliver(const Key& key, End& end, const Piece& piece) {
   if (end.is_severed || (end.other.first != kNobody && w.nodes_[end.other.first]->is_lost())) return false;
   const auto after = w.network_.stream_piece(w.now_, key.first, end.other.first, w.rng_);
   if (!after) return false;
+  // Later losses are drawn when their time comes: the link may heal first, or the kernel give the stream up.
+  constexpr unsigned kLossesAheadMax = 5;
+  if (end.is_lasting && *after > kUnacknowledgedMost) {
+    end.tries = std::max(end.tries, kLossesAheadMax);
+    return false;
+  }
   if (end.other.second == kGivenUp && piece.kind == Kind::data) {
     if (!w.network_.is_open(w.now_, end.other.first, key.first)) return false;
     tell(key, Kind::closed, {}, 2 * *after);
