@@ -13,6 +13,9 @@ inline constexpr ConfigKey kViewSettings[] = {
 
 inline Duration view_quarantine(const Config& config) noexcept { return Duration{kViewSettings[0].read(config)}; }
 
+// A voter sends three messages in a round, and a member that catches up one for each view.
+inline constexpr Rate kViewsRate{100, 1s, 200};
+
 // Covers a round trip and a disk write: 250 ms with the preset `lan`.
 inline Duration view_timeout(const Config& config) noexcept { return config.probe_timeout / 2; }
 

@@ -13,6 +13,10 @@ void ViewOutbox::enqueue(std::span<const NodeId> to, const ViewMessage& message)
   const auto bytes = std::make_shared<const ByteVector>(encode_view_message(message));
   for (const NodeId& id : to) {
     if (id == s_.id() || queue_.size() >= kQueuedMax || (filter_ && !filter_(id, message))) continue;
+    if (const Member* const member = message.kind() == kViewMessage ? s_.table.find(id) : nullptr) {
+      if (!sent_[*member].allows(s_.now, kViewsRate, kViewsRate.burst() / 4)) continue;
+      sent_.own(*member).take(s_.now, kViewsRate);
+    }
     queue_.push_back({id, message.kind(), bytes});
   }
 }

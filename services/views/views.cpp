@@ -13,8 +13,6 @@
 namespace quorumor {
 namespace {
 
-// A voter sends three messages in a round, and a member that catches up one for each view.
-constexpr Rate kViewsRate{100, 1s, 200};
 constexpr Budget kViewsBudgets[] = {{"views", budgets::always<kViewsRate>}};
 constexpr MessageRule kViewsMessages[] = {{kViewMessage, &kViewsBudgets[0]}, {kViewPartMessage}};
 

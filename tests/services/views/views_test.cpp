@@ -358,3 +358,15 @@ TEST_CASE("views: a reply that a newcomer's leave has overtaken does not make it
   lab.world.run_for(5s);
   CHECK(!lab.has(0, newcomer));
 }
+
+TEST_CASE("views: the replies to the backlog of a pause stay within the asker's rate limit") {
+  ViewsLab lab(3);
+  lab.world.set_pause(1, true);
+  for (std::uint32_t i = 0; i < kViewsRate.burst() + 20; ++i) {
+    lab.say(0, 1, ViewMessage::Check{kUnaskedTicket});
+    lab.world.run_for(15ms);
+  }
+  lab.world.set_pause(1, false);
+  lab.world.run_for(100ms);
+  CHECK(!lab.parts(0).quotas.floods(lab.world.now(), *lab.parts(0).table.find(lab.world.id(1))));
+}
