@@ -111,7 +111,7 @@ void Channels::resume(const NodeId& from, ChannelId channel) {
 }
 
 // True if the share has room for one more link. Otherwise its longest idle connection gets an early deadline, which
-// any traffic cancels.
+// any traffic cancels. Each refusal takes a further connection, so that all waiting users find room at their next try.
 bool Channels::make_room(Share share) {
   std::size_t used = 0;
   Connection* idlest = nullptr;
@@ -119,12 +119,12 @@ bool Channels::make_room(Share share) {
     if (link.share != share) continue;
     ++used;
     Connection* const candidate = link.connection;
+    if (candidate->deadline <= std::max(s_.now, candidate->moved_at + kIdleCrowded)) continue;
     if (candidate->is_open() && (idlest == nullptr || candidate->moved_at < idlest->moved_at)) idlest = candidate;
   }
   const std::size_t most = s_.config.streams_max;
   if (used < (share == Share::frames ? frame_streams_max(most) : std::max<std::size_t>(1, most / 4))) return true;
-  if (idlest != nullptr)
-    idlest->deadline = std::min(idlest->deadline, std::max(s_.now, idlest->moved_at + kIdleCrowded));
+  if (idlest != nullptr) idlest->deadline = std::max(s_.now, idlest->moved_at + kIdleCrowded);
   return false;
 }
 

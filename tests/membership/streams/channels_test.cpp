@@ -382,3 +382,14 @@ TEST_CASE("an idle connection stays, until its address is lost") {
   CHECK(cluster.at(cluster.chat, 0, 1).closed == 1);
   CHECK(cluster.at(cluster.chat, 1, 0).closed == 1);
 }
+
+TEST_CASE("two refused dials free two idle connections") {
+  Config config;
+  config.streams_max = 8;  // two dialled connections
+  ChannelCluster c(5, 1, config);
+  c.connect(0, 1);
+  c.connect(0, 2);
+  for (const std::size_t to : {3U, 4U}) CHECK(c.send(c.chat, 0, to) == SendResult::no_connection);
+  c.world.run_for(Channels::kIdleCrowded + 1ms);
+  CHECK(c.links(0) == 0);
+}
