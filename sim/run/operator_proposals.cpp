@@ -122,10 +122,14 @@ Operator::Machines Operator::revoked_in(const Succession& order) const {
   return out;
 }
 
-// The cure that `check` advises for a ban.
+// The cure that `check` advises for a ban. It needs a running member.
 void Operator::evict_again(const Machines& banned) {
   for (const Index i : banned) {
-    if (const auto by = any_of(members())) revoke_at(*by, i);
+    if (const auto by = any_of(members())) {
+      revoke_at(*by, i);
+    } else {
+      world_.call_at(world_.now() + 1s, [this, i] { evict_again({i}); });
+    }
     if (world_.is_running(i)) run_.stop_member(i, Fault::crash);
   }
 }
