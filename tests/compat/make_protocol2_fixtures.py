@@ -10,7 +10,6 @@ All credentials were renewed by `authority renew --all`. `expected.json` has the
 """
 import json
 import pathlib
-import shutil
 import sys
 
 from release import CENTURY, CONFIG, HERE, PATIENCE, Cluster, wait
@@ -50,13 +49,7 @@ def main(release: str, program: str) -> None:
     wait(lambda: all(c.has_stored_members(name, len(NAMES) - 1) for name in NAMES), 3 * PATIENCE)
     serials = {name: c.serial_at("n2", name) for name in NAMES}
     c.write("expected.json", json.dumps({"view": c.agreed(NAMES), "serials": serials}, indent=1) + "\n")
-    for name in NAMES:
-        c.agents[name].kill()
-    for name in NAMES:
-        c.agents[name].wait(PATIENCE)
-    target = HERE / release / "stored_protocol2"
-    shutil.rmtree(target, ignore_errors=True)
-    shutil.copytree(c.root, target, ignore=shutil.ignore_patterns("*.log", "*.sock", "*lock", "passphrase"))
+    c.save(HERE / release / "stored_protocol2")
 
 
 if __name__ == "__main__":

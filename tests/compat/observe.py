@@ -6,7 +6,8 @@
   json SOURCE PATH [TYPE]          a field in the output of a command or route; null has no type
   route METHOD PATH                the admin API answers it
   metric NAME TYPE, series NAME{LABELS}
-  variable EVENT NAME              a handler gets it
+  variable EVENT NAME              a handler gets it, or the command of `lead` or `render`
+  template NAME LINE               `render` prints this line
 """
 import json
 import pathlib
@@ -19,6 +20,18 @@ TYPES = {bool: "boolean", int: "number", float: "number", str: "string", list: "
 # What these report varies from run to run.
 UNSTABLE = re.compile(r"^json (\S*why\S*|audit\S*) \.(accusers|silent_observers|muted|history)\[\]\.|"
                       r"^json \S*(peers|sync)\S* \S*\[\]\.(refused|used|channels)\.")
+VOTER_CONFIG = CONFIG + '[tags]\nrole = "web"\n[[health_check]]\nname = "web"\nshell = "true"\n'
+# Every name that a template can use.
+TEMPLATE = """options {{service}} {{port}} {{domain}}
+leader {{#leader}}{{name}}{{/leader}}
+{{#members}}
+texts {{name}} {{id}} {{zone}} {{tags.role}} {{state.home}}
+addresses {{address}} {{target}} {{host}}
+conditions {{#checks.web}}check{{/checks.web}} {{#roles.voter}}role{{/roles.voter}} {{#usable}}usable{{/usable}}
+places {{#is_leader}}leader{{/is_leader}} {{#last}}last{{/last}}
+missing {{^tags.none}}tag{{/tags.none}} {{^checks.none}}check{{/checks.none}}
+{{/members}}
+"""
 
 
 def commands(program, words=()):
@@ -190,8 +203,84 @@ class Observer:
         for event in ("member-join", "user", "query") if self.has("query") else ():
             file = pathlib.Path(self.c.path(f"env.{event}"))
             wait(file.exists, PATIENCE)
-            self.facts |= {f"variable {event} {name}"
-                           for name in re.findall(r"^((?:SERF|QUORUMOR)_\w+)=", file.read_text(), re.MULTILINE)}
+            self.environment(event, file.read_text())
+
+    def environment(self, event: str, text: str) -> None:
+        self.facts |= {f"variable {event} {name}" for name in re.findall(r"^((?:SERF|QUORUMOR)_\w+)=", text, re.M)}
+
+    def start_voter(self) -> None:
+        """A second cluster, with views. It has one member, so its output is the same in every run."""
+        c = self.c
+        c.authority("first")
+        c.at("v1", "node", "init")
+        c.by("first", "admit", "--name", "v1", "--role", "keymaster", "--role", "voter", "--zone", "a",
+             "--dir", c.path("v1"))
+        c.write("agent.toml", VOTER_CONFIG)
+        c.up("v1", bootstrap=True, more=["--views", "--voters"])
+        c.agreed(["v1"])
+        wait(lambda: c.ask("v1", "members?healthy=web"), PATIENCE)
+
+    def views(self) -> None:
+        at = ["--dir", "@v1", "--json"]
+        self.use("state-set", "state", "set", "home", "here", *at)
+        self.use("state-get", "state", "get", "v1", "home", *at)
+        self.use("state-get-missing", "state", "get", "v1", "none", "--dir", "@v1")
+        self.use("members-healthy", "members", "--healthy", "web", *at)
+        self.use("view", "view", *at)
+        self.use("leader", "leader", *at)
+        self.use("owners", "owners", "key", *at)
+        self.use("status-voter", "status", *at)
+
+    def post_as_holder(self, route: str) -> dict:
+        connection = agents.AdminConnection(self.c.path("v1/agent.sock"), PATIENCE)
+        connection.request("POST", route, '{"holder": "compat"}')
+        answer = json.loads(connection.getresponse().read())
+        connection.close()
+        self.facts |= fields(route, answer)
+        return answer
+
+    def lease(self) -> None:
+        lead = ["lead", "--dir", "@v1", "--"]
+        self.environment("lead", self.use("lead", *lead, "env"))
+        self.use("lead-failing-job", *lead, "sh", "-c", "exit 7")
+        self.use("lead-missing-job", *lead, "@missing")
+        wait(lambda: self.post_as_holder("/v1/lease/acquire").get("held"), PATIENCE)
+        self.post_as_holder("/v1/lease/release")
+        wait(lambda: not self.c.ask("v1", "lease")["held"], PATIENCE)
+        self.facts |= fields("/v1/lease", self.c.ask("v1", "lease"))
+        take = ["leader", "--self", "--lease", "--dir", "@v1"]
+        wait(lambda: self.use("leader-lease", *take, "--json") and "exit leader-lease 0" in self.facts, PATIENCE)
+        self.use("leader-lease-other-role", *take, "--role", "db")
+
+    def templates(self) -> None:
+        c = self.c
+        c.write("names.mustache", TEMPLATE)
+        options = ["--service", "web", "--port", "8080", "--healthy", "web", "--dir", "@v1"]
+        for name in ("nginx", "haproxy", "hosts", "prometheus", "@names.mustache"):
+            text = self.use(f"render-{name}", "render", name, *options).replace(c.ask("v1", "status")["id"], "ID")
+            self.facts |= {f"template {name} {line.strip()}" for line in text.splitlines() if line.strip()}
+        once = ["render", "hosts", "--once", "--dir", "@v1", "--out"]
+        self.use("render-once", *once, "@hosts", "--test", f"env > {c.root}/env.render")
+        self.environment("render", c.read("env.render").decode())
+        self.use("render-failing-exec", *once, "@hosts2", "--exec", "false")
+        self.use("render-missing-template", "render", "@missing", "--dir", "@v1")
+
+    def root(self) -> None:
+        at, by = ["--dir", "@v1", "--json"], ["--authority", "@first", "--json"]
+        self.use("root-keygen", "root", "keygen", "--key", "@key", "--json")
+        self.use("root-fingerprint", "root", "fingerprint", "--threshold", "1", "@key.pub", "--json")
+        self.use("authority-root", "authority", "root", "--threshold", "1", "@key.pub", "--out", "@root", *by)
+        self.use("root-publish", "root", "publish", "@root", *at)
+        self.use("authority-invite", "authority", "invite", "--introduce", self.c.address("v1"), "--out", "@i", *by)
+        self.use("authority-invitations", "authority", "invitations", *by)
+        self.use("root-propose", "root", "propose", "--planned", "--from", "@v1", "--new-authority", "@second",
+                 "--out", "@term", *by)
+        self.use("succeed-unsigned", "succeed", "@term", "--dir", "@v1")
+        self.use("root-sign", "root", "sign", "@term", "--key", "@key", "--json")
+        self.use("root-show", "root", "show", "@term", "--json")
+        self.use("succeed", "succeed", "@term", *at)
+        for file in ("root", "term"):
+            self.use(f"decode-{file}", "decode", f"@{file}", "--json")
 
 
 def observe(program, routes):
@@ -199,12 +288,19 @@ def observe(program, routes):
     observer = Observer(program)
     try:
         observer.settings()
+        if observer.has("lead"):
+            observer.start_voter()  # early, because a new leader waits for a whole lease
         observer.offline()
         observer.start()
         observer.online()
         observer.routes(routes)
         observer.variables()
         observer.ends()
+        if observer.has("lead"):
+            observer.views()
+            observer.templates()
+            observer.lease()
+            observer.root()
     finally:
         observer.c.close()
     return {fact for fact in observer.facts if not UNSTABLE.search(fact)}

@@ -13,7 +13,7 @@ wait = agents.wait
 PATIENCE = 60  # seconds, for any one step
 CENTURY = ["--days", "36500"]
 # Member lists contain addresses, so a stored cluster must come back where it was.
-NETWORKS = {"ca616dc": "127.202.97", "f2065456": "127.242.6", "16136ea5": "127.161.36"}
+NETWORKS = {"ca616dc": "127.202.97", "f2065456": "127.242.6", "16136ea5": "127.161.36", "102bc171": "127.102.171"}
 CONFIG = 'preset = "local"\nrotate_interval = "0s"\n[bootstrap]\nepoch_interval_min = "1s"\n'
 
 
@@ -55,6 +55,15 @@ class Cluster(agents.Place):
         shutil.copytree(source, self.root, dirs_exist_ok=True)
         for path in [pathlib.Path(self.root), *pathlib.Path(self.root).rglob("*")]:
             path.chmod(0o700 if path.is_dir() else 0o600)
+
+    def save(self, target: pathlib.Path) -> None:
+        """Kills all agents at once, and copies the stored files out."""
+        for agent in self.agents.values():
+            agent.kill()
+        for agent in self.agents.values():
+            agent.wait(PATIENCE)
+        shutil.rmtree(target, ignore_errors=True)
+        shutil.copytree(self.root, target, ignore=shutil.ignore_patterns("*.log", "*.sock", "*lock", "passphrase"))
 
     def bind_words(self, name):
         return ["--bind", self.address(name)] if self.network else super().bind_words(name)
@@ -103,6 +112,15 @@ class Cluster(agents.Place):
     def rotate(self, name, *words):
         self.may_rotate(name)
         return self.at(name, "keys", "rotate", *words)
+
+    def term(self, name: str) -> dict:
+        return (self.ask(name, "status") or {}).get("term", {})
+
+    def succeed(self, order: str, term: int, names: list[str]) -> None:
+        """Applies the root's order, and waits until these nodes agree in its term. Other members may be off."""
+        done = self.call("succeed", self.path(order), "--timeout", "1s", "--dir", self.path(names[0]))
+        wait(lambda: all(self.term(name).get("number") == term for name in names), PATIENCE, f"a term, after {done}")
+        self.agreed(names)
 
     def formed(self, names):
         wait(lambda: self.all_alive_of(names), PATIENCE)

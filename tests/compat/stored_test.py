@@ -12,6 +12,7 @@ from release import HERE, PATIENCE, Cluster, wait
 RELEASE, PROGRAM = sys.argv[1:3]
 STORED = HERE / RELEASE / "stored"
 PROTOCOL2 = HERE / RELEASE / "stored_protocol2"
+PROTOCOL3 = HERE / RELEASE / "stored_protocol3"
 IS_FIRST = RELEASE == "ca616dc"
 
 
@@ -146,6 +147,93 @@ class Protocol2(unittest.TestCase):
         self.assertEqual(view["era"], expected["view"]["era"])
         self.assertGreater(int(view["token"]), int(expected["view"]["token"]))
         self.assertEqual(list(pathlib.Path(c.root).rglob("*.damaged")), [])
+
+
+@unittest.skipUnless(PROTOCOL3.exists(), "this release has no protocol 3")
+class Protocol3(unittest.TestCase):
+    """make_protocol3_fixtures.py describes this cluster."""
+
+    def setUp(self):
+        self.c = Cluster(PROGRAM, RELEASE)
+        self.addCleanup(self.c.close)
+        self.c.load(PROTOCOL3)
+        self.c.sealed.add("key2")
+        self.expected = json.loads(self.c.read("expected.json"))
+
+    def check_term(self, name, number):
+        term = self.c.term(name)
+        self.assertEqual((term["number"], term["root"]), (number, self.expected["root"]))
+
+    def test_the_term_its_voters_and_its_lease_go_on(self):
+        c = self.c
+        c.up("n5")
+        self.check_term("n5", 1)
+        c.up("n3")  # no view quorum yet, so its view comes from its files
+        self.assertEqual(c.ask("n3", "view")["digest"], self.expected["view"]["digest"])
+        c.at("n7", "node", "install", c.path("n7.bundle"))
+        for name in ("n1", "n2", "n4", "n6", "n9"):
+            c.up(name)
+        c.up("n7", join=["n1"])
+        c.invite("n10")
+        view = c.agreed(list(c.agents))
+        for name in c.agents:
+            self.check_term(name, 2)
+        self.assertEqual(view["era"], self.expected["view"]["era"])
+        self.assertCountEqual([voter["name"] for voter in view["named_voters"]], ["n1", "n2", "n3"])
+        self.assertEqual(c.ask("n1", "lease")["lease_ms"], 2000)
+        wait(lambda: c.call("leader", "--self", "--lease", "--dir",
+                            c.path(c.ask("n1", "view")["members"][0]["name"])).returncode == 0, PATIENCE)
+        c.at("n1", "revoke", c.path("n7.revoked"))
+        wait(lambda: c.states("n2")["n7"]["state"] == "evicted", PATIENCE)
+        self.assertEqual(list(pathlib.Path(c.root).rglob("*.damaged")), [])
+
+    def test_a_half_signed_order_begins_the_next_term(self):
+        c = self.c
+        c.run("root", "sign", c.path("term3.order"), "--key", c.path("key2"), *c.unlock("key2"))
+        names = ["n1", "n2", "n3", "n6", "n9"]
+        for name in names:
+            c.up(name)
+        c.agreed(names)
+        c.succeed("term3.order", 3, names)
+        c.node("n10", authority="authority3")
+        c.up("n10", join=["n1"])
+        c.formed([*names, "n10"])
+
+    def test_a_node_of_the_first_term_takes_the_orders(self):
+        c = self.c
+        c.up("n4")
+        c.up("n8", join=["n4"])
+        c.formed(["n4", "n8"])
+        wait(lambda: c.ask("n4", "status")["joined"], PATIENCE)
+        self.assertFalse(c.term("n4")["root"])
+        c.call("root", "publish", c.path("root.order"), "--timeout", "1s", "--dir", c.path("n4"))  # the others are off
+        self.check_term("n4", 1)
+        c.crash("n4")
+        c.at("n4", "succeed", c.path("term2.order"))
+        c.up("n4")
+        self.check_term("n4", 2)
+
+    def test_a_keymaster_remembers_whom_it_admitted(self):
+        c = self.c
+        pathlib.Path(c.path("n1/members")).unlink()  # now only `issued` has n6
+        c.up("n1", join=["n2"])
+        self.assertIn("n6 @issued", c.at("n1", "admissions"))
+
+    def test_authorities_root_keys_and_exported_views_open(self):
+        c = self.c
+        c.run("authority", "restore", "--from", c.path("authority2.backup"), "--out", c.path("restored"))
+        for authority, term in (("authority", 1), ("authority2", 2), ("restored", 2), ("authority3", 3)):
+            shown = c.by(authority, "show", "--json")
+            self.assertEqual(json.loads(shown)["term"], term)
+            self.assertIn(self.expected["root"], shown)
+        keys = [c.path(f"key{number}.pub") for number in (1, 2, 3)]
+        self.assertIn(self.expected["root"], c.run("root", "fingerprint", "--threshold", "2", *keys))
+        c.run("verify", c.path("views.chain"), "--authority", c.path("n1/succession"))
+        # After a leak only `own-ledger` counts, and it lacks the invited members.
+        c.run("root", "propose", "--leaked", "--authority", c.path("authority2"), "--from", c.path("n1"),
+              "--new-authority", c.path("next"), "--out", c.path("leaked.order"))
+        signed = json.loads(c.run("root", "sign", c.path("leaked.order"), "--key", c.path("key3"), "--json"))
+        self.assertCountEqual([member["name"] for member in signed["members"]], ["n1", "n2", "n3", "n4", "n5", "n8"])
 
 
 @unittest.skipUnless(IS_FIRST, "the files of later releases need no migration")
