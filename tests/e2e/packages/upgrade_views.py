@@ -4,6 +4,7 @@
     upgrade_views.py OLD_QUORUMOR NEW_QUORUMOR
 
 scripts/upgrade-test builds both programs and runs this."""
+import contextlib
 import os
 import sys
 
@@ -30,9 +31,11 @@ class Mixed(ViewCluster):
     def authorize(self, *words):
         return self.using(self.new).run("authority", *words, "--authority", self.path("authority"))
 
-    def begin(self, name, program, more=()):
-        seeds = [other for other in KEYMASTERS if other != name and other in self.running]
-        invited = [] if name in KEYMASTERS else ["--invitation", self.path("invitation"), "--name", name]
+    def begin(self, name, program, more=(), seeds=None):
+        """Names that begin with m join by the invitation."""
+        if seeds is None:
+            seeds = [other for other in KEYMASTERS if other != name and other in self.running]
+        invited = ["--invitation", self.path("invitation"), "--name", name] if name.startswith("m") else []
         self.using(program).launch(name, seeds, [*invited, *more])
         self.running[name] = program
         self.agree(list(self.running))
@@ -58,11 +61,11 @@ def step(text):
     print(text, flush=True)
 
 
-def form_old_cluster(c):
+def form_old_cluster(c, flags=()):
     step("three keymasters and two invited members of the old release")
     for name in KEYMASTERS:
         c.admit(name, "--role", "keymaster", "--role", "voter")
-        c.begin(name, c.old, ["--bootstrap", "--views"] if name == "k1" else [])
+        c.begin(name, c.old, ["--bootstrap", "--views", *flags] if name == "k1" else [])
     c.run("authority", "invite", "--authority", c.path("authority"), "--uses", "12", "--introduce", c.address("k1"),
           "--introduce", c.address("k2"), "--out", c.path("invitation"))
     for name in ("m1", "m2"):
@@ -126,16 +129,31 @@ def check_new_cluster(old, new, flags):
     c.close()
 
 
-def main():
+def programs(usage):
     if len(sys.argv) != 3:
-        sys.exit(__doc__)
-    old, new = (os.path.abspath(path) for path in sys.argv[1:])
-    end_well_on_signals()
+        sys.exit(usage)
+    return [os.path.abspath(path) for path in sys.argv[1:]]
+
+
+@contextlib.contextmanager
+def logs_on_failure(c):
     watchdog = Watchdog()
+    try:
+        yield
+    except Exception:
+        for name in c.agents:
+            print(f"--- the end of {name}'s log", *c.log(name).splitlines()[-8:], sep="\n", file=sys.stderr)
+        print(watchdog.verdict(), file=sys.stderr)
+        raise
+
+
+def main():
+    old, new = programs(__doc__)
+    end_well_on_signals()
     for flags in ([], ["--protocol", "2"]):
         check_new_cluster(old, new, flags)
     c = Mixed(old, new)
-    try:
+    with logs_on_failure(c):
         form_old_cluster(c)
         for name in ("k1", "m1"):
             upgrade(c, name)
@@ -144,11 +162,6 @@ def main():
             upgrade(c, name)
         assert c.agree(list(c.running))["era"] == 1
         name_voters(c)
-    except Exception:
-        for name in c.agents:
-            print(f"--- the end of {name}'s log", *c.log(name).splitlines()[-8:], sep="\n", file=sys.stderr)
-        print(watchdog.verdict(), file=sys.stderr)
-        raise
     print(f"ok: {len(c.digests)} views, each with one content")
 
 
