@@ -21,6 +21,7 @@ class RequestPace {
       : s_(needs), budget_(budget), rate_(1, 1ms, budget({}).burst() * 3 / 4), pause_(budget({}).time_of(1)) {}
 
   bool allows(const Member& to) { return s_.quotas.is_lifted() || used_[to].allows(paced_now(), rate_); }
+  bool has_half_left(const Member& to) { return used_[to].allows(paced_now(), rate_, rate_.burst() / 2); }
   // False, and nothing is charged, if the request must not be sent.
   bool take(const Member& to) { return s_.quotas.is_lifted() || used_.own(to).take(paced_now(), rate_); }
   // Members go on counting when this node restarts, so a new process begins with the quarter that the last one spared.

@@ -80,6 +80,8 @@ void Watch::hint_observers(const Member& subject) {
         std::any_of(witnesses.begin(), witnesses.end(), [&](const Witness& w) { return w.accuser == id; });
     Member* observer = s_.table.find(id);
     if (said || observer == nullptr || observer->state != MemberState::alive) continue;
+    // Repeated hints leave room for those of a new failure.
+    if (subject.state == MemberState::unreachable && !hint_pace_.has_half_left(*observer)) continue;
     if (!s_.contacts[*observer].proven || !hint_pace_.take(*observer)) continue;
     Message& hint = sender_.blank(MessageKind::hint);
     hint.peer = subject.id();
@@ -109,12 +111,14 @@ bool Watch::on_hint(Member& from, const Endpoint& from_endpoint, const Message& 
     for (const Witness& w : subject->evidence().witnesses()) {
       if (w.accuser == s_.id()) answer.rumors.push_back({RumorKind::accusation, *w.record, {}});
     }
-    // As with relays, a flooder is served only if the subject is accused.
-    const bool is_heeded = !s_.quotas.floods(s_.now, from) || !subject->evidence().witnesses().empty();
-    if (answer.rumors.empty() && is_heeded && intake_.may_probe_now(*subject)) verify(*subject);
-    if (answer.rumors.empty() && endpoint_of(s_, *subject)) return true;
-    // Without its addresses it cannot be probed: the sender of the hint knows them.
-    if (answer.rumors.empty()) answer.wants.push_back({RumorKind::body, subject->id(), 0});
+    if (answer.rumors.empty()) {
+      // As with relays, a flooder is served only if the subject is accused.
+      const bool is_heeded = !s_.quotas.floods(s_.now, from) || !subject->evidence().witnesses().empty();
+      if (is_heeded && intake_.may_probe_now(*subject)) verify(*subject);
+      if (endpoint_of(s_, *subject)) return true;
+      // Without its addresses it cannot be probed: the sender of the hint knows them. A probe overwrites `answer`.
+      sender_.blank(MessageKind::want).wants.push_back({RumorKind::body, subject->id(), 0});
+    }
   }
   Sender::Options options;
   options.to = from_endpoint;
@@ -199,9 +203,9 @@ void Watch::ask_suspect(std::size_t first) {
   }
 }
 
-// Of those who have lapsed one a period has its turn: they may be many, and nothing about them is urgent.
+// One lapsed or failed member has its turn in a period: they may be many, and nothing about them is urgent.
 void Watch::probe_lapsed(Member& member) {
-  if (member.state == MemberState::unreachable) {
+  if (member.state == MemberState::unreachable && (member.lapsed || member.is_failed())) {
     transitions_.reconsider(member);
     hint_observers(member);  // an observer that needs fewer accusers may have declared the death without accusing
   }

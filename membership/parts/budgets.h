@@ -7,7 +7,7 @@
 //    pings a member that it doubts several times a period. A node that left a whole probe unanswered would be declared
 //    dead: so the burst is enough for three last probes in a row, and in a small cluster, where each peer pings more,
 //    for a minute of doubt. A larger burst would cost much where many flood: each ping of it is answered.
-//  * hints: above it they are dropped. They make this node probe. An honest prober hints once for each failed probe.
+//  * hints: above it they are dropped. They make this node probe. An honest member paces its own.
 //  * relays, by asker: above it requests are dropped, without a nack, and so are those of a flooder unless their target
 //    is accused (membership/detect/relayer.h). A failed probe asks three members of all, an
 //    observer verifies eight subjects a period at most.

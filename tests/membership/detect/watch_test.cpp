@@ -450,14 +450,18 @@ TEST_CASE("watch: nor does one that was met, and has never shown its addresses")
   CHECK(lab.pass_until([&] { return lab.state(7) != MemberState::alive; }, 90s));
 }
 
-TEST_CASE("watch: a node that lacks accusers of an unreachable member hints its observers") {
+TEST_CASE("watch: a node that lacks accusers of a failed member hints its observers") {
   WatchLab lab;
   const std::size_t subject = lab.subject(false);
   lab.answers.erase(subject);
   lab.act([&](Impl& i) { i.transitions.on_unheard(lab.member(subject)); });
+  lab.member(subject).unanswering = true;
   lab.forget();
-  lab.pass(2s);
-  for (const std::size_t observer : lab.observers_of(subject)) CHECK(lab.hints_to(observer) > 0);
+  lab.pass(9s);
+  for (const std::size_t observer : lab.observers_of(subject)) {
+    CHECK(lab.hints_to(observer) > 0);
+    CHECK(lab.hints_to(observer) < 8);  // the rest of the budget is for new failures
+  }
 }
 
 TEST_CASE("watch: a hinted observer accuses a dead member that has no address") {
@@ -482,4 +486,15 @@ TEST_CASE("watch: a flooder's hint starts no probe of a member that nobody accus
   lab.hint(1, lab.subject(true));
   REQUIRE(lab.counters().hints_in == rate.burst() + 1);
   CHECK(lab.counters().verifications == 0);
+}
+
+TEST_CASE("watch: the hints of two processes of one node stay within one burst") {
+  WatchLab lab;
+  std::uint32_t sent = 0;
+  for (const bool is_second : {false, true}) {
+    RequestPace pace(lab.impl.state, budgets::hints);
+    if (is_second) pace.assume_earlier_process();
+    while (pace.take(lab.member(1))) ++sent;
+  }
+  CHECK(sent == budgets::hints({}).burst());
 }
