@@ -63,6 +63,10 @@ bool StateHandover::is_unconfirmed() const noexcept {
 
 void StateHandover::report() {
   if (!is_unconfirmed()) return;
+  // When all members stop together, none confirms again what it already holds.
+  const auto has_held = [this](const Member* m) { return peers_[*m].held_tag == store_.rank(s_.id()).tag_low; };
+  const bool is_signed = !own_.needs_head() && own_.accepted().last() == own_.image().last();
+  if (is_signed && std::ranges::any_of(s_.table.all(), has_held)) return;
   ++counters_["state_not_handed_over"];
   s_.event(Event::Kind::undeliverable, *s_.self,
            "this node leaves with a state that no staying member has confirmed; start it again to publish that state");

@@ -48,6 +48,7 @@ class StateRepair {
   void on_answer_end(const NodeId& peer);
   void on_erase(const NodeId& member) { candidates_.erase(member); }
   // True while the first reconciliation may still show that this node has lost a state (OwnState::on_own_head).
+  // A leave waits for it, so a liar can use up that leave's time for handovers.
   bool may_find_own_head() const noexcept;
 
   void on_timer();

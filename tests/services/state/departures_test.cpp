@@ -153,14 +153,15 @@ TEST_CASE("a member that was off gets the state of a member that has returned an
   CHECK(lab.within(90s, [&] { return lab.all_see(3, {{"k", "new"}}); }));
 }
 
-TEST_CASE("a leave does not rely on a holder that has crashed since it confirmed the state") {
+TEST_CASE("a leave waits for a new confirmation of the state, but an earlier one spares the warning") {
   StateLab lab(2);
-  lab.set(0, "k", "v");
+  for (const StateLab::Index node : {0U, 1U}) lab.set(node, "k", "w");
   lab.world.run_for(10s);
-  lab.world.crash(1);
-  lab.world.leave(0);
-  lab.world.run_for(lab.config.leave_linger * 4 / 5);
-  CHECK(lab.world.count(Event::Kind::undeliverable) == 1);
+  for (const StateLab::Index node : {0U, 1U}) lab.world.leave(node);
+  lab.world.run_for(1s);
+  CHECK(lab.world.count(Event::Kind::left) == 0);
+  lab.world.run_for(lab.config.leave_linger);
+  CHECK(lab.world.count(Event::Kind::undeliverable) == 0);
 }
 
 TEST_CASE("a node that has lost its file withdraws its old state, although it leaves just after its join") {
