@@ -35,7 +35,7 @@ SendResult Channels::send(const Member& to, ChannelId channel, Bytes message) {
     if (!endpoint || !to.body) return SendResult::unreachable;
     if (!has_all(to.body->features, kProtocol2)) return SendResult::unsupported;
     const Share share = channel == kFrameChannel ? Share::frames : Share::dialled;
-    const bool may_dial = make_room(share) && dials_.own(to).take(s_.now, kDials);
+    const bool may_dial = make_room(share, &to) && dials_.own(to).take(s_.now, kDials);
     // A connection that carries frames cannot run in them.
     const bool may_tunnel = share != Share::frames;
     Connection* const connection = may_dial ? connections_.dial(*endpoint, *this, may_tunnel) : nullptr;
@@ -111,20 +111,24 @@ void Channels::resume(const NodeId& from, ChannelId channel) {
 }
 
 // True if the share has room for one more link. Otherwise its longest idle connection gets an early deadline, which
-// any traffic cancels. Each refusal takes a further connection, so that all waiting users find room at their next try.
-bool Channels::make_room(Share share) {
+// any traffic cancels. Each waiting `peer` frees a connection of its own, so that all dials find room at their next
+// try.
+bool Channels::make_room(Share share, const Member* peer) {
+  const bool is_new = peer != nullptr && s_.now >= waits_until_[*peer];
   std::size_t used = 0;
   Connection* idlest = nullptr;
   for (const auto& [id, link] : links_) {
     if (link.share != share) continue;
     ++used;
     Connection* const candidate = link.connection;
-    if (candidate->deadline <= std::max(s_.now, candidate->moved_at + kIdleCrowded)) continue;
+    if (is_new && candidate->deadline <= std::max(s_.now, candidate->moved_at + kIdleCrowded)) continue;
     if (candidate->is_open() && (idlest == nullptr || candidate->moved_at < idlest->moved_at)) idlest = candidate;
   }
   const std::size_t most = s_.config.streams_max;
   if (used < (share == Share::frames ? frame_streams_max(most) : std::max<std::size_t>(1, most / 4))) return true;
-  if (idlest != nullptr) idlest->deadline = std::max(s_.now, idlest->moved_at + kIdleCrowded);
+  if (is_new) waits_until_.own(*peer) = s_.now + kIdleCrowded;
+  if (idlest != nullptr)
+    idlest->deadline = std::min(idlest->deadline, std::max(s_.now, idlest->moved_at + kIdleCrowded));
   return false;
 }
 

@@ -103,7 +103,7 @@ class Channels final : private ConnectionUser {
   void on_drained(Connection& connection) override;
   void on_closed(Connection& connection) override;
 
-  bool make_room(Share share);
+  bool make_room(Share share, const Member* peer = nullptr);
   std::optional<Share> share_for_client(const Member& client, bool is_tcp);
   bool is_own_dial_preferred(const NodeId& peer, const Link& link) const;
   void accept(Connection& connection, const Member& member, bool wants_to_continue);
@@ -121,6 +121,7 @@ class Channels final : private ConnectionUser {
   Connections& connections_;
   LinkMap links_;
   PerMember<Gcra> dials_{s_.table};
+  PerMember<Instant> waits_until_{s_.table};  // for the connection that its refused dial frees
   Instant check_at_;
 };
 
