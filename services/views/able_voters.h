@@ -4,7 +4,8 @@
 // seconds to notice a crash, while a leave is decided at once. So a change of the voters needs fresh answers from a
 // quorum of the new ones. Otherwise the change itself could stop the views.
 //
-// A liar can only exclude itself. Bound: one entry for each member of the table.
+// A liar can exclude itself, and cost one round of checks with each leave. Bound: one entry for each member of the
+// table.
 #pragma once
 
 #include "services/views/view_outbox.h"
@@ -43,7 +44,7 @@ class AbleVoters {
  private:
   struct Answer {
     std::optional<Instant> able_at{}, refusing_since{};
-    std::optional<Instant> failing_at{};  // when it last said that its disk fails
+    std::optional<Instant> failing_at{};  // when it last said that its disk fails, or that it leaves
     bool refuses = false;                 // for kAnswerPeriods
   };
   void end_failure(Answer& answer) const;

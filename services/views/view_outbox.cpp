@@ -14,7 +14,8 @@ void ViewOutbox::enqueue(std::span<const NodeId> to, const ViewMessage& message)
   for (const NodeId& id : to) {
     if (id == s_.id() || queue_.size() >= kQueuedMax || (filter_ && !filter_(id, message))) continue;
     if (const Member* const member = message.kind() == kViewMessage ? s_.table.find(id) : nullptr) {
-      if (!sent_[*member].allows(s_.now, kViewsRate, kViewsRate.burst() / 4)) continue;
+      const bool is_reply = std::holds_alternative<ViewMessage::Reply>(message.body);
+      if (!sent_[*member].allows(s_.now, kViewsRate, kViewsRate.burst() / (is_reply ? 2 : 4))) continue;
       sent_.own(*member).take(s_.now, kViewsRate);
     }
     queue_.push_back({id, message.kind(), bytes});

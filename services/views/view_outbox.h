@@ -1,8 +1,8 @@
 // Queues the datagrams of agreed views. One vote may go to more voters than a call into the core has room for.
 // A message that cannot be sent is lost, as any datagram may be.
 //
-// A member gets at most 75 % of its burst. Otherwise a node that answers the backlog of a pause would count as a
-// flooder.
+// A member gets at most 75 % of its burst, and replies leave a third of that to votes. Otherwise a node that answers
+// the backlog of a pause would count as a flooder.
 #pragma once
 
 #include "services/views/view_limits.h"
