@@ -273,15 +273,17 @@ bool Joiner::needs_syncs() const noexcept {
 std::optional<Instant> Joiner::sync_at() const {
   if (!s_.joined) return std::nullopt;
   const Overload& overload = s_.services.get<Overload>();
-  if (needs_syncs() && !overload.is_crowded()) return last_sync_ ? *last_sync_ + s_.config.sync_patience / 4 : s_.now;
-  const auto differs_since = needs_syncs() ? s_.self->state_since : frames_.differs_since();
+  // These syncs show what a seed has hidden, so even a crowd postpones them only briefly.
+  const Duration pause = overload.is_crowded() ? 2 * s_.config.sync_patience : s_.config.sync_patience / 4;
+  if (needs_syncs()) return last_sync_ ? *last_sync_ + pause : s_.now;
+  const auto differs_since = frames_.differs_since();
   if (!differs_since) return std::nullopt;
   const Duration usual = s_.config.sync_patience * sync_scale(s_.live), most = usual * kFloodPatience;
-  // In a crowd, all syncs wait for the introductions, which bring the same records for less.
+  // In a crowd, digests differ until the newcomers have introduced themselves.
   const Duration introductions = Duration{1s} * static_cast<std::int64_t>(s_.live) / s_.config.proving_pings;
   const Duration wait = usual + (overload.is_crowded() ? introductions : Duration{}) + 2 * overload.patience();
   const Instant since = last_sync_ ? std::max(*differs_since, *last_sync_) : *differs_since;
-  return since + (s_.quotas.is_flooded(s_.now) && !needs_syncs() ? most : std::min(wait, most));
+  return since + (s_.quotas.is_flooded(s_.now) ? most : std::min(wait, most));
 }
 
 // With a member that chance picks, not with whoever showed the difference, and with each at most once an interval.
@@ -369,6 +371,7 @@ void Joiner::tell_failure(const StreamEnded& ended) {
 void Joiner::set_joined(const std::string& reason) {
   if (s_.joined) return;
   s_.joined = true;
+  if (s_.services.get<Overload>().is_crowded()) last_sync_ = s_.now;
   probe_cycle_.begin_meeting();
   if (!s_.rejoins) s_.event(Event::Kind::joined, *s_.self, reason);
 }

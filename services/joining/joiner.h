@@ -4,7 +4,7 @@
 //   halves that were started apart find each other.
 // * Syncs with a random member when digests have differed for a while; while members flood this node, kFloodPatience
 //   times as long. Why: flooders say more than members may take, so digests differ all the time.
-// * After joining, syncs with two more members at once. Why: a node that has heard from one member only may know one
+// * After joining, syncs with two more members soon. Why: a node that has heard from one member only may know one
 //   side only, so until then it declares no death.
 // * Every rejoin_interval, dials a member that has shown a chain of epochs that does not meet this node's: operators
 //   need to know whether the chain still exists, and its name. More often while an operator has named a chain to adopt.
