@@ -101,7 +101,7 @@ Fallible<int> back_up(const AuthorityOptions& o) {
   return print_answer(o.json,
                       "Wrote " + o.out + (is_in_token ? ": key URI" : ": key") + ", label and ledger of '" +
                           authority.label() + "'.\n" + advice +
-                          "Make a new backup after every admission. To restore it:\n"
+                          "Make a new backup after every change. To restore it:\n"
                           "  quorumor authority restore --from " +
                           shell_word(o.out) + " --out DIR\n",
                       out);

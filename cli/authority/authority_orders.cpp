@@ -59,7 +59,7 @@ Fallible<int> sign_revoke(const VerdictOptions& o) {
                                  "  quorumor apply " +
                                  file_word(o.out.place) +
                                  " --dir NODEDIR\n"
-                                 "Then rotate, so that the keys that it holds become useless:\n"
+                                 "Then rotate on a keymaster, to make its keys useless:\n"
                                  "  quorumor keys rotate --dir NODEDIR\n",
                              out);
 }

@@ -54,7 +54,8 @@ std::string closures_text(const AuthorityRecord& order) {
   }
   std::string out;
   for (const auto& [invitation, whole] : is_whole) {
-    out += whole ? "The order also closes invitation " : "The order also closes this keymaster's share of invitation ";
+    out += whole ? "The order also closes invitation "
+                 : "The order also closes the revoked keymaster's share of invitation ";
     out += invitation_text(invitation) + ".\n";
   }
   return out;

@@ -116,8 +116,8 @@ Fallible<int> close_invited(const OrderOptions& o) {
   out["evicted"] = api::to_json(voided);
   std::string said = "The invitation is closed here, and every member will hear of it.\n";
   if (!voided.empty()) {
-    said += "Evicted: " + text(voided) + ". Rotate next, so that the keys that they hold become useless:\n" +
-            "  quorumor keys rotate --dir " + shell_word(o.dir) + "\n";
+    said += "Evicted: " + text(voided) + ". Rotate next on a keymaster, to make their keys useless:\n" +
+            "  quorumor keys rotate --dir KEYMASTERDIR\n";
   }
   return print_answer(o.json, said, out);
 }
@@ -136,8 +136,8 @@ Fallible<int> revoke(const OrderOptions& o) {
   return report(
       o, record,
       "is revoked here, and every member will hear of it. Rotate next on a keymaster, to make its keys useless:\n"
-      "  quorumor keys rotate --dir " +
-          shell_word(o.dir) + "\n" + closures_text(record));
+      "  quorumor keys rotate --dir KEYMASTERDIR\n" +
+          closures_text(record));
 }
 
 // An order for a generation that the member never had says nothing now, or is about a process that is still to come.

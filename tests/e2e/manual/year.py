@@ -163,7 +163,7 @@ class Year:
         self.export()
         sign = sign.replace("n2", "k1").replace("HOST:PORT", "192.0.2.2:7947")
         self.page.admit_durable(self.new_k1, "k1", f"{sign} --days {VALID_DAYS}")
-        assert "closes this keymaster's share" in self.apply(publish.replace("n2", "k1"))
+        assert "closes the revoked keymaster's share" in self.apply(publish.replace("n2", "k1"))
         self.rotate(rotate)
         self.members["k1"] = self.new_k1
         self.new_k1.run(self.page.start.text)
