@@ -55,8 +55,11 @@ Duration Overload::patience_with(const Member& member) const noexcept {
 
 // A node that has not joined cannot count the new processes.
 bool Overload::is_crowded() const noexcept {
+  const bool is_mass_start = starters_.size() == kStartsMin && !has_paused();
+  // A new process has had too few timers to notice a stall.
+  if (is_mass_start && s_.now < started_at_ + periods(kUnmeasured)) return true;
   if (!stalled_at_ || s_.now >= *stalled_at_ + periods(kMemory)) return false;
-  return !s_.joined || patience() >= periods(1) || (starters_.size() == kStartsMin && !has_paused());
+  return !s_.joined || patience() >= periods(1) || is_mass_start;
 }
 
 }  // namespace quorumor

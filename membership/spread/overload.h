@@ -11,9 +11,9 @@
 //  * Acks, votes, lease rounds and the gossip of orders and new events never wait.
 //
 // A node is *crowded* if its patience is a period or more, or during a mass start if it has stalled in the last kMemory
-// periods. A mass start is a series of starts of kStartsMin different members, without a pause of kPause periods. In a
-// crowd, new processes get the most patience, because they have the most work. Their records spread by introductions
-// and syncs, which cost less than gossip.
+// periods or is younger than kUnmeasured periods. A mass start is a series of starts of kStartsMin different members,
+// without a pause of kPause periods. In a crowd, new processes get the most patience, because they have the most work.
+// Their records spread by introductions and syncs, which cost less than gossip.
 //
 // An attacker that uses up this node's CPU can delay its detection of a crash by at most 120 periods: a probe waits
 // 28 periods at most, and no verdict needs more than four in a row. A stall of kPatienceMax periods is always a pause.
@@ -35,7 +35,7 @@ class Overload final : public Service {
   static constexpr std::size_t kLagsMin = 8, kMembersPerLag = 8;
   static constexpr std::size_t kStartsMin = 16;
   // In probe periods.
-  static constexpr int kMemory = 60, kHalfLife = 2, kPatienceMax = 12, kPause = 15, kYouth = 120;
+  static constexpr int kMemory = 60, kHalfLife = 2, kPatienceMax = 12, kPause = 15, kYouth = 120, kUnmeasured = 3;
 
   explicit Overload(const ServiceHost& host) : s_(host) {}
 
@@ -65,7 +65,7 @@ class Overload final : public Service {
   Stall longest_, repeated_;
   std::optional<Instant> stalled_at_;
   boost::container::static_vector<NodeId, kStartsMin> starters_;  // the last of the present series
-  Instant last_start_;
+  Instant last_start_, started_at_ = s_.now;
 };
 
 }  // namespace quorumor

@@ -274,7 +274,8 @@ std::optional<Instant> Joiner::sync_at() const {
   if (!s_.joined) return std::nullopt;
   const Overload& overload = s_.services.get<Overload>();
   // These syncs show what a seed has hidden, so even a crowd postpones them only briefly.
-  const Duration pause = overload.is_crowded() ? 2 * s_.config.sync_patience : s_.config.sync_patience / 4;
+  const Duration unit = s_.config.sync_patience / 4;
+  const Duration pause = overload.is_crowded() ? std::min(3 * unit + 2 * overload.patience(), 8 * unit) : unit;
   if (needs_syncs()) return last_sync_ ? *last_sync_ + pause : s_.now;
   const auto differs_since = frames_.differs_since();
   if (!differs_since) return std::nullopt;
@@ -371,9 +372,9 @@ void Joiner::tell_failure(const StreamEnded& ended) {
 void Joiner::set_joined(const std::string& reason) {
   if (s_.joined) return;
   s_.joined = true;
-  if (s_.services.get<Overload>().is_crowded()) last_sync_ = s_.now;
   probe_cycle_.begin_meeting();
   if (!s_.rejoins) s_.event(Event::Kind::joined, *s_.self, reason);
+  if (s_.services.get<Overload>().is_crowded()) last_sync_ = s_.now;
 }
 
 }  // namespace quorumor

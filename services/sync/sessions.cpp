@@ -307,7 +307,7 @@ void Sessions::on_done(Session& session) {
   if (session.tells_all && session.turns == 1) {
     if (session.part) {
       session.part->add_newcomers(session.listed_at);
-    } else if (s_.services.get<Overload>().is_crowded()) {
+    } else if (!s_.joined && s_.services.get<Overload>().is_crowded()) {
       session.comparison.is_peer_told = false;
     }
   }

@@ -184,6 +184,7 @@ TEST_CASE("an outage does not make a filtered node claim to be open while it has
   Site site(24);
   const auto router = site.world.add_router({NatKind::firewall, 5s, 900});
   const auto walled = site.add(router), neighbor = site.add(router);
+  REQUIRE(site.world.run_until([&] { return site.state(neighbor).joined; }, 1s));
   REQUIRE(site.syncs(neighbor, walled));
   REQUIRE(site.world.run_until([&] { return site.state(walled).reach.is_hidden; }, 4min));
   site.world.run_for(40s);

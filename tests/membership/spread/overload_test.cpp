@@ -55,7 +55,7 @@ TEST_CASE("overload: a crash in a mass start is found although the nodes stay st
   start_together(world);
   REQUIRE(world.run_until([&] { return world.all_alive(); }, 20s));
   world.crash(kSilent);
-  starve(world, 60s, kSilent);
+  starve(world, 75s, kSilent);  // a probe and a verification of 28 periods each, a window and a last probe
   CHECK(world.all_see(MemberState::dead, kSilent));
 }
 

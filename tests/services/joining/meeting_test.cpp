@@ -30,16 +30,19 @@ Pairs count_pairs(const sim::World& world) {
 
 }  // namespace
 
-TEST_CASE("sixty that join at once have all met long before the probe cycle has come round") {
+TEST_CASE("nodes that join at once have all met long before the probe cycle has come round") {
+  std::size_t size = 0;
+  SUBCASE("a mass start") { size = 60; }
+  SUBCASE("too few for a mass start") { size = 16; }
   sim::World world(41);
-  for (std::size_t i = 0; i < 60; ++i) {
+  for (std::size_t i = 0; i < size; ++i) {
     auto s = spec("n" + std::to_string(i), i == 0 ? std::vector<std::size_t>{} : std::vector<std::size_t>{0});
     s.config = Config::lan();
     world.add(std::move(s));
   }
   world.start(0, true);
   world.run_for(1s);
-  for (std::size_t i = 1; i < 60; ++i) world.start(i);
+  for (std::size_t i = 1; i < size; ++i) world.start(i);
   REQUIRE(world.run_until([&] { return world.all_alive(); }, 20s));
   world.run_for(5s);
   const Pairs pairs = count_pairs(world);
