@@ -2,6 +2,7 @@
 
 #include "membership/parts/cluster_features.h"
 #include "membership/parts/detour.h"
+#include "membership/spread/overload.h"
 
 #include <algorithm>
 
@@ -176,7 +177,8 @@ bool Receiver::may_ping(const Member& member) {
     s_.policy->observers_of(s_.id(), observers_);
     if (std::find(observers_.begin(), observers_.end(), member.id()) != observers_.end()) return true;
   }
-  return !is_spare && s_.quotas.take(s_.now, member, Channel::pings);
+  // Members repeat their pings while this node stalls, which must not make them flooders.
+  return !is_spare && !s_.services.get<Overload>().is_on() && s_.quotas.take(s_.now, member, Channel::pings);
 }
 
 void Receiver::apply(const FrameIntake::Opened& frame, const Endpoint& from, const Message& message) {

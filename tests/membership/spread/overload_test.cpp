@@ -3,6 +3,7 @@
 
 #include "sim/world/authority.h"
 #include "sim/world/formed.h"
+#include "sim/world/process.h"
 #include "support/labs/support.h"
 
 using namespace quorumor;
@@ -123,4 +124,21 @@ TEST_CASE("overload: a revocation is gossiped at the usual pace") {
   REQUIRE_FALSE(sim::revoke(world, kSilent, 0));
   world.run_for(450ms);
   CHECK(gossiped - before > Config::lan().gossip_fanout + 1);
+}
+
+TEST_CASE("overload: pings that a member repeats during a stall do not make it a flooder") {
+  sim::World world(68);
+  start_formed(world, 20, Config::lan());
+  for (const int pings : {0, 100}) {
+    world.set_pause(0, true);
+    world.run_for(2s);
+    for (int i = 0; i < pings; ++i)
+      sim::with_core(world, 1, [&](auto& core) { core.probes.ping(*core.state.table.find(world.id(0)), {}); });
+    world.run_for(10ms);
+    world.set_pause(0, false);
+    world.run_for(10ms);
+  }
+  const NodeParts& node = CoreAccess::impl(world.peek(0)).state;
+  CHECK(node.counters.dropped[static_cast<std::size_t>(DropReason::over_limit)] > 0);
+  CHECK(!node.quotas.floods(world.now(), *node.table.find(world.id(1))));
 }
