@@ -267,6 +267,12 @@ void Keymaster::rotate_early() {
 }
 
 void Keymaster::rotate_if_due() {
+  // A keymaster that is cut off stays within the part of the chain that it can prove to the others when it returns.
+  const Epoch newest = s_.ring.newest_with_key()->epoch();
+  const auto is_left_behind = [&](const Member* m) {
+    return m->is_failed() && s_.contacts[*m].stated.epoch.value + kRememberedLinksMax / 2 <= newest.value;
+  };
+  if (alive_members(s_.table) == 1 && std::ranges::any_of(s_.table.all(), is_left_behind)) return;
   const auto at = rotates_at();
   // Too soon by the cluster's own interval: tried again at the next probe.
   if (at && s_.now >= *at) static_cast<void>(rotate({}));

@@ -300,3 +300,13 @@ TEST_CASE("who slept through the last epoch of a keymaster that was thrown out s
       lab.world.run_until([&] { return lab.epoch_of(2) == Epoch{2} && lab.world.state_of(1, 2) == MemberState::alive; },
                           120s));
 }
+
+TEST_CASE("a keymaster that was cut off for 30 rotation intervals returns without a restart") {
+  Config config = Config::local();
+  config.rotate_interval = 10s;
+  RotationLab lab(9, 4, 1, config);
+  lab.world.set_reachable([](std::size_t a, std::size_t b) { return a != 0 && b != 0; });
+  lab.world.run_for(30 * config.rotate_interval);
+  lab.world.set_reachable(nullptr);
+  CHECK(lab.world.run_until([&] { return lab.all_agree() && lab.world.all_alive(); }, 60s));
+}
