@@ -491,7 +491,11 @@ class Quorumor(Cluster):
         until(lambda: all(self.seen(name, "epoch_retired", first, begun) for name in self.names), 120,
               "every member to retire the old key")
         for name in self.names:
-            if int(self.place.ask(name, "keys")["retired_floor"]) < int(done["retired_through"]):
+            answers = (self.place.ask(name, "keys") for _ in range(20))  # an overloaded agent can time out
+            keys = next(filter(None, answers), None)
+            if keys is None:
+                raise OSError(f"{name} does not answer")
+            if int(keys["retired_floor"]) < int(done["retired_through"]):
                 raise OSError(f"{name} reported a retirement, but still uses epoch {done['retired_through']}")
         return done["seconds"], max(self.seen(name, "epoch_retired", first, begun) for name in self.names) - begun
 
