@@ -58,6 +58,7 @@ class Messages final : public Service {
   std::size_t open() const noexcept { return open_.size(); }
 
   MessageResult on_message(Member& sender, const Endpoint& from, const Message& message) override;
+  void on_term(const Succession& succession) override;
   void on_timer() override;
   std::optional<Instant> next_deadline() const override { return wake_at_; }
   bool delays_leave(LeaveStep) const noexcept override { return !open_.empty(); }

@@ -124,6 +124,11 @@ std::optional<Messages::Ending> Messages::advance(const LetterId& id, Open& mess
   return std::nullopt;
 }
 
+// A receiver may forget this node at the change of term, and would then deliver a repetition again.
+void Messages::on_term(const Succession& /*succession*/) {
+  for (auto& entry : open_) entry.second.letter.clear();
+}
+
 void Messages::transmit(Member& to, const LetterId& id, Open& message) {
   const auto path = path_to(s_, to);
   const bool is_proven = path && is_validated(s_, to, *path);
@@ -194,7 +199,9 @@ void Messages::report(const Caller& caller, Ending result) {
   std::string why = " has stopped or restarted before it acknowledged the message, and may or may not have got it";
   if (result == Ending::refused) why = " refuses this message; see its [[allow]] rules and [events] settings";
   if (result == Ending::outlived) {
-    why = " did not acknowledge the message before this node began a new generation, and may or may not have got it";
+    why =
+        " did not acknowledge the message before this node began a new generation or term, and may or may not have got "
+        "it";
   }
   if (result == Ending::timed_out) {
     why = " has not acknowledged the message in time, and may or may not have it; check with `quorumor why " +
