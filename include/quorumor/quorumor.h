@@ -41,7 +41,7 @@ typedef enum quorumor_status {
   QUORUMOR_CANCELLED = 7,  // only after quorumor_scope_cancel
 } quorumor_status;
 
-const char* quorumor_version(void);  // such as "0.4.0"
+const char* quorumor_version(void);  // such as "0.5.0"
 const char* quorumor_status_text(quorumor_status status);
 // One line about this thread's last failure. It is valid until the next call on this thread.
 const char* quorumor_last_error(void);

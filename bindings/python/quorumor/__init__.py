@@ -14,7 +14,7 @@ from ._options import AcceptedPool, Allow, Options
 from ._values import (Answer, Answers, Event, Item, Keys, Lease, Member, Message, Notice, Overflow, Query, Quorum,
                       State, StateUpdate, Term, View, ViewMember)
 
-__version__ = "0.4.0"
+__version__ = "0.5.0"
 __all__ = ["AcceptedPool", "Allow", "Answer", "Answers", "AsyncNode", "ClosedError", "Error", "Event", "ForkedError",
            "Item", "Keys", "Lease", "Member", "Message", "Node", "Notice", "NoticeKind", "Options", "Overflow", "Query",
            "Quorum", "State", "StateUpdate", "Term", "UsageError", "View", "ViewMember", "library_version"]
