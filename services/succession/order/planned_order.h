@@ -5,6 +5,7 @@
 
 #include "services/succession/order/succession.h"
 #include "services/views/chain/view.h"
+#include "wire/features.h"
 
 #include <functional>
 #include <map>
