@@ -188,6 +188,25 @@ Result<void, RingError> Keyring::bridge(SignedAnnouncement signed_announcement, 
   return insert(entry_of(std::move(signed_announcement), std::move(signer)));
 }
 
+void Keyring::remember_ancestors(std::span<const Bytes> chain) {
+  const Entry* const newest_key = newest_with_key();
+  if (newest_key == nullptr) return;
+  const Announcement* next = &newest_key->announcement.announcement;
+  while (!is_first(*next) && links_.size() < kRememberedLinksMax) {
+    if (const Announcement* const known = predecessor_of(*next)) {
+      next = known;
+      continue;
+    }
+    const Digest wanted = next->predecessor;
+    const auto found = std::ranges::find(chain, wanted, announcement_digest);
+    if (found == chain.end()) return;
+    auto before = decode_announcement(*found);
+    if (!before || before.value().kind != AnnouncementKind::begin || before.value().epoch.next() != next->epoch) return;
+    next = &links_.insert(links_.begin(), {wanted, to_vector(*found), std::move(before.value())})->announcement;
+    ++version_;
+  }
+}
+
 Result<void, RingError> Keyring::set_key(Epoch epoch, EpochKey key) {
   if (epoch <= floor_) return RingError::buried;
   if (find(epoch) == nullptr) return RingError::unknown_epoch;

@@ -120,6 +120,9 @@ class Keyring {
   // Adds to a used ring an entry whose predecessor is not remembered, or that breaks the rules for following it,
   // because several members have shown it. On error: buried, known, gap (an empty ring).
   Result<void, RingError> graft(SignedAnnouncement announcement, ByteVector signer = {});
+  // Remembers the announcements of `chain` that precede the newest key, as far as there is room. Each is proven by the
+  // digest in its successor.
+  void remember_ancestors(std::span<const Bytes> chain);
   // Replaces this ring, which was left behind, by `fresh`, built from what an authenticated giver holds. Entries that
   // had a key stay readable until wiped.
   void start_over(Keyring fresh);

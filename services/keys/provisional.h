@@ -28,9 +28,8 @@ class Provisional {
   }
   // True if this node counts as a witness for members that need three witnesses for the chain. This is stricter than
   // is_on: a liar that this node joined through may have shown it only two members.
-  bool is_witness(Instant now) const noexcept {
-    return is_own_ || vouchers_.size() == kVouchers || (since_ && now >= *since_ + kPatience);
-  }
+  bool is_witness(Instant now) const noexcept { return is_vouched_for() || (since_ && now >= *since_ + kPatience); }
+  bool is_vouched_for() const noexcept { return is_own_ || vouchers_.size() == kVouchers; }
   // Called when this node began the chain itself.
   void end() noexcept { is_own_ = true; }
   // This node has changed to another chain, which no member has confirmed yet.

@@ -177,13 +177,19 @@ auto in_order(const Keyring& ring, const RingView& theirs) {
 
 bool accept_entries(const RingTaking& state, Keyring& ring, const RingView& theirs, const Giver& giver) {
   Taking taking(state, ring, theirs, giver);
+  auto later = std::ssize(theirs.entries);
   for (const RingEntryView& entry : in_order(ring, theirs)) {
+    --later;
     const auto announcement = verified(state, ring, entry);
     if (!announcement) return false;
     note_contradiction(state, *announcement);
     if (entry.key.size() != 32) continue;  // what nobody can give the key of waits for gossip (epochs.h)
     const Announcement& a = announcement->announcement;
     const bool is_old = is_before(ring, a.epoch);
+    // A retired epoch must not use up the burst that the newest one needs.
+    if (!giver.is_believed && a.epoch <= theirs.floor && later >= EpochPace::kBurst &&
+        !ring.knows(announcement->digest()))
+      continue;
     const auto held = taking.take(entry, *announcement);
     if (held && !giver.is_believed && !is_old) note_taken(state, *announcement);
     EpochKey key;
@@ -343,9 +349,7 @@ bool reconsider(const RingTaking& state, const RingView& theirs, const NodeId& g
   return true;
 }
 
-}  // namespace
-
-bool accept_ring(const RingTaking& state, const RingView& theirs, const NodeId& giver) {
+bool merge_ring(const RingTaking& state, const RingView& theirs, const NodeId& giver) {
   if (state.ring.newest() == nullptr) {  // nothing to hold it against
     if (!begin_from(state, theirs, giver)) return false;
     if (state.ring.newest() == nullptr) return true;
@@ -374,6 +378,16 @@ bool accept_ring(const RingTaking& state, const RingView& theirs, const NodeId& 
   }
   if ((has_left || !state.joined) && meet(line_of(theirs), after)) state.ring.presume_retired(theirs.floor);
   return reconsider(state, theirs, giver);
+}
+
+}  // namespace
+
+bool accept_ring(const RingTaking& state, const RingView& theirs, const NodeId& giver) {
+  if (!merge_ring(state, theirs, giver)) return false;
+  // With its ancestors, a newcomer can prove the chain to a member that has missed rotations. An unconfirmed chain gets
+  // none, because a liar's branch would then meet the true chain, and `reconsider` would keep it.
+  if (state.provisional.is_vouched_for()) state.ring.remember_ancestors({theirs.chain.data(), theirs.chain.size()});
+  return true;
 }
 
 }  // namespace quorumor
