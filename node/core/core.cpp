@@ -117,7 +117,12 @@ void NodeCore::Impl::persist() {
   if (ring_written != state.ring.version() && !own.is_pending()) {
     ring_written = state.ring.version();
     const bool is_first = std::exchange(is_first_epoch, false);
-    if (!own.is_on_disk(ring_written)) state.out.push(Persist{Persist::What::ring, is_first, state.ring.serialize()});
+    const bool has_own_news = own.take_news();
+    if (!own.is_on_disk(ring_written)) {
+      if (has_own_news) state.out.push(Persist{Persist::What::ring, true, state.ring.serialize()});
+      // The driver repeats only a write of this kind. A first epoch that could not be written is given up.
+      if (!is_first) state.out.push(Persist{Persist::What::ring, false, state.ring.serialize()});
+    }
   }
   state.services.tell(&Service::on_call_end);
   if (state.snapshot_dirty && state.now >= snapshot_due()) {
@@ -179,6 +184,7 @@ NodeCore::NodeCore(CoreOptions options, const ValidatedConfig& config, Instant n
   i.events.gate.access.set_rules(std::move(allow_rules));
   i.state.services.set_probes(i.probes);
   i.ring_told = i.ring_written = had_ring ? i.state.ring.version() : 0;
+  i.own.take_news();
   i.snapshot_at = now + kSnapshotInterval;
   i.revocations.restore(verdicts);
   i.carry_over(snapshot);

@@ -154,6 +154,7 @@ void NodeCore::Impl::begin_term_epoch() {
   begin_first_epoch(terms.present()->order().parameters, static_cast<std::uint32_t>(state.live));
   state.out.push(Persist{Persist::What::ring, std::exchange(is_first_epoch, false), state.ring.serialize()});
   ring_written = state.ring.version();
+  own.take_news();
   writes_term_epoch = true;
 }
 

@@ -1,6 +1,7 @@
 #include "services/keys/own_announcements.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace quorumor {
 
@@ -27,6 +28,18 @@ bool OwnAnnouncements::could_repeat() const noexcept {
   const auto& held = s_.ring.retirement();
   const Epoch retired = std::max(s_.ring.retired_floor(), held ? held->through() : Epoch{});
   return newest == nullptr || newest->epoch() < signed_.begun || retired < signed_.retired;
+}
+
+bool OwnAnnouncements::take_news() {
+  const auto before = std::exchange(in_ring_, {});
+  const auto note = [this](const SignedAnnouncement& held) {
+    if (held.announcement.signer == s_.id()) in_ring_.push_back(held.digest());
+  };
+  for (const Keyring::Entry& entry : s_.ring.entries()) {
+    if (entry.has_key()) note(entry.announcement);
+  }
+  if (s_.ring.retirement()) note(s_.ring.retirement()->announcement);
+  return std::ranges::any_of(in_ring_, [&](const Digest& digest) { return std::ranges::count(before, digest) == 0; });
 }
 
 std::optional<KeysError> OwnAnnouncements::prepare(SignedAnnouncement announcement, EpochKey key) {

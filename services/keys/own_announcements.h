@@ -49,6 +49,9 @@ class OwnAnnouncements {
   Instant retry_at() const noexcept { return retry_at_; }
   // True if this version of the ring is the one last written here.
   bool is_on_disk(std::uint64_t version) const noexcept { return on_disk_ == version; }
+  // True if the ring has gained an announcement of this node since the last call. A peer may return one that this node
+  // has abandoned or lost.
+  bool take_news();
 
  private:
   struct Pending {
@@ -69,6 +72,7 @@ class OwnAnnouncements {
 
   std::optional<Pending> pending_;
   Signed signed_;
+  boost::container::static_vector<Digest, kLiveEpochsMax + 1> in_ring_;  // as of the last take_news
   std::optional<std::uint64_t> on_disk_;
   Instant retry_at_;
 };

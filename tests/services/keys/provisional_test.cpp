@@ -166,3 +166,35 @@ TEST_CASE("a node has no ring's key before the revocations of the same stream") 
   REQUIRE(lab.world.run_until([&] { return lab.world.peek(j).ring().newest_with_key() != nullptr; }, 10s));
   CHECK(lab.world.peek(j).verdicts().revocations() == many);
 }
+
+TEST_CASE("a newcomer remembers the ancestors of its chain once three members have vouched for it") {
+  RotationLab lab(56, 6, 1);
+  const Digest first = lab.world.peek(0).ring().newest()->announcement.digest();
+  for (int i = 0; i < 10; ++i) {
+    REQUIRE_FALSE(lab.rotate(0));
+    lab.world.run_for(2s);
+  }
+  lab.world.set_reachable([&](std::size_t a, std::size_t b) { return std::max(a, b) < lab.n || std::min(a, b) == 0; });
+  const std::size_t j = joiner(lab, {0});
+  REQUIRE(lab.world.run_until([&] { return lab.epoch_of(j) == Epoch{11}; }, 10s));
+  CHECK(lab.world.peek(j).ring().remembered().empty());
+  lab.world.set_reachable(nullptr);
+  CHECK(lab.world.run_until([&] { return lab.world.peek(j).ring().knows(first); }, 60s));
+}
+
+TEST_CASE("a keymaster that gets its own epoch back writes it before it sends anything") {
+  RotationLab lab(57, 3, 1);
+  const ByteVector own = lab.world.peek(0).ring().serialize();
+  leave_the_chain(lab, 0);
+  lab.world.act(0, [&](NodeCore& core) {
+    auto& impl = CoreAccess::impl(core);
+    impl.begin(lab.world.now());
+    impl.state.ring.give_way_to(std::move(Keyring::deserialize(lab.world.cluster(), own).value()));
+    const auto outputs = impl.end();
+    CHECK(std::ranges::any_of(outputs, [](const Output& output) {
+      const auto* const write = std::get_if<Persist>(&output);
+      return write != nullptr && write->what == Persist::What::ring && write->before_sending;
+    }));
+    return outputs;
+  });
+}
