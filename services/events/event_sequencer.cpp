@@ -143,7 +143,8 @@ void EventSequencer::tell_ready() {
   due_.reset();
   for (auto at = held_.begin(); at != held_.end();) {
     const Instant until = at->second.until;
-    const auto restart_until = s_.services.get<Restarts>().waits_until(at->first, deliveries_);
+    const auto restart_until =
+        s_.services.get<Restarts>().waits_until(at->first, at->second.event.sent_at, deliveries_);
     if (is_ready(at->first, at->second) && (!restart_until || until <= s_.now)) {
       tell(at->second.event);
       at = held_.erase(at);

@@ -1,5 +1,8 @@
 #include "services/events/restarts.h"
 
+#include "services/events/sync_progress.h"
+
+#include <algorithm>
 #include <limits>
 
 namespace quorumor {
@@ -24,10 +27,13 @@ Sequence Restarts::last_outstanding(const Member& member) const {
   return is_all_told ? Sequence{} : Sequence{end.value - 1};
 }
 
-std::optional<Instant> Restarts::waits_until(const EventKey& key, const Deliveries& deliveries) const {
+std::optional<Instant> Restarts::waits_until(const EventKey& key, WallTime sent_at,
+                                             const Deliveries& deliveries) const {
   const Member* const origin = s_.table.find(key.origin);
-  if (origin == nullptr) return std::nullopt;
-  const Restart& restart = restarts_[*origin];
+  Restart restart = origin != nullptr ? restarts_[*origin] : Restart{};
+  if (sent_at < started_on_wall_ && !s_.services.get<SyncProgress>().has_peer(key.origin)) {
+    restart.until = std::max(restart.until, started_at_ + kWait);
+  }
   if (s_.now >= restart.until) return std::nullopt;
   const auto& [generation, sequence] = key.at;
   EventPosition predecessor;

@@ -130,6 +130,26 @@ TEST_CASE("a joiner keeps the order although its seed lacks earlier events") {
   CHECK(told_of(world, late, 1) == OrderLab::Numbers{1, 2, 3});
 }
 
+TEST_CASE("a joiner keeps the order although all peers of its first syncs lack earlier events") {
+  sim::World world(54);
+  form_cluster(world, 4);
+  world.set_reachable([](std::size_t a, std::size_t b) { return a != 1 && b != 1; });
+  std::vector<ByteVector> records;
+  for (std::uint64_t sequence = 1; sequence <= 2; ++sequence) {
+    REQUIRE(!world.broadcast(1, "step", "", 600s));
+    records.push_back(to_vector(CoreAccess::impl(world.core(1)).events.find(world.id(1), Sequence{sequence}).record));
+  }
+  world.crash(1);
+  REQUIRE(offer(world, 2, RumorKind::event, records[1]) == IntakeResult::accepted);
+  world.run_for(30s);
+  const auto late = world.add(spec("late", {0, 2, 3}));
+  world.start(late);
+  const NodeParts& state = CoreAccess::impl(world.core(late)).state;
+  REQUIRE(world.run_until([&] { return state.synced_with.size() == kSyncsToDeclare; }, Restarts::kWait - 100ms));
+  REQUIRE(offer(world, late, RumorKind::event, records[0]) == IntakeResult::accepted);
+  CHECK(told_of(world, late, 1) == OrderLab::Numbers{1, 2});
+}
+
 TEST_CASE("a joiner waits for expired events only until its syncs are done") {
   sim::World world(53);
   form_cluster(world, 3);
