@@ -24,14 +24,18 @@ bool is_claim_of(const Rumor& rumor, const NodeId& member) {
   return core && core.value().id == member;
 }
 
-// True if the peer's budget has room for another sync. One more stays free, because dials take unequal times.
-bool has_sync_budget(const SessionLog& log, const Endpoint& to, Instant now) {
+// One sync of a peer's budget stays free, because dials take unequal times. A search for epochs can last minutes, so it
+// leaves most of the burst to other syncs, and to this node's next process.
+constexpr std::uint32_t kSyncsSpared = 1, kSyncsSparedBySearch = 5;
+
+// True if the peer's budget has room for another sync, and for `spared` more.
+bool has_sync_budget(const SessionLog& log, const Endpoint& to, Instant now, std::uint32_t spared = kSyncsSpared) {
   Gcra spent;
   for (const SyncReport& past : log.all()) {
     if (past.cause != SyncCause::peer && past.endpoint == to && past.peer != NodeId{})
       spent.take(past.began, budgets::kSyncs);
   }
-  return spent.allows(now, budgets::kSyncs, 2);
+  return spent.allows(now, budgets::kSyncs, 1 + spared);
 }
 
 }  // namespace
@@ -111,6 +115,7 @@ bool Sessions::dial(const Endpoint& to, Purpose purpose, std::optional<Duration>
 }
 
 std::optional<StreamId> Sessions::begin(const Endpoint& to, SyncCause cause) {
+  if (cause == SyncCause::epochs && !has_sync_budget(log_, to, s_.now, kSyncsSparedBySearch)) return std::nullopt;
   if (!dial(to, cause == SyncCause::seed ? Purpose::join : Purpose::sync)) return std::nullopt;
   const auto& [id, session] = *std::prev(sessions_.lower_bound(kInboundStream));  // the newest dial
   session->cause = cause;
