@@ -102,7 +102,8 @@ class MemberQuotas final : public Quotas {
   Crowd crowd() const noexcept override { return {period_, live_, event_rate_}; }
   // This process has not run from `since` until `now`.
   void on_pause(Instant since, Instant now) noexcept {
-    backlog_since_ = std::max(since, now - kPauseMax);
+    const bool is_behind = since < backlog_until_;  // the backlog of the last pause may be unread
+    backlog_since_ = std::max(is_behind ? backlog_since_ : since, now - kPauseMax);
     backlog_until_ = now + kBacklogTime;
   }
   void set_event_rate(std::uint32_t rate);

@@ -191,3 +191,9 @@ TEST_CASE("quotas: a pause earns a member what it could have used meanwhile, for
   CHECK(taken_after(1h, 0s) == 60);
   CHECK(taken_after(20s, MemberQuotas::kBacklogTime) == 0);
 }
+
+TEST_CASE("quotas: pauses in a row count as one") {
+  QuotasLab lab;
+  for (int i = 0; i < 4; ++i, lab.now += 5s) lab.quotas.on_pause(lab.now, lab.now + 5s);
+  CHECK(lab.flood(lab.add(), Channel::keys) == budgets::kKeys.burst() + 20);
+}
