@@ -317,8 +317,14 @@ void Crashes::on_probed(const ProbeResult& result) {
   if (inquiry == nullptr || !inquiry->refused_at) return;
   Member* const member = subject_of(*inquiry);
   if (member == nullptr || !result.over) return end_inquiry(result.target);
-  const bool is_silent = !result.answered && s_.contacts[*member].last_heard <= *inquiry->refused_at;
-  is_silent ? conclude(*member) : on_answer(*member);
+  const Duration heard_after = s_.contacts[*member].last_heard - *inquiry->refused_at;
+  if (result.answered || heard_after > (s_.now - *inquiry->refused_at) / 2) return on_answer(*member);
+  if (heard_after <= Duration::zero()) return conclude(*member);
+  // The refusal may have overtaken the last frames of a crashed process. A new inquiry decides.
+  const bool is_hinted = inquiry->is_hinted;
+  end_inquiry(result.target);
+  on_link_lost(result.target);
+  if (Inquiry* const next = inquiry_about(result.target)) next->is_hinted = is_hinted;
 }
 
 // The refusal was a firewall's if this process returns.

@@ -76,6 +76,15 @@ TEST_CASE("early failure: a killed process fails everywhere within a second, and
   CHECK(lab.world.count(Kind::member_failed) == 19);
 }
 
+TEST_CASE("early failure: a frame that the refusal has overtaken only delays it") {
+  CrashLab lab(3);
+  lab.world.set_path([](Index from, Index, Bytes) { return sim::PathEffect{false, from == 2 ? 100ms : 0ms}; });
+  for (const Index reader : {0U, 1U}) lab.hint(2, reader, reader);
+  lab.world.crash(2, Ending::process);
+  lab.world.run_for(2s);
+  CHECK(lab.early(2) == 2);
+}
+
 TEST_CASE("early failure: idle connections are reopened without an inquiry, and still watch") {
   CrashLab lab(8);
   const auto total = [&](std::uint64_t Counters::*counter) {
