@@ -175,6 +175,7 @@ Fallible<void> Views::take_order(Bytes encoded) {
                 to_string(view()->number) + "; " + kRestartViews);
   }
   notify_some();
+  if (file_.is_failing()) return fail("the order is not on disk; free some space, and give the order again");
   return success();
 }
 

@@ -265,6 +265,12 @@ void Operator::enable(const Action& action) {
   if (!by) return;
   if (is_views) {
     run_.order_views({*by});
+    // `apply` fails until the order is on disk, and a restart before that loses it.
+    const auto disk_works = [&] { return world_.disk(*by).fault() != Disk::Fault::fail; };
+    if (!disk_works() && wait_until(disk_works, kAgreedWaitPeriods * period_ + 1min)) {
+      sleep(DurableFile::kRetry);
+      if (!std::ranges::any_of(members(), has_it)) return enable(action);
+    }
   } else {
     run_.note("enable", *by);
     run_.enable_features(*by, features);

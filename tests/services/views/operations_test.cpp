@@ -147,6 +147,18 @@ TEST_CASE("operations: a voter with a full disk does not count for the quorum") 
   CHECK(lab.settle(15s));
 }
 
+TEST_CASE("operations: a repeated order fails until it is on disk") {
+  ViewsLab lab(3, ViewsLab::Start::bootstrap);
+  lab.world.run_for(2s);
+  lab.world.set_disk_fault(2, sim::Disk::Fault::fail);
+  const ByteVector order = lab.order(2);
+  lab.give(2, order);
+  CHECK(lab.give(2, order));
+  lab.world.set_disk_fault(2, sim::Disk::Fault::none);
+  lab.world.run_for(2 * DurableFile::kRetry);
+  CHECK_FALSE(lab.give(2, order));
+}
+
 TEST_CASE("operations: applications hear of the view again when the quorum returns") {
   ViewsLab lab(3, ViewsLab::Start::bootstrap);
   lab.world.run_for(2s);
