@@ -298,7 +298,9 @@ void PayloadSwarm::retry(const PayloadKey& key, Holding& holding) {
     holding.timeouts = 0;
     return plan_retry(holding, kRetryLeast);
   }
-  const Duration most = std::max(kRetryMost, kRetrySpacing * static_cast<Duration::rep>(wanted_.size()));
+  // A private payload has one source, and mostly waits for a free connection. Its dials have their own rate limit.
+  const Duration most =
+      std::max(key.sender ? kRetryLeast : kRetryMost, kRetrySpacing * static_cast<Duration::rep>(wanted_.size()));
   plan_retry(holding, std::clamp((s_.now - holding.progress_at) / 4, kRetryLeast, most));
   begin(key, holding);
   if (holding.timeouts > 0) has_freed_chunks_ = true;  // more chunks may cross now
