@@ -114,6 +114,10 @@ quorumor_sim_test(swarm_unled_zone COMMAND ${sim} swarm --operations --first-see
 # A paused member answers its backlog of relayed pings. The only holder of a leaver's state leaves at the same moment.
 quorumor_sim_test(swarm_late_answers COMMAND ${sim} swarm --operations --first-seed 750093 --seeds 1 --fast-crypto)
 quorumor_sim_test(swarm_two_leavers COMMAND ${sim} swarm --operations --first-seed 750654 --seeds 1 --fast-crypto)
+quorumor_sim_test(swarm_missed_rotations COMMAND ${sim} swarm --operations --first-seed 1600061 --seeds 1 --fast-crypto)
+quorumor_sim_test(swarm_search_and_restart COMMAND ${sim} swarm --operations --first-seed 2000571 --seeds 1 --fast-crypto)
+quorumor_sim_test(swarm_starved_keymaster COMMAND ${sim} swarm --operations --first-seed 2000803 --seeds 1 --fast-crypto)
+quorumor_sim_test(swarm_leave_and_death COMMAND ${sim} swarm --operations --first-seed 2002268 --seeds 1 --fast-crypto)
 
 foreach(folder services/example bindings e2e compat)
   add_subdirectory(${folder})

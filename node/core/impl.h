@@ -75,8 +75,9 @@ struct NodeCore::Impl {
   template <class Self, class Act>
   static void each(Self& i, const Act& act) {
     const auto visit = [&act](auto&... machine) { (act(machine), ...); };
-    visit(i.self, i.renewal, i.transitions, i.session_renewal, i.reaper, i.sender, i.services, i.epochs, i.late,
-          i.intake, i.keys, i.frames, i.connections, i.channels, i.sessions, i.probes, i.leave, i.poll,
+    // A leave voids this node's accusations, so it comes before the deaths that would rest on them.
+    visit(i.self, i.renewal, i.leave, i.transitions, i.session_renewal, i.reaper, i.sender, i.services, i.epochs,
+          i.late, i.intake, i.keys, i.frames, i.connections, i.channels, i.sessions, i.probes, i.poll,
           i.retirement_probes, i.own, i.keymaster, i.probe_cycle, i.accuser, i.watch, i.gossiper, i.relayer, i.receiver,
           i.anchors, i.joiner, i.roll_call, i.courier, i.second_look, i.own_events, i.term_courier);
   }
