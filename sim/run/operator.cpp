@@ -180,18 +180,23 @@ bool Operator::is_named_voter(Index machine) const { return has_role(machine, kV
 
 // All running machines have joined, and hold the newest view, which lists exactly them.
 bool Operator::is_agreed() const {
+  // A thief's machines run too, and so does a revoked machine that has restarted after a crash.
+  const auto is_outcast = [this](Index i) {
+    return cast_[i].running && cast_[i].revoked && look_into(world_, i).silent;
+  };
+  bool has_outsiders = !thieves_.empty();
+  for (Index i = 0; i < cast_.size(); ++i) has_outsiders = has_outsiders || is_outcast(i);
   std::size_t running = 0;
   for (Index i = 0; i < cast_.size(); ++i) {
-    if (!cast_[i].running) continue;
+    if (!cast_[i].running || is_outcast(i)) continue;
     ++running;
     if (!look_into(world_, i).joined || !is_in_term(i)) return false;
-    if (!thieves_.empty() && cast_.is_honest(i) && !sees_all_alive(i)) return false;
+    if (has_outsiders && cast_.is_honest(i) && !sees_all_alive(i)) return false;
     if (!newest_view_) continue;
     const ViewStatus status = world_.peek(i).read(ReadViewStatus{});
     if (!status.in_touch || !status.is_member || status.view->number != newest_view_->number) return false;
   }
-  // A thief's machines run too.
-  const bool are_alive = !thieves_.empty() || world_.all_alive();
+  const bool are_alive = has_outsiders || world_.all_alive();
   return running > 0 && (!newest_view_ || newest_view_->members.size() == running) && are_alive;
 }
 
