@@ -25,7 +25,9 @@ bool ViewHistory::note(const Stage& stage, const Recorded& r) {
   if (r.event.kind != kViewNotice || !stage.cast.is_honest(r.node)) return false;
   const ViewPtr& view = r.event.details<NewView>().view;
   const auto [first, is_new] = views_.try_emplace(view->number, view);
-  if (first->second->digest != view->digest) forked_eras_.insert(view->number.era);
+  const bool is_fork = first->second->digest != view->digest;
+  if (is_fork && !is_within_bounds(stage, {view->number.era, view->number.count - 1}))
+    forked_eras_.insert(view->number.era);
   const unsigned wipes = stage.world.disk(r.node).wipes();
   if (wipes != 0 && losses_[r.node].wipes != wipes) losses_[r.node] = {wipes, views_.rbegin()->first};
   return is_new;
