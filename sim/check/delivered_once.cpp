@@ -146,7 +146,7 @@ class DeliveredOnce final : public Checker {
     std::uint32_t term = 0;                       // of the origin; 0 unless the runner has sent the event
     std::map<World::Index, Instant> holders;      // running processes, and the TTL's end there
     std::optional<Instant> inherited_until;       // some heir of a leaver holds it
-    Instant inherited_at;                         // a process that has started later is no heir
+    std::set<World::Index> heirs;                 // the processes that stored it at that leave
     std::map<World::Index, Delivery> deliveries;  // the last at each node
   };
   struct Node {
@@ -180,16 +180,25 @@ class DeliveredOnce final : public Checker {
              shared_->trace.window(stage, reader, std::get<0>(key)));
   }
 
+  // An event of the far pool is stored inside a gateway's event, under another key.
+  static bool stores(const World& world, World::Index node, const Key& key) {
+    const auto& [origin, generation, sequence] = key;
+    const EventStore& store = look_into(world, node).services.get<quorumor::Events>().store;
+    return origin == kFarPool || store.find({world.id(origin), {generation, sequence}}) != nullptr;
+  }
+
   void on_process_end(const Stage& stage, World::Index node, bool has_heirs) {
     for (auto& [key, sent] : sent_) {
       const auto holder = sent.holders.extract(node);
-      const bool may_hold = holder || node == World::kNobody || stage.cast[node].started_at <= sent.inherited_at;
+      const bool may_hold = sent.heirs.erase(node) > 0 || holder || node == World::kNobody;
       if (!may_hold) continue;
       if (!has_heirs || transfer_time(stage, sent.size) >= handover_time(stage)) {
         sent.inherited_until.reset();
         continue;
       }
-      sent.inherited_at = stage.world.now();
+      for (World::Index i = 0; i < stage.cast.size(); ++i) {
+        if (i != node && stage.world.is_running(i) && stores(stage.world, i, key)) sent.heirs.insert(i);
+      }
       if (holder) sent.inherited_until = holder.mapped();
     }
   }
