@@ -2,8 +2,8 @@
 //  * No honest reader fails a running process early, whether it is paused, blocked, cut off or lied about. Not demanded
 //    once an attacker has been on the path.
 //  * A reader that watches a member fails it early within kPeriods of the crash of its process. Demanded only in runs
-//    without loss, faults of the network, pauses and liars. After kSteadyPeriods without a change, the member's
-//    predecessor by id must do so, whether or not it says that it watches.
+//    without loss, and before the first fault of the network, pause or attack. After kSteadyPeriods without a change,
+//    the member's predecessor by id must do so, whether or not it says that it watches.
 // Bound: one entry for each watcher of a member that has crashed lately.
 #include "services/crashes/crashes.h"
 #include "sim/cast/inspect.h"
@@ -17,16 +17,18 @@
 namespace quorumor::sim {
 namespace {
 
-bool is_undisturbed(const Scenario& scenario) {
+// `until` counts from the start of the measured time.
+bool is_undisturbed(const Scenario& scenario, Duration until) {
   using What = Action::What;
   constexpr std::array kDisturbing{What::pause,   What::block, What::cut,      What::flip_flop, What::degrade,
                                    What::skew,    What::roam,  What::renumber, What::close,     What::revoke,
                                    What::restore, What::leak,  What::starve};
   const auto disturbs = [&](const Action& action) {
     const bool is_cut = action.what == What::propose && action.lasts;  // of the proposer
-    return is_cut || std::ranges::count(kDisturbing, action.what) != 0;
+    return action.at <= until && (is_cut || std::ranges::count(kDisturbing, action.what) != 0);
   };
-  return scenario.adversaries.empty() && scenario.nats.empty() && scenario.ports.empty() &&
+  const auto attacks = [until](const AdversaryPart& part) { return part.from <= until; };
+  return std::ranges::none_of(scenario.adversaries, attacks) && scenario.nats.empty() && scenario.ports.empty() &&
          scenario.zone_links.empty() && scenario.network.loss_ppm.value_or(0) == 0 &&
          std::ranges::none_of(scenario.actions, disturbs);
 }
@@ -55,7 +57,8 @@ class EarlyFailure final : public Checker {
     if (what != "crash" && what != "start" && what != "left") return;
     const Duration steady_for = stage.world.now() - std::exchange(changed_at_, stage.world.now());
     if (what != "crash" || stage.world.ending_of(node) != Ending::process) return;
-    if (!in_force(is_undisturbed(stage.scenario))) return;
+    const Instant due = stage.world.now() + kPeriods * stage.scenario.cluster.config.probe_interval + kRoundTrips;
+    if (!in_force(is_undisturbed(stage.scenario, due - stage.began))) return;
     const bool is_steady = steady_for >= kSteadyPeriods * stage.scenario.cluster.config.probe_interval;
     const auto watcher = is_steady ? predecessor_of(stage, node) : std::nullopt;
     for (World::Index reader = 0; reader < stage.cast.size(); ++reader) {
@@ -64,7 +67,6 @@ class EarlyFailure final : public Checker {
       const Member* const member = state.table.find(stage.world.id(node));
       if (member == nullptr || (reader != watcher && !state.services.get<Crashes>().is_watching(*member))) continue;
       if (is_awaited(stage, reader, *member)) continue;
-      const Instant due = stage.world.now() + kPeriods * state.config.probe_interval + kRoundTrips;
       owed_.push_back({reader, node, stage.world.boot(reader), stage.world.boot(node), due});
     }
   }
