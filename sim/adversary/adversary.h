@@ -60,6 +60,7 @@ struct Behaviour {
   bool needs_data = false;   // it has an effect only with protocol 2, while members send application data
   bool needs_views = false;  // it has an effect only in a cluster with agreed views
   bool needs_twins = false;  // each liar gets a second machine with its identity
+  bool cuts_links = false;   // although in bounds, it drops what honest members send to each other
 };
 std::span<const Behaviour> behaviours() noexcept;
 const Behaviour* find_behaviour(std::string_view name) noexcept;

@@ -25,6 +25,10 @@ constexpr Behaviour out_of_bounds(Behaviour b) {
   b.in_bounds = false;
   return b;
 }
+constexpr Behaviour cutting(Behaviour b) {
+  b.cuts_links = true;
+  return b;
+}
 
 constexpr Behaviour drawn_apart(Behaviour b) {
   b.drawn_apart = true;
@@ -225,8 +229,8 @@ constexpr Behaviour kBehaviours[] = {
                      "each voter demands evidence, and a failed probe of its own", "target", make_removal_forger)),
     on_views(insider("vote-withholder", "withholds its votes from `share` of the voters in each round",
                      "the honest voters alone are a quorum", "share", make_vote_withholder)),
-    on_views(outsider("vote-splitter", "in `share` of the rounds, drops the prevotes to half of the voters",
-                      "locks; later rounds", "share", make_vote_splitter)),
+    on_views(cutting(outsider("vote-splitter", "in `share` of the rounds, drops the prevotes to half of the voters",
+                              "locks; later rounds", "share", make_vote_splitter))),
     twinned(insider("twins", "runs as two copies with one key, in partitions that change every `delay`",
                     "any two quorums share an honest voter", "delay", make_twins)),
     // --- zones ---

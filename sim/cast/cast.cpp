@@ -1,5 +1,7 @@
 #include "sim/cast/cast.h"
 
+#include <algorithm>
+
 namespace quorumor::sim {
 
 Cast::Index Cast::add() {
@@ -65,6 +67,17 @@ void Cast::note_held_up(Index i, bool& is, std::optional<Instant>& ended_at, boo
   is = will_be;
   roles_[i].at_fault = true;
   note_disturbed(i, at);
+}
+
+void Cast::end_attack(std::size_t attack, Instant at) {
+  if (const auto found = attacks_.find(attack); found != attacks_.end()) found->second.ended_at = at;
+}
+
+bool Cast::is_attacked_since(Index i, Instant since) const {
+  return std::ranges::any_of(attacks_, [&](const auto& entry) {
+    const auto& [targets, ended_at] = entry.second;
+    return (!ended_at || *ended_at > since) && (targets.empty() || std::ranges::count(targets, i) > 0);
+  });
 }
 
 void Cast::note_disturbed(Index i, Instant at) {

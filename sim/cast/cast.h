@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -77,6 +78,8 @@ class Cast {
   std::uint32_t stolen_term() const noexcept { return stolen_term_; }  // the last one; 0: no key has leaked
   // As sim/run/operator.h defines it.
   bool is_calm_since(Instant since) const noexcept { return calm_since_ && *calm_since_ <= since; }
+  // True if an attack beyond the defenses has aimed at this member at any time since then.
+  bool is_attacked_since(Index i, Instant since) const;
 
   // --- for the runner ---
   Index add();        // the next machine
@@ -99,11 +102,19 @@ class Cast {
   void note_blocked(Index i, bool blocked, Instant at);
   void note_disturbed(Index i, Instant at);  // its links, its clock
   void note_at_fault(Index i) { roles_[i].at_fault = true; }
+  // `attack` is the runner's number for it. No targets: all members.
+  void begin_attack(std::size_t attack, std::vector<Index> targets) { attacks_[attack] = {std::move(targets), {}}; }
+  void end_attack(std::size_t attack, Instant at);
 
  private:
+  struct Attack {
+    std::vector<Index> targets;
+    std::optional<Instant> ended_at;
+  };
   void note_held_up(Index i, bool& is, std::optional<Instant>& ended_at, bool will_be, Instant at);
 
   std::vector<Role> roles_;
+  std::map<std::size_t, Attack> attacks_;
   std::size_t byzantine_ = 0;
   std::uint32_t stolen_term_ = 0;
   std::optional<Instant> calm_since_;

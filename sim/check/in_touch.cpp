@@ -1,6 +1,5 @@
 #include "sim/check/in_touch.h"
 
-#include "sim/adversary/adversary.h"
 #include "sim/cast/inspect.h"
 
 #include <algorithm>
@@ -16,8 +15,10 @@ Duration recovery_time(const Stage& stage) { return kRecoveryPeriods * stage.sce
 bool is_undisturbed(const Stage& stage, World::Index node, Instant since) {
   const Cast::Role& role = stage.cast[node];
   const World& world = stage.world;
-  if (world.term_of(node) != world.term() || world.term_since(node) > since - recovery_time(stage)) return false;
-  return !role.paused && !role.blocked && (!role.disturbed_at || *role.disturbed_at + recovery_time(stage) <= since);
+  const Instant before = since - recovery_time(stage);
+  if (world.term_of(node) != world.term() || world.term_since(node) > before) return false;
+  if (stage.cast.is_attacked_since(node, before) || world.congested_until(node) > before) return false;
+  return !role.paused && !role.blocked && role.disturbed_at <= before;
 }
 
 bool has_run_since(const Stage& stage, World::Index node, Instant since) {
@@ -73,15 +74,6 @@ bool is_steady_pair(const Stage& stage, World::Index member, World::Index peer, 
          has_stable_relays(stage, member, peer, since);
 }
 
-// A liar that attacks only the views carries data like an honest member. A fuzzer's liars have no behaviour.
-bool has_data_attacker(const Stage& stage) {
-  if (stage.scenario.adversaries.empty()) return stage.cast.byzantine() > 0;
-  return std::ranges::any_of(stage.scenario.adversaries, [](const AdversaryPart& part) {
-    const Behaviour* const behaviour = find_behaviour(part.behaviour);
-    return behaviour == nullptr || !behaviour->insider || !behaviour->needs_views || behaviour->needs_twins;
-  });
-}
-
 bool lists_process(const World& world, World::Index reader, World::Index subject) {
   const Member* const member = held_by(world, reader, world.id(subject));
   return member != nullptr && member->state == MemberState::alive && !member->is_failed() && member->core &&
@@ -96,7 +88,7 @@ Duration transfer_time(const Stage& stage, std::size_t size) {
 
 InTouch::InTouch(const Stage& stage, World::Index member) : member_(member), since_(stage.world.now()) {
   const Scenario& scenario = stage.scenario;
-  if (has_data_attacker(stage) || scenario.uplink_kbit) return;
+  if (scenario.adversaries.empty() && stage.cast.byzantine() > 0) return;  // a fuzzer's liars are within no bounds
   if (!scenario.cluster.is_defended() || scenario.latency_matrix) return;
   for (World::Index peer = 0; peer < stage.cast.size(); ++peer) {
     if (peer == member || !is_steady_pair(stage, member, peer, since_)) continue;

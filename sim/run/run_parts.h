@@ -57,6 +57,7 @@ class Run : private Watcher {
   void ablate(Index i);
   void add_twins(AdversaryContext& context);
   void hire();  // chooses the liars and makes their behaviours
+  void dismiss(std::size_t hired);
 
   // actions.cpp
   void schedule(const Action& action);

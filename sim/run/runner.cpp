@@ -129,9 +129,7 @@ void Run::measure() {
 
 void Run::heal() {
   *acting_ = false;
-  for (Hired& h : hired_) {
-    if (h.started) h.adversary->stop();
-  }
+  for (std::size_t h = 0; h < hired_.size(); ++h) dismiss(h);
   if (!scenario_.check.liveness || is_stopped()) return;
   on_mend();
   mend_disks();

@@ -238,6 +238,12 @@ void Run::add_twins(AdversaryContext& context) {
   };
 }
 
+void Run::dismiss(std::size_t hired) {
+  if (!std::exchange(hired_[hired].started, false)) return;
+  hired_[hired].adversary->stop();
+  cast_.end_attack(hired, world_.now());
+}
+
 // Liars are cast at the beginning of the measured time and lie at once or later: until then they are spies.
 void Run::hire() {
   for (const AdversaryPart& part : scenario_.adversaries) {
@@ -259,16 +265,18 @@ void Run::hire() {
   for (std::size_t h = 0; h < hired_.size(); ++h) {
     Hired& hired = hired_[h];
     contexts_[h].colluders = all;
+    const std::vector<Index> targets = contexts_[h].targets;
     hired.adversary = make_adversary(*hired.part, std::move(contexts_[h]));
-    later(hired.part->from, [this, h] {
+    later(hired.part->from, [this, h, targets] {
+      const Behaviour& behaviour = *find_behaviour(hired_[h].part->behaviour);
+      if (!behaviour.in_bounds || behaviour.cuts_links) cast_.begin_attack(h, targets);
       hired_[h].started = true;
       hired_[h].adversary->start();
       mark("begins: " + hired_[h].part->behaviour);
     });
     if (hired.part->until) {
       later(*hired.part->until, [this, h] {
-        hired_[h].started = false;
-        hired_[h].adversary->stop();
+        dismiss(h);
         mark("ends: " + hired_[h].part->behaviour);
       });
     }

@@ -183,7 +183,13 @@ Duration World::Streams::use_uplink(Index node, std::size_t bytes) {
   const std::chrono::nanoseconds takes{static_cast<std::int64_t>(bytes * 8 * std::nano::den / *uplink_bits_per_second)};
   Instant& busy_until = uplink_busy_until[node];
   busy_until = std::max(busy_until, w.now_) + takes;
+  if (busy_until - w.now_ > w.spec(node).config.probe_timeout) uplink_congested_until[node] = busy_until;
   return busy_until - w.now_;
+}
+
+std::optional<Instant> World::congested_until(Index node) const {
+  const auto found = streams_->uplink_congested_until.find(node);
+  return found != streams_->uplink_congested_until.end() ? std::optional(found->second) : std::nullopt;
 }
 
 void World::Streams::tell_drained(const Key& key) {

@@ -94,7 +94,7 @@ struct World::Streams {
   std::map<StreamId, Heard> outsiders;
   std::map<Index, StreamAdmission> places;
   std::optional<std::uint64_t> uplink_bits_per_second;
-  std::map<Index, Instant> uplink_busy_until;
+  std::map<Index, Instant> uplink_busy_until, uplink_congested_until;
   StreamId next_inbound = kInboundStream, next_outsider = 1;
 };
 

@@ -146,6 +146,8 @@ class World {
   // The bandwidth that all streams of one machine share when they send; empty: no limit. Datagrams do not use it.
   // Requires: more than 0.
   void set_uplink(std::optional<std::uint64_t> bits_per_second);
+  // The last time until which this machine's uplink has delayed data by more than a probe timeout.
+  std::optional<Instant> congested_until(Index node) const;
   // False: no datagram or stream gets from one node to the other; a stream in use falls silent for ever, a new one is
   // refused.
   void set_reachable(std::function<bool(Index from, Index to)> rule) { network_.set_reachable(std::move(rule)); }
