@@ -16,7 +16,7 @@ bool passes_guard(const Credential& credential, Guard guard) {
 
 bool has_namesake(const World& world, World::Index machine) {
   for (World::Index i = 0; i < world.size(); ++i) {
-    if (i != machine && world.spec(i).name == world.spec(machine).name) return true;
+    if (i != machine && world.credential(i).credential.name == world.credential(machine).credential.name) return true;
   }
   return false;
 }
