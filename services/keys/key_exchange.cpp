@@ -147,7 +147,7 @@ bool KeyExchange::on_request(Member& from, const Endpoint& endpoint, Epoch epoch
       const bool has_it =
           asker.stated.epoch == epoch && asker.stated.commitment == commitment_prefix(entry.commitment());
       if (entry.epoch() != epoch || !entry.has_key() || has_it) continue;
-      if (!s_.quotas.take(s_.now, from, Channel::keys)) break;
+      if (!given && !s_.quotas.take(s_.now, from, Channel::keys)) break;  // the asker may not know of a fork
       given = give(from, endpoint, entry) || given;
     }
   }
