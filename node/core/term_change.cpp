@@ -41,6 +41,15 @@ Floors floors_of_listed(const Floors& former, const Succession& succession) {
   return out;
 }
 
+// For a member whose claim is under a renewal that the order undoes. Peers that missed the renewal hold an older claim.
+void add_floor_below(Floors& floors, const Succession::Listed& listed, const Member& member) {
+  if (!member.core || listed.serial == Serial{}) return;
+  Coordinate at = member.core->core.at;
+  at.serial = Serial{listed.serial.value - 1};
+  floors.add({listed.id, at, std::min(member.credential->credential.not_after, kRecordTimeMax)});
+  floors.keep_credential(listed.record);
+}
+
 }  // namespace
 
 bool NodeCore::Impl::must_ask_for_term() const {
@@ -92,6 +101,7 @@ void NodeCore::Impl::keep_listed_members(const Succession& succession) {
       member->own_evidence().learn_eviction(Serial{std::numeric_limits<std::uint64_t>::max()});
       transitions.on_verdict(*member, reason);
     }
+    if (listed != nullptr && member->state == MemberState::dead) add_floor_below(state.floors, *listed, *member);
     if (member->state != MemberState::unknown) {
       state.event(Event::Kind::member_forgotten, *member,
                   listed != nullptr ? "until it returns in the new term" : to_string(member->state));
