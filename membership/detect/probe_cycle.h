@@ -13,8 +13,9 @@ namespace quorumor {
 
 class ProbeCycle {
  public:
-  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, UsesSecretRng, UsesSampler,
-                                UsesTable, ReadsContacts, UsesPolicy, UsesCounters, UsesEffects, ReadsServices>;
+  using Needs =
+      quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, UsesSecretRng, UsesSampler, UsesTable,
+                      ReadsContacts, UsesPolicy, UsesCounters, UsesEffects, ReadsServices, ReadsQuotas>;
 
   ProbeCycle(const Needs& needs, Sender& sender, Probes& probes, Transitions& transitions)
       : s_(needs), sender_(sender), probes_(probes), transitions_(transitions) {}
@@ -57,6 +58,7 @@ class ProbeCycle {
   std::deque<NodeId> to_prove_;
   Instant prove_at_;
   Instant meets_until_;
+  PerMember<Gcra> asked_{s_.table};
 };
 
 }  // namespace quorumor
