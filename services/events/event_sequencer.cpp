@@ -22,15 +22,20 @@ bool has_earlier(const std::set<EventKey>& events, const EventKey& key) {
   return first != events.end() && *first < key;
 }
 
+bool lacks_predecessor(const Deliveries& deliveries, const EventKey& key) {
+  const auto& [generation, sequence] = key.at;
+  return sequence > Sequence{1} && !deliveries.has(key.origin, {generation, Sequence{sequence.value - 1}});
+}
+
 // The first sync may bring any event. Its peer may lack some, so a missing predecessor can still come with the next.
 // Syncs omit a member that has left, so after its return the same holds for the events of its earlier process.
 bool may_sync_bring_earlier(const Needs<ReadsClock, ReadsTable, ReadsJoined, ReadsServices>& node,
                             const Deliveries& deliveries, const EventKey& key) {
   if (!node.joined) return node.services.get<SyncProgress>().is_under_way();
-  const auto& [generation, sequence] = key.at;
-  if (sequence <= Sequence{1} || deliveries.has(key.origin, {generation, Sequence{sequence.value - 1}})) return false;
+  if (!lacks_predecessor(deliveries, key)) return false;
   const Member* const origin = node.table.find(key.origin);
-  const bool has_just_returned = origin != nullptr && origin->core && origin->core->core.at.generation > generation &&
+  const bool has_just_returned = origin != nullptr && origin->core &&
+                                 origin->core->core.at.generation > key.at.generation &&
                                  node.now < origin->state_since + 2 * EventSequencer::kPatience;
   return has_just_returned || node.services.get<SyncProgress>().needs_more_peers();
 }
@@ -135,7 +140,9 @@ bool EventSequencer::is_ready(const EventKey& key, const Held& held) {
   if (has_earlier(awaited_, key) || (held.was_overtaken && has_earlier(overtaken_, key))) return false;
   if (held.event.topic == kCarrierName && awaits_orders(s_, awaited_)) return false;
   const EventsTaken* const taken = taken_of(held.event);
-  return taken == nullptr || held.event.sequence <= taken->told;
+  if (taken != nullptr) return held.event.sequence <= taken->told;
+  // This node has forgotten the origin, or the process has ended. A fresh event may still have overtaken another.
+  return held.event.sent_at + kPatience < s_.wall_now() || !lacks_predecessor(deliveries_, key);
 }
 
 void EventSequencer::tell_ready() {
