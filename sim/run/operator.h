@@ -128,6 +128,7 @@ class Operator {
   Machines publish_renewals(Index by);
   void renew_all();
   void enable(const Action& action);
+  void restart_views();
   void back_up(const Action& action);
   void restore(const Action& action);
   bool may_restore(Index machine) const;

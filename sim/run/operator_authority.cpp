@@ -279,6 +279,12 @@ void Operator::enable(const Action& action) {
   (features == kPostQuantum ? is_post_quantum_ : has_protocol_3_) = true;
 }
 
+void Operator::restart_views() {
+  Action restart;
+  restart.feature = Action::Feature::views;
+  enable(restart);
+}
+
 // --- backups ---
 
 void Operator::back_up(const Action& action) {
@@ -318,9 +324,15 @@ void Operator::restore(const Action& action) {
     on_fault(world_.now() + isolation);
     if (action.lasts) run_.isolate(i, isolation);
     run_.start_member(i);
+    const ViewPtr restored = view_of(world_, i);
     const bool has_repeated = is_keymaster && apply_to_restored(i, isolation);
     wait_ready({i});
     if (has_repeated) renew_all();
+    // A former only voter cannot tell that it is cut off, and may decide views of its own.
+    const auto is_forked = [&] { return world_.is_running(i) && world_.peek(i).read(ReadViewStatus{}).is_forked; };
+    if (!restored || restored->quorum() > 1) continue;
+    wait_until([&] { return is_forked() || is_agreed(); }, isolation + kAgreedWaitPeriods * period_);
+    if (is_forked()) restart_views();
   }
 }
 

@@ -206,10 +206,7 @@ void Operator::carry_out(const Action& action, SuccessionPtr order, const std::f
   // The first view of a forced order may need the votes of banned members.
   const auto votes = [this](Index i) { return newest_view_ && newest_view_->voter_index(world_.id(i)); };
   const auto lost = static_cast<std::size_t>(std::ranges::count_if(banned, votes));
-  if (lost == 0 || newest_view_->voters.size() - lost >= newest_view_->quorum()) return;
-  Action restart;
-  restart.feature = Action::Feature::views;
-  enable(restart);
+  if (lost > 0 && newest_view_->voters.size() - lost < newest_view_->quorum()) restart_views();
 }
 
 // Once a second, from the first order to the end of the run.
