@@ -102,7 +102,8 @@ class MemberQuotas final : public Quotas {
   Crowd crowd() const noexcept override { return {period_, live_, event_rate_}; }
   // This process has not run from `since` until `now`.
   void on_pause(Instant since, Instant now) noexcept {
-    const bool is_behind = since < backlog_until_;  // the backlog of the last pause may be unread
+    // A node that pauses for longer than it runs may not have read the last backlog.
+    const bool is_behind = since - backlog_until_ < backlog_until_ - backlog_since_ - kBacklogTime;
     backlog_since_ = std::max(is_behind ? backlog_since_ : since, now - kPauseMax);
     backlog_until_ = now + kBacklogTime;
   }

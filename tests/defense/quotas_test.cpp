@@ -194,6 +194,12 @@ TEST_CASE("quotas: a pause earns a member what it could have used meanwhile, for
 
 TEST_CASE("quotas: pauses in a row count as one") {
   QuotasLab lab;
-  for (int i = 0; i < 4; ++i, lab.now += 5s) lab.quotas.on_pause(lab.now, lab.now + 5s);
-  CHECK(lab.flood(lab.add(), Channel::keys) == budgets::kKeys.burst() + 20);
+  const auto earned_after = [&](Duration run, Duration pause) {
+    lab.now += run + pause;
+    lab.quotas.on_pause(lab.now - pause, lab.now);
+    return lab.flood(lab.add(), Channel::keys) - budgets::kKeys.burst();
+  };
+  CHECK(earned_after(1h, 5s) == 5);
+  CHECK(earned_after(2s, 5s) == 12);
+  CHECK(earned_after(20s, 5s) == 5);
 }
