@@ -11,8 +11,7 @@ quorumor_library(test_labs HOT SOURCES support/labs
 quorumor_unit_test(base base/*.cpp)
 quorumor_unit_test(crypto crypto/*.cpp crypto/*/*.cpp)
 quorumor_unit_test(defense defense/*_test.cpp LABELS slow)
-quorumor_unit_test(pki pki/*.cpp LABELS slow)
-quorumor_test_program(basic LINKS quorumor_cli FIRST quorumor_wire quorumor_membership)
+quorumor_test_program(basic LINKS quorumor_core FIRST quorumor_wire quorumor_membership)
 
 # These count allocations, with an operator new that is not thread-safe.
 quorumor_unit_test(wire_frames wire/frames/*.cpp LABELS slow)
@@ -51,6 +50,7 @@ foreach(folder handlers health serf)
   quorumor_unit_test(agent_${folder} agent/${folder}/*.cpp)
 endforeach()
 quorumor_unit_test(cli cli/*.cpp)
+quorumor_unit_test(pki pki/*.cpp LABELS slow)
 quorumor_test_program(node LINKS quorumor_test_labs quorumor_embed quorumor_cli)
 
 quorumor_unit_test(sim sim/faults_test.cpp sim/formed_test.cpp sim/liar_test.cpp sim/network_model_test.cpp
@@ -117,6 +117,10 @@ quorumor_sim_test(swarm_two_leavers COMMAND ${sim} swarm --operations --first-se
 quorumor_sim_test(swarm_missed_rotations COMMAND ${sim} swarm --operations --first-seed 1600061 --seeds 1 --fast-crypto)
 quorumor_sim_test(swarm_search_and_restart COMMAND ${sim} swarm --operations --first-seed 2000571 --seeds 1 --fast-crypto)
 quorumor_sim_test(swarm_starved_keymaster COMMAND ${sim} swarm --operations --first-seed 2000803 --seeds 1 --fast-crypto)
+quorumor_sim_test(swarm_forked_keys COMMAND ${sim} swarm --operations --first-seed 4000681 --seeds 1 --fast-crypto)
+quorumor_sim_test(swarm_dead_across_terms COMMAND ${sim} swarm --operations --first-seed 4000704 --seeds 1 --fast-crypto)
+quorumor_sim_test(swarm_vain_wants COMMAND ${sim} swarm --operations --first-seed 4001725 --seeds 1 --fast-crypto)
+quorumor_sim_test(swarm_forgotten_origin COMMAND ${sim} swarm --operations --first-seed 4001844 --seeds 1 --fast-crypto)
 quorumor_sim_test(swarm_leave_and_death COMMAND ${sim} swarm --operations --first-seed 2002268 --seeds 1 --fast-crypto)
 
 foreach(folder services/example bindings e2e compat)
