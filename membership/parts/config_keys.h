@@ -130,7 +130,7 @@ inline constexpr ConfigKey kConfigKeys[] = {
     {"proving_pings", &Config::proving_pings, 1, 1000,
      "Pings per second to addresses that have not yet proven that they belong to a member. The limit keeps liars from "
      "using this node to flood others; a higher one speeds up a mass restart. After a rotation by this node, as many "
-     "more pings per second ask who holds the new key. On a busy host, those of the first 3 s go at once."},
+     "more pings per second ask who holds the new key. In a mass start, those of the first 3 s go at once."},
     {"relay_bandwidth", &Config::relay_bandwidth, 0, 1'000'000'000,
      "Bytes per second that this node carries to and from members behind NAT; 0 refuses to relay. Lower it on metered "
      "links. A cluster with such members needs at least one reachable member that relays."},
