@@ -43,7 +43,7 @@ SECTIONS: list[tuple[str, list[str], dict[str, str]]] = [
      {"half-crash": "50 % of the members crash at the same moment."}),
     ("Cost of the defense", [],
      {"cost": "Five members crash within a minute, during one event per second. Each cell shows quorumor / "
-              "`swim+lifeguard`, and their ratio. CPU ratios vary by up to 0.3 between runs."}),
+              "`swim+lifeguard`, and their ratio. CPU ratios vary by up to 0.7 between runs."}),
     ("Siege", [],
      {"siege": "Each attack under sustained load. A period is one second of one honest member."}),
     ("Fuzzing", [],
