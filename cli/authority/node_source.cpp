@@ -150,9 +150,7 @@ Fallible<Bundle> NodeSource::bundle() const {
 Fallible<void> add_epoch_part(NodeSource& node, const Passphrase& passphrase) {
   BOOST_OUTCOME_TRY(const Bundle bundle, node.bundle());
   std::optional<Keyring> ring;
-  auto plain = read_copied_ring(node.place, bundle.authorities().term_id());
-  // Only its owner can open a directory, and root must be able to export too.
-  if (!plain && may_exist(std::filesystem::path(node.place) / "identity")) {
+  if (may_exist(std::filesystem::path(node.place) / "identity")) {
     BOOST_OUTCOME_TRY(auto directory, StateDirectory::open(node.place));
     BOOST_OUTCOME_TRY(const bool is_sealed, directory.is_sealed());
     if (is_sealed && !passphrase) {
@@ -162,7 +160,7 @@ Fallible<void> add_epoch_part(NodeSource& node, const Passphrase& passphrase) {
     BOOST_OUTCOME_TRYV(directory.unlock(passphrase));
     BOOST_OUTCOME_TRY(ring, directory.ring(bundle.cluster()));
   } else {
-    BOOST_OUTCOME_TRY(ring, std::move(plain));
+    BOOST_OUTCOME_TRY(ring, read_copied_ring(node.place, bundle.authorities().term_id()));
   }
   if (const Keyring::Entry* const epoch = ring ? ring->newest_with_key() : nullptr) {
     node.parts["epoch"] = encode_announcement(epoch->announcement.announcement);

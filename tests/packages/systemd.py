@@ -235,7 +235,7 @@ class Fleet:
         offline = self.page.offline
         old.crash()
         new = self.durable[1] = self.install("k2-new")
-        k1.run("quorumor export --dir /var/lib/quorumor --out cluster.export")
+        k1.run("sudo -u quorumor quorumor export --dir /var/lib/quorumor --out - > cluster.export")
         k1.give("cluster.export", offline)
         commands = block("guide/members", "sh", "--replace").replace("\\\n", "").replace("n2", "k2")
         sign, revoke, rotate = commands.splitlines()
