@@ -103,7 +103,8 @@ class MemberQuotas final : public Quotas {
   // This process has not run from `since` until `now`.
   void on_pause(Instant since, Instant now) noexcept {
     // A node that pauses for longer than it runs may not have read the last backlog.
-    const bool is_behind = since - backlog_until_ < backlog_until_ - backlog_since_ - kBacklogTime;
+    const bool is_behind = since < backlog_until_ + last_pause_;
+    last_pause_ = std::min(now - since, kPauseMax);
     backlog_since_ = std::max(is_behind ? backlog_since_ : since, now - kPauseMax);
     backlog_until_ = now + kBacklogTime;
   }
@@ -149,6 +150,7 @@ class MemberQuotas final : public Quotas {
   PerMember<Instant> refused_at_;
   Gcra checks_, tolerated_;
   Instant backlog_since_, backlog_until_;
+  Duration last_pause_{};
   std::vector<std::uint64_t> refused_;
   bool is_lifted_ = false;
   std::uint32_t event_rate_ = kEventRateDefault;

@@ -201,5 +201,5 @@ TEST_CASE("quotas: pauses in a row count as one") {
   };
   CHECK(earned_after(1h, 5s) == 5);
   CHECK(earned_after(2s, 5s) == 12);
-  CHECK(earned_after(20s, 5s) == 5);
+  CHECK(earned_after(8s, 5s) == 5);
 }
