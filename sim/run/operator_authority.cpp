@@ -257,8 +257,8 @@ void Operator::enable(const Action& action) {
   const auto has_it = [&](Index i) {
     if (!cast_.is_reader(i)) return true;
     const NodeParts& state = look_into(world_, i);
-    return is_views ? state.services.get<quorumor::Views>().view() != nullptr
-                    : has_all(cluster_features(state), features);
+    const ViewPtr held = state.services.get<quorumor::Views>().view();
+    return is_views ? held && held->number.era >= run_.era_ : has_all(cluster_features(state), features);
   };
   const Machines all = members();
   const auto by = any_of(all);
@@ -330,7 +330,7 @@ void Operator::restore(const Action& action) {
     if (has_repeated) renew_all();
     // A former only voter cannot tell that it is cut off, and may decide views of its own.
     const auto is_forked = [&] { return world_.is_running(i) && world_.peek(i).read(ReadViewStatus{}).is_forked; };
-    if (!restored || restored->quorum() > 1) continue;
+    if (!restored || restored->quorum() > 1 || !restored->voter_index(world_.id(i))) continue;
     wait_until([&] { return is_forked() || is_agreed(); }, isolation + kAgreedWaitPeriods * period_);
     if (is_forked()) restart_views();
   }
