@@ -31,7 +31,7 @@ class ProbeCycle {
   // at the same time are in neither's list, so none would ping the other before its turn in the cycle: n periods at
   // worst.
   void begin_meeting() { meets_until_ = s_.now + kMeetsFor; }
-  // Sends `question` to a random live member at a proven endpoint; false if there is none.
+  // Sends `question` to a random live member at a proven endpoint; false if there is none, or its budget is spent.
   bool ask_somebody(Message& question);
 
  private:

@@ -69,7 +69,7 @@ struct NodeCore::Impl {
   OwnEvents own_events{state, self, probes};
   TermCourier term_courier{state, connections, sessions, joiner};
 
-  // Visits the machines in that order. The core calls those of these functions that a machine has: on_timer,
+  // Visits all the machines in turn. The core calls those of these functions that a machine has: on_timer,
   // next_deadline, on_gap, on_ring, on_term, on_erase, on_sync_ended, and on_effect for each kind of effect. Services
   // are reached through `services`.
   template <class Self, class Act>

@@ -46,7 +46,7 @@ class EventSequencer {
   void await(const EventKey& key);
   // The event has ended. False if it was not awaited.
   bool give_up(const EventKey& key);
-  // The origin's waiting events have nothing left to wait for: they are delivered at the end of this call.
+  // The origin's waiting events are judged again at the end of this call.
   void on_erase(const Member&) { s_.effects.post(EventsHeld{}); }
   // Delivers the events that need not wait any longer. Called once all events of a call are added, and when a waiting
   // time is over.

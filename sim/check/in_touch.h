@@ -2,8 +2,8 @@
 //
 // Two members are in touch if both are honest and joined, each lists the other's process as alive, their clocks agree,
 // and their link has had no fault for ten probe periods. A change of term, a congested uplink and an attacker on the
-// path are such faults. Liars are not. If either needs a relay, all possible relays must be honest, and must have been
-// stable for that time too.
+// path are such faults. Liars within bounds are not. If either needs a relay, all possible relays must be honest, and
+// must have been stable for that time too.
 #pragma once
 
 #include "sim/cast/watcher.h"
