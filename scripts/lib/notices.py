@@ -48,7 +48,8 @@ def main(arguments: list[str]) -> None:
     if len(arguments) != 1 or arguments[0] not in CONTENTS:
         sys.exit(f"usage: notices.py {'|'.join(CONTENTS)}")
     intro = ("This package contains code from the libraries below. Each text is the\n"
-             "distribution's, and also covers source files that are not included here.\n")
+             "distribution's, and also covers source files that are not included here.\n"
+             "The Apache License 2.0 is also this package's own license.\n")
     sys.stdout.buffer.write((intro + "".join(notice(*entry) for entry in CONTENTS[arguments[0]].items())).encode())
 
 
