@@ -13,6 +13,9 @@ quorumor_unit_test(crypto crypto/*.cpp crypto/*/*.cpp)
 quorumor_unit_test(defense defense/*_test.cpp LABELS slow)
 quorumor_test_program(basic LINKS quorumor_core FIRST quorumor_wire quorumor_membership)
 
+quorumor_unit_test(pki pki/*.cpp LABELS slow)
+quorumor_test_program(pki LINKS quorumor_cli FIRST quorumor_wire)
+
 # These count allocations, with an operator new that is not thread-safe.
 quorumor_unit_test(wire_frames wire/frames/*.cpp LABELS slow)
 quorumor_unit_test(wire_messages wire/messages/*.cpp)
@@ -50,7 +53,6 @@ foreach(folder handlers health serf)
   quorumor_unit_test(agent_${folder} agent/${folder}/*.cpp)
 endforeach()
 quorumor_unit_test(cli cli/*.cpp)
-quorumor_unit_test(pki pki/*.cpp LABELS slow)
 quorumor_test_program(node LINKS quorumor_test_labs quorumor_embed quorumor_cli)
 
 quorumor_unit_test(sim sim/faults_test.cpp sim/formed_test.cpp sim/liar_test.cpp sim/network_model_test.cpp
