@@ -83,8 +83,7 @@ TEST_CASE("erasure: only the live events of the member remain, and the others ar
   CHECK(s.links.find(gone) == Links::kNone);
   CHECK(lab.impl.gaps.size() == 0);
   CHECK(lab.impl.event_store.size() == 2);  // others may still lack them
-  CHECK(lab.impl.order.size() == 0);
-  CHECK(lab.count(Event::Kind::user_event) == 1);  // that waited for the missing ones
+  CHECK(lab.impl.order.size() == 1);        // a fresh event still waits for the missing ones
   CHECK_FALSE(lab.impl.probes.is_running(gone, ProbeKind::verify));
   CHECK(lab.f.node().snapshot().members.size() == ErasureLab::kGone);
   const std::size_t queued = s.queue.size();
@@ -94,7 +93,10 @@ TEST_CASE("erasure: only the live events of the member remain, and the others ar
     CHECK_FALSE(s.policy->rank_of(lab.id(i), gone, Epoch{1}).has_value());
     for (const Witness& w : lab.member(i).evidence().witnesses()) CHECK(w.accuser != gone);
   }
-  lab.pass(30s);
+  lab.pass(3s);
+  CHECK(lab.impl.order.size() == 0);
+  CHECK(lab.count(Event::Kind::user_event) == 1);
+  lab.pass(27s);
   for (std::size_t i = 1; i < ErasureLab::kGone; ++i) CHECK(lab.state(i) == MemberState::alive);
 }
 
