@@ -11,6 +11,7 @@ MemberQuotas::MemberQuotas(const MemberTable& table, std::span<const Budget> bud
                            const std::size_t& live)
     : table_(table), budgets_(budgets), refused_at_(table), refused_(budgets.size()), period_(period), live_(live) {
   QUORUMOR_ASSERT(budgets.size() <= std::numeric_limits<std::underlying_type_t<Channel>>::max());
+  buckets_.reserve(budgets.size());
   while (buckets_.size() < budgets.size()) buckets_.push_back(std::make_unique<PerMember<Bucket>>(table));
 }
 
@@ -23,6 +24,7 @@ Channel MemberQuotas::channel_of(const Budget& budget) const noexcept {
 void MemberQuotas::set_rates() const {
   rates_for_ = live_;
   rates_.clear();
+  rates_.reserve(budgets_.size());
   for (const Budget& budget : budgets_) rates_.push_back(budget.rate(crowd()));
 }
 

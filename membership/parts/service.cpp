@@ -15,6 +15,11 @@ void Services::add(const ServiceDeclaration& declaration, Service& service) {
     QUORUMOR_ASSERT(!declaration.stream_channel || declaration.stream_channel != entry.declaration->stream_channel);
   }
   entries_.push_back({&declaration, &service});
+  // These grow only at the start, and a simulation has thousands of nodes.
+  entries_.shrink_to_fit();
+  receivers_.shrink_to_fit();
+  constexpr std::size_t kMachinesExpected = 36;
+  machines_.reserve(kMachinesExpected);
 }
 
 Service& Services::find(const ServiceDeclaration& declaration) const noexcept {
