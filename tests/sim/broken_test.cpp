@@ -319,6 +319,7 @@ TEST_CASE("on-disk: an epoch, a retirement or a generation that is said before i
       impl.begin(w.world.now());
       CHECK_FALSE(impl.keymaster.rotate({}));
       static_cast<void>(impl.own.on_written(true));
+      impl.own.take_news();
       impl.state.out.begin();
       return impl.state.out.list();
     });
@@ -334,6 +335,7 @@ TEST_CASE("on-disk: an epoch, a retirement or a generation that is said before i
       impl.begin(w.world.now());
       CHECK_FALSE(impl.keymaster.retire(Epoch{1}));
       static_cast<void>(impl.own.on_written(true));
+      impl.own.take_news();
       impl.state.out.begin();
       return impl.state.out.list();
     });

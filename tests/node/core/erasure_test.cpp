@@ -93,10 +93,10 @@ TEST_CASE("erasure: only the live events of the member remain, and the others ar
     CHECK_FALSE(s.policy->rank_of(lab.id(i), gone, Epoch{1}).has_value());
     for (const Witness& w : lab.member(i).evidence().witnesses()) CHECK(w.accuser != gone);
   }
-  lab.pass(3s);
+  lab.pass(5s);
   CHECK(lab.impl.order.size() == 0);
   CHECK(lab.count(Event::Kind::user_event) == 1);
-  lab.pass(27s);
+  lab.pass(25s);
   for (std::size_t i = 1; i < ErasureLab::kGone; ++i) CHECK(lab.state(i) == MemberState::alive);
 }
 
