@@ -13,6 +13,7 @@
 #include "services/views/views.h"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 namespace quorumor {
@@ -23,6 +24,12 @@ namespace {
 constexpr Duration kSnapshotInterval = 10s;
 // After a delivery the snapshot is due sooner, because a crash before the write repeats the event.
 constexpr Duration kDeliveryInterval = 1s;
+// The value of `ring_written` while the ring holds an announcement of this node that the disk has refused.
+constexpr std::uint64_t kRingRefused = std::numeric_limits<std::uint64_t>::max();
+
+bool is_for_network(const Output& output) noexcept {
+  return std::holds_alternative<Transmit>(output) || std::holds_alternative<StreamRequest>(output);
+}
 
 // A quorum of the voters runs the views whatever happens to other members. Several voters join through each other. A
 // single voter has nobody to join through if the others are gone, so it gives its seeds one round to answer.
@@ -114,7 +121,7 @@ Instant NodeCore::Impl::snapshot_due() const noexcept {
 
 void NodeCore::Impl::persist() {
   // Behind an announcement of this node that is being written, the ring would take its place on disk.
-  if (ring_written != state.ring.version() && !own.is_pending()) {
+  if (ring_written != state.ring.version() && ring_written != kRingRefused && !own.is_pending()) {
     ring_written = state.ring.version();
     const bool is_first = std::exchange(is_first_epoch, false);
     const bool has_own_news = own.take_news();
@@ -125,6 +132,10 @@ void NodeCore::Impl::persist() {
     }
   }
   state.services.tell(&Service::on_call_end);
+  if (ring_written == kRingRefused && !own.is_pending() && std::ranges::any_of(state.out.list(), is_for_network)) {
+    ring_written = state.ring.version();
+    state.out.push(Persist{Persist::What::ring, true, state.ring.serialize()});
+  }
   if (state.snapshot_dirty && state.now >= snapshot_due()) {
     state.snapshot_dirty = false;
     snapshot_at = state.now + kSnapshotInterval;
@@ -139,6 +150,7 @@ void NodeCore::Impl::persist() {
 
 // An announcement and a generation are this node's once they are on disk.
 void NodeCore::Impl::on_written(Persist::What what, bool on_disk) {
+  if (what == Persist::What::ring && !on_disk && !own.is_pending() && !writes_term_epoch) ring_written = kRingRefused;
   if (what == Persist::What::ring) keymaster.on_written(on_disk);
   if (what == Persist::What::ring && std::exchange(writes_term_epoch, false)) on_term_epoch_written(on_disk);
   if (what == Persist::What::generation) self.on_written(on_disk);
@@ -235,11 +247,12 @@ std::span<const Output> NodeCore::start(Instant now) {
 
 std::span<const Output> NodeCore::on_datagram(Instant now, const Endpoint& from, Bytes datagram) {
   impl_->begin(now);
-  if (impl_->visits.on_datagram(from, datagram)) return impl_->state.out.list();
+  const auto end_early = [&i = *impl_] { return i.ring_written == kRingRefused ? i.end() : i.state.out.list(); };
+  if (impl_->visits.on_datagram(from, datagram)) return end_early();
   // Services answer at the end of the call, so the limit lasts until then.
   const Sender::Metering metering(impl_->sender, from, datagram.size());
   // Garbage costs no more than its rejection: what else is due is due as before.
-  if (!impl_->receiver.on_datagram(from, datagram)) return impl_->state.out.list();
+  if (!impl_->receiver.on_datagram(from, datagram)) return end_early();
   return impl_->end();
 }
 

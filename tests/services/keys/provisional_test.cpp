@@ -198,3 +198,24 @@ TEST_CASE("a keymaster that gets its own epoch back writes it before it sends an
     return outputs;
   });
 }
+
+TEST_CASE("a keymaster that cannot write its returned epoch is silent until it can") {
+  RotationLab lab(58, 3, 1);
+  const ByteVector own = lab.world.peek(0).ring().serialize();
+  leave_the_chain(lab, 0);
+  lab.world.set_disk_fault(0, sim::Disk::Fault::fail);
+  int sent = 0;
+  lab.world.set_tap([&](std::size_t from, const Transmit&) { sent += from == 0 ? 1 : 0; });
+  lab.world.act(0, [&](NodeCore& core) {
+    auto& impl = CoreAccess::impl(core);
+    impl.begin(lab.world.now());
+    impl.state.ring.give_way_to(std::move(Keyring::deserialize(lab.world.cluster(), own).value()));
+    return impl.end();
+  });
+  lab.world.run_for(20s);
+  CHECK(sent == 0);
+  lab.world.set_disk_fault(0, sim::Disk::Fault::none);
+  REQUIRE(lab.world.run_until([&] { return sent > 0; }, 10s));
+  CHECK(lab.world.disk(0).file(Persist::What::ring) == own);
+  CHECK(lab.world.run_until([&] { return lab.world.all_alive(); }, 60s));
+}
