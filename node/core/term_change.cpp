@@ -101,7 +101,8 @@ void NodeCore::Impl::keep_listed_members(const Succession& succession) {
       member->own_evidence().learn_eviction(Serial{std::numeric_limits<std::uint64_t>::max()});
       transitions.on_verdict(*member, reason);
     }
-    if (listed != nullptr && member->state == MemberState::dead) add_floor_below(state.floors, *listed, *member);
+    const bool is_gone = member->state == MemberState::dead || member->state == MemberState::left;
+    if (listed != nullptr && is_gone) add_floor_below(state.floors, *listed, *member);
     if (member->state != MemberState::unknown) {
       state.event(Event::Kind::member_forgotten, *member,
                   listed != nullptr ? "until it returns in the new term" : to_string(member->state));

@@ -274,3 +274,27 @@ TEST_CASE("succession: events outlive a planned order that undoes their origin's
   world.start(2);
   CHECK(lab.within(30s, [&] { return lab.has_told(2, Event::Kind::user_event); }));
 }
+
+TEST_CASE("succession: an order that undoes a renewal does not bring back a member that has died or left") {
+  for (const MemberState gone : {MemberState::dead, MemberState::left}) {
+    CAPTURE(gone == MemberState::left);
+    SuccessionLab lab;
+    sim::World& world = lab.world;
+    const ByteVector claim = to_vector(lab.parts(3).self->core->record);
+    const SuccessionPtr order = sim::sign_succession(world, lab.root, sim::next_authority(world), lab.plan());
+    REQUIRE_FALSE(sim::renew(world, 3));
+    world.run_for(6s);
+    gone == MemberState::left ? world.leave(3) : world.crash(3);
+    REQUIRE(lab.within(60s, [&] { return world.all_see(gone, 3); }));
+    if (world.is_running(3)) world.crash(3);
+    world.begin_term(sim::next_authority(world), order);
+    lab.give(0);
+    REQUIRE(lab.gathers());
+    test::offer(world, 1, RumorKind::credential,
+                to_vector(order->find(world.id(3), world.ledger_entry(3).identity)->record));
+    test::offer(world, 1, RumorKind::core, claim);
+    CHECK(world.state_of(3, 1) == MemberState::unknown);
+    world.start(3);
+    CHECK(lab.gathers(60s));
+  }
+}
