@@ -13,6 +13,9 @@
 
 #include <boost/json/serialize.hpp>
 
+#include <sys/stat.h>
+#include <unistd.h>
+
 namespace quorumor {
 namespace {
 
@@ -111,7 +114,15 @@ Fallible<std::optional<Keyring>> read_copied_ring(const std::string& dir, const 
   return fail(dir + "/ring is damaged, or sealed; a copy of a sealed directory also needs its sealed file identity");
 }
 
+// The owner could replace a file by a link to a secret of root.
+Fallible<void> refuse_root_in_foreign_directory(const std::string& dir) {
+  struct stat status {};
+  if (::geteuid() != 0 || ::stat(dir.c_str(), &status) != 0 || status.st_uid == 0) return success();
+  return check_private_directory(dir);
+}
+
 Fallible<int> export_node(const ExportOptions& o) {
+  BOOST_OUTCOME_TRYV(refuse_root_in_foreign_directory(o.dir));
   BOOST_OUTCOME_TRYV(check_output_place(o.out, kExportMagic, kExportBytesMax, "an export"));
   BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase({o.passphrase_file, {}}));
   BOOST_OUTCOME_TRY(NodeSource node, read_directory_source(o.dir));

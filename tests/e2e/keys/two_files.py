@@ -186,6 +186,13 @@ class Export(Case):
         write("k1/members", read("k1/credential"))
         self.refused("k1/members is damaged", "export --dir k1 --out export")
 
+    @unittest.skipUnless(os.geteuid() == 0, "only root can give a directory away")
+    def test_root_follows_no_link_of_another_user(self):
+        self.stop("k1")
+        os.remove("k1/identity")
+        os.chown("k1", 65534, 65534)
+        self.refused("run as its owner", "export --dir k1 --out export")
+
 
 class Apply(Case):
     def test_every_kind_in_one_file(self):
