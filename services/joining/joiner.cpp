@@ -230,7 +230,8 @@ void Joiner::seek_foreign() {
 // Each of the lost is dialled about as often as one member's turn comes, whatever the size of the cluster: everybody
 // tries with the chance that lost and living leave it. Who is alone always tries.
 void Joiner::seek_the_lost() {
-  const auto interval = static_cast<std::uint64_t>(s_.config.rejoin_interval.count());
+  const Duration pause = std::min(s_.config.rejoin_interval, s_.config.reap_after / 2);  // before they are forgotten
+  const auto interval = static_cast<std::uint64_t>(pause.count());
   const bool first = seek_lost_at_ == Instant{};  // its id says when its turns are: members do not dial in step
   seek_lost_at_ = s_.now + Duration{static_cast<std::int64_t>(first ? id_prefix(s_.id()) % interval : interval)};
   if (first) return;

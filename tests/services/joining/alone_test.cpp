@@ -1,5 +1,6 @@
 // A node that has nobody to tell keeps little, and the first that comes is told what holds now, not what once did.
 #include "services/keys/keymaster/commands.h"
+#include "sim/world/formed.h"
 #include "support/counter.h"
 #include "support/labs/support.h"
 
@@ -113,4 +114,19 @@ TEST_CASE("alone: whoever is cut off for minutes and comes back is told what was
   CHECK(world.run_until([&] { return world.all_alive(); }, 120s));
   world.run_for(60s);
   CHECK(counter_named(world.peek(0).stats().counters, "events_delivered") == 1'000);
+}
+
+TEST_CASE("a node that is alone dials a dead member before it forgets it") {
+  Config config = Config::local();
+  config.rejoin_interval = 1h;
+  config.rank_after = config.reap_after = 20s;
+  sim::World world(9);
+  sim::start_formed(world, 2, config);
+  world.run_for(5s);
+  world.crash(1);
+  REQUIRE(world.run_until([&] { return world.all_see(MemberState::dead, 1); }, 30s));
+  world.wipe_disk(1);
+  world.set_seeds(1, {});
+  world.start(1);
+  CHECK(world.run_until([&] { return world.all_alive(); }, 60s));
 }
