@@ -141,3 +141,19 @@ TEST_CASE("of any two that join at once on a busy host, one knows the other when
   }
   CHECK(pairs.size() == world.size() * (world.size() - 1) / 2);
 }
+
+TEST_CASE("two newcomers that were in none of each other's lists meet once gossip tells of them") {
+  sim::World world(46);
+  start_formed(world, 100, Config::lan());
+  for (const std::size_t seed : {0U, 1U}) {
+    auto late = spec("late" + std::to_string(seed), {seed});
+    late.config = Config::lan();
+    world.start(world.add(std::move(late)));
+  }
+  world.set_reachable([](std::size_t a, std::size_t b) { return a % 2 == b % 2; });
+  world.run_for(3s);
+  world.set_reachable(nullptr);
+  world.run_for(5s);
+  const Pairs pairs = count_pairs(world);
+  CHECK(pairs.met == pairs.all);
+}
