@@ -134,6 +134,7 @@ void NodeCore::Impl::persist() {
   state.services.tell(&Service::on_call_end);
   if (ring_written == kRingRefused && !own.is_pending() && std::ranges::any_of(state.out.list(), is_for_network)) {
     ring_written = state.ring.version();
+    own.take_news();
     state.out.push(Persist{Persist::What::ring, true, state.ring.serialize()});
   }
   if (state.snapshot_dirty && state.now >= snapshot_due()) {

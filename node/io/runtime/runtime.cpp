@@ -199,14 +199,20 @@ void Runtime::carry_out(std::span<const Output> outputs) {
   }
 }
 
-// After a failed write with before_sending, nothing more of the same call is sent.
+// After a failed write with before_sending, nothing more of the same call is sent. A failed ring counts for the calls
+// that report the results too: the core repeats it before each send, so a slow disk could keep this loop running.
 void Runtime::carry_out_call(std::span<const Output> outputs, Written& written) {
-  bool may_send = true;
+  const bool has_ring_failed = std::ranges::count(written, std::pair{Persist::What::ring, false}) > 0;
+  bool may_send = !has_ring_failed;
   for (const Output& output : outputs) {
     if (closed_) return;  // a sink closed this node
     const auto* const persist = std::get_if<Persist>(&output);
     // A verdict is true whatever the disk says, so no datagram depends on its write: only the operator waits.
     if (persist != nullptr && persist->before_sending && persist->what != Persist::What::verdicts) {
+      if (has_ring_failed && persist->what == Persist::What::ring) {
+        written.emplace_back(persist->what, false);
+        continue;
+      }
       const Fallible<void> result = persister_->write_now(persist->what, persist->bytes);
       written.emplace_back(persist->what, result.has_value());
       may_send = may_send && result;
