@@ -30,11 +30,12 @@ HeldCredential credential_of(const Succession::Listed& listed) {
 // Without its floor, an old claim would bring a forgotten member back. Any claim of the new term is above these floors.
 Floors floors_of_listed(const Floors& former, const Succession& succession) {
   Floors out;
-  for (const Floor& floor : former.all()) {
+  for (Floor floor : former.all()) {
     const Bytes record = former.credential_of(floor.id);
     if (record.empty()) continue;
     const auto* const listed = succession.find(floor.id, decode_credential(content_of(record)).value().identity);
-    if (listed == nullptr || floor.at.serial >= listed->serial) continue;
+    if (listed == nullptr || listed->serial == Serial{}) continue;
+    floor.at.serial = std::min(floor.at.serial, Serial{listed->serial.value - 1});  // the order may undo a renewal
     out.add(floor);
     out.keep_credential(listed->record);
   }

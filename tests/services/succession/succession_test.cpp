@@ -276,8 +276,9 @@ TEST_CASE("succession: events outlive a planned order that undoes their origin's
 }
 
 TEST_CASE("succession: an order that undoes a renewal does not bring back a member that has died or left") {
-  for (const MemberState gone : {MemberState::dead, MemberState::left}) {
-    CAPTURE(gone == MemberState::left);
+  for (const std::string how : {"dead", "left", "forgotten"}) {
+    CAPTURE(how);
+    const MemberState gone = how == "left" ? MemberState::left : MemberState::dead;
     SuccessionLab lab;
     sim::World& world = lab.world;
     const ByteVector claim = to_vector(lab.parts(3).self->core->record);
@@ -287,6 +288,9 @@ TEST_CASE("succession: an order that undoes a renewal does not bring back a memb
     gone == MemberState::left ? world.leave(3) : world.crash(3);
     REQUIRE(lab.within(60s, [&] { return world.all_see(gone, 3); }));
     if (world.is_running(3)) world.crash(3);
+    if (how == "forgotten") {
+      REQUIRE_FALSE(sim::bring(world, 1, [&](NodeCore& core) { return core.call(world.now(), ForgetMember{"n3"}); }));
+    }
     world.begin_term(sim::next_authority(world), order);
     lab.give(0);
     REQUIRE(lab.gathers());
