@@ -18,6 +18,18 @@ bool was_gone(const Member& member) noexcept {
   return member.state == MemberState::dead || member.state == MemberState::left;
 }
 
+// True if this node has just started, and its syncs have left out most members although they were running. The partners
+// of those syncs came from the seed's list, so they may all be its accomplices.
+bool were_most_hidden(const Joiner::Needs& node, Instant last_sync) {
+  constexpr Duration kNewFor = 5s;
+  if (node.now > node.self->state_since + kNewFor || !node.policy->probes_itself()) return false;
+  const auto hidden = std::ranges::count_if(node.table.all(), [&](const Member* m) {
+    return m->state == MemberState::alive && m->state_since > last_sync && m->core &&
+           began_at(m->core->core.at.generation) + 2 * kNewFor < node.wall_now();
+  });
+  return 2 * static_cast<std::size_t>(hidden) > node.live;
+}
+
 }  // namespace
 
 std::vector<Joiner::Seed>::iterator Joiner::find_seed(const Endpoint& endpoint) {
@@ -173,7 +185,7 @@ void Joiner::on_timer() {
   }
   watch_census();
   const auto at = sync_at();
-  if (at && s_.now >= *at) sync_with_somebody();
+  if (at && (s_.now >= *at || (last_sync_ && were_most_hidden(s_, *last_sync_)))) sync_with_somebody();
   if (s_.joined && s_.now >= seek_lost_at_) seek_the_lost();
   if (s_.joined && s_.now >= seek_at_) seek_witness();
   if (s_.joined && !s_.foreign.empty() && s_.now >= seek_foreign_at_) seek_foreign();
