@@ -114,10 +114,12 @@ Fallible<std::optional<Keyring>> read_copied_ring(const std::string& dir, const 
   return fail(dir + "/ring is damaged, or sealed; a copy of a sealed directory also needs its sealed file identity");
 }
 
-// The owner could replace a file by a link to a secret of root.
+// A user who can write there could replace a file by a link to a secret of root.
 Fallible<void> refuse_root_in_foreign_directory(const std::string& dir) {
   struct stat status {};
-  if (::geteuid() != 0 || ::stat(dir.c_str(), &status) != 0 || status.st_uid == 0) return success();
+  const bool is_roots =
+      ::stat(dir.c_str(), &status) == 0 && status.st_uid == 0 && (status.st_mode & (S_IWGRP | S_IWOTH)) == 0;
+  if (::geteuid() != 0 || is_roots) return success();
   return check_private_directory(dir);
 }
 
@@ -209,6 +211,7 @@ void add_export_command(CLI::App& app, Chosen& chosen) {
            "File with the passphrase of a sealed node; only an export for `root propose` needs it");
   c->footer(
       "The file is not signed, so carry it over a path that you trust.\n"
+      "Run it as the agent's user.\n"
       "Example:\n  quorumor export --dir /var/lib/quorumor --out cluster.export");
   run_with(c, o, chosen, export_node);
 }

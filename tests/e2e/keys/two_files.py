@@ -190,6 +190,8 @@ class Export(Case):
     def test_root_follows_no_link_of_another_user(self):
         self.stop("k1")
         os.remove("k1/identity")
+        os.chmod("k1", 0o770)
+        self.refused("chmod 700", "export --dir k1 --out export")
         os.chown("k1", 65534, 65534)
         self.refused("run as its owner", "export --dir k1 --out export")
 
