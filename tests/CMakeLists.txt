@@ -123,6 +123,7 @@ quorumor_sim_test(swarm_forked_keys COMMAND ${sim} swarm --operations --first-se
 quorumor_sim_test(swarm_dead_across_terms COMMAND ${sim} swarm --operations --first-seed 4000704 --seeds 1 --fast-crypto)
 quorumor_sim_test(swarm_vain_wants COMMAND ${sim} swarm --operations --first-seed 4001725 --seeds 1 --fast-crypto)
 quorumor_sim_test(swarm_forgotten_origin COMMAND ${sim} swarm --operations --first-seed 4001844 --seeds 1 --fast-crypto)
+quorumor_sim_test(swarm_leaving_candidate COMMAND ${sim} swarm --operations --first-seed 7000001 --seeds 1 --fast-crypto)
 quorumor_sim_test(swarm_leave_and_death COMMAND ${sim} swarm --operations --first-seed 2002268 --seeds 1 --fast-crypto)
 
 foreach(folder services/example bindings e2e compat)

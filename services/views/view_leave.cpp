@@ -42,7 +42,12 @@ bool ViewLeave::lacks_answers() const {
 bool ViewLeave::is_needed(const Situation& situation) const {
   if (!is_going()) return false;
   if (situation.in_touch && situation.is_deciding) return true;
-  if (!is_listed_voter()) return (was_voter_ || situation.in_touch) && lacks_answers();
+  if (!is_listed_voter()) {
+    // A voter whose disk fails is out of touch, but may complete the change that adds this node at any moment.
+    const auto runs = [this](const ViewVoter& voter) { return stays(s_.table.find(voter.id)); };
+    const bool has_quorum = static_cast<std::size_t>(std::ranges::count_if(view_->voters, runs)) >= view_->quorum();
+    return (was_voter_ || situation.in_touch || has_quorum) && lacks_answers();
+  }
   const auto is_staying = [this](const Member* member) { return member != s_.self && stays(member); };
   return situation.in_touch && std::ranges::any_of(s_.table.all(), is_staying);
 }
@@ -51,10 +56,13 @@ bool ViewLeave::is_relieved() const { return is_retiring_ && has_begun() && !is_
 
 // Named voters keep their vote by design.
 void ViewLeave::warn_if_still_voter() {
-  if (view_->voting == Voting::named || !is_listed_voter() || s_.table.size() == 1) return;
+  if (view_->voting == Voting::named || s_.table.size() == 1) return;
+  if (!is_listed_voter() && (was_voter_ || !lacks_answers())) return;
+  const char* const what = is_listed_voter()
+                               ? "this node could not hand over its vote, and is still a voter of view "
+                               : "no quorum has answered this node's leave, so it may get a vote after view ";
   s_.event(kViewAlarm, *s_.self,
-           "this node could not hand over its vote, and is still a voter of view " + to_string(view_->number) +
-               "; the views may need it, so start it again with its directory");
+           what + to_string(view_->number) + "; the views may need it, so start it again with its directory");
 }
 
 // The checks carry this node's claim to the voters, and the replies show who has the view without it.
