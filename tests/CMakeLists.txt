@@ -124,6 +124,7 @@ quorumor_sim_test(swarm_dead_across_terms COMMAND ${sim} swarm --operations --fi
 quorumor_sim_test(swarm_vain_wants COMMAND ${sim} swarm --operations --first-seed 4001725 --seeds 1 --fast-crypto)
 quorumor_sim_test(swarm_forgotten_origin COMMAND ${sim} swarm --operations --first-seed 4001844 --seeds 1 --fast-crypto)
 quorumor_sim_test(swarm_leaving_candidate COMMAND ${sim} swarm --operations --first-seed 7000001 --seeds 1 --fast-crypto)
+quorumor_sim_test(swarm_origin_of_three_boots COMMAND ${sim} swarm --views --nodes-most 8 --first-seed 398006524 --seeds 1 --fast-crypto)
 quorumor_sim_test(swarm_leave_and_death COMMAND ${sim} swarm --operations --first-seed 2002268 --seeds 1 --fast-crypto)
 
 foreach(folder services/example bindings e2e compat)

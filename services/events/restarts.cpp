@@ -34,8 +34,13 @@ std::optional<Instant> Restarts::waits_until(const EventKey& key, WallTime sent_
   if (sent_at < started_on_wall_ && !s_.services.get<SyncProgress>().has_peer(key.origin)) {
     restart.until = std::max(restart.until, started_at_ + kWait);
   }
-  if (s_.now >= restart.until) return std::nullopt;
   const auto& [generation, sequence] = key.at;
+  // An origin that has restarted since may have done so before, and may have lost the events of that process.
+  const bool has_ended = origin != nullptr && origin->core && origin->core->core.at.generation > generation;
+  if (has_ended && sequence == Sequence{1} && sent_at < started_on_wall_ && s_.now < started_at_ + kWait) {
+    return started_at_ + kWait;
+  }
+  if (s_.now >= restart.until) return std::nullopt;
   EventPosition predecessor;
   if (sequence > Sequence{1}) {
     predecessor = {generation, Sequence{sequence.value - 1}};
