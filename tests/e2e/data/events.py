@@ -122,7 +122,7 @@ def check_exactly_once(place, failures):
         place.agents[name].wait(PATIENCE)
 
     def delivered():
-        return int((place.ask("n2", "status") or {}).get("counters", {}).get("events_delivered", 0))
+        return sum(" info    event " in line and "kept" in line for line in place.log("n2").splitlines())
 
     place.cluster(2)
     stop("n2")
