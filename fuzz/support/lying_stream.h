@@ -11,6 +11,7 @@
 #include "insider.h"
 #include "reasons.h"
 #include "said_again.h"
+#include "services/events/events.h"
 #include "sim/memo/memo.h"
 #include "stream_end.h"
 #include "target.h"
@@ -97,9 +98,11 @@ class LyingStream {
   void count(const StreamMessage& message) {
     rings_ += message.kind == StreamKind::ring ? 1 : 0;
     turns_ += message.kind == StreamKind::done ? 1 : 0;
-    records_ += message.rumors.size() + message.tree.entries();
+    records_ += message.rumors.size() + message.tree.entries() - message.tree.events.size();
+    events_ += message.tree.events.size();
     if (!listener_.is_open() || has_raw_) return;
     QUORUMOR_ASSERT(rings_ <= 1 && turns_ <= Sessions::kTurnsMost && records_ <= Sessions::kRecordsMax);
+    QUORUMOR_ASSERT(events_ <= 2 * sim::state_of(world_, kListener).services.get<Events>().store.capacity());
   }
 
   // Empty if the message is too long once it is whole.
@@ -133,7 +136,7 @@ class LyingStream {
   StreamReader reader_{limits::kStreamMessage};  // of what the listener says
   std::int64_t checks_of_news_ = kChecksOfSession, checks_again_ = kChecksAgain;
   bool has_raw_ = false;
-  std::size_t rings_ = 0, turns_ = 0, records_ = 0;
+  std::size_t rings_ = 0, turns_ = 0, records_ = 0, events_ = 0;
 };
 
 }  // namespace quorumor::fuzz
