@@ -1,8 +1,5 @@
 #include "services/events/restarts.h"
 
-#include "services/events/sync_progress.h"
-
-#include <algorithm>
 #include <limits>
 
 namespace quorumor {
@@ -29,17 +26,14 @@ Sequence Restarts::last_outstanding(const Member& member) const {
 
 std::optional<Instant> Restarts::waits_until(const EventKey& key, WallTime sent_at,
                                              const Deliveries& deliveries) const {
-  const Member* const origin = s_.table.find(key.origin);
-  Restart restart = origin != nullptr ? restarts_[*origin] : Restart{};
-  if (sent_at < started_on_wall_ && !s_.services.get<SyncProgress>().has_peer(key.origin)) {
-    restart.until = std::max(restart.until, started_at_ + kWait);
-  }
   const auto& [generation, sequence] = key.at;
-  // An origin that has restarted since may have done so before, and may have lost the events of that process.
-  const bool has_ended = origin != nullptr && origin->core && origin->core->core.at.generation > generation;
-  if (has_ended && sequence == Sequence{1} && sent_at < started_on_wall_ && s_.now < started_at_ + kWait) {
-    return started_at_ + kWait;
+  if (sent_at < started_on_wall_ && s_.now < started_at_ + kWait) {
+    const bool is_next =
+        sequence > Sequence{1} && deliveries.has(key.origin, {generation, Sequence{sequence.value - 1}});
+    if (!is_next) return started_at_ + kWait;
   }
+  const Member* const origin = s_.table.find(key.origin);
+  const Restart restart = origin != nullptr ? restarts_[*origin] : Restart{};
   if (s_.now >= restart.until) return std::nullopt;
   EventPosition predecessor;
   if (sequence > Sequence{1}) {

@@ -6,8 +6,8 @@
 // * The predecessor of the new process's first event is the former process's last event, which a leave names. After a
 //   crash it is unknown, so the first event waits until kWait is over.
 // * The first event does not wait if the former process has been gone for kWait. Its missing events are late by then.
-// * For kWait after this node's own start, each older event waits for its predecessor too, unless one of the first
-//   syncs was with its origin. After a full stop, other peers may lack the predecessor as well.
+// * For kWait after this node's own start, each older event waits for its predecessor too. That of a first event is
+//   unknown. All peers of the first syncs may lack earlier events, and even the origin those of its former process.
 //
 // An attacker can still: delay its own events.
 #pragma once
@@ -38,7 +38,7 @@ class Restarts final : public Service {
   };
   Sequence last_outstanding(const Member& member) const;
 
-  Needs<ReadsClock, ReadsTable, ReadsServices> s_;
+  Needs<ReadsClock, ReadsTable> s_;
   const Instant started_at_ = s_.now;
   const WallTime started_on_wall_ = s_.wall_now();
   PerMember<Restart> restarts_{s_.table};

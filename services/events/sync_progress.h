@@ -5,7 +5,6 @@
 #include "base/assert.h"
 #include "membership/parts/service.h"
 
-#include <algorithm>
 #include <cstddef>
 
 namespace quorumor {
@@ -18,8 +17,8 @@ class SyncProgress final : public Service {
 
   // This node has dialled for a sync, or a peer has authenticated for one.
   void on_begun() noexcept { ++under_way_; }
-  // `peers`: the members that this process has synced with, up to kSyncsToDeclare.
-  void on_ended(const UsesSyncs::List& peers) {
+  // `peers`: how many members this process has synced with, up to kSyncsToDeclare.
+  void on_ended(std::size_t peers) {
     QUORUMOR_ASSERT(under_way_ > 0);
     --under_way_;
     peers_ = peers;
@@ -27,14 +26,12 @@ class SyncProgress final : public Service {
 
   bool is_under_way() const noexcept { return under_way_ > 0; }
   // True until the syncs that follow a start are done (services/joining/joiner.h).
-  bool needs_more_peers() const noexcept { return peers_.size() < kSyncsToDeclare && peers_.size() + 1 < s_.live; }
-  // True if one of those syncs was with this member.
-  bool has_peer(const NodeId& member) const { return std::ranges::count(peers_, member) > 0; }
+  bool needs_more_peers() const noexcept { return peers_ < kSyncsToDeclare && peers_ + 1 < s_.live; }
 
  private:
   Needs<ReadsLive> s_;
   std::size_t under_way_ = 0;
-  UsesSyncs::List peers_;
+  std::size_t peers_ = 0;
 };
 
 inline constexpr ServiceDeclaration SyncProgress::kDeclaration{.name = "sync-progress",

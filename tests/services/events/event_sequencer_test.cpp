@@ -147,10 +147,36 @@ TEST_CASE("a joiner keeps the order although all peers of its first syncs lack e
   const NodeParts& state = CoreAccess::impl(world.core(late)).state;
   REQUIRE(world.run_until([&] { return state.synced_with.size() == kSyncsToDeclare; }, Restarts::kWait - 100ms));
   REQUIRE(offer(world, late, RumorKind::event, records[0]) == IntakeResult::accepted);
+  world.run_for(Restarts::kWait);
   CHECK(told_of(world, late, 1) == OrderLab::Numbers{1, 2});
 }
 
-TEST_CASE("a joiner waits for expired events only until its syncs are done") {
+TEST_CASE("a joiner keeps the order although its seed lacks the events of a former process") {
+  sim::World world(55);
+  form_cluster(world, 3);
+  world.set_reachable([](std::size_t a, std::size_t b) { return a != 1 && b != 1; });
+  REQUIRE(!world.broadcast(1, "expired", "", 1s));
+  REQUIRE(!world.broadcast(1, "former", "", 600s));
+  const ByteVector former = to_vector(CoreAccess::impl(world.core(1)).events.find(world.id(1), Sequence{2}).record);
+  world.crash(1);
+  world.wipe_disk(1);
+  world.set_reachable([](std::size_t, std::size_t) { return true; });
+  world.run_for(5s);
+  world.start(1);
+  world.run_for(5s);
+  REQUIRE(!world.broadcast(1, "running", "", 600s));
+  world.run_for(30s);
+  REQUIRE(told_of(world, 2, 1) == OrderLab::Numbers{1});
+
+  const auto late = world.add(spec("late", {2}));
+  world.start(late);
+  world.run_for(Restarts::kWait - 100ms);
+  REQUIRE(offer(world, late, RumorKind::event, former) == IntakeResult::accepted);
+  REQUIRE(world.run_until([&] { return told_of(world, late, 1).size() == 2; }, 10s));
+  CHECK(told_of(world, late, 1) == OrderLab::Numbers{2, 1});
+}
+
+TEST_CASE("a joiner waits for expired events only for two seconds") {
   sim::World world(53);
   form_cluster(world, 3);
   REQUIRE(!world.broadcast(1, "step", "", 1s));
@@ -158,8 +184,9 @@ TEST_CASE("a joiner waits for expired events only until its syncs are done") {
   world.run_for(30s);
   const auto late = world.add(spec("late", {2}));
   world.start(late);
-  const NodeParts& state = CoreAccess::impl(world.core(late)).state;
-  REQUIRE(world.run_until([&] { return state.synced_with.size() == kSyncsToDeclare; }, 10s));
+  world.run_for(Restarts::kWait - 10ms);
+  CHECK(told_of(world, late, 1).empty());
+  world.run_for(20ms);
   CHECK(told_of(world, late, 1) == OrderLab::Numbers{2});
 }
 
