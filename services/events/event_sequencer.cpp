@@ -73,6 +73,11 @@ bool EventSequencer::add(Event event) {
     event.payload.clear();  // the event keeps its turn, and does nothing then
     event.large = nullptr;
   }
+  // Queries need a bulletin at once. It applies again in its turn, because its reports may depend on orders.
+  if (event.kind == Event::Kind::user_event && event.topic == kBulletinName &&
+      s_.services.get<Restarts>().waits_until(key, event.sent_at, deliveries_)) {
+    gate_.deliver(event);
+  }
   awaited_.erase(key);
   const auto at = held_.emplace(key, Held{std::move(event), s_.now + wait, overtaken_.erase(key) > 0}).first;
   Instant& until = at->second.until;

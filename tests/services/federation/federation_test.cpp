@@ -294,6 +294,16 @@ TEST_CASE("a site's reports are signed by its members, and expire") {
   CHECK(reports().empty());
 }
 
+TEST_CASE("a newcomer has a site's reports while older events still wait") {
+  ReceiverLab lab;
+  lab.send(kBulletinName, encode_bulletin({{}, {lab.report(0, 5)}}));
+  lab.world.set_edit_options([&](auto, CoreOptions& options) { options.service_options.emplace_back(lab.accepted); });
+  const auto late = lab.world.add(spec("late", {2}));
+  lab.world.start(late);
+  lab.world.run_for(500ms);
+  CHECK(lab.site(late).reports.size() == 1);
+}
+
 TEST_CASE("the report of a revoked gateway hides no later report") {
   ReceiverLab lab;
   lab.send(kRevokedName, encode_envelope(lab.far.revocation(0, lab.now())));
