@@ -118,6 +118,8 @@ void EventSequencer::tell(Event& event) {
   }
   const EventKey key = key_of_notice(event);
   while (has_earlier(awaited_, key)) overtaken_.insert(awaited_.extract(awaited_.lower_bound({key.origin, {}})));
+  const Member* const origin = s_.table.find(event.id);
+  if (origin != nullptr && origin->state == MemberState::evicted) return;
   if (event.needs_quorum) return quorum_.take(key);
   if (!gate_.access.rules().empty()) {  // a renewal may have come during the wait
     if (auto sender = gate_.access.find_principal(event.id)) event.senders = {std::move(*sender)};

@@ -220,6 +220,20 @@ TEST_CASE("events once: an evicted origin's events are dropped everywhere, and c
   CHECK(lab.syncs(2) == syncs);
 }
 
+TEST_CASE("events once: an event that waits is dropped when its origin is evicted") {
+  OnceLab lab(5);
+  lab.send(1, 5);
+  lab.world.run_for(3s);
+  const std::size_t newcomer = lab.add_newcomer();
+  REQUIRE(lab.world.run_until([&] { return lab.impl(newcomer).events.order.size() == 5; }, 1s));
+  const ByteVector record = sim::sign_revocation(lab.world, 1);
+  lab.world.act(newcomer, [&](NodeCore& core) {
+    return core.call(lab.world.now(), PublishOrder{RumorKind::revocation, record}).value();
+  });
+  lab.world.run_for(10s);
+  CHECK(lab.got[newcomer].empty());
+}
+
 TEST_CASE("events once: a steady flow of events causes no syncs, although clocks differ") {
   OnceLab lab(6);
   lab.world.set_wall_offset_now(2, 2s);
