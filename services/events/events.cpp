@@ -519,7 +519,7 @@ void Events::resume_own() {
   Gcra used;
   for (const auto& [at, event] : own->events) {
     const Duration age = std::clamp<Duration>(s_.wall_now() - event.at, 0s, kEventTtlMax);
-    used.take(std::max(s_.now - age, Instant{}), own_rate());
+    used.take(s_.now - age, own_rate());  // may precede the origin of this process's clock
     if (at.generation < s_.generation) keep_payload({s_.id(), at});
   }
   own_ = used;

@@ -140,6 +140,19 @@ def check_exactly_once(place, failures):
     failures.check("a restarted reader gets only the new event", user_events(reader) == ["next"], user_events(reader))
 
 
+def check_burst_after_restart(place, failures):
+    """Stored events count against the rate from when they were sent, although a new process has a new clock."""
+    broadcast(place, "n1", ["old"] * BURST)
+    time.sleep(7)  # a whole burst has returned after 6.25 s
+    place.agents["n1"].send_signal(signal.SIGTERM)
+    place.agents["n1"].wait(PATIENCE)
+    place.start("n1", join=["n2"])
+    wait(lambda: (place.ask("n1", "status") or {}).get("joined"), PATIENCE)
+    broadcast(place, "n1", ["new"] * BURST)
+    sent = int(place.ask("n1", "status")["counters"]["events_sent"])
+    failures.check("a sender that has rested has a whole burst after its restart", sent == BURST, sent)
+
+
 def main():
     place = Place(os.path.abspath(sys.argv[1]))
     failures = Failures()
@@ -155,6 +168,7 @@ def main():
     place = Place(os.path.abspath(sys.argv[1]))
     try:
         check_exactly_once(place, failures)
+        check_burst_after_restart(place, failures)
     finally:
         place.close()
     return 1 if failures else 0
