@@ -31,6 +31,8 @@ TEST_CASE("every behaviour acts, ends, and is the same again with the same seed"
     if (b.needs_target) setting.targets = {5};
     const auto adversary = lab.begin(std::string(b.name), setting);
     lab.world.run_for(500ms);
+    // A crash may repeat the deliveries that are not on disk, which is no success of the adversary.
+    lab.world.put_file(3, Persist::What::members, encode_members(lab.world.cluster(), lab.world.peek(3).snapshot()));
     lab.world.restart(3);
     lab.world.restart(1);
     lab.world.crash(5);
