@@ -96,7 +96,10 @@ bool Federation::complete_carrier(Event& notice) {
 
 void Federation::on_reserved_event(const Event& event) {
   if (event.topic == kCarrierName) return on_carrier(event);
-  if (event.topic == kBulletinName && !sites_.take(event)) ++counters_["forwarded_refused"];
+  if (event.topic == kBulletinName && !sites_.take(event)) {
+    const bool is_in_turn = events_.deliveries.has(event.id, {event.generation, event.sequence});
+    if (is_in_turn) ++counters_["forwarded_refused"];
+  }
   if (event.topic == kRevokedName) on_revocations(event);
 }
 

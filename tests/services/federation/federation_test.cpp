@@ -296,12 +296,14 @@ TEST_CASE("a site's reports are signed by its members, and expire") {
 
 TEST_CASE("a newcomer has a site's reports while older events still wait") {
   ReceiverLab lab;
-  lab.send(kBulletinName, encode_bulletin({{}, {lab.report(0, 5)}}));
+  lab.send(kBulletinName, encode_bulletin({{}, {lab.report(0, 5), lab.report(2, 9, &lab.forger)}}));
   lab.world.set_edit_options([&](auto, CoreOptions& options) { options.service_options.emplace_back(lab.accepted); });
   const auto late = lab.world.add(spec("late", {2}));
   lab.world.start(late);
   lab.world.run_for(500ms);
   CHECK(lab.site(late).reports.size() == 1);
+  lab.world.run_for(5s);
+  CHECK(lab.count(late, "forwarded_refused") == 1);
 }
 
 TEST_CASE("the report of a revoked gateway hides no later report") {
