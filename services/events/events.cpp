@@ -516,13 +516,15 @@ void Events::resume_own() {
   has_restored_own_ = false;
   const EventStore::Origin* const own = store.origin(s_.id());
   if (own == nullptr) return;
-  Gcra used;
+  Gcra used;  // runs ahead by kEventTtlMax, because the events may precede the origin of this process's clock
   for (const auto& [at, event] : own->events) {
     const Duration age = std::clamp<Duration>(s_.wall_now() - event.at, 0s, kEventTtlMax);
-    used.take(s_.now - age, own_rate());  // may precede the origin of this process's clock
+    used.take(s_.now + kEventTtlMax - age, own_rate());
     if (at.generation < s_.generation) keep_payload({s_.id(), at});
   }
-  own_ = used;
+  const Instant paid_until = used.ready_at(own_rate(), own_rate().burst()) - kEventTtlMax;
+  own_ = {};
+  own_.take(paid_until, own_rate(), 0);
 }
 
 // The writer of such a snapshot accepted no event below the sequence in a member's core, so it had no need to record

@@ -142,8 +142,8 @@ def check_exactly_once(place, failures):
 
 def check_burst_after_restart(place, failures):
     """Stored events count against the rate from when they were sent, although a new process has a new clock."""
-    broadcast(place, "n1", ["old"] * BURST)
-    time.sleep(7)  # a whole burst has returned after 6.25 s
+    broadcast(place, "n1", ["old"] * 25)
+    time.sleep(3.5)  # the rate is 8 a second
     place.agents["n1"].send_signal(signal.SIGTERM)
     place.agents["n1"].wait(PATIENCE)
     place.start("n1", join=["n2"])
