@@ -59,6 +59,13 @@ bool awaits_orders(const Needs<ReadsClock, ReadsServices>& node, const std::set<
   });
 }
 
+// For an origin that the table lacks, as after a succession, the store has the answer: it drops such events.
+bool is_of_evicted(const Needs<ReadsTable, ReadsServices>& node, const EventKey& key) {
+  const Member* const origin = node.table.find(key.origin);
+  if (origin != nullptr) return origin->state == MemberState::evicted;
+  return node.services.get<Events>().store.find(key) == nullptr;
+}
+
 }  // namespace
 
 bool EventSequencer::add(Event event) {
@@ -118,8 +125,7 @@ void EventSequencer::tell(Event& event) {
   }
   const EventKey key = key_of_notice(event);
   while (has_earlier(awaited_, key)) overtaken_.insert(awaited_.extract(awaited_.lower_bound({key.origin, {}})));
-  const Member* const origin = s_.table.find(event.id);
-  if (origin != nullptr && origin->state == MemberState::evicted) return;
+  if (is_of_evicted(s_, key)) return;
   if (event.needs_quorum) return quorum_.take(key);
   if (!gate_.access.rules().empty()) {  // a renewal may have come during the wait
     if (auto sender = gate_.access.find_principal(event.id)) event.senders = {std::move(*sender)};

@@ -259,6 +259,25 @@ TEST_CASE("succession: the last claim of a forgotten member stays old, and the m
   }
 }
 
+TEST_CASE("succession: a waiting event is delivered only if the order lists its origin") {
+  SuccessionLab lab;
+  sim::World& world = lab.world;
+  world.crash(1);
+  REQUIRE_FALSE(world.broadcast(2, "listed", "x"));
+  REQUIRE_FALSE(world.broadcast(3, "unlisted", "x"));
+  world.run_for(1s);
+  world.start(1);
+  REQUIRE(lab.within(1s, [&] { return CoreAccess::impl(world.core(1)).events.order.size() == 2; }));
+  REQUIRE(sim::begin_term(world, lab.root, lab.plan(true, {3})));
+  lab.give(1);
+  world.run_for(10s);
+  std::vector<std::string> delivered;
+  for (const sim::Recorded& r : world.events()) {
+    if (r.node == 1 && r.event.kind == Event::Kind::user_event) delivered.push_back(r.event.topic);
+  }
+  CHECK(delivered == std::vector<std::string>{"listed"});
+}
+
 TEST_CASE("succession: events outlive a planned order that undoes their origin's renewal") {
   SuccessionLab lab;
   sim::World& world = lab.world;
