@@ -11,8 +11,8 @@
 namespace quorumor {
 
 struct VerdictKind {
-  RumorKind kind;
   const char* name;
+  RumorKind kind;
   std::optional<SignDomain> domain = {};  // of the authority's signature; empty: the record is checked in another way
   std::uint8_t urgency = 8;               // in a full gossip queue (RumorQueue::urgency); 0: as that of an event
   // Only for an order, which an operator publishes:
@@ -22,16 +22,16 @@ struct VerdictKind {
 };
 
 inline constexpr VerdictKind kVerdictKinds[] = {
-    {RumorKind::revocation, "revocation", SignDomain::revocation, 8, "a revocation", "revoke", "NAME --reason TEXT"},
-    {RumorKind::force_leave, "force-leave", SignDomain::force_leave, 7, "a forced leave", "force-leave",
+    {"revocation", RumorKind::revocation, SignDomain::revocation, 8, "a revocation", "revoke", "NAME --reason TEXT"},
+    {"force-leave", RumorKind::force_leave, SignDomain::force_leave, 7, "a forced leave", "force-leave",
      "NAME --generation N"},
-    {RumorKind::features, "feature-order", SignDomain::features, 8, "a feature order", "enable", "FEATURE"},
-    {kClosureRumor, "closure", SignDomain::closure, 8, "the closure of an invitation", "close", "ID --from EXPORT"},
-    {RumorKind::endorsement, "endorsement", SignDomain::endorsement},
-    {RumorKind::proof, "proof"},
-    {kRepeatRumor, "repeat"},
-    {kLatestAdmissionRumor, "latest-admission", {}, 0},
-    {kTermRumor, "term", {}, 0},
+    {"feature-order", RumorKind::features, SignDomain::features, 8, "a feature order", "enable", "FEATURE"},
+    {"closure", kClosureRumor, SignDomain::closure, 8, "the closure of an invitation", "close", "ID --from EXPORT"},
+    {"endorsement", RumorKind::endorsement, SignDomain::endorsement},
+    {"proof", RumorKind::proof},
+    {"repeat", kRepeatRumor},
+    {"latest-admission", kLatestAdmissionRumor, {}, 0},
+    {"term", kTermRumor, {}, 0},
 };
 
 // nullptr if the kind is no verdict.
