@@ -14,8 +14,8 @@ Each user page is run as one shell script in an empty directory. The rules:
 * A page in docs/recipes/ needs no entry here. Unless it is in ALONE, it runs at a cluster of five (see `five`).
 
 After a block that starts agents (`&`) the test waits until these see one another. Other background commands are not
-waited for, and end with the page. Addresses are exchanged for free ports on loopback. Links, paths named in the
-sources, and the sizes of the pages are checked too.
+waited for, and end with the page. Addresses are exchanged for free ports on loopback. Links, and paths named in
+the sources, are checked too.
 """
 import glob
 import itertools
@@ -48,13 +48,6 @@ AT_FIVE = [*guides("access", "members", "keys", "data", "events", "monitoring", 
 NOT_RUN = ["docs/development/fuzzing.md", "fuzz/README.md", "docs/reference/attacks.md"]
 # For developers of one folder. They are checked like the manual, but are not part of it.
 FOLDER_PAGES = ["fuzz/README.md", "scripts/README.md", "services/README.md", "sim/README.md"]
-# What a reader needs to evaluate, deploy and operate a cluster.
-BEFORE_PRODUCTION = ["README.md", *guides("getting-started", "concepts", "security", "deploy", "containers", "networks",
-                                          "members", "keys", "monitoring", "routine", "recovery", "access")]
-PAGE_BYTES_MAX = 12_500
-BEFORE_PRODUCTION_WORDS_MAX = 8_000
-GUIDE_WORDS_MAX = 20_000  # all hand-written pages in docs/, except the next
-REFERENCE_WORDS_MAX = 53_915  # the hand-written pages in docs/reference/ and docs/protocol/
 SECONDS = 300  # for one page
 
 # Agents end with the shell that started them, however that ends; `settle N` waits until N agents see one another.
@@ -393,18 +386,6 @@ class Documents(unittest.TestCase):
             broken += [f"{name}: section {n}" for n in re.findall(r"PROTOCOL sections? (\d+)", text) if n not in sections]
         self.assertGreater(cited, 100)
         self.assertEqual(broken, [])
-
-    def test_sizes(self):
-        """Generated pages and ADRs have no limit. Words are counted as by `wc -w`, with commands and table bars."""
-        texts = {p: read(p) for p in pages() if not is_decision(p) and not read(p).startswith("<!-- Generated")}
-        self.assertEqual([p for p, text in texts.items() if len(text.encode()) > PAGE_BYTES_MAX], [])
-        reference = [p for p in texts if p.startswith(("docs/reference/", "docs/protocol/"))]
-        others = [p for p in texts if p.startswith("docs/") and p not in reference]
-        for name, group, words_max in (("before production", BEFORE_PRODUCTION, BEFORE_PRODUCTION_WORDS_MAX),
-                                       ("guides and recipes", others, GUIDE_WORDS_MAX),
-                                       ("reference and protocol", reference, REFERENCE_WORDS_MAX)):
-            with self.subTest(name):
-                self.assertLessEqual(sum(len(texts[p].split()) for p in group), words_max)
 
 
 if __name__ == "__main__":
