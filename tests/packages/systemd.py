@@ -13,7 +13,7 @@ import time
 
 from machines import SystemdMachine  # puts tests/e2e on the path
 from agents import Place, end_well_on_signals, wait
-from documents import blocks
+from documents import blocks, procedure
 from production import Page, settings_of
 from three_hosts import Hosts
 
@@ -237,8 +237,7 @@ class Fleet:
         new = self.durable[1] = self.install("k2-new")
         k1.run("sudo -u quorumor quorumor export --dir /var/lib/quorumor --out - > cluster.export")
         k1.give("cluster.export", offline)
-        commands = block("guide/members", "sh", "--replace").replace("\\\n", "").replace("n2", "k2")
-        sign, revoke, rotate = commands.splitlines()
+        _, sign, revoke, rotate = (line.replace("n2", "k2") for line in procedure("members", "Replace a machine"))
         sign = sign.replace("HOST:PORT", f"{k1.address}:7947")
         self.page.admit_durable(new, "k2", sign)
         offline.give("old-k2.revoked", k1)

@@ -24,7 +24,7 @@ class RecipeCluster(ViewCluster):
         super().__init__(PROGRAM)
         self.handler = next(block.text for block in blocks(page) if block.language == "toml")
         for name in FIRST:
-            self.admit(name, *([] if name == "n2" else ["--role", "keymaster"]))
+            self.admit(name, *([] if name == "n2" else ["--role", "keymaster", "--role", "ops"]))
             self.begin(name, *(["--bootstrap"] if name == "n1" else ["--join", self.address("n1")]))
         wait(lambda: self.all_alive(FIRST), 30)
 
@@ -84,6 +84,12 @@ class Recipes(unittest.TestCase):
         def expect(versions, names):
             wait(lambda: all(cluster.file(name, "versions") == versions for name in names), 30, repr(versions))
 
+        def expect_results(*lines):
+            def answers():
+                return cluster.call("query", "deployed", "--dir", cluster.path("n1")).stdout.splitlines()
+            wait(lambda: set(lines) <= set(answers()), 30, repr(lines))
+
+        expect_results("n2: nothing")
         sign("99 forged", ["n4", "n4", "n2"])
         sign("7 v1", ["n1", "n3"])
         expect(b"v1\n", FIRST)
@@ -98,6 +104,9 @@ class Recipes(unittest.TestCase):
         for name in ("late", "new"):
             wait(lambda: (cluster.file(name, "versions") or b"").endswith(b"v2\n"), 30, f"v2 at {name}")
             self.assertNotIn(b"forged", cluster.file(name, "versions"))
+        pathlib.Path(cluster.path("n4.srv/app/deploy")).write_text("#!/bin/sh\nexit 1\n")
+        sign("9 v3", ["n1", "n3"])
+        expect_results("n3: 9 v3 ok", "n4: 9 v3 failed")
 
     def test_shared_file(self):
         cluster = self.cluster("docs/recipes/shared-file.md")

@@ -111,6 +111,27 @@ def blocks(page):
     return found
 
 
+def command_lines(text):
+    """One command on each line, without comments."""
+    return re.sub(r"\\\n| +#.*", "", text).splitlines()
+
+
+def procedure(page, section):
+    """The commands of all steps in a section of a guide."""
+    return command_lines("".join(b.text for b in blocks(*guides(page)) if b.section == section and b.language == "sh"))
+
+
+def words_without_shell(command):
+    """The words of a command, with a redirected file in place of the `-` that stands for it."""
+    return shlex.split(re.sub(r" -( .*)? [<>] (\S+)$", r" \2\1", command))
+
+
+def write_passphrase(path):
+    with open(path, "w", encoding="ascii", opener=lambda file, flags: os.open(file, flags, 0o600)) as out:
+        out.write("tundra-ANVIL-7731-mosaic-plinth-quorum\n")
+    return path
+
+
 def runs(page):
     return [b for b in blocks(page) if b.kind in ("run", "saved as")]
 
@@ -302,8 +323,9 @@ class Documents(unittest.TestCase):
         place.cluster(5)
         place.agents["n5"].kill()
         os.symlink("n1", place.path("NODEDIR"))
-        with open(place.path("passphrase.txt"), "w", encoding="ascii", opener=lambda f, flags: os.open(f, flags, 0o600)) as out:
-            out.write("tundra-ANVIL-7731-mosaic-plinth-quorum\n")
+        os.symlink("n1", place.path("KEYMASTERDIR"))
+        for name in ("passphrase.txt", "PASSFILE"):
+            write_passphrase(place.path(name))
         return place
 
     def test_the_runbook_has_a_test_for_each_section(self):

@@ -57,6 +57,14 @@ class Machine(Host):
     def succeeds(self, commands):
         return self.run(f"if (set -o pipefail; {commands}) > /dev/null 2>&1; then echo yes; fi") == "yes\n"
 
+    def run_as_shown(self, block, **replacements):
+        commands, shown = block.text, block.shown
+        for word, real in replacements.items():
+            commands, shown = commands.replace(word, real), shown.replace(word, real)
+        printed = self.run(commands)
+        assert same(shown, printed), f"the page shows\n{shown}but {self.name} prints:\n{printed}"
+        return printed
+
     def run_until_shown(self, block):
         """A reader types slowly, so the block may be repeated while the machines still find each other."""
         commands = "{ " + " && ".join(block.text.splitlines()) + "; } > printed 2>&1"
@@ -79,24 +87,24 @@ class Page:
     def __init__(self, offline):
         self.offline = offline
         section = [b for b in blocks("docs/guide/deploy.md") if b.section == SECTION and b.language in ("sh", "toml")]
-        self.durable, self.bootstrap, self.admit, self.start, self.invite, self.invited, self.join, self.check = section
+        (self.passphrase, self.create, self.durable, self.request, self.admit, self.install, self.bootstrap, self.start,
+         self.invite, self.invited, self.join, self.delete_invitation, self.check) = section
 
     def start_cluster(self, k1):
-        k1.configure(self.durable.text)
         k1.run(self.bootstrap.text.rstrip() + " > agent.log 2>&1 &")
         wait(lambda: k1.succeeds("grep 'joined the cluster' agent.log"), 60, "the first agent")
         k1.run("kill -INT %+; wait $! || { echo exit code $?; cat agent.log; false; }")
-        k1.run("mv /srv/authority .")
-        k1.give("authority", self.offline)
 
     def admit_durable(self, machine, name, sign=None):
         """`sign` replaces the page's command at the authority."""
-        request, admit, install = self.admit.text.replace("k2", name).replace("\\\n", "").splitlines()
         machine.configure(self.durable.text)
-        token = re.search(r"qreq2-\S+", machine.run(request)).group(0)
-        self.offline.run((sign or admit).replace("TOKEN", token))
+        token = re.search(r"qreq2-\S+", machine.run_as_shown(self.request)).group(0)
+        if sign:
+            self.offline.run(sign.replace("TOKEN", token))
+        else:
+            self.offline.run_as_shown(self.admit, k1=name, TOKEN=token)
         self.offline.give(f"{name}.bundle", machine)
-        machine.run(install)
+        machine.run_as_shown(self.install, k1=name)
 
     def join_invited(self, machine):
         shutil.copy(os.path.join(self.offline.directory, "web.invitation"), machine.directory)
@@ -104,12 +112,14 @@ class Page:
         machine.run(self.join.text)
 
     def deploy(self, durable, invited):
-        self.start_cluster(durable[0])
-        for machine in durable[1:]:
+        self.offline.run(self.passphrase.text)
+        self.offline.run_as_shown(self.create)
+        for machine in durable:
             self.admit_durable(machine, machine.name)
+        self.start_cluster(durable[0])
         for machine in durable:
             machine.run(self.start.text)
-        self.offline.run(self.invite.text)
+        self.offline.run_as_shown(self.invite)
         for machine in invited:
             self.join_invited(machine)
         for machine in reversed(durable + invited):
@@ -120,6 +130,12 @@ def run_section(k1, k2, k3, web1, web2, offline):
     page = Page(offline)
     page.deploy([k1, k2, k3], [web1, web2])
     print("ok    the page's commands give three durable and two invited machines")
+
+    assert not page.offline.succeeds(page.invite.text.replace("--passphrase-file PASSFILE", "").rstrip())
+    assert not any(k2.succeeds(f"curl -fsm 5 192.0.2.{host}:9947/metrics") for host in (1, 4))
+    web2.run(page.delete_invitation.text + "kill $!; wait $!\n" + page.start.text)
+    web2.run_until_shown(page.check)
+    print("ok    the authority is sealed, the metrics are private, and a restart needs no invitation")
 
     k1.crash()
     web1.crash()

@@ -10,14 +10,13 @@ block follows, it is what the commands print (documents.py has the rules).
 import json
 import os
 import re
-import shlex
 import shutil
 import subprocess
 import sys
 import unittest
 
 from agents import Place, end_well_on_signals, wait
-from documents import guides, read, same
+from documents import command_lines, guides, read, same, words_without_shell, write_passphrase
 
 PROGRAM = ""
 PAGES = guides("recovery", "keys", "rotation-problems", "older-clusters")
@@ -26,10 +25,9 @@ PAGES = guides("recovery", "keys", "rotation-problems", "older-clusters")
 def shown_blocks(section):
     """Each of the section's shell blocks: its lines, comments taken off, and what the document shows that they print."""
     text = "".join(map(read, PAGES))
-    found = re.search(rf"^## {re.escape(section)}\n(.*?)(?=^#+ |\Z)", text, re.M | re.S)
+    found = re.search(rf"^###? {re.escape(section)}\n(.*?)(?=^#+ |\Z)", text, re.M | re.S)
     assert found, f"no section '{section}' in {PAGES}"
-    return [([words for line in block.replace("\\\n", "").splitlines()
-              if (words := shlex.split(line, comments=True)) and words[0] == "quorumor"], shown)
+    return [([words_without_shell(line) for line in command_lines(block) if line.startswith("quorumor ")], shown)
             for block, shown in re.findall(r"^```sh\n(.*?)^```\n(?:```text\n(.*?)^```)?", found.group(1), re.M | re.S)]
 
 
@@ -87,12 +85,14 @@ class Runbook(unittest.TestCase):
     def expect_shown(self, shown, printed, places):
         for placeholder, real in places.items():
             printed = printed.replace(real, placeholder) if os.sep in real else printed
+        printed = printed.replace("Wrote cluster.export", "Wrote the export")  # the pages write to standard output
         self.assertTrue(same(shown, printed), f"the runbook shows\n\n{shown}\nbut this is printed:\n\n{printed}")
 
     def places(self, **more):
         p = self.place
         out = {"NODEDIR": p.path("n1"), "KEYMASTERDIR": p.path("n1"), "authority": p.path("authority"),
-               "n5.revoked": p.path("n5.revoked"), "cluster.export": p.path("cluster.export")}
+               "n5.revoked": p.path("n5.revoked"), "cluster.export": p.path("cluster.export"),
+               "PASSFILE": write_passphrase(p.path("passphrase"))}
         out.update(more)
         return out
 
@@ -106,16 +106,14 @@ class Runbook(unittest.TestCase):
 
     def test_a_stolen_node_in_one_step(self):
         names = self.form(5)
-        self.settle()
-        evict = commands("A stolen node")[-1]
-        self.assertEqual(evict[1], "evict")
-        self.expect_shown(shown_blocks("A stolen node")[-1][1], self.place.run(*self.fill(evict, self.places())), self.places())
+        self.assertEqual(self.run_all("Revoke it with one command", self.places()), 1)
         wait(lambda: all(self.place.states(n)["n5"]["state"] == "evicted" for n in names[:4]), 2)
         wait(lambda: all(self.newest(n) == 2 for n in names[:4]), 5)
 
     def test_a_stolen_node_by_an_order(self):
         names = self.form(5)
-        self.assertEqual(self.run_all("A stolen node", self.places(), skip=["evict"]), 4)
+        self.assertEqual(commands("A stolen node"), commands("Revoke it step by step")[:4])
+        self.assertEqual(self.run_all("Revoke it step by step", self.places()), 5)
         wait(lambda: all(self.place.states(n)["n5"]["state"] == "evicted" for n in names[:4]), 2)
         wait(lambda: all(self.newest(n) == 2 for n in names[:4]), 5)
 
@@ -176,15 +174,12 @@ class Runbook(unittest.TestCase):
         self.assertEqual(self.run_all("A partition during a rotation", self.places()), 2)
         wait(lambda: all(self.newest(n) == 3 for n in names), 10)
 
-    # --- the authority's key -------------------------------------------------------------------------------------------
-
-    LOST = "A lost authority key"
+    # --- "A lost authority key", and a leaked one ----------------------------------------------------------------------
 
     def sealed_places(self, **more):
         """Places of the two sections on the authority's key; their passphrase, which seals what it is given for."""
         p = self.place
-        with open(p.path("pass.txt"), "w", encoding="ascii", opener=lambda f, flags: os.open(f, flags, 0o600)) as out:
-            out.write("tundra-ANVIL-7731-mosaic-plinth-quorum")
+        write_passphrase(p.path("pass.txt"))
         names = ["authority.backup", "authority-restored", "authority-2", "standby", "standby-2",
                  "pass.txt", "n2.bundle", "n3.revoked", "n4.bundle"]
         return self.places(**{name: p.path(name) for name in names}, **more)
@@ -202,15 +197,14 @@ class Runbook(unittest.TestCase):
     def test_a_lost_authority_key_with_a_backup(self):
         names = self.form(3)[:2]
         p, places = self.place, self.sealed_places()
-        restored = blocks(self.LOST)[0]
+        restored = commands("Restore a backup")[1:]
         self.run_all("Back up the authority", places)
         p.run("authority", "revoke", "n3", "--reason", "lost", "--authority", p.path("authority"), "--out", p.path("o"))
         p.run("revoke", p.path("o"), "--dir", p.path("n1"))
         wait(lambda: p.states("n1")["n3"]["state"] == "evicted", 5)
         wait(lambda: os.path.exists(p.path("n1") + "/verdicts") and p.has_stored_members("n1", 1), 30)
         shutil.rmtree(p.path("authority"))
-        self.export()
-        self.run_block(restored, places)
+        self.assertEqual(self.run_all("Restore a backup", places), 3)
         done = p.call("authority", "admit", "--authority", p.path("authority-restored"), "--renew", "n3", "--out", p.path("c"))
         self.assertEqual(done.returncode, 1, done)  # its revocation came after the backup
         self.assertIn("--pardon", done.stderr)
@@ -292,8 +286,8 @@ class Runbook(unittest.TestCase):
     def test_a_lost_authority_key_with_a_root(self):
         names, places = self.form_with_root()
         shutil.rmtree(self.place.path("authority"))
-        self.export()
-        self.run_block(blocks(self.LOST)[1] + blocks("Replace the authority")[0][2:], places)
+        self.assertEqual(self.run_all("Use the root", places), 2)
+        self.run_block(commands("Replace the authority")[2:], places)
         self.expect_term_2(names)
 
     def test_a_leaked_authority_key(self):
@@ -302,8 +296,7 @@ class Runbook(unittest.TestCase):
         p.node("thief", authority="stolen")
         p.start("thief", join=["n1"], more=self.more)
         wait(lambda: p.all_alive(names + ["thief"]), 20)
-        self.export()
-        self.assertEqual(self.run_all("A leaked authority key", places), 5)
+        self.assertEqual(self.run_all("A leaked authority key", places), 7)
         self.expect_term_2(names)
         self.assertEqual(set(p.states("n2")), set(names))
 
@@ -321,7 +314,7 @@ class Runbook(unittest.TestCase):
             wait(lambda: p.ask(name, "status"), 10)
         wait(lambda: p.all_alive(names) and p.has_stored_members("n1", 1), 40)
         self.export()
-        self.run_block([propose] + blocks("A leaked authority key")[0][1:], places)
+        self.run_block([propose] + commands("A leaked authority key")[3:], places)
         self.expect_term_2(names)
 
 

@@ -16,7 +16,7 @@ import subprocess
 from pathlib import Path
 
 from agents import end_well_on_signals, wait
-from documents import blocks
+from documents import procedure
 from production import Machine, Page
 from stolen_member import NODE, TIED, service
 from three_hosts import hosts_named, run_steps
@@ -33,9 +33,7 @@ exec sleep 3600
 
 
 def manual(page, section):
-    """The commands of the section's first block."""
-    text = next(b.text for b in blocks(f"docs/guide/{page}.md") if b.section == section)
-    return re.sub(r"--dir (NODE|KEYMASTER)DIR", NODE, re.sub(r"\\\n| +#.*", "", text)).splitlines()
+    return [re.sub(r"--dir (NODE|KEYMASTER)DIR", NODE, command) for command in procedure(page, section)]
 
 
 def status(machine):
@@ -71,7 +69,7 @@ class Year:
         shutil.copy(os.path.join(self.offline.directory, file), to.directory)
 
     def apply(self, command):
-        self.carry(command.split()[2], self.k2)
+        self.carry(re.search(r"< (\S+)", command).group(1), self.k2)
         return self.k2.run(command)
 
     def start_job(self, machine):
@@ -88,9 +86,9 @@ class Year:
         assert not (self.root / "job.twice").exists(), self.runs()
 
     def renew(self):
-        sign, publish = manual("members", "Renew a credential")
+        _, sign, publish = manual("members", "Renew a credential")
         self.export()
-        said = self.offline.run(f"{sign} --days {VALID_DAYS}")
+        said = self.offline.run(f"{sign} --skip-gone --days {VALID_DAYS}")
         assert "no renewal" not in said, said
         self.apply(publish)
         for machine in self.members.values():
@@ -141,8 +139,8 @@ class Year:
         self.page.join_invited(self.stolen)
         for machine in (self.k1, self.k2, self.k3):
             self.start_job(machine)
-        keygen, name, publish = manual("keys", "Name a root")
-        self.offline.run(f"{keygen}\n{name}")
+        *prepare, publish = manual("keys", "Name a root")
+        self.offline.run("\n".join(prepare))
         self.settle()
         self.apply(f"{publish} --timeout {PATIENCE}s")
         self.renew()
@@ -159,7 +157,7 @@ class Year:
 
     def the_leading_voter_is_replaced(self):
         self.k1.run("kill -9 $AGENT")
-        sign, publish, rotate = manual("members", "Replace a machine")
+        _, sign, publish, rotate = manual("members", "Replace a machine")
         self.export()
         sign = sign.replace("n2", "k1").replace("HOST:PORT", "192.0.2.2:7947")
         self.page.admit_durable(self.new_k1, "k1", f"{sign} --days {VALID_DAYS}")
@@ -184,7 +182,7 @@ class Year:
         self.members.pop(self.stolen.name).crash()
         self.stolen.run("cp -a /var/lib/quorumor disk")
         _, sign, publish, rotate = (line.replace("n5", self.stolen.name)
-                                    for line in manual("recovery", "A stolen node"))
+                                    for line in manual("recovery", "A stolen node")[:4])
         self.export()
         assert "also closes invitation" in self.offline.run(f"{sign} --close-invitation")
         assert "also closes invitation" in self.apply(publish)
@@ -194,7 +192,7 @@ class Year:
 
     def the_early_order_is_refused(self):
         self.finish_signing("early")
-        said = self.apply(f"quorumor apply early.signed {NODE} || echo exit code $?")
+        said = self.apply(f"quorumor apply - {NODE} < early.signed || echo exit code $?")
         assert re.search(f"would readmit them: .*{self.stolen.name}.*\nexit code 1", said), said
         assert {status(machine)["term"]["number"] for machine in self.members.values()} == {1}
 
@@ -202,7 +200,7 @@ class Year:
         self.propose("second")
         assert f"Skipped as revoked: {self.stolen.name}\n" in self.two_months_pass()
         self.finish_signing("second")
-        assert "undoes the renewal" in self.apply(f"quorumor apply second.signed {NODE}")
+        assert "undoes the renewal" in self.apply(f"quorumor apply - {NODE} < second.signed")
         self.offline.run("rm -r authority; mv second.authority authority")
         for machine in self.members.values():
             wait(lambda: status(machine)["term"]["number"] == 2, PATIENCE, f"the new term at {machine.name}")

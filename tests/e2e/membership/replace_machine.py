@@ -1,27 +1,24 @@
 #!/usr/bin/env python3
-"""Replaces machines of every kind with the three commands of docs/guide/members.md, "Replace a machine".
+"""Replaces machines of every kind with the commands of docs/guide/members.md, "Replace a machine".
 
     replace_machine.py PATH_TO_QUORUMOR [unittest's arguments]
 """
 import json
 import os
 import pathlib
-import re
-import shlex
 import sys
 import unittest
 
 from agents import Place, end_well_on_signals, wait
+from documents import procedure, words_without_shell, write_passphrase
 
 PROGRAM = os.path.abspath(sys.argv.pop(1))
-MANUAL = pathlib.Path(__file__).resolve().parents[3] / "docs/guide/members.md"
 REVOKED = 3
 
 
 def documented_commands():
-    section = MANUAL.read_text(encoding="utf-8").split("## Replace a machine")[1]
-    block = re.search(r"```sh\n(.*?)```", section, re.S).group(1)
-    return [shlex.split(line, comments=True)[1:] for line in block.replace("\\\n", " ").splitlines()]
+    """Those after the export."""
+    return [words_without_shell(line)[1:] for line in procedure("members", "Replace a machine")[1:]]
 
 
 class Replacing(unittest.TestCase):
@@ -39,7 +36,8 @@ class Replacing(unittest.TestCase):
         token = json.loads(p.run("node", "init", "--dir", p.path("new"), "--json"))["request"]
         real = {"authority": p.path("authority"), "n2": name, "TOKEN": token, "NODEDIR": p.path(witness),
                 "old-n2.revoked": p.path("order"), "n2.bundle": p.path("bundle"), "HOST:PORT": p.address(witness),
-                "KEYMASTERDIR": p.path(keymaster), "cluster.export": p.path("cluster.export")}
+                "KEYMASTERDIR": p.path(keymaster), "cluster.export": p.path("cluster.export"),
+                "PASSFILE": write_passphrase(p.path("passphrase"))}
         p.run("export", "--dir", p.path(witness), "--out", p.path("cluster.export"))
         admit, revoke, rotate = [[words[0]] + [real.get(word, word) for word in words[1:]]
                                  for words in documented_commands()]
