@@ -14,7 +14,7 @@ import sys
 import unittest
 
 from agents import Place, end_well_on_signals, wait
-from documents import blocks
+from documents import blocks, procedure
 
 PROGRAM = os.path.abspath(sys.argv.pop(1))
 PATIENCE = 30
@@ -265,8 +265,8 @@ class Apply(Case):
     def test_the_manual_closes_one_of_two_invitations(self):
         invite = f"authority invite --authority ca --name web-* --introduce {self.p.address('k1')} --out web --json"
         ids = [json.loads(self.run_words(invite))["id"] for _ in range(2)]
-        self.run_words("export --dir k1 --out cluster.export")
-        script = next(b.text for b in blocks("docs/guide/members.md") if "authority close" in b.text)
+        script = "\n".join(procedure("members", "Close an invitation"))
+        script = script.replace("--passphrase-file PASSFILE", "").replace("KEYMASTERDIR", "k1")
         script = script.replace("quorumor", '"$0"').replace("--authority authority", "--authority ca")
         subprocess.run(["sh", "-ec", script.replace("NODEDIR", "k1"), PROGRAM], check=True, capture_output=True)
         states = {one["id"]: one["state"] for one in json.loads(self.sign("invitations --json").stdout)["invitations"]}

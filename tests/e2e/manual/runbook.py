@@ -174,7 +174,7 @@ class Runbook(unittest.TestCase):
         self.assertEqual(self.run_all("A partition during a rotation", self.places()), 2)
         wait(lambda: all(self.newest(n) == 3 for n in names), 10)
 
-    # --- "A lost authority key", and a leaked one ----------------------------------------------------------------------
+    # --- "A lost authority key", and a leaked one --------------------------------------------------------------------
 
     def sealed_places(self, **more):
         """Places of the two sections on the authority's key; their passphrase, which seals what it is given for."""
