@@ -92,9 +92,9 @@ class Runner(unittest.TestCase):
 
 
 class Table(unittest.TestCase):
-    def test_the_workflow_has_a_job_for_each_stage_of_ci(self):
+    def test_the_workflow_has_a_job_for_each_stage_of_ci_and_the_sanitizers(self):
         jobs = re.search(r'\["lint".*\]', (ROOT / ".github/workflows/test.yml").read_text())[0]
-        self.assertCountEqual(json.loads(jobs), [stage.name for stage in stages.CI])
+        self.assertCountEqual(json.loads(jobs), [stage.name for stage in stages.CI] + ["sanitized"])
 
     def test_an_unknown_stage_is_refused(self):
         done = subprocess.run([ROOT / "scripts/test", "units"], capture_output=True, text=True)

@@ -1,5 +1,5 @@
-# Runs each stage of `scripts/test --ci` as a job, and `scripts/test --full` every night, on Debian 12. The container is
-# privileged because the tests create network namespaces.
+# Runs each stage of `scripts/test --ci` and the stage `sanitized` as a job, and `scripts/test --full` every night, on
+# Debian 12. The container is privileged because the tests create network namespaces.
 name: test
 on:
   push:

@@ -8,7 +8,7 @@ import sys
 import stage_runner
 from stage_runner import Stage
 
-LAST_RELEASE = "102bc171"
+LAST_RELEASE = "7d0dea34"
 SEED = random.randrange(10**9)
 FUZZ_SECONDS = os.environ.get("QUORUMOR_FUZZ_SECONDS") or "10"
 SWARM = f"build/release/bin/quorumor-sim swarm --first-seed {SEED} --seeds 200 --fast-crypto --quiet"
@@ -38,12 +38,12 @@ CI = [
           MORE_AGENTS_NEED, "release products"),
     Stage("tidy", "clang-tidy without its analyzer, on the files that changed since the last release",
           [f"scripts/lint --only matchers --since {LAST_RELEASE}"], "--with-tidy"),
-    Stage("sanitized", "the unit tests and the fuzz corpora with ASan and UBSan",
-          ["ctest --preset asan -LE 'simulator|full'"], "--with-clang --with-serf", "asan all"),
 ]
 
 FULL = [
     *CI,
+    Stage("sanitized", "the unit tests and the fuzz corpora with ASan and UBSan",
+          ["ctest --preset asan -LE 'simulator|full'"], "--with-clang --with-serf", "asan all"),
     Stage("sanitized-long", "long runs with ASan and UBSan", ["ctest --preset asan -L full -LE simulator"],
           "--with-clang", "asan all"),
     Stage("threads", "the threaded parts with TSan", [f"ctest --preset tsan -R '^{name}$'" for name in THREADED],
