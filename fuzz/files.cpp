@@ -34,6 +34,7 @@
 #include "services/admission/admission_book.h"
 #include "services/admission/decision.h"
 #include "services/admission/issued.h"
+#include "services/keys/keymaster/isolation.h"
 #include "services/revocation/verdict_file.h"
 #include "services/succession/bans.h"
 #include "target.h"
@@ -405,6 +406,12 @@ void read_bans(Bytes bytes) {
   if (const auto bans = Bans::decode(cluster, bytes)) QUORUMOR_ASSERT(equal(Bans::encode(cluster, *bans), bytes));
 }
 
+void read_isolation(Bytes bytes) {
+  const ClusterId cluster = cluster_in(bytes);
+  if (const auto since = Isolation::decode(cluster, bytes))
+    QUORUMOR_ASSERT(equal(Isolation::encode(cluster, *since), bytes));
+}
+
 struct FileReader {
   void (*read)(Bytes);
   std::string_view checksum;  // its domain; empty: the file has none, or one that anybody can compute
@@ -431,6 +438,7 @@ constexpr FileReader kReaders[] = {
     {read_invitation_formats, "quorumor admissions"},  // 'B'
     {read_addresses, "quorumor addresses"},            // 'C'
     {read_bans, "quorumor bans"},                      // 'D'
+    {read_isolation, "quorumor isolation"},            // 'E'
 };
 
 }  // namespace

@@ -47,6 +47,13 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} reaches no keymaster, so keys cannot rotate and invitations admit nobody"
+      # Each node compares with its own rotate_interval, so give all nodes the keymasters' value.
+      - alert: QuorumorKeyOverdue
+        expr: quorumor_epoch_age_seconds > 2 * (quorumor_rotate_interval_seconds > 0)
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The newest key of {{ $labels.instance }} is older than two rotations; quorumor check on a keymaster says why"
       - alert: QuorumorEclipsed
         expr: quorumor_eclipsed == 1
         for: 5m

@@ -9,7 +9,11 @@ tests:
       - {series: 'quorumor_agreed_views{instance="n1"}', values: '1x40'}
       - {series: 'quorumor_agreed_view_in_touch{instance="n1"}', values: '1x20 0x20'}
       - {series: 'quorumor_keymasters_alive{instance="n1"}', values: '1x20 0x20'}
-      # A node of a cluster without views raises no alert.
+      - {series: 'quorumor_epoch_age_seconds{instance="n1"}', values: '0+60x40'}
+      - {series: 'quorumor_rotate_interval_seconds{instance="n1"}', values: '600x40'}
+      # A node of a cluster without views and without automatic rotation raises no alert.
+      - {series: 'quorumor_epoch_age_seconds{instance="n2"}', values: '0+60x40'}
+      - {series: 'quorumor_rotate_interval_seconds{instance="n2"}', values: '0x40'}
       - {series: 'quorumor_agreed_views{instance="n2"}', values: '0x40'}
       - {series: 'quorumor_agreed_view_in_touch{instance="n2"}', values: '0x40'}
       - {series: 'quorumor_eclipsed{instance="n1"}', values: '0x20 1x20'}
@@ -40,7 +44,7 @@ tests:
       - expr: count(count by (alertname) (ALERTS{alertstate="firing"}))
         eval_time: 36m
         exp_samples:
-          - {labels: '{}', value: 15}  # all, without the two about what has grown: it grows no more
+          - {labels: '{}', value: 16}  # all, without the two about what has grown: it grows no more
   - interval: 1m
     input_series:
       # After twenty minutes, n1 stops, and n2 leaves a text file behind. n3 stays, and db was never an agent.

@@ -7,6 +7,7 @@
 #include "node/io/store/first_release.h"
 #include "node/io/tls/hybrid.h"
 #include "quorumor/version.h"
+#include "services/keys/keymaster/rotation_watch.h"
 #include "services/payloads/payloads.h"
 #include "services/renewal/commands.h"
 
@@ -117,6 +118,7 @@ StatusView RuntimeAdmin::view() const {
   out.tags = runtime_.tags();
   out.has_shared_secret = credential.has_role(kSharedSecretRole);
   out.rotation_problem = rotation_problem(credential);
+  if (!out.rotation_problem) out.rotation_problem = core.services().get<RotationWatch>().problem();
   out.stats = core.stats();
   out.driver = runtime_.counters();
   out.disk = runtime_.disk_trouble();

@@ -17,6 +17,8 @@
 #include "services/events/sync_progress.h"
 #include "services/failures/failure_digest.h"
 #include "services/federation/federation.h"
+#include "services/keys/keymaster/isolation.h"
+#include "services/keys/keymaster/rotation_watch.h"
 #include "services/lease/leases.h"
 #include "services/messages/messages.h"
 #include "services/payloads/payloads.h"
@@ -45,6 +47,7 @@ std::span<const ServiceDeclaration* const> declared_services() noexcept {
       &FailureDigest::kDeclaration, &Overload::kDeclaration,
       &CrashHints::kDeclaration,    &Leases::kDeclaration,
       &Addresses::kDeclaration,     &Bans::kDeclaration,
+      &Isolation::kDeclaration,     &RotationWatch::kDeclaration,
   };
   return kServices;
 }

@@ -1,10 +1,24 @@
 #include "services/keys/keymaster/keymaster.h"
 
 #include "services/keys/epoch_pace.h"
+#include "services/keys/keymaster/isolation.h"
 
 #include <algorithm>
 
 namespace quorumor {
+namespace {
+
+constexpr std::string_view kRingUnwritable = "this node cannot write a new key to its disk; see `quorumor status`";
+constexpr std::string_view kKeyNotShared =
+    "most members do not hold that key; `quorumor keys status` names them, so check their credentials and clocks";
+constexpr std::string_view kTooFarAhead =
+    "this node is alone, and failed members could not follow more rotations; bring them back, or evict them";
+
+bool may_return(const Member* member) noexcept {
+  return member->is_failed() && member->state != MemberState::left && member->state != MemberState::evicted;
+}
+
+}  // namespace
 
 const char* to_string(KeysError error) noexcept {
   switch (error) {
@@ -152,6 +166,7 @@ std::uint32_t Keymaster::census() const noexcept {
 }
 
 void Keymaster::on_written(bool on_disk) {
+  if (!on_disk && own_.is_pending()) obstacle_ = kRingUnwritable;
   if (own_.on_written(on_disk) == OwnAnnouncements::Outcome::began) poll_.start();
   outlive_signed();
 }
@@ -201,18 +216,30 @@ unsigned Keymaster::rank() const {
   return out;
 }
 
+bool Keymaster::rotates_by_itself() const {
+  return s_.config.rotate_interval != Duration::zero() && is_keymaster() && s_.ring.newest_with_key() != nullptr;
+}
+
+Duration Keymaster::key_age() const noexcept {
+  const Keyring::Entry* const newest = s_.ring.newest_with_key();
+  if (newest == nullptr) return {};
+  constexpr std::chrono::milliseconds kAgeMax = std::chrono::years{100};  // a Duration ends at 292 years
+  const auto signed_ago = std::clamp(s_.wall_now() - newest->announcement.announcement.signed_at, 0ms, kAgeMax);
+  return std::max<Duration>(signed_ago, s_.now - taken_at_);
+}
+
+bool Keymaster::is_overdue() const { return rotates_by_itself() && key_age() > 2 * s_.config.rotate_interval; }
+
 // The newest key's age is known by its signed time alone after a restart; a clock that is wrong delays or hurries one
 // rotation, by an interval at most.
 void Keymaster::plan() {
-  const Keyring::Entry* newest = s_.ring.newest_with_key();
   rotate_at_.reset();
   look_at_.reset();
-  if (newest == nullptr || s_.config.rotate_interval == Duration::zero() || !is_keymaster()) return;
+  if (!rotates_by_itself()) return;
   const Duration interval = s_.config.rotate_interval;
-  const auto age = std::clamp<Duration>(s_.wall_now() - newest->announcement.announcement.signed_at, 0ns, interval);
+  const Duration age = std::min(key_age(), interval);
   const auto jitter = static_cast<std::uint64_t>((step() / 2).count());
   newest_since_ = s_.now - age;
-  taken_at_ = s_.now;
   rotate_at_ = newest_since_ + interval + Duration{static_cast<std::int64_t>(s_.secret_rng.below(jitter))};
   look_at_ = s_.now + std::min(step() / 4, interval / 20);
 }
@@ -224,6 +251,8 @@ void Keymaster::on_ring() {
   if (commitment == newest_) return;
   if (!keyed_at_) keyed_at_ = s_.now;
   newest_ = commitment;
+  taken_at_ = s_.now;
+  obstacle_ = {};
   plan();
 }
 
@@ -242,15 +271,15 @@ void Keymaster::on_timer() {
     strands_at_ = s_.now + kStrandedAfter / 3;
     if (const auto from = stranded()) own_.withdraw(*from);
   }
+  if (rotates_by_itself() != look_at_.has_value()) plan();  // a renewal has given or taken the role
   if (look_at_) rotate_early();
   if (!look_at_ || s_.now < *look_at_) return;
   look_at_ = s_.now + std::min(step() / 4, s_.config.rotate_interval / 20);
-  if (s_.now < own_.retry_at()) return;  // the disk has just refused
-  // If most others do not hold the last key, they lack more than a new one: their credentials have expired, most
-  // likely. Each further epoch would push one that all share out of the ring.
-  if (!is_shared(*s_.ring.newest_with_key())) return;
-  retire_if_due();
-  rotate_if_due();
+  if (s_.joined && is_shared(*s_.ring.newest_with_key())) {
+    if (holders_of(s_, *s_.ring.newest_with_key()) > 1) s_.services.get<Isolation>().end();
+    if (s_.now >= own_.retry_at()) retire_if_due();
+  }
+  if (s_.now >= rotates_at()) try_rotation();
 }
 
 // The detector's timer calls this at least once a period.
@@ -259,23 +288,43 @@ void Keymaster::rotate_early() {
   const bool have_many_left = stated >= Census::kLeast && 4 * census_after_leaves() <= 3 * stated;
   const bool is_key_classical =
       has_all(s_.verdicts.features(), kPostQuantum) && !s_.ring.newest_with_key()->is_post_quantum();
-  if (!have_many_left && !is_key_classical) return early_at_.reset();
+  if (!have_many_left && !is_key_classical && !is_overdue()) return early_at_.reset();
   if (!early_at_) early_at_ = s_.now + kLeftStep * (1 + rank());
   if (s_.now < *early_at_) return;
   early_at_.reset();
-  if (s_.now >= own_.retry_at() && is_shared(*s_.ring.newest_with_key())) static_cast<void>(rotate({}));
+  try_rotation();
 }
 
-void Keymaster::rotate_if_due() {
-  // A keymaster that is cut off stays within the part of the chain that it can prove to the others when it returns.
+bool Keymaster::is_isolated() const {
+  return alive_members(s_.table) == 1 && std::ranges::any_of(s_.table.all(), may_return);
+}
+
+// A keymaster that is cut off stays within the part of the chain that it can prove to the others when it returns.
+bool Keymaster::is_too_far_ahead() {
+  if (!is_isolated()) return false;
   const Epoch newest = s_.ring.newest_with_key()->epoch();
-  const auto is_left_behind = [&](const Member* m) {
-    return m->is_failed() && s_.contacts[*m].stated.epoch.value + kRememberedLinksMax / 2 <= newest.value;
-  };
-  if (alive_members(s_.table) == 1 && std::ranges::any_of(s_.table.all(), is_left_behind)) return;
-  const auto at = rotates_at();
-  // Too soon by the cluster's own interval: tried again at the next probe.
-  if (at && s_.now >= *at) static_cast<void>(rotate({}));
+  const Epoch isolated_since = s_.services.get<Isolation>().begin_or_continue(newest);
+  return std::ranges::any_of(s_.table.all(), [&](const Member* member) {
+    const Epoch stated = s_.contacts[*member].stated.epoch;  // 0 if this process has not heard the member
+    const Epoch held = stated == Epoch{} ? isolated_since : stated;
+    return may_return(member) && held < newest && newest.value - held.value >= kRememberedLinksMax / 2;
+  });
+}
+
+// A failed attempt is repeated at the next look.
+void Keymaster::try_rotation() {
+  if (own_.is_pending()) return;
+  if (const auto error = check(); error || s_.now < own_.retry_at()) {
+    obstacle_ = !error || error == KeysError::being_written ? kRingUnwritable : to_string(*error);
+  } else if (!is_shared(*s_.ring.newest_with_key())) {
+    // If most others do not hold the last key, they lack more than a new one: their credentials have expired, most
+    // likely. Each further epoch would push one that all share out of the ring.
+    obstacle_ = kKeyNotShared;
+  } else if (is_too_far_ahead()) {
+    obstacle_ = kTooFarAhead;
+  } else if (const auto refusal = rotate({})) {
+    obstacle_ = to_string(*refusal);
+  }
 }
 
 void Keymaster::retire_if_due() {

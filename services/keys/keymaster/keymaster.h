@@ -17,6 +17,9 @@
 // an eclipse. Leaves that it has heard first-hand lower the census at once (membership/state/absences.h); when they
 // lower it by a quarter, the keymaster rotates early, so that newcomers can declare deaths in the smaller cluster.
 // It also rotates early after the order for post-quantum, until the newest epoch is a post-quantum one.
+//
+// A key is overdue at twice the interval, for example after a long stop or a corrected clock. The keymaster then tries
+// as soon as for an early rotation. Each automatic attempt that fails leaves its reason for rotation_watch.h.
 #pragma once
 
 #include "membership/state/self_claim.h"
@@ -37,9 +40,10 @@ class Keymaster {
   static constexpr Duration kLeftStep = 10s;  // of an early rotation: between two tries, and for each rank
   static constexpr Duration kStrandedAfter = 30s;
 
-  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsCluster, ReadsIdentity, ReadsDraws, ReadsGeneration,
-                                ReadsSelf, UsesSecretRng, ReadsRing, ReadsTable, ReadsContacts, ReadsVerdicts,
-                                ReadsJoined, ReadsLeaving, ReadsSilent, ReadsPace, UsesPolicy, ReadsLive, ReadsCensus>;
+  using Needs =
+      quorumor::Needs<ReadsClock, ReadsConfig, ReadsCluster, ReadsIdentity, ReadsDraws, ReadsGeneration, ReadsSelf,
+                      UsesSecretRng, ReadsRing, ReadsTable, ReadsContacts, ReadsVerdicts, ReadsJoined, ReadsLeaving,
+                      ReadsSilent, ReadsPace, UsesPolicy, ReadsLive, ReadsCensus, ReadsServices>;
 
   Keymaster(const Needs& needs, SelfClaim& self, OwnAnnouncements& own, HolderPoll& poll, Transitions& transitions)
       : s_(needs), self_(self), own_(own), poll_(poll), absences_(transitions.standing().absences()) {}
@@ -57,6 +61,11 @@ class Keymaster {
   bool is_keymaster() const;
   // How long the cluster's minimum interval still forbids a rotation, by this node's clock.
   Duration forbidden_for() const;
+  // The newest key's age by its signed time, or the time for which this process has held it, whichever is longer.
+  Duration key_age() const noexcept;
+  bool is_overdue() const;
+  // Why the last automatic attempt to replace the newest key has failed; empty if none has. The text is static.
+  std::string_view obstacle() const noexcept { return obstacle_; }
 
  private:
   unsigned rank() const;
@@ -66,11 +75,14 @@ class Keymaster {
   std::size_t census_after_leaves() const noexcept;
   void rotate_early();
   Duration step() const noexcept;
+  bool rotates_by_itself() const;
   void plan();
   void outlive_signed();
   std::optional<Epoch> stranded() const;
   bool is_shared(const Keyring::Entry& entry) const;
-  void rotate_if_due();
+  bool is_isolated() const;
+  bool is_too_far_ahead();
+  void try_rotation();
   void retire_if_due();
 
   Needs s_;
@@ -86,6 +98,7 @@ class Keymaster {
   std::optional<Instant> keyed_at_;  // when this process first held a key
   Instant taken_at_;                 // when this process took the newest key, by its own clock
   std::uint64_t newest_ = 0;         // the newest epoch's commitment
+  std::string_view obstacle_;
 };
 
 // The number of alive members that hold this entry's key: they state this epoch or a newer one.

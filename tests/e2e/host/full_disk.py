@@ -16,7 +16,7 @@ import sys
 import time
 import unittest
 
-from agents import Place, end_well_on_signals, wait
+from agents import Followed, Place, end_well_on_signals, wait
 
 PROGRAM = ""
 IN_NAMESPACE = "QUORUMOR_TEST_MOUNTS"
@@ -116,6 +116,20 @@ class FullDisk(unittest.TestCase):
         self.refuses_and_lives("File too large")
         resource.prlimit(pid, resource.RLIMIT_FSIZE, before)
         self.works_again()
+
+    def test_a_key_that_cannot_rotate_fails_the_check(self):
+        p = self.place
+        with open(self.config, "w", encoding="utf-8") as out:
+            out.write("preset = 'local'\nrotate_interval = '2s'\n[bootstrap]\nepoch_interval_min = '1s'\n")
+        p.cluster(1, more=["--config", self.config])
+        notices = Followed(os.path.join(p.path("n1"), "agent.sock"))
+        pid = p.agents["n1"].pid
+        resource.prlimit(pid, resource.RLIMIT_FSIZE, (64, resource.prlimit(pid, resource.RLIMIT_FSIZE)[1]))
+        wait(lambda: any("rotation_overdue" in event.values() for _, event in notices.events), 20)
+        self.assertRegex(p.call("check", "--dir", p.path("n1")).stdout,
+                         r"FAILED +keymasters +the newest key is older than twice rotate_interval \(2s\): .* disk")
+        self.assertEqual(self.metric("quorumor_rotate_interval_seconds"), 2)
+        self.assertGreaterEqual(self.metric("quorumor_epoch_age_seconds"), 4)
 
     def test_a_keymaster_killed_around_its_rotations_loses_no_key(self):
         self.form()

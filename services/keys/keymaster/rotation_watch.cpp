@@ -1,0 +1,55 @@
+#include "services/keys/keymaster/rotation_watch.h"
+
+#include "base/duration_text.h"
+#include "services/keys/keymaster/keymaster.h"
+#include "services/operations/interface.h"
+
+namespace quorumor {
+namespace {
+
+std::vector<Gauge> rotation_gauges(const Services& services) {
+  const auto seconds = [](Duration time) { return static_cast<std::uint64_t>(time / 1s); };
+  return {{"epoch_age_seconds", "Age of the newest epoch whose key this node holds; 0: none.",
+           seconds(services.get<Keymaster>().key_age())},
+          {"rotate_interval_seconds", "This node's setting rotate_interval; 0: keys rotate only on command.",
+           seconds(services.get<RotationWatch>().interval())}};
+}
+
+const ServiceInterface& rotation_watch_interface() {
+  static const ServiceInterface offered{
+      .notices = {{.kind = kRotationOverdueNotice,
+                   .name = "rotation_overdue",
+                   .text = "This keymaster cannot rotate, and its newest key is older than twice `rotate_interval`. "
+                           "Repeated every hour."}},
+      .gauges = rotation_gauges};
+  return offered;
+}
+
+}  // namespace
+
+constexpr ServiceDeclaration RotationWatch::kDeclaration{.name = "rotation_watch",
+                                                         .make = make_service<RotationWatch>,
+                                                         .interface = rotation_watch_interface};
+
+std::optional<std::string> RotationWatch::problem() const {
+  const Keymaster& keymaster = s_.services.get<Keymaster>();
+  if (!keymaster.is_overdue()) return std::nullopt;
+  const std::string_view reason = keymaster.obstacle();
+  return "the newest key is older than twice rotate_interval (" + to_text(interval()) +
+         "): " + std::string(reason.empty() ? "this node is about to rotate it" : reason);
+}
+
+void RotationWatch::on_timer() {
+  const Keymaster& keymaster = s_.services.get<Keymaster>();
+  const std::string_view reason = keymaster.obstacle();
+  if (reason.empty() || !keymaster.is_overdue()) {
+    told_reason_ = {};
+    return;
+  }
+  if (!told_reason_.empty() && s_.now < told_at_ + (reason == told_reason_ ? kRepeatAfter : kNewReasonAfter)) return;
+  told_reason_ = reason;
+  told_at_ = s_.now;
+  s_.event(kRotationOverdueNotice, *s_.self, *problem());
+}
+
+}  // namespace quorumor

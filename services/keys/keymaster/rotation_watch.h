@@ -1,0 +1,38 @@
+// Reports that automatic rotation has stopped. Why: nothing else fails while a key ages, so nobody would notice.
+//
+// The report depends only on the key's age (Keymaster::is_overdue), so it also covers causes that nobody has foreseen.
+// The notice waits for a failed attempt, which gives the reason. A keymaster that returns after a long stop and rotates
+// at its first attempt therefore logs nothing.
+#pragma once
+
+#include "membership/parts/service.h"
+
+#include <optional>
+#include <string>
+
+namespace quorumor {
+
+inline constexpr Event::Kind kRotationOverdueNotice{60};
+
+class RotationWatch final : public Service {
+ public:
+  static constexpr Duration kRepeatAfter = 1h;
+  static constexpr Duration kNewReasonAfter = 1min;
+  static const ServiceDeclaration kDeclaration;
+
+  explicit RotationWatch(const ServiceHost& host) : s_(host) {}
+
+  // For the operator: that this keymaster's key is overdue, and why. Empty if it is not.
+  std::optional<std::string> problem() const;
+  Duration interval() const noexcept { return s_.config.rotate_interval; }
+
+  // The detector's timer calls this at least once a period.
+  void on_timer() override;
+
+ private:
+  Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsServices, UsesOutputs> s_;
+  std::string_view told_reason_;  // empty until the first notice about the present key
+  Instant told_at_;
+};
+
+}  // namespace quorumor
