@@ -34,6 +34,7 @@ std::vector<std::unique_ptr<Checker>> safety_checkers(const Stage& stage) {
   out.push_back(states_signed_checker(shared));
   out.push_back(states_agree_checker(shared));
   out.push_back(announce_checker(shared));
+  out.push_back(epoch_age_checker(shared));
   out.push_back(malformed_checker(shared));
   out.push_back(heard_is_alive_checker(shared));
   out.push_back(unheard_checker(shared));

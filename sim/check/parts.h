@@ -36,6 +36,7 @@ std::unique_ptr<Checker> states_signed_checker(SharedPtr shared);
 std::unique_ptr<Checker> states_agree_checker(SharedPtr shared);
 std::unique_ptr<Checker> rules_hold_checker(SharedPtr shared);
 std::unique_ptr<Checker> announce_checker(SharedPtr shared);
+std::unique_ptr<Checker> epoch_age_checker(SharedPtr shared);
 std::unique_ptr<Checker> malformed_checker(SharedPtr shared);
 std::unique_ptr<Checker> heard_is_alive_checker(SharedPtr shared);
 std::unique_ptr<Checker> unheard_checker(SharedPtr shared);

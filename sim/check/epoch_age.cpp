@@ -1,0 +1,108 @@
+// Keys never age in silence. An honest keymaster's newest key is overdue at twice its nonzero rotate_interval.
+//
+//  * While the key is overdue, the keymaster reports a problem, which fails `check`. Soon it also logs a notice.
+//  * The key is not overdue at a keymaster that has been able to rotate for a while. It is able if its disk works, and
+//    most members that it lists as alive are in touch with it and hold that key.
+//
+// The checker measures the age itself. Bound: one entry for each machine.
+#include "services/keys/keymaster/rotation_watch.h"
+#include "sim/check/in_touch.h"
+#include "sim/check/parts.h"
+
+#include <algorithm>
+#include <map>
+
+namespace quorumor::sim {
+namespace {
+
+class EpochAge final : public Checker {
+ public:
+  explicit EpochAge(SharedPtr shared) : shared_(std::move(shared)) {}
+  std::string_view promise() const noexcept override { return "epoch-age"; }
+
+  void on_event(const Stage& stage, const Recorded& r) override {
+    if (r.event.kind == kRotationOverdueNotice && is_watched(stage, r.node)) key_of(stage, r.node).is_logged = true;
+  }
+
+  void on_second(const Stage& stage) override {
+    for (World::Index i = 0; i < stage.cast.size(); ++i) {
+      if (is_watched(stage, i) && stage.cast.is_reader(i) && !stage.world.awaits_cpu(i)) check(stage, i);
+    }
+  }
+
+ private:
+  // One process's newest key.
+  struct HeldKey {
+    std::uint64_t boot = 0;
+    Commitment commitment{};
+    Instant since{};         // by the node's clock
+    Duration overdue_for{};  // while the process ran
+    Duration able_for{};     // without a break
+    bool is_logged = false;
+  };
+
+  static bool is_watched(const Stage& stage, World::Index node) {
+    if (!stage.world.is_running(node)) return false;
+    const NodeParts& state = look_into(stage.world, node);
+    return state.config.rotate_interval > Duration::zero() && state.self->credential->credential.is_keymaster &&
+           state.ring.newest_with_key() != nullptr && !state.leaving && !state.silent;
+  }
+
+  HeldKey& key_of(const Stage& stage, World::Index node) {
+    const NodeParts& state = look_into(stage.world, node);
+    const HeldKey present{stage.world.boot(node), state.ring.newest_with_key()->commitment(), state.now};
+    HeldKey& held = keys_[node];
+    if (held.boot != present.boot || held.commitment != present.commitment) held = present;
+    return held;
+  }
+
+  static bool is_able(const Stage& stage, World::Index node, const HeldKey& key) {
+    if (stage.world.disk(node).fault() == Disk::Fault::fail) return false;
+    const NodeParts& state = look_into(stage.world, node);
+    if (state.joined && state.table.size() == 1) return true;
+    const auto peers = std::ranges::count_if(InTouch(stage, node).remaining(stage), [&](World::Index peer) {
+      const Keyring::Entry* const newest = look_into(stage.world, peer).ring.newest_with_key();
+      return newest != nullptr && newest->commitment() == key.commitment;
+    });
+    return peers > 0 && 2 * static_cast<std::size_t>(peers + 1) > alive_members(state.table);
+  }
+
+  void check(const Stage& stage, World::Index node) {
+    const NodeParts& state = look_into(stage.world, node);
+    const Announcement& newest = state.ring.newest_with_key()->announcement.announcement;
+    HeldKey& key = key_of(stage, node);
+    const Duration limit = 2 * state.config.rotate_interval;
+    const bool is_overdue = state.now - key.since > limit || state.wall_now() - newest.signed_at > limit;
+    key.overdue_for = is_overdue ? key.overdue_for + 1s : Duration{};
+    key.able_for = is_able(stage, node, key) ? key.able_for + 1s : Duration{};
+    if (!in_force(is_overdue || key.able_for > Duration::zero()) || !is_overdue) return;
+
+    // Each keymaster of a better rank has 10 s first. Within a probe cycle, the node hears which key each member holds.
+    const auto keymasters = std::ranges::count_if(state.table.all(), [](const Member* member) {
+      return member->state == MemberState::alive && member->credential->credential.is_keymaster;
+    });
+    const Duration turn = 10s * keymasters + 2 * state.config.probe_interval + 2s;
+    const Duration cycle = std::ssize(state.table.all()) * state.config.probe_interval;
+    if (!state.services.get<RotationWatch>().problem()) {
+      complain(stage, node, "reports no problem");
+    } else if (key.overdue_for > turn && !key.is_logged) {
+      complain(stage, node, "has logged nothing");
+    } else if (key.overdue_for > turn && key.able_for > turn + cycle + 1s * newest.parameters.min_interval_s) {
+      complain(stage, node, "could rotate, but says: " + *state.services.get<RotationWatch>().problem());
+    }
+  }
+
+  void complain(const Stage& stage, World::Index node, const std::string& what) {
+    violated(stage, "the key of " + name_of(stage, node) + " is overdue, and that keymaster " + what,
+             shared_->trace.window(stage, node, node));
+  }
+
+  SharedPtr shared_;
+  std::map<World::Index, HeldKey> keys_;
+};
+
+}  // namespace
+
+std::unique_ptr<Checker> epoch_age_checker(SharedPtr shared) { return std::make_unique<EpochAge>(std::move(shared)); }
+
+}  // namespace quorumor::sim
