@@ -242,7 +242,7 @@ void read_ledger(Bytes bytes) {
   const Ledger& l = ledger.value();
   for (const LedgerEntry& entry : l.entries()) {
     QUORUMOR_ASSERT(l.find_id(entry.id) == &entry && l.find_name(entry.name) == &entry);
-    QUORUMOR_ASSERT(l.find_key(entry.identity) == &entry && l.has_prefix_of(entry.id));
+    QUORUMOR_ASSERT(l.find_key(entry.identity) != nullptr && l.has_prefix_of(entry.id));
   }
   QUORUMOR_ASSERT(!l.first_lacking(l));
   Ledger copy = l;

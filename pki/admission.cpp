@@ -105,8 +105,9 @@ Fallible<LedgerEntry> plan_admission(const Ledger& ledger, const Admission& a, W
   if (now_seconds < 0) return fail("the clock is before 1970; set the clock");
   if (not_after < 1 || not_after > kLatestSecond) return misuse("the expiry is outside 1970 to 9999");
 
-  const LedgerEntry* known = ledger.find_key(a.key);
-  if (const auto problem = check_binding(ledger.find_name(a.name), known, a)) return *problem;
+  const LedgerEntry* const by_name = ledger.find_name(a.name);
+  const LedgerEntry* known = by_name != nullptr ? by_name : ledger.find_key(a.key);
+  if (const auto problem = check_binding(by_name, known, a)) return *problem;
   if (known == nullptr && !ledger.has_room(now)) {
     return fail("the ledger is full (" + std::to_string(kLedgerEntriesMax) +
                 " nodes) and no credential has expired; wait for the next expiry and admit with fewer --days from then "
@@ -139,7 +140,7 @@ Fallible<LedgerEntry> plan_admission(const Ledger& ledger, const Admission& a, W
   const WallTime begin = not_after <= now_seconds ? wall_from_seconds(not_after) - kExpiredSpan
                                                   : wall_from_seconds(now_seconds) - kClockSlack;
   out.not_before = std::max(begin, WallTime{});
-  out.not_after = a.not_after;
+  out.not_after = std::max(a.not_after, ledger.narrowed_until(out));
   // With room for the role that a shared secret's authority adds.
   Credential longest = credential_of(out);
   if (longest.name.size() > kNameMax) longest.roles.emplace_back(kSharedSecretRole);

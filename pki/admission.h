@@ -4,11 +4,13 @@
 // Rules (PROTOCOL section 2):
 //  * The authority chooses the NodeId at random, so nobody can search for an id close to a victim's. No two ids in a
 //    ledger share their first 8 bytes, which are the part that a datagram's header carries.
-//  * Each name belongs to one key, and each key to one name. Admitting the same pair again is a renewal: same id,
-//    higher serial.
+//  * Each name belongs to one key, and a known key gets no further name. Admitting the same pair again is a renewal:
+//    same id, higher serial.
 //  * serial = max(the ledger's serial for this id + 1, Unix time): it rises even if the ledger was restored from an
 //    older backup.
 //  * A renewal keeps zone and roles unless the request changes them, so that it does not silently demote a keymaster.
+//  * A credential never expires before an earlier one with a role or zone that it lacks. Nodes drop an expired renewal,
+//    and the member could then use the earlier credential again.
 //  * A keymaster needs a chain of draws (crypto/keys/draw_chain.h), whose tip comes with its request. The ledger keeps
 //    the tip and the first number of each node, and every renewal repeats both: a second chain, or another beginning,
 //    would be a choice of observers. Release ca616dc had no draws: from its requests and ledger entries a keymaster
@@ -33,7 +35,8 @@ struct Admission {
   std::optional<std::vector<std::string>> roles;  // not set: as before, or none
   WallTime not_after;                             // whole seconds
   bool pardon = false;                            // admit although revoked
-  Introducers told;  // what the node needs for its first join (crypto/identity/introducers.h)
+  Introducers told;            // what the node needs for its first join (crypto/identity/introducers.h)
+  std::optional<NodeId> id{};  // of a renewal, whose member may be a namesake
 };
 
 // Verifies a node's request token, and sets the key and the tip of draws from it.

@@ -1,12 +1,12 @@
 #include "pki/authority_directory.h"
 
 #include "base/assert.h"
-#include "base/suggest.h"
 #include "base/text.h"
 #include "crypto/identity/record.h"
 #include "pki/authority_formats.h"
 #include "pki/authority_key.h"
 #include "pki/authority_log.h"
+#include "pki/member_names.h"
 #include "pki/own_ledger.h"
 #include "wire/renewals.h"
 
@@ -75,6 +75,41 @@ Revocation make_revocation(const NodeId& id, const LedgerEntry* entry, const std
   out.at = wall_from_seconds(unix_seconds(now));
   out.reason = reason;
   return out;
+}
+
+// The ids that the request names. Each becomes the holder of its name.
+Fallible<std::set<NodeId>> choose_renewed(Ledger& ledger, const RenewalRequest& request) {
+  std::set<NodeId> ids;
+  std::set<std::string> names;
+  for (const std::string& word : request.members) {
+    BOOST_OUTCOME_TRY(const NodeId id, find_one_member(ledger, word));
+    const Credential* const member = ledger.find_newest(id);
+    if (member == nullptr) return fail("the ledger has no key of " + word + "; add --from EXPORT to learn it first");
+    if (word != to_hex(id) && request.banned.contains(member->identity)) {
+      return fail(name_and_id(*member) +
+                  " is banned at the node of --from; revoke it, or give its id to renew it anyway");
+    }
+    if (ids.insert(id).second && !names.insert(member->name).second) {
+      return fail("two of these ids have the name '" + member->name + "'; renew only the one that is to keep it");
+    }
+    BOOST_OUTCOME_TRYV(give_name_to(ledger, id));
+  }
+  return ids;
+}
+
+Fallible<std::vector<std::string>> roles_without(const LedgerEntry& entry, const std::vector<std::string>& removed) {
+  std::vector<std::string> roles = entry.roles;
+  for (const std::string& role : removed) {
+    if (role == kSharedSecretRole)
+      return misuse("the role " + role + " ends only with a new term; see `quorumor root --help`");
+    if (!entry.has_role(role)) {
+      return fail("'" + entry.name + "' does not have the role '" + role + "' (it has " +
+                  (entry.roles.empty() ? "none" : comma_list(entry.roles)) +
+                  "); if you removed it earlier, leave --remove-role out to write that renewal again");
+    }
+    std::erase(roles, role);
+  }
+  return roles;
 }
 
 // The first step of a handover. Without a handover, there is nothing to finish.
@@ -336,7 +371,7 @@ Fallible<AuthorityDirectory> AuthorityDirectory::restore(const fs::path& path, B
 template <class T>
 Fallible<void> AuthorityDirectory::record(const Ledger& before, const Ledger& after, WallTime now,
                                           const Handover<T>& hand_over, const T& what,
-                                          const Revocation* revoked) const {
+                                          std::span<const NodeId> revoked) const {
   if (after.revocations().size() > kLedgerEntriesMax) {
     return fail("the ledger holds " + std::to_string(kLedgerEntriesMax) + " revocations, which is its limit" +
                 kNeedsNewTerm);
@@ -350,7 +385,9 @@ Fallible<void> AuthorityDirectory::record(const Ledger& before, const Ledger& af
     add_own_decision(*own, before, after, now);
   }
   // The authority may repeat a revocation that it has learnt, which changes nothing in the ledger.
-  if (own && revoked != nullptr) own->put(*revoked);
+  for (const NodeId& id : revoked) {
+    if (own) own->put(*after.find_revocation(id));
+  }
   BOOST_OUTCOME_TRY(const Finish finish, prepare_handover(hand_over, what));
   if (own != own_before) {
     BOOST_OUTCOME_TRYV(write_own_ledger(path_, own));
@@ -395,10 +432,13 @@ Fallible<Bundle> AuthorityDirectory::admit(const Admission& admission, const Sig
                                            const Handover<Bundle>& hand_over) const {
   BOOST_OUTCOME_TRY(const auto guard, lock());
   BOOST_OUTCOME_TRY(const auto known, ledger());
-  BOOST_OUTCOME_TRY(const auto entry, plan(known, admission, now, rng));
   Ledger then = known;
+  if (admission.id) {
+    BOOST_OUTCOME_TRYV(give_name_to(then, *admission.id));
+  }
+  BOOST_OUTCOME_TRY(const auto entry, plan(then, admission, now, rng));
   if (then.find_id(entry.id) == nullptr) then.make_room(now);
-  then.put(entry);
+  then.advance(entry);
   const Bundle bundle = issue(entry, admission.told, key);
   BOOST_OUTCOME_TRYV(record(known, then, now, hand_over, bundle));
   return bundle;
@@ -434,9 +474,16 @@ Fallible<Reissued> AuthorityDirectory::reissue(const Admission& admission, const
   BOOST_OUTCOME_TRY(const auto entry, plan(then, wanted, now, rng));
   if (is_new) revocation.reason = replaced_reason(entry.id);
   then.put(revocation);
-  then.put(entry);
+  then.advance(entry);
   Reissued out{issue(entry, admission.told, key), sign(key, revocation)};
-  if (shares != FormerShares::open) {
+  // A repeated call writes all orders again.
+  for (const Credential& namesake : known.namesakes(admission.name)) {
+    if (!known.is_revoked(namesake)) {
+      then.put(make_revocation(namesake.id, &namesake, "its name went to " + to_hex(entry.id), now));
+    }
+    out.namesakes.push_back(sign(key, *then.find_revocation(namesake.id)));
+  }
+  if (shares != FormerShares::open && known.owns_grants(*old)) {
     // A repeated call does not know the former key any more.
     for (const PublicKey& former : old->identity == admission.key ? former_keymasters(then) : std::set{old->identity}) {
       BOOST_OUTCOME_TRY(const auto closures,
@@ -453,23 +500,19 @@ Fallible<RenewalResult> AuthorityDirectory::renew(const RenewalRequest& request,
   static_assert(kLedgerEntriesMax <= kRenewalsMax);
   BOOST_OUTCOME_TRY(const auto guard, lock());
   BOOST_OUTCOME_TRY(const auto known, ledger());
-  std::set<NodeId> named;
-  for (const std::string& word : request.members) {
-    const LedgerEntry* entry = known.find_name(word);
-    if (entry == nullptr) {
-      BOOST_OUTCOME_TRY(const NodeId id, find_member(word));
-      entry = known.find_id(id);
-    }
-    if (entry == nullptr) return fail("the ledger has no key of " + word + "; add --from EXPORT to learn it first");
-    named.insert(entry->id);
-  }
   Ledger then = known;
+  BOOST_OUTCOME_TRY(const auto named, choose_renewed(then, request));
+  then.drop_expired_others(now);
   RenewalResult out;
   std::vector<ByteVector> records;
-  for (const LedgerEntry& entry : known.entries()) {
+  for (const LedgerEntry& entry : std::vector(then.entries())) {
     if (!named.empty() && !named.contains(entry.id)) continue;
     if (named.empty() && known.is_revoked(entry)) {
       out.revoked.push_back(entry.name);
+      continue;
+    }
+    if (named.empty() && request.banned.contains(entry.identity)) {
+      out.banned.push_back(name_and_id(entry));
       continue;
     }
     if (entry.not_after < now) {
@@ -482,18 +525,20 @@ Fallible<RenewalResult> AuthorityDirectory::renew(const RenewalRequest& request,
       continue;
     }
     // A renewal depends only on the member's own lines, and a search of the whole ledger for each would be quadratic.
-    Ledger own(cluster());
-    own.put(entry);
-    if (const Revocation* revocation = known.find_revocation(entry.id)) own.put(*revocation);
+    const Ledger own = then.part_for(entry);
     Admission admission;
     admission.key = entry.identity;
     admission.name = entry.name;
     admission.not_after = request.not_after;
+    if (!request.removed_roles.empty()) {
+      BOOST_OUTCOME_TRY(admission.roles, roles_without(entry, request.removed_roles));
+    }
     BOOST_OUTCOME_TRY(LedgerEntry renewed, plan(own, admission, now, rng));
     const SignedCredential issued = issue_credential(key, cluster(), credential_of(renewed));
     records.push_back(join_record(issued.content, issued.signature));
     out.renewed.push_back(entry.name);
-    then.put(std::move(renewed));
+    if (renewed.not_after > request.not_after) out.extended.push_back(entry.name);
+    then.advance(std::move(renewed));
   }
   if (records.empty()) return fail("there is no member to renew; `quorumor authority list` shows the ledger");
   const auto& chain = authorities().endorsements();
@@ -518,10 +563,9 @@ Fallible<std::vector<ViewMember>> AuthorityDirectory::view_members(const std::ve
   std::vector<ViewMember> members;
   std::set<NodeId> named;
   for (const std::string& word : words) {
-    const auto id = array_from_hex<16>(word);
-    const LedgerEntry* const entry = id ? known.find_id(*id) : known.find_name(word);
+    BOOST_OUTCOME_TRY(const NodeId id, find_one_member(known, word));
+    const Credential* const entry = known.find_newest(id);
     if (entry == nullptr) {
-      BOOST_OUTCOME_TRYV(find_member(word));
       return fail("the ledger has no key of " + word + "; run `quorumor authority learn --from EXPORT` first");
     }
     if (known.is_revoked(*entry)) return fail(entry->name + " is revoked; leave it out");
@@ -536,6 +580,10 @@ Fallible<std::uint32_t> AuthorityDirectory::last_era() const {
   const auto last = parse_unsigned<std::uint32_t>(stored ? as_text(*stored) : "0");
   if (last && *last <= kEraMax) return *last;
   return fail((path_ / kEra).string() + " is damaged; delete it, and give --era a number above all that were used");
+}
+
+Fallible<void> AuthorityDirectory::write_era(std::uint32_t era) const {
+  return write_file_atomically(path_ / kEra, as_bytes(std::to_string(era)), Privacy::secret);
 }
 
 Fallible<EraOrder> AuthorityDirectory::start_views(const EraRequest& request, const SigningKey& key, WallTime now,
@@ -565,7 +613,7 @@ Fallible<EraOrder> AuthorityDirectory::start_views(const EraRequest& request, co
   if (!view) return fail("a view has 1 to " + std::to_string(kViewMembersMax) + " members");
   const EraOrder order{sign(key, features), sign_view_order(key, cluster(), std::move(view))};
   BOOST_OUTCOME_TRY(const Finish finish, prepare_handover(hand_over, order));
-  BOOST_OUTCOME_TRYV(write_file_atomically(path_ / kEra, as_bytes(std::to_string(era)), Privacy::secret));
+  BOOST_OUTCOME_TRYV(write_era(era));
   BOOST_OUTCOME_TRYV(finish());
   return order;
 }
@@ -607,20 +655,13 @@ Fallible<RootOrder> AuthorityDirectory::name_root(const Root& named, const Signi
 
 Fallible<NodeId> AuthorityDirectory::find_member(const std::string& word) const {
   BOOST_OUTCOME_TRY(const auto known, ledger());
-  if (const LedgerEntry* entry = known.find_name(word)) return entry->id;
-  if (const auto id = array_from_hex<16>(word)) return *id;
-  std::vector<std::string> names;
-  for (const LedgerEntry& entry : known.entries()) names.push_back(entry.name);
-  const auto near = suggest(word, names);
-  return fail("this authority has admitted no node named '" + word + "'" +
-              (near ? "; did you mean '" + *near + "'?"
-                    : "; give a name of `quorumor authority list`, or an id of `quorumor members --json`"));
+  return find_one_member(known, word);
 }
 
 Fallible<void> AuthorityDirectory::take_known_key(Admission& admission, bool has_key) const {
-  BOOST_OUTCOME_TRY(const auto id, find_member(admission.name));
   BOOST_OUTCOME_TRY(const auto known, ledger());
-  const LedgerEntry* entry = known.find_id(id);
+  BOOST_OUTCOME_TRY(const auto id, find_one_member(known, admission.name, admission.pardon));
+  const LedgerEntry* entry = known.find_newest(id);
   if (entry == nullptr) {
     return fail("the ledger has no key of " + admission.name + "; admit it with --name, --request and --out");
   }
@@ -628,6 +669,7 @@ Fallible<void> AuthorityDirectory::take_known_key(Admission& admission, bool has
     return fail("the directory holds another key than the ledger has for '" + entry->name +
                 "'; give that node's own directory");
   }
+  admission.id = id;
   admission.name = entry->name;
   admission.key = entry->identity;
   return success();
@@ -636,30 +678,55 @@ Fallible<void> AuthorityDirectory::take_known_key(Admission& admission, bool has
 Fallible<AuthorityRecord> AuthorityDirectory::revoke(const NodeId& id, const std::string& reason, const SigningKey& key,
                                                      WallTime now, const Handover<AuthorityRecord>& hand_over,
                                                      bool anew, bool voids_unknown, bool closes_invitation) const {
-  BOOST_OUTCOME_TRY(const auto guard, lock());
-  BOOST_OUTCOME_TRY(const auto known, ledger());
-  const LedgerEntry* entry = known.find_id(id);
-  const Revocation* before = known.find_revocation(id);
-  const bool is_again = !anew && before != nullptr && (entry == nullptr || known.is_revoked(*entry));
-  const Revocation revocation = is_again ? *before : make_revocation(id, entry, reason, now);
+  const RevocationRequest request{
+      {id}, reason, anew ? std::set<NodeId>{id} : std::set<NodeId>{}, voids_unknown, closes_invitation};
+  const auto hand_over_one = [&hand_over](const Orders& all) { return prepare_handover(hand_over, all.front()); };
+  BOOST_OUTCOME_TRY(Orders orders, revoke_all(request, key, now, hand_over_one));
+  return std::move(orders.front());
+}
+
+Fallible<AuthorityRecord> AuthorityDirectory::add_revocation(Ledger& into, const NodeId& id,
+                                                             const RevocationRequest& request, const SigningKey& key,
+                                                             WallTime now) const {
+  const LedgerEntry* entry = into.find_newest(id);
+  const Revocation* before = into.find_revocation(id);
+  const bool is_again =
+      !request.anew.contains(id) && before != nullptr && (entry == nullptr || into.is_revoked(*entry));
+  const Revocation revocation = is_again ? *before : make_revocation(id, entry, request.reason, now);
   if (!is_valid(revocation)) {
     return misuse("--reason takes at most " + std::to_string(limits::kRevocationReason) +
                   " printable ASCII characters (and the clock must be right)");
   }
-  Ledger then = known;
-  then.put(revocation);
+  into.put(revocation);
   AuthorityRecord order = sign(key, revocation);
-  if (entry != nullptr) {
-    BOOST_OUTCOME_TRY(const auto closures, close_grants(then, entry->identity, voids_unknown, revocation.at));
+  if (entry != nullptr && into.owns_grants(*entry)) {
+    BOOST_OUTCOME_TRY(const auto closures, close_grants(into, entry->identity, request.voids_unknown, revocation.at));
     BOOST_OUTCOME_TRYV(add_closures(order, closures, key));
   }
-  if (const LedgerInvitation* const invitation = closes_invitation ? invitation_of(known, id) : nullptr) {
-    const Voiding voiding{false, {}, voids_unknown};
-    BOOST_OUTCOME_TRY(const auto closures, close_invitation(then, invitation->id(), voiding, revocation.at));
-    BOOST_OUTCOME_TRYV(add_closures(order, closures, key));
-  }
-  BOOST_OUTCOME_TRYV(record(known, then, now, hand_over, order, &revocation));
   return order;
+}
+
+Fallible<AuthorityDirectory::Orders> AuthorityDirectory::revoke_all(const RevocationRequest& request,
+                                                                    const SigningKey& key, WallTime now,
+                                                                    const Handover<Orders>& hand_over) const {
+  BOOST_OUTCOME_TRY(const auto guard, lock());
+  BOOST_OUTCOME_TRY(const auto known, ledger());
+  Ledger then = known;
+  Orders orders;
+  std::set<PublicKey> closed;
+  for (const NodeId& id : request.ids) {
+    BOOST_OUTCOME_TRY(AuthorityRecord order, add_revocation(then, id, request, key, now));
+    const LedgerInvitation* const invitation = request.closes_invitation ? invitation_of(known, id) : nullptr;
+    if (invitation != nullptr && closed.insert(invitation->key).second) {
+      const Voiding voiding{false, {}, request.voids_unknown};
+      const WallTime at = std::get<Revocation>(order.what).at;
+      BOOST_OUTCOME_TRY(const auto closures, close_invitation(then, invitation->id(), voiding, at));
+      BOOST_OUTCOME_TRYV(add_closures(order, closures, key));
+    }
+    orders.push_back(std::move(order));
+  }
+  BOOST_OUTCOME_TRYV(record(known, then, now, hand_over, orders, request.ids));
+  return orders;
 }
 
 Fallible<void> AuthorityDirectory::add_closures(AuthorityRecord& order, std::span<const Closure> closures,
@@ -712,7 +779,20 @@ Fallible<Learned> AuthorityDirectory::learn(const Evidence& evidence, WallTime n
   BOOST_OUTCOME_TRY(const auto known, ledger());
   Authorities signers = authorities();
   signers.endorse_all(evidence.endorsements);
+  if (const auto order = open_view_order(evidence.era_order, signers)) {
+    // A damaged file must not hold up a revocation. start_views reports it.
+    if (const auto last = last_era(); last && last.value() < order->view->number.era) {
+      BOOST_OUTCOME_TRYV(write_era(order->view->number.era));
+    }
+  }
   Ledger then = known;
+  // Release 0.5 dropped a member whose name an invitation had given away, and nodes may have forgotten it too.
+  BOOST_OUTCOME_TRY(const auto own, read_own_ledger(path_, cluster()));
+  if (own) {
+    for (const LedgerEntry& entry : own->entries()) {
+      if (known.find_newest(entry.id) == nullptr && !known.is_revoked(entry)) then.remember(entry);
+    }
+  }
   const Learned out = learn_evidence(then, evidence, signers, now);
   BOOST_OUTCOME_TRYV(record(known, then, now, Handover<Learned>{}, out));
   return out;

@@ -6,7 +6,7 @@
 //   ledger       the nodes that it has admitted (ledger.h)
 //   own-ledger   the same without what it has learnt from nodes (own_ledger.h)
 //   log          what it has done, for people (authority_log.h)
-//   era          the latest era of agreed views that it has signed; missing if there is none
+//   era          the latest era of agreed views that it has signed or learnt; missing if there is none
 //   lock         held while the ledger changes
 //
 // Anybody who can read the key controls the cluster; without the key or the ledger, no node can be admitted any more.
@@ -36,6 +36,15 @@ namespace quorumor {
 struct Reissued {
   Bundle bundle;
   AuthorityRecord order;
+  std::vector<AuthorityRecord> namesakes{};  // revocations of the name's other ids
+};
+
+// The arguments of AuthorityDirectory::revoke, for several members.
+struct RevocationRequest {
+  std::vector<NodeId> ids;
+  std::string reason;
+  std::set<NodeId> anew{};
+  bool voids_unknown = false, closes_invitation = false;
 };
 
 // What becomes of a replaced keymaster's shares of invitations. Closing them would void the admissions that the
@@ -43,17 +52,21 @@ struct Reissued {
 enum class FormerShares { open, closed, closed_with_unknown };
 
 struct RenewalRequest {
-  std::vector<std::string> members;  // names or ids; empty: all that are not revoked
-  WallTime not_after;                // whole seconds
-  bool skips_expired = false;        // of all
-  std::set<NodeId> skipped{};        // of all
+  std::vector<std::string> members;          // names or ids; empty: all that are not revoked
+  WallTime not_after;                        // whole seconds
+  bool skips_expired = false;                // of all
+  std::set<NodeId> skipped{};                // of all
+  std::set<PublicKey> banned{};              // renewed only if `members` has the id
+  std::vector<std::string> removed_roles{};  // each member must have them
 };
 struct RenewalResult {
   ByteVector file;  // wire/renewals.h
   std::vector<std::string> renewed;
-  std::vector<std::string> revoked;  // skipped
-  std::vector<std::string> expired;  // renewed, or skipped on request
-  std::vector<std::string> skipped;  // by their ids
+  std::vector<std::string> revoked;   // skipped
+  std::vector<std::string> expired;   // renewed, or skipped on request
+  std::vector<std::string> skipped;   // by their ids
+  std::vector<std::string> banned;    // skipped, as "NAME (ID)"
+  std::vector<std::string> extended;  // valid beyond `not_after`, to outlast a credential with other rights
 };
 
 struct EraRequest {
@@ -115,7 +128,8 @@ class AuthorityDirectory {
 
   Fallible<SigningKey> key(const Passphrase& passphrase) const;
   Fallible<Ledger> ledger() const;
-  Fallible<Ledger> own_ledger() const;  // without what `learn` has added or changed
+  Fallible<Ledger> own_ledger() const;       // without what `learn` has added or changed
+  Fallible<std::uint32_t> last_era() const;  // 0 if there is none
   // Holds the lock and updates the ledger (handover.h): an id that was issued must never be forgotten, and an id that
   // was not issued must not occupy a name.
   Fallible<Bundle> admit(const Admission& admission, const SigningKey& key, WallTime now, Rng& rng,
@@ -125,7 +139,8 @@ class AuthorityDirectory {
   // completes the operation. With `shares` closed, the order also ends the old key's shares of invitations.
   Fallible<Reissued> reissue(const Admission& admission, const SigningKey& key, WallTime now, Rng& rng,
                              const Handover<Reissued>& hand_over = {}, FormerShares shares = FormerShares::open) const;
-  // Holds the lock and updates the ledger. Issues a newer credential to each member, with the same zone and roles.
+  // Holds the lock and updates the ledger. Issues a newer credential to each member, with the same zone, and the
+  // roles that the request does not remove.
   Fallible<RenewalResult> renew(const RenewalRequest& request, const SigningKey& key, WallTime now, Rng& rng,
                                 const Handover<RenewalResult>& hand_over = {}) const;
   // Both hold the lock and update the ledger. A closure keeps the admissions that the ledger has learned (`learn`).
@@ -142,7 +157,7 @@ class AuthorityDirectory {
   Fallible<RootOrder> name_root(const Root& named, const SigningKey& key,
                                 const Handover<RootOrder>& hand_over = {}) const;
   // The id of a member given by name or id. An id that is not in the ledger is accepted too, because the ledger may be
-  // older than the id.
+  // older than the id. Fails for a name that several members can use (member_names.h).
   Fallible<NodeId> find_member(const std::string& name_or_id) const;
   // Prepares a renewal: sets the name and the key that the ledger has for `admission.name`, which may be an id. If
   // `has_key`, the admission's key must be that one.
@@ -155,8 +170,13 @@ class AuthorityDirectory {
   Fallible<AuthorityRecord> revoke(const NodeId& id, const std::string& reason, const SigningKey& key, WallTime now,
                                    const Handover<AuthorityRecord>& hand_over = {}, bool anew = false,
                                    bool voids_unknown = false, bool closes_invitation = false) const;
+  // The same for several ids as one decision, with one order for each.
+  using Orders = std::vector<AuthorityRecord>;
+  Fallible<Orders> revoke_all(const RevocationRequest& request, const SigningKey& key, WallTime now,
+                              const Handover<Orders>& hand_over = {}) const;
   // Adds what this ledger lacks, because it is older: the newest credentials that this authority or a standby has
   // issued, and their revocations. Ignores records with any other signature, and fails for a node of another term.
+  // Also raises last_era to that of a signed order.
   using Evidence = NodeEvidence;
   Fallible<Learned> learn(const Evidence& evidence, WallTime now) const;
   // Signs the order in the form that files and agents use. Requires: it is valid (wire/records.h); `key` is this
@@ -181,10 +201,12 @@ class AuthorityDirectory {
   void remove_files() const;
   Fallible<void> write_description(const AuthorityDescription& description) const;
   Fallible<void> write_ledger(const Ledger& ledger) const;
-  Fallible<std::uint32_t> last_era() const;
+  Fallible<void> write_era(std::uint32_t era) const;
+  Fallible<AuthorityRecord> add_revocation(Ledger& into, const NodeId& id, const RevocationRequest& request,
+                                           const SigningKey& key, WallTime now) const;
   template <class T>
   Fallible<void> record(const Ledger& before, const Ledger& after, WallTime now, const Handover<T>& hand_over,
-                        const T& what, const Revocation* revoked = nullptr) const;
+                        const T& what, std::span<const NodeId> revoked = {}) const;
 
   std::filesystem::path path_;
   AuthorityDescription own_;

@@ -30,7 +30,7 @@ json::object line_of_credential(const char* did, const LedgerEntry& entry, WallT
 }
 
 json::object line_of_revocation(const Revocation& r, const Ledger& before, const Ledger& after) {
-  const LedgerEntry* entry = before.find_id(r.id);
+  const LedgerEntry* entry = before.find_newest(r.id);
   if (entry == nullptr) entry = after.find_id(r.id);
   return {{"at", to_text(r.at)},
           {"did", "revoked"},

@@ -131,10 +131,12 @@ Fallible<void> check_order_place(const std::string& path) {
   if (path == kStandardStream) return success();
   BOOST_OUTCOME_TRYV(check_names_file(path));
   if (!may_exist(path)) return success();
-  const auto bytes = read_carried(path, std::max(kAuthorityRecordMax, kEraOrderMax));
-  if (bytes &&
-      (decode_record(bytes.value(), path) || decode_era_order(bytes.value()) || decode_root_order(bytes.value()))) {
-    return success();
+  const auto is_order = [&path](Bytes one) {
+    return decode_record(one, path) || decode_era_order(one) || decode_root_order(one);
+  };
+  if (const auto file = read_carrier(path, std::max(kAuthorityRecordMax, kEraOrderMax))) {
+    const auto records = all_carried(file.value().view(), path, StrayEnd::skipped);
+    if (records && !records.value().empty() && std::ranges::all_of(records.value(), is_order)) return success();
   }
   return fail(path + " exists and is not an authority's order; give another name");
 }

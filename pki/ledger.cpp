@@ -114,19 +114,39 @@ std::optional<std::size_t> count_at(const json::object& header, std::string_view
   return static_cast<std::size_t>(out);
 }
 
-std::string header_of(const ClusterId& cluster, std::size_t entries, std::size_t revocations, std::size_t invitations) {
+std::string header_of(const ClusterId& cluster, std::size_t entries, std::size_t revocations, std::size_t invitations,
+                      const std::multimap<NodeId, Credential>& others) {
   json::object out;
   out["format"] = kLedgerFormat;
   out["cluster"] = to_hex(cluster);
   out["entries"] = entries;
   if (revocations > 0) out["revocations"] = revocations;
   if (invitations > 0) out["invitations"] = invitations;
+  json::array lines;
+  for (const auto& [id, other] : others) {
+    std::string line = line_of(other);
+    line.pop_back();
+    lines.emplace_back(line);
+  }
+  if (!lines.empty()) out["others"] = std::move(lines);
   return json::serialize(out) + "\n";
 }
 
 // No node accepts the credential any more, the clocks' tolerance included.
 bool has_expired(const LedgerEntry& entry, WallTime now) noexcept {
   return check_validity(entry, now) == Validity::expired;
+}
+
+// True if `earlier` has a role or zone that `next` lacks. The role of a shared secret is no right.
+bool narrows_rights(const Credential& next, const Credential& earlier) noexcept {
+  const auto is_lost = [&next](const std::string& role) { return role != kSharedSecretRole && !next.has_role(role); };
+  return std::ranges::any_of(earlier.roles, is_lost) || (!earlier.zone.empty() && earlier.zone != next.zone);
+}
+
+// True if `earlier` gives no role or zone that `newer` does not give for as long.
+bool implies_credential(const Credential& newer, const Credential& earlier) noexcept {
+  if (newer.serial < earlier.serial || narrows_rights(newer, earlier)) return false;
+  return newer.not_after >= earlier.not_after || (earlier.roles.empty() && earlier.zone.empty());
 }
 
 // An index for work on all entries, or all revocations, of a large ledger.
@@ -191,6 +211,42 @@ const LedgerEntry* Ledger::find_key(const PublicKey& key) const noexcept {
 
 const LedgerEntry* Ledger::find_id(const NodeId& id) const noexcept { return find_by(entries_, &LedgerEntry::id, id); }
 
+const Credential* Ledger::find_newest(const NodeId& id) const noexcept {
+  const Credential* newest = find_id(id);
+  if (newest != nullptr) return newest;
+  for (auto [at, end] = others_.equal_range(id); at != end; ++at) {
+    if (newest == nullptr || newest->serial < at->second.serial) newest = &at->second;
+  }
+  return newest;
+}
+
+std::vector<Credential> Ledger::namesakes(std::string_view name) const {
+  std::vector<Credential> out;
+  for (const auto& [id, other] : others_) {
+    if ((name.empty() || other.name == name) && find_newest(id) == &other) out.push_back(other);
+  }
+  std::ranges::sort(out, {}, [](const Credential& one) { return std::tuple(one.not_before, one.id); });
+  return out;
+}
+
+WallTime Ledger::narrowed_until(const Credential& next) const {
+  WallTime until{};
+  const auto count = [&](const Credential& earlier) {
+    if (narrows_rights(next, earlier) && !is_revoked(earlier)) until = std::max(until, earlier.not_after);
+  };
+  if (const LedgerEntry* const entry = find_id(next.id)) count(*entry);
+  for (auto [at, end] = others_.equal_range(next.id); at != end; ++at) count(at->second);
+  return until;
+}
+
+Ledger Ledger::part_for(const LedgerEntry& entry) const {
+  Ledger out(cluster_);
+  out.put(entry);
+  out.others_.insert(others_.lower_bound(entry.id), others_.upper_bound(entry.id));
+  if (const Revocation* const revocation = find_revocation(entry.id)) out.put(*revocation);
+  return out;
+}
+
 const Revocation* Ledger::find_revocation(const NodeId& id) const noexcept {
   return find_by(revocations_, &Revocation::id, id);
 }
@@ -213,6 +269,7 @@ std::optional<std::string> Ledger::first_lacking(const Ledger& other, WallTime n
   const auto of_invitations = invited();
   for (const LedgerEntry& theirs : other.entries_) {
     const LedgerEntry* ours = admitted.find(theirs.id);
+    if (ours == nullptr && others_.contains(theirs.id)) ours = find_newest(theirs.id);
     // Its name has gone to another key, or it has made room.
     if (ours == nullptr &&
         (of_invitations.contains(theirs.id) || (theirs.serial == kInvitedSerial && !invitations_.empty())))
@@ -245,6 +302,7 @@ void Ledger::make_room(WallTime now) {
   const auto first = std::min_element(entries_.begin(), entries_.end(),
                                       [&](const LedgerEntry& a, const LedgerEntry& b) { return order(a) < order(b); });
   QUORUMOR_ASSERT(has_expired(*first, now));
+  others_.erase(first->id);
   entries_.erase(first);
 }
 
@@ -252,7 +310,47 @@ void Ledger::put(LedgerEntry entry) { put_by_id(entries_, std::move(entry)); }
 
 void Ledger::put(Revocation revocation) { put_by_id(revocations_, std::move(revocation)); }
 
+void Ledger::advance(LedgerEntry entry) {
+  drop_others_implied_by(entry);
+  LedgerEntry* const held = find_by(entries_, &LedgerEntry::id, entry.id);
+  if (held == nullptr) return entries_.push_back(std::move(entry));
+  std::swap(*held, entry);
+  if (!implies_credential(*held, entry)) remember(std::move(entry));
+}
+
+void Ledger::drop_others_implied_by(const Credential& newer) {
+  for (auto [at, end] = others_.equal_range(newer.id); at != end;) {
+    at = implies_credential(newer, at->second) ? others_.erase(at) : std::next(at);
+  }
+}
+
+void Ledger::remember(Credential credential) {
+  const NodeId id = credential.id;
+  const LedgerEntry* const entry = find_id(id);
+  if (entry != nullptr && implies_credential(*entry, credential)) return;
+  for (auto [at, end] = others_.equal_range(id); at != end; ++at) {
+    if (implies_credential(at->second, credential)) return;
+  }
+  drop_others_implied_by(credential);
+  others_.emplace(id, std::move(credential));
+  if (others_.size() <= kLedgerEntriesMax) return;
+  others_.erase(std::ranges::min_element(others_, {}, [](const auto& other) { return other.second.not_after; }));
+}
+
+void Ledger::displace(const NodeId& id) {
+  const auto entry = std::ranges::find(entries_, id, &LedgerEntry::id);
+  QUORUMOR_ASSERT(entry != entries_.end());
+  Credential former = std::move(*entry);
+  entries_.erase(entry);
+  remember(std::move(former));
+}
+
+void Ledger::drop_expired_others(WallTime now) {
+  std::erase_if(others_, [now](const auto& other) { return has_expired(other.second, now); });
+}
+
 void Ledger::forget(const NodeId& id) {
+  others_.erase(id);
   std::erase_if(entries_, [&](const LedgerEntry& e) { return e.id == id; });
 }
 
@@ -273,6 +371,27 @@ bool Ledger::has_open_grants(const PublicKey& keymaster) const noexcept {
   });
 }
 
+bool Ledger::owns_grants(const Credential& member) const noexcept {
+  return member.has_role(kKeymasterRole) || std::ranges::none_of(entries_, [&member](const LedgerEntry& entry) {
+           return entry.identity == member.identity && entry.has_role(kKeymasterRole);
+         });
+}
+
+bool Ledger::take_others(const json::object& header) {
+  for (const auto& field : header) {
+    const json::array* const lines = field.value().if_array();
+    if ((lines != nullptr) != (field.key() == "others")) return false;
+    if (lines == nullptr) continue;
+    if (lines->size() > kLedgerEntriesMax) return false;
+    for (const json::value& line : *lines) {
+      const auto other = line.is_string() ? parse_entry(std::string(line.get_string())) : std::nullopt;
+      if (!other) return false;
+      others_.emplace(other->id, *other);
+    }
+  }
+  return true;
+}
+
 bool Ledger::take_invitation(std::string_view line) {
   const auto object = parse_stored_object(line);
   PublicKey key{};
@@ -287,7 +406,7 @@ bool Ledger::take_invitation(std::string_view line) {
 }
 
 std::string Ledger::serialize() const {
-  std::string out = header_of(cluster_, entries_.size(), revocations_.size(), invitations_.size());
+  std::string out = header_of(cluster_, entries_.size(), revocations_.size(), invitations_.size(), others_);
   for (const LedgerEntry& entry : entries_) out += line_of(entry);
   for (const Revocation& revocation : revocations_) out += line_of(revocation);
   for (const LedgerInvitation& invitation : invitations_) out += line_of(invitation);
@@ -314,16 +433,16 @@ Fallible<Ledger> Ledger::parse(const ClusterId& cluster, std::string_view text, 
   if (!entries || !revocations || !invitations) return damaged(file, 1, "no number of entries, or too many");
 
   Ledger out(cluster);
+  if (!out.take_others(*header)) return damaged(file, 1, "damaged");
   std::unordered_set<std::string> seen;
   while (out.entries_.size() < *entries) {
     const auto line = next_line();
     if (!line) return damaged(file, line_number, "cut off, " + std::to_string(*entries) + " entries expected");
     auto entry = parse_entry(*line);
     if (!entry) return damaged(file, line_number, "damaged");
-    const bool is_new = seen.insert("name " + entry->name).second &&
-                        seen.insert("key " + to_hex(entry->identity)).second &&
-                        seen.insert("id " + to_hex(Bytes(entry->id).first(8))).second;
-    if (!is_new) return damaged(file, line_number, "a name, key or id that an earlier line has");
+    const bool is_new =
+        seen.insert("name " + entry->name).second && seen.insert("id " + to_hex(Bytes(entry->id).first(8))).second;
+    if (!is_new) return damaged(file, line_number, "a name or id that an earlier line has");
     out.entries_.push_back(std::move(*entry));
   }
   while (out.revocations_.size() < *revocations) {

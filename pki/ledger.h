@@ -14,6 +14,11 @@
 // If the authority has made invitations, the first line also has "invitations":count, and one line for each comes last:
 //   {"invitation":hex,"data":hex,"check":hex}                     (the key, and the layout in ledger_invitation.h)
 //
+// Credentials stay valid when they leave the entries: those of *namesakes*, whose name has another holder, and earlier
+// ones with a role or zone that the member's entry lacks or has for a shorter time. The first line has these as
+// "others":[line, ...], where earlier releases ignore them. Several entries have one key if keymasters admitted copies
+// of a disk.
+//
 // A full ledger drops one expired entry for each new node. The dropped name and key are free again. Revocations stay.
 #pragma once
 
@@ -51,6 +56,14 @@ class Ledger {
   const LedgerEntry* find_key(const PublicKey& key) const noexcept;
   const LedgerEntry* find_id(const NodeId& id) const noexcept;
   bool has_prefix_of(const NodeId& id) const noexcept;  // also among the revoked
+  // The newest credential of an entry's or a namesake's id.
+  const Credential* find_newest(const NodeId& id) const noexcept;
+  // The newest credential of each id that has no entry, oldest first. An empty `name` means all names.
+  std::vector<Credential> namesakes(std::string_view name = {}) const;
+  // The latest expiry of this id's unrevoked credentials that have a role or zone which `next` lacks; zero if none has.
+  WallTime narrowed_until(const Credential& next) const;
+  // A ledger with only the lines of this entry's id.
+  Ledger part_for(const LedgerEntry& entry) const;
   // The newest revocation of each id, pardoned or not, in the order of first revocation.
   const std::vector<Revocation>& revocations() const noexcept { return revocations_; }
   const Revocation* find_revocation(const NodeId& id) const noexcept;
@@ -67,9 +80,18 @@ class Ledger {
   void make_room(WallTime now);
   // Replaces the entry of this id, or adds it.
   void put(LedgerEntry entry);
+  // As `put`, and remembers the replaced credential.
+  void advance(LedgerEntry entry);
+  // Keeps a credential beside the entries, unless a newer one of its id makes it redundant. Beyond kLedgerEntriesMax
+  // of these, the one that expires first is dropped.
+  void remember(Credential credential);
+  // Turns the entry into a namesake, which frees its name. Requires: the id has an entry.
+  void displace(const NodeId& id);
+  // Drops the remembered credentials that no node accepts any more.
+  void drop_expired_others(WallTime now);
   // Replaces the revocation of this id, or adds it. Requires: a time in whole seconds.
   void put(Revocation revocation);
-  // Removes the entry, which frees the name and the key. Requires: the id is revoked, was admitted by an
+  // Removes the id, which frees the name and the key. Requires: the id is revoked, was admitted by an
   // invitation, or has lost its name to an invited member, because nothing else of the entry remains.
   void forget(const NodeId& id);
 
@@ -83,6 +105,8 @@ class Ledger {
   std::map<NodeId, Invited> invited() const;
   // True if this key may still admit nodes, or could if its keymaster lied about the time.
   bool has_open_grants(const PublicKey& keymaster) const noexcept;
+  // False if the grants for this member's key belong to a keymaster with another id. Any applicant can name that key.
+  bool owns_grants(const Credential& member) const noexcept;
 
   friend bool operator==(const Ledger&, const Ledger&) = default;
 
@@ -92,9 +116,12 @@ class Ledger {
 
  private:
   bool take_invitation(std::string_view line);
+  bool take_others(const boost::json::object& header);
+  void drop_others_implied_by(const Credential& newer);
 
   ClusterId cluster_;
   std::vector<LedgerEntry> entries_;
+  std::multimap<NodeId, Credential> others_;
   std::vector<Revocation> revocations_;
   std::vector<LedgerInvitation> invitations_;
 };

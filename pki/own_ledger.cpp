@@ -2,6 +2,8 @@
 
 #include "pki/files/file.h"
 
+#include <algorithm>
+
 namespace quorumor {
 namespace {
 
@@ -21,7 +23,12 @@ void add_own_renewal(Ledger& own, const Ledger& before, const LedgerEntry& forme
   if (own.is_revoked(*held) && !before.is_revoked(former)) return;
   renewed.name = held->name;
   if (renewed.zone == former.zone) renewed.zone = held->zone;
-  if (renewed.roles == former.roles) renewed.roles = held->roles;
+  if (renewed.roles == former.roles) {
+    renewed.roles = held->roles;
+  } else if (std::ranges::all_of(renewed.roles, [&former](const std::string& role) { return former.has_role(role); })) {
+    // Removing one role does not confirm the others.
+    std::erase_if(renewed.roles, [held](const std::string& role) { return !held->has_role(role); });
+  }
   if (renewed.draws == former.draws) renewed.draws = held->draws;
   own.put(std::move(renewed));
 }
@@ -33,14 +40,15 @@ void add_own_decision(Ledger& own, const Ledger& before, const Ledger& after, Wa
   for (const LedgerEntry& entry : before.entries()) former[entry.id] = &entry;
   for (const LedgerEntry& entry : after.entries()) {
     const auto found = former.extract(entry.id);
-    if (found.empty()) {
+    const Credential* const known = found.empty() ? before.find_newest(entry.id) : found.mapped();
+    if (known == nullptr) {
       add_own_admission(own, entry, now);
-    } else if (*found.mapped() != entry) {
-      add_own_renewal(own, before, *found.mapped(), entry);
+    } else if (*known != entry) {
+      add_own_renewal(own, before, *known, entry);
     }
   }
   for (const auto& forgotten : former) {
-    if (own.find_id(forgotten.first) != nullptr) own.forget(forgotten.first);
+    if (after.find_newest(forgotten.first) == nullptr) own.forget(forgotten.first);
   }
   // A ledger keeps the order of its revocations, and drops none.
   for (std::size_t i = 0; i < after.revocations().size(); ++i) {

@@ -146,6 +146,8 @@ void make_ledgers_of_several(const Credential& entry) {
     c.id[15] ^= std::byte{1};
   });
   Ledger ledger(ClusterId{});
+  ledger.remember(entry);
+  save_chosen("files/ledger_with_namesake", 8, as_bytes(ledger.serialize()));
   ledger.put(Revocation{NodeId{}, Serial{3}, kThen, "two\nlines"});
   save_chosen("files/ledger_reason_of_two_lines", 8, as_bytes(ledger.serialize()));
 }

@@ -159,12 +159,13 @@ Fallible<std::vector<Closure>> close_invitation(Ledger& ledger, const std::strin
   void_numbers(ledger, asked, now);
   for (auto& [number, use] : invitation.admitted) {
     const NodeId member = invited_id(invitation.key, number);
-    const LedgerEntry* const entry = ledger.find_id(member);
+    const Credential* const entry = ledger.find_newest(member);
     if (entry != nullptr && entry->serial != kInvitedSerial) continue;
-    const std::size_t named = std::erase_if(unmet, [&](const std::string& word) {
+    const auto names_it = [&](const std::string& word) {
       return word == to_hex(member) || (entry != nullptr && word == entry->name);
-    });
-    if (!voiding.all && named == 0) continue;
+    };
+    if (!voiding.all && std::ranges::none_of(voiding.members, names_it)) continue;
+    std::erase_if(unmet, names_it);
     ledger.forget(member);
     use.digest = {};
   }

@@ -59,9 +59,11 @@ class Learner {
       : ledger_(ledger), evidence_(evidence), signers_(signers), now_(now) {}
 
   Learned run() {
+    ledger_.drop_expired_others(now_);
     learn_revocations();
     read_closures();
     for (const ByteVector& record : evidence_.credentials) read_credential(record, true);
+    for (const ByteVector& record : evidence_.renewals) read_credential(record, false);
     for (const ByteVector& record : evidence_.issued) read_credential(record, false);
     for (auto& [id, contest] : contests_) learn_admission(id, contest);
     learn_book();
@@ -132,8 +134,8 @@ class Learner {
     if (seen != evidence_.presence.end() && seen->second.listing == NodeEvidence::Presence::Listing::evicted)
       return false;
     if (reported_.contains(held.id) || check_validity(held, now_) == Validity::expired) return false;
-    const LedgerEntry* const entry = ledger_.find_key(held.identity);
-    return entry == nullptr || ledger_.is_revoked(*entry);
+    const LedgerEntry* const entry = ledger_.find_name(held.name);
+    return entry == nullptr || entry->identity != held.identity || ledger_.is_revoked(*entry);
   }
 
   // The ledger may lack the invitation or the grant after a restore. nullptr if it takes no admission of this number.
@@ -210,7 +212,7 @@ class Learner {
     // The ledger may have its admission from this same keymaster, after a restore.
     const bool stands = known != invitation->admitted.end() && contest.grant.keymaster != evidence_.own_key;
     const Contender* const winner = choose(id, contest.contenders, stands ? &known->second.digest : nullptr);
-    const LedgerEntry* const entry = ledger_.find_id(id);
+    const LedgerEntry* const entry = ledger_.find_newest(id);
     const bool is_renewed = entry != nullptr && entry->serial != kInvitedSerial;
     if (entry != nullptr && !is_renewed && (winner == nullptr || winner->credential.identity != entry->identity)) {
       ledger_.forget(id);
@@ -264,7 +266,7 @@ class Learner {
         ++kept;
         continue;
       }
-      const LedgerEntry* const entry = ledger_.find_id(invited_id(found->key, number));
+      const LedgerEntry* const entry = ledger_.find_newest(invited_id(found->key, number));
       if (entry != nullptr && entry->serial == kInvitedSerial) ledger_.forget(NodeId(entry->id));
       use.digest = {};
     }
@@ -334,34 +336,45 @@ class Learner {
       if (may_run(loser.id) || (wins && !added_.contains(loser.id))) out_.contested.push_back(named);
     }
     if (!is_revoked) reported_.insert(loser.id);
-    if (wins) ledger_.forget(NodeId(rival->id));
+    if (wins) ledger_.displace(NodeId(rival->id));
     return wins;
   }
 
-  void learn_entry(Credential credential) {
-    const LedgerEntry* const held = ledger_.find_id(credential.id);
-    const bool is_new = held == nullptr;
-    if (!is_new && held->serial >= credential.serial) return;
-    if (!is_new && !credential.draws) credential.draws = held->draws;  // only a keymaster's names them
-    if (!contest_name(credential)) return;
-    const auto is_in_the_way = [&](const LedgerEntry* one) {
-      if (one == nullptr || one->id == credential.id) return false;
-      if (!ledger_.is_revoked(*one) || (one->serial > credential.serial && !invited_.contains(credential.id)))
-        return true;
-      ledger_.forget(NodeId(one->id));
+  // Drops a revoked holder of the name. False if another member keeps the name.
+  bool free_name_for(const Credential& credential) {
+    const LedgerEntry* const holder = ledger_.find_name(credential.name);
+    if (holder == nullptr || holder->id == credential.id) return true;
+    if (!ledger_.is_revoked(*holder) || (holder->serial > credential.serial && !invited_.contains(credential.id)))
       return false;
-    };
-    if (is_in_the_way(ledger_.find_name(credential.name)) || is_in_the_way(ledger_.find_key(credential.identity)) ||
-        (is_new && !ledger_.has_room(now_))) {
+    ledger_.forget(NodeId(holder->id));
+    return true;
+  }
+
+  void remember_unless_revoked(Credential credential) {
+    if (!ledger_.is_revoked(credential)) ledger_.remember(std::move(credential));
+  }
+
+  void learn_entry(Credential credential) {
+    const bool is_new = ledger_.find_id(credential.id) == nullptr;
+    if (const Credential* const held = ledger_.find_newest(credential.id)) {
+      if (!credential.draws) credential.draws = held->draws;  // only a keymaster's names them
+      if (held->serial >= credential.serial) {
+        // A namesake competes for its name again, with its newest credential.
+        remember_unless_revoked(std::exchange(credential, *held));
+        if (!is_new) return;
+      }
+    }
+    if (!contest_name(credential)) return remember_unless_revoked(std::move(credential));
+    if (!free_name_for(credential) || (is_new && !ledger_.has_room(now_))) {
       out_.conflicts.push_back(credential.name);
       reported_.insert(credential.id);
-      return;
+      return remember_unless_revoked(std::move(credential));
     }
     if (is_new) {
       ledger_.make_room(now_);
       added_.insert(credential.id);
     }
-    ledger_.put(std::move(credential));
+    ledger_.advance(std::move(credential));
     ++out_.credentials;
   }
 

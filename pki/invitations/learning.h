@@ -3,7 +3,7 @@
 //
 // * A name goes to its newest holder. A member with a role keeps its name. Otherwise the node's holder goes first if it
 //   answers, then any that answers, then one that has ever joined, then the one that was admitted or started last. The
-//   others leave the ledger.
+//   others stay in the ledger as namesakes.
 // * Of two admissions under one number, the earlier one is learned if the node or the ledger holds it. Otherwise the
 //   ledger keeps the one that it has, unless the node is their keymaster. In all other cases the operator must choose,
 //   because a keymaster can backdate an admission, and a restored one holds the later.
@@ -48,6 +48,13 @@ struct NodeEvidence {
   std::vector<std::string> preferred{}, excepted{};
 
   std::optional<Term> term{};  // the node's, if its files state it
+
+  // Signed records, not verified. A proposal after a leak reads neither.
+  std::vector<ByteVector> renewals{};  // credentials that may not have reached their members
+  ByteVector era_order{};              // began the node's era of views (view_order.h)
+  // Nothing signs these two, so they never enter the authority's directory.
+  std::uint32_t era = 0;
+  std::set<PublicKey> banned{};  // in the node's term
 };
 
 struct Learned {

@@ -2,6 +2,7 @@
 
 #include "pki/admission.h"
 #include "pki/invitations/invitations.h"
+#include "pki/member_names.h"
 
 #include <algorithm>
 #include <utility>
@@ -65,7 +66,10 @@ class MemberChooser {
   bool is_trusted(const Candidate& one) const noexcept { return one.is_in_ledger || wishes_.is_planned; }
 
   void learn_from_node() {
-    const Learned learned = learn_evidence(known_, node_.evidence, node_.authorities, now_);
+    // Renewals that were applied to a stopped node bring the endorsement of their standby.
+    Authorities signers = node_.authorities;
+    signers.endorse_all(node_.evidence.endorsements);
+    const Learned learned = learn_evidence(known_, node_.evidence, signers, now_);
     if (const auto unknown = unknown_admissions(known_, now_); !unknown.empty()) {
       out_.warnings.push_back("the order leaves out " + describe_unknown(known_, unknown) +
                               "; give --from an export of that keymaster or of an older member");
@@ -176,8 +180,10 @@ class MemberChooser {
   Fallible<void> keep(const std::string& name, const PublicKey& key) {
     std::vector<Candidate*> open;
     std::string barred;
+    const LedgerEntry* const named = known_.find_name(name);  // decides between entries that share the key
     for (Candidate& one : candidates_) {
       if (!is_meant_by(one, key)) continue;
+      if (named != nullptr && named->identity == key && named->id != one.credential.id) continue;
       if (one.is_barred) barred = one.why_out;
       if (!one.is_barred) open.push_back(&one);
     }
@@ -208,6 +214,9 @@ class MemberChooser {
       };
       const auto found = std::ranges::find_if(candidates_, is_meant);
       if (found == candidates_.end()) return fail("--keymaster " + word + " is not among the members that stay");
+      if (wishes_.is_planned && !wishes_.kept.contains(word)) {
+        BOOST_OUTCOME_TRYV(find_one_member(known_, word));
+      }
       if (!found->credential.has_role(kKeymasterRole)) found->credential.roles.emplace_back(kKeymasterRole);
     }
     return success();
@@ -215,7 +224,9 @@ class MemberChooser {
 
   Fallible<void> add_to_ledger(const Candidate& one, Rng& rng) {
     LedgerEntry entry = one.credential;
-    if (!taken_.insert("name " + entry.name).second || !taken_.insert("key " + to_hex(entry.identity)).second ||
+    // Members of the ledger may share a key.
+    const bool has_taken_key = !taken_.insert("key " + to_hex(entry.identity)).second && !one.is_in_ledger;
+    if (!taken_.insert("name " + entry.name).second || has_taken_key ||
         !taken_.insert("id " + to_hex(Bytes(entry.id).first(8))).second) {
       return fail("'" + entry.name + "' has the name, key or id of another member that stays; leave one out with " +
                   "--drop ID, such as " + to_hex(entry.id));

@@ -1,6 +1,7 @@
 // What the authority learns of admissions by invitation, and what its orders then keep.
 #include "authority_fixture.h"
 #include "crypto/identity/record.h"
+#include "pki/member_names.h"
 
 #include <string>
 #include <vector>
@@ -27,10 +28,10 @@ struct LearningDesk : AuthorityFixture {
   Ledger ledger() const { return authority.ledger().value(); }
   NodeId id(std::uint16_t number) const { return invited_id(token.key.public_key(), number); }
   // Each admission is a minute later than the last.
-  ByteVector admission(const std::string& name, std::uint16_t number) {
+  ByteVector admission(const std::string& name, std::uint16_t number, std::optional<PublicKey> identity = {}) {
     now += 1min;
     const ByteVector application = sign_application(token.key, authority.cluster(), token.grants.front(),
-                                                    SigningKey::generate(rng).public_key(), name);
+                                                    identity.value_or(SigningKey::generate(rng).public_key()), name);
     return sign_admission(keymaster, authority.cluster(), application, number, now);
   }
   static NodeEvidence node(std::vector<ByteVector> members, std::vector<ByteVector> issued = {}) {
@@ -40,6 +41,11 @@ struct LearningDesk : AuthorityFixture {
     return out;
   }
   Learned learn(const NodeEvidence& evidence) const { return authority.learn(evidence, now).value(); }
+  Fallible<RenewalResult> renew(const std::string& member, std::chrono::hours span = 48h,
+                                const std::vector<std::string>& removed = {}) {
+    return authority.renew({.members = {member}, .not_after = now + span, .removed_roles = removed}, key, now, rng);
+  }
+  std::vector<Credential> to_revoke(const std::string& word) const { return members_to_revoke(ledger(), word).value(); }
   Fallible<AuthorityRecord> close(const Voiding& voiding = {}) const {
     return authority.close(invitation, voiding, key, now);
   }
@@ -139,7 +145,7 @@ TEST_CASE("learning: of two invited members that answer, the ledger chooses as t
     REQUIRE(desk.authority.renew({{}, desk.now + 48h}, desk.key, desk.now, desk.rng).has_value());
   }
   desk.learn(evidence);
-  CHECK(desk.authority.find_member("web").value() == holder);
+  CHECK(desk.ledger().find_name("web")->id == holder);
 }
 
 TEST_CASE("learning: stored files do not take the name of a member that has started since its heir's admission") {
@@ -149,7 +155,7 @@ TEST_CASE("learning: stored files do not take the name of a member that has star
   evidence.presence[former].started = desk.now + 1min;
   evidence.presence[desk.id(0)].started = desk.now + 2min;
   CHECK(desk.learn(evidence).conflicts == std::vector<std::string>{"web-1"});
-  CHECK(desk.authority.find_member("web-1").value() == former);
+  CHECK(desk.ledger().find_name("web-1")->id == former);
 }
 
 TEST_CASE("learning: a name means its newest holder") {
@@ -175,10 +181,116 @@ TEST_CASE("learning: a name means its newest holder") {
   }
   for (int time = 0; time < 2; ++time) {
     CHECK_FALSE(desk.learn(evidence).displaced.empty());
-    CHECK(desk.authority.find_member("web-1").value() == holder);
+    CHECK(desk.ledger().find_name("web-1")->id == holder);
   }
   CHECK_FALSE(desk.ledger().first_lacking(before, desk.now));  // a standby can be updated
 
   desk.learn(desk.node({desk.admission("k1", 2)}));
-  CHECK(desk.authority.find_member("k1").value() == desk.keymaster_id);
+  CHECK(desk.ledger().find_name("k1")->id == desk.keymaster_id);
+}
+
+TEST_CASE("learning: a namesake is remembered after the nodes have forgotten it") {
+  LearningDesk desk;
+  const ByteVector former = desk.admission("web", 0), heir = desk.admission("web", 1);
+  desk.learn(desk.node({former}));
+  desk.learn(desk.node({heir}));
+  REQUIRE(desk.to_revoke("web").size() == 2);
+  const std::string id = to_hex(desk.id(0));
+  check_message(message_of(desk.renew("web")), {"several members", id.c_str(), "admitted 20"});
+
+  SUBCASE("its renewal by id is not the authority's own admission") {
+    REQUIRE(desk.renew(id).has_value());
+    CHECK(desk.ledger().find_name("web")->id == desk.id(0));
+    CHECK(desk.to_revoke("web").size() == 2);
+    CHECK(desk.authority.own_ledger().value().find_name("web") == nullptr);
+  }
+  SUBCASE("its revocation frees the name") {
+    REQUIRE(desk.authority.revoke(desk.id(0), "stolen", desk.key, desk.now).has_value());
+    CHECK(desk.to_revoke("web").size() == 1);
+    CHECK(desk.renew("web").has_value());
+    check_message(message_of(desk.renew(id)), {"was revoked"});
+  }
+  SUBCASE("a closure voids both, and no renewal brings one back") {
+    const auto order = desk.close({false, {"web"}, false});
+    CHECK_FALSE(keeps(order, former));
+    CHECK_FALSE(keeps(order, heir));
+    CHECK_FALSE(desk.renew(id).has_value());
+  }
+  SUBCASE("a replacement revokes both, also when it is repeated") {
+    const Admission wanted = desk.ask("web");
+    for (int time = 0; time < 2; ++time) {
+      const Reissued done = desk.authority.reissue(wanted, desk.key, desk.now, desk.rng).value();
+      CHECK(done.order.id() == desk.id(1));
+      CHECK(done.namesakes.at(0).id() == desk.id(0));
+    }
+  }
+  SUBCASE("until it expires") {
+    desk.now += 26h;
+    desk.learn({});
+    CHECK(desk.ledger().namesakes().empty());
+  }
+}
+
+TEST_CASE("learning: a member cannot hide behind a name that is its id") {
+  LearningDesk desk;
+  desk.learn(desk.node({desk.admission("stolen", 0), desk.admission(to_hex(desk.id(0)), 1)}));
+  CHECK(desk.to_revoke(to_hex(desk.id(0))).at(0).name == "stolen");
+}
+
+TEST_CASE("learning: members that share a key are renewed and revoked one by one") {
+  LearningDesk desk;
+  const PublicKey shared = desk.keymaster.public_key();
+  const NodeEvidence evidence = desk.node({desk.admission("a", 0, shared), desk.admission("b", 1, shared)});
+  CHECK(desk.learn(evidence).conflicts.empty());
+  CHECK(desk.renew("a").has_value());
+  CHECK(others_with_same_key(desk.ledger(), desk.to_revoke("a")).size() == 2);
+  CHECK(desk.authority.revoke(desk.id(0), "stolen", desk.key, desk.now).value().closures.empty());
+  CHECK(desk.learn(evidence).excluded.size() == 1);
+  Admission renewal = desk.ask("b");
+  REQUIRE(desk.authority.take_known_key(renewal, false).has_value());
+  CHECK(desk.authority.admit(renewal, desk.key, desk.now, desk.rng).value().credential.credential.id == desk.id(1));
+
+  NodeReport report{"NODE", desk.authority.label(), desk.authority.authorities()};
+  const Ledger ledger = desk.ledger();
+  CHECK(choose_members(report, &ledger, {.is_planned = true}, desk.now, desk.rng).value().ledger.entries().size() == 2);
+}
+
+TEST_CASE("renewal: none expires before a credential with a role that it lacks") {
+  LearningDesk desk;
+  const auto expiry = [&desk] { return desk.ledger().find_name("k1")->not_after; };
+  REQUIRE(desk.renew("k1", 100h).has_value());
+  REQUIRE(desk.renew("k1", 10h).has_value());
+  CHECK(expiry() == desk.now + 10h);
+  check_message(message_of(desk.renew("k1", 5h, {"ops"})), {"does not have the role 'ops'"});
+  CHECK(desk.renew("k1", 5h, {"keymaster"}).value().extended.size() == 1);
+  CHECK(expiry() == desk.now + 100h);
+  REQUIRE(desk.renew("k1", 200h).has_value());
+  REQUIRE(desk.renew("k1", 5h).has_value());
+  CHECK(expiry() == desk.now + 100h);
+}
+
+TEST_CASE("learning: renewals and eras count only if signed, and not after a leak") {
+  LearningDesk desk;
+  const Ledger before = desk.ledger();
+  Credential wider = *before.find_name("k1");
+  wider.serial = wider.serial.next().value();
+  wider.roles.emplace_back("ops");
+  for (const bool is_signed : {false, true}) {
+    const SigningKey& signer = is_signed ? desk.key : desk.keymaster;
+    const SignedCredential issued = issue_credential(signer, desk.authority.cluster(), wider);
+    const ViewPtr view = first_view(7, 0, {}, {ViewMember::of(wider)}, Voting::everybody, kLeaseDefault);
+    NodeReport report{"NODE", desk.authority.label(), desk.authority.authorities()};
+    report.evidence.renewals = {join_record(issued.content, issued.signature)};
+    report.evidence.era_order = encode_view_order(sign_view_order(signer, desk.authority.cluster(), view));
+    report.evidence.era = 9;
+    desk.learn(report.evidence);
+    CHECK(desk.ledger().find_name("k1")->has_role("ops") == is_signed);
+    CHECK(desk.authority.last_era().value() == (is_signed ? 7U : 0U));
+    for (const bool is_planned : {false, true}) {
+      const auto chosen = choose_members(report, &before, {.is_planned = is_planned}, desk.now, desk.rng);
+      CHECK(chosen.value().ledger.find_name("k1")->has_role("ops") == (is_signed && is_planned));
+    }
+  }
+  REQUIRE(desk.renew("k1", 48h, {"keymaster"}).has_value());
+  CHECK(desk.authority.own_ledger().value().find_name("k1")->roles.empty());
 }

@@ -141,7 +141,7 @@ TEST_CASE("a ledger that names somebody twice") {
   };
   CHECK(second([](LedgerEntry&) {}).empty());
   check_message(second([](LedgerEntry& e) { e.name = "node-1"; }), {"line 3", "an earlier line"});
-  check_message(second([](LedgerEntry& e) { e.identity.fill(std::byte{1}); }), {"line 3"});
+  CHECK(second([](LedgerEntry& e) { e.identity.fill(std::byte{1}); }).empty());
   check_message(second([](LedgerEntry& e) { std::fill_n(e.id.begin(), 8, std::byte{1}); }), {"line 3"});
 }
 
@@ -181,6 +181,7 @@ TEST_CASE("a revocation cannot be lost, doubled or changed unnoticed") {
   Ledger ledger = make_ledger(1);
   ledger.put(make_revocation(1, 5));
   ledger.put(make_revocation(2, 6));
+  ledger.remember(make_entry(9));
   const std::string text = ledger.serialize();
   for (std::size_t i = 0; i < text.size(); ++i) {
     CAPTURE(i);
