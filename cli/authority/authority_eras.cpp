@@ -71,7 +71,13 @@ Fallible<void> complete_from_agent(const AuthorityDirectory& authority, const st
   }
   BOOST_OUTCOME_TRY(request.beta_ppm, parse_beta(view.beta, "the agent's beta"));
   if (view.voting == "named") request.voting = Voting::named;
-  request.era_least = std::max(request.era_least, view.era + 1);
+  // A node that lies about its era could use up all eras, so only the operator can confirm an unsigned one.
+  BOOST_OUTCOME_TRY(const std::uint32_t last, authority.last_era());
+  if (view.era > std::max(last, first_era_of(authority.term().number)) && view.era >= request.era_least) {
+    return fail(source.place + " is in era " + std::to_string(view.era) +
+                ", but lacks the signed order that began it; " + "export from another node, or confirm it with --era " +
+                std::to_string(std::uint64_t{view.era} + 1));
+  }
   if (request.members.empty()) request.members = live_members_by_rank(agent->members, view);
   return success();
 }
@@ -124,9 +130,9 @@ Fallible<int> sign_era(const EraOptions& o) {
         "with this order all members vote, even if the cluster has named voters; to keep those, run this command "
         "again with --voters");
   }
-  // A backup and a standby lack the last era, so they begin again with the term's second.
+  // A backup and a standby lack the last era, and their own orders do not tell them that they have caught up.
   const std::uint32_t era = order.first.view->number.era;
-  if (o.from.empty() && o.era == 0 && era == first_era_of(authority.term().number) + 1) {
+  if (o.from.empty() && o.era == 0) {
     warn("this order begins era " + std::to_string(era) + "; if this authority is restored or a standby, the cluster " +
          "may have used that era, so delete the order and run this command again with --from EXPORT");
   }

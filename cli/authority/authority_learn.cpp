@@ -9,12 +9,16 @@
 #include "crypto/identity/record.h"
 #include "membership/table/floor_record.h"
 #include "membership/table/member_log.h"
+#include "node/io/store/given_renewals.h"
 #include "pki/files/file.h"
+#include "pki/member_names.h"
 #include "pki/times.h"
 #include "services/admission/account.h"
 #include "services/admission/admission_book.h"
 #include "services/admission/issued.h"
 #include "services/revocation/verdict_file.h"
+#include "services/succession/bans.h"
+#include "services/views/view_log.h"
 
 #include <boost/json/value.hpp>
 
@@ -146,9 +150,57 @@ void add_agent_members(const api::AgentAnswers& agent, Evidence& out) {
   }
 }
 
+// Requires: `out` has the node's term.
+Fallible<void> add_decisions(const ClusterId& cluster, const NodeSource& source, Evidence& out) {
+  for (const char* const name : {"renewals", kGivenRenewalsFile}) {
+    const ByteVector* const part = source.find(name);
+    if (part == nullptr) continue;
+    const auto list = decode_renewals(*part);
+    if (!list) return source.damage_in(name);
+    for (const Bytes record : list->endorsements) out.endorsements.push_back(to_vector(record));
+    for (const Bytes record : list->credentials) out.renewals.push_back(to_vector(record));
+  }
+  if (const ByteVector* const part = source.find("bans")) {
+    const auto bans = Bans::decode(cluster, *part);
+    if (!bans) return source.damage_in("bans");
+    for (const Ban& ban : *bans) {
+      if (out.term && ban.authority == out.term->authority) out.banned.insert(ban.key);
+    }
+  }
+  if (const ByteVector* const part = source.find("views")) {
+    const auto log = ViewLog::decode(cluster, *part);
+    if (!log) return source.damage_in("views");
+    out.era = log->view()->number.era;
+    out.era_order = log->order();
+  }
+  return success();
+}
+
+// Warns of what the node states without a signature. Returns the banned members as "NAME (ID)".
+Fallible<std::vector<std::string>> warn_of_unsigned(const AuthorityDirectory& authority, const Evidence& node,
+                                                    const std::string& from) {
+  BOOST_OUTCOME_TRY(const std::uint32_t era, authority.last_era());
+  if (node.era > std::max(era, first_era_of(authority.term().number))) {
+    warn(from + " is in era " + std::to_string(node.era) +
+         ", but lacks the signed order that began it; learn from another node before you start the views again");
+  }
+  BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
+  std::vector<std::string> banned;
+  for (const LedgerEntry& entry : ledger.entries()) {
+    if (node.banned.contains(entry.identity) && !ledger.is_revoked(entry)) banned.push_back(name_and_id(entry));
+  }
+  if (!banned.empty()) {
+    warn(from + " bans these members, which a former term had evicted: " + comma_list(banned) +
+         "; the ledger takes no ban, so revoke each of them");
+  }
+  return banned;
+}
+
 Fallible<int> learn(const LearnOptions& o) {
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
-  BOOST_OUTCOME_TRY(const auto learned, learn_from(authority, o.from));
+  BOOST_OUTCOME_TRY(const auto node, read_evidence(authority.cluster(), o.from));
+  BOOST_OUTCOME_TRY(const auto learned, learn_from(authority, o.from, node, {}));
+  BOOST_OUTCOME_TRY(const auto banned, warn_of_unsigned(authority, node, input_name(o.from)));
   BOOST_OUTCOME_TRY(const auto unknown, warn_of_unknown(authority));
   const std::size_t credentials = learned.verified_credentials, revocations = learned.verified_revocations;
   boost::json::object out;
@@ -156,6 +208,7 @@ Fallible<int> learn(const LearnOptions& o) {
   out["revocations"] = revocations;
   out["learned_credentials"] = learned.credentials;
   out["learned"] = learned.revocations;
+  out["banned"] = to_array(banned);
   out["unknown"] = to_array(unknown);
   return print_answer(o.json,
                       o.from + " has " + std::to_string(credentials) +
@@ -188,6 +241,7 @@ Fallible<NodeEvidence> evidence_of(const ClusterId& cluster, const NodeSource& s
       BOOST_OUTCOME_TRYV(add_evidence(cluster, *part, source.name_of(name), out));
     }
   }
+  BOOST_OUTCOME_TRYV(add_decisions(cluster, source, out));
   if (const auto agent = source.agent()) add_agent_members(*agent, out);
   return out;
 }
@@ -204,7 +258,7 @@ CLI::Option* add_from(CLI::App* command, std::string& into, const std::string& u
 std::vector<std::string> warn_of_excluded(const Learned& learned, const std::string& from) {
   std::vector<std::string> out;
   out.reserve(learned.excluded.size());
-  for (const Credential& member : learned.excluded) out.push_back(member.name + " (" + to_hex(member.id) + ")");
+  for (const Credential& member : learned.excluded) out.push_back(name_and_id(member));
   if (out.empty()) return out;
   warn("these members get no renewal, because of an order that " + input_name(from) + " lacks: " + comma_list(out) +
        "; publish it with `quorumor apply FILE`. To keep members that joined after you closed their invitation, " +
@@ -240,13 +294,13 @@ Fallible<Learned> learn_from(const AuthorityDirectory& authority, const std::str
   BOOST_OUTCOME_TRY(auto learned, authority.learn(evidence, wall_now()));
   for (const std::string& name : learned.conflicts) {
     warn("a credential of '" + name +
-         "' is left out: this ledger has given the name or the key to another id; `quorumor members --json` shows both "
+         "' is left out: this ledger has given the name to another id; `quorumor members --json` shows both "
          "ids: "
          "revoke the wrong one by its id, not by the name");
   }
   if (!learned.contested.empty()) {
-    warn("the ledger leaves out these members, because their names have newer holders: " + some_of(learned.contested) +
-         "; if one is still needed, admit it under another name");
+    warn("renewals skip these members, because their names have newer holders: " + some_of(learned.contested) +
+         "; they stay valid until they expire or are revoked");
   }
   for (const Learned::Repeated& repeat : learned.repeats) warn_of_repeat(repeat);
   if (wishes.even_closed && !wishes.is_quiet && !learned.unjoined.empty()) {
@@ -261,7 +315,7 @@ Fallible<Learned> learn_from(const AuthorityDirectory& authority, const std::str
 }
 
 void add_authority_learn(CLI::App* group, Chosen& chosen) {
-  auto* c = group->add_subcommand("learn", "Import a node's admissions and revocations into the ledger");
+  auto* c = group->add_subcommand("learn", "Import a node's admissions, renewals, revocations and era");
   const auto o = std::make_shared<LearnOptions>();
   add_authority_path(c, o->authority);
   add_from(c, o->from, "to learn from")->required();

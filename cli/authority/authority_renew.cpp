@@ -17,7 +17,7 @@ namespace {
 struct RenewOptions {
   std::string authority, from, passphrase_file;
   CarriedOut out;
-  std::vector<std::string> members;
+  std::vector<std::string> members, removed_roles;
   int days = 365;
   bool all = false, skip_expired = false, skip_gone = false, json = false;
 };
@@ -63,13 +63,17 @@ std::string renewal_text(const RenewOptions& o, const RenewalResult& done, const
   const auto add = [&out](const char* title, const std::string& names) {
     if (!names.empty()) out += title + names + "\n";
   };
+  add("Removed roles: ", comma_list(o.removed_roles));
+  add("Valid for longer, to outlast a credential with other roles or another zone: ", some_names(done.extended));
   add("Admitted by invitation, and new to the authority: ", some_names(invited));
   add("Skipped as revoked: ", some_names(done.revoked));
+  add("Skipped as banned: ", comma_list(done.banned));
   add("Skipped as expired: ", o.skip_expired ? comma_list(done.expired) : "");
   add("Had expired, and may now return: ", o.skip_expired ? "" : some_names(done.expired));
   add("Skipped as replaced: ", comma_list(displaced));
   add("Skipped as gone: ", comma_list(done.skipped));
   add("Not running, but renewed: ", comma_list(gone));
+  if (!done.banned.empty()) out += "Revoke each banned member, or give its id to renew it anyway.\n";
   if (!gone.empty() && o.all && !o.skip_gone) out += "To let retired machines expire, add --skip-gone.\n";
   return out + "The renewals are no secret. Bring them to any one node and run:\n  quorumor apply " +
          file_word(o.out.place) + " --dir NODEDIR\n";
@@ -77,6 +81,7 @@ std::string renewal_text(const RenewOptions& o, const RenewalResult& done, const
 
 Fallible<int> renew_credentials(const RenewOptions& o) {
   if (o.all != o.members.empty()) return misuse("give either --all or the names of members");
+  if (o.all && !o.removed_roles.empty()) return misuse("--remove-role goes with the names of members, not with --all");
   if (o.skip_expired && !o.all) return misuse("--skip-expired goes with --all");
   if (o.skip_gone && (!o.all || o.from.empty())) return misuse("--skip-gone goes with --all and --from EXPORT");
   BOOST_OUTCOME_TRYV(check_days(o.days));
@@ -114,7 +119,9 @@ Fallible<int> renew_credentials(const RenewOptions& o) {
   SystemRng rng;
   const auto hand_over = [&o](const RenewalResult& result) { return stage_carried(o.out, "RENEWALS", result.file); };
   const AbsentMembers absent = absent_members(ledger, node);
-  const RenewalRequest request{members, not_after, o.skip_expired, o.skip_gone ? absent.forgotten : std::set<NodeId>{}};
+  const RenewalRequest request{members,        not_after,
+                               o.skip_expired, o.skip_gone ? absent.forgotten : std::set<NodeId>{},
+                               node.banned,    o.removed_roles};
   BOOST_OUTCOME_TRY(const auto done, authority.renew(request, key, now, rng, hand_over));
   std::vector<std::string> gone = done.renewed;
   std::erase_if(gone, [&absent](const std::string& name) { return !absent.names.contains(name); });
@@ -132,6 +139,8 @@ Fallible<int> renew_credentials(const RenewOptions& o) {
   out["unknown"] = to_array(unknown);
   out["excluded"] = to_array(excluded);
   out["skipped"] = to_array(done.skipped);
+  out["banned"] = to_array(done.banned);
+  out["extended"] = to_array(done.extended);
   out["not_running"] = to_array(gone);
   const std::string text = "Renewed until " + to_text(not_after) + ": " + some_names(done.renewed) + "\n" +
                            renewal_text(o, done, invited, gone, o.all ? displaced : std::vector<std::string>{});
@@ -161,6 +170,9 @@ void add_authority_renewal(CLI::App* group, Chosen& chosen) {
   c->add_flag("--skip-gone", o->skip_gone,
               "With --all: leave out members that --from does not list. A node forgets a member one day after it left, "
               "and three days after a crash");
+  c->add_option("--remove-role", o->removed_roles,
+                "Take this role from the named members, without their help; may repeat")
+      ->allow_extra_args(false);
   add_authority_path(c, o->authority);
   add_from(c, o->from, "to learn the members from");
   c->add_option("--days", o->days, "Valid for this many days from now (365)");

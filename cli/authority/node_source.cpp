@@ -6,23 +6,51 @@
 #include "cli/common/answer.h"
 #include "cli/common/value_options.h"
 #include "membership/table/floor_record.h"
+#include "node/io/store/given_renewals.h"
 #include "node/io/store/state_directory.h"
+#include "pki/stored_json.h"
 #include "pki/times.h"
+#include "services/admission/admission_book.h"
+#include "services/admission/issued.h"
+#include "services/renewal/renewals.h"
+#include "services/succession/bans.h"
 #include "services/succession/order/succession.h"
 #include "services/views/operations.h"
+#include "services/views/view_log.h"
 
 #include <boost/json/serialize.hpp>
 
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <thread>
+
 namespace quorumor {
 namespace {
 
+struct ExportedFile {
+  const char* name;
+  bool (*decodes)(const ClusterId&, Bytes);
+  bool is_dispensable = false;  // the agent ignores it if it is damaged
+};
+
+bool is_renewal_list(const ClusterId& /*cluster*/, Bytes file) { return decode_renewals(file).has_value(); }
+
 // All are public. Never add `identity`, `ring`, `state` or `pending`.
-constexpr const char* kExportedFiles[] = {"verdicts", "members",    "credential", "admissions",
-                                          "issued",   "succession", "views",      "bans"};
-constexpr std::size_t kNodeFileBytesMax = std::max(kVerdictBytesMax, kMemberLogBytesMax);
+constexpr ExportedFile kExportedFiles[] = {
+    {"verdicts", [](const ClusterId& id, Bytes file) { return decode_verdicts(id, file).has_value(); }},
+    {"members", [](const ClusterId& id, Bytes file) { return decode_members(id, file).has_value(); }},
+    {"credential", [](const ClusterId&, Bytes file) { return decode_bundle(file).has_value(); }},
+    {"admissions", [](const ClusterId& id, Bytes file) { return AdmissionBook::decode(id, file).has_value(); }},
+    {"issued", [](const ClusterId& id, Bytes file) { return Issued::decode(id, file).has_value(); }},
+    {"succession", [](const ClusterId&, Bytes file) { return Succession::decode(file) != nullptr; }},
+    {"views", [](const ClusterId& id, Bytes file) { return ViewLog::decode(id, file).has_value(); }},
+    {"bans", [](const ClusterId& id, Bytes file) { return Bans::decode(id, file).has_value(); }},
+    {"renewals", is_renewal_list, true},
+    {kGivenRenewalsFile, is_renewal_list, true},
+};
+constexpr std::size_t kNodeFileBytesMax = std::max({kVerdictBytesMax, kMemberLogBytesMax, kRenewalsBytesMax});
+constexpr std::chrono::milliseconds kAgentWriteTime{300};
 constexpr std::chrono::hours kExportFresh{24};
 
 struct ExportOptions {
@@ -59,6 +87,24 @@ Fallible<void> add_agent_parts(const std::string& dir, NodeExport& out) {
   return success();
 }
 
+// An agent writes the renewals that it gets from other members after a pause.
+void await_stored_renewals(const std::string& dir) {
+  const auto status = ask_status(dir);
+  const boost::json::value* const counters = status ? status.value().source.if_contains("counters") : nullptr;
+  if (counters == nullptr || !counters->is_object()) return;
+  if (text_at(counters->get_object(), "renewals_taken").value_or("0") == "0") return;
+  std::this_thread::sleep_for(Renewals::kWritePause + kAgentWriteTime);
+}
+
+// A link that appears after this check gains nothing, because only content that decodes is exported.
+Fallible<std::optional<ByteVector>> read_unlinked_file(const std::string& dir, const char* name, std::size_t limit) {
+  const std::filesystem::path path = std::filesystem::path(dir) / name;
+  std::error_code ignored;
+  if (std::filesystem::is_symlink(path, ignored))
+    return fail(path.string() + " is a symbolic link, which no agent writes; remove it, or use another node");
+  return read_file(path, limit, Privacy::open);
+}
+
 // A node has only the files that it needs.
 Fallible<NodeSource> read_directory_source(const std::string& dir) {
   NodeSource out;
@@ -66,9 +112,13 @@ Fallible<NodeSource> read_directory_source(const std::string& dir) {
   out.place = dir;
   out.is_directory = true;
   static_cast<void>(add_agent_parts(dir, out));  // the files are enough; read second, they are at least as new
-  for (const char* const name : kExportedFiles) {
-    BOOST_OUTCOME_TRY(auto bytes, read_file(std::filesystem::path(dir) / name, kNodeFileBytesMax, Privacy::open));
-    if (bytes) out.parts[name] = std::move(*bytes);
+  for (const ExportedFile& file : kExportedFiles) {
+    BOOST_OUTCOME_TRY(auto bytes, read_unlinked_file(dir, file.name, kNodeFileBytesMax));
+    if (bytes && file.is_dispensable && !file.decodes({}, *bytes)) {
+      warn(out.name_of(file.name) + " is damaged and left out; use another node, or a removed role may return");
+    } else if (bytes) {
+      out.parts[file.name] = std::move(*bytes);
+    }
   }
   return out;
 }
@@ -105,7 +155,7 @@ Fallible<void> strip_waiting_signatures(const Term& term, NodeSource& node) {
 
 // Only a sealed ring needs the file `identity`. A copy may have lost its modes.
 Fallible<std::optional<Keyring>> read_copied_ring(const std::string& dir, const ClusterId& term) {
-  BOOST_OUTCOME_TRY(auto bytes, read_file(std::filesystem::path(dir) / "ring", 2 * kRingBytesMax, Privacy::open));
+  BOOST_OUTCOME_TRY(auto bytes, read_unlinked_file(dir, "ring", 2 * kRingBytesMax));
   if (!bytes) return std::optional<Keyring>{};
   const WipedBytes secret(std::move(*bytes));
   auto ring = Keyring::deserialize(term, secret.view());
@@ -127,9 +177,14 @@ Fallible<int> export_node(const ExportOptions& o) {
   BOOST_OUTCOME_TRYV(refuse_root_in_foreign_directory(o.dir));
   BOOST_OUTCOME_TRYV(check_output_place(o.out, kExportMagic, kExportBytesMax, "an export"));
   BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase({o.passphrase_file, {}}));
+  await_stored_renewals(o.dir);
   BOOST_OUTCOME_TRY(NodeSource node, read_directory_source(o.dir));
   BOOST_OUTCOME_TRY(const Bundle bundle, node.bundle());
   BOOST_OUTCOME_TRYV(evidence_of(bundle.cluster(), node));  // damage must show here, and not at the authority
+  for (const ExportedFile& file : kExportedFiles) {
+    const ByteVector* const part = node.find(file.name);
+    if (part != nullptr && !file.decodes(bundle.cluster(), *part)) return node.damage_in(file.name);
+  }
   BOOST_OUTCOME_TRYV(strip_member_data(bundle.cluster(), node));
   BOOST_OUTCOME_TRYV(strip_waiting_signatures(bundle.authorities().term(), node));
   BOOST_OUTCOME_TRYV(add_epoch_part(node, passphrase));

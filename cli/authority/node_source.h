@@ -1,7 +1,8 @@
 // The one reader of --from. It takes an export, a node's directory, or a copy of one file of such a directory, and
 // presents each as the parts of an export (pki/node_export.h):
 //
-//   verdicts, members, credential, admissions, issued, succession, views, bans    the node's files of these names
+//   verdicts, members, credential, admissions, issued, succession, views, bans, renewals, renewals.given
+//             the node's files of these names
 //   account   a running agent's admissions (services/admission/account.h)
 //   agent     a running agent's other answers, as JSON
 //   epoch     the newest epoch's announcement, without its key
@@ -32,6 +33,9 @@ struct NodeSource : NodeExport {
 
   std::optional<api::AgentAnswers> agent() const;  // empty unless the agent has answered
   Fallible<Bundle> bundle() const;
+  Failure damage_in(std::string_view part) const {
+    return fail(name_of(part) + " is damaged or of another cluster; use another node");
+  }
   std::string name_of(std::string_view part) const { return is_directory ? place + "/" + std::string(part) : place; }
 };
 
