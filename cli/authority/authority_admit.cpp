@@ -1,6 +1,7 @@
 // `quorumor authority admit`: a new node, a newer credential for a known one, or a known name for a new key.
 #include "base/text.h"
 #include "cli/authority/authority_commands.h"
+#include "cli/authority/revoked_members.h"
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"
 #include "cli/common/path_option.h"
@@ -45,6 +46,8 @@ struct Issue {
   Bundle bundle;
   std::optional<AuthorityRecord> order;
   std::vector<std::string> invitations{};  // ids of those in which the replaced key had an open share
+  std::vector<std::string> namesakes{};    // ids that the order revokes too
+  WallTime narrowed_until{};               // see Ledger::narrowed_until
 };
 
 Fallible<WallTime> expiry(const AdmitOptions& o, WallTime now) {
@@ -127,7 +130,9 @@ Fallible<Finish> hand_over_bundle(const AdmitOptions& o, const std::optional<Sta
 // The order's place is prepared, so it is last: a directory can still refuse the bundle, and then no order may be left.
 Fallible<Finish> hand_over_both(const AdmitOptions& o, const std::optional<StateDirectory>& node,
                                 const Reissued& both) {
-  BOOST_OUTCOME_TRY(const auto order, stage_carried({o.replace, o.out.text}, "ORDER", encode_record(both.order)));
+  std::vector<AuthorityRecord> orders = both.namesakes;
+  orders.push_back(both.order);
+  BOOST_OUTCOME_TRY(const auto order, stage_orders({o.replace, o.out.text}, orders));
   BOOST_OUTCOME_TRY(const auto bundle, hand_over_bundle(o, node, both.bundle));
   return Finish([order, bundle]() -> Fallible<void> {
     BOOST_OUTCOME_TRYV(bundle());
@@ -160,15 +165,23 @@ Fallible<Issue> issue(const AdmitOptions& o, const AuthorityDirectory& authority
   if (o.replace.empty()) {
     const auto hand_over = [&](const Bundle& bundle) { return hand_over_bundle(o, node, bundle); };
     BOOST_OUTCOME_TRY(auto bundle, authority.admit(admission, key, now, rng, hand_over));
-    return Issue{std::move(bundle), std::nullopt};
+    BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
+    const WallTime narrowed_until = ledger.narrowed_until(bundle.credential.credential);
+    return Issue{std::move(bundle), std::nullopt, {}, {}, narrowed_until};
   }
   const auto hand_over = [&](const Reissued& both) { return hand_over_both(o, node, both); };
   BOOST_OUTCOME_TRY(auto invitations, learn_before_replacing(o, authority));
   const FormerShares shares = o.from.empty()    ? FormerShares::open
                               : o.voids_unknown ? FormerShares::closed_with_unknown
                                                 : FormerShares::closed;
+  BOOST_OUTCOME_TRY(const auto before, authority.ledger());
   BOOST_OUTCOME_TRY(auto both, authority.reissue(admission, key, now, rng, hand_over, shares));
-  return Issue{std::move(both.bundle), std::move(both.order), std::move(invitations)};
+  Issue out{std::move(both.bundle), std::move(both.order), std::move(invitations)};
+  std::vector<Credential> revoked = before.namesakes(o.name);
+  for (const Credential& namesake : revoked) out.namesakes.push_back(to_hex(namesake.id));
+  if (const LedgerEntry* const old = before.find_id(out.order->id())) revoked.push_back(*old);
+  warn_of_same_key(before, revoked);
+  return out;
 }
 
 Fallible<std::string> request_text(const std::string& given) {
@@ -222,11 +235,22 @@ std::string next_steps(const AdmitOptions& o, const Issue& issued) {
                                          "; bring it to the node and run:\n  quorumor " + command + " --dir NODEDIR " +
                                          file_word(o.out.place) + "\n";
   if (issued.order) {
-    out = "Revoked " + to_hex(issued.order->id()) + ", which had the name before. Wrote " + o.replace +
+    out = "Revoked " + to_hex(issued.order->id()) +
+          (issued.namesakes.empty() ? "" : " and " + comma_list(issued.namesakes)) +
+          ", which had the name before. Wrote " + o.replace +
           " (no secret); pass it to any other running node:\n"
           "  quorumor apply " +
           file_word(o.replace) + " --dir NODEDIR\n" + out +
           "Start the new node, then rotate on a keymaster:\n  quorumor keys rotate --dir NODEDIR\n";
+  }
+  if (issued.narrowed_until > wall_now()) {
+    out +=
+        "An earlier credential with other roles or another zone is valid until " + to_text(issued.narrowed_until) +
+        ", so this one lasts at least as long.\nThe member can ignore a bundle. To end those rights without its help, "
+        "apply a renewal on any node:\n  quorumor authority renew " +
+        to_hex(issued.bundle.credential.credential.id) + " --authority " + shell_word(o.authority) +
+        " --out renewals\n  quorumor apply renewals --dir NODEDIR\n"
+        "With --remove-role ROLE, those two commands remove a role without a bundle.\n";
   }
   if (!issued.invitations.empty()) {
     out += "The new node cannot admit with the former keymaster's invitations (" + comma_list(issued.invitations) +
@@ -269,6 +293,7 @@ Fallible<int> admit(const AdmitOptions& o) {
   out[installed ? "installed" : "bundle"] = installed ? o.dir : o.out.place;
   if (admitted.order)
     out["replaced"] = {{"id", to_hex(admitted.order->id())},
+                       {"namesakes", to_array(admitted.namesakes)},
                        {"order", o.replace},
                        {"invitations", to_array(admitted.invitations)}};
   out["warnings"] = to_array(warnings);

@@ -47,9 +47,10 @@ Fallible<std::vector<std::string>> warn_of_unknown(const AuthorityDirectory& aut
 void warn_of_heir(const Ledger& ledger, const std::string& member);
 void add_void_unknown(CLI::App* command, bool& flag);
 // Learns from `from`, if given, which id an invited member's name has now, and a keymaster's admissions: its revocation
-// voids those that the ledger lacks. So it fails for such a keymaster without `from`.
-Fallible<void> learn_before_revoking(const AuthorityDirectory& authority, const std::string& member,
-                                     const std::string& from, bool closes_invitation);
+// voids those that the ledger lacks. So it fails for such a keymaster without `from`. Returns members_to_revoke.
+Fallible<std::vector<Credential>> learn_before_revoking(const AuthorityDirectory& authority, const std::string& member,
+                                                        const std::string& from, bool closes_invitation,
+                                                        bool even_revoked = false);
 void add_close_invitation(CLI::App* c, bool& out);
 Fallible<void> warn_of_open_invitation(const AuthorityDirectory& authority, const NodeId& member);
 // Makes an invitation and writes its line. Returns its id.

@@ -7,6 +7,7 @@
 #include "cli/common/value_options.h"
 #include "node/io/store/host_port.h"
 #include "pki/files/system_rng.h"
+#include "pki/member_names.h"
 #include "pki/times.h"
 
 #include <boost/json/value.hpp>
@@ -170,6 +171,12 @@ Fallible<int> write_closure(const CloseOptions& o) {
     warn(std::to_string(names.size()) + " members, such as '" + std::string(names.front().as_string()) +
          "', stay because they were renewed; use `quorumor authority revoke NAME --reason TEXT` for each");
   }
+  for (const std::string& word : voiding.members) {
+    auto staying = members_to_revoke(ledger, word);
+    if (!staying || staying.value().back().name != word || ledger.is_revoked(staying.value().back())) continue;
+    warn("other members named '" + word + "' stay, because they were renewed or not admitted by this invitation: " +
+         ids_with_admission_times(ledger, staying.value()) + "; revoke any that are not yours");
+  }
   const bool evicts = o.voiding.all || !o.voiding.members.empty();
   const boost::json::object out{{"id", closed.id()}, {"kept", names}, {"order", o.out.place}};
   return print_answer_beside(o.out, o.json,
@@ -239,33 +246,37 @@ Fallible<void> warn_of_open_invitation(const AuthorityDirectory& authority, cons
   return success();
 }
 
-Fallible<void> learn_before_revoking(const AuthorityDirectory& authority, const std::string& member,
-                                     const std::string& from, bool closes_invitation) {
+Fallible<std::vector<Credential>> learn_before_revoking(const AuthorityDirectory& authority, const std::string& member,
+                                                        const std::string& from, bool closes_invitation,
+                                                        bool even_revoked) {
   if (closes_invitation && from.empty()) {
     return misuse("--close-invitation needs --from EXPORT, so that the invitation's other members stay");
   }
+  Learned learned;
   if (!from.empty()) {
     BOOST_OUTCOME_TRY(const auto before, authority.ledger());
     const auto typed = array_from_hex<sizeof(NodeId)>(member);
-    const LedgerEntry* const known = typed ? before.find_id(*typed) : before.find_name(member);
+    const LedgerEntry* const known = typed ? before.find_newest(*typed) : before.find_name(member);
     const bool closes = closes_invitation || (known != nullptr && known->has_role(kKeymasterRole));
-    BOOST_OUTCOME_TRYV(learn_from(authority, from, {closes, !closes}));
+    BOOST_OUTCOME_TRY(learned, learn_from(authority, from, {closes, !closes}));
   }
-  BOOST_OUTCOME_TRY(const NodeId id, authority.find_member(member));
   BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
-  const LedgerEntry* const entry = ledger.find_id(id);
-  if (entry == nullptr || !from.empty()) return success();
-  if (ledger.has_open_grants(entry->identity)) {
-    return misuse("'" + entry->name +
-                  "' is the keymaster of invitations, and its revocation voids the admissions that " +
-                  "the authority does not know; add --from EXPORT, so that those of your members stay");
-  }
-  if (entry->name == member && ledger.invited().contains(id)) {
-    return misuse("an invitation may have given the name '" + member + "' to a new member; add --from EXPORT, or " +
-                  "give the id from `quorumor members --json`");
+  BOOST_OUTCOME_TRY(auto members, members_to_revoke(ledger, member, learned.excluded, even_revoked));
+  if (!from.empty()) return members;
+  const auto invited = ledger.invited();
+  for (const Credential& one : members) {
+    if (ledger.has_open_grants(one.identity) && ledger.owns_grants(one)) {
+      return misuse("'" + one.name +
+                    "' is the keymaster of invitations, and its revocation voids the admissions that " +
+                    "the authority does not know; add --from EXPORT, so that those of your members stay");
+    }
+    if (one.name == member && invited.contains(one.id)) {
+      return misuse("an invitation may have given the name '" + member + "' to a new member; add --from EXPORT, or " +
+                    "give the id from `quorumor members --json`");
+    }
   }
   warn_of_heir(ledger, member);
-  return success();
+  return members;
 }
 
 void warn_of_heir(const Ledger& ledger, const std::string& member) {

@@ -1,6 +1,7 @@
 #include "base/text.h"
 #include "base/typed_text.h"
 #include "cli/authority/authority_commands.h"
+#include "cli/authority/revoked_members.h"
 #include "cli/client/closures.h"
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"
@@ -29,18 +30,16 @@ Fallible<int> sign_revoke(const VerdictOptions& o) {
                   " printable ASCII characters: every node keeps and shows it");
   BOOST_OUTCOME_TRYV(check_order_place(o.out.place));
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
-  BOOST_OUTCOME_TRYV(learn_before_revoking(authority, o.member, o.from, o.closes_invitation));
-  BOOST_OUTCOME_TRY(const auto id, authority.find_member(o.member));
+  BOOST_OUTCOME_TRY(const auto members,
+                    learn_before_revoking(authority, o.member, o.from, o.closes_invitation, o.anew));
   BOOST_OUTCOME_TRY(const auto key, key_of(authority, o.passphrase_file));
-  const auto hand_over = [&o](const AuthorityRecord& order) {
-    return stage_carried(o.out, "ORDER", encode_record(order));
-  };
-  BOOST_OUTCOME_TRY(const auto record, authority.revoke(id, o.reason, key, wall_now(), hand_over, o.anew,
-                                                        o.voids_unknown, o.closes_invitation));
-  BOOST_OUTCOME_TRYV(warn_of_open_invitation(authority, id));
-  const Revocation& revocation = std::get<Revocation>(record.what);
-  BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
-  if (ledger.find_id(id) == nullptr) {
+  RevocationRequest request{ids_of_members(members), o.reason, {}, o.voids_unknown, o.closes_invitation};
+  if (o.anew) request.anew.insert(request.ids.begin(), request.ids.end());
+  const auto hand_over = [&o](const AuthorityDirectory::Orders& all) { return stage_orders(o.out, all); };
+  BOOST_OUTCOME_TRY(const auto orders, authority.revoke_all(request, key, wall_now(), hand_over));
+  const Revocation& revocation = std::get<Revocation>(orders.back().what);
+  const NodeId& id = revocation.id;
+  if (members.back().name.empty()) {
     warn("this authority has admitted no node with the id " + to_hex(id) +
          "; if that is a typing mistake, the node that "
          "you mean is still in the cluster");
@@ -51,10 +50,14 @@ Fallible<int> sign_revoke(const VerdictOptions& o) {
   out["at"] = to_text(revocation.at);
   out["reason"] = revocation.reason;
   out["order"] = o.out.place;
+  BOOST_OUTCOME_TRY(const std::string several, report_revoked(authority, members, out));
+  std::string said;
+  for (const AuthorityRecord& order : orders) {
+    said += "Revoked " + o.member + " (" + to_hex(order.id()) + "), serials up to " +
+            std::to_string(std::get<Revocation>(order.what).serial.value) + ".\n" + closures_text(order);
+  }
   return print_answer_beside(o.out, o.json,
-                             "Revoked " + o.member + " (" + to_hex(id) + "), serials up to " +
-                                 std::to_string(revocation.serial.value) + ".\n" + closures_text(record) + "Wrote " +
-                                 (o.out.is_standard() ? "the order" : o.out.place) +
+                             said + several + "Wrote " + (o.out.is_standard() ? "the order" : o.out.place) +
                                  " (no secret); pass it to any running node of the cluster:\n"
                                  "  quorumor apply " +
                                  file_word(o.out.place) +
@@ -143,7 +146,9 @@ void add_authority_orders(CLI::App* group, Chosen& chosen) {
   c->add_flag("--anew", o->anew,
               "Sign a new order instead of repeating an earlier one; use it if the member was readmitted and this "
               "ledger is out of date");
-  c->footer("Example:\n  quorumor authority revoke n2 --reason stolen --authority ~/authority --out n2.revoked");
+  c->footer(
+      "A name means every member that has it, also a replaced machine. Give an id to revoke only one.\n"
+      "Example:\n  quorumor authority revoke n2 --reason stolen --authority ~/authority --out n2.revoked");
   run_with(c, o, chosen, sign_revoke);
 
   c = group->add_subcommand("force-leave", "Sign an order that marks a crashed member as left");

@@ -3,6 +3,7 @@
 #include "cli/common/path_option.h"
 #include "cli/common/table.h"
 #include "pki/authority_log.h"
+#include "pki/member_names.h"
 #include "pki/stored_json.h"
 #include "pki/times.h"
 
@@ -32,7 +33,7 @@ json::object member_json(const Ledger& ledger, const LedgerEntry& e, WallTime no
 }
 
 json::object revocation_json(const Ledger& ledger, const Revocation& r) {
-  const LedgerEntry* entry = ledger.find_id(r.id);
+  const LedgerEntry* entry = ledger.find_newest(r.id);
   json::object out;
   out["id"] = to_hex(r.id);
   out["name"] = entry != nullptr ? entry->name : "";
@@ -86,6 +87,22 @@ Fallible<int> show_authority(const ViewOptions& o) {
   return print_answer(o.json, text, out);
 }
 
+// Adds `namesakes` to `out`, and returns the same as a table.
+std::string list_namesakes(const Ledger& ledger, WallTime now, json::object& out) {
+  const auto invited = ledger.invited();
+  json::array listed;
+  std::vector<Row> rows;
+  for (const Credential& one : ledger.namesakes()) {
+    if (ledger.is_revoked(one)) continue;
+    listed.push_back(member_json(ledger, one, now));
+    rows.push_back({one.name, to_hex(one.id), to_text(admission_time(invited, one)), to_text(one.not_after)});
+  }
+  out["namesakes"] = std::move(listed);
+  if (rows.empty()) return {};
+  return "\nReplaced under their names, and not revoked:\n" +
+         render_table({"NAME", "ID", "ADMITTED", "VALID UNTIL"}, rows);
+}
+
 Fallible<int> list_admitted(const ViewOptions& o) {
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
   BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
@@ -105,11 +122,14 @@ Fallible<int> list_admitted(const ViewOptions& o) {
   }
   for (const Revocation& r : ledger.revocations()) {
     if (ledger.find_id(r.id) != nullptr) continue;
-    rows.push_back({"?", to_hex(r.id), "", "", to_text(r.at) + " (" + r.reason + ")"});
+    const Credential* const namesake = ledger.find_newest(r.id);
+    rows.push_back(
+        {namesake != nullptr ? namesake->name : "?", to_hex(r.id), "", "", to_text(r.at) + " (" + r.reason + ")"});
   }
   const std::string text = rows.empty() ? "This authority has admitted no node yet.\n"
                                         : render_table({"NAME", "ID", "SERIAL", "VALID UNTIL", "REVOKED"}, rows);
-  return print_answer(o.json, text, out);
+  const std::string namesakes = list_namesakes(ledger, now, out);
+  return print_answer(o.json, text + namesakes, out);
 }
 
 Fallible<int> show_log(const ViewOptions& o) {

@@ -1,4 +1,5 @@
 #include "cli/authority/authority_commands.h"
+#include "cli/authority/revoked_members.h"
 #include "cli/client/agent_term.h"
 #include "cli/client/asking.h"
 #include "cli/client/closures.h"
@@ -12,11 +13,13 @@
 #include "cli/node/node_commands.h"
 #include "node/api/operations.h"
 #include "pki/authority_directory.h"
+#include "pki/member_names.h"
 #include "pki/times.h"
 
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
+#include <iterator>
 #include <thread>
 
 namespace quorumor {
@@ -143,7 +146,7 @@ Fallible<int> adopt(const KeyOptions& o) {
 }
 
 // All that an eviction needs but the authority's word. Asked before anything is decided.
-Fallible<NodeId> check_eviction(const KeyOptions& o, const AuthorityDirectory& authority) {
+Fallible<std::vector<Credential>> check_eviction(const KeyOptions& o, const AuthorityDirectory& authority) {
   BOOST_OUTCOME_TRY(const auto agent, ask_status(o.dir));
   if (agent.cluster != to_hex(authority.cluster())) {
     return fail(o.authority + " is not the authority of the cluster of the agent in " + o.dir +
@@ -157,23 +160,29 @@ Fallible<NodeId> check_eviction(const KeyOptions& o, const AuthorityDirectory& a
   BOOST_OUTCOME_TRYV(check_options(o, keys));
   BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
   const auto admissions = ask_admissions(o.dir);
-  if (!ledger.invitations().empty() ||
-      (admissions && std::ranges::any_of(admissions.value(), &AccountLine::is_admission))) {
-    BOOST_OUTCOME_TRYV(learn_before_revoking(authority, o.member, o.dir, o.closes_invitation));
+  BOOST_OUTCOME_TRY(auto listed, ask_members(o.dir));
+  std::erase_if(listed, [&o](const api::Member& m) { return m.name != o.member || m.state == "evicted"; });
+  const LedgerEntry* const holder = ledger.find_name(o.member);
+  const auto is_namesake = [holder](const api::Member& m) { return holder != nullptr && m.id != to_hex(holder->id); };
+  const bool must_learn = !ledger.invitations().empty() || std::ranges::any_of(listed, is_namesake) ||
+                          (admissions && std::ranges::any_of(admissions.value(), &AccountLine::is_admission));
+  BOOST_OUTCOME_TRY(auto members, must_learn ? learn_before_revoking(authority, o.member, o.dir, o.closes_invitation)
+                                             : members_to_revoke(ledger, o.member));
+  const auto is_covered = [&members](const std::string& id) {
+    return std::ranges::any_of(members, [&id](const Credential& one) { return to_hex(one.id) == id; });
+  };
+  if (is_covered(agent.id)) {
+    return fail(
+        o.member + " is the node of " + o.dir +
+        " itself, which cannot announce its own revocation; use the directory of another keymaster" +
+        (members.size() > 1 ? ", or give one id of this name: " + ids_with_admission_times(ledger, members) : ""));
   }
-  BOOST_OUTCOME_TRY(const auto id, authority.find_member(o.member));
-  if (agent.id == to_hex(id)) {
-    return fail(o.member + " is the node of " + o.dir +
-                " itself, which cannot announce its own revocation; use the directory of another keymaster");
+  for (const api::Member& member : listed) {
+    if (is_covered(member.id) || is_covered(o.member)) continue;
+    return fail("the cluster has a member " + o.member + " with the id " + member.id +
+                ", which this authority cannot account for; evict that id first");
   }
-  BOOST_OUTCOME_TRY(const auto namesake, find_namesake(o.dir, o.member, id));
-  if (!namesake.empty()) {
-    return fail("the cluster has a member " + o.member + " with the id " + namesake +
-                ", and this authority knows it as " + to_hex(id) +
-                "; give the id that you mean (if the ledger is older, `quorumor authority learn --from " +
-                shell_word(o.dir) + "` updates it)");
-  }
-  return id;
+  return members;
 }
 
 // True unless the agent shows the member as still in: an answer may be lost, or an order be in force on a full disk.
@@ -185,48 +194,56 @@ bool may_be_revoked(const std::string& dir, const NodeId& id) {
 // Order matters: the new key must not be given to the evicted: the revocation is first and the announcement names it.
 Fallible<int> evict(const KeyOptions& o) {
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
-  BOOST_OUTCOME_TRY(const auto id, check_eviction(o, authority));
+  BOOST_OUTCOME_TRY(const auto members, check_eviction(o, authority));
+  RevocationRequest request{ids_of_members(members), o.reason, {}, o.voids_unknown, o.closes_invitation};
   if (!o.force) {
-    BOOST_OUTCOME_TRYV(check_voters_remain(o.dir, {&id, 1}, VoteEnding::at_once));
+    BOOST_OUTCOME_TRYV(check_voters_remain(o.dir, request.ids, VoteEnding::at_once));
   }
   BOOST_OUTCOME_TRY(const auto key, key_of(authority, o.passphrase_file));
   std::optional<Failure> doubt;
-  const auto tell = [&](const AuthorityRecord& order) -> Fallible<Finish> {
+  const auto tell = [&](const AuthorityDirectory::Orders& orders) -> Fallible<Finish> {
     return Finish([&]() -> Fallible<void> {
-      const auto told =
-          ask_agent(o.dir, "POST", "/v1/revoke", api::json_text(api::OrderBody::of(order.rumor(), order.endorsements)));
-      if (told) return success();
-      if (!may_be_revoked(o.dir, id)) return told.error();
-      doubt = told.error();
+      for (const AuthorityRecord& order : orders) {
+        const auto told = ask_agent(o.dir, "POST", "/v1/revoke",
+                                    api::json_text(api::OrderBody::of(order.rumor(), order.endorsements)));
+        if (told) continue;
+        // The ledger may take the decision back only if no order has left.
+        if (&order == &orders.front() && !may_be_revoked(o.dir, order.id())) return told.error();
+        doubt = told.error();
+      }
       return success();
     });
   };
   // A ledger from a backup may have it as revoked, and not know that it was pardoned.
-  BOOST_OUTCOME_TRY(const auto revoked,
-                    authority.revoke(id, o.reason, key, wall_now(), tell, !may_be_revoked(o.dir, id), o.voids_unknown,
-                                     o.closes_invitation));
-  BOOST_OUTCOME_TRYV(warn_of_open_invitation(authority, id));
-  if (const auto closed = publish_closures(o.dir, revoked); !closed && !doubt) doubt = closed.error();
+  const auto is_still_in = [&o](const NodeId& id) { return !may_be_revoked(o.dir, id); };
+  std::ranges::copy_if(request.ids, std::inserter(request.anew, request.anew.end()), is_still_in);
+  BOOST_OUTCOME_TRY(const auto revoked, authority.revoke_all(request, key, wall_now(), tell));
+  json::object reported;
+  BOOST_OUTCOME_TRY(const std::string several, report_revoked(authority, members, reported));
+  std::string said;
+  for (const AuthorityRecord& one : revoked) {
+    if (const auto closed = publish_closures(o.dir, one); !closed && !doubt) doubt = closed.error();
+    said += o.member + " (" + to_hex(one.id()) + ") is revoked" +
+            (&one == &revoked.back() ? "; rotating the key.\n" : ".\n") + closures_text(one);
+  }
   if (doubt) {
     return fail(o.member + " is revoked, but the key is not rotated: " + doubt->message +
                 "; fix that and run the same command again");
   }
-  if (!may_be_revoked(o.dir, id)) {
+  if (std::ranges::any_of(request.ids, is_still_in)) {
     return fail(o.member +
                 " is still a member and has no new key: its credential is newer than this machine's clock; set the "
                 "clock, then run the same command again");
   }
-  if (!o.json) {
-    std::printf("%s (%s) is revoked; rotating the key.\n%s", o.member.c_str(), to_hex(id).c_str(),
-                closures_text(revoked).c_str());
-  }
+  if (!o.json) std::printf("%s%s", said.c_str(), several.c_str());
 
   RotationOrder order = order_of(o);
   order.patient = true;
   const auto done = run_rotation(order);
   if (!done) return fail(o.member + " is revoked, but the rotation is not finished: " + done.error().message);
   json::object out = api::to_object(done.value());
-  out["id"] = to_hex(id);
+  out["id"] = to_hex(request.ids.back());
+  for (const auto& field : reported) out[field.key()] = field.value();
   return print_answer(o.json, rotated_text(done.value(), o.keep), out);
 }
 
@@ -290,7 +307,9 @@ void add_key_commands(CLI::App& app, Chosen& chosen) {
   c = app.add_subcommand("evict",
                          "Revoke a member and rotate the key (needs the authority and a keymaster on one machine)");
   const auto o = add(c, chosen, evict);
-  c->add_option("NAME", o->member, "The member's name, or its id")->transform(typed_member)->required();
+  c->add_option("NAME", o->member, "A name, which means every member that has it, or one member's id")
+      ->transform(typed_member)
+      ->required();
   add_authority_path(c, o->authority);
   c->add_option("--reason", o->reason, "The reason; every node keeps it")->required();
   c->add_flag("--force", o->force, "Go on even if the views would lose their quorum of named voters");

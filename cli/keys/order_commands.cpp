@@ -375,6 +375,19 @@ Fallible<int> apply_orders(const OrderOptions& given) {
   return 0;
 }
 
+// The file for a name with several ids has several revocations.
+Fallible<int> revoke_each(const OrderOptions& given) {
+  const auto file = read_carrier(given.file, kOrderFileBytesMax);
+  if (!file) return is_stream_place(given.file) ? Fallible<int>(file.error()) : revoke(given);  // which gives advice
+  BOOST_OUTCOME_TRY(auto records, all_carried(file.value().view(), input_name(given.file), StrayEnd::refused));
+  OrderOptions o = given;
+  for (ByteVector& record : records) {
+    o.content = std::move(record);
+    if (auto done = revoke(o); !done || done.value() != 0) return done;
+  }
+  return 0;
+}
+
 OrderOptions& add_order(CLI::App* c, Chosen& chosen, const char* file, Fallible<int> (*run)(const OrderOptions&)) {
   auto o = std::make_shared<OrderOptions>();
   c->group(kFormerCommands);
@@ -427,7 +440,7 @@ void add_apply_command(CLI::App& app, Chosen& chosen) {
 void add_order_commands(CLI::App& app, Chosen& chosen) {
   const char* const kEvicts = "Publish it even if it evicts invited members that it does not list";
   auto* const revoking = app.add_subcommand("revoke", "Publish a revocation that the authority signed");
-  OrderOptions& revoked = add_order(revoking, chosen, "The order from `quorumor authority revoke`", revoke);
+  OrderOptions& revoked = add_order(revoking, chosen, "The order from `quorumor authority revoke`", revoke_each);
   revoking->add_flag("--force", revoked.force, std::string(kEvicts) + ", or if the views would stop");
   auto* const closing = app.add_subcommand("close", "Publish the order that closes an invitation");
   OrderOptions& closed = add_order(closing, chosen, "The order from `quorumor authority close`", close_invited);

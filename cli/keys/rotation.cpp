@@ -161,15 +161,6 @@ Fallible<std::optional<api::Member>> find_member_of(const std::string& dir, cons
   return std::optional<api::Member>();
 }
 
-Fallible<std::string> find_namesake(const std::string& dir, const std::string& name, const NodeId& id) {
-  BOOST_OUTCOME_TRY(const auto members, ask_members(dir));
-  for (const api::Member& m : members) {
-    if (m.superseded && m.failed) continue;
-    if (m.name == name && m.id != to_hex(id) && m.state != "evicted" && m.state != "left") return m.id;
-  }
-  return std::string();
-}
-
 std::string keys_text(const api::Keys& keys) {
   std::vector<Row> rows;
   const std::string alive = text(keys.alive);

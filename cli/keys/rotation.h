@@ -30,8 +30,6 @@ Fallible<void> retire_through(const std::string& dir, std::uint64_t epoch);
 Fallible<api::Received<api::Keys>> ask_keys(const std::string& dir);
 // The agent's entry for a member; empty if it knows no member with that id.
 Fallible<std::optional<api::Member>> find_member_of(const std::string& dir, const NodeId& id);
-// The id of a live member that has this name, and another id; empty if there is none.
-Fallible<std::string> find_namesake(const std::string& dir, const std::string& name, const NodeId& id);
 std::string keys_text(const api::Keys& keys);
 
 // Shows a changing text: in place on a terminal, else as lines, each line once.

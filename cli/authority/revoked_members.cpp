@@ -1,0 +1,64 @@
+#include "cli/authority/revoked_members.h"
+
+#include "base/text.h"
+#include "cli/authority/authority_commands.h"
+#include "cli/common/answer.h"
+#include "cli/keys/order_commands.h"
+#include "pki/member_names.h"
+
+#include <boost/json/value.hpp>
+
+#include <set>
+
+namespace quorumor {
+
+std::vector<NodeId> ids_of_members(std::span<const Credential> members) {
+  std::vector<NodeId> out;
+  out.reserve(members.size());
+  for (const Credential& member : members) out.push_back(member.id);
+  return out;
+}
+
+Fallible<Finish> stage_orders(const CarriedOut& out, std::span<const AuthorityRecord> orders) {
+  if (orders.size() == 1) return stage_carried(out, "ORDER", encode_record(orders.front()));
+  if (orders.size() > kFileOrdersMax) {
+    return fail("this name has " + std::to_string(orders.size()) + " ids, and a file holds " +
+                std::to_string(kFileOrdersMax) + " orders; revoke by id, or close their invitation with --except NAME");
+  }
+  std::string blocks;
+  for (const AuthorityRecord& order : orders) blocks += to_text_block("ORDER", encode_record(order));
+  if (!out.is_standard()) return stage_file(out.place, as_bytes(blocks));
+  return Finish([all = std::move(blocks)] { return write_standard_output(as_bytes(all)); });
+}
+
+// They are not revoked along with it, because an applicant can name the key of any member.
+std::vector<std::string> warn_of_same_key(const Ledger& ledger, std::span<const Credential> revoked) {
+  std::vector<std::string> others = others_with_same_key(ledger, revoked);
+  if (!others.empty()) {
+    warn("these members have the same key, and stay valid: " + comma_list(others) +
+         "; if that key was stolen, revoke each of them too");
+  }
+  return others;
+}
+
+Fallible<std::string> report_revoked(const AuthorityDirectory& authority, std::span<const Credential> members,
+                                     boost::json::object& out) {
+  BOOST_OUTCOME_TRY(const Ledger ledger, authority.ledger());
+  std::set<const LedgerInvitation*> invitations;
+  std::vector<std::string> ids;
+  for (const Credential& member : members) {
+    ids.push_back(to_hex(member.id));
+    if (!invitations.insert(invitation_of(ledger, member.id)).second) continue;
+    BOOST_OUTCOME_TRYV(warn_of_open_invitation(authority, member.id));
+  }
+  out["ids"] = to_array(ids);
+  out["same_key"] = to_array(warn_of_same_key(ledger, members));
+  if (members.size() == 1) return std::string();
+  return "The name " + members.back().name + " means " + std::to_string(members.size()) +
+         " members: " + ids_with_admission_times(ledger, members) +
+         ".\nTo revoke only one member, give its id in place of the name. To take one of these back:\n"
+         "  quorumor authority admit --renew ID --pardon --authority " +
+         shell_word(authority.path()) + " --out FILE\n";
+}
+
+}  // namespace quorumor

@@ -1,0 +1,24 @@
+// What `authority revoke`, `evict` and `authority admit --replace` share, because a name may mean several members.
+#pragma once
+
+#include "pki/authority_directory.h"
+
+#include <boost/json/object.hpp>
+
+#include <span>
+#include <string>
+#include <vector>
+
+namespace quorumor {
+
+std::vector<NodeId> ids_of_members(std::span<const Credential> members);
+// Stages one file for `quorumor apply`. Several orders are always written as text.
+Fallible<Finish> stage_orders(const CarriedOut& out, std::span<const AuthorityRecord> orders);
+// Warns of open invitations and of other members with the same keys, and adds `ids` and `same_key` to `out`. Returns
+// lines that list the members if there are several.
+Fallible<std::string> report_revoked(const AuthorityDirectory& authority, std::span<const Credential> members,
+                                     boost::json::object& out);
+// Returns those members as "NAME (ID)".
+std::vector<std::string> warn_of_same_key(const Ledger& ledger, std::span<const Credential> revoked);
+
+}  // namespace quorumor
