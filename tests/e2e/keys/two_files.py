@@ -4,6 +4,7 @@
     two_files.py PATH_TO_QUORUMOR [unittest's arguments]
 """
 import base64
+import hashlib
 import json
 import os
 import pathlib
@@ -159,6 +160,39 @@ class Export(Case):
         self.sign("start-views --out again")
         self.assertIn("view 3.1", self.run_words("apply again --dir k1"))
 
+    def test_a_restored_authority_learns_a_removed_role_and_the_era(self):
+        self.invite("web-1")
+        self.run_words("node init --dir admin")
+        self.run_words("authority admit --name admin --role ops --role db --role dns --dir admin --authority ca")
+        self.run_words("authority backup --authority ca --out backup")
+        self.sign("start-views k1 --era 5 --out views")
+        self.run_words("apply views --dir k1")
+        wait(lambda: os.path.exists("web-1/views"), PATIENCE)
+        said = self.run_words("authority admit --renew admin --role ops --role db --authority ca --out bundle")
+        self.assertIn("quorumor authority renew", said)
+        self.assertIn("Valid for longer", self.sign("renew admin --remove-role ops --days 1 --out renewals").stdout)
+        self.run_words("apply renewals --dir k1")
+        wait(lambda: self.p.ask("web-1", "status")["counters"]["renewals_taken"] != "0", PATIENCE)
+        self.run_words("export --dir web-1 --out export")
+        self.run_words("authority restore --from backup --out restored")
+        self.run_words("authority learn --authority restored --from export")
+        self.assertIn('["db"]', self.run_words("authority list --json --authority restored"))
+        self.assertIn("View 6.1", self.run_words("authority start-views k1 --authority restored --out again"))
+
+    def test_it_follows_no_link_and_holds_only_what_decodes(self):
+        self.stop("k1")
+        for name in ("bans", "views", "renewals", "renewals.given"):
+            os.symlink("identity", f"k1/{name}")
+            self.refused("symbolic link", "export --dir k1 --out export")
+            os.remove(f"k1/{name}")
+        for name, content in (("bans", "identity"), ("views", "ring"), ("issued", "members")):
+            write(f"k1/{name}", read(f"k1/{content}"))
+            self.refused(f"k1/{name} is damaged", "export --dir k1 --out export")
+            os.remove(f"k1/{name}")
+        os.link("k1/identity", "k1/renewals")
+        self.assertIn("left out", self.p.call(*"export --dir k1 --out export".split()).stderr)
+        self.assertNotIn(read("k1/identity"), base64.b64decode(b"".join(read("export").splitlines()[1:-1])))
+
     def test_it_lacks_the_signatures_of_a_waiting_order(self):
         self.planned_order()
         self.stop("k1")
@@ -278,6 +312,45 @@ class Apply(Case):
                          {"revoke", "close", "force-leave", "enable", "start-views", "renew", "succeed"})
 
 
+class Namesakes(Case):
+    """Two machines have had the name web-1. The first has left."""
+
+    def setUp(self):
+        super().setUp()
+        self.invite("web-1")
+        self.ids = [self.p.ask("web-1", "status")["id"]]
+        self.stop("web-1")
+        wait(lambda: self.state("web-1") == "left", PATIENCE)
+        self.p.start("spare", more=["--invitation", "invitation", "--name", "web-1"])
+        wait(lambda: self.states() == ["alive", "left"], PATIENCE)
+        self.ids.append(self.p.ask("spare", "status")["id"])
+
+    def states(self):
+        return sorted(member["state"] for member in self.p.ask("k1", "members") if member["name"] == "web-1")
+
+    def test_a_name_revokes_both_and_signs_for_neither(self):
+        self.sign("learn")
+        self.assertIn(self.ids[0], self.run_words("authority list --authority ca"))
+        for command in ("renew", "admit --renew", "start-views", "force-leave --generation 1"):
+            self.refused(f"{self.ids[0]} (admitted ", f"authority {command} web-1 --authority ca --out file")
+        self.assertIn("give its id", self.sign("revoke web-1 --reason stolen --out order").stdout)
+        again = self.sign("revoke web-1 --reason stolen --close-invitation --out order --json")
+        self.assertCountEqual(json.loads(again.stdout)["ids"], self.ids)
+        self.run_words("revoke order --dir k1")
+        self.assertEqual(self.states(), ["evicted", "evicted"])
+        for one in self.ids:
+            self.assertIn(one, self.run_words(f"authority admit --renew {one} --pardon --authority ca --out bundle"))
+
+    def test_evict_takes_both(self):
+        # The rotation has to wait for the minimum interval, so the command is not awaited.
+        with subprocess.Popen([PROGRAM, *"evict web-1 --reason stolen --authority ca --dir k1".split()],
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as command:
+            try:
+                wait(lambda: self.states() == ["evicted", "evicted"], PATIENCE)
+            finally:
+                command.kill()
+
+
 class Renewal(Case):
     def excluded(self):
         return sorted(member.split()[0] for member in self.renewal()["excluded"])
@@ -315,6 +388,21 @@ class Renewal(Case):
         self.p.start("web-1", join=["k1"])
         wait(lambda: alive() == 3, PATIENCE)
         self.assertIn("newer holders: web-1", self.sign("learn").stderr)
+
+    def test_a_banned_member_is_renewed_only_by_its_id(self):
+        self.invite("web-1")
+        self.sign("learn")
+        self.stop("k1")
+        shown = json.loads(self.run_words("authority show --authority ca --json"))
+        member = shown["members"][-1]
+        bans = (b"QBANS1" + bytes.fromhex(shown["cluster"] + shown["key"] + member["id"] + member["key"]) + bytes(9)
+                + b"\x05web-1")
+        write("k1/bans", bans + hashlib.blake2b(b"\x0dquorumor bans" + bans, digest_size=32).digest())
+        self.assertRegex(self.sign("learn").stderr, "bans these members.*web-1")
+        done = self.renewal()
+        self.assertEqual((done["renewed"], done["banned"]), (["k1"], [f"web-1 ({member['id']})"]))
+        self.refused("is banned", "authority renew web-1 --authority ca --from export --out renewals")
+        self.assertIn("web-1", self.sign(f"renew {member['id']} --out renewals").stdout)
 
     def test_the_units_of_the_recipe(self):
         service, timer = (b.text.replace("ExecStart=quorumor", f"ExecStart={PROGRAM}")

@@ -5,6 +5,7 @@
 
 The runner has joined by an invitation for `runner-*`, and uses ordinary commands. Its second agent advertises the
 address of another machine. Without the rules, the same commands reach the handlers, the balancer and the job.
+Before the theft is noticed, a spare replaces the second agent under its name.
 """
 import json
 import os
@@ -95,10 +96,11 @@ class Fleet:
     def rendered(self):
         return self.balancer.run(f"cat {' '.join(FILES)} 2>&1 || true")
 
-    def start_thief(self, name, *more):
-        self.runner.run(f"{TIED} quorumor agent --config /etc/quorumor/agent.toml --dir {name} --name {name} "
-                        f"--http 127.0.0.1:994{name[-1]} --bind {self.address}:794{name[-1]} {' '.join(more)} "
-                        f">> {name}.log 2>&1 &")
+    def start_thief(self, name, *more, directory=None):
+        directory = directory or name
+        self.runner.run(f"{TIED} quorumor agent --config /etc/quorumor/agent.toml --dir {directory} --name {name} "
+                        f"--http 127.0.0.1:994{directory[-1]} --bind {self.address}:794{directory[-1]} "
+                        f"{' '.join(more)} >> {directory}.log 2>&1 &")
 
     def steal(self):
         runner = self.runner
@@ -167,6 +169,16 @@ class Fleet:
         wait(lambda: "job" in self.harms(), PATIENCE)
         assert "address" not in self.harms()
 
+    def states_of(self, name):
+        members = json.loads(self.k1.run(f"quorumor members --json {NODE}"))
+        return sorted(m["state"] for m in members if m["name"] == name)
+
+    def a_spare_takes_the_name_before_the_theft_is_noticed(self):
+        self.runner.run("quorumor leave --dir runner-2")
+        wait(lambda: self.states_of("runner-2") == ["left"], PATIENCE)
+        self.start_thief("runner-2", directory="spare-4")
+        wait(lambda: self.states_of("runner-2") == ["alive", "left"], PATIENCE)
+
     def it_cannot_return_after_the_runbook(self):
         export, revoke, publish, rotate = (line.partition("#")[0] for line in next(
             b.text for b in blocks("docs/guide/recovery.md") if b.section == "A stolen node").splitlines())
@@ -178,6 +190,10 @@ class Fleet:
             self.offline.give(f"{name}.revoked", self.k1)
             self.k1.run(publish.replace("n5", name).replace("--dir NODEDIR", NODE))
         wait(lambda: self.k1.succeeds(rotate.replace("--dir KEYMASTERDIR", NODE)), 3 * PATIENCE)  # once a minute
+        assert self.states_of("runner-2") == ["evicted", "evicted"]
+        self.runner.run("rm runner-2.log")
+        self.start_thief("runner-2")
+        wait(lambda: self.runner.succeeds("grep revoked runner-2.log"), PATIENCE)
         self.start_thief("runner-3")
         wait(lambda: self.runner.succeeds("grep closed runner-3.log"), PATIENCE)
         wait(lambda: "runner" not in self.rendered() and self.served() == {"web-1"}, PATIENCE)
@@ -191,7 +207,8 @@ def main():
     with hosts_named(["k1", "k2", "k3", "web-1", "web-2", "runner-1", "offline"], Machine) as machines:
         fleet = Fleet(machines)
         run_steps(fleet.set_up, fleet.steal, fleet.the_runner_gains_nothing, fleet.the_operators_still_can,
-                  fleet.without_the_rules_it_gains_all_but_the_address, fleet.it_cannot_return_after_the_runbook)
+                  fleet.without_the_rules_it_gains_all_but_the_address,
+                  fleet.a_spare_takes_the_name_before_the_theft_is_noticed, fleet.it_cannot_return_after_the_runbook)
 
 
 if __name__ == "__main__":
