@@ -106,6 +106,9 @@ class Operator {
   void roll(const Action& action);
   void replace(const Action& action);
   void replace_batch(const Machines& batch, bool overlaps);
+  void replace_stolen(const Action& action);
+  bool can_lose_with_namesake(Index machine) const;
+  Machines revoke_name(const std::string& name);
   void retire(Index voter);
   void grow(const Action& action);
   void shrink(const Action& action);
@@ -113,7 +116,8 @@ class Operator {
   void start_some(const Action& action);
   void lose(const Action& action);
   bool can_lose(Index machine) const;
-  Index add_machine(std::optional<Index> predecessor, std::optional<InvitedNode> invited = std::nullopt);
+  Index add_machine(std::optional<Index> predecessor, std::optional<InvitedNode> invited = std::nullopt,
+                    bool keeps_name = false);
 
   // operator_authority.cpp
   Invitation* open_invitation(std::size_t applicants);

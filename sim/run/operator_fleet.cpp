@@ -25,7 +25,8 @@ std::vector<Operator::Machines> batches_of(const Operator::Machines& machines, s
 }  // namespace
 
 // A successor has the roles and the zone of its predecessor, and a public address if that had one.
-Operator::Index Operator::add_machine(std::optional<Index> predecessor, std::optional<InvitedNode> invited) {
+Operator::Index Operator::add_machine(std::optional<Index> predecessor, std::optional<InvitedNode> invited,
+                                      bool keeps_name) {
   const Index machine = world_.size();
   NodeSpec spec;
   spec.name = "n" + std::to_string(machine);
@@ -35,6 +36,10 @@ Operator::Index Operator::add_machine(std::optional<Index> predecessor, std::opt
   if (predecessor) {
     spec.roles = world_.spec(*predecessor).roles;
     spec.zone = world_.spec(*predecessor).zone;
+  }
+  if (predecessor && keeps_name) {
+    spec.name = world_.credential(*predecessor).credential.name;
+    spec.not_before = world_.spec(*predecessor).not_before + 1s;  // the newer credential holds the name
   }
   const bool stays_public = predecessor && is_public(world_, *predecessor);
   if (!stays_public) spec.router = run_.placement_.router_for(world_, machine);
@@ -58,6 +63,7 @@ void Operator::roll(const Action& action) {
 }
 
 void Operator::replace(const Action& action) {
+  if (action.returns) return replace_stolen(action);
   Machines voters, others;
   for (const Index i : choose(action)) (is_named_voter(i) ? voters : others).push_back(i);
   for (const Machines& batch : batches_of(others, action.count)) replace_batch(batch, action.overlaps);
@@ -74,6 +80,60 @@ void Operator::replace_batch(const Machines& batch, bool overlaps) {
   for (const Index i : predecessors) successors.push_back(add_machine(i));
   if (wait_ready(successors) && overlaps) decommission(predecessors);
   refresh_seeds();
+}
+
+// Where everybody votes, both machines of the name may be voters when they are revoked.
+bool Operator::can_lose_with_namesake(Index machine) const {
+  if (has_role(machine, kKeymasterRole) || is_named_voter(machine) || spare({machine}).empty()) return false;
+  if (!newest_view_ || newest_view_->voting == Voting::named) return true;
+  const AgreedView& view = *newest_view_;
+  const std::size_t voters = view.voters.size() + 1;
+  const std::size_t quorum = std::max(named_quorum(voters, view.beta_ppm), (voters + view.tolerated) / 2 + 1);
+  return is_agreed() && voters >= quorum + 2 + view.retained.size() + cast_.byzantine();
+}
+
+// `authority revoke NAME` means every id of the name, also those that have left or are superseded.
+Operator::Machines Operator::revoke_name(const std::string& name) {
+  const auto has_name = [&](Index i) { return world_.credential(i).credential.name == name; };
+  Machines others = members(), revoked;
+  std::erase_if(others, has_name);
+  const auto by = any_of(others);
+  if (!by) return revoked;
+  on_fault(world_.now());
+  for (Index i = 0; i < cast_.size() && cast_.is_reader(*by); ++i) {
+    if (!has_name(i) || cast_[i].revoked || !is_in_term(i)) continue;
+    run_.disturb(i);
+    revoke_at(*by, i);
+    revoked.push_back(i);
+  }
+  return revoked;
+}
+
+// A machine disappears, and a spare gets its name. The former machine returns before the operator revokes that name, or
+// afterwards, or never.
+void Operator::replace_stolen(const Action& action) {
+  wait_until([this] { return is_agreed(); }, kCalmWaitPeriods * period_);
+  Machines chosen = choose(action);
+  std::erase_if(chosen, [this](Index i) { return !can_lose_with_namesake(i); });
+  if (chosen.empty()) return;
+  const Index former = chosen.front();
+  const auto may_return = [&] {
+    if (run_.rng_.below(3) != 0 && !world_.is_running(former)) run_.start_member(former);
+    sleep(action.lasts.value_or(period_));
+  };
+  on_fault(world_.now());
+  if (run_.rng_.below(2) == 0) {
+    run_.stop_member(former, Fault::crash);
+  } else {
+    stop({former});
+  }
+  wait_ready({add_machine(former, std::nullopt, true)});
+  may_return();
+  const Machines revoked = revoke_name(world_.credential(former).credential.name);
+  may_return();
+  for (const Index i : revoked) {
+    if (world_.is_running(i)) run_.stop_member(i, Fault::crash);
+  }
 }
 
 // `leave --retire`. A voter that refuses, or whose process ends meanwhile, stays in the fleet.

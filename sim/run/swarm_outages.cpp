@@ -1,5 +1,6 @@
 // The swarm's outages after an operator's plan: repeated blips, a voter that forgets the quarantine that they cause,
 // and then a crash of the first leader. Or a frozen host, whose invited member returns beside its successor.
+// Last, a stolen machine may be replaced under its name.
 #include "services/views/view_limits.h"
 #include "sim/run/swarm_draws.h"
 
@@ -44,13 +45,37 @@ void draw_frozen_host(Scenario& s) {
   s.duration += 21 * period;
 }
 
+// A small cluster first grows, so that it can lose both machines of the name.
+void draw_namesake(std::uint64_t seed, Scenario& s) {
+  constexpr std::size_t kNodesLeast = 5, kNodesMax = 12;
+  Draws draw(seed, "swarm namesakes");
+  const ClusterPart& c = s.cluster;
+  if (c.nodes > kNodesMax || !draw.chance(25)) return;
+  const Duration period = c.config.probe_interval;
+  if (const std::size_t needed = c.voters > 0 ? c.voters + 1 : kNodesLeast; c.nodes < needed) {
+    Action& grow = s.actions.emplace_back();
+    grow.what = Action::What::grow;
+    grow.at = s.duration - 1ms;
+    grow.count = needed - c.nodes;
+  }
+  Action& theft = s.actions.emplace_back();
+  theft.what = Action::What::replace;
+  theft.who.kind = Picks::Kind::all;
+  theft.who.text = "all";
+  theft.at = s.duration - 1ms;
+  theft.lasts = draw.between(period, 12 * period);
+  theft.returns = true;
+}
+
 }  // namespace
 
 void draw_outages(std::uint64_t seed, Scenario& s) {
   constexpr std::size_t kNodesMax = 8;
   Draws draw(seed, "swarm outages");
-  if (s.cluster.nodes < 3 || s.cluster.nodes > kNodesMax || !s.cluster.views || !draw.chance(35)) return;
-  draw.chance(70) ? draw_blips(draw, s) : draw_frozen_host(s);
+  if (s.cluster.nodes >= 3 && s.cluster.nodes <= kNodesMax && s.cluster.views && draw.chance(35)) {
+    draw.chance(70) ? draw_blips(draw, s) : draw_frozen_host(s);
+  }
+  draw_namesake(seed, s);
 }
 
 }  // namespace quorumor::sim

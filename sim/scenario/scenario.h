@@ -212,7 +212,7 @@ struct Action {
   Duration open = std::chrono::seconds(20), shut = std::chrono::seconds(20);  // flip_flop
   bool one_way = false, wipe = false, behind = false, deletes = false;
   bool rejects = false;            // cut: a router answers with ICMP errors
-  bool returns = false;            // reinstall: invited machines are only frozen meanwhile; for the swarm
+  bool returns = false;            // for the swarm; reinstall: a machine is only frozen; replace: it is stolen
   bool overlaps = true;            // replace: the successors start first
   bool cuts_power = false;         // stop, reinstall: a crash instead of a leave; succeed, leak: one crash at a write
   std::optional<Feature> feature;  // enable

@@ -105,6 +105,15 @@ TEST_CASE("a reinstalled machine returns under its name with a new id") {
   CHECK(result.passed());
 }
 
+TEST_CASE("the revocation of a name covers a stolen machine and its spare") {
+  auto parsed = parse_fleet("views = true\n" + operation("grow", "count = 2") + operation("replace", "who = \"n2\""));
+  REQUIRE(parsed);
+  parsed.value().actions.back().returns = true;
+  const RunResult result = run_scenario(parsed.value(), 1, {});
+  CHECK(std::ranges::count_if(result.marks, [](const Mark& mark) { return mark.what.starts_with("revoke "); }) == 2);
+  CHECK(result.passed());
+}
+
 TEST_CASE("views-go-on reports voters that were discarded before they handed over") {
   // The operator believes that the cluster is calm.
   const RunResult result = run_fleet("views = true\n" + operation("shrink", "who = \"n1, n2\""), [](World& world) {
