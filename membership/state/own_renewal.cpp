@@ -61,12 +61,16 @@ void OwnRenewal::on_written(bool on_disk) {
   pending_.reset();
   const Credential& c = done.credential;
   // An operator may have brought another, or the authority revoked this one, if the driver did not wait for its disk.
-  if (!on_disk || c.serial <= s_.self->credential->credential.serial ||
-      s_.verdicts.is_evicted(c.id, c.identity, c.serial)) {
+  if (c.serial <= s_.self->credential->credential.serial || s_.verdicts.is_evicted(c.id, c.identity, c.serial)) {
     return;
   }
   has_adopted_ = true;
-  s_.event(Event::Kind::renewed, *s_.self, "serial " + std::to_string(c.serial.value));
+  std::string reason = "serial " + std::to_string(c.serial.value);
+  if (!on_disk) {
+    s_.out.push(Persist{Persist::What::credential, false, encode_renewal(done.record, s_.authorities.chain())});
+    reason += ", only in memory until it can be written";
+  }
+  s_.event(Event::Kind::renewed, *s_.self, reason);
   put_in_force(c, std::move(done.record));
 }
 

@@ -2,9 +2,10 @@
 // credential comes from an operator (NodeCore::renew), or from any member that has it: bundles are not secret, and
 // otherwise this node would be the only one to use an old credential that all others may soon refuse.
 //
-// A credential from a member is written to disk first, and put in force once it is there. Why: a node that announced it
-// and then restarted under the old serial would issue claims that are older than its own. If the write fails, nothing
-// changes; other members send the credential again.
+// A credential from a member is written to disk first. Why: a node that announced it and then restarted under the old
+// serial would issue claims that are older than its own. If the write fails, the node uses the credential from memory,
+// and the driver repeats the write. Otherwise a broken disk would keep a removed role, or let the node expire. After a
+// restart such a node gets the credential again, like one that was restored from a backup.
 #pragma once
 
 #include "membership/parts/authority_errors.h"

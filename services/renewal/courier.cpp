@@ -93,7 +93,7 @@ void RenewalCourier::on_news_of(const NodeId& id) {
   if (member != nullptr && member->newest_serial() < stored->serial) keep_earlier(feed_at_, s_.now + kFeedPause);
 }
 
-// An expired node does not wait for its turn. This node's own credential may fail to be written, so it is tried again.
+// An expired node does not wait for its turn. This node may be busy with another renewal, so its own is tried again.
 void RenewalCourier::feed() {
   feed_at_.reset();
   const auto take = [this](const RenewalStore::Entry& entry) {

@@ -13,6 +13,10 @@ namespace {
 
 constexpr Duration kWriteRetry = 10s;  // as the daemon's (node/io/runtime/persister.h)
 
+SignedCredential to_signed_credential(Bytes record) {
+  return {to_vector(content_of(record)), signature_of(record), decode_credential(content_of(record)).value()};
+}
+
 }  // namespace
 
 void World::set_fall(Index node, std::optional<Fall> fall) { nodes_[node]->fall = fall; }
@@ -72,10 +76,8 @@ bool World::persist(Index index, const Persist& p) {
     // As the daemon's state directory does: the newer credential takes the place of the bundle.
     const auto renewal = decode_renewal(p.bytes);
     QUORUMOR_ASSERT(renewal.has_value());
-    const Bytes content = content_of(renewal->credential);
     const std::uint32_t term_before = node.term;
-    set_bundle(index, {to_vector(content), signature_of(renewal->credential), decode_credential(content).value()},
-               renewal->endorsements);
+    set_bundle(index, to_signed_credential(renewal->credential), renewal->endorsements);
     if (node.term != term_before) node.term_since = now_;
   }
   if (done || p.before_sending) return done;  // the core tries that again by itself, if at all
@@ -93,10 +95,18 @@ void World::retry_writes_later(Index index) {
     for (std::size_t kind = 0; kind < node.owed.size(); ++kind) {
       ByteVector& owed = node.owed[kind];
       if (owed.empty()) continue;
-      if (node.disk.write(static_cast<Persist::What>(kind), owed, false))
-        owed.clear();
-      else
+      const auto what = static_cast<Persist::What>(kind);
+      if (!node.disk.write(what, owed, false)) {
         failed = true;
+        continue;
+      }
+      const ByteVector written = std::exchange(owed, {});
+      const auto renewal = what == Persist::What::credential ? decode_renewal(written) : std::nullopt;
+      if (!renewal) continue;
+      // The operator may have installed a newer credential meanwhile.
+      const SignedCredential stored = to_signed_credential(renewal->credential);
+      if (stored.credential.serial > node.credential.credential.serial)
+        set_bundle(index, stored, renewal->endorsements);
     }
     if (failed) retry_writes_later(index);
   });
