@@ -2,6 +2,7 @@
 #include "node/api/node_context.h"
 #include "node/core/services.h"
 #include "node/io/runtime/member_presence.h"
+#include "services/access/access.h"
 #include "services/joining/commands.h"
 #include "services/payloads/payloads.h"
 #include "services/state/operations.h"
@@ -56,11 +57,13 @@ struct MemberListing {
     written += slice.size();
     std::sort(slice.begin(), slice.end());
     MembersJson out(runtime.now());
+    const Access& access = runtime.core().services().get<Access>();
     runtime.core().for_each_member([&](const MemberView& member) {
       if (!std::binary_search(slice.begin(), slice.end(), id_prefix(member.id))) return;
       const bool is_usable = std::binary_search(usable.begin(), usable.end(), member.id);
       const CheckResults checks = runtime.core().read(ReadChecks{member.id});
-      if (selection.matches(is_usable, checks)) out.add(member, is_usable, checks);
+      if (!selection.matches(is_usable, checks)) return;
+      out.add(member, access.find_principal(member.id).value_or(Principal{}).roles, is_usable, checks);
     });
     const std::string array = std::move(out).finish();
     if (text.size() > 1 && array != "[]") text += ',';

@@ -2,6 +2,7 @@
 
 #include "membership/parts/cluster_features.h"
 #include "membership/spread/sender.h"
+#include "services/access/access.h"
 #include "services/views/views.h"
 
 #include <algorithm>
@@ -43,7 +44,11 @@ constexpr ServiceDeclaration Leases::kDeclaration{.name = "lease",
                                                   .interface = lease_interface};
 
 Leases::Leases(const ServiceHost& host)
-    : s_(host), sender_(host.sender), views_(host.services.get<Views>()), counters_(host.own_counters) {}
+    : s_(host),
+      sender_(host.sender),
+      access_(host.services.get<Access>()),
+      views_(host.services.get<Views>()),
+      counters_(host.own_counters) {}
 
 const Leases::Scope* Leases::find(const Among& among) const noexcept {
   const auto found = std::ranges::find_if(scopes_, [&among](const Scope& scope) { return scope.is(among); });
@@ -145,8 +150,7 @@ Fallible<api::Lease> Leases::status(const Among& among) const {
                  .token = view_->number.token(),
                  .lease_ms = whole_ms(view_->lease)};
   if (!out.leads) {
-    out.reason =
-        leader->id == s_.id() && (s_.leaving || s_.silent) ? "this node is leaving" : leader->name + " is the leader";
+    out.reason = why_not_leading(*leader, among);
   } else if (s_.now < free_at(*scope)) {
     out.wait_ms = whole_ms(free_at(*scope) - s_.now);
     out.reason = "this node leads, and waits for the previous lease to end";
@@ -156,8 +160,21 @@ Fallible<api::Lease> Leases::status(const Among& among) const {
   return out;
 }
 
+bool Leases::has_role(const NodeId& id, const Among& among) const {
+  if (among.role.empty()) return true;
+  const Member* const member = s_.table.find(id);
+  return member != nullptr && std::ranges::count(access_.principal_of(*member).roles, among.role) > 0;
+}
+
+std::string Leases::why_not_leading(const ViewMember& leader, const Among& among) const {
+  if (leader.id == s_.id() && (s_.leaving || s_.silent)) return "this node is leaving";
+  if (leader.id == s_.id() && !has_role(leader.id, among)) return "this node has lost the role " + among.role;
+  return leader.name + " is the leader";
+}
+
 bool Leases::leads(const Scope& scope) const {
-  return view_ && scope.is_led_by(self()) && !s_.leaving && !s_.silent && !views_.is_orphaned();
+  return view_ && scope.is_led_by(self()) && !s_.leaving && !s_.silent && !views_.is_orphaned() &&
+         has_role(s_.id(), scope.among());
 }
 
 // While this node awaits a quorum, a round grants nothing and only begins the wait.
@@ -230,7 +247,7 @@ bool Leases::agree(const LeaseLeader& leader, const Among& among) {
   const AgreedView* const next = views_.voter() != nullptr ? views_.voter()->precommitted() : nullptr;
   if (next == nullptr || next->voters != view_->voters || next->tolerated != view_->tolerated) return false;
   if (holder_of(*view_, among) != leader || (next != view_.get() && holder_of(*next, among) != leader)) return false;
-  if (s_.now < abstains_until_) return false;
+  if (s_.now < abstains_until_ || !has_role(leader.id, among)) return false;
   if (agreed_at_.size() >= kAgreementsMax) forget_agreements();
   agreed_at_[{among.role, among.zone}] = s_.now;
   return true;

@@ -5,6 +5,8 @@
 //  * A voter agrees if it holds the leader's view, and has not precommitted a view with another leader, other voters or
 //    another f. A quorum of agreements shows that no other leader was decided before the round began. Voters promise
 //    nothing, and write nothing to disk.
+//  * A voter refuses a leader that has lost the scope's role by a renewal (services/access). Only a new view names
+//    another leader, so the refusal cannot make two holders.
 //  * A new leader first waits for one lease (lease_scope.h), unless its predecessor states that it holds none.
 //  * The wait counts from the predecessor's last round, if a quorum of the former view's voters states how long ago
 //    each last agreed. Every granted round has an honest voter in that quorum.
@@ -26,6 +28,7 @@
 
 namespace quorumor {
 
+class Access;
 class Views;
 
 class Leases final : public Service {
@@ -77,6 +80,8 @@ class Leases final : public Service {
   const Scope* find(const Among& among) const noexcept;
   Scope* find(const Among& among) noexcept;
   LeaseLeader self() const { return {s_.id(), s_.identity.public_key()}; }
+  bool has_role(const NodeId& id, const Among& among) const;
+  std::string why_not_leading(const ViewMember& leader, const Among& among) const;
   bool leads(const Scope& scope) const;
   void follow_view();
   void begin_wait();
@@ -100,6 +105,7 @@ class Leases final : public Service {
         ReadsContacts, UsesPublicRng, ReadsLeaving, ReadsSilent, UsesOutputs>
       s_;
   Sender& sender_;
+  const Access& access_;
   const Views& views_;
   std::span<std::uint64_t> counters_;
   ViewPtr view_, before_;       // the second is null unless the first has followed it by a step

@@ -52,6 +52,13 @@ Bytes Renewals::find_newer(const NodeId& id, Serial serial) const {
   return entry != nullptr && entry->serial > serial ? Bytes(entry->record) : Bytes();
 }
 
+void Renewals::for_each_outdated(FunctionRef<void(const Member&)> visit) const {
+  for (const Member* const member : s_.table.all()) {
+    const Serial used = member->credential->credential.serial;
+    if (member->renewal() != nullptr || !find_newer(member->id(), used).empty()) visit(*member);
+  }
+}
+
 void Renewals::take_verified(std::span<const Bytes> credentials) {
   for (const Bytes record : credentials) {
     if (const auto credential = news_in(record)) put(*credential, record);

@@ -16,6 +16,7 @@
 #include "membership/parts/durable_file.h"
 #include "membership/parts/service.h"
 #include "services/access/access.h"
+#include "services/renewal/lost_roles.h"
 #include "services/renewal/renewal_store.h"
 
 #include <map>
@@ -47,13 +48,16 @@ class Renewals final : public Service, private HeldRenewals {
                                                    .messages = kMessages,
                                                    .stream_channel = kChannel,
                                                    .counters = kCounters,
-                                                   .file = kFile};
+                                                   .file = kFile,
+                                                   .interface = lost_roles_interface};
 
   explicit Renewals(const ServiceHost& host);
 
   // Takes the operator's credentials. Requires: their signatures are verified.
   void take_verified(std::span<const Bytes> credentials);
   const RenewalStore& store() const noexcept { return store_; }
+  // Visits the listed members that use an older credential than one that this node holds.
+  void for_each_outdated(FunctionRef<void(const Member&)> visit) const;
   // Rises with each credential that is taken.
   std::uint64_t version() const noexcept override { return version_; }
   void count(Counter counter) noexcept { ++counters_[counter]; }

@@ -4,6 +4,7 @@
 #include "membership/parts/names.h"
 #include "membership/spread/overload.h"
 #include "membership/state/transitions.h"
+#include "services/access/access.h"
 #include "services/crashes/crashes.h"
 #include "services/views/chain/ownership.h"
 #include "services/views/view_roles.h"
@@ -242,8 +243,20 @@ void ViewEvidence::for_each_open(FunctionRef<void(const NodeId&)> visit) const {
   for (const auto& entry : records_) visit(entry.first);
 }
 
+// A renewal removes a role although the member ignores it. A named vote follows the credential in use, as do the
+// checks of a step's signers and of a poll's witnesses.
+ViewMember ViewEvidence::entry_of(const Member& member) const {
+  ViewMember entry = ViewMember::of(member.credential->whole());
+  if (entry.roles.empty()) return entry;
+  const Principal rights = s_.services.get<Access>().principal_of(member);
+  std::erase_if(entry.roles, [&](const std::string& role) {
+    return std::ranges::count(rights.roles, role) == 0 && !is_named_vote(role, view_->voting);
+  });
+  return entry;
+}
+
 bool ViewEvidence::is_outdated(const ViewMember& entry, const Member& member) const {
-  return !entry.is_same(ViewMember::of(member.credential->whole()));
+  return !entry.is_same(entry_of(member));
 }
 
 std::optional<RemovalReason> ViewEvidence::departure_of(const NodeId& id, const Member* member) const {
@@ -333,12 +346,12 @@ bool ViewEvidence::is_pardoned(const Record& record, const Member& member) const
 
 // Each wider scope of the member contains one of these.
 bool ViewEvidence::is_needed(const Member& member, Stays stays) const {
-  const Credential credential = member.credential->whole();
+  const ViewMember entry = entry_of(member);
   const auto lacks_leader = [&](const std::string& role) {
-    const Among scope{role, credential.zone};
+    const Among scope{role, entry.zone};
     return std::ranges::none_of(view_->members, [&](const ViewMember& m) { return scope.matches(m) && stays(m.id); });
   };
-  return lacks_leader({}) || std::ranges::any_of(credential.roles, lacks_leader);
+  return lacks_leader({}) || std::ranges::any_of(entry.roles, lacks_leader);
 }
 
 bool ViewEvidence::is_kept_out(const Record& record, const Member& member, Standard standard) const {
@@ -383,7 +396,7 @@ std::optional<ViewMember> ViewEvidence::entry_to_add(const NodeId& id, Standard 
       if ((is_strict && has_missed_check) || !is_needed(*member, stays)) return std::nullopt;
     }
   }
-  return ViewMember::of(member->credential->whole());
+  return entry_of(*member);
 }
 
 bool ViewEvidence::is_in_doubt(const NodeId& id) const {

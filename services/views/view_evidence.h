@@ -65,7 +65,7 @@ class ViewEvidence {
   void for_each_open(FunctionRef<void(const NodeId&)> visit) const;
   // For a member of the view or a retained voter.
   std::optional<RemovalReason> reason_to_remove(const NodeId& id, Standard standard) const;
-  // The entry that the view should get: of a member that is not in it, or whose credential has changed.
+  // The entry that the view should get: of a member that is not in it, or whose credential or roles have changed.
   // `stays`: whether the change keeps this member of the view.
   std::optional<ViewMember> entry_to_add(const NodeId& id, Standard standard, Stays stays) const;
   // A member of the view has accusers, and the outcome is still open.
@@ -104,6 +104,7 @@ class ViewEvidence {
   bool waits_for_name(const Member& member) const;
   bool needs_check(const Record& record, const Member& member) const;
   bool is_open(const NodeId& id, const Record& record, const Member* member) const;
+  ViewMember entry_of(const Member& member) const;
   bool is_outdated(const ViewMember& entry, const Member& member) const;
   std::optional<RemovalReason> departure_of(const NodeId& id, const Member* member) const;
   std::optional<RemovalReason> failure_of(const Record& record, const Member& member, Standard standard) const;

@@ -10,6 +10,9 @@ namespace quorumor {
 inline bool has_retired(const Member& member) noexcept { return member.body && member.body->fields().is_retired; }
 // The member has the role of a named voter, and nothing that this node knows has ended its vote.
 bool holds_vote(const Member& member);
+inline bool is_named_vote(std::string_view role, Voting voting) noexcept {
+  return voting == Voting::named && role == kVoterRole;
+}
 // The member has left, and its process may still run and vote.
 bool is_lingering(const Needs<ReadsClock, ReadsConfig, ReadsContacts>& node, const Member& member) noexcept;
 

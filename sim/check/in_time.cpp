@@ -11,6 +11,7 @@
 #include "services/views/view_roles.h"
 #include "services/views/views.h"
 #include "sim/cast/inspect.h"
+#include "sim/cast/lost_roles.h"
 #include "sim/cast/view_watch.h"
 #include "sim/check/in_touch.h"
 #include "sim/check/parts.h"
@@ -135,7 +136,10 @@ class ScopesLed final : public Overdue {
         continue;
       const Member& self = *look_into(stage.world, i).self;
       if (self.superseded || has_retired(self)) continue;
-      const Credential& credential = stage.world.credential(i).credential;
+      Credential credential = self.credential->whole();
+      std::erase_if(credential.roles, [&](const std::string& role) {
+        return std::ranges::any_of(e->voters, [&](World::Index v) { return knows_role_lost(stage.world, v, i, role); });
+      });
       const auto lacks_leader = [&](const std::string& role) {
         return leader_of(*e->view, {role, {}}) == nullptr || leader_of(*e->view, {role, credential.zone}) == nullptr;
       };

@@ -42,7 +42,7 @@ api::Omittable<api::Keyed<api::Text>> check_words(const CheckResults& checks) {
 
 std::string error_json(std::string_view message) { return api::json_text(api::Error{std::string(message)}); }
 
-void MembersJson::add(const MemberView& member, bool is_usable, const CheckResults& checks) {
+void MembersJson::add(const MemberView& member, const api::Texts& roles, bool is_usable, const CheckResults& checks) {
   if (member.state == MemberState::unknown) return;
   const auto credential = decode_credential(member.credential);
   const Tags tags = decode_tags(member.metadata);
@@ -58,7 +58,7 @@ void MembersJson::add(const MemberView& member, bool is_usable, const CheckResul
                                                       ? api::Texts{}
                                                       : api::list_of(*member.endpoints, &Endpoint::to_string),
                                      .zone = std::string(member.zone),
-                                     .roles = credential ? credential.value().roles : api::Texts{},
+                                     .roles = roles,
                                      .tags = {tags.begin(), tags.end()},
                                      .self = member.self,
                                      .lapsed = member.lapsed,

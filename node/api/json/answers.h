@@ -90,8 +90,9 @@ std::string credential_text(const Credential& credential, WallTime now);
 class MembersJson {
  public:
   explicit MembersJson(Instant now) : now_(now) {}
-  // Skips members in state `unknown`, of which only a signed name is known.
-  void add(const MemberView& member, bool is_usable = false, const CheckResults& checks = {});
+  // Skips members in state `unknown`, of which only a signed name is known. `roles`: those of its Principal.
+  void add(const MemberView& member, const api::Texts& roles = {}, bool is_usable = false,
+           const CheckResults& checks = {});
   std::string finish() &&;
 
  private:

@@ -37,6 +37,55 @@ class Case(unittest.TestCase):
         return {f: f.read_bytes() for f in pathlib.Path(self.p.root).rglob("*") if f.is_file()}
 
 
+class RemovedRole(Case):
+    def setUp(self):
+        super().setUp()
+        p = self.p
+        p.authority()
+        for name in ("n1", "n2"):
+            p.node(name, roles=["keymaster", "ops"])
+            p.start(name, join=[] if name == "n1" else ["n1"], bootstrap=name == "n1")
+        wait(lambda: p.all_alive(["n1", "n2"]), 20)
+
+    def remove_roles(self):
+        p = self.p
+        p.run("authority", "admit", "--authority", p.path("authority"), "--renew", "n2", "--role", "guest",
+              "--out", p.path("unused"))
+        self.issue("n2")
+        p.run("apply", self.file, "--dir", p.path("n1"))
+
+    def listed_roles(self):
+        return next(m["roles"] for m in self.p.ask("n1", "members") if m["name"] == "n2")
+
+    def test_an_owner_that_cannot_store_its_renewal_uses_it(self):
+        stored = pathlib.Path(self.p.path("n2/credential"))
+        former = stored.read_bytes()
+        aside = stored.rename(self.p.path("aside"))
+        self.remove_roles()
+        wait(lambda: self.listed_roles() == ["guest"], 20)
+        wait(lambda: "only in memory" in self.p.log("n2"), 10)
+        self.assertNotIn("lost_roles", self.p.ask("n1", "status"))
+        aside.rename(stored)
+        wait(lambda: stored.read_bytes() != former, 30)
+
+    def test_an_absent_member_loses_its_roles_and_the_advice_revokes_it(self):
+        p = self.p
+        p.run("authority", "invite", "--authority", p.path("authority"), "--keymaster", "n2", "--out", p.path("token"),
+              "--name", "web-*", "--uses", "2", "--expires", "1h", "--introduce", "n1=" + p.address("n1"))
+        p.run("leave", "--dir", p.path("n2"))
+        wait(lambda: not p.ask("n2", "status"), 20)
+        self.remove_roles()
+        self.assertEqual(self.listed_roles(), [])
+        line = next(one for one in p.call("check", "--dir", p.path("n1")).stdout.splitlines() if " roles " in one)
+        self.assertIn("n2 (keymaster, ops)", line)
+        paths = {"EXPORT": p.path("export"), "DIR": p.path("authority"), "FILE": p.path("order")}
+        p.run("export", "--dir", p.path("n1"), "--out", paths["EXPORT"])
+        p.run(*(paths.get(word, word) for word in line.split("`")[1].split()[1:]))
+        p.run("apply", paths["FILE"], "--dir", p.path("n1"))
+        self.assertNotIn("lost_roles", p.ask("n1", "status"))
+        self.assertIn("closed", p.run("authority", "invitations", "--authority", paths["DIR"]))
+
+
 class Expired(Case):
     def expired_cluster(self):
         p, names = self.p, [f"n{i}" for i in range(1, 21)]

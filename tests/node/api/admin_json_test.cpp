@@ -54,7 +54,7 @@ TEST_CASE("a member has every key, its u64 values as strings") {
   m.phi = 1.234567;
   m.round_trip = 1'234'567ns;
   MembersJson out(Instant{3'500ms});
-  out.add(m);
+  out.add(m, {"keymaster"});
   CHECK(parsed(std::move(out).finish()) == parsed(R"([{
     "id": "abababababababababababababababab", "name": "n1", "state": "suspect",
     "generation": "18446744073709551615", "incarnation": "3", "endpoints": ["127.0.0.1:7947", "10.0.0.1:80"],

@@ -2,6 +2,9 @@
 #include "services/lease/leases.h"
 
 #include "membership/spread/overload.h"
+#include "services/operations/interface.h"
+#include "services/renewal/commands.h"
+#include "services/renewal/lost_roles.h"
 #include "services/views/views_lab.h"
 #include "support/labs/term_lab.h"
 
@@ -68,6 +71,51 @@ struct LeaseLab : ViewsLab {
 
   std::map<Ticket, api::Lease> answers;
   Ticket ticket = 0;
+};
+
+// Three voters, and two members with the role ops, of which kAdmin leads.
+struct RoleLab : LeaseLab {
+  static constexpr Index kAdmin = 3, kHeir = 4;
+  const AskLease ops{.role = "ops", .holder = "job"};
+
+  RoleLab() : LeaseLab(3) {
+    for (const char* const name : {"admin", "heir"}) {
+      sim::NodeSpec added = spec(name, {0});
+      added.roles = {"ops"};
+      world.start(world.add(added));
+      REQUIRE(agree_on(world.size(), 20s));
+    }
+    REQUIRE(within(10s, [this] { return ask(kAdmin, ops).held; }));
+  }
+
+  // The member's core waits for ever for the write of its renewal.
+  void ignore_renewals(Index liar) {
+    world.add_meddler(liar, [kept = std::vector<Output>()](NodeCore&, std::span<const Output> outputs) mutable {
+      kept.clear();
+      for (const Output& output : outputs) {
+        const auto* const write = std::get_if<Persist>(&output);
+        if (write == nullptr || write->what != Persist::What::credential) kept.push_back(output);
+      }
+      return std::span<const Output>(kept);
+    });
+  }
+  SignedCredential without_roles(Index member) const {
+    Credential next = sim::next_credential(world, member).credential;
+    next.roles.clear();
+    next.draws.reset();
+    return issue_credential(world.authority(), world.cluster(), next);
+  }
+  void apply(Index at, const SignedCredential& renewal) {
+    const ByteVector record = join_record(renewal.content, renewal.signature);
+    const std::vector<Bytes> records{record};
+    world.act(at, [&](NodeCore& core) { return core.call(world.now(), TakeRenewals{records}); });
+  }
+  CheckResult check(Index at) const {
+    const StatusSection& section = lost_roles_interface().status.front();
+    const boost::json::value value = section.json(world.peek(at).services());
+    return value.is_null() ? CheckResult{"roles", true, ""} : section.check(value);
+  }
+  bool check_says(Index at, const std::string& words) const { return check(at).text.find(words) != std::string::npos; }
 };
 
 }  // namespace
@@ -387,4 +435,75 @@ TEST_CASE("a lease message has one encoding") {
   encoded = encode_lease_message(message);
   encoded[0] = std::byte{7};
   CHECK_FALSE(decode_lease_message(encoded));
+}
+
+TEST_CASE("lost roles: voters refuse a leader that ignores its renewal, and a new view names the next") {
+  RoleLab lab;
+  lab.ignore_renewals(RoleLab::kAdmin);
+  const Instant asked = lab.world.now();
+  const api::Lease last = lab.ask(RoleLab::kAdmin, lab.ops);
+  REQUIRE(last.held);
+  for (const RoleLab::Index voter : {0U, 1U}) sim::hand_out(lab.world, voter, lab.without_roles(RoleLab::kAdmin));
+  CHECK(lab.check_says(0, "voters of 0.5"));
+  const api::Lease refused = lab.ask(RoleLab::kAdmin, lab.ops);
+  CHECK(refused.leads);
+  CHECK_FALSE(refused.held);
+
+  REQUIRE(lab.within(15s, [&] { return lab.ask(RoleLab::kHeir, lab.ops).held; }));
+  CHECK(lab.world.now() >= asked + 5s);
+  CHECK(lab.ask(RoleLab::kHeir, lab.ops).token > last.token);
+  const ViewNumber settled = lab.view(0)->number;
+  lab.world.crash(1);
+  lab.world.start(1);
+  lab.world.run_for(40s);
+  CHECK(lab.view(0)->number == settled);
+  CHECK(lab.has(0, RoleLab::kAdmin));
+  CHECK(lab.world.peek(RoleLab::kAdmin).stats().serial == Serial{1});
+  CHECK_FALSE(lab.check(1).is_well);
+  CHECK(lab.check_says(1, "admin (ops)"));
+  CHECK_FALSE(lab.check_says(1, "voters of 0.5"));
+}
+
+TEST_CASE("lost roles: an honest leader stops before the view changes") {
+  RoleLab lab;
+  lab.apply(RoleLab::kAdmin, lab.without_roles(RoleLab::kAdmin));
+  CHECK(lab.ask(RoleLab::kAdmin, lab.ops).reason == "this node has lost the role ops");
+  CHECK(lab.within(15s, [&] { return lab.ask(RoleLab::kHeir, lab.ops).held; }));
+  CHECK(lab.check(0).text.empty());
+}
+
+TEST_CASE("lost roles: the check fails until a lying keymaster and voter is revoked") {
+  RoleLab lab;
+  lab.ignore_renewals(0);
+  lab.apply(RoleLab::kHeir, lab.without_roles(0));
+  lab.world.run_for(15s);
+  CHECK(lab.view(1)->find(lab.world.id(0))->roles == std::vector<std::string>{"voter"});
+  CHECK_FALSE(lab.check(1).is_well);
+  CHECK(lab.check_says(1, "n0 (keymaster, voter)"));
+  CHECK(lab.check_says(1, "authority revoke " + to_hex(lab.world.id(0)) + " --from EXPORT"));
+  REQUIRE_FALSE(sim::revoke(lab.world, 0, 1, {}, Serial{2}));
+  CHECK(lab.check(1).text.empty());
+  CHECK(lab.within(10s, [&] { return lab.view(1)->voters.size() == 2; }));
+}
+
+TEST_CASE("lost roles: an owner with a failing disk uses its renewal from memory") {
+  RoleLab lab;
+  sim::World& world = lab.world;
+  world.set_disk_fault(RoleLab::kAdmin, sim::Disk::Fault::fail);
+  lab.apply(0, lab.without_roles(RoleLab::kAdmin));
+  world.run_for(40s);
+  CHECK(world.peek(RoleLab::kAdmin).stats().serial == Serial{2});
+  CHECK(world.credential(RoleLab::kAdmin).credential.serial == Serial{1});
+  CHECK(world.count(Event::Kind::member_suspect) == 0);
+  CHECK(lab.check(0).text.empty());
+
+  world.set_disk_fault(RoleLab::kAdmin, sim::Disk::Fault::none);
+  SUBCASE("the write is repeated") {}
+  SUBCASE("it restarts with the former credential") {
+    world.crash(RoleLab::kAdmin);
+    world.start(RoleLab::kAdmin);
+  }
+  CHECK(lab.within(15s, [&] { return world.credential(RoleLab::kAdmin).credential.serial == Serial{2}; }));
+  world.run_for(15s);
+  CHECK(world.all_alive());
 }
