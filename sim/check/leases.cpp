@@ -1,7 +1,9 @@
 #include "sim/check/leases.h"
 
+#include "services/lease/lease_message.h"
 #include "services/views/chain/view_order.h"
 #include "services/views/operations.h"
+#include "sim/cast/lost_roles.h"
 #include "sim/check/parts.h"
 
 #include <algorithm>
@@ -31,9 +33,28 @@ bool LeaseChecker::is_exclusive(const Stage& stage, std::uint64_t token, std::ui
   return true;
 }
 
+void LeaseChecker::check_role(const Stage& stage, World::Index voter, World::Index leader, const std::string& role) {
+  if (!knows_role_lost(stage.world, voter, leader, role)) return;
+  violated(stage,
+           name_of(stage, voter) + " agrees to a lease of " + name_of(stage, leader) + ", which has lost the role " +
+               role,
+           {});
+}
+
+// Only an immediate answer is judged, because one that waited in a blocked machine may be older than the renewal.
+void LeaseChecker::on_datagram(const Stage& stage, World::Index from, const Transmit& t) {
+  if (from != answering_ || !stage.cast.is_honest(from) || !stage.world.is_running(from)) return;
+  const World::Index to = stage.world.destination(from, t.to);
+  const Message* const message = frame_.open_message(stage.world, from, to, t.datagram);
+  if (message == nullptr || message->kind != kLeaseMessage) return;
+  const auto said = decode_lease_message(message->payload);
+  if (said && said->kind == LeaseMessage::Kind::agree) check_role(stage, from, to, said->scope.role);
+}
+
 void LeaseChecker::on_held(const Stage& stage, World::Index member, std::uint64_t token, Instant until) {
   held_[member] = {token, until};
   lacking_since_.erase(member);
+  check_role(stage, member, member, scope_.role.value_or(""));
   if (!in_force(is_exclusive(stage, token, token))) return;
   for (const auto& [other, held] : held_) {
     if (other == member || (held.until <= stage.world.now() && held.token < token)) continue;

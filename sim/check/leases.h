@@ -3,10 +3,12 @@
 //  * Within an era, no two honest members act at once, and the later one has the higher token.
 //  * The same holds across a planned order that `apply` has accepted, unless the former term changes its voters after
 //    the view of that node.
+//  * In any scope, no honest voter agrees to a leader of which it holds a renewal without the role.
 //  * After healing, a leader that is in touch with a quorum gets the lease.
 #pragma once
 
 #include "services/lease/operations.h"
+#include "sim/cast/own_frames.h"
 #include "sim/cast/view_watch.h"
 #include "sim/check/checker.h"
 
@@ -26,6 +28,9 @@ class LeaseChecker final : public Checker {
   void on_phase(const Stage& stage, Phase phase) override;
   void on_event(const Stage& stage, const Recorded& r) override { history_.note(stage, r); }
   void on_action(const Stage& stage, const std::string& what, World::Index node) override;
+  void on_delivery(const Stage&, World::Index /*from*/, World::Index to, Bytes) override { answering_ = to; }
+  void on_delivered(const Stage&, World::Index, World::Index, Bytes) override { answering_ = World::kNobody; }
+  void on_datagram(const Stage& stage, World::Index from, const Transmit& t) override;
   void on_second(const Stage& stage) override;
   bool is_waiting(const Stage&) const override { return !lacking_since_.empty(); }
 
@@ -35,6 +40,7 @@ class LeaseChecker final : public Checker {
     Instant until{};
   };
 
+  void check_role(const Stage& stage, World::Index voter, World::Index leader, const std::string& role);
   bool is_exclusive(const Stage& stage, std::uint64_t token, std::uint64_t other) const;
 
   GetLease scope_;
@@ -42,6 +48,8 @@ class LeaseChecker final : public Checker {
   ViewHistory history_;
   std::map<World::Index, Held> held_;  // the latest
   std::map<World::Index, Instant> lacking_since_;
+  OwnFrame frame_;
+  World::Index answering_ = World::kNobody;
   bool is_healed_ = false;
 };
 

@@ -1,5 +1,8 @@
 #include "sim/run/lease_jobs.h"
 
+#include "services/lease/lease_message.h"
+#include "sim/cast/guards.h"
+#include "sim/cast/lost_roles.h"
 #include "sim/world/authority.h"
 
 #include <algorithm>
@@ -33,8 +36,31 @@ void LeaseJobs::tick() {
     if (!is_working_) return;
     for (Index i = 0; i < stage_.cast.size(); ++i) {
       if (stage_.cast.is_reader(i)) step(i);
+      if (stage_.scenario.has_rules && stage_.cast.is_reader(i)) ask_for_lost_role(i);
     }
     tick();
+  });
+}
+
+// A core stops asking once it holds its renewal. So this sends the request of a leader that ignores the renewal.
+void LeaseJobs::ask_for_lost_role(Index voter) {
+  World& world = stage_.world;
+  const Among among{.role = std::string(kOpsRole)};
+  const ViewPtr view = view_of(world, voter);
+  const ViewMember* const entry = view && view->voter_index(world.id(voter)) ? leader_of(*view, among) : nullptr;
+  const auto leader = entry != nullptr ? world.find(entry->id) : std::nullopt;
+  if (!leader || *leader == voter || !stage_.cast.is_reader(*leader)) return;
+  if (!knows_role_lost(world, voter, *leader, among.role) || !world.peek(*leader).read(GetLease{})) return;
+  const ByteVector payload = encode_lease_message({LeaseMessage::Kind::ask, 0, view->digest, view->lease, among});
+  world.act(*leader, [&](NodeCore& core) {
+    auto& impl = CoreAccess::impl(core);
+    impl.begin(world.now());
+    if (Member* const to = impl.state.table.find(world.id(voter)); to != nullptr && !impl.state.silent) {
+      Message& message = impl.sender.blank(kLeaseMessage);
+      message.payload = payload;
+      impl.sender.send(*to, message, Sender::bare());
+    }
+    return impl.end();
   });
 }
 

@@ -34,6 +34,7 @@ class LeaseJobs final : public Watcher {
   };
 
   void tick();
+  void ask_for_lost_role(Index voter);
   void step(Index member);
 
   const Stage& stage_;
