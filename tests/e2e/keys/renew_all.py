@@ -71,7 +71,7 @@ class RemovedRole(Case):
     def test_an_absent_member_loses_its_roles_and_the_advice_revokes_it(self):
         p = self.p
         p.run("authority", "invite", "--authority", p.path("authority"), "--keymaster", "n2", "--out", p.path("token"),
-              "--name", "web-*", "--uses", "2", "--expires", "1h", "--introduce", "n1=" + p.address("n1"))
+              "--name", "web-*", "--uses", "2", "--expires", "1h", "--introduce", p.address("n1"))
         p.run("leave", "--dir", p.path("n2"))
         wait(lambda: not p.ask("n2", "status"), 20)
         self.remove_roles()
