@@ -56,7 +56,11 @@ CheckResult check_term(const boost::json::value& section) {
     said += "; the root is not yet at " + names_text(term.lacking_root, term.lacking_root_count);
   }
   if (term.awaited_count > 0) said += "; not yet in this term: " + names_text(term.awaited, term.awaited_count);
-  return {"root", true, said, term.lacking_root_count + term.awaited_count > 0};
+  if (term.lacks_pinned_signature) {
+    said += "; the root of the setting has not signed this term: if the authority " + term.authority.substr(0, 16) +
+            " is not yours, apply an order of your root";
+  }
+  return {"root", true, said, term.lacking_root_count + term.awaited_count > 0 || term.lacks_pinned_signature};
 }
 
 std::string term_line(const boost::json::value& section) {
@@ -84,7 +88,8 @@ api::TermStatus GetTerm::read(const Services& services) const {
                       .other_root_count = status.other_root.size(),
                       .awaited = first_names(status.awaited),
                       .awaited_count = status.awaited.size(),
-                      .reason = api::only_if(!status.trouble.empty(), status.trouble)};
+                      .reason = api::only_if(!status.trouble.empty(), status.trouble),
+                      .lacks_pinned_signature = status.lacks_pinned_signature};
   if (const auto root = terms.authorities().trusted_root()) out.root = to_hex(*root);
   if (terms.authorities().pinned_root()) return out;
   out.root_threshold = term.root.threshold;

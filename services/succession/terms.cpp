@@ -162,16 +162,21 @@ void Terms::on_call_end() {
 
 // --- orders ---
 
-// A thief's root can hand over to the root of the setting too. So an order of that root replaces a term in which it has
-// had no part, whatever the numbers are.
+// True if this node is in a term in whose chain the pinned root has not signed. It has entered that term by a bundle,
+// before it had the setting, or under release 0.5.
+bool Terms::lacks_pinned_signature() const { return pin_ && present_ && !has_signed_in(present_->head(), *pin_); }
+
+// An order of the pinned root replaces a term that lacks its signature, whatever the numbers are.
 Heir Terms::verdict_on(const SuccessionHead& head) const {
   const Heir verdict = judge_succession(head, s_.authorities, takes_named_root());
+  // The successor of the pinned root must continue a chain that the pinned root has signed.
+  if (verdict == Heir::next && pin_ && !has_signed_in(head, *pin_)) return Heir::other_root;
   if (verdict != Heir::older && verdict != Heir::other_root) return verdict;
   return is_outranked_by(head) ? Heir::next : verdict;
 }
 
 bool Terms::is_outranked_by(const SuccessionHead& head) const {
-  if (!pin_ || !present_ || s_.authorities.pinned_root() || has_signed_in(present_->head(), *pin_)) return false;
+  if (!lacks_pinned_signature() || s_.authorities.pinned_root()) return false;
   Authorities by_setting(s_.authorities.root(), s_.authorities.cluster());
   by_setting.pin_root(pin_);
   return judge_succession(head, by_setting, false) == Heir::next;
@@ -257,6 +262,8 @@ void Terms::on_refused_order(Heir verdict, const SuccessionHead& head, const std
     refused_ += "it names the authority " + short_key(head.newest().authority) + ", and this node's names " +
                 short_key(own.authority) + "; join the halves by an order for the next term that lists both " +
                 "(`quorumor root propose --help`)";
+  } else if (pin_) {
+    refused_ += "the root of this node's setting has not signed it; apply an order which that root has signed";
   } else {
     refused_ += verdict == Heir::no_root ? "this node has no root" : "another root has signed it";
     refused_ += "; if the order is yours, set `root` to the root that signed it, and restart this node";
@@ -321,19 +328,13 @@ void Terms::on_term(const Succession& succession) {
                (succession.order().is_planned ? " as planned" : " after a leak") + ", with the authority " +
                short_key(succession.term().authority) + " and " + std::to_string(succession.members().size()) +
                " members");
-  // This node cannot tell a genuine former root from a thief's. No earlier alarm may suppress this one.
-  if (pin_ && !has_signed_in(succession.head(), *pin_)) {
-    s_.event(kTermAlarm, *s_.self,
-             "the root of this node's setting has not signed term " + std::to_string(succession.term().number) +
-                 ": a learnt root has handed over to it. If the authority " + short_key(succession.term().authority) +
-                 " is not yours, apply an order of your root");
-  }
   const Ticket ticket = std::exchange(ticket_, kNoTicket);
   if (ticket != kNoTicket) s_.out.push(OperationNews{ticket, NoResult{}});
 }
 
 Terms::Status Terms::status() const {
   Status out{.trouble = left_out_.empty() && s_.now < refused_until_ ? refused_ : left_out_};
+  out.lacks_pinned_signature = lacks_pinned_signature();
   out.is_on = !out.trouble.empty() || s_.authorities.trusted_root() || has_all(cluster_features(s_), kProtocol3);
   for (const Member* const member : s_.table.all()) {
     if (member == s_.self || member->state == MemberState::left || member->state == MemberState::evicted) continue;

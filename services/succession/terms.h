@@ -2,7 +2,7 @@
 //
 // * The authority names the first root. This node keeps the first one that it learns, sends it to each member whose
 //   claim states none, and raises an alarm if a member states another. A root in the settings overrides a learnt one,
-//   until an order of that root has replaced it. The learnt root can still hand over to the root in the settings.
+//   until an order of that root has replaced it. This node then enters only terms in whose chain that root has signed.
 // * An order for a later term takes effect in steps: its file is written, then the bans (bans.h), then the new
 //   credential, and then the core enters the term (node/core/term_change.cpp). The credential's file decides in which
 //   term a node starts. A node that stopped between the writes, or was given the file while it was stopped, goes on at
@@ -67,6 +67,7 @@ class Terms final : public Service {
     std::vector<std::string> lacking{}, other_root{}, awaited{};  // names of live members
     std::string trouble{};
     bool is_on = false;  // the cluster can have a root
+    bool lacks_pinned_signature = false;
   };
   Status status() const;
 
@@ -84,6 +85,7 @@ class Terms final : public Service {
   Fallible<void> check_entry(const Succession& succession) const;
   Heir verdict_on(const SuccessionHead& head) const;
   bool is_outranked_by(const SuccessionHead& head) const;
+  bool lacks_pinned_signature() const;
   void follow_pin();
   void raise_alarm(const std::string& text);
   void give_up(const char* reason);

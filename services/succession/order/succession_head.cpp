@@ -172,11 +172,9 @@ Heir judge_succession(const SuccessionHead& head, const Authorities& held, bool 
   const Term& own = held.term();
   const bool is_present = head.newest() == own;
   if (!is_present) {
-    // The setting may be ahead of the node, and name the root that the learnt one hands over to.
+    // Anybody can name the pinned root in an order, so only its signatures count.
     const auto& pin = held.pinned_root();
-    const bool is_pin_ahead = pin && takes_named_root && !own.root.empty() && term_of_root(head, *pin) == 0 &&
-                              head.newest().root.fingerprint() == *pin;
-    const bool is_by_pin = pin && !is_pin_ahead;
+    const bool is_by_pin = pin.has_value();
     if (!is_by_pin && head.newest().number <= own.number) return Heir::older;
     const std::uint32_t from = is_by_pin ? term_of_root(head, *pin) : own.number;
     if (from == 0) return Heir::other_root;
@@ -207,13 +205,8 @@ std::string refusal_text(Heir verdict, const SuccessionHead& head, const Authori
       return "this node has no root; if you trust this one, set root = \"" + to_hex(head.signers().fingerprint()) +
              "\" in its configuration and restart it";
     case Heir::other_root:
-      if (held.pinned_root() == head.newest().root.fingerprint()) {
-        return "this node's setting root names the order's new root, and it has not learnt the one that signed; if you "
-               "trust that one, set root = \"" +
-               to_hex(head.signers().fingerprint()) + "\" and restart it";
-      }
       return "another root has signed this order; this node obeys only the root " +
-             to_hex(held.trusted_root().value_or(Digest{}));
+             to_hex(held.trusted_root().value_or(Digest{})) + ", so give it an order which that root has signed";
     case Heir::too_few_signatures:
       return "this order has " + std::to_string(head.orders.back().signatures.size()) + " of the " +
              std::to_string(head.signers().threshold) +

@@ -105,11 +105,6 @@ TEST_CASE("root: the setting's root replaces a term that a thief's root has hand
   REQUIRE_FALSE(sim::name_root(lab.world, 0, stolen).has_value());
   REQUIRE(lab.within(30s, [&] { return lab.term_at(1).root.has_value(); }));
   lab.world.run_for(2s);
-  lab.world.set_edit_options([pin = lab.root.root.fingerprint()](std::size_t, CoreOptions& options) {
-    options.service_options.emplace_back(PinnedRoot{pin});
-  });
-  for (const std::size_t i : lab.members) lab.world.restart(i);
-  REQUIRE(lab.gathers());
 
   const SigningKey thief = sim::machine_key("thief's authority");
   const SuccessionPtr draft = sim::sign_succession(lab.world, stolen, thief, lab.plan());
@@ -124,9 +119,17 @@ TEST_CASE("root: the setting's root replaces a term that a thief's root has hand
   lab.sign(false);
   REQUIRE(lab.refusal_of(1, *handover) == "");
   REQUIRE(lab.within(30s, [&] { return lab.term_at(0).authority == to_hex(thief.public_key()); }));
+  REQUIRE(lab.gathers());
+  lab.world.set_edit_options([pin = lab.root.root.fingerprint()](std::size_t, CoreOptions& options) {
+    options.service_options.emplace_back(PinnedRoot{pin});
+  });
+  for (const std::size_t i : lab.members) lab.world.restart(i);
+  REQUIRE(lab.gathers());
+  CHECK(lab.term_at(1).lacks_pinned_signature);
 
   lab.give(0);
   const std::string genuine = to_hex(lab.world.order().term().authority);
   CHECK(lab.within(60s, [&] { return lab.all_running([&](auto i) { return lab.term_at(i).authority == genuine; }); }));
   CHECK(lab.refusal_of(1, *handover) != "");
+  CHECK_FALSE(lab.term_at(1).lacks_pinned_signature);
 }

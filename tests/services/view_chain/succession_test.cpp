@@ -138,6 +138,16 @@ TEST_CASE("order: a root that has handed over signs no further term") {
         Heir::other_root);
 }
 
+TEST_CASE("order: naming the pinned root does not replace its signature, and the refusal suggests no other root") {
+  const RootOrderLab lab;
+  const SuccessionHead named = order_of(lab.root, lab.second, {.authority = "thief", .root = lab.other.root})->head();
+  for (const Authorities& learnt : {lab.rootless, lab.rooted(), lab.second.authorities()}) {
+    const Authorities held = lab.pinned(learnt, lab.other);
+    CHECK(lab.judge(named, held) == Heir::other_root);
+    CHECK(refusal_text(Heir::other_root, named, held).find(to_hex(lab.root.root.fingerprint())) == std::string::npos);
+  }
+}
+
 TEST_CASE("order: the next term heals two orders for one term") {
   const RootOrderLab lab;
   const SuccessionHead twin = order_of(lab.root, lab.first, {.authority = "twin"})->head();
