@@ -242,7 +242,7 @@ void add_root_propose(CLI::App* group, Chosen& chosen) {
   c->add_flag("--voters", o->voters, "With --first-view: only members with the role voter vote");
   c->add_option("--root", o->root, "The present root's public keys, for a shared secret or a leak without --authority");
   c->add_option("--threshold", o->threshold, "How many keys of --root must sign");
-  c->add_option("--new-root", o->new_root, "The public keys of a root that replaces the present one");
+  c->add_option("--new-root", o->new_root, "The public keys of a root that replaces the present one; both must sign");
   c->add_option("--new-threshold", o->new_threshold, "How many keys of --new-root must sign");
   c->footer(
       "Example:\n  quorumor root propose --planned --authority ~/authority --from cluster.export --new-authority "

@@ -8,6 +8,7 @@
 #include "pki/authority_key.h"
 #include "pki/handover.h"
 #include "pki/succession/term_plan.h"
+#include "services/succession/order/root_change.h"
 
 #include <unistd.h>
 #include <boost/json/value.hpp>
@@ -67,7 +68,7 @@ Fallible<int> sign_succession(const RootSignOptions& o) {
   BOOST_OUTCOME_TRYV(check_succession_place(place.place, order.get()));
   BOOST_OUTCOME_TRY(const Finish finish, stage_carried(place, kSuccessionKind, order->file()));
   BOOST_OUTCOME_TRYV(finish());
-  const bool is_new = order->order().signatures.size() > before->order().signatures.size();
+  const bool is_new = !equal(order->encoded_head(), before->encoded_head());
   boost::json::object out = succession_json(*order);
   out["order"] = place.place;
   return print_answer_beside(place, o.json,
@@ -105,10 +106,12 @@ Fallible<SuccessionPtr> join_copies(const Succession& one, const Succession& oth
     return fail(name + " holds different orders; only copies of one order can be joined");
   }
   SuccessionHead head = one.head();
-  std::vector<RootSignature>& both = head.orders.back().signatures;
-  both.clear();
-  std::ranges::set_union(one.order().signatures, other.order().signatures, std::back_inserter(both), {},
-                         &RootSignature::key, &RootSignature::key);
+  for (std::size_t i = first_proposed_order(head); i < head.orders.size(); ++i) {
+    std::vector<RootSignature>& both = head.orders[i].signatures;
+    both.clear();
+    std::ranges::set_union(one.head().orders[i].signatures, other.head().orders[i].signatures, std::back_inserter(both),
+                           {}, &RootSignature::key, &RootSignature::key);
+  }
   return Succession::assemble(std::move(head), one.body());
 }
 
@@ -137,12 +140,16 @@ Fallible<void> check_succession_place(const std::string& place, const Succession
   const auto content = read_succession(place);
   const SuccessionPtr held = content ? content.value() : nullptr;
   if (!held) return fail(place + " exists and is not an order for a new term; give --out another name");
-  const auto survives = [&](const RootSignature& one) {
-    return signed_order != nullptr && signed_order->head().digest() == held->head().digest() &&
-           std::ranges::count(signed_order->order().signatures, one.key, &RootSignature::key) > 0;
-  };
-  if (std::ranges::all_of(held->order().signatures, survives)) return success();
-  return fail(place + " has signatures that would be lost; give --out another name");
+  const SuccessionHead& head = held->head();
+  const bool is_copy = signed_order != nullptr && signed_order->head().digest() == head.digest();
+  for (std::size_t i = first_proposed_order(head); i < head.orders.size(); ++i) {
+    for (const RootSignature& one : head.orders[i].signatures) {
+      if (is_copy && std::ranges::count(signed_order->head().orders[i].signatures, one.key, &RootSignature::key) > 0)
+        continue;
+      return fail(place + " has signatures that would be lost; give --out another name");
+    }
+  }
+  return success();
 }
 
 void add_root_commands(CLI::App& app, Chosen& chosen) {

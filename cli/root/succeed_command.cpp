@@ -9,6 +9,7 @@
 #include "cli/root/planned_guard.h"
 #include "cli/root/root_commands.h"
 #include "services/succession/operations.h"
+#include "services/succession/order/root_change.h"
 #include "services/succession/order/root_text.h"
 #include "services/succession/terms.h"
 
@@ -25,7 +26,7 @@ constexpr std::chrono::milliseconds kTermLookPause{250};
 Fallible<void> check_order_is_current(const SucceedOptions& o, const Succession& order) {
   BOOST_OUTCOME_TRY(const auto status, ask_status(o.dir));
   BOOST_OUTCOME_TRY(const auto term, call_agent(o.dir, GetTerm{}));
-  const bool is_signed = order.order().signatures.size() >= order.head().signers().threshold;
+  const bool is_signed = !first_unsigned_order(order.head());
   if (!is_signed || status.cluster != to_hex(order.head().cluster()) || term.number >= order.term().number) {
     return success();
   }

@@ -5,6 +5,7 @@
 #include "cli/client/admin_views.h"
 #include "cli/common/table.h"
 #include "node/api/cluster_options.h"
+#include "services/succession/order/root_change.h"
 
 #include <boost/json/value.hpp>
 
@@ -42,23 +43,47 @@ std::vector<std::string> names_by_rank(const AgreedView& view) {
   return api::list_of(members, [](const ViewMember& member) { return member.name; });
 }
 
-bool has_signed(const Succession& succession, std::size_t key) {
-  return std::ranges::any_of(succession.order().signatures, [key](const RootSignature& one) { return one.key == key; });
+// A root, and those of its keys that have signed, in hexadecimal.
+struct RootProgress {
+  Root root;
+  std::vector<std::string> signed_by{};
+};
+
+RootProgress progress_of_order(const SuccessionHead& head, std::size_t index) {
+  RootProgress out{signers_of(head, index)};
+  for (const RootSignature& one : head.orders[index].signatures)
+    out.signed_by.push_back(to_hex(out.root.keys[one.key]));
+  return out;
 }
 
-std::string root_summary(const Root& root) { return to_hex(root.fingerprint()) + ", " + root.to_string() + " keys"; }
+bool has_interim_order(const SuccessionHead& head) { return first_proposed_order(head) + 1 < head.orders.size(); }
+
+RootProgress present_root_of(const SuccessionHead& head) { return progress_of_order(head, first_proposed_order(head)); }
+
+// An order of release 0.5 can name a root that does not sign it.
+RootProgress next_root_of(const SuccessionHead& head) {
+  return has_interim_order(head) ? progress_of_order(head, head.orders.size() - 1) : RootProgress{head.newest().root};
+}
+
+std::string root_progress_text(const std::string& title, const RootProgress& progress) {
+  const Root& root = progress.root;
+  std::string out = order_line(title, to_hex(root.fingerprint()) + ", " + root.to_string() + " keys");
+  for (const PublicKey& key : root.keys) {
+    const bool has_signed = std::ranges::count(progress.signed_by, to_hex(key)) > 0;
+    out += order_line("", to_hex(key) + (has_signed ? "  has signed" : ""));
+  }
+  return out;
+}
 
 std::string roots_text(const Succession& succession) {
-  const Root& signers = succession.head().signers();
-  std::string out = order_line("signing root", root_summary(signers));
-  for (std::size_t i = 0; i < signers.keys.size(); ++i) {
-    out += order_line("", to_hex(signers.keys[i]) + (has_signed(succession, i) ? "  has signed" : ""));
-  }
-  const Root& next = succession.term().root;
-  if (next == signers) return out + order_line("next root", "the same");
-  out += order_line("NEW ROOT", root_summary(next));
-  for (const PublicKey& key : next.keys) out += order_line("", to_hex(key));
-  return out;
+  const RootProgress present = present_root_of(succession.head()), next = next_root_of(succession.head());
+  return root_progress_text("signing root", present) +
+         (next.root == present.root ? order_line("next root", "the same") : root_progress_text("NEW ROOT", next));
+}
+
+std::string signature_count_text(const std::string& root_name, const RootProgress& progress) {
+  return text(progress.signed_by.size()) + ", and the " + root_name + " needs " +
+         std::to_string(progress.root.threshold);
 }
 
 std::string parameters_text(const ClusterParameters& p) {
@@ -130,7 +155,9 @@ std::string succession_text(const Succession& succession) {
   const SuccessionOrder& order = succession.order();
   std::string out = order_line("cluster", head.label + " (" + to_hex(head.cluster()) + ")");
   for (std::uint32_t number = 1; number < order.term.number; ++number) {
-    out += order_line("term " + text(number), "had the authority " + to_hex(head.term(number).authority));
+    const bool is_interim = number > 1 && head.orders[number - 2].body_size == 0;
+    out += order_line("term " + text(number), is_interim ? "only changes the root"
+                                                         : "had the authority " + to_hex(head.term(number).authority));
   }
   out += order_line("term " + text(order.term.number),
                     std::string(order.is_planned ? "planned" : "AFTER A LEAK") + ", proposed at " + to_text(order.at));
@@ -144,9 +171,8 @@ boost::json::object succession_json(const Succession& succession) {
   const SuccessionHead& head = succession.head();
   const SuccessionOrder& order = succession.order();
   const ClusterParameters& p = order.parameters;
-  boost::json::array members, signed_by, former;
+  boost::json::array members, former;
   for (const Credential& c : credentials_by_name(succession)) members.emplace_back(listed_json(c));
-  for (const RootSignature& one : order.signatures) signed_by.emplace_back(to_hex(head.signers().keys[one.key]));
   for (std::uint32_t number = 1; number < order.term.number; ++number) {
     former.emplace_back(to_hex(head.term(number).authority));
   }
@@ -159,9 +185,10 @@ boost::json::object succession_json(const Succession& succession) {
   out["digest"] = to_hex(head.digest());
   out["authority"] = to_hex(order.term.authority);
   out["former_authorities"] = std::move(former);
-  out["root"] = root_json(head.signers());
-  out["signed_by"] = std::move(signed_by);
+  out["root"] = root_json(present_root_of(head).root);
+  out["signed_by"] = to_array(present_root_of(head).signed_by);
   out["next_root"] = root_json(order.term.root);
+  out["next_signed_by"] = to_array(next_root_of(head).signed_by);
   out["features"] = to_array(feature_names(order.term.features));
   out["epochs"] = boost::json::object{{"suite", suite_text(p.suite)},
                                       {"defense", p.defense},
@@ -184,10 +211,12 @@ boost::json::object succession_json(const Succession& succession) {
 }
 
 std::string succession_next_step(const Succession& succession, const std::string& place) {
-  const std::size_t held = succession.order().signatures.size(), needed = succession.head().signers().threshold;
+  const SuccessionHead& head = succession.head();
   const std::string file = place == kStandardStream ? "FILE" : shell_word(place);
-  const std::string count = "Signatures: " + text(held) + ", and the root needs " + text(needed) + ". ";
-  if (held >= needed) return count + "Carry it out at any member:\n  quorumor apply " + file + " --dir NODEDIR\n";
+  std::string count = "Signatures: " + signature_count_text("root", present_root_of(head)) + ". ";
+  if (has_interim_order(head)) count += "By new keys: " + signature_count_text("new root", next_root_of(head)) + ". ";
+  if (!first_unsigned_order(head))
+    return count + "Carry it out at any member:\n  quorumor apply " + file + " --dir NODEDIR\n";
   return count + "Each signer compares the digest with the proposer's, and runs:\n  quorumor root sign " + file +
          " --key KEY\n";
 }

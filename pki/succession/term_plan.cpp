@@ -4,6 +4,7 @@
 #include "pki/admission.h"
 #include "pki/succession/root_order.h"
 #include "services/succession/order/planned_order.h"
+#include "services/succession/order/root_change.h"
 #include "services/views/chain/view_order.h"
 
 #include <algorithm>
@@ -28,6 +29,9 @@ class TermPlanner {
     if (term().number == kTermsMax) {
       return fail("this cluster has used all " + std::to_string(kTermsMax) + " terms; move the nodes to a new cluster");
     }
+    const Root next_root = wishes_.new_root.value_or(before.newest().root);
+    const std::uint32_t number = next_term_number(before, next_root);
+    if (number > kTermsMax) return fail("a new root takes two terms, and only one is left; leave --new-root out");
     BOOST_OUTCOME_TRY(auto members,
                       choose_members(node_, former_ != nullptr ? &former_->ledger : nullptr, wishes_, now, rng));
     if (members.ledger.entries().size() > kSuccessionMembersMax) {
@@ -35,15 +39,15 @@ class TermPlanner {
                   " members; leave retired ones out with --drop NAME");
     }
     warnings_.insert(warnings_.end(), members.warnings.begin(), members.warnings.end());
-    BOOST_OUTCOME_TRY(ViewPtr view, plan_view(members.ledger, rng));
+    BOOST_OUTCOME_TRY(ViewPtr view, plan_view(members.ledger, first_era_of(number), rng));
     SuccessionOrder order{.is_planned = wishes_.is_planned, .at = wall_from_seconds(unix_seconds(now))};
     BOOST_OUTCOME_TRY(order.term.features, plan_features());
     if (view) order.term.features |= kViews;
     BOOST_OUTCOME_TRY(order.parameters, plan_parameters(before));
     order.parameters.features = order.term.features;
-    order.term.root = wishes_.new_root.value_or(before.newest().root);
+    order.term.root = next_root;
     if (order.term.root != before.newest().root) {
-      warnings_.push_back("once all members have entered the term, change the setting root to \"" +
+      warnings_.push_back("both roots must sign this order; then change the setting root to \"" +
                           to_hex(order.term.root.fingerprint()) + "\" wherever it is set");
     }
     warn_of_losses();
@@ -199,8 +203,7 @@ class TermPlanner {
                 " voters that a view needs; start more of them, or give --from a node that reaches them");
   }
 
-  Fallible<ViewPtr> plan_view(const Ledger& staying, Rng& rng) {
-    const std::uint32_t era = first_era_of(term().number + 1);
+  Fallible<ViewPtr> plan_view(const Ledger& staying, std::uint32_t era, Rng& rng) {
     if (node_.view && node_.view->number.era >= era) {
       warnings_.push_back(node_.place + " is in era " + std::to_string(node_.view->number.era) +
                           ", so the new term's fencing tokens start lower; reset the services that check them");
@@ -275,7 +278,8 @@ Fallible<SuccessionPtr> sign_term_plan(const TermPlan& plan, const SigningKey& k
     credentials.push_back(join_record(issued.content, issued.signature));
   }
   const ByteVector view = plan.view ? encode_view_order(sign_view_order(key, cluster, plan.view)) : ByteVector();
-  SuccessionPtr out = propose_succession(key, plan.before, plan.order, view, std::move(credentials));
+  SuccessionPtr out =
+      propose_succession(key, with_interim_order(plan.before, plan.order), plan.order, view, std::move(credentials));
   if (!out) return fail("the order would be too large; leave retired members out with --drop NAME");
   return out;
 }
@@ -286,7 +290,9 @@ Fallible<SuccessionPtr> open_succession(Bytes bytes, const std::string& file) {
     return fail(file + " names a root; publish it with `quorumor apply FILE`");
   }
   if (!out) return fail(file + " is damaged, or is not an order from `quorumor root propose`");
-  if (!out->head().is_sound() || !out->check_members() || !has_plain_first_view(*out)) {
+  const auto lacking = first_unsigned_order(out->head());
+  const bool hides_order = lacking && *lacking < first_proposed_order(out->head());
+  if (hides_order || !out->head().is_sound() || !out->check_members() || !has_plain_first_view(*out)) {
     return fail(file + " is forged, or contradicts itself; do not use it, and have it proposed again");
   }
   return out;

@@ -7,6 +7,7 @@
 #include "services/revocation/revocations.h"
 #include "services/succession/bans.h"
 #include "services/succession/operations.h"
+#include "services/succession/order/root_change.h"
 
 #include <algorithm>
 #include <utility>
@@ -256,7 +257,7 @@ void Terms::on_refused_order(Heir verdict, const SuccessionHead& head, const std
   if (!is_rival && verdict != Heir::no_root && verdict != Heir::other_root) return;
   if (head.cluster() != s_.authorities.cluster() || s_.now < refusal_check_at_) return;
   refusal_check_at_ = s_.now + kRefusalPause;
-  if (head.orders.back().signatures.size() < head.signers().threshold || !head.is_sound()) return;
+  if (first_unsigned_order(head) || !head.is_sound()) return;
   refused_ = peer + " has an order for term " + std::to_string(head.newest().number) + " that this node refuses: ";
   if (is_rival) {
     refused_ += "it names the authority " + short_key(head.newest().authority) + ", and this node's names " +

@@ -357,12 +357,40 @@ TEST_CASE("succession: a later proposal needs a trusted authority or root for th
   c.wishes.root = RootedCluster::root_of(c.make_keys());
   check_message(message_of(c.plan(false)), {"has not signed the orders"});
 
-  c.wishes.new_root = std::exchange(c.wishes.root, std::nullopt);
+  c.wishes.root.reset();
   c.authority = second;
-  const AuthorityDirectory third = c.succeed("third");
-  CHECK(third.term().number == 3);
-  CHECK(third.term().root == c.wishes.new_root);
+  CHECK(c.succeed("third").term().number == 3);
   CHECK(judge_succession(c.order->head(), second.authorities(), true) == Heir::next);
+}
+
+TEST_CASE("succession: a new root signs too, and a key of both roots signs for both") {
+  RootedCluster c;
+  const SigningKey added = SigningKey::generate(c.rng);
+  c.wishes.new_root = Root::make(2, {c.root_keys[0].public_key(), added.public_key()});
+  c.wishes.first_view = {"k1"};
+  const AuthorityDirectory next = c.succeed("next");
+  CHECK(next.term().number == 3);
+  CHECK(next.term().root == c.wishes.new_root);
+  const SuccessionPtr whole = add_root_signature(*c.order, added);
+  CHECK(open_succession(whole->file(), "F").has_value());
+  Authorities pinned = c.node.authorities;
+  pinned.pin_root(next.term().root.fingerprint());
+  for (const Authorities& held : {c.node.authorities, pinned}) {
+    CHECK(judge_succession(c.order->head(), held, true) == Heir::too_few_signatures);
+    CHECK(judge_succession(whole->head(), held, true) == Heir::next);
+  }
+  SuccessionHead interim = whole->head();
+  interim.orders.pop_back();
+  CHECK_FALSE(Succession::assemble(interim, whole->body()));
+}
+
+TEST_CASE("succession: a root key signs no earlier order that a node could enter") {
+  RootedCluster c;
+  TermPlan plan = c.plan().value();
+  plan.before = sign_term_plan(plan, SigningKey::generate(c.rng)).value()->head();
+  const SuccessionPtr hiding = sign_term_plan(plan, SigningKey::generate(c.rng)).value();
+  CHECK(add_root_signature(*hiding, c.root_keys[0])->head().orders.front().signatures.empty());
+  check_message(message_of(open_succession(hiding->file(), "F")), {"is forged"});
 }
 
 TEST_CASE("succession: a shared secret's cluster moves by a root that only the settings name") {

@@ -1,5 +1,6 @@
 #include "services/succession/order/succession.h"
 
+#include "services/succession/order/root_change.h"
 #include "services/views/chain/view_order.h"
 #include "wire/features.h"
 
@@ -113,17 +114,19 @@ SuccessionPtr propose_succession(const SigningKey& authority, SuccessionHead bef
 
 SuccessionPtr add_root_signature(const Succession& succession, const SigningKey& key) {
   SuccessionHead head = succession.head();
-  const std::vector<PublicKey>& keys = head.signers().keys;
-  const auto found = std::ranges::find(keys, key.public_key());
-  if (found == keys.end()) return nullptr;
-  const auto index = static_cast<std::uint8_t>(found - keys.begin());
-  SuccessionOrder& order = head.orders.back();
-  const auto place = std::ranges::lower_bound(order.signatures, index, {}, &RootSignature::key);
-  if (place == order.signatures.end() || place->key != index) {
-    const Signature signature = key.sign(SignDomain::succession, head.cluster(), order.content());
-    order.signatures.insert(place, {index, signature});
+  bool is_signer = false;
+  for (std::size_t i = first_proposed_order(head); i < head.orders.size(); ++i) {
+    const std::vector<PublicKey>& keys = signers_of(head, i).keys;
+    const auto found = std::ranges::find(keys, key.public_key());
+    if (found == keys.end()) continue;
+    is_signer = true;
+    const auto index = static_cast<std::uint8_t>(found - keys.begin());
+    SuccessionOrder& order = head.orders[i];
+    const auto place = std::ranges::lower_bound(order.signatures, index, {}, &RootSignature::key);
+    if (place != order.signatures.end() && place->key == index) continue;
+    order.signatures.insert(place, {index, key.sign(SignDomain::succession, head.cluster(), order.content())});
   }
-  return Succession::assemble(std::move(head), succession.body());
+  return is_signer ? Succession::assemble(std::move(head), succession.body()) : nullptr;
 }
 
 }  // namespace quorumor

@@ -68,7 +68,7 @@ class Succession {
 // number and authority. `credentials` are records in any order. Null if they or the order break a rule of the format.
 SuccessionPtr propose_succession(const SigningKey& authority, SuccessionHead before, SuccessionOrder order,
                                  Bytes first_view, std::vector<ByteVector> credentials);
-// Null if the key is not one of head().signers(). A key that has signed already changes nothing.
+// Signs each proposed order (root_change.h) whose root has the key, unless the key has signed. Null if no root has it.
 SuccessionPtr add_root_signature(const Succession& succession, const SigningKey& key);
 
 }  // namespace quorumor

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/names.h"
+#include "services/succession/order/root_change.h"
 #include "wire/features.h"
 
 #include <algorithm>
@@ -71,10 +72,14 @@ bool has_valid_signatures(const SuccessionHead& head, std::uint32_t number) {
   });
 }
 
-bool has_enough_signatures(const SuccessionHead& head) noexcept {
-  return std::ranges::all_of(head.orders, [&head](const SuccessionOrder& order) {
-    return order.signatures.size() >= head.term(order.term.number - 1).root.threshold;
-  });
+std::string missing_signatures_text(const SuccessionHead& head) {
+  const std::size_t newest = head.orders.size() - 1, proposed = first_proposed_order(head);
+  const std::size_t index = first_unsigned_order(head).value_or(newest);
+  if (index < proposed) return "an earlier order in this file lacks signatures; have the order proposed again";
+  const char* const root = proposed == newest ? "root" : index == newest ? "new root" : "present root";
+  return "this order has " + std::to_string(head.orders[index].signatures.size()) + " of the " +
+         std::to_string(signers_of(head, index).threshold) + " signatures that the " + root +
+         " needs; add one with `quorumor root sign FILE --key KEY`, or put signed copies into one file";
 }
 
 // The number of the term whose root is this one and has signed the next order; 0 if there is none.
@@ -184,11 +189,11 @@ Heir judge_succession(const SuccessionHead& head, const Authorities& held, bool 
     } else if (!is_by_pin && head.term(from).root != own.root) {
       return Heir::other_root;
     }
-    if (!has_enough_signatures(head)) return Heir::too_few_signatures;
+    if (first_unsigned_order(head)) return Heir::too_few_signatures;
     // The trusted root first: anybody can make the rest of a head.
     if (!has_valid_signatures(head, from + 1)) return Heir::forged;
   }
-  if (!has_enough_signatures(head)) return Heir::too_few_signatures;
+  if (first_unsigned_order(head)) return Heir::too_few_signatures;
   if (!head.is_sound()) return Heir::forged;
   return is_present ? Heir::present : Heir::next;
 }
@@ -207,11 +212,7 @@ std::string refusal_text(Heir verdict, const SuccessionHead& head, const Authori
     case Heir::other_root:
       return "another root has signed this order; this node obeys only the root " +
              to_hex(held.trusted_root().value_or(Digest{})) + ", so give it an order which that root has signed";
-    case Heir::too_few_signatures:
-      return "this order has " + std::to_string(head.orders.back().signatures.size()) + " of the " +
-             std::to_string(head.signers().threshold) +
-             " signatures that the root needs; add one with `quorumor root sign FILE --key KEY`, or put signed copies "
-             "into one file";
+    case Heir::too_few_signatures: return missing_signatures_text(head);
     case Heir::next:
     case Heir::present:
     case Heir::forged: break;

@@ -161,16 +161,26 @@ class PlannedOrders(unittest.TestCase):
         self.assertEqual([seed["address"] for seed in p.ask("n2", "status")["seeds"]], [p.address("n1")])
         operator.together(THREE[:2], 3)
 
-    def test_a_setting_may_name_the_new_root(self):
+    def test_both_roots_sign_a_change_of_the_root(self):
         p, operator = self.p, self.operator
         self.form(THREE)
         operator.stop("n3")
-        proposed = self.order("--new-threshold", "1", "--new-root", *operator.make_keys(["dave"]))
-        self.assertEqual(self.succeed().returncode, 0)
+        proposed = operator.propose("order", "n1", "authority", "--planned", "--new-threshold", "1", "--new-root",
+                                    *operator.make_keys(["dave"]))
+        self.assertEqual(proposed["root"]["fingerprint"], operator.term("n1")["root"])
+        p.run("root", "sign", p.path("order"), "--key", p.path("dave"), "--out", p.path("copy"))
+        self.refused("0 of the 2 signatures that the present root needs", name="copy")
+        operator.sign("order", "alice", "bob")
+        self.refused("0 of the 1 signatures that the new root needs")
+        operator.refused("signatures that would be lost", "root", "sign", p.path("copy"), "--key", p.path("dave"),
+                         "--out", p.path("order"))
+        with open(p.path("copy"), "a", encoding="ascii") as file:
+            file.write(pathlib.Path(p.path("order")).read_text(encoding="ascii"))
+        shown = operator.json("root", "show", p.path("copy"))
+        self.assertEqual((len(shown["signed_by"]), len(shown["next_signed_by"])), (2, 1))
+        p.at("n1", "apply", p.path("copy"), "--timeout", "1ms")
         p.launch("n3", ["n1"], ["--root", proposed["next_root"]["fingerprint"]])
-        operator.together(THREE, 2)
-        wait(lambda: "setting has not signed term 2" in p.log("n3"), 30)
-        self.assertNotIn("has not signed", p.log("n2"))
+        operator.together(THREE, 3)
 
     def test_a_rival_order_raises_an_alarm(self):
         p = self.p

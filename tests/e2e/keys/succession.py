@@ -393,23 +393,23 @@ class Terms(unittest.TestCase):
         kept = f"by-invitation={own['id']}:{own['request']}"
         third = operator.propose("third", "n1", "second-authority", "--leaked", "--keep", kept, "--keymaster",
                                  "by-invitation", "--new-threshold", "1", "--new-root", *operator.make_keys(["dave"]))
-        operator.sign("third", "carol", "bob")
+        operator.sign("third", "carol", "dave", "bob")
         self.assertFalse(operator.json(*operator.succeed_words("third", "n2"))["running"])
         p.start("n2", join=["n1"])
-        operator.together(names, 3)
+        operator.together(names, 4)
         self.assertEqual(operator.term("invited")["root"], third["next_root"]["fingerprint"])
-        operator.refused("already in term 3", *operator.succeed_words("second", "n1"))
+        operator.refused("already in term 4", *operator.succeed_words("second", "n1"))
         operator.propose("fourth", "n1", "third-authority", "--planned")
         operator.refused("is not in the root", "root", "sign", p.path("fourth"), "--key", p.path("alice"))
 
         p.agents["n2"].kill()
         p.agents["n2"].wait()
         p.start("n2", join=["n1"])
-        operator.together(names, 3)
+        operator.together(names, 4)
         operator.stop(*names)
         for name in names:
             p.start(name, join=["n2" if name == "n1" else "n1"])
-        operator.together(names, 3)
+        operator.together(names, 4)
 
     def test_the_move_from_a_shared_secret(self):
         p, operator, names = self.p, self.operator, ["s1", "s2", "s3"]
