@@ -19,6 +19,9 @@
 namespace quorumor {
 namespace {
 
+constexpr const char* kKeepAdvice =
+    "--keep NAME=KEY for each that is to stay (`quorumor node public-key` on the member prints KEY)";
+
 class PlannedGuard {
  public:
   PlannedGuard(NodeReport node, api::Members members, const Succession& order)
@@ -124,29 +127,41 @@ class PlannedGuard {
   Fallible<void> check_nobody_is_cut_off(const std::vector<NodeId>& ids) const {
     api::Texts names = names_of(ids);
     std::ranges::sort(names);
-    const bool are_new = std::ranges::all_of(ids, [this](const NodeId& id) { return is_later(held_.at(id)); });
     if (names.empty()) return success();
-    return fail(printable(
-        "these running members are not on the order's list, and would be cut off: " + some_of(names) +
-        (are_new ? "; they are newer than the order, so propose it again, or add --force"
-                 : "; add --force if they are to leave; to keep them, see why the output of "
-                   "`quorumor root propose` lists them as left out, or give its --from a node that knows them")));
+    const std::string refusal =
+        "these running members are not on the order's list, and would be cut off: " + some_of(names);
+    // A new proposal leaves an expired member out again. The expiry is unset until the agent has stored the member.
+    const auto would_be_listed = [this, now = wall_now()](const NodeId& id) {
+      const Credential& held = held_.at(id);
+      return is_later(held) && (held.not_after == WallTime{} || held.not_after > now);
+    };
+    if (std::ranges::all_of(ids, would_be_listed)) {
+      return fail(printable(
+          refusal +
+          "; they are newer than the order, so propose it again from a new export of this node, or add --force"));
+    }
+    return fail(printable(refusal +
+                          "; add --force if they are to leave, or propose from a new export of this node, without "
+                          "--drop for them and with " +
+                          kKeepAdvice));
   }
 
   static Fallible<void> check_features(Features lost) {
     if (lost == 0) return success();
-    return fail("the order would switch off " + comma_list(feature_names(lost)) +
-                "; add --force if that is intended, or write a new proposal without --feature");
+    return fail(
+        "the order would switch off " + comma_list(feature_names(lost)) +
+        "; add --force if that is intended, or write a new proposal without --feature, from a new export of this node");
   }
 
   static Fallible<void> check_credentials(const api::Texts& changed, const api::Texts& expired) {
     if (!changed.empty()) {
       return fail("the roles, zone or key of these members have changed since the proposal, and the order would undo " +
-                  ("that: " + some_of(changed)) + "; propose the order again, or add --force");
+                  ("that: " + some_of(changed)) +
+                  "; propose the order again from a new export of this node, or add --force");
     }
     if (expired.empty()) return success();
     return fail("the order's credentials of these members have expired: " + some_of(expired) +
-                "; renew those that are to stay and propose the order again, or add --force");
+                "; propose the order again with " + kKeepAdvice + ", or add --force");
   }
 
   static Fallible<void> check_voters(const api::Texts& names) {

@@ -8,6 +8,7 @@
 #include "cli/root/node_report.h"
 #include "cli/root/planned_guard.h"
 #include "cli/root/root_commands.h"
+#include "pki/times.h"
 #include "services/succession/operations.h"
 #include "services/succession/order/root_change.h"
 #include "services/succession/order/root_text.h"
@@ -31,6 +32,18 @@ Fallible<void> check_order_is_current(const SucceedOptions& o, const Succession&
     return success();
   }
   return check_planned_order(o.dir, true, order);
+}
+
+// For an order that check_planned_order does not see.
+void warn_of_expired_members(const Succession& order) {
+  std::vector<std::string> names;
+  for (const Succession::Listed& member : order.members()) {
+    const Credential listed = decode_credential(content_of(member.record)).value();
+    if (listed.not_after <= wall_now()) names.push_back(listed.name);
+  }
+  if (names.empty()) return;
+  warn("the order's credentials of these members have expired: " + some_of(names) +
+       "; renew each with `quorumor authority admit --renew NAME --authority DIR --out FILE` at the new authority");
 }
 
 // The names of the listed members that the agent has not seen running in the new term.
@@ -115,6 +128,7 @@ Fallible<int> carry_out_succession(const SucceedOptions& o, const Succession& or
   if (!o.root.empty() && !parse_root_fingerprint(o.root)) {
     return misuse(std::string("--root takes ") + kRootTextRule);
   }
+  if (o.force || !order.order().is_planned) warn_of_expired_members(order);
   const bool is_running = AdminClient::connect(o.dir).has_value() || is_held(o.dir);
   return is_running ? succeed_at_agent(o, order) : succeed_at_next_start(o, order);
 }

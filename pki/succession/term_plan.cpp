@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "pki/admission.h"
+#include "pki/invitations/invitations.h"
 #include "pki/succession/root_order.h"
 #include "services/succession/order/planned_order.h"
 #include "services/succession/order/root_change.h"
@@ -16,6 +17,13 @@ namespace {
 
 // The first view decides whether a term has views, and who votes.
 constexpr Features kViewFeatures = kViews | kVoters;
+
+// Each option begins with a space.
+std::string feature_options(Features features) {
+  std::string out;
+  for (const std::string& name : feature_names(features)) out += " --feature " + name;
+  return out;
+}
 
 class TermPlanner {
  public:
@@ -51,6 +59,8 @@ class TermPlanner {
                           to_hex(order.term.root.fingerprint()) + "\" wherever it is set");
     }
     warn_of_losses();
+    warn_of_expired(members.left_out, now);
+    if (view && node_.view) warn_of_view_settings(*node_.view, *view);
     std::vector<PublicKey> keys = authority_keys(before);
     for (const PublicKey& key : order.term.root.keys) {
       if (std::ranges::count(keys, key) == 0) continue;
@@ -74,6 +84,26 @@ class TermPlanner {
     }
     if (former_ != nullptr && !former_->ledger.invitations().empty()) {
       warnings_.emplace_back("the new term drops all invitations; see `quorumor authority invite --help`");
+    }
+  }
+
+  void warn_of_expired(const std::vector<LeftOutMember>& left_out, WallTime now) {
+    std::vector<std::string> names;
+    for (const LeftOutMember& one : left_out) {
+      if (one.can_be_kept && one.credential.not_after <= now) names.push_back(one.credential.name);
+    }
+    if (names.empty()) return;
+    warnings_.push_back("the order leaves out these members, whose credentials have expired: " + some_of(names) +
+                        "; before anybody signs, propose again with --keep NAME=KEY for each that is to stay");
+  }
+
+  void warn_of_view_settings(const AgreedView& held, const AgreedView& first) {
+    if (held.voting == Voting::named && first.voting != Voting::named) {
+      warnings_.emplace_back("all members vote in the new term; add --voters to keep named voters");
+    }
+    if (held.lease != first.lease || held.beta_ppm != first.beta_ppm) {
+      warnings_.emplace_back(
+          "the first view has the default lease and beta; to get others, start the views again afterwards");
     }
   }
 
@@ -160,14 +190,20 @@ class TermPlanner {
     }
     const Features held = node_.features & kSupportedFeatures & ~kViewFeatures;
     const Features doubtful = held & ~required & ~term().features;
-    if (wishes_.features || wishes_.is_planned || doubtful == 0) {
-      return (wishes_.features.value_or(held) & ~kViewFeatures) | required;
+    if (!wishes_.features && !wishes_.is_planned && doubtful != 0) {
+      return fail("the thief may have switched on " + comma_list(feature_names(doubtful)) +
+                  "; give --feature NAME for each feature that you want, or only --feature protocol-3" +
+                  feature_options(held & ~required & ~doubtful));
     }
-    return fail("the thief may have switched on " + comma_list(feature_names(doubtful)) +
-                "; give --feature NAME for each feature that you want, or only --feature protocol-3");
+    const Features chosen = (wishes_.features.value_or(held) & ~kViewFeatures) | required;
+    if (const Features lost = held & ~chosen; lost != 0) {
+      warnings_.push_back("the order switches off " + comma_list(feature_names(lost)) +
+                          "; if that is not intended, add" + feature_options(lost));
+    }
+    return chosen;
   }
 
-  Fallible<ClusterParameters> plan_parameters(const SuccessionHead& before) const {
+  Fallible<ClusterParameters> plan_parameters(const SuccessionHead& before) {
     if (!node_.parameters && before.orders.empty()) {
       return fail(node_.place + " has not been in its cluster; give --from an export of a member");
     }
@@ -176,6 +212,13 @@ class TermPlanner {
     ClusterParameters out;
     out.interval_floor_s = (before.orders.empty() ? held : before.orders.back().parameters).interval_floor_s;
     out.min_interval_s = std::max(out.min_interval_s, out.interval_floor_s);
+    ClusterParameters former = held;
+    former.features = out.features;
+    if (former != out) {
+      warnings_.emplace_back(
+          "the order resets the epoch parameters, because the thief may have chosen them; to set yours again, see "
+          "`quorumor keys rotate --help`");
+    }
     return out;
   }
 

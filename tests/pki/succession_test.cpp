@@ -88,6 +88,13 @@ struct RootedCluster : AuthorityFixture {
   }
 };
 
+std::string warning_with(const TermPlan& plan, std::string_view words) {
+  for (const std::string& warning : plan.warnings) {
+    if (warning.find(words) != std::string::npos) return warning;
+  }
+  return {};
+}
+
 }  // namespace
 
 TEST_CASE("root: it is named once, and everything that the authority issues carries it") {
@@ -341,7 +348,9 @@ TEST_CASE("succession: after a leak the node's root, features, parameters and vi
   CHECK(plan.order.term.root == c.root);
   CHECK(plan.order.parameters == ClusterParameters{.interval_floor_s = 5, .features = initial_features(3)});
   CHECK_FALSE(plan.view);
+  CHECK(warning_with(plan, "resets the epoch parameters") != "");
   c.wishes.first_view = {"n2", "k1"};
+  CHECK(warning_with(c.plan().value(), "default lease and beta") != "");
   CHECK(c.plan().value().view->find(c.entry("n2").id)->rank == 0);
   CHECK(c.plan().value().view->beta_ppm == ClusterParameters{}.beta_ppm);
 }
@@ -361,6 +370,19 @@ TEST_CASE("succession: a later proposal needs a trusted authority or root for th
   c.authority = second;
   CHECK(c.succeed("third").term().number == 3);
   CHECK(judge_succession(c.order->head(), second.authorities(), true) == Heir::next);
+}
+
+TEST_CASE("succession: the advice after a leak keeps the root's features, and each lost feature is named") {
+  RootedCluster c;
+  c.wishes.features = kPostQuantum;
+  c.authority = c.succeed("second");
+  c.node.succession = c.order;
+  c.node.authorities = c.authority.authorities();
+  c.node.features |= kPostQuantum | kEventRate1000;
+  c.wishes.features.reset();
+  check_message(message_of(c.plan()), {"on event-rate-1000;", "only --feature protocol-3 --feature post-quantum"});
+  c.wishes.features = kProtocol3;
+  CHECK(warning_with(c.plan().value(), "--feature post-quantum").starts_with("the order switches off"));
 }
 
 TEST_CASE("succession: a new root signs too, and a key of both roots signs for both") {

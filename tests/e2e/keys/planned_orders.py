@@ -147,6 +147,18 @@ class PlannedOrders(unittest.TestCase):
         self.assertEqual(self.succeed(node="n2").returncode, 0)
         operator.together(THREE[:2], 2)
 
+    def test_the_advice_keeps_a_member_that_has_just_expired(self):
+        p, operator = self.p, self.operator
+        self.form(THREE[:2])
+        expiry = int(time.time()) + 4
+        self.authority("admit", "--renew", "n2", "--not-after", str(expiry), "--out", p.path("bundle"))
+        wait(lambda: time.time() > expiry, 30)
+        self.assertIn("have expired: n2", " ".join(self.order()["warnings"]))
+        self.refused("cut off: n2", "--keep NAME=KEY")
+        self.order("--keep", "n2=" + p.at("n2", "node", "public-key").strip(), name="kept")
+        self.assertEqual(self.succeed(name="kept").returncode, 0)
+        operator.together(THREE[:2], 2)
+
     def test_introducers_outlast_two_terms(self):
         p, operator = self.p, self.operator
         self.form_by_introducer()
