@@ -77,6 +77,10 @@ class PlannedGuard {
     return success();
   }
 
+  api::Texts evicted_ids() const {
+    return api::list_of(find_evicted(), [](const NodeId& id) { return to_hex(id); });
+  }
+
  private:
   // True if it was issued after the proposal. A serial from the authority is at least the second of its issue.
   bool is_later(const Credential& held) const {
@@ -223,6 +227,11 @@ Fallible<void> check_planned_order(const std::string& dir, bool is_running, cons
   PlannedGuard guard(std::move(node), std::move(members), order);
   BOOST_OUTCOME_TRYV(guard.ask_for_changed_members());
   return guard.run();
+}
+
+api::Texts evicted_on_list(const std::string& dir, const Succession& order) {
+  auto node = read_public_node_report(dir);
+  return node ? PlannedGuard(std::move(node).value(), {}, order).evicted_ids() : api::Texts{};
 }
 
 }  // namespace quorumor

@@ -16,5 +16,8 @@ inline bool is_running_member(const api::Member& member) {
 
 // Compares the order with the node in `dir`, and prints warnings. Requires: that node would enter the order's term.
 Fallible<void> check_planned_order(const std::string& dir, bool is_running, const Succession& order);
+// The ids, in hexadecimal, of the listed members that the stopped node in `dir` holds as evicted. Empty if its files
+// cannot be read.
+api::Texts evicted_on_list(const std::string& dir, const Succession& order);
 
 }  // namespace quorumor

@@ -9,6 +9,7 @@
 #include "cli/root/planned_guard.h"
 #include "cli/root/root_commands.h"
 #include "pki/times.h"
+#include "services/succession/bans.h"
 #include "services/succession/operations.h"
 #include "services/succession/order/root_change.h"
 #include "services/succession/order/root_text.h"
@@ -60,6 +61,15 @@ Fallible<std::vector<std::string>> absent_from_term(const std::string& dir, cons
   return std::vector<std::string>(absent.begin(), absent.end());
 }
 
+std::string open_bans_text(const api::Texts& ids) {
+  if (ids.empty()) return {};
+  std::string out =
+      "The order lists evicted members, and nodes that missed the eviction accept them. Run this in the new term, with "
+      "the new authority:\n";
+  for (const std::string& id : ids) out += "  " + ban_ending_command(printable(id)) + "\n";
+  return out;
+}
+
 Fallible<int> succeed_at_agent(const SucceedOptions& o, const Succession& order) {
   if (order.order().is_planned && !o.force) {
     BOOST_OUTCOME_TRYV(check_order_is_current(o, order));
@@ -81,7 +91,11 @@ Fallible<int> succeed_at_agent(const SucceedOptions& o, const Succession& order)
     said += "These members have not entered it yet: " + printable(some_of(absent)) +
             "\nStart their agents if they have stopped. Each gets the order from another member.\n";
   }
-  return print_answer(o.json, said, {{"term", term.number}, {"running", true}, {"awaited", to_array(absent)}});
+  return print_answer(o.json, said + open_bans_text(term.open_bans),
+                      {{"term", term.number},
+                       {"running", true},
+                       {"awaited", to_array(absent)},
+                       {"open_bans", to_array(term.open_bans)}});
 }
 
 // The agent judges the file again at its start, with its own setting `root`.
@@ -109,12 +123,15 @@ Fallible<int> succeed_at_next_start(const SucceedOptions& o, const Succession& o
   if (verdict == Heir::next && order.order().is_planned && !o.force) {
     BOOST_OUTCOME_TRYV(check_planned_order(o.dir, false, order));
   }
+  const api::Texts banned =
+      verdict == Heir::next && order.order().is_planned ? evicted_on_list(o.dir, order) : api::Texts{};
   BOOST_OUTCOME_TRYV(directory.store_service_file(Terms::kFile, order.file()));
   const std::string said = verdict == Heir::present
                                ? o.dir + " is in " + term + " already. Its agent is not running.\n"
                                : "Stored the order in " + o.dir + ". Start its agent with its usual options: it " +
                                      "enters " + term + ", and passes the order on.\n";
-  return print_answer(o.json, said, {{"term", order.term().number}, {"running", false}});
+  return print_answer(o.json, said + open_bans_text(banned),
+                      {{"term", order.term().number}, {"running", false}, {"open_bans", to_array(banned)}});
 }
 
 Fallible<int> succeed_from_file(const SucceedOptions& o) {

@@ -14,6 +14,10 @@ constexpr std::string_view kBansMagic = "QBANS1", kBansDomain = "quorumor bans";
 
 }  // namespace
 
+std::string ban_ending_command(const std::string& id_in_hex) {
+  return "quorumor evict " + id_in_hex + " --reason banned --authority DIR --dir NODEDIR";
+}
+
 constexpr ServiceDeclaration Bans::kDeclaration{.name = "bans", .make = make_service<Bans>, .file = kFile};
 
 ByteVector Bans::encode(const ClusterId& cluster, std::span<const Ban> bans) {
@@ -122,6 +126,14 @@ bool Bans::is_open(const Ban& ban) const noexcept {
   return !ban.is_settled && ban.authority == s_.authorities.term().authority;
 }
 
+std::vector<NodeId> Bans::open_ids() const {
+  std::vector<NodeId> out;
+  for (const Ban& ban : bans_) {
+    if (is_open(ban)) out.push_back(ban.id);
+  }
+  return out;
+}
+
 // A node that was away may never see the epoch that names the revocation, so any later one counts too.
 void Bans::settle() {
   bool is_changed = false;
@@ -141,9 +153,8 @@ void Bans::settle() {
 std::string Bans::trouble() const {
   const auto is_unrevoked = [this](const Ban& ban) { return is_open(ban) && !revoked_since_.contains(ban.id); };
   if (const auto ban = std::ranges::find_if(bans_, is_unrevoked); ban != bans_.end()) {
-    return "the order lists the evicted member " + ban->name + ", and members without its ban accept it; run " +
-           "`quorumor evict " + to_hex(ban->id) +
-           " --reason banned --authority DIR --dir NODEDIR` with the new authority";
+    return "the order lists the evicted member " + ban->name + ", and members without its ban accept it; run `" +
+           ban_ending_command(to_hex(ban->id)) + "` with the new authority";
   }
   const auto ban = std::ranges::find_if(bans_, [this](const Ban& one) { return is_open(one); });
   if (ban == bans_.end()) return {};

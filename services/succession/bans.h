@@ -29,6 +29,9 @@ struct Ban {
   friend bool operator==(const Ban&, const Ban&) = default;
 };
 
+// The command that settles a ban, if the new authority runs it.
+std::string ban_ending_command(const std::string& id_in_hex);
+
 class Bans final : public Service {
  public:
   static constexpr std::size_t kBansMax = 2 * kSuccessionMembersMax;  // of the present term and of the next
@@ -50,6 +53,7 @@ class Bans final : public Service {
   // Adds the present term's bans to the verdicts. Call it whenever those begin afresh.
   void enforce();
   std::size_t unproven() const noexcept;  // the convictions of the verdicts that are only bans
+  std::vector<NodeId> open_ids() const;   // of the bans that are not settled
   // One line on the bans that are not settled; empty if there is none.
   std::string trouble() const;
 

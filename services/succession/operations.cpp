@@ -2,6 +2,7 @@
 
 #include "services/operations/described.h"
 #include "services/operations/route_of.h"
+#include "services/succession/bans.h"
 #include "services/succession/terms.h"
 
 #include <algorithm>
@@ -71,7 +72,9 @@ std::string term_line(const boost::json::value& section) {
 std::vector<Gauge> term_gauges(const Services& services) {
   const Authorities& held = services.get<Terms>().authorities();
   return {{"term", "The number of this node's term. An order of the root raises it.", held.term().number},
-          {"has_root", "1 if this node has a root that can replace the authority.", held.trusted_root() ? 1U : 0U}};
+          {"has_root", "1 if this node has a root that can replace the authority.", held.trusted_root() ? 1U : 0U},
+          {"open_bans", "Evicted members that this term's order lists, until the new authority has evicted them too.",
+           services.get<Bans>().open_ids().size()}};
 }
 
 }  // namespace
@@ -89,7 +92,9 @@ api::TermStatus GetTerm::read(const Services& services) const {
                       .awaited = first_names(status.awaited),
                       .awaited_count = status.awaited.size(),
                       .reason = api::only_if(!status.trouble.empty(), status.trouble),
-                      .lacks_pinned_signature = status.lacks_pinned_signature};
+                      .lacks_pinned_signature = status.lacks_pinned_signature,
+                      .open_bans =
+                          api::list_of(services.get<Bans>().open_ids(), [](const NodeId& id) { return to_hex(id); })};
   if (const auto root = terms.authorities().trusted_root()) out.root = to_hex(*root);
   if (terms.authorities().pinned_root()) return out;
   out.root_threshold = term.root.threshold;

@@ -12,10 +12,11 @@ inline constexpr std::string_view kTermSection = "term";  // of the status
 // `root` is the fingerprint of the root that this node obeys. The lists name members: those that have no root yet,
 // those that obey another, and those that have not entered this term. Each has at most 100 names, and its count
 // follows. `lacks_pinned_signature`: the root of the setting `root` has signed no order in this term's chain.
+// `open_bans` has the ids of all members whose bans are not settled.
 QUORUMOR_JSON_OBJECT(TermStatus, (Count, number), (Text, authority), (optional<Text>, root), (Count, root_threshold),
                      (Texts, root_keys), (Texts, lacking_root), (Count, lacking_root_count), (Texts, other_root),
                      (Count, other_root_count), (Texts, awaited), (Count, awaited_count), (optional<Text>, reason),
-                     (bool, lacks_pinned_signature));
+                     (bool, lacks_pinned_signature), (Texts, open_bans));
 
 }  // namespace api
 

@@ -72,6 +72,10 @@ class PlannedOrders(unittest.TestCase):
         wait(lambda: p.states("n2")["n3"]["state"] == "evicted", 30)
         operator.stop("n3")
         self.refused("would readmit them: n3", "--drop")
+        operator.stop("n2")
+        shutil.copytree(p.path("n2"), p.path("stopped"), ignore=shutil.ignore_patterns("*.sock"))
+        p.launch("n2", ["n1"])
+        self.assertIn("quorumor evict " + evicted, self.succeed("--force", node="stopped").stdout)
         self.assertEqual(self.succeed("--force", node="n3").returncode, 0)
         p.launch("n3", ["n1"])
         wait(lambda: all("quorumor evict " + evicted in self.trouble(name) for name in ("n1", "n2")), 60)
@@ -81,11 +85,14 @@ class PlannedOrders(unittest.TestCase):
         self.assertFalse(p.ask("n3", "status")["joined"])
         self.assertEqual(p.states("n1")["n3"]["state"], "evicted")
         self.assertEqual(p.call("check", "--dir", p.path("n1")).returncode, 1)
+        self.assertIn("quorumor evict " + evicted, self.succeed().stdout)
+        self.assertIn("\nquorumor_open_bans 1\n", p.at("n1", "metrics"))
         again = operator.propose("next", "n1", "order-authority", "--planned", "--dry-run")
         self.assertEqual([member["name"] for member in again["left_out"]], ["n3"])
 
         p.at("n1", "evict", evicted, "--reason", "banned", "--authority", p.path("order-authority"))
         wait(lambda: not self.trouble("n1") and not self.trouble("n2"), 60)
+        self.assertIn("\nquorumor_open_bans 0\n", p.at("n1", "metrics"))
 
     def test_a_stopped_voter_keeps_its_vote_and_a_minority_is_refused(self):
         p, operator = self.p, self.operator
