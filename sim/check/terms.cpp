@@ -1,5 +1,6 @@
 // The promises of a succession (docs/protocol/succession.md). `liveness` checks that every listed member enters the new
 // term.
+#include "services/succession/terms.h"
 #include "membership/parts/cluster_features.h"
 #include "services/succession/operations.h"
 #include "services/succession/order/succession.h"
@@ -231,6 +232,35 @@ class BansHold final : public TermChecker {
   std::set<World::Index> reported_;
 };
 
+// A process with the setting `root` enters only a term in whose chain enough keys of that root have signed an order.
+class PinsHold final : public TermChecker {
+ public:
+  using TermChecker::TermChecker;
+  std::string_view promise() const noexcept override { return "pins-hold"; }
+
+  void on_event(const Stage& stage, const Recorded& r) override {
+    if (r.event.kind != kTermNotice || !stage.cast.is_honest(r.node)) return;
+    const auto& pin = stage.world.pinned_root(r.node);
+    const SuccessionPtr& order = stage.world.peek(r.node).services().get<Terms>().present();
+    if (!pin || !order) return;
+    in_force();
+    if (has_signed(order->head(), *pin)) return;
+    complain(stage, r.node, r.node,
+             "enters term " + std::to_string(order->term().number) + " without an order of the root that it pins");
+  }
+
+ private:
+  static bool has_signed(const SuccessionHead& head, const Digest& pin) {
+    return std::ranges::any_of(head.orders, [&](const SuccessionOrder& order) {
+      const Root& root = head.term(order.term.number - 1).root;
+      const auto is_genuine = [&](const RootSignature& one) {
+        return verify(root.keys[one.key], SignDomain::succession, head.cluster(), order.content(), one.signature);
+      };
+      return root.fingerprint() == pin && std::ranges::count_if(order.signatures, is_genuine) >= root.threshold;
+    });
+  }
+};
+
 // Every fencing token of a term is above all those that members have seen in earlier terms, also under a thief.
 class TokensRise final : public TermChecker {
  public:
@@ -269,6 +299,7 @@ std::vector<std::unique_ptr<Checker>> term_checkers(const SharedPtr& shared) {
   out.push_back(std::make_unique<PlannedUnnoticed>(shared));
   out.push_back(std::make_unique<NothingUndone>(shared));
   out.push_back(std::make_unique<BansHold>(shared));
+  out.push_back(std::make_unique<PinsHold>(shared));
   out.push_back(std::make_unique<TokensRise>(shared));
   return out;
 }

@@ -50,7 +50,7 @@ SuccessionPtr Operator::propose_at(Index node) {
   TermPlan plan = plan_term(true);
   plan.features |= known.features & kPostQuantum;
   plan.continued = known.view;
-  SuccessionPtr order = sign_succession(world_, root_keys(), next_authority(world_), plan);
+  SuccessionPtr order = sign_succession(world_, present_root_keys(world_), next_authority(world_), plan);
   if (!order) return nullptr;
   run_.note("proposes", node);
   // A real authority takes serials from its clock, so later renewals are above the order's.

@@ -25,6 +25,40 @@ constexpr std::array kMisdeedTurns{Misdeed::revoke,      Misdeed::stop,   Misdee
                                    Misdeed::replace_key, Misdeed::revoke, Misdeed::force_leave,
                                    Misdeed::rename,      Misdeed::revoke, Misdeed::raise_generation};
 
+// Pins the next root at one of the machines. Each other one pins the next root, pins the present one, or stays as it
+// is. Returns the rolling restart that makes the settings count.
+Action pin_roots(World& world, std::vector<World::Index> machines, Rng& rng) {
+  const std::array roots{next_root_keys(world).root.fingerprint(), present_root_keys(world).root.fingerprint()};
+  rng.shuffle(std::span(machines));
+  Action restart;
+  restart.what = Action::What::roll;
+  restart.who.kind = Picks::Kind::listed;
+  for (const World::Index i : machines) {
+    const auto choice = i == machines.front() ? 0 : static_cast<std::size_t>(rng.below(2 * roots.size()));
+    if (choice >= roots.size()) continue;
+    world.set_root_setting(i, roots[choice]);
+    restart.who.ranges.emplace_back(i, i);
+  }
+  return restart;
+}
+
+// Once a machine pins the next root, every order must change to that root.
+bool is_next_root_pinned(const World& world) {
+  const Digest next = next_root_keys(world).root.fingerprint();
+  for (World::Index i = 0; i < world.size(); ++i) {
+    if (world.root_setting(i) == next) return true;
+  }
+  return false;
+}
+
+// Only the processes that pin the new root get the order, because all others must obey the stolen root.
+void offer_to_pinned(World& world, const Cast& cast, const Succession& forged) {
+  for (World::Index i = 0; i < cast.size(); ++i) {
+    if (!cast.is_reader(i) || world.peek(i).authorities().pinned_root() != forged.term().root.fingerprint()) continue;
+    give_order(world, i, forged);
+  }
+}
+
 }  // namespace
 
 // False if no member has taken the root.
@@ -45,7 +79,7 @@ bool Operator::prepare_succession() {
   const auto has_keymaster = [this] {
     return std::ranges::any_of(members(), [this](Index i) { return has_role(i, kKeymasterRole); });
   };
-  if (world_.term() == kTermsMax || dialable_members().empty()) return false;
+  if (world_.term() + 2 > kTermsMax || dialable_members().empty()) return false;
   if (world_.chain().empty() && !give_root()) return false;
   if (!has_keymaster()) wait_ready({add_machine(0)});
   return has_keymaster();
@@ -110,6 +144,7 @@ TermPlan Operator::plan_term(bool is_planned) const {
     plan.members.push_back(i);
     plan.renewed[i] = run_.newest_serial_of(i);
   }
+  plan.changes_root = is_next_root_pinned(world_);
   if (!newest_view_) return plan;
   plan.voting = newest_view_->voting;
   const auto runs = [this](Index i) { return cast_[i].running; };
@@ -146,6 +181,12 @@ Operator::Machines Operator::adopt_term(SuccessionPtr order) {
 
 void Operator::succeed(const Action& action) {
   if (!prepare_succession()) return;
+  if (action.changes_root) {
+    run_.mark("pins roots");
+    roll(pin_roots(world_, plan_term(true).members, run_.rng_));
+    proposal_ = nullptr;
+    if (!prepare_succession()) return;
+  }
   const bool is_planned = action.what != Action::What::leak;
   const Instant began = world_.now();
   if (const auto node = is_planned ? find_accepting_node() : std::nullopt) {
@@ -160,7 +201,8 @@ void Operator::succeed(const Action& action) {
   if (is_planned && is_calm_since(began)) {
     run_.mark(std::string(kOverdue) + "an order that `apply` accepts");
   }
-  SuccessionPtr order = sign_succession(world_, root_keys(), next_authority(world_), plan_term(is_planned));
+  SuccessionPtr order =
+      sign_succession(world_, present_root_keys(world_), next_authority(world_), plan_term(is_planned));
   if (!order) return run_.mark("gave up on the root's order");
   carry_out(action, std::move(order),
             [&] { run_.mark(is_planned ? std::string(kPlannedOrder) : "succession after a leak"); });
@@ -181,7 +223,10 @@ void Operator::force_order(const Action& action) {
 }
 
 void Operator::carry_out(const Action& action, SuccessionPtr order, const std::function<void()>& give) {
+  const bool is_first_order = world_.term() == 1;
+  const std::vector<SuccessionPtr> forgeries = forge_root_changes(world_, *order);
   const Machines banned = revoked_in(*order), listed = adopt_term(std::move(order));
+  for (const SuccessionPtr& forged : forgeries) offer_to_pinned(world_, cast_, *forged);
   owes_renewal_ = undoes_renewal(world_.order());
   const Index faller = action.cuts_power ? any_of(listed).value_or(World::kNobody) : World::kNobody;
   std::uint64_t meddler = 0;
@@ -192,7 +237,7 @@ void Operator::carry_out(const Action& action, SuccessionPtr order, const std::f
   }
   const Instant ordered_at = world_.now();
   give();
-  if (world_.term() == 2) attend_term();
+  if (is_first_order) attend_term();
   if (action.what == Action::What::leak) thieves_.back().press();
   const auto is_together = [this](Index i) {
     return !cast_[i].running || (is_in_term(i) && is_ready(i) && sees_all_alive(i));

@@ -277,6 +277,14 @@ void draw_rules(std::uint64_t seed, Scenario& s) {
       Draws(seed, "swarm rules").chance(35) && has_all(s.cluster.parameters.features, kProtocol2) && !s.has_thief();
 }
 
+void draw_root_changes(std::uint64_t seed, Scenario& s) {
+  Draws draw(seed, "swarm roots");
+  for (Action& action : s.actions) {
+    if (action.what == Action::What::succeed || action.what == Action::What::leak)
+      action.changes_root = draw.chance(35);
+  }
+}
+
 }  // namespace
 
 Picks random_members(std::size_t count) {
@@ -312,6 +320,7 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
   if (options.operations) {
     draw_operations(seed, options.nodes_most, s);
     draw_outages(seed, s);
+    draw_root_changes(seed, s);
     draw_workload(seed, s);
     draw_advertise(seed, s);
     draw_rules(seed, s);

@@ -438,6 +438,10 @@ constexpr ScenarioKey kActionKeys[] = {
      "`stop` and `reinstall` end the processes without a leave. In `succeed` and `leak`, one member crashes at a write "
      "of the change.",
      [](Scenario& s, unsigned i, V v) { return read_flag(v, action(s, i).cuts_power); }},
+    {"action", "new_root", "true or false",
+     "The order of `succeed` or `leak` changes the root. Some members pin a root first, and get orders from a thief of "
+     "the former root.",
+     [](Scenario& s, unsigned i, V v) { return read_flag(v, action(s, i).changes_root); }},
     {"action", "feature", "a word", "What `enable` switches on: \"protocol-3\", \"views\" or \"post-quantum\".",
      [](Scenario& s, unsigned i, V v) { return word(v, kFeatures, action(s, i).feature.emplace()); }},
     {"action", "count", "a number",

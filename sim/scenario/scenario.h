@@ -215,6 +215,7 @@ struct Action {
   bool returns = false;            // for the swarm; reinstall: a machine is only frozen; replace: it is stolen
   bool overlaps = true;            // replace: the successors start first
   bool cuts_power = false;         // stop, reinstall: a crash instead of a leave; succeed, leak: one crash at a write
+  bool changes_root = false;       // succeed, leak
   std::optional<Feature> feature;  // enable
   std::size_t count = 0;           // join: members; state: keys
   std::size_t size = 16;           // event, message, state: bytes of the payload or value

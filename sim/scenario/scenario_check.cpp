@@ -65,6 +65,9 @@ void check_operation(const Scenario& s, const Action& a, const std::string& wher
   if (a.cuts_power && a.what != What::stop && a.what != What::reinstall && !begins_term(a.what)) {
     out.push_back(where + ": `power_cut` belongs to stop, reinstall, succeed and leak");
   }
+  if (a.changes_root && a.what != What::succeed && a.what != What::leak) {
+    out.push_back(where + ": `new_root` belongs to succeed and leak");
+  }
   if (a.feature.has_value() != (a.what == What::enable)) {
     out.push_back(where + (a.feature ? ": `feature` belongs to enable" : ": `feature` is missing"));
   }

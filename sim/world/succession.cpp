@@ -3,6 +3,7 @@
 #include "node/core/services.h"
 #include "services/succession/operations.h"
 #include "services/succession/order/planned_order.h"
+#include "services/succession/order/root_change.h"
 #include "services/succession/terms.h"
 #include "services/views/chain/view_order.h"
 #include "sim/world/authority.h"
@@ -40,7 +41,7 @@ Credential listed_credential(const World& world, const TermPlan& plan, World::In
 
 // Empty if the plan has no views, or its view has no voter.
 ByteVector first_view_order(const World& world, const SigningKey& authority, const TermPlan& plan) {
-  const std::uint32_t era = first_era_of(world.term() + 1);
+  const std::uint32_t era = first_era_of(world.term() + (plan.changes_root ? 2 : 1));
   const auto staying = [&](const NodeId& id) {
     const auto machine = world.find(id);
     return machine && std::ranges::count(plan.members, *machine) > 0 ? &world.ledger_entry(*machine) : nullptr;
@@ -55,6 +56,23 @@ ByteVector first_view_order(const World& world, const SigningKey& authority, con
   return view ? encode_view_order(sign_view_order(authority, world.cluster(), view)) : ByteVector{};
 }
 
+// The label of the operator's root gets a "+" at each change.
+std::string present_root_label(const World& world) {
+  std::string label = "root";
+  for (std::uint32_t number = 2; number <= world.term(); ++number) {
+    const SuccessionHead& head = world.order().head();
+    if (head.term(number).root != head.term(number - 1).root) label += '+';
+  }
+  return label;
+}
+
+SuccessionPtr signed_by_root(SuccessionPtr order, const RootKeys& keys) {
+  for (const SigningKey& key : keys.signers) {
+    if (order) order = add_root_signature(*order, key);
+  }
+  return order;
+}
+
 }  // namespace
 
 RootKeys root_keys(const std::string& label) {
@@ -67,6 +85,9 @@ RootKeys root_keys(const std::string& label) {
   out.signers.pop_back();
   return out;
 }
+
+RootKeys present_root_keys(const World& world) { return root_keys(present_root_label(world)); }
+RootKeys next_root_keys(const World& world) { return root_keys(present_root_label(world) + '+'); }
 
 std::optional<Failure> name_root(World& world, World::Index by, const RootKeys& keys) {
   ByteVector record = sign_term(world.authority_of(1), world.cluster(), first_term(world, keys.root));
@@ -83,7 +104,7 @@ SigningKey next_authority(const World& world) {
 SuccessionPtr sign_succession(const World& world, const RootKeys& keys, const SigningKey& authority,
                               const TermPlan& plan) {
   SuccessionOrder order{.is_planned = plan.is_planned, .at = world.wall_of(0), .parameters = world.parameters()};
-  order.term.root = keys.root;
+  order.term.root = plan.changes_root ? next_root_keys(world).root : keys.root;
   order.term.features = plan.features;
   if (!plan.view.empty()) order.term.features |= plan.voting == Voting::named ? kViews | kVoters : kViews;
   order.parameters.interval_floor_s = std::min(order.parameters.interval_floor_s, order.parameters.min_interval_s);
@@ -95,12 +116,30 @@ SuccessionPtr sign_succession(const World& world, const RootKeys& keys, const Si
   }
   const ByteVector view = first_view_order(world, authority, plan);
   if (plan.continued && view.empty()) return nullptr;
-  SuccessionPtr out =
-      propose_succession(authority, head_before(world, keys.root), std::move(order), view, std::move(credentials));
-  for (const SigningKey& key : keys.signers) {
-    if (out) out = add_root_signature(*out, key);
+  SuccessionHead before = head_before(world, keys.root);
+  if (plan.changes_root) before = with_interim_order(std::move(before), order);
+  SuccessionPtr out = propose_succession(authority, std::move(before), std::move(order), view, std::move(credentials));
+  if (plan.changes_root) out = signed_by_root(std::move(out), next_root_keys(world));
+  return signed_by_root(std::move(out), keys);
+}
+
+std::vector<SuccessionPtr> forge_root_changes(const World& world, const Succession& genuine) {
+  const RootKeys stolen = present_root_keys(world);
+  if (genuine.term().root == stolen.root) return {};
+  const SigningKey thief = machine_key("authority of the root's thief");
+  std::vector<ByteVector> credentials;
+  for (const Succession::Listed& member : genuine.members()) {
+    const SignedCredential issued =
+        issue_credential(thief, world.cluster(), decode_credential(content_of(member.record)).value());
+    credentials.push_back(join_record(issued.content, issued.signature));
   }
-  return out;
+  SuccessionOrder order = genuine.order();
+  order.term.features &= ~(kViews | kVoters);
+  const auto forge = [&](const SuccessionHead& head) {
+    return signed_by_root(propose_succession(thief, head, order, {}, credentials), stolen);
+  };
+  const SuccessionHead before = head_before(world, stolen.root);
+  return {forge(before), forge(with_interim_order(before, order))};
 }
 
 bool begin_term(World& world, const RootKeys& keys, const TermPlan& plan) {

@@ -20,6 +20,9 @@ struct RootKeys {
 };
 // Equal labels give the same keys.
 RootKeys root_keys(const std::string& label = "root");
+// The operator's root in the world's newest term, and the one that replaces it at the next change.
+RootKeys present_root_keys(const World& world);
+RootKeys next_root_keys(const World& world);
 
 // The authority names the root at one running member. If that member accepts, new bundles carry the root too.
 std::optional<Failure> name_root(World& world, World::Index by, const RootKeys& keys);
@@ -31,7 +34,8 @@ struct TermPlan {
   Features features = initial_features(3);   // views follow from `view`
   std::vector<World::Index> view{};          // some of `members`, the leader first; empty: no views
   Voting voting = Voting::everybody;
-  ViewPtr continued{};  // if set, the first view continues this one, in place of `view`
+  ViewPtr continued{};        // if set, the first view continues this one, in place of `view`
+  bool changes_root = false;  // to next_root_keys, which sign too
 };
 SigningKey next_authority(const World& world);
 // The order for the term after the world's newest, signed by `keys.signers`. The world does not change. Null if the
@@ -40,6 +44,9 @@ SuccessionPtr sign_succession(const World& world, const RootKeys& keys, const Si
                               const TermPlan& plan);
 // Signs that order with a new authority, which the world uses from then on. False if sign_succession fails.
 bool begin_term(World& world, const RootKeys& keys, const TermPlan& plan);
+// What a thief of the present root can make of a genuine change of the root: a single order that names the new root,
+// and both orders without the new root's signatures. They list the same members under the thief's authority.
+std::vector<SuccessionPtr> forge_root_changes(const World& world, const Succession& genuine);
 
 // `quorumor succeed` at a running node. Empty if the node has begun to write the order, or is in that term already.
 std::optional<Failure> give_order(World& world, World::Index to, const Succession& order);

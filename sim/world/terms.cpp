@@ -13,6 +13,9 @@ ClusterId World::term_id(std::uint32_t term) const noexcept {
 }
 
 void World::begin_term(SigningKey authority, std::shared_ptr<const Succession> order) {
+  // The interim term of a new root has no authority, so its entry gets a key that signs nothing.
+  if (order->term().number == term() + 2)
+    later_terms_.push_back({SigningKey::from_seed(order->head().digest()), order});
   QUORUMOR_ASSERT(order->term().number == term() + 1 && order->term().authority == authority.public_key());
   chain_ = {order->head().term_record()};
   for (const auto& node : nodes_) {
@@ -29,6 +32,9 @@ bool World::is_listed(Index node, std::uint32_t term) const {
 
 std::uint32_t World::term_of(Index node) const { return nodes_[node]->term; }
 std::optional<Instant> World::term_since(Index node) const { return nodes_[node]->term_since; }
+void World::set_root_setting(Index node, const Digest& fingerprint) { nodes_[node]->root_setting = fingerprint; }
+const std::optional<Digest>& World::root_setting(Index node) const { return nodes_[node]->root_setting; }
+const std::optional<Digest>& World::pinned_root(Index node) const { return nodes_[node]->pinned_root; }
 const Credential& World::ledger_entry(Index node) const { return nodes_[node]->ledger_entry; }
 const std::vector<ByteVector>& World::chain_of(Index node) const { return nodes_[node]->endorsements; }
 

@@ -5,6 +5,7 @@
 #include "services/crashes/crashes.h"
 #include "services/events/commands.h"
 #include "services/joining/commands.h"
+#include "services/succession/terms.h"
 #include "sim/world/streams.h"
 #include "sim/world/world_parts.h"
 
@@ -94,6 +95,8 @@ void World::start(Index index, bool bootstrap) {
   options.event_rules = node.spec.event_rules;
   options.software = {"simulated", reserved_kinds_, node.spec.has_hybrid_tls};
   rng_.fill(options.entropy);
+  node.pinned_root = node.root_setting;
+  if (node.root_setting) options.service_options.emplace_back(PinnedRoot{node.root_setting});
   if (edit_options_) edit_options_(index, options);
   ++node.boot;
   Config settings = node.spec.config;

@@ -128,6 +128,10 @@ class World {
   bool is_left_out(Index node) const { return term_of(node) < term() && !is_listed(node, term()); }
   std::uint32_t term_of(Index node) const;              // of the credential on its disk
   std::optional<Instant> term_since(Index node) const;  // when an order brought the machine into that term
+  // The setting `root`. A process reads it at its start.
+  void set_root_setting(Index node, const Digest& fingerprint);
+  const std::optional<Digest>& root_setting(Index node) const;
+  const std::optional<Digest>& pinned_root(Index node) const;  // the setting at the machine's last start
   // The last credential that the operator has given to the machine or listed in an order. A thief cannot change it.
   const Credential& ledger_entry(Index node) const;
   const std::vector<ByteVector>& chain_of(Index node) const;  // of its bundle

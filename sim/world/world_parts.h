@@ -35,6 +35,7 @@ struct World::Node {
   std::vector<ByteVector> endorsements;  // of its bundle: Authorities::chain
   std::uint32_t term = 1;                // of that chain
   std::optional<Instant> term_since;
+  std::optional<Digest> root_setting, pinned_root;
   Credential ledger_entry;
   PublicKey authority{};
   ClusterId cluster{};

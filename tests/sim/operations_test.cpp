@@ -192,6 +192,14 @@ TEST_CASE("an evicted member that forces the order stays out") {
   CHECK(result.passed());
 }
 
+TEST_CASE("pinned members follow two changes of the root") {
+  const RunResult result = run_fleet("views = true\n" + operation("succeed", "new_root = true") +
+                                     operation("leak", "who = \"n1\"\nnew_root = true"));
+  CHECK(story_of(result, {"pins"}) == "pins roots, pins roots");
+  CHECK(result.coverage.at("pins-hold").in_force >= 2);
+  CHECK(result.passed());
+}
+
 TEST_CASE("liveness reports a listed member that stays in its term") {
   const RunResult result = run_fleet(operation("name-root") + operation("succeed"), [](World& world) {
     world.add_meddler(2, [](NodeCore&, std::span<const Output> outputs) {

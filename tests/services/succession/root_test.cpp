@@ -102,3 +102,37 @@ TEST_CASE("root: a pinned one overrides the root that a thief has named") {
   lab.succeed(1);
   CHECK(lab.term_at(3).root == to_hex(lab.root.root.fingerprint()));
 }
+
+TEST_CASE("root: a pinned node refuses a member's order that only names its root, and suggests no other root") {
+  SuccessionLab lab({.members = 2});
+  lab.world.set_root_setting(1, sim::next_root_keys(lab.world).root.fingerprint());
+  lab.world.restart(1);
+  REQUIRE(lab.gathers());
+  sim::TermPlan plan = lab.plan();
+  plan.changes_root = true;
+  const SuccessionPtr genuine = sim::sign_succession(lab.world, lab.root, sim::next_authority(lab.world), plan);
+  const SuccessionPtr forged = sim::forge_root_changes(lab.world, *genuine).front();
+  lab.world.begin_term(sim::next_authority(lab.world), genuine);
+  REQUIRE(lab.refusal_of(0, *forged) == "");
+  CHECK(lab.within(30s, [&] { return says(lab.term_at(1).reason.value_or(""), "setting has not signed it"); }));
+  CHECK(lab.term_at(1).number == 1);
+  lab.give(1);
+  CHECK(lab.gathers(60s));
+}
+
+TEST_CASE("root: the successor of a pinned root cannot begin a chain without it") {
+  SuccessionLab lab({.members = 1});
+  pin_root_at(lab, {0});
+  const sim::RootKeys successor = sim::next_root_keys(lab.world);
+  SuccessionLab fork({.members = 1, .has_root = false});
+  while (fork.world.term() < 4) REQUIRE(sim::begin_term(fork.world, successor, fork.plan()));
+  sim::TermPlan plan = lab.plan();
+  plan.changes_root = true;
+  REQUIRE(sim::begin_term(lab.world, lab.root, plan));
+  lab.give(0);
+  REQUIRE(lab.gathers());
+  CHECK(says(lab.refusal_of(0, fork.world.order()), "another root"));
+  REQUIRE(sim::begin_term(lab.world, successor, lab.plan()));
+  lab.give(0);
+  CHECK(lab.gathers());
+}
