@@ -5,6 +5,7 @@
 #include "services/events/zoned_event.h"
 #include "services/federation/forwarded_event.h"
 #include "services/succession/order/root_text.h"
+#include "services/succession/root_endorsements.h"
 #include "services/succession/term_message.h"
 #include "services/succession/terms.h"
 #include "sim/world/foreign_site.h"
@@ -102,9 +103,17 @@ void check_succession_body(Bytes input) {
   }
 }
 
+// No endorsement of the stranger that has named this root exists, so no list may vouch for it.
+void check_root_endorsements(Bytes list) {
+  SuccessionHead head = test::first_term(far_site().authority, "far", fuzz::root_keys().root);
+  head.first_signature = signature_of(sign_term(test::named_key("stranger"), head.cluster(), head.first));
+  QUORUMOR_ASSERT(verified_root_endorsements(head, list).empty());
+}
+
 void check_term_frame(Bytes input) {
   const auto frame = input.size() <= limits::kStreamMessage ? decode_term_frame(input) : std::nullopt;
   if (!frame) return;
+  if (frame->type == TermFrame::Type::endorsements) check_root_endorsements(frame->bytes);
   ByteVector again;
   append_term_frame(*frame, again);
   QUORUMOR_ASSERT(equal(Bytes(again).subspan(4), input));

@@ -58,6 +58,9 @@ void make_federation_seeds() {
   const SigningKey standby = SigningKey::generate(rng);
   event.endorsements = {sign_endorsement(far.authority, far.cluster, {standby.public_key(), now})};
   save_chosen("federation/endorsed", 0, encode_envelope(event));
+  ByteVector list_frame;
+  append_term_frame({TermFrame::Type::endorsements, event.endorsements.front()}, list_frame);
+  save_chosen("federation/root_endorsements", 12, Bytes(list_frame).subspan(4));
   const auto statement = [&](std::size_t member) { return far.statement(member, 2, "genuine", now); };
   save_chosen("federation/quorum", 0, encode_envelope(far.envelope({statement(0), statement(1)}, "genuine")));
   save_chosen("federation/revocation", 0, encode_envelope(far.revocation(1, now)));

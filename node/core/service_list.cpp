@@ -26,6 +26,7 @@
 #include "services/revocation/revocations.h"
 #include "services/state/member_state.h"
 #include "services/succession/bans.h"
+#include "services/succession/root_endorsements.h"
 #include "services/succession/terms.h"
 #include "services/views/views.h"
 
@@ -33,21 +34,37 @@ namespace quorumor {
 
 std::span<const ServiceDeclaration* const> declared_services() noexcept {
   static constexpr std::array kServices{
-      &Access::kDeclaration,        &Zones::kDeclaration,
-      &Revocations::kDeclaration,   &AdmissionVerdicts::kDeclaration,
-      &Broadcast::kDeclaration,     &Payloads::kDeclaration,
-      &SyncProgress::kDeclaration,  &Restarts::kDeclaration,
-      &Events::kDeclaration,        &Queries::kDeclaration,
-      &Messages::kDeclaration,      &Renewals::kDeclaration,
-      &Issued::kDeclaration,        &Admissions::kDeclaration,
-      &MemberStates::kDeclaration,  &Coordinates::kDeclaration,
-      &Crashes::kDeclaration,       &Votes::kDeclaration,
-      &Views::kDeclaration,         &Terms::kDeclaration,
-      &Federation::kDeclaration,    &TagPacer::kDeclaration,
-      &FailureDigest::kDeclaration, &Overload::kDeclaration,
-      &CrashHints::kDeclaration,    &Leases::kDeclaration,
-      &Addresses::kDeclaration,     &Bans::kDeclaration,
-      &Isolation::kDeclaration,     &RotationWatch::kDeclaration,
+      &Access::kDeclaration,
+      &Zones::kDeclaration,
+      &Revocations::kDeclaration,
+      &AdmissionVerdicts::kDeclaration,
+      &Broadcast::kDeclaration,
+      &Payloads::kDeclaration,
+      &SyncProgress::kDeclaration,
+      &Restarts::kDeclaration,
+      &Events::kDeclaration,
+      &Queries::kDeclaration,
+      &Messages::kDeclaration,
+      &Renewals::kDeclaration,
+      &Issued::kDeclaration,
+      &Admissions::kDeclaration,
+      &MemberStates::kDeclaration,
+      &Coordinates::kDeclaration,
+      &Crashes::kDeclaration,
+      &Votes::kDeclaration,
+      &Views::kDeclaration,
+      &Terms::kDeclaration,
+      &Federation::kDeclaration,
+      &TagPacer::kDeclaration,
+      &FailureDigest::kDeclaration,
+      &Overload::kDeclaration,
+      &CrashHints::kDeclaration,
+      &Leases::kDeclaration,
+      &Addresses::kDeclaration,
+      &Bans::kDeclaration,
+      &Isolation::kDeclaration,
+      &RotationWatch::kDeclaration,
+      &RootEndorsements::kDeclaration,
   };
   return kServices;
 }

@@ -1,5 +1,7 @@
 #include "services/succession/term_exchange.h"
 
+#include "services/succession/root_endorsements.h"
+
 #include <algorithm>
 #include <utility>
 
@@ -97,6 +99,8 @@ void TermExchange::on_frame(Connection& connection, Bytes frame) {
     case TermFrame::Type::head: is_in_turn = on_head(exchange, decoded->bytes); break;
     case TermFrame::Type::want: is_in_turn = is_in_turn && on_want(exchange); break;
     case TermFrame::Type::body: is_in_turn = on_body(exchange, decoded->bytes); break;
+    case TermFrame::Type::want_endorsements: is_in_turn = is_in_turn && on_want_endorsements(exchange); break;
+    case TermFrame::Type::endorsements: is_in_turn = on_endorsements(exchange, decoded->bytes); break;
     case TermFrame::Type::done: is_in_turn = is_in_turn && !std::exchange(exchange.is_peer_done, true); break;
     case TermFrame::Type::denied:
       is_in_turn = exchange.wanted.has_value();
@@ -119,22 +123,55 @@ void TermExchange::finish(Exchange& exchange) {
 bool TermExchange::on_head(Exchange& exchange, Bytes encoded) {
   if (std::exchange(exchange.has_head, true)) return false;
   if (encoded.empty()) return finish(exchange), true;
-  exchange.wanted = decode_succession_head(encoded);
-  if (!exchange.wanted) return false;
-  const bool has_it = terms_.present() && exchange.wanted->newest() == terms_.present()->term();
-  const Heir verdict = has_it ? Heir::older : terms_.judge(*exchange.wanted);
-  if (verdict != Heir::next && verdict != Heir::present) {
-    const Outcome& outcome = exchange.outcome;
-    const Member* const member = s_.table.find(outcome.peer.id);
-    if (member != nullptr && member->credential->credential.identity == outcome.peer.identity) {
-      const std::string name(member->credential->credential.name);
-      if (!is_revoked(*member)) terms_.on_refused_order(verdict, *exchange.wanted, name);
-    } else if (outcome.dialed) {
-      terms_.on_refused_order(verdict, *exchange.wanted, outcome.dialed->to_string());
-    }
-    return finish(exchange), true;
+  auto head = decode_succession_head(encoded);
+  if (!head) return false;
+  const bool has_it = terms_.present() && head->newest() == terms_.present()->term();
+  const Heir verdict = has_it ? Heir::older : terms_.judge(*head);
+  if (verdict == Heir::no_root && terms_.takes_named_root() && head->first_signature != Signature{}) {
+    ask_for_endorsements(exchange, std::move(*head));
+  } else {
+    answer_head(exchange, std::move(*head), verdict);
   }
+  return true;
+}
+
+void TermExchange::answer_head(Exchange& exchange, SuccessionHead head, Heir verdict) {
+  if (verdict != Heir::next && verdict != Heir::present) {
+    report_refusal(exchange.outcome, head, verdict);
+    return finish(exchange);
+  }
+  exchange.wanted = std::move(head);
   append_term_frame({TermFrame::Type::want}, exchange.unsent);
+}
+
+void TermExchange::report_refusal(const Outcome& outcome, const SuccessionHead& head, Heir verdict) {
+  const Member* const member = s_.table.find(outcome.peer.id);
+  if (member != nullptr && member->credential->credential.identity == outcome.peer.identity) {
+    const std::string name(member->credential->credential.name);
+    if (!is_revoked(*member)) terms_.on_refused_order(verdict, head, name);
+  } else if (outcome.dialed) {
+    terms_.on_refused_order(verdict, head, outcome.dialed->to_string());
+  }
+}
+
+void TermExchange::ask_for_endorsements(Exchange& exchange, SuccessionHead head) {
+  exchange.unendorsed = std::move(head);
+  append_term_frame({TermFrame::Type::want_endorsements}, exchange.unsent);
+}
+
+bool TermExchange::on_want_endorsements(Exchange& exchange) {
+  if (!exchange.shown || std::exchange(exchange.has_sent_endorsements, true)) return false;
+  append_term_frame({TermFrame::Type::endorsements, s_.services.get<RootEndorsements>().list()}, exchange.unsent);
+  return true;
+}
+
+bool TermExchange::on_endorsements(Exchange& exchange, Bytes list) {
+  auto head = std::exchange(exchange.unendorsed, std::nullopt);
+  if (!head) return false;
+  s_.services.get<RootEndorsements>().take(*head, list);
+  if (terms_.present()) return finish(exchange), true;
+  const Heir verdict = terms_.judge(*head);
+  answer_head(exchange, std::move(*head), verdict);
   return true;
 }
 
@@ -171,7 +208,11 @@ bool TermExchange::on_body(Exchange& exchange, Bytes part) {
   if (const auto taken = terms_.take(whole); !taken) terms_.on_left_out(whole->head(), taken.error().message);
   // The change of term closes the connection. So the peer learns by its end that this node is ready for a sync.
   exchange.outcome.has_taken = terms_.next() != nullptr;
-  if (!exchange.outcome.has_taken) finish(exchange);
+  if (terms_.present() == whole && s_.services.get<RootEndorsements>().are_missing_for(whole->head())) {
+    ask_for_endorsements(exchange, whole->head());  // a newcomer passes them on with the order
+  } else if (!exchange.outcome.has_taken) {
+    finish(exchange);
+  }
   connection.deadline = std::min(connection.deadline, s_.now + s_.config.probe_interval);  // if a write fails
   return true;
 }
@@ -196,7 +237,12 @@ void TermExchange::on_drained(Connection& connection) {
 
 void TermExchange::on_closed(Connection& connection) {
   const auto ended = exchanges_.extract(connection.id);
-  if (ended && ended.mapped().is_greeted) listener_(ended.mapped().outcome);
+  if (!ended || !ended.mapped().is_greeted) return;
+  const Exchange& exchange = ended.mapped();
+  if (exchange.unendorsed && !s_.authorities.trusted_root() && !terms_.next()) {
+    report_refusal(exchange.outcome, *exchange.unendorsed, Heir::no_root);
+  }
+  listener_(exchange.outcome);
 }
 
 }  // namespace quorumor

@@ -5,6 +5,7 @@
 // obey them asks for the body (term_message.h).
 //
 // * A node trusts nothing but the root's signatures. They fix the body's size and digest before any of it is read.
+// * A node without a root asks for the endorsements of the standby that has named it (root_endorsements.h).
 // * The body names all members. So it goes only to a key that it lists, or to a member of the giver's term.
 //
 // An attacker that knows the cluster's id can still read the orders without their bodies, learn a node's id and key,
@@ -52,6 +53,8 @@ class TermExchange final : private ConnectionUser {
     bool has_head = false;                   // the peer's has come
     std::optional<SuccessionHead> wanted{};  // while the peer's body is on its way
     ByteVector body{};
+    std::optional<SuccessionHead> unendorsed{};  // while the endorsements for its first root are on their way
+    bool has_sent_endorsements = false;
     bool is_done = false, is_peer_done = false;
   };
 
@@ -68,6 +71,11 @@ class TermExchange final : private ConnectionUser {
   bool make_inbound_room();
   void greet(Connection& connection);
   bool on_head(Exchange& exchange, Bytes encoded);
+  void answer_head(Exchange& exchange, SuccessionHead head, Heir verdict);
+  void report_refusal(const Outcome& outcome, const SuccessionHead& head, Heir verdict);
+  static void ask_for_endorsements(Exchange& exchange, SuccessionHead head);
+  bool on_want_endorsements(Exchange& exchange);
+  bool on_endorsements(Exchange& exchange, Bytes list);
   bool on_want(Exchange& exchange);
   bool on_body(Exchange& exchange, Bytes part);
   static void finish(Exchange& exchange);

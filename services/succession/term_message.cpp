@@ -59,8 +59,9 @@ std::optional<TermFrame> decode_term_frame(Bytes frame) noexcept {
   Reader in(frame);
   const auto type = static_cast<TermFrame::Type>(in.u8());
   const Bytes bytes = in.raw(in.u32());
-  if (in.failed() || type < TermFrame::Type::head || type > TermFrame::Type::done) return std::nullopt;
-  const bool has_bytes = type == TermFrame::Type::head || type == TermFrame::Type::body;
+  if (in.failed() || type < TermFrame::Type::head || type > TermFrame::Type::endorsements) return std::nullopt;
+  const bool has_bytes =
+      type == TermFrame::Type::head || type == TermFrame::Type::body || type == TermFrame::Type::endorsements;
   const auto is_zero = [](std::byte b) { return b == std::byte{}; };
   if (frame.size() != term_frame_size(bytes.size()) || (!has_bytes && !bytes.empty()) ||
       !std::ranges::all_of(in.raw(in.left()), is_zero)) {

@@ -29,7 +29,9 @@ struct TermFrame {
     want = 2,                       // the sender asks for the body
     body = 3,                       // its next part
     denied = 4,                     // the receiver may not have the body
-    done = 5                        // the sender needs nothing more
+    done = 5,                       // the sender needs nothing more
+    want_endorsements = 6,          // release 0.5 closes the connection in reply
+    endorsements = 7                // the list of root_endorsements.h; may be empty
   };
   Type type = Type::done;
   Bytes bytes{};

@@ -8,6 +8,7 @@
 #include "services/succession/bans.h"
 #include "services/succession/operations.h"
 #include "services/succession/order/root_change.h"
+#include "services/succession/root_endorsements.h"
 
 #include <algorithm>
 #include <utility>
@@ -289,6 +290,7 @@ void Terms::on_written(bool on_disk) {
 }
 
 void Terms::write_credential() {
+  s_.services.get<RootEndorsements>().keep_own(next_->head());
   if (!s_.services.get<Bans>().prepare(*next_)) on_bans_written(true);
 }
 

@@ -44,6 +44,8 @@ class Terms final : public Service {
   const Authorities& authorities() const noexcept { return s_.authorities; }
   const SuccessionPtr& present() const noexcept { return present_; }  // null in term 1, and until a member has sent it
   const SuccessionPtr& next() const noexcept { return next_; }        // not null while this node is about to enter it
+  // False under a shared secret, where every member can sign as the authority.
+  bool takes_named_root() const noexcept { return !s_.self->credential->credential.admitted_itself; }
   // The operator's commands. `chain`: Authorities::chain of the authority.
   Fallible<void> name_root(std::span<const ByteVector> chain);
   Fallible<void> take_order(Bytes file, Ticket ticket);
@@ -81,7 +83,6 @@ class Terms final : public Service {
  private:
   enum class Stated : std::uint8_t { unknown, none, same, other };
   Stated root_stated_by(const Member& member) const;
-  bool takes_named_root() const noexcept { return !s_.self->credential->credential.admitted_itself; }
   Fallible<void> check_entry(const Succession& succession) const;
   Heir verdict_on(const SuccessionHead& head) const;
   bool is_outranked_by(const SuccessionHead& head) const;

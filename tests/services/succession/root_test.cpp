@@ -1,6 +1,7 @@
 // Naming a root, and which orders a node obeys.
 #include "succession_lab.h"
 
+#include "services/succession/root_endorsements.h"
 #include "services/succession/terms.h"
 #include "sim/world/invitations.h"
 
@@ -25,6 +26,24 @@ void pin_root_at(SuccessionLab& lab, const std::set<SuccessionLab::Index>& nodes
     lab.world.restart(node);
     REQUIRE(lab.gathers());
   }
+}
+
+ByteVector standby_endorsement(const SuccessionLab& lab, const SigningKey& by) {
+  return sign_endorsement(by, lab.world.cluster(), {sim::machine_key("standby").public_key(), lab.world.wall_of(0)});
+}
+
+// n1 is off while a standby names the root and term 2 begins.
+void succeed_by_standby(SuccessionLab& lab) {
+  sim::World& world = lab.world;
+  world.crash(1);
+  const Term first{.authority = world.authority().public_key(), .root = lab.root.root};
+  world.set_chain(
+      {standby_endorsement(lab, world.authority()), sign_term(sim::machine_key("standby"), world.cluster(), first)});
+  const NameRoot command{{to_hex(world.chain().front()), to_hex(world.chain().back())}};
+  REQUIRE_FALSE(sim::bring(world, 0, [&](NodeCore& core) { return core.call(world.now(), command); }));
+  lab.sign();
+  lab.give(0);
+  REQUIRE(lab.gathers(60s));
 }
 
 }  // namespace
@@ -135,4 +154,31 @@ TEST_CASE("root: the successor of a pinned root cannot begin a chain without it"
   REQUIRE(sim::begin_term(lab.world, successor, lab.plan()));
   lab.give(0);
   CHECK(lab.gathers());
+}
+
+TEST_CASE(
+    "root: a member that was off gets the standby's endorsement, also from a restarted newcomer two terms later") {
+  SuccessionLab lab({.members = 2, .has_root = false});
+  succeed_by_standby(lab);
+  const std::size_t newcomer = lab.add(0);
+  REQUIRE(lab.within(60s, [&] { return !lab.parts(newcomer).services.get<RootEndorsements>().list().empty(); }));
+  lab.succeed();
+  lab.world.crash(0);
+  lab.world.restart(newcomer);
+  lab.world.set_seeds(1, {newcomer});
+  lab.world.start(1);
+  CHECK(lab.within(30s, [&] { return lab.term_at(1).number == 3; }));
+  CHECK(lab.parts(1).authorities.endorsed().empty());
+  CHECK_FALSE(lab.has_told(1, kTermAlarm));
+}
+
+TEST_CASE("root: a standby without a genuine endorsement names none, and the member says why it stays") {
+  SuccessionLab lab({.members = 2, .has_root = false});
+  succeed_by_standby(lab);
+  lab.world.crash(0);
+  lab.world.put_file(0, slot_of(*RootEndorsements::kDeclaration.file),
+                     standby_endorsement(lab, sim::machine_key("standby")));
+  for (const std::size_t i : lab.members) lab.world.start(i);
+  CHECK(lab.within(30s, [&] { return says(lab.term_at(1).reason.value_or(""), "this node has no root"); }));
+  CHECK(lab.term_at(1).number == 1);
 }
