@@ -196,7 +196,7 @@ Fallible<void> PoolNode::start(const RuntimeOptions& options) {
 
 Fallible<void> PoolNode::resume() {
   if (!has_started()) return success();
-  BOOST_OUTCOME_TRYV(handlers_->resume({settings_.quorum_events, settings_.refused_events}, settings_.allow));
+  BOOST_OUTCOME_TRYV(handlers_->resume({settings_.quorum_events, settings_.refused_events}));
   const bool was_said = check_validity(runtime_->credential(), runtime_->wall_now()) != Validity::valid;
   if (!was_said) warn_of_expiry();  // else by the core, which doubts the clock
   start_checks();
@@ -262,8 +262,8 @@ void PoolNode::reload(const AgentSettings& now) {
   Reload news = compare_settings(settings_, now);
   settings_.log_level = now.log_level;
   settings_.allow = now.allow;
-  if (news.has_new_rules && handlers_) handlers_->drop_refused(settings_.allow);
   if (news.has_new_rules && runtime_) runtime_->call(SetAllowRules{settings_.allow});
+  if (news.has_new_rules && handlers_) handlers_->drop_refused();
   settings_.handlers = now.handlers;
   if (news.has_new_handlers && handlers_) handlers_->replace(settings_.handlers);
   settings_.health_checks = now.health_checks;

@@ -1,6 +1,7 @@
 #include "agent/runtime_settings.h"
 
 #include "crypto/identity/cluster.h"
+#include "services/access/own_pool.h"
 #include "services/federation/foreign_pool.h"
 #include "services/succession/terms.h"
 
@@ -24,7 +25,10 @@ RuntimeOptions runtime_options(const AgentSettings& settings, bool bootstrap) {
   for (const AcceptSetting& pool : settings.accepted) {
     accepted.push_back({pool.name, pool.authority, make_cluster_id(pool.authority, pool.label), pool.liars, pool.root});
   }
+  PoolNames names{settings.pool};
+  for (const ForeignPool& pool : accepted) names.accepted.emplace(pool.name, pool.cluster);
   out.service_options.emplace_back(std::move(accepted));
+  out.service_options.emplace_back(std::move(names));
   out.service_options.emplace_back(PinnedRoot{array_from_hex<sizeof(Digest)>(settings.root)});
   return out;
 }

@@ -5,6 +5,7 @@
 #include "agent/process/child_process.h"
 #include "base/duration_text.h"
 #include "node/io/blocked_signals.h"
+#include "services/access/signatory.h"
 
 #include <poll.h>
 #include <sys/eventfd.h>
@@ -316,19 +317,19 @@ void HandlerRunner::replace(std::vector<Handler> handlers) {
 }
 
 // State and checks need nothing here: the core reports their deletion, which replaces the waiting run.
-void HandlerRunner::drop_refused(const AllowRules& allow) {
+void HandlerRunner::drop_refused(FunctionRef<bool(Event&)> admits) {
   const std::lock_guard lock{shared_->mutex};
   for (const auto& lane : shared_->lanes) {
     Lane refused;
     refused.handler = lane->handler;
     for (auto at = lane->queue.begin(); at != lane->queue.end();) {
       const auto waiting = at++;
-      const Event& event = waiting->event;
-      if (event.senders.empty() || backlog_of(event.kind) == Backlog::newest_by_topic || !allow.refusing(event))
-        continue;
+      Event& event = waiting->event;
+      if (signatures_of(event) == nullptr || admits(event)) continue;
       refused.queue.splice(refused.queue.end(), lane->queue, waiting);
     }
-    shared_->drop(refused, "an [[allow]] rule refuses them");
+    if (!refused.queue.empty())
+      shared_->drop(refused, "an [[allow]] rule refuses them, or their sender's credential has ended");
   }
   shared_->notify();
 }

@@ -12,7 +12,7 @@
 #include "agent/handlers/member_queue.h"
 #include "agent/handlers/query_answer.h"
 #include "agent/process/program_output.h"
-#include "services/access/allow_rules.h"
+#include "base/function_ref.h"
 
 #include <functional>
 #include <memory>
@@ -45,8 +45,8 @@ class HandlerRunner {
   // Handlers that stay, or have a successor (lane.h), keep their queues. Programs of those that go may end as they
   // would have; what waits for them is dropped, and reported.
   void replace(std::vector<Handler> handlers);
-  // Drops and reports the waiting events, queries and messages that these rules refuse.
-  void drop_refused(const AllowRules& allow);
+  // Drops and reports the waiting events, queries and messages that `admits` refuses. It may change their senders.
+  void drop_refused(FunctionRef<bool(Event&)> admits);
   // Starts the runs that `journal` has loaded, and keeps user events and messages in it from now on until their
   // programs end. Requires: called after the first `replace` and before the first `offer`.
   void resume(std::shared_ptr<EventJournal> journal, PendingFile stored, const SharedEnvironment& own);

@@ -2,11 +2,13 @@
 
 #include "agent/handlers/lane.h"
 #include "node/core/services.h"
+#include "services/access/access.h"
 
 #include <boost/asio/post.hpp>
 
 #include <algorithm>
 #include <filesystem>
+#include <utility>
 
 namespace quorumor {
 namespace {
@@ -57,7 +59,7 @@ Fallible<void> Handlers::check_stored(const StateDirectory& directory) {
   return success();
 }
 
-Fallible<void> Handlers::resume(const EventRules& rules, const AllowRules& allow) {
+Fallible<void> Handlers::resume(const EventRules& rules) {
   BOOST_OUTCOME_TRY(const SigningKey identity, runtime_.directory().identity());
   journal_ = std::make_shared<EventJournal>(runtime_.directory().path() / "pending", identity);
   std::string note;
@@ -65,19 +67,28 @@ Fallible<void> Handlers::resume(const EventRules& rules, const AllowRules& allow
   runtime_.write_before_members([journal = journal_] { return journal->flush(); });
   const auto tell = [this](HandlerReport::End end, const std::string& text) { tell_({end, "queue: " + text}); };
   if (!note.empty()) tell(HandlerReport::End::failed, note);
-  const std::size_t refused = std::erase_if(stored.runs, [&](const auto& run) {
-    if (rules.admits(run.second.event) && !allow.refusing(run.second.event)) return false;
-    journal_->remove(run.first);
-    return true;
-  });
+  const Access& access = runtime_.core().services().get<Access>();
+  std::size_t refused = 0;
+  for (auto at = stored.runs.begin(); at != stored.runs.end();) {
+    const auto run = at++;
+    access.rights.infer_signatures(run->second.event);
+    if (rules.admits(run->second.event) && access.review(run->second.event)) continue;
+    journal_->remove(run->first);
+    stored.runs.erase(run);
+    ++refused;
+  }
   if (refused > 0) {
-    tell(HandlerReport::End::failed,
-         std::to_string(refused) + " stored runs are dropped, because [events] or [[allow]] refuses them");
+    tell(HandlerReport::End::failed, std::to_string(refused) +
+                                         " stored runs are dropped, because [events] or [[allow]] refuses them, or "
+                                         "their sender's credential has ended");
   }
   if (!stored.runs.empty()) {
     tell(HandlerReport::End::done, std::to_string(stored.runs.size()) + " runs are left from before the restart");
   }
   runner_.resume(journal_, std::move(stored), environment());
+  runtime_.call(WatchRights{[this] {
+    if (!std::exchange(is_review_due_, true)) runtime_.post([this] { drop_refused(); });
+  }});
   BOOST_OUTCOME_TRY(const auto copy, journal_->end_load(refused > 0 || runner_.counters().events_dropped > 0));
   if (!copy.empty()) {
     tell(HandlerReport::End::failed, "the dropped runs are kept in " + copy.string() +
@@ -85,6 +96,12 @@ Fallible<void> Handlers::resume(const EventRules& rules, const AllowRules& allow
                                          "file to `pending`");
   }
   return success();
+}
+
+void Handlers::drop_refused() {
+  is_review_due_ = false;
+  const Access& access = runtime_.core().services().get<Access>();
+  runner_.drop_refused([&access](Event& event) { return access.review(event); });
 }
 
 void Handlers::replace(std::vector<Handler> handlers) {

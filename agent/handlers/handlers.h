@@ -24,10 +24,11 @@ class Handlers {
 
   // Fails if `resume` could not read the stored runs.
   static Fallible<void> check_stored(const StateDirectory& directory);
-  // Starts the runs that waited when the last agent ended, except those for events that the rules now refuse. Reads the
+  // Starts the runs that waited when the last agent ended, except those whose senders have lost the right. Reads the
   // disk. Requires: called once, before the first event.
-  Fallible<void> resume(const EventRules& rules, const AllowRules& allow);
-  void drop_refused(const AllowRules& allow) { runner_.drop_refused(allow); }
+  Fallible<void> resume(const EventRules& rules);
+  // Judges the waiting runs again. Call it after a change of the rules; the core signals all other changes.
+  void drop_refused();
   // See HandlerRunner. Call it before the runtime closes, because the next agent may then open the journal.
   Fallible<std::size_t> suspend() { return runner_.suspend(); }
 
@@ -64,6 +65,7 @@ class Handlers {
   boost::asio::steady_timer timer_;
   bool is_armed_ = false;
   bool has_ended_ = false;
+  bool is_review_due_ = false;
   std::mutex mutex_;
   std::vector<HandlerReport> reports_;  // from the runner's thread; guarded by mutex_
   HandlerRunner runner_;                // last: its thread uses what stands above

@@ -5,6 +5,7 @@
 #include "base/names.h"
 #include "crypto/primitives/hash.h"
 #include "services/access/allow_rules.h"
+#include "services/access/signatory.h"
 #include "services/messages/operations.h"
 #include "wire/event_names.h"
 #include "wire/records.h"
@@ -15,7 +16,16 @@ namespace {
 constexpr std::string_view kMagic = "QPEND1";
 constexpr std::size_t kFixedFieldsMost = 128;  // bytes of a record, without its names and payload
 
-enum class Record : std::uint8_t { handler = 1, run = 2, done = 3, payload = 4, data_run = 5, route = 6, senders = 7 };
+enum class Record : std::uint8_t {
+  handler = 1,
+  run = 2,
+  done = 3,
+  payload = 4,
+  data_run = 5,
+  route = 6,
+  senders = 7,
+  signatures = 8
+};
 
 template <class Write>
 void append_record(ByteVector& out, Record kind, std::size_t variable_bytes, Write write) {
@@ -70,7 +80,7 @@ bool read_event(Reader& r, Event& out) {
 
 bool read_senders(Reader& r, Event& event) {
   const std::size_t count = r.u8();
-  if (count == 0 || count > 1 + AllowRule::kSignersMax) return false;
+  if (count == 0 || count > 1 + AllowRule::kSignersMax || signatures_of(event) != nullptr) return false;
   event.senders.assign(count, Principal{.pool = event.origin_pool});
   for (Principal& sender : event.senders) {
     for (std::string* const name : {&sender.name, &sender.zone}) {
@@ -94,6 +104,36 @@ void append_senders(ByteVector& out, std::uint64_t number, const std::vector<Pri
       w.bytes8(as_bytes(sender.zone));
       w.u8(static_cast<std::uint8_t>(sender.roles.size()));
       for (const std::string& role : sender.roles) w.bytes8(as_bytes(role));
+    }
+  });
+}
+
+bool read_signatures(Reader& r, Event& event) {
+  Signatures& out = event.detail.emplace<Signatures>();
+  out.needed = r.u8();
+  out.of_senders.resize(event.senders.size());
+  for (SignedUnder& under : out.of_senders) {
+    under = {r.array<16>(), r.array<32>(), Serial{r.u64()}, r.u32()};
+    if (r.u8() != 0) under.admitted = Admitted{r.array<32>(), r.array<32>(), r.u16(), r.array<16>()};
+  }
+  return out.needed >= 1 && out.needed <= event.senders.size();
+}
+
+void append_signatures(ByteVector& out, std::uint64_t number, const Signatures& signatures) {
+  append_record(out, Record::signatures, signatures.of_senders.size() * sizeof(SignedUnder), [&](Writer& w) {
+    w.u64(number);
+    w.u8(static_cast<std::uint8_t>(signatures.needed));
+    for (const SignedUnder& under : signatures.of_senders) {
+      w.raw(under.id);
+      w.raw(under.key.value_or(PublicKey{}));
+      w.u64(under.serial.value);
+      w.u32(under.term);
+      w.u8(under.admitted ? 1 : 0);
+      if (!under.admitted) continue;
+      w.raw(under.admitted->invitation);
+      w.raw(under.admitted->keymaster);
+      w.u16(under.admitted->number);
+      w.raw(under.admitted->digest);
     }
   });
 }
@@ -144,6 +184,10 @@ bool read_record(Reader& r, PendingFile& out) {
     case Record::senders: {
       const auto run = out.runs.find(number);
       return run != out.runs.end() && read_senders(r, run->second.event);
+    }
+    case Record::signatures: {
+      const auto run = out.runs.find(number);
+      return run != out.runs.end() && read_signatures(r, run->second.event);
     }
     case Record::done: {
       const auto run = out.runs.find(number);
@@ -218,6 +262,7 @@ ByteVector encode_pending_run(std::uint64_t number, std::uint64_t handler, const
   const Principal& first = sender_of(event);
   if (event.senders.size() > 1 || !first.zone.empty() || !first.roles.empty())
     append_senders(out, number, event.senders);
+  if (const Signatures* const signatures = signatures_of(event)) append_signatures(out, number, *signatures);
   out.shrink_to_fit();  // it may wait for long
   return out;
 }

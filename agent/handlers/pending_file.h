@@ -9,11 +9,15 @@
 //            5 | run number u64 | handler id u64 | event | is message u8 | payload number u64 (0: none) | root 32
 //            6 | run number u64 | zone bytes8 | origin pool bytes8 | gateway bytes8    (after its run, if one is set)
 //            7 | run number u64 | {name bytes8 | zone bytes8 | role count u8 | role bytes8 ...} after a u8 count
+//            8 | run number u64 | signers needed u8 | credential ...    (one for each sender)
+//   credential  id 16 | key 32 | serial u64 | term u32 | is invited u8 |
+//            [invitation 32 | keymaster 32 | number u16 | digest 16]
 //   event    origin 16 | origin name bytes8 | generation u64 | sequence u64 | sent at i64 (ms) | TTL u32 (ms) |
 //            name bytes8 | payload bytes16 | needs quorum u8 | signer count u16 | signer name bytes8 ...
 //
 // Record 5 is a run of a message, or of an event with a large payload. The runs of all handlers share that payload.
-// Record 7 has the senders, and comes last. Without it, a run has one sender, with no zone and no role.
+// Record 7 has the senders. Without it, a run has one sender, with no zone and no role.
+// Record 8 has the Signatures (services/access/signatory.h), and comes last. Releases up to 0.5 did not write it.
 //
 // Each write adds one frame for each large payload, and one for the other records. The first torn or damaged frame ends
 // the file, and the frames before it count. The key is derived from the node's identity, so sealing the directory

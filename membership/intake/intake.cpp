@@ -134,7 +134,10 @@ IntakeResult Intake::credential(const Rumor& rumor) {
     const bool pardons = is_revoked(*held) && !s_.verdicts.is_evicted(id, offered.identity, offered.serial);
     fit = judge_credential(*held, offered, pardons, s_.wall_now());
   }
-  if (fit == CredentialFit::known) return IntakeResult::known;
+  if (fit == CredentialFit::known) {
+    passed_over_ = to_vector(rumor.record);  // an event that it has signed may follow
+    return IntakeResult::known;
+  }
   if (held == nullptr && passes_over(id, rumor)) return IntakeResult::known;
   if (held == nullptr && s_.floors.supersedes(id, offered.serial)) return take_kept_credential(id), IntakeResult::known;
   // Of those that find no room the first is verified: then this node knows that it lacks a member.

@@ -195,6 +195,7 @@ NodeCore::NodeCore(CoreOptions options, const ValidatedConfig& config, Instant n
   Impl::each(i, [&i](auto& machine) { i.state.services.add_machine(machine); });
   i.events.gate.rules = std::move(event_rules);
   i.events.gate.access.set_rules(std::move(allow_rules));
+  i.events.gate.access.rights.present_order = &i.terms.present();
   i.state.services.set_probes(i.probes);
   i.ring_told = i.ring_written = had_ring ? i.state.ring.version() : 0;
   i.own.take_news();

@@ -125,6 +125,7 @@ void NodeCore::Impl::enter_term(const Succession& succession) {
   connections.drop(state.id());
   settle();
 
+  events.gate.access.keep_credentials();
   state.authorities = succession.head().authorities();
   state.verdicts = Verdicts(succession.term().features);
   state.services.get<Bans>().enforce();

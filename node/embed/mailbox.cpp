@@ -1,10 +1,15 @@
 #include "node/embed/mailbox.h"
 
+#include "node/embed/queued_data.h"
+#include "node/embed/told.h"
+
 #include <sys/eventfd.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <system_error>
+#include <utility>
+#include <vector>
 
 namespace quorumor {
 namespace {
@@ -23,6 +28,20 @@ std::size_t held_bytes(const StateUpdate& update) {
   for (const auto& change : update.changes) {
     out += sizeof change + change.first.size() + (change.second ? change.second->size() : 0);
   }
+  return out;
+}
+
+// A callback's argument, without what a review has removed from its source.
+template <class Other>
+const Other& as_reviewed(const Other& argument, const Event& /*source*/) {
+  return argument;
+}
+
+StateUpdate as_reviewed(const StateUpdate& /*update*/, const Event& source) { return to_state_update(source); }
+
+UserEvent as_reviewed(const UserEvent& event, const Event& source) {
+  UserEvent out = to_header(source);
+  out.payload = event.payload;
   return out;
 }
 
@@ -45,7 +64,11 @@ template <class... Arguments>
 std::function<void(Arguments...)> Mailbox::queueing(Lane lane, const std::function<void(Arguments...)>& callback) {
   if (!callback) return {};
   return [this, lane, &callback](const Arguments&... arguments) {
-    push({lane, (held_bytes(arguments) + ...), [&callback, arguments...] { callback(arguments...); }});
+    auto run = [&callback, arguments...](const QueuedData* source) {
+      if (source == nullptr || !source->is_reviewed) return callback(arguments...);
+      callback(as_reviewed(arguments, source->event)...);
+    };
+    push({lane, (held_bytes(arguments) + ...), std::move(run)});
   };
 }
 
@@ -65,12 +88,40 @@ Callbacks Mailbox::queueing() {
 SendDone Mailbox::queueing(SendDone done) {
   if (!done) return {};
   return [this, done = std::move(done)](const std::optional<std::string>& failure) {
-    push({Lane::result, 0, [done, failure] { done(failure); }});
+    push({Lane::result, 0, [done, failure](const QueuedData*) { done(failure); }});
   };
+}
+
+void Mailbox::set_source(std::shared_ptr<QueuedData> source) {
+  const std::lock_guard lock{mutex_};
+  source_ = std::move(source);
+}
+
+void Mailbox::review(const Services& services) {
+  std::vector<Call> dropped;  // outlives the lock, because a dropped query answers its asker
+  const std::lock_guard lock{mutex_};
+  for (Call& call : std::exchange(calls_, {})) {
+    if (!call.source || call.source->review(services)) {
+      calls_.push_back(std::move(call));
+    } else {
+      unload(call);
+      dropped.push_back(std::move(call));
+    }
+  }
+  update_descriptor();
+}
+
+// Requires: `mutex_` is held.
+void Mailbox::unload(const Call& call) {
+  if (call.lane == Lane::gap) return;
+  Load& load = loads_[static_cast<std::size_t>(call.lane)];
+  --load.calls;
+  load.bytes -= call.bytes;
 }
 
 void Mailbox::push(Call call) {
   const std::lock_guard lock{mutex_};
+  if (call.lane != Lane::result) call.source = std::exchange(source_, nullptr);
   Load& load = loads_[static_cast<std::size_t>(call.lane)];
   if (call.lane == Lane::result || (load.calls < kCallsMax && load.bytes + call.bytes <= kBytesMax)) {
     calls_.push_back(std::move(call));
@@ -88,11 +139,7 @@ std::optional<Mailbox::Call> Mailbox::pop() {
   if (calls_.empty()) return std::nullopt;
   Call out = std::move(calls_.front());
   calls_.pop_front();
-  if (out.lane != Lane::gap) {
-    Load& load = loads_[static_cast<std::size_t>(out.lane)];
-    --load.calls;
-    load.bytes -= out.bytes;
-  }
+  unload(out);
   update_descriptor();
   return out;
 }
@@ -108,7 +155,7 @@ bool Mailbox::dispatch(std::size_t most) {
   for (; most > 0; --most) {
     const std::optional<Call> call = pop();
     if (!call) break;
-    call->lane == Lane::gap ? tell_gap(call->dropped) : call->run();
+    call->lane == Lane::gap ? tell_gap(call->dropped) : call->run(call->source.get());
   }
   const std::lock_guard lock{mutex_};
   return !has_ended_ || !calls_.empty();

@@ -4,16 +4,22 @@
 // own limits: a member that floods this node with events cannot displace the notice of a failure. The program learns of
 // a gap at the place where it is, so that it applies no older call after it has read the node's state again.
 //
-// Thread-safe.
+// A call with a member's data is judged again whenever rights change (queued_data.h).
+//
+// Thread-safe, but only the node's thread may call `set_source` and `review`.
 #pragma once
 
 #include "quorumor/node.h"
 
 #include <array>
 #include <deque>
+#include <memory>
 #include <mutex>
 
 namespace quorumor {
+
+class Services;
+struct QueuedData;
 
 class Mailbox {
  public:
@@ -29,6 +35,10 @@ class Mailbox {
   Callbacks queueing();
   // The same for the result of a message. It is never dropped: the program's own calls limit the number of results.
   SendDone queueing(SendDone done);
+  // The data from which the next call is made; null if it is not a member's.
+  void set_source(std::shared_ptr<QueuedData> source);
+  // Drops the calls whose senders have lost the right to them.
+  void review(const Services& services);
   void end();  // no further call will be queued
 
   int descriptor() const noexcept { return descriptor_; }
@@ -39,7 +49,8 @@ class Mailbox {
   struct Call {
     Lane lane = Lane::gap;
     std::size_t bytes = 0;
-    std::function<void()> run{};
+    std::function<void(const QueuedData*)> run{};
+    std::shared_ptr<QueuedData> source{};
     std::uint64_t dropped = 0;  // only for a gap
   };
   struct Load {
@@ -50,6 +61,7 @@ class Mailbox {
   std::function<void(Arguments...)> queueing(Lane lane, const std::function<void(Arguments...)>& callback);
   void push(Call call);
   std::optional<Call> pop();
+  void unload(const Call& call);
   void tell_gap(std::uint64_t dropped) const;
   void update_descriptor();
 
@@ -59,6 +71,7 @@ class Mailbox {
 
   std::mutex mutex_;  // guards the members below
   std::deque<Call> calls_;
+  std::shared_ptr<QueuedData> source_;
   std::array<Load, static_cast<std::size_t>(Lane::gap) + 1> loads_{};
   bool has_ended_ = false;
   bool is_readable_ = false;

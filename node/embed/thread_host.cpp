@@ -14,9 +14,12 @@
 #include "node/embed/node_addresses.h"
 #include "node/embed/node_log.h"
 #include "node/embed/node_settings.h"
+#include "node/embed/queued_data.h"
 #include "node/embed/test_cluster.h"
 #include "node/embed/told.h"
 #include "node/io/blocked_signals.h"
+#include "services/access/access.h"
+#include "services/access/own_pool.h"
 #include "services/coordinates/coordinates.h"
 #include "services/federation/foreign_pool.h"
 #include "services/succession/order/root_text.h"
@@ -33,6 +36,7 @@
 #include <future>
 #include <mutex>
 #include <thread>
+#include <utility>
 
 namespace quorumor {
 
@@ -88,7 +92,11 @@ RuntimeOptions to_runtime_options(const NodeOptions& options) {
   }
   out.parameters.features =
       initial_features(options.protocol) | (options.views ? kViews : 0) | (options.voters ? kVoters : 0);
-  out.service_options.emplace_back(to_foreign_pools(options.accepted_pools));
+  ForeignPools accepted = to_foreign_pools(options.accepted_pools);
+  PoolNames names;
+  for (const ForeignPool& pool : accepted) names.accepted.emplace(pool.name, pool.cluster);
+  out.service_options.emplace_back(std::move(accepted));
+  out.service_options.emplace_back(std::move(names));
   out.service_options.emplace_back(PinnedRoot{to_root(options.root, "NodeOptions::root")});
   out.tags = options.tags;
   switch (options.preset) {
@@ -126,6 +134,7 @@ class ThreadHost final : public Host {
   void log(const Notice& about_process) override;
 
   void on_event(const Event& event, WallTime at);
+  void plan_review();
   void leave_by_command();
   void stop_after_leave();
   void run_loop();
@@ -142,6 +151,7 @@ class ThreadHost final : public Host {
   bool asked_to_leave_ = false;          // by a command
   RateLimiter thrown_{RateLimiter::kNotes};
   bool is_telling_thrown_ = false;
+  bool is_review_due_ = false;  // of the mailbox
 
   std::mutex mutex_;
   std::condition_variable changed_;
@@ -182,6 +192,7 @@ ThreadHost::ThreadHost(const NodeOptions& options, Callbacks callbacks, std::sha
   auto started = Runtime::start(loop_, std::move(chosen), on_change, sink("note"), sink("error"));
   if (!started) require(started.error());
   runtime_ = std::move(started).value();
+  if (mailbox_) runtime_->post([this] { runtime_->call(WatchRights{[this] { plan_review(); }}); });
   if (!options.admin_socket) return;
   RuntimeAdmin::Program program{[this] { leave_by_command(); }, [this] { say("renewed", "by a command"); }};
   auto admin = RuntimeAdmin::start(loop_, *runtime_, options.directory, seeds, std::move(program));
@@ -267,8 +278,18 @@ void ThreadHost::log(const Notice& about_process) {
 void ThreadHost::on_event(const Event& event, WallTime at) {
   if (log_) log_->on_event(event, at, runtime_->credential(), runtime_->now());
   if (admin_) static_cast<void>(admin_->on_event(event, at));
+  if (mailbox_) mailbox_->set_source(QueuedData::of(event, runtime_->core().services()));
   tell(event, at);
+  if (mailbox_) mailbox_->set_source(nullptr);
   if (event.kind == Event::Kind::left && asked_to_leave_) stop_after_leave();
+}
+
+void ThreadHost::plan_review() {
+  if (std::exchange(is_review_due_, true)) return;
+  runtime_->post([this] {
+    is_review_due_ = false;
+    mailbox_->review(runtime_->core().services());
+  });
 }
 
 // Like an agent, the node ends once it has left, so that the operator may start another one in its directory.

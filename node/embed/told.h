@@ -5,6 +5,7 @@
 #include "node/io/driver_counters.h"
 #include "quorumor/node.h"
 #include "services/coordinates/operations.h"
+#include "services/events/selection.h"
 #include "services/state/state_change.h"
 
 namespace quorumor {

@@ -1,5 +1,6 @@
 #include "services/access/access.h"
 
+#include "services/access/own_pool.h"
 #include "services/operations/interface.h"
 
 #include <algorithm>
@@ -19,10 +20,14 @@ const ServiceInterface& access_interface() {
   return offered;
 }
 
-void keep_common(Principal& member, const Credential& newer) {
-  if (member.name != newer.name) member.name.clear();
-  if (member.zone != newer.zone) member.zone.clear();
-  std::erase_if(member.roles, [&](const std::string& role) { return !newer.has_role(role); });
+// The next signer of an event takes the place of a removed first one.
+void remove_sender(Event& event, Signatures& signatures, std::ptrdiff_t index, const std::string& name) {
+  std::erase(event.signers, name);
+  event.senders.erase(event.senders.begin() + index);
+  signatures.of_senders.erase(signatures.of_senders.begin() + index);
+  if (index > 0) return;
+  event.id = signatures.of_senders.front().id;
+  event.name = event.senders.front().name.empty() ? to_hex(event.id) : event.senders.front().name;
 }
 
 }  // namespace
@@ -32,37 +37,33 @@ constexpr ServiceDeclaration Access::kDeclaration{.name = "access",
                                                   .counters = kCounters,
                                                   .interface = access_interface};
 
+Access::Access(const ServiceHost& host)
+    : rights(host),
+      s_(host),
+      counters_(host.own_counters),
+      pool_names_(own_pool_names(host.cluster, host.option<PoolNames>())) {}
+
 void Access::set_rules(AllowRules rules) {
-  rules_ = std::move(rules);
+  rules_ = pool_names_.empty() ? std::move(rules) : without_pool_names(rules, pool_names_);
   ++changes_;
 }
 
-Access::Version Access::version() const noexcept { return {changes_, rules_.empty() ? 0 : renewals_->version()}; }
-
-Principal Access::narrowed(const HeldCredential& in_use, bool holds_name, const HeldCredential* renewal) const {
-  const HeldCredential::Parsed& parsed = in_use.credential;
-  Principal out{.name = std::string(holds_name ? parsed.name : ""), .zone = std::string(parsed.zone)};
-  if (parsed.has_role) out.roles = in_use.whole().roles;
-  if (renewal != nullptr) keep_common(out, renewal->whole());
-  if (const Bytes record = renewals_->find_newer(parsed.id, parsed.serial); !record.empty()) {
-    const auto newer = decode_credential(record.first(record.size() - limits::kSignature));
-    keep_common(out, newer ? newer.value() : Credential{});
-  }
-  return out;
-}
+Access::Version Access::version() const noexcept { return {changes_, rules_.empty() ? 0 : rights.renewals->version()}; }
 
 Principal Access::principal_of(const Member& member) const {
-  return narrowed(*member.credential, !member.superseded, member.renewal());
-}
-
-Principal Access::principal_of(const HeldCredential& held) const {
-  if (const Member* const member = s_.table.find(held.credential.id)) return principal_of(*member);
-  return narrowed(held, s_.table.find_name(held.credential.name) == nullptr, nullptr);
+  Signatory out = rights.signatory_of(member);
+  rights.judge(out.under, out.rights);
+  return std::move(out.rights);
 }
 
 std::optional<Principal> Access::find_principal(const NodeId& id) const {
   const Member* const member = s_.table.find(id);
   return member != nullptr ? std::optional(principal_of(*member)) : std::nullopt;
+}
+
+std::optional<Signatory> Access::find_signatory(const NodeId& id) const {
+  const Member* const member = s_.table.find(id);
+  return member != nullptr ? std::optional(rights.signatory_of(*member)) : std::nullopt;
 }
 
 Clearance Access::clearance_of(const Member& member) const {
@@ -74,14 +75,34 @@ bool Access::counts(const Principal& signer, std::string_view name) const noexce
   return !rule || (!signer.name.empty() && rules_.all()[*rule].admits(signer));
 }
 
-void Access::add_signers(Event& event, std::vector<Principal> others) const {
-  std::erase_if(others, [](const Principal& one) { return one.name.empty(); });
-  std::ranges::stable_sort(others, {}, [&](const Principal& one) {
-    return std::pair(!counts(one, event.topic), one.roles.empty());
+void Access::add_signers(Event& event, std::vector<Signatory> others) const {
+  std::erase_if(others, [](const Signatory& one) { return one.rights.name.empty(); });
+  std::ranges::stable_sort(others, {}, [&](const Signatory& one) {
+    return std::pair(!counts(one.rights, event.topic), one.rights.roles.empty());
   });
   others.resize(std::min(others.size(), AllowRule::kSignersMax));
-  event.senders.insert(event.senders.end(), others.begin(), others.end());
+  for (Signatory& other : others) {
+    event.senders.push_back(std::move(other.rights));
+    signatures_of(event)->of_senders.push_back(other.under);
+  }
 }
+
+bool Access::judge_senders(Event& event) const {
+  Signatures* const signatures = signatures_of(event);
+  if (signatures == nullptr) return true;
+  for (std::size_t i = event.senders.size(); i-- > 0;) {
+    if (event.senders.size() <= signatures->needed) {
+      if (!rights.judge(signatures->of_senders[i], event.senders[i])) return false;
+      continue;
+    }
+    const std::string name = event.senders[i].name;
+    if (rights.judge(signatures->of_senders[i], event.senders[i])) continue;
+    remove_sender(event, *signatures, static_cast<std::ptrdiff_t>(i), name);
+  }
+  return event.senders.size() >= signatures->needed;
+}
+
+bool Access::review(Event& event) const { return judge_senders(event) && !rules_.refusing(event); }
 
 bool Access::admits(const Event& event) {
   const auto rule = rules_.refusing(event);
@@ -101,6 +122,44 @@ void Access::note_refusal(const NodeId& id, std::string sender, const AllowTarge
       allow_rule_name(rule) + " refuses " + what.text() + " of " + sender + (pool.empty() ? "" : " in pool " + pool);
   notice.name = std::move(sender);
   s_.out.push(std::move(notice));
+}
+
+// --- changes of rights ---
+
+void Access::keep_credentials() {
+  for (const Member* const member : s_.table.all()) rights.keep_former(member->credential);
+  is_changing_term_ = true;
+}
+
+// A renewal with the same key first waits beside the credential in force (membership/table/renewal.h).
+void Access::on_credential(Member& member, bool /*is_restored*/) {
+  if (member.renewal() != nullptr) rights.keep_former(member.credential, member.renewal());
+  note_change();
+}
+
+void Access::on_erase(const Member& member) {
+  if (!is_changing_term_) rights.keep_former(member.credential);
+}
+
+void Access::on_effect(const Effect& effect) {
+  if (std::holds_alternative<MemberEvicted>(effect) || std::holds_alternative<RevocationHeld>(effect)) note_change();
+  if (!own_ || own_->credential.serial == s_.self->credential->credential.serial) return;
+  rights.keep_former(std::exchange(own_, s_.self->credential), &*s_.self->credential);
+  note_change();
+}
+
+void Access::on_term(const Succession& /*succession*/) {
+  is_changing_term_ = false;
+  own_ = s_.self->credential;
+  ++changes_;
+  note_change();
+}
+
+void Access::on_call_end() {
+  if (!wake_) return;
+  const std::pair held(rights.renewals->version(), s_.verdicts.sum());
+  if (std::exchange(watched_, held) != held) note_change();
+  if (std::exchange(has_news_, false)) wake_();
 }
 
 }  // namespace quorumor

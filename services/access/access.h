@@ -1,8 +1,8 @@
 // Holds the node's [[allow]] rules, says who a member is to them, and reports refusals. The services that give data to
 // applications ask it just before they do. They still store and forward what it refuses.
 //
-// A Principal has only what both the credential in use and every newer one that this node holds say. So a member
-// cannot keep a role by ignoring its renewal.
+// Rights are judged when they are used (rights.h), also if the node has no rule. A queue outside the core asks for a
+// signal with WatchRights, and then passes its entries to `review`.
 //
 // An attacker can still: do whatever the rules allow its credential; read all events and state; cause notices about
 // itself by coming, going and changing its tags; hide other members' refusals from the log, but not from the counter.
@@ -11,22 +11,14 @@
 #include "base/gcra.h"
 #include "membership/parts/service.h"
 #include "services/access/allow_rules.h"
+#include "services/access/rights.h"
 
+#include <functional>
 #include <utility>
 
 namespace quorumor {
 
 inline constexpr Event::Kind kRefusedNotice{47}, kSignersNotice{48};
-
-// The renewals that a node holds, also of members that it does not list.
-class HeldRenewals {
- public:
-  virtual Bytes find_newer(const NodeId& id, Serial serial) const = 0;  // a credential's record; empty: none
-  virtual std::uint64_t version() const noexcept = 0;                   // rises with each one that is taken
-
- protected:
-  ~HeldRenewals() = default;
-};
 
 class Access final : public Service {
  public:
@@ -35,42 +27,74 @@ class Access final : public Service {
   static constexpr Rate kNotices{1, 10s, 10};
   static const ServiceDeclaration kDeclaration;
 
-  explicit Access(const ServiceHost& host) : s_(host), counters_(host.own_counters) {}
+  explicit Access(const ServiceHost& host);
 
-  const AllowRules& rules() const noexcept { return rules_; }
+  const AllowRules& rules() const noexcept { return rules_; }  // terms for this cluster have no pool (own_pool.h)
   void set_rules(AllowRules rules);
-  void set_renewals(const HeldRenewals& renewals) noexcept { renewals_ = &renewals; }  // before the first input
+  void set_renewals(const HeldRenewals& renewals) noexcept { rights.renewals = &renewals; }  // before the first input
   // Changes whenever a Clearance may have changed without a hook about its member.
   using Version = std::pair<std::uint64_t, std::uint64_t>;
   Version version() const noexcept;
 
+  // `wake` is called inside the core when rights may have ended, and must only plan a later call.
+  void watch(std::function<void()> wake) { wake_ = std::move(wake); }
+  void note_change() noexcept { has_news_ = true; }
+
+  // What all held credentials of the member share, even if it is evicted.
   Principal principal_of(const Member& member) const;
-  // `held` serves if the member is not listed.
-  Principal principal_of(const HeldCredential& held) const;
   std::optional<Principal> find_principal(const NodeId& id) const;  // of a listed member
+  std::optional<Signatory> find_signatory(const NodeId& id) const;  // likewise
   Clearance clearance_of(const Member& member) const;
 
   // True if the member counts towards the rule for user events of this name, or there is no such rule.
   bool counts(const Principal& signer, std::string_view name) const noexcept;
   // Adds other signers to the event's senders, up to AllowRule::kSignersMax. Those that count come first, and then
   // those with a role, which a later rule may need.
-  void add_signers(Event& event, std::vector<Principal> others) const;
-  // Requires: an application's event, query or message. A refusal is noted.
+  // Requires: set_sender was called.
+  void add_signers(Event& event, std::vector<Signatory> others) const;
+
+  // These three require an application's event, query or message.
+  // Judges each sender, and removes those whose signature is void. False if too few remain.
+  bool judge_senders(Event& event) const;
+  // The same, and false if a rule refuses the remaining senders.
+  bool review(Event& event) const;
+  // Applies only the rules. A refusal is noted.
   bool admits(const Event& event);
   void note_refusal(const NodeId& id, std::string sender, const AllowTarget& what, std::size_t rule,
                     const std::string& pool = {});
 
-  void on_term(const Succession& /*succession*/) override { ++changes_; }
+  // Call before the table takes the credentials of a new term.
+  void keep_credentials();
+
+  void on_credential(Member& member, bool is_restored) override;
+  void on_name(const Member& /*member*/) override { note_change(); }
+  void on_erase(const Member& member) override;
+  void on_effect(const Effect& effect) override;
+  void on_term(const Succession& succession) override;
+  void on_start() override { own_ = s_.self->credential; }
+  void on_timer() override { rights.expire_former(); }
+  void on_call_end() override;
+
+  Rights rights;
 
  private:
-  Principal narrowed(const HeldCredential& in_use, bool holds_name, const HeldCredential* renewal) const;
-
-  Needs<ReadsClock, ReadsTable, UsesOutputs> s_;
+  Needs<ReadsClock, ReadsSelf, ReadsTable, ReadsVerdicts, UsesOutputs> s_;
   OwnCounters<kCounters> counters_;
   AllowRules rules_;
-  const HeldRenewals* renewals_ = nullptr;
+  std::vector<std::string> pool_names_;
+  Shared<HeldCredential> own_;  // no hook announces its replacement in advance
+  bool is_changing_term_ = false;
   std::uint64_t changes_ = 0;
   Gcra notices_;
+
+  std::function<void()> wake_;
+  bool has_news_ = false;
+  std::pair<std::uint64_t, DigestSum> watched_{};  // the renewals' version and the verdicts' sum at the last signal
+};
+
+struct WatchRights {
+  std::function<void()> wake;
+  void apply(const Services& services) const { services.get<Access>().watch(wake); }
 };
 
 // Also applies to the state and the checks that the node holds.

@@ -83,7 +83,8 @@ Fallible<AllowTerm> parse_allow_term(std::string_view text) {
   if (const std::size_t slash = word.find('/'); slash != std::string::npos) {
     out.pool = word_from(word.substr(0, slash));
     word = word_from(word.substr(slash + 1));
-    if (!is_valid_name(out.pool)) return refuse_allow_word(text, "before the slash, write the name of an [[accept]]");
+    if (!is_valid_name(out.pool))
+      return refuse_allow_word(text, "before the slash, write the name of a [[pool]] or an [[accept]]");
   }
   const auto* const field = std::ranges::find(kAllowFieldWords, word);
   if (field == kAllowFieldWords.end()) return refuse_allow_word(text, kForm);
@@ -113,10 +114,10 @@ Fallible<AllowRule> AllowRule::parse(AllowText text) {
     return misuse("`signers` takes a number from 1 to " + std::to_string(kSignersMax));
   }
   // An invitation gives its thief any number of names in a zone, and never a role.
-  const auto is_own_role = [](const AllowTerm& t) { return t.field == AllowTerm::Field::role && t.pool.empty(); };
+  const auto is_role = [](const AllowTerm& t) { return t.field == AllowTerm::Field::role; };
   const auto is_event = [](const AllowTarget& t) { return t.kind == AllowKind::user; };
-  if (text.signers > 1 && !(std::ranges::all_of(out.on, is_event) && std::ranges::all_of(out.from, is_own_role))) {
-    return misuse("with `signers`, write only `user` in `on`, and only role: terms without a pool in `from`");
+  if (text.signers > 1 && !(std::ranges::all_of(out.on, is_event) && std::ranges::all_of(out.from, is_role))) {
+    return misuse("with `signers`, write only `user` in `on`, and only role: terms in `from`");
   }
   out.text = std::move(text);
   return out;
@@ -157,7 +158,13 @@ std::optional<std::size_t> AllowRules::refusing(AllowKind kind, std::string_view
   const auto index = find(kind, name);
   if (!index) return std::nullopt;
   const AllowRule& rule = all()[*index];
-  const auto admitted = std::ranges::count_if(senders, [&](const Principal& one) { return rule.admits(one); });
+  // Among several signers each name counts once, so that a replaced device and its replacement are not two.
+  const auto counts = [&](const Principal& one) {
+    if (rule.text.signers == 1) return rule.admits(one);
+    const auto has_name = [&](const Principal& other) { return other.name == one.name && rule.admits(other); };
+    return !one.name.empty() && rule.admits(one) && std::none_of(senders.data(), &one, has_name);
+  };
+  const auto admitted = std::ranges::count_if(senders, counts);
   return std::cmp_less(admitted, rule.text.signers) ? index : std::nullopt;
 }
 

@@ -13,17 +13,17 @@ bool CosignedEvents::needs_others(const Event& event) const noexcept {
 }
 
 bool CosignedEvents::find_statements(const NodeId& origin, const EventHeader& like, const Digest& content,
-                                     std::vector<EventKey>& out) const {
-  const Member* const member = s_.table.find(origin);
-  if (member != nullptr && member->state == MemberState::evicted) return false;
+                                     std::string_view topic, std::vector<EventKey>& out) const {
   const std::size_t before = out.size();
   for (const auto& [at, held] : store_.origin(origin)->events) {
     if (held.policy != like.policy || held.until - EventStore::kSkew <= s_.now || deliveries_.has(origin, at)) continue;
-    if (at.generation <= s_.verdicts.copied_through(origin) || s_.verdicts.is_evicted(origin, held.serial)) continue;
+    if (at.generation <= s_.verdicts.copied_through(origin)) continue;
     const EventHeader event = decode_event(held.rumor().content()).value();
     const bool is_equal =
         event.payload_digest == like.payload_digest && event.name == like.name && event.is_large == like.is_large;
-    if (is_equal && !quorum_.is_absorbed(content, held.at)) out.push_back({origin, at});
+    if (!is_equal || quorum_.is_absorbed(content, held.at)) continue;
+    const auto signer = store_.signatory_of({origin, at});
+    if (signer && gate_.access.counts(signer->rights, topic)) out.push_back({origin, at});
   }
   return out.size() > before;
 }
@@ -36,15 +36,15 @@ void CosignedEvents::take(Event event) {
   const Digest content = hash(like.is_large ? "quorumor cosigned manifest" : "quorumor cosigned content",
                               {like.payload_digest, as_bytes(like.name)});
   std::vector<EventKey> statements;
-  if (!find_statements(event.id, like, content, statements)) return deliveries_.add(key.origin, key.at);
+  if (!find_statements(event.id, like, content, event.topic, statements)) return deliveries_.add(key.origin, key.at);
 
   const Access& access = gate_.access;
-  std::vector<Principal> others;
+  std::vector<Signatory> others;
   for (const auto& [id, origin] : store_.all()) {
-    if (id == event.id || !origin.credential->credential.has_role) continue;
-    Principal signer = access.principal_of(*origin.credential);
-    if (access.counts(signer, event.topic) && find_statements(id, like, content, statements))
-      others.push_back(std::move(signer));
+    const Member* const member = s_.table.find(id);
+    if (id == event.id || !(member != nullptr ? member->credential : origin.credential)->credential.has_role) continue;
+    if (!find_statements(id, like, content, event.topic, statements)) continue;
+    others.push_back(store_.signatory_of(statements.back()).value());
   }
   const std::size_t found = 1 + others.size();
   access.add_signers(event, std::move(others));

@@ -6,7 +6,7 @@
 // evicted or superseded member does not count.
 // A delivery enters the record of quorum events (quorum_events.h), and absorbs equal events in the same way.
 //
-// Cost: each event of a permitted member causes one pass over the events of the permitted members.
+// Cost: each event of a permitted member causes one pass over the events of the members with a role.
 #pragma once
 
 #include "services/events/quorum_events.h"
@@ -27,8 +27,9 @@ class CosignedEvents {
   void take(Event event);
 
  private:
-  // Adds the origin's live events with this content that no delivery has used or absorbed. False if it has none.
-  bool find_statements(const NodeId& origin, const EventHeader& like, const Digest& content,
+  // Adds the origin's live events with this content that the rule for `topic` admits, and that no delivery has used or
+  // absorbed. False if it has none.
+  bool find_statements(const NodeId& origin, const EventHeader& like, const Digest& content, std::string_view topic,
                        std::vector<EventKey>& out) const;
   void report_wait(const Event& event, std::size_t found, std::size_t rule) const;
 

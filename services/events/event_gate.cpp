@@ -6,6 +6,7 @@ namespace quorumor {
 
 bool EventGate::deliver(Event event) {
   if (!event.zone.empty() && event.zone != s_.self->credential->credential.zone) return false;
+  if (!access.judge_senders(event)) return false;
   if (is_own_name(event.topic) || !rules.admits(event)) {
     keep_back(std::move(event));
     return false;

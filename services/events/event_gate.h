@@ -4,7 +4,7 @@
 // Rules:
 // * A reserved name (event_rules.h) never reaches the application as an event or a query. kClonedName is reported as
 //   Event::member_cloned. Other reserved events go to the federation service, which drops unknown ones.
-// * An event for another zone is dropped.
+// * An event for another zone is dropped, and so is one whose signature is void (services/access/rights.h).
 // * Any other name must pass the node's EventRules and its [[allow]] rules. Refusals are counted.
 // * The node itself answers each query that the application does not get, so that the asker does not wait for it.
 #pragma once

@@ -59,11 +59,9 @@ bool awaits_orders(const Needs<ReadsClock, ReadsServices>& node, const std::set<
   });
 }
 
-// For an origin that the table lacks, as after a succession, the store has the answer: it drops such events.
-bool is_of_evicted(const Needs<ReadsTable, ReadsServices>& node, const EventKey& key) {
-  const Member* const origin = node.table.find(key.origin);
-  if (origin != nullptr) return origin->state == MemberState::evicted;
-  return node.services.get<Events>().store.find(key) == nullptr;
+// After a leak, the store also drops the events of listed members that the table lacks.
+bool is_dropped_with_origin(const Needs<ReadsTable, ReadsServices>& node, const EventKey& key) {
+  return node.table.find(key.origin) == nullptr && node.services.get<Events>().store.find(key) == nullptr;
 }
 
 }  // namespace
@@ -125,10 +123,10 @@ void EventSequencer::tell(Event& event) {
   }
   const EventKey key = key_of_notice(event);
   while (has_earlier(awaited_, key)) overtaken_.insert(awaited_.extract(awaited_.lower_bound({key.origin, {}})));
-  if (is_of_evicted(s_, key)) return;
+  if (is_dropped_with_origin(s_, key) || !gate_.access.judge_senders(event)) return;
   if (event.needs_quorum) return quorum_.take(key);
-  if (!gate_.access.rules().empty()) {  // a renewal may have come during the wait
-    if (auto sender = gate_.access.find_principal(event.id)) event.senders = {std::move(*sender)};
+  if (!gate_.access.rules().empty()) {  // the credential that signed may have come into force during the wait
+    if (auto sender = s_.services.get<Events>().store.signatory_of(key)) set_sender(event, std::move(*sender));
   }
   const bool needs_others = cosigned_.needs_others(event);
   if (!needs_others) deliveries_.add(key.origin, key.at);

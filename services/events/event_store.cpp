@@ -64,6 +64,20 @@ Bytes EventStore::credential_for(const NodeId& id, const Held& event) const noex
   return needs_renewal ? member->renewal()->record : member->credential->record;
 }
 
+Bytes EventStore::former_credential(const NodeId& id, const Held& event) const noexcept {
+  const Member* const member = s_.table.find(id);
+  if (member == nullptr || !member->is_live() || member->credential->credential.serial <= event.serial) return {};
+  const HeldCredential* const former = access_.rights.find_former(*member->credential, event.serial);
+  return former != nullptr && !former->credential.is_invited ? Bytes(former->record) : Bytes();
+}
+
+std::optional<Signatory> EventStore::signatory_of(const EventKey& key) const {
+  const Held* const held = find(key);
+  if (held == nullptr) return std::nullopt;
+  Signatory out = access_.rights.signatory_of(*origins_.at(key.origin).credential, held->serial);
+  return access_.rights.judge(out.under, out.rights) ? std::optional(std::move(out)) : std::nullopt;
+}
+
 Event EventStore::notice_of(const EventKey& key) const {
   const Origin& from = origins_.at(key.origin);
   const Held& held = from.events.at(key.at);
@@ -72,7 +86,7 @@ Event EventStore::notice_of(const EventKey& key) const {
   out.kind = event.policy == EventPolicy::question ? Event::Kind::query : Event::Kind::user_event;
   out.id = event.origin;
   out.name = origin_name(key.origin);
-  out.senders.push_back(access_.principal_of(*from.credential));
+  set_sender(out, access_.rights.signatory_of(*from.credential, held.serial));
   out.generation = event.generation;
   const Member* const member = s_.table.find(key.origin);
   if (member != nullptr && member->core && member->core->core.at.generation == event.generation) {

@@ -85,7 +85,12 @@ class EventStore {
   // The origin's credential that covers the event's serial, as a signed record. It may be a renewal that is not in
   // force here yet. Requires: the event is held.
   Bytes credential_for(const NodeId& id, const Held& event) const noexcept;
-  // The event as the application gets it. Requires: it is held.
+  // The credential that signed the event, if a live origin has replaced it since; otherwise empty. A peer that never
+  // saw it needs it to know the event's roles.
+  Bytes former_credential(const NodeId& id, const Held& event) const noexcept;
+  // The event's signer with its present rights. Empty if the event is not held, or its signature is void.
+  std::optional<Signatory> signatory_of(const EventKey& key) const;
+  // The event as the application gets it, once its sender is judged. Requires: it is held.
   Event notice_of(const EventKey& key) const;
 
   bool is_share_full(EventPolicy policy) const noexcept;  // this node's own

@@ -376,6 +376,7 @@ void Events::apply(const EventHeader& event, const Signer& signer, Member* origi
   entry.backlog.take(s_.now, backlog);
   entry.kept_until = std::max(entry.kept_until, entry.backlog.ready_at(backlog, backlog.burst()));
   store.add(entry, event, rumor);
+  gate.access.rights.offer_former(*signer, event.serial, offer.forgotten_credential);
   handover_.on_added(event);
   if (is_delivered(event)) {
     const auto verdict = deliveries.judge(event.origin, key_in_store(event).at);

@@ -146,13 +146,14 @@ QuorumEvents::Count QuorumEvents::count(const Digest& content, std::size_t neede
     if (!is_live(*at) || terms.needed > needed_most) continue;
     out.needed = std::max(out.needed, terms.needed);
     if (!out.statements.empty() && out.statements.back().origin == key.origin) {
+      if (!store_.signatory_of(key)) continue;
       if (terms.until > longest) out.statements.back() = key;
       longest = std::max(longest, terms.until);
       continue;
     }
     witness.accuser = key.origin;
     witness.generation = key.at.generation;
-    if (!s_.policy->may_count(drawn_for, witness)) continue;
+    if (!s_.policy->may_count(drawn_for, witness) || !store_.signatory_of(key)) continue;
     out.witnesses.push_back(witness);
     out.statements.push_back(key);
     longest = terms.until;
@@ -164,18 +165,23 @@ QuorumEvents::Count QuorumEvents::count(const Digest& content, std::size_t neede
 Event QuorumEvents::notice_of(const Digest& content, const Count& counted) const {
   const auto signed_at = [this](const EventKey& key) { return store_.find(key)->at; };
   Event out = store_.notice_of(*std::ranges::min_element(counted.statements, {}, signed_at));
-  std::map<NodeId, Principal> others;
+  gate_.access.judge_senders(out);
+  std::map<NodeId, Signatory> others;
   for (auto at = open_.lower_bound({content, {}}); at != open_.end() && at->first.content == content; ++at) {
     const EventKey& key = at->first.key;
-    if (!is_live(*at) || others.contains(key.origin)) continue;
-    const Principal& signer = others[key.origin] = gate_.access.principal_of(*store_.origin(key.origin)->credential);
-    if (!gate_.access.counts(out.senders.front(), out.topic) && gate_.access.counts(signer, out.topic))
-      out = store_.notice_of(key);
+    const auto signer = is_live(*at) ? store_.signatory_of(key) : std::nullopt;
+    if (!signer) continue;
+    const bool counts = gate_.access.counts(signer->rights, out.topic);
+    if (counts || !others.contains(key.origin)) others[key.origin] = *signer;
+    if (!counts || gate_.access.counts(out.senders.front(), out.topic)) continue;
+    out = store_.notice_of(key);
+    set_sender(out, *signer);
   }
   others.erase(out.id);
-  std::vector<Principal> signers;
+  std::vector<Signatory> signers;
   for (auto& other : others) signers.push_back(std::move(other.second));
   gate_.access.add_signers(out, std::move(signers));
+  signatures_of(out)->needed = std::clamp<std::size_t>(counted.needed, 1, out.senders.size());
   for (const EventKey& key : counted.statements) out.signers.push_back(store_.origin_name(key.origin));
   if (std::ranges::count(counted.statements, out.id, &EventKey::origin) == 0) out.signers.push_back(out.name);
   std::sort(out.signers.begin(), out.signers.end());
@@ -238,6 +244,7 @@ void QuorumEvents::note_done(const EventSnapshot::Agreed& agreed) {
 
 void QuorumEvents::report(const Digest& content, Event notice) const {
   notice.kind = Event::Kind::undeliverable;
+  notice.detail.reset();
   notice.reason = "event " + notice.topic + ": ";
   if (transitions_.may_declare()) {
     std::size_t needed = 1;  // by this node's statements, which have just ended

@@ -12,6 +12,17 @@ constexpr Duration kPoolAlarmPause = 10min;
 
 // --- accepted pools ---
 
+std::optional<ForeignOrders::About> Federation::orders_about(std::string_view pool, const NodeId& id) const {
+  for (const auto& entry : pools_.all()) {
+    const TrustedPools::Pool& one = entry.second;
+    if (one.given.name != pool) continue;
+    const auto revoked = one.revoked.find(id);
+    return About{one.term(), one.orders ? one.orders->orders.back().at : WallTime{},
+                 revoked != one.revoked.end() ? revoked->second.through : Serial{}};
+  }
+  return std::nullopt;
+}
+
 void Federation::on_revocations(const Event& event) {
   using Kind = TrustedPools::OrderNews::Kind;
   const auto envelope = decode_envelope(event.data());
@@ -29,6 +40,7 @@ void Federation::on_revocations(const Event& event) {
   }
   if (pools_.take_revocations(*envelope) || news.kind == Kind::followed) {
     s_.out.push(Persist{file_slot_, false, pools_.file()});
+    events_.gate.access.note_change();
   }
 }
 

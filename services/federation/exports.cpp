@@ -69,7 +69,10 @@ void Federation::add_export(Export item) {
 }
 
 void Federation::add_record(Envelope& envelope, const EventKey& key, const EventStore::Held& held) const {
-  envelope.records.push_back({to_vector(events_.store.credential_for(key.origin, held)), held.record});
+  Bytes credential =
+      events_.gate.access.rights.credential_to_forward(*events_.store.origin(key.origin)->credential, held.serial);
+  if (credential.empty()) credential = events_.store.credential_for(key.origin, held);
+  envelope.records.push_back({to_vector(credential), held.record});
   envelope.payload = held.payload;
 }
 

@@ -14,15 +14,23 @@ NodeId delivery_id(PoolTag pool, const Credential& signer) noexcept {
   return out;
 }
 
+// A credential that is newer than the event may be a promotion, so its roles do not count.
+Signatory foreign_signatory(const ForwardedEvent::Statement& statement, const TrustedPools::Pool& pool) {
+  const Credential& shown = statement.signer;
+  Signatory out{{pool.given.name, shown.name, shown.zone},
+                {shown.id, shown.identity, statement.event.serial, pool.term()}};
+  if (shown.serial == statement.event.serial) out.rights.roles = shown.roles;
+  return out;
+}
+
 Event notice_of(const ForwardedEvent& forwarded, const Envelope& envelope, const Payload& large,
-                const std::string& pool, const Access& access) {
-  const auto principal = [&pool](const Credential& of) { return Principal{pool, of.name, of.zone, of.roles}; };
+                const TrustedPools::Pool& pool, const Access& access) {
   const auto& first = *std::ranges::min_element(forwarded.statements, {}, [&](const auto& s) {
-    return std::pair(!access.counts(principal(s.signer), s.event.name), s.event.at);
+    return std::pair(!access.counts(foreign_signatory(s, pool).rights, s.event.name), s.event.at);
   });
   Event out;
-  out.origin_pool = pool;
-  out.senders.push_back(principal(first.signer));
+  out.origin_pool = pool.given.name;
+  set_sender(out, foreign_signatory(first, pool));
   out.kind = first.event.policy == EventPolicy::question ? Event::Kind::query : Event::Kind::user_event;
   out.id = first.signer.id;
   out.name = first.signer.name;
@@ -39,12 +47,13 @@ Event notice_of(const ForwardedEvent& forwarded, const Envelope& envelope, const
   }
   out.needs_quorum = first.event.policy == EventPolicy::corroborated;
   if (!out.needs_quorum) return out;
-  std::vector<Principal> others;
+  std::vector<Signatory> others;
   for (const auto& statement : forwarded.statements) {
     out.signers.push_back(statement.signer.name);
-    if (&statement != &first) others.push_back(principal(statement.signer));
+    if (&statement != &first) others.push_back(foreign_signatory(statement, pool));
   }
   access.add_signers(out, std::move(others));
+  signatures_of(out)->needed = std::min(pool.given.liars + 1, out.senders.size());
   std::ranges::sort(out.signers);
   return out;
 }
@@ -69,6 +78,7 @@ Federation::Federation(const ServiceHost& host)
       pools_(s_.authorities, host.own_file),
       routes_(host, host.services.get<Messages>()) {
   events_.gate.forwarding = this;
+  events_.gate.access.rights.foreign = this;
   auto accepted = host.option<ForeignPools>();
   std::erase_if(accepted, [&host](const ForeignPool& pool) { return pool.cluster == host.cluster; });
   pools_.accept(accepted);
@@ -126,8 +136,7 @@ void Federation::on_carrier(const Event& carrier) {
   export_event(*envelope, carrier.large);
   if (!record_delivery(envelope->pool, opened.value())) return void(++counters_["forwarded_copies"]);
   ++counters_["forwarded_delivered"];
-  Event event =
-      notice_of(opened.value(), *envelope, carrier.large, pools_.find(envelope->pool)->given.name, events_.gate.access);
+  Event event = notice_of(opened.value(), *envelope, carrier.large, *pools_.find(envelope->pool), events_.gate.access);
   event.gateway = carrier.name;
   if (is_query && (!open_query(event, *s_.self) || !event.zone.empty())) return;
   events_.gate.deliver(std::move(event));

@@ -58,7 +58,7 @@ struct AuthorityVersion {
   friend bool operator==(const AuthorityVersion&, const AuthorityVersion&) = default;
 };
 
-class Federation final : public Service, private Forwarding {
+class Federation final : public Service, private Forwarding, private ForeignOrders {
  public:
   static const ServiceDeclaration kDeclaration;
   static constexpr std::size_t kAnswerMost = std::size_t{1} << 20;  // bytes; a longer answer is cut as in a datagram
@@ -147,6 +147,7 @@ class Federation final : public Service, private Forwarding {
   Instant instant_of(WallTime time) const noexcept { return s_.now + (time - s_.wall_now()); }
 
   // authority_news.cpp
+  std::optional<About> orders_about(std::string_view pool, const NodeId& id) const override;
   void on_revocations(const Event& event);
   void on_unfollowed(PoolTag pool, std::uint32_t term, const std::string& gateway);
 

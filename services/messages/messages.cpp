@@ -69,7 +69,9 @@ Letter::Status Messages::receive(const Member& from, const Letter& letter) {
   if (slot.status != Letter::Status::pending) return slot.status;
 
   const std::pair key(from.id(), letter.slot);
-  fetches_.erase(key);
+  const auto earlier = fetches_.extract(key);
+  const bool is_repeated = earlier && earlier.mapped().id == letter.id;
+  Signatory sender = is_repeated ? earlier.mapped().sender : gate_.access.rights.signatory_of(from);
   Payload payload;
   if (letter.type == Letter::Type::small) {
     payload = make_payload(letter.payload);
@@ -77,12 +79,12 @@ Letter::Status Messages::receive(const Member& from, const Letter& letter) {
     const Instant until = s_.now + kFetchFor;
     payload = payloads_.fetch(letter.manifest, {from.id(), from.id(), until});
     if (!payload) {
-      fetches_[key] = {letter.id, std::string(letter.name), letter.manifest, until};
+      fetches_[key] = {letter.id, std::string(letter.name), letter.manifest, until, std::move(sender)};
       keep_earlier(wake_at_, until);
       return Letter::Status::pending;
     }
   }
-  slot.status = deliver(from, letter.id, letter.name, payload, letter.manifest);
+  slot.status = deliver(from, std::move(sender), letter.id, letter.name, payload, letter.manifest);
   return slot.status;
 }
 
@@ -92,8 +94,8 @@ bool Messages::admits(const Member& from, std::string_view name) const {
          !gate_.access.clearance_of(from).refusing(AllowKind::message, name);
 }
 
-Letter::Status Messages::deliver(const Member& from, const LetterId& id, std::string_view name, const Payload& payload,
-                                 const Manifest& manifest) {
+Letter::Status Messages::deliver(const Member& from, Signatory sender, const LetterId& id, std::string_view name,
+                                 const Payload& payload, const Manifest& manifest) {
   if (name == kForwardedAnswerName && gate_.forwarding != nullptr && payload) {
     gate_.forwarding->on_answer_message(payload);
     return Letter::Status::delivered;
@@ -103,7 +105,7 @@ Letter::Status Messages::deliver(const Member& from, const LetterId& id, std::st
   event.kind = kMessageNotice;
   event.id = from.id();
   event.name = reported_name(from);
-  event.senders.push_back(gate_.access.principal_of(from));
+  set_sender(event, std::move(sender));
   event.generation = id.generation;
   event.sequence = Sequence{id.number};
   event.sent_at = s_.wall_now();
@@ -130,7 +132,7 @@ void Messages::on_payload(const Manifest& manifest, const Payload& payload) {
     const std::uint8_t slot = entry.first.second;
     if (from == nullptr || from->state == MemberState::evicted || slots_[*from].size() <= slot) return true;
     Letter receipt{Letter::Type::receipt, fetch.id, slot};
-    receipt.status = deliver(*from, fetch.id, fetch.name, payload, manifest);
+    receipt.status = deliver(*from, fetch.sender, fetch.id, fetch.name, payload, manifest);
     slots_.own(*from)[slot] = {fetch.id, receipt.status};
     send_letter(*from, encode_letter(receipt));
     return true;

@@ -105,6 +105,7 @@ class Messages final : public Service {
     std::string name{};
     Manifest manifest{};
     Instant until{};
+    Signatory sender{};  // when the letter first arrived
   };
 
   // sending.cpp
@@ -121,8 +122,8 @@ class Messages final : public Service {
   bool send_letter(Member& to, Bytes letter, const std::optional<Endpoint>& at = std::nullopt);
   Letter::Status receive(const Member& from, const Letter& letter);
   bool admits(const Member& from, std::string_view name) const;
-  Letter::Status deliver(const Member& from, const LetterId& id, std::string_view name, const Payload& payload,
-                         const Manifest& manifest);
+  Letter::Status deliver(const Member& from, Signatory sender, const LetterId& id, std::string_view name,
+                         const Payload& payload, const Manifest& manifest);
   void on_payload(const Manifest& manifest, const Payload& payload);
 
   Needs s_;

@@ -46,7 +46,8 @@ Fallible<void> Messages::send(const DirectMessage& message, Ticket ticket) {
     const auto kept = payloads_.publish(message.payload, {s_.id(), s_.id(), s_.now + kKeptFor});
     manifest = kept ? *kept : PayloadContent(message.payload).manifest();
   }
-  const auto status = deliver(*to, {s_.generation, next_number_++}, message.name, message.payload, manifest);
+  const auto status = deliver(*to, gate_.access.rights.signatory_of(*to), {s_.generation, next_number_++}, message.name,
+                              message.payload, manifest);
   ++counters_["direct_messages_sent"];
   report(caller, status == Letter::Status::delivered ? Ending::delivered : Ending::refused);
   return success();

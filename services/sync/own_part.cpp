@@ -325,6 +325,8 @@ void OwnPart::add_events(StreamMessage& chunk, std::size_t size) {
     const Member* const origin = s_.table.find(key.origin);
     if (origins_.insert(key.origin).second && (origin == nullptr || !origin->is_live())) {
       add({RumorKind::credential, store_.origin(key.origin)->credential->record, {}});
+    } else if (const Bytes former = store_.former_credential(key.origin, *event); !former.empty()) {
+      add({RumorKind::credential, former, {}});
     }
     add(event->rumor());
   }

@@ -4,6 +4,7 @@
 #include "agent/handlers/handler_runner.h"
 #include "node/io/store/helpers.h"
 #include "samples.h"
+#include "services/access/signatory.h"
 #include "services/messages/operations.h"
 
 #include <algorithm>
@@ -377,4 +378,17 @@ TEST_CASE("a stored event keeps its zone, its pool and its gateway") {
   for (const char* variable : {"QUORUMOR_ZONE=eu", "QUORUMOR_ORIGIN_POOL=dc2", "QUORUMOR_GATEWAY=g1"}) {
     CHECK(std::count(o.environment.begin(), o.environment.end(), variable) == 1);
   }
+}
+
+TEST_CASE("a stored run keeps the credentials that signed it") {
+  Disk disk;
+  Event news = event(1);
+  const PublicKey key = identity().public_key();
+  const Signatures signatures{{{news.id, key, Serial{7}, 3}, {NodeId{}, key, Serial{1}, 3, Admitted{key, {}, 9}}}, 2};
+  news.senders = {{.name = "a"}, {.name = "b"}};
+  news.detail = signatures;
+  REQUIRE(disk.journal.add({1}, news));
+  const Opened again(disk.crash());
+  REQUIRE(again.stored.runs.size() == 1);
+  CHECK(again.stored.runs.begin()->second.event.details<Signatures>() == signatures);
 }

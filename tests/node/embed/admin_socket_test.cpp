@@ -1,6 +1,8 @@
 #include "embedded.h"
 
 #include "cli/client/admin_client.h"
+#include "crypto/identity/record.h"
+#include "wire/records.h"
 
 using namespace quorumor;
 using test::Embedded;
@@ -44,4 +46,40 @@ TEST_CASE("a command ends a node whose program has left and kept it") {
   a->leave();
   CHECK(test::message_of(ask_agent(e.folder.path() / "n1", "POST", "/v1/leave")).empty());
   CHECK(e.log_a.wait_for("stopped"));
+}
+
+TEST_CASE("a revocation removes a member's data from the queue of a polled node") {
+  Embedded e;
+  NodeOptions options;
+  options.directory = test::make_node(e.folder, "n1", 1, {"keymaster"}).string();
+  options.bind = {"127.0.0.1:0"};
+  options.bootstrap = options.polled = options.admin_socket = true;
+  std::vector<std::string> heard;
+  Callbacks callbacks;
+  callbacks.on_event = [&](const UserEvent& event) { heard.push_back(event.member + " " + event.payload); };
+  callbacks.on_message = [&](const UserEvent& message, const Payload&) { heard.push_back(message.member + " sends"); };
+  callbacks.on_state = [&](const StateUpdate& update) {
+    heard.push_back(update.member + (update.changes.at("key") ? " sets" : " deletes"));
+  };
+  const auto a = Node::start(options, callbacks);
+  const auto b = e.start_second(*a, {});
+  b->wait_joined();
+  for (Node* const node : {a.get(), b.get()}) {
+    node->broadcast("deploy", "v1");
+    node->change_state({{"key", "value"}});
+    node->send("n1", "drain", "now");
+  }
+  REQUIRE(test::holds_soon([&] { return a->state("n2", "key") && a->stats().at("events_delivered") == 2; }));
+
+  const Bundle bundle = StateDirectory::open(e.folder.path() / "n2").value().bundle().value().value();
+  Revocation revocation;
+  revocation.id = bundle.credential.credential.id;
+  revocation.serial = Serial{1};
+  const ByteVector content = encode_revocation(revocation);
+  const ByteVector record =
+      join_record(content, test::test_authority().sign(SignDomain::revocation, bundle.cluster(), content));
+  REQUIRE(ask_agent(options.directory, "POST", "/v1/revoke", R"({"record":")" + to_hex(record) + R"("})").has_value());
+  REQUIRE_FALSE(a->state("n2", "key"));
+  a->dispatch(1000);
+  CHECK(heard == std::vector<std::string>{"n1 v1", "n1 sets", "n1 sends", "n2 deletes"});
 }

@@ -1,8 +1,11 @@
 // [[allow]] rules in a simulated cluster.
 #include "services/access/access.h"
 
+#include "node/core/impl.h"
 #include "services/renewal/commands.h"
 #include "services/state/operations.h"
+#include "sim/world/authority.h"
+#include "sim/world/succession.h"
 #include "support/labs/support.h"
 
 #include <map>
@@ -54,14 +57,32 @@ struct AccessLab {
     world.run_for(20s);
   }
   // Only the ruled node needs to hear of it: a thief would ignore it.
-  void take_roles(Index node) {
+  void take_roles(Index node) { renew(node, {}, kRuled); }
+  void renew(Index node, const Names& roles, Index at) {
     Credential credential = world.credential(node).credential;
-    credential.serial = Serial{2};
-    credential.roles.clear();
+    ++credential.serial.value;
+    credential.roles = roles;
     const SignedCredential issued = issue_credential(world.authority(), world.cluster(), credential);
     const ByteVector record = join_record(issued.content, issued.signature);
     const std::vector<Bytes> records{record};
-    world.act(kRuled, [&](NodeCore& core) { return core.call(world.now(), TakeRenewals{records}); });
+    world.act(at, [&](NodeCore& core) { return core.call(world.now(), TakeRenewals{records}); });
+  }
+  // The event waits at its readers for a sequence that never comes.
+  void send_after_gap(Index from, const std::string& name) {
+    ++CoreAccess::impl(world.core(from)).state.next_event.value;
+    REQUIRE(!world.broadcast(from, name, ""));
+    REQUIRE(world.run_until([this] { return CoreAccess::impl(world.peek(kRuled)).events.order.size() == 1; }, 1s));
+  }
+  const Access& access() const { return world.peek(kRuled).services().get<Access>(); }
+  // The senders of the delivered events that a queue would keep now. `is_stored`: as release 0.5 stored them.
+  Names kept(bool is_stored = false) const {
+    Names out;
+    for (Event& event : heard(kRuled)) {
+      if (is_stored) event.detail.reset();
+      access().rights.infer_signatures(event);
+      if (access().review(event)) out.push_back(event.name);
+    }
+    return out;
   }
   void publish(Index node) {
     const ChangeState change{
@@ -232,6 +253,93 @@ TEST_CASE("access: among drawn events, restarts and renewals, exactly the permit
         if (signers.size() >= 2 && !std::exchange(is_absorbed, true)) ++expected;
       }
       REQUIRE(lab.heard(AccessLab::kRuled).size() == expected);
+    }
+  }
+}
+
+TEST_CASE("rights: a pardon does not revive a waiting event of the revoked credential") {
+  AccessLab lab({});
+  lab.send_after_gap(AccessLab::kOps1, "stolen");
+  REQUIRE_FALSE(sim::renew(lab.world, AccessLab::kOps1));
+  lab.world.run_for(1s);
+  REQUIRE_FALSE(sim::revoke(lab.world, AccessLab::kOps1, AccessLab::kRuled, {}, Serial{1}));
+  lab.send(AccessLab::kOps1, "pardoned");
+  REQUIRE(lab.heard(AccessLab::kRuled).size() == 1);
+  CHECK(lab.heard(AccessLab::kRuled).front().topic == "pardoned");
+}
+
+TEST_CASE("rights: a late event gains nothing from a promotion, and loses nothing by a routine renewal") {
+  for (const bool is_newcomer : {false, true}) {
+    CAPTURE(is_newcomer);
+    AccessLab lab({{{"user"}, {"role:ops"}}});
+    lab.world.crash(AccessLab::kRuled);
+    if (is_newcomer) lab.world.wipe_disk(AccessLab::kRuled);
+    for (const auto from : {AccessLab::kRunner, AccessLab::kOps1}) {
+      lab.send(from, "deploy");
+      lab.renew(from, {"ops"}, AccessLab::kKeymaster);
+    }
+    lab.world.run_for(20s);
+    lab.world.start(AccessLab::kRuled);
+    lab.world.run_for(20s);
+    CHECK(lab.kept() == AccessLab::Names{"ops-1"});
+    lab.send(AccessLab::kRunner, "deploy");
+    CHECK(lab.kept() == AccessLab::Names{"ops-1", "runner-1"});
+  }
+}
+
+TEST_CASE("rights: a statement from before a promotion completes no count of signers") {
+  AccessLab lab({{{"user"}, {"role:ops"}}});
+  for (const auto from : {AccessLab::kRunner, AccessLab::kKeymaster, AccessLab::kRuled}) lab.send(from, "go", "", true);
+  lab.renew(AccessLab::kRunner, {"ops"}, AccessLab::kKeymaster);
+  lab.world.run_for(20s);
+  lab.send(AccessLab::kKeymaster, "go", "", true);
+  CHECK(lab.heard(AccessLab::kKeymaster).size() == 1);
+  CHECK(lab.heard(AccessLab::kRuled).empty());
+}
+
+TEST_CASE("rights: each order signals the queues, and ends what they hold of its member") {
+  AccessLab lab({{{"user:guarded"}, {"role:ops"}}});
+  sim::World& world = lab.world;
+  const sim::RootKeys root = sim::root_keys();
+  REQUIRE_FALSE(sim::name_root(world, AccessLab::kRuled, root));
+  for (const auto from : {AccessLab::kKeymaster, AccessLab::kRunner, AccessLab::kOps1}) lab.send(from, "open");
+  for (const auto from : {AccessLab::kOps2, AccessLab::kOps3}) lab.send(from, "guarded");
+  bool is_signalled = false;
+  world.act(AccessLab::kRuled,
+            [&](NodeCore& core) { return core.call(world.now(), WatchRights{[&] { is_signalled = true; }}); });
+  const auto expect = [&](const AccessLab::Names& names) {
+    CHECK(std::exchange(is_signalled, false));
+    CHECK(lab.kept() == names);
+    CHECK(lab.kept(true) == names);
+  };
+  expect({"k1", "runner-1", "ops-1", "ops-2", "ops-3"});
+  REQUIRE_FALSE(sim::revoke(world, AccessLab::kRunner, AccessLab::kRuled));
+  expect({"k1", "ops-1", "ops-2", "ops-3"});
+  lab.take_roles(AccessLab::kOps2);
+  expect({"k1", "ops-1", "ops-3"});
+  // The order lists the revoked member, which is then banned.
+  REQUIRE(
+      sim::begin_term(world, root,
+                      {.members = {AccessLab::kKeymaster, AccessLab::kRuled, AccessLab::kRunner, AccessLab::kOps3}}));
+  world.crash(AccessLab::kRuled);
+  sim::place_order(world, AccessLab::kRuled, world.order());
+  world.start(AccessLab::kRuled);
+  REQUIRE(world.term_of(AccessLab::kRuled) == 2);
+  CHECK(lab.kept() == AccessLab::Names{"k1", "ops-3"});
+  CHECK(lab.kept(true) == AccessLab::Names{"k1", "ops-3"});
+}
+
+TEST_CASE("rights: a queued event of several signers ends with any signer that it needs") {
+  for (const bool needs_quorum : {false, true}) {
+    for (const auto evicted : {AccessLab::kOps1, AccessLab::kOps2}) {
+      AccessLab lab({{{"user:pair"}, {"role:ops"}, 2}});
+      for (const auto from : {AccessLab::kOps1, AccessLab::kOps2})
+        lab.send(from, needs_quorum ? "agreed" : "pair", "", needs_quorum);
+      REQUIRE(lab.kept().size() == 1);
+      REQUIRE(lab.kept(true).size() == 1);
+      REQUIRE_FALSE(sim::revoke(lab.world, evicted, AccessLab::kRuled));
+      CHECK(lab.kept().empty());
+      CHECK(lab.kept(true).empty());
     }
   }
 }

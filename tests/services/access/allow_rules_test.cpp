@@ -1,5 +1,7 @@
 #include "services/access/allow_rules.h"
 
+#include "services/access/own_pool.h"
+
 #include <doctest/doctest.h>
 
 using namespace quorumor;
@@ -65,7 +67,7 @@ TEST_CASE("allow rules: a wrong rule is refused by its number") {
                                      {{"user"}, {"role:ops"}, 0},
                                      {{"user"}, {"role:ops"}, AllowRule::kSignersMax + 1},
                                      {{"user"}, {"role:ops", "name:web-*"}, 2},
-                                     {{"user"}, {"dc2/role:ops"}, 2},
+                                     {{"user"}, {"dc2/zone:hq"}, 2},
                                      {{"*"}, {"role:ops"}, 2}};
   for (std::size_t i = 0; i < wrong.size(); ++i) {
     CAPTURE(i);
@@ -87,4 +89,26 @@ TEST_CASE("allow rules: a hidden entry is named, and reaches nothing") {
   CHECK(rules.reach({AllowKind::user}, a_backend()).rule == 1U);
   CHECK(rules.reach({AllowKind::query}, an_operator()).signers == 0);
   CHECK(!rules_from({{{"query:load"}, {}}}).reach({AllowKind::query}, a_backend()).rule);
+}
+
+TEST_CASE("allow rules: a pool's name means this cluster, unless an [[accept]] gives it to another") {
+  const ClusterId own{std::byte{1}}, other{std::byte{2}};
+  const auto admits = [&](const char* term, const std::map<std::string, ClusterId>& accepted) {
+    const AllowRules rules = rules_from({{{"user"}, {term}}});
+    return lets_pass(without_pool_names(rules, own_pool_names(own, {"dc1", accepted})), AllowKind::user, "a",
+                     an_operator());
+  };
+  CHECK(admits("role:ops", {}));
+  CHECK(admits(" DC1 / role:ops", {}));
+  CHECK(admits("east/role:ops", {{"east", own}}));
+  CHECK_FALSE(admits("wan/role:ops", {}));
+  CHECK_FALSE(admits("dc1/role:ops", {{"dc1", other}}));
+}
+
+TEST_CASE("allow rules: each name counts once among several signers") {
+  const AllowRules rules = rules_from({{{"user"}, {"dc2/role:ops"}, 2}});
+  for (const std::string second : {"a", "", "b"}) {
+    const std::vector<Principal> signers{{"dc2", "a", "", {"ops"}}, {"dc2", second, "", {"ops"}}};
+    CHECK(rules.refusing(AllowKind::user, "x", signers).has_value() == (second != "b"));
+  }
 }

@@ -368,3 +368,34 @@ TEST_CASE("forwarded answers arrive although the asker or its gateway begins a n
     CHECK(asked.answers.size() == 7);
   }
 }
+
+TEST_CASE("rights: a queued event of another pool ends with its sender's revocation") {
+  PoolLab lab;
+  for (const PoolLab::Index from : {2U, 3U}) REQUIRE_FALSE(lab.a.world.broadcast(from, "deploy", ""));
+  lab.run(4s);
+  REQUIRE_FALSE(sim::revoke(lab.a.world, 3, 0));
+  lab.run(8s);
+  REQUIRE(lab.b.heard(2).size() == 2);
+  for (Event& event : lab.b.heard(2)) {
+    CHECK(lab.b.world.peek(2).services().get<Access>().review(event) == (event.id == lab.a.world.id(2)));
+  }
+}
+
+TEST_CASE("rights: an event that is forwarded after a promotion has the roles that it was signed with") {
+  PoolLab lab;
+  sim::World& world = lab.a.world;
+  const auto give_roles = [&](const std::vector<std::string>& roles) {
+    Credential next = sim::next_credential(world, 3).credential;
+    next.roles = roles;
+    sim::install(world, 3, issue_credential(world.authority(), world.cluster(), next));
+    lab.run(3s);
+  };
+  give_roles({"dev"});
+  for (const PoolLab::Index gateway : {0U, 1U}) lab.stop_gateway(gateway);
+  REQUIRE_FALSE(world.broadcast(3, "deploy", "", 5min));
+  give_roles({"dev", "ops"});
+  for (const PoolLab::Index gateway : {0U, 1U}) lab.start_gateway(gateway);
+  lab.run(20s);
+  REQUIRE(lab.b.heard(2).size() == 1);
+  CHECK(lab.b.heard(2).front().senders.front().roles == std::vector<std::string>{"dev"});
+}

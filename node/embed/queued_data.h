@@ -1,0 +1,24 @@
+// A member's data that waits in a mailbox (mailbox.h), with all that is needed to judge it again.
+#pragma once
+
+#include "services/access/signatory.h"
+
+#include <memory>
+#include <optional>
+
+namespace quorumor {
+
+class Services;
+
+struct QueuedData {
+  Event event{};                     // without its payload
+  std::optional<Signatory> owner{};  // of state and checks; empty if the node no longer listed it
+  bool is_reviewed = false;
+
+  // Null if the event is not a member's event, query, message, state or checks.
+  static std::shared_ptr<QueuedData> of(const Event& given, const Services& services);
+  // Removes what the senders have lost the right to. False if nothing remains.
+  bool review(const Services& services);
+};
+
+}  // namespace quorumor

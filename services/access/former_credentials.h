@@ -1,0 +1,39 @@
+// Keeps credentials that the member table has replaced or erased, for as long as events that they signed can live. An
+// event names only the serial of its credential, so without these a node could not tell a routine renewal from a
+// promotion.
+//
+// Bounds: kCredentialsMax, and kOfMemberMax of one id. An event whose credential found no room has no role. Callers
+// verify first.
+#pragma once
+
+#include "membership/table/member_table.h"
+
+#include <map>
+#include <span>
+#include <vector>
+
+namespace quorumor {
+
+class FormerCredentials {
+ public:
+  static constexpr std::size_t kCredentialsMax = kLinksMax;
+  static constexpr std::size_t kOfMemberMax = 8;
+
+  struct Entry {
+    Shared<HeldCredential> held;
+    std::uint32_t term = 1;
+    Instant until{};
+  };
+
+  // The credential may still be in force. Its time begins when it no longer is.
+  void keep(Instant now, const Shared<HeldCredential>& held, std::uint32_t term);
+  std::span<const Entry> of(const NodeId& id) const noexcept;  // in the order in which they were kept
+  void expire(Instant now, const MemberTable& table);
+
+ private:
+  std::map<NodeId, std::vector<Entry>> entries_;
+  std::size_t size_ = 0;
+  Instant expire_at_;
+};
+
+}  // namespace quorumor
