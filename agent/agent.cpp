@@ -1,5 +1,6 @@
 #include "agent/agent.h"
 
+#include "agent/allow_settings.h"
 #include "agent/federation_settings.h"
 #include "agent/harden.h"
 #include "agent/heap_trimmer.h"
@@ -236,6 +237,7 @@ Fallible<void> Agent::start() {
   BOOST_OUTCOME_TRYV(orphans_.start());
   for (const std::string& line : misspelt_variables(process_environment())) note(LogLevel::warning, "note", line);
   for (const std::string& line : missing_root_warnings(options_.settings)) note(LogLevel::warning, "gateway", line);
+  for (const std::string& line : missing_pool_warnings(options_.settings)) note(LogLevel::warning, "gateway", line);
   for (const auto& node : nodes_) {
     BOOST_OUTCOME_TRYV(admin_socket_path(node->directory()));  // before a cluster is started
   }
@@ -353,6 +355,7 @@ void Agent::reload() {
     return note(LogLevel::error, "reload", "the configuration is wrong; the agent keeps its settings");
   }
   log_.set_least(parse_log_level(now.value().log_level).value_or(LogLevel::info));
+  for (const std::string& line : missing_pool_warnings(now.value())) note(LogLevel::warning, "gateway", line);
   const std::vector<AgentSettings> all = nodes_of(now.value());
   std::size_t kept = 0;
   for (const auto& node : nodes_) {

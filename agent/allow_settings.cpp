@@ -3,6 +3,7 @@
 #include "agent/handlers/lane.h"
 #include "agent/pool_settings.h"
 #include "base/text.h"
+#include "base/typed_text.h"
 #include "node/api/access_report.h"
 
 #include <algorithm>
@@ -76,15 +77,32 @@ std::string allow_rules_text(const AllowRules& rules) {
   return out;
 }
 
+std::vector<std::string> missing_pool_warnings(const AgentSettings& settings) {
+  std::vector<std::string> out;
+  for (std::size_t i = 0; settings.pools.size() > 1 && i < settings.allow.all().size(); ++i) {
+    const AllowRule& rule = settings.allow.all()[i];
+    const auto term = std::ranges::find(rule.from, std::string(), &AllowTerm::pool);
+    if (term == rule.from.end()) continue;
+    const std::string text =
+        one_line(std::string(trim(rule.text.from[static_cast<std::size_t>(term - rule.from.begin())])));
+    out.push_back(allow_rule_name(i) + ": '" + text +
+                  "' matches members of all pools; name each pool that you mean, as in '" +
+                  settings.pools.front().pool + "/" + text + "'");
+  }
+  return out;
+}
+
 std::vector<std::string> advise_on_rules(const AgentSettings& settings) {
   std::vector<std::string> out = settings.allow.hidden();
+  for (std::string& line : missing_pool_warnings(settings)) out.push_back(std::move(line));
   for (const AllowRule& rule : settings.allow.all()) {
     for (const AllowTerm& term : rule.from) {
       const bool is_known = term.pool.empty() ||
                             std::ranges::count(settings.accepted, term.pool, &AcceptSetting::name) > 0 ||
                             std::ranges::count(settings.pools, term.pool, &AgentSettings::pool) > 0;
       if (!is_known)
-        out.push_back("an [[allow]] rule names the pool '" + term.pool + "', and no [[accept]] does; correct the name");
+        out.push_back("an [[allow]] rule names the pool '" + term.pool +
+                      "', and no [[accept]] or [[pool]] does; correct the name");
     }
   }
   const EventRules events{settings.quorum_events, settings.refused_events};

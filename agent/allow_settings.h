@@ -12,8 +12,10 @@ inline constexpr std::string_view kAllowTable = "allow";
 AllowRules read_allow_rules(const std::vector<GivenSetting>& file, Problems& problems);
 // As TOML tables, which read back to the same rules.
 std::string allow_rules_text(const AllowRules& rules);
-// One line for each rule that an earlier one hides, for each unknown pool, and for each handler that accepts names
-// which no rule covers.
+// With several pools: one line for each rule with a term that names no pool, and so admits members of all.
+std::vector<std::string> missing_pool_warnings(const AgentSettings& settings);
+// Those, and one line for each rule that an earlier one hides, for each unknown pool, and for each handler that accepts
+// names which no rule covers.
 std::vector<std::string> advise_on_rules(const AgentSettings& settings);
 
 }  // namespace quorumor
