@@ -22,6 +22,29 @@ std::string ability_word(const api::Ability& ability) {
   return "as one of " + std::to_string(*ability.signers);
 }
 
+std::string forwarded_senders_text(const std::vector<api::ForwardedSender>& senders) {
+  if (senders.empty()) return {};
+  std::vector<Row> rows;
+  for (const api::ForwardedSender& sender : senders) {
+    if (sender.abilities.empty()) rows.push_back({sender.from, "-", "-", "-", "no handler takes events or queries"});
+    for (const api::Ability& one : sender.abilities) {
+      rows.push_back({sender.from, one.on, one.handler.value_or("-"), ability_word(one), one.reason});
+    }
+  }
+  return "What members of other pools can do with forwarded events and queries:\n" +
+         render_table({"FROM", "ON", "HANDLER", "ALLOWED", "BY"}, rows);
+}
+
+void warn_of_open_handlers(const std::string& who, const std::vector<api::Ability>& abilities,
+                           std::vector<CheckResult>& out) {
+  std::vector<std::string> handlers;
+  for (const api::Ability& one : abilities) {
+    if (one.handler && one.by_rule && one.signers == 1U) handlers.push_back(*one.handler + " for " + one.on);
+  }
+  if (handlers.empty()) return;
+  out.push_back(CheckResult::warning("access", who + " can run " + comma_list(handlers) + "; see `quorumor access`"));
+}
+
 std::string access_text(const api::GetAccess::Result& access) {
   std::string out = "What any member can do on this node:\n";
   if (access.member) {
@@ -38,6 +61,7 @@ std::string access_text(const api::GetAccess::Result& access) {
   for (const api::InvitationLine& open : access.invitations) {
     out += printable("The invitation " + open.id + " for " + open.pattern + " is open until " + open.expires) + ".\n";
   }
+  out += forwarded_senders_text(access.forwarded);
   for (const std::string& warning : access.warnings) out += "Warning: " + printable(warning) + ".\n";
   return out;
 }
@@ -53,13 +77,10 @@ Fallible<int> show_access(const AccessOptions& o) {
 
 std::vector<CheckResult> advise_on_access(const api::GetAccess::Result& any_member) {
   std::vector<CheckResult> out;
-  std::vector<std::string> handlers;
-  for (const api::Ability& one : any_member.abilities) {
-    if (one.handler && one.by_rule && one.signers == 1U) handlers.push_back(*one.handler + " for " + one.on);
-  }
-  if (!handlers.empty()) {
-    out.push_back(
-        CheckResult::warning("access", "any member can run " + comma_list(handlers) + "; see `quorumor access`"));
+  warn_of_open_handlers("any member", any_member.abilities, out);
+  for (const api::ForwardedSender& sender : any_member.forwarded) {
+    if (sender.from.ends_with("/name:*"))
+      warn_of_open_handlers("any member of the pool " + sender.pool, sender.abilities, out);
   }
   for (const api::InvitationLine& open : any_member.invitations) {
     if (open.evicted == 0) continue;

@@ -5,6 +5,7 @@
 #include "services/access/access.h"
 #include "services/admission/admissions.h"
 #include "services/events/events.h"
+#include "services/federation/federation.h"
 
 #include <algorithm>
 
@@ -61,6 +62,49 @@ void add_data_abilities(const AllowRules& rules, AllowKind kind, const Principal
   api::Ability rest = ability_for(rules, {kind, kAnyOtherName, false}, member);
   rest.on = (out.size() > before ? "any other " : "") + AllowTarget{kind}.text();
   out.push_back(std::move(rest));
+}
+
+// Gateways forward only events and queries. Signers are counted only within one quorum event.
+api::ForwardedSender forwarded_sender(const AllowTerm& term, std::span<const HandlerTrigger> triggers,
+                                      const EventGate& gate) {
+  Principal member{.pool = term.pool, .name = kAnyOtherName};
+  std::string field = "name";
+  if (term.field == AllowTerm::Field::role) {
+    field = "role";
+    member.roles = {term.value};
+  } else if (term.field == AllowTerm::Field::zone) {
+    field = "zone";
+    member.zone = term.value;
+  } else {
+    member.name = term.value;
+    std::ranges::replace(member.name, '*', *kAnyOtherName);
+  }
+  api::ForwardedSender out{term.pool, term.pool + "/" + field + ":" + term.value};
+  const auto is_forwarded = [](const AllowTarget& t) {
+    return t.kind == AllowKind::user || t.kind == AllowKind::query;
+  };
+  for (const HandlerTrigger& trigger : triggers) {
+    if (std::ranges::any_of(targets_of(trigger), is_forwarded))
+      add_handler_abilities(trigger, gate, member, out.abilities);
+  }
+  std::erase_if(out.abilities, [](const api::Ability& one) { return !one.by_rule; });
+  for (api::Ability& one : out.abilities) {
+    if (one.signers > 1U) one.signers.reset();
+  }
+  return out;
+}
+
+// One for all members of the pool, and one for each term that names the pool.
+void add_forwarded_senders(const std::string& pool, std::span<const HandlerTrigger> triggers, const EventGate& gate,
+                           std::vector<api::ForwardedSender>& out) {
+  out.push_back(forwarded_sender({AllowTerm::Field::name, pool, "*"}, triggers, gate));
+  for (const AllowRule& rule : gate.access.rules().all()) {
+    for (const AllowTerm& term : rule.from) {
+      if (term.pool != pool) continue;
+      api::ForwardedSender sender = forwarded_sender(term, triggers, gate);
+      if (std::ranges::count(out, sender.from, &api::ForwardedSender::from) == 0) out.push_back(std::move(sender));
+    }
+  }
 }
 
 // True if some name matches both.
@@ -122,8 +166,11 @@ Fallible<api::GetAccess::Result> api::GetAccess::serve(const NodeContext& c) con
     c.core.for_each_member(
         [&](const MemberView& m) { is_evicted |= m.id == found.id && m.state == MemberState::evicted; });
   }
-  if (const auto& triggers = c.admin.program().triggers) {
-    for (const HandlerTrigger& trigger : triggers()) add_handler_abilities(trigger, gate, member, out.abilities);
+  const auto& list_triggers = c.admin.program().triggers;
+  const std::vector<HandlerTrigger> triggers = list_triggers ? list_triggers() : std::vector<HandlerTrigger>();
+  for (const HandlerTrigger& trigger : triggers) add_handler_abilities(trigger, gate, member, out.abilities);
+  for (const SiteView& site : c.services().get<Federation>().sites()) {
+    if (!name && !site.name.empty()) add_forwarded_senders(site.name, triggers, gate, out.forwarded);
   }
   for (const AllowKind kind : {AllowKind::state, AllowKind::check})
     add_data_abilities(rules, kind, member, out.abilities);

@@ -25,18 +25,22 @@ namespace api {
 // contribute, and null for a quorum. `by_rule` is false if no rule can limit this.
 QUORUMOR_JSON_OBJECT(Ability, (optional<Text>, handler), (Text, on), (optional<Count>, signers), (bool, by_rule),
                      (Text, reason));
+// What the members of an accepted pool can do through a gateway. `from` is a term of a rule, such as `dc2/role:ops`, or
+// `dc2/name:*` for all members of that pool.
+QUORUMOR_JSON_OBJECT(ForwardedSender, (Text, pool), (Text, from), (vector<Ability>, abilities));
 QUORUMOR_JSON_OBJECT(InvitationLine, (Text, id), (Text, pattern), (Text, expires), (Count, evicted));
 
 struct GetAccess {
   QUORUMOR_FIELDS(GetAccess, (Omittable<Text>, name));
   QUORUMOR_JSON_OBJECT(Result, (optional<Text>, member), (Texts, roles), (Text, zone), (vector<Ability>, abilities),
-                       (Texts, leads), (vector<InvitationLine>, invitations), (Texts, warnings));
+                       (Texts, leads), (vector<InvitationLine>, invitations), (Texts, warnings),
+                       (vector<ForwardedSender>, forwarded));
   static constexpr OperationInfo kInfo{
       .method = "GET",
       .path = "/v1/access",
       .text =
           "Lists what the member `?name=NAME` can make this node do, and its open invitation. Without a name: what "
-          "any member can, and all open invitations."};
+          "any member can, what the members of accepted pools can, and all open invitations."};
 
   Fallible<void> validate() { return name ? read_member_name("name", *name) : success(); }
   Fallible<Result> serve(const NodeContext& c) const;
