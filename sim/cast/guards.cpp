@@ -55,9 +55,14 @@ std::optional<Permit> permit_of(const World& world, World::Index reader, World::
   return Permit{world.boot(reader), held[0].serial, std::ranges::max(held, {}, &Credential::serial).serial};
 }
 
+// An event has only the roles of the credential that signs it, which a reader with a newer one may not know.
 Permits::Permits(const Stage& stage, World::Index sender, Guard guard) : sender_(sender), guard_(guard) {
-  for (World::Index i = 0; guard != Guard::none && i < stage.cast.size(); ++i)
-    permits_.push_back(permit_of(stage.world, i, sender, guard));
+  if (guard == Guard::none) return;
+  const Credential signing = stage.world.peek(sender).credential();
+  for (World::Index i = 0; passes_guard(signing, guard) && i < stage.cast.size(); ++i) {
+    const auto permit = permit_of(stage.world, i, sender, guard);
+    permits_.push_back(permit && permit->in_use <= signing.serial ? permit : std::nullopt);
+  }
 }
 
 // No renewal of a run changes a name or a zone, so those hold for later processes too.

@@ -45,6 +45,7 @@ std::vector<std::unique_ptr<Checker>> safety_checkers(const Stage& stage) {
   out.push_back(memory_bound_checker(shared));
   out.push_back(no_oversize_checker(shared));
   out.push_back(no_reflection_checker(shared));
+  out.push_back(rights_end_checker());
   if (stage.scenario.has_rules) out.push_back(rules_hold_checker(shared));
   if (stage.scenario.has_operations()) {
     out.push_back(views_go_on_checker(shared));

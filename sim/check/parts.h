@@ -35,6 +35,7 @@ std::unique_ptr<Checker> messages_once_checker(SharedPtr shared);
 std::unique_ptr<Checker> states_signed_checker(SharedPtr shared);
 std::unique_ptr<Checker> states_agree_checker(SharedPtr shared);
 std::unique_ptr<Checker> rules_hold_checker(SharedPtr shared);
+std::unique_ptr<Checker> rights_end_checker();
 std::unique_ptr<Checker> announce_checker(SharedPtr shared);
 std::unique_ptr<Checker> epoch_age_checker(SharedPtr shared);
 std::unique_ptr<Checker> malformed_checker(SharedPtr shared);
