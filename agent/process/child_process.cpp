@@ -1,6 +1,6 @@
 #include "agent/process/child_process.h"
 
-#include "node/io/blocked_signals.h"
+#include "agent/process/guard_start.h"
 
 #include <fcntl.h>
 #include <sys/mman.h>
@@ -70,14 +70,10 @@ ChildProcess::Started ChildProcess::spawn(const Launch& launch, const Descriptor
   if (pipe.is_open()) ::fcntl(pipe.get(), F_SETFL, O_NONBLOCK);
   const std::vector<std::string> variables = joined_environment(launch.environment);
   const std::vector<char*> command = pointers_to(launch.command), environment = pointers_to(variables);
-  const BlockedSignals blocked;
-  const pid_t guard = ::fork();
+  const GuardPlan plan{command.data(), launch.deadlines, launch.keeps_background_jobs, !input.is_open(),
+                       guards_socket.get()};
+  const pid_t guard = start_guard(plan, environment.data(), input.get(), output.get());
   if (guard < 0) return cannot_start(errno);
-  if (guard == 0) {
-    socket.close();
-    become_guard({command.data(), environment.data(), launch.deadlines, launch.keeps_background_jobs,
-                  guards_socket.get(), input.get(), output.get()});
-  }
   std::unique_ptr<ChildProcess> out(new ChildProcess(launch.is_answer));
   out->guard_ = guard;
   out->socket_ = std::move(socket);
@@ -134,7 +130,13 @@ void ChildProcess::receive() {
       state_ = news;
     }
   }
-  ::waitpid(guard_, nullptr, 0);
+  int status = 0;
+  ::waitpid(guard_, &status, 0);
+  // Only the dynamic loader exits with 127: an upgrade has removed a library of this release.
+  if (WIFEXITED(status) && WEXITSTATUS(status) == 127) {
+    state_ = {.status = status, .start_error = ELIBACC, .has_ended = true};
+    has_last_packet_ = true;
+  }
 }
 
 int ChildProcess::exit_code() const noexcept {

@@ -3,7 +3,6 @@
 #include "agent/process/process_tree.h"
 #include "pki/files/descriptor.h"
 
-#include <fcntl.h>
 #include <poll.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
@@ -16,6 +15,7 @@
 #include <cerrno>
 #include <iterator>
 #include <string_view>
+#include <utility>
 
 namespace quorumor {
 namespace {
@@ -25,31 +25,6 @@ constexpr std::chrono::seconds kStuckAfter{2};
 
 void tell_owner(int socket, const ChildState& state) {
   static_cast<void>(::send(socket, &state, sizeof state, MSG_DONTWAIT | MSG_NOSIGNAL));
-}
-
-// The program has no controlling terminal, so job control would not keep it from reading the shell's input.
-void drop_input_in_background() {
-  const pid_t foreground = ::tcgetpgrp(STDIN_FILENO);
-  if (foreground < 0 || foreground == ::getpgrp()) return;
-  const Descriptor nothing(::open("/dev/null", O_RDONLY | O_CLOEXEC));
-  if (nothing.is_open()) ::dup2(nothing.get(), STDIN_FILENO);
-}
-
-// Keeps only the plan's descriptors and standard error. The owner's sockets, locks and key files are closed.
-bool keep_own_descriptors(GuardPlan& plan) {
-  constexpr int kSocket = STDERR_FILENO + 1;
-  // An owner that was started without its standard descriptors has other things at those numbers.
-  for (int* const own : {&plan.input, &plan.output, &plan.socket}) {
-    const int moved = *own > kSocket ? *own : ::fcntl(*own, F_DUPFD, kSocket + 1);
-    if (moved < 0) return false;
-    *own = moved;
-  }
-  ::dup2(plan.input, STDIN_FILENO);
-  ::dup2(plan.output, STDOUT_FILENO);
-  if (::fcntl(STDERR_FILENO, F_GETFD) != 0) ::dup2(plan.output, STDERR_FILENO);
-  plan.socket = ::dup3(plan.socket, kSocket, O_CLOEXEC);
-  ::closefrom(kSocket + 1);
-  return true;
 }
 
 // With `keeps_ignored`, signals that the owner's caller ignores stay ignored, as with nohup.
@@ -68,28 +43,12 @@ void restore_signals(bool keeps_ignored) {
   ::setsid();
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (::getppid() != guard) ::_exit(1);
-  if (plan.output >= 0) ::dup2(STDOUT_FILENO, STDERR_FILENO);
-  restore_signals(plan.output < 0);
-  ::execvpe(plan.command[0], plan.command, plan.environment);
+  if (!plan.is_attached) ::dup2(STDOUT_FILENO, STDERR_FILENO);
+  restore_signals(plan.is_attached);
+  ::execvp(plan.command[0], plan.command);
   const int error = errno;
   tell_owner(plan.socket, {.start_error = error});
   ::_exit(exit_code_of_start(error));
-}
-
-// So that the guard survives `killall -9 quorumor` and `pkill -9 -f 'quorumor lead'`. The arguments lie in one block.
-void rename_process(const char* name) {
-  ::prctl(PR_SET_NAME, name);
-  const Descriptor file(::open("/proc/self/cmdline", O_RDONLY | O_CLOEXEC));
-  char words[4096];
-  std::size_t size = 0;
-  for (ssize_t got = 0; (got = ::read(file.get(), words, sizeof words)) > 0; size += static_cast<std::size_t>(got)) {
-    if (size == 0 && !std::string_view(words, static_cast<std::size_t>(got)).starts_with(program_invocation_name)) {
-      return;
-    }
-  }
-  if (size == 0) return;
-  std::fill_n(program_invocation_name, size, '\0');
-  std::string_view(name).copy(program_invocation_name, size - 1);
 }
 
 Descriptor child_signals() {
@@ -220,19 +179,15 @@ class Guard {
 
 int exit_code_of_start(int error) noexcept { return error == ENOENT || error == ENOTDIR ? 127 : 126; }
 
-void become_guard(GuardPlan plan) noexcept {
-  if (plan.output < 0) drop_input_in_background();
-  ::setsid();
-  const bool is_ready = plan.output < 0 || keep_own_descriptors(plan);
-  ChildState last{.start_error = errno};
-  if (is_ready) {
-    rename_process(plan.output < 0 ? "lead-guard" : "child-guard");
-    adopt_orphans();  // without /proc, signals reach only the program's own group
-    last = Guard(plan).run();
-  }
+void become_guard(const GuardPlan& plan) noexcept {
+  adopt_orphans();  // without /proc, signals reach only the program's own group
+  end_guard(plan.socket, Guard(plan).run());
+}
+
+void end_guard(int socket, ChildState last) noexcept {
   if (!last.status) last.status = W_EXITCODE(exit_code_of_start(last.start_error), 0);
   last.has_ended = true;
-  tell_owner(plan.socket, last);
+  tell_owner(socket, last);
   ::_exit(0);
 }
 

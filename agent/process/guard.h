@@ -9,7 +9,7 @@
 //   the program is a wrapper that ends first. After that wrapper, only processes that ignore the signal get SIGTERM.
 // * If the owner dies, the guard sends SIGKILL at once, because the owner's successor may start the program again.
 // * It has its own session and blocks all signals, so signals for the owner's process group do not reach it.
-// * It is a fork of a process that may have threads, so it takes no lock and allocates no memory.
+// * It is a freshly executed program (guard_start.h), so it has none of the owner's keys.
 #pragma once
 
 #include "agent/process/boot_clock.h"
@@ -51,12 +51,11 @@ struct ChildState {
 };
 
 struct GuardPlan {
-  char* const* command = nullptr;  // both as for execve
-  char* const* environment = nullptr;
+  char* const* command = nullptr;  // as for execvp
   Deadlines deadlines{};
   bool keeps_background_jobs = false;
+  bool is_attached = false;  // the program inherits the owner's descriptors and ignored signals
   int socket = -1;
-  int input = -1, output = -1;  // -1: the program inherits the owner's descriptors and ignored signals
 };
 
 // These signals ask a program to end. They go to all of its processes; others go to the program alone.
@@ -67,7 +66,9 @@ constexpr bool is_ending_signal(int number) noexcept {
 // As a shell's: 127 if the program does not exist, otherwise 126.
 int exit_code_of_start(int error) noexcept;
 
-// Requires: called in a new child process, with all signals blocked.
-[[noreturn]] void become_guard(GuardPlan plan) noexcept;
+// Requires: this process has its own session, the program's environment and descriptors, and all signals blocked.
+[[noreturn]] void become_guard(const GuardPlan& plan) noexcept;
+// Sends the last packet and exits. Safe in a child of vfork.
+[[noreturn]] void end_guard(int socket, ChildState last) noexcept;
 
 }  // namespace quorumor

@@ -14,17 +14,20 @@
 #include <csignal>
 #include <cstdlib>
 #include <cstring>
+#include <fstream>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
 
 namespace quorumor {
 namespace {
 
-constexpr std::size_t kSignalTargetsMax = 4096;
-constexpr int kAncestorsMax = 4096;  // a reused id can close a cycle
-
 struct ListedProcess {
   pid_t pid = 0, parent = 0, group = 0, session = 0;
-  long long started = 0;  // clock ticks since the boot
-  long long ignored = 0;  // bit N - 1 stands for signal N
+  long long started = 0;  // clock ticks since the boot; 0 if hidden
+  long long ignored = 0;  // bit N - 1 stands for signal N; all are set if hidden
 };
 
 // The line begins "PID (NAME) STATE", and numbers follow. The name may contain any character. The id 0 stands for this
@@ -49,34 +52,71 @@ std::optional<ListedProcess> own_process() {
   return self && self->pid == ::getpid() ? self : std::nullopt;
 }
 
-bool is_descendant(std::optional<ListedProcess> process, const ListedProcess& self) {
-  for (int steps = 0; process && steps < kAncestorsMax; ++steps, process = read_process(process->parent)) {
-    if (process->started < self.started || process->session == self.session) break;
-    if (process->parent == self.pid) return true;
+// The entries of a folder of /proc that are ids of processes or threads.
+std::vector<pid_t> ids_in_folder(const std::string& path) {
+  std::vector<pid_t> out;
+  DIR* const folder = ::opendir(path.c_str());
+  if (folder == nullptr) return out;
+  while (const dirent* const entry = ::readdir(folder)) {
+    if (const auto id = parse_unsigned<unsigned>(entry->d_name)) out.push_back(static_cast<pid_t>(*id));
   }
-  return false;
+  ::closedir(folder);
+  return out;
+}
+
+// Includes hidden children. Empty if the parent is hidden, or if the kernel lacks CONFIG_PROC_CHILDREN.
+std::vector<pid_t> read_children(pid_t parent) {
+  const std::string threads = "/proc/" + std::to_string(parent) + "/task/";
+  std::vector<pid_t> out;
+  for (const pid_t thread : ids_in_folder(threads)) {
+    std::ifstream file(threads + std::to_string(thread) + "/children");
+    for (pid_t child = 0; file >> child;) out.push_back(child);
+  }
+  return out;
+}
+
+// The session is read first: a process that has left the caller's session is in none of its groups.
+ListedProcess hidden_process(pid_t pid) {
+  const pid_t session = ::getsid(pid);
+  return {.pid = pid, .group = ::getpgid(pid), .session = session, .ignored = -1};
+}
+
+// Only those in other sessions. Each container has at most one entry for each process of the machine.
+std::vector<ListedProcess> list_descendants() {
+  const auto self = own_process();
+  if (!self) return {};
+  std::map<pid_t, std::vector<ListedProcess>> by_parent;
+  for (const pid_t pid : ids_in_folder("/proc")) {
+    if (const auto process = read_process(pid)) by_parent[process->parent].push_back(*process);
+  }
+  std::vector<ListedProcess> out;
+  std::set<pid_t> seen;
+  const auto add = [&](const ListedProcess& process) {
+    const bool is_older = process.started != 0 && process.started < self->started;
+    if (is_older || process.group <= 0 || process.session == self->session) return;
+    if (seen.insert(process.pid).second) out.push_back(process);
+  };
+  for (std::size_t done = 0; done <= out.size(); ++done) {
+    const pid_t parent = done == 0 ? self->pid : out[done - 1].pid;
+    std::ranges::for_each(by_parent[parent], add);
+    for (const pid_t child : read_children(parent)) {
+      if (!seen.contains(child)) add(read_process(child).value_or(hidden_process(child)));
+    }
+  }
+  return out;
 }
 
 // Signals `known` and the target of each descendant, once each. A target is an argument for kill, or 0 for none. All
 // are listed first, so that a process which starts in answer to the signal does not get it too.
 bool signal_targets(int number, pid_t known, const auto& target_of) {
-  std::array<pid_t, kSignalTargetsMax> targets{known};
-  auto end = targets.begin() + (known != 0 ? 1 : 0);
-  const auto self = own_process();
-  const Descriptor folder(::open("/proc", O_RDONLY | O_CLOEXEC));
-  alignas(dirent64) char entries[8192];
-  for (ssize_t size = 0; self && (size = ::getdents64(folder.get(), entries, sizeof entries)) > 0;) {
-    for (ssize_t at = 0; at < size && end != targets.end();) {
-      const auto* const entry = reinterpret_cast<const dirent64*>(entries + at);
-      at += entry->d_reclen;
-      const auto pid = parse_unsigned<unsigned>(entry->d_name);
-      const auto process = pid ? read_process(static_cast<pid_t>(*pid)) : std::nullopt;
-      const pid_t target = is_descendant(process, *self) ? target_of(*process) : 0;
-      if (std::abs(target) > 1 && std::find(targets.begin(), end, target) == end) *end++ = target;
-    }
-  }
-  std::for_each(targets.begin(), end, [number](pid_t target) { ::kill(target, number); });
-  return end != targets.begin();
+  const std::vector<ListedProcess> descendants = list_descendants();
+  std::set<pid_t> signalled;
+  const auto signal_once = [&](pid_t target) {
+    if (std::abs(target) > 1 && signalled.insert(target).second) ::kill(target, number);
+  };
+  signal_once(known);
+  for (const ListedProcess& process : descendants) signal_once(target_of(process));
+  return !signalled.empty();
 }
 
 }  // namespace

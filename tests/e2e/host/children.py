@@ -7,8 +7,12 @@ views/one_job.py has the same for `lead`."""
 import contextlib
 import os
 import pathlib
+import re
+import shutil
 import signal
 import subprocess
+import sys
+import unittest
 
 from agents import wait
 from rendering import RenderTest
@@ -21,6 +25,25 @@ FAMILY = """exec 9> new; sleep 600 & echo $! >&9
 bash -c 'set -m; sleep 600 & echo $! >&9'; setsid sh -c 'sleep 600 & echo $! >&9'
 setsid sh -c 'trap "" TERM; sleep 600 & echo $! >&9'; mv -n new pids
 """
+# A daemon that is not dumpable, as ssh-agent. It notes SIGTERM, and runs on.
+HIDDEN = """import ctypes, os, pathlib, signal, sys, time
+os.setsid()
+ctypes.CDLL(None).prctl(4, 0, 0, 0, 0)
+signal.signal(signal.SIGTERM, lambda *_: pathlib.Path(sys.argv[1]).write_text("TERM"))
+with open("pids", "a") as file:
+    print(os.getpid(), file=file)
+time.sleep(600)
+"""
+
+
+def with_proc(options):
+    """The words before a command that gets its own mount at /proc."""
+    return ["unshare", "--mount", "sh", "-c", f'mount {options} none /proc && exec "$@"', "sh"]
+
+
+def key_mappings(pid):
+    """The writable mappings that are kept out of core dumps."""
+    return re.findall(r"VmFlags:.* wr .* dd ", pathlib.Path(f"/proc/{pid}/smaps").read_text(encoding="utf-8"))
 
 
 def is_running(pid):
@@ -137,6 +160,41 @@ class Children(RenderTest):
         outer = self.start_handler("sleep 600 & wait", "1s", ["unshare", "--pid", "--kill-child"])
         wait(lambda: "killed after its time limit of 1s\n" in self.read("agent.log"), SECONDS)
         wait(lambda: not children_of(children_of(outer.pid)[0]), SECONDS)
+
+    @unittest.skipUnless(HAS_NAMESPACES, "needs root")
+    def test_a_guard_has_no_keys(self):
+        agent = self.start_handler("echo $PPID > guard; exec sleep 600")
+        wait(lambda: self.read("guard"), SECONDS)
+        self.assertTrue(key_mappings(agent.pid))
+        self.assertEqual(key_mappings(int(self.read("guard"))), [])
+
+    @unittest.skipUnless(HAS_NAMESPACES, "needs root")
+    def test_hidden_processes_are_stopped(self):
+        """Root sees them only with CAP_SYS_PTRACE, or in the group that the mount names."""
+        self.write("hidden", HIDDEN)
+        agent = self.start_agent(
+            f"[[health_check]]\nname = 'c'\ntimeout = '1h'\ninterval = '1h'\n"
+            f"shell = '({sys.executable} hidden orphan &); {sys.executable} hidden child & wait'\n",
+            [*with_proc("-t proc -o hidepid=2,gid=65534"), "setpriv", "--bounding-set", "-sys_ptrace"])
+        wait(lambda: len(self.family()) == 2, SECONDS)
+        agent.terminate()
+        wait(lambda: not any(map(is_running, self.family())), SECONDS, "the end of all processes")
+        self.assertEqual([self.read("orphan"), self.read("child")], ["TERM", "TERM"])
+
+    def run_handler_after_upgrade(self, before):
+        installed = self.place.program = shutil.copy(self.program, self.place.path("quorumor"))
+        self.start_agent("[[handler]]\non = 'user'\nshell = 'echo > ran'\n", before)
+        self.place.program = self.program
+        os.replace(shutil.copy("/bin/false", self.place.path("next")), installed)
+        self.place.run("event", "job", "--dir", self.place.path("n1"))
+        wait(lambda: self.read("ran"), SECONDS)
+
+    def test_a_handler_runs_after_an_upgrade(self):
+        self.run_handler_after_upgrade([])
+
+    @unittest.skipUnless(HAS_NAMESPACES, "needs root")
+    def test_a_handler_runs_after_an_upgrade_without_proc(self):
+        self.run_handler_after_upgrade(with_proc("-t tmpfs"))
 
     def test_render_and_a_waiting_lead_reap_as_process_1(self):
         if not HAS_NAMESPACES:
