@@ -265,6 +265,18 @@ class Observer:
         self.use("render-failing-exec", *once, "@hosts2", "--exec", "false")
         self.use("render-missing-template", "render", "@missing", "--dir", "@v1")
 
+    def rights(self) -> None:
+        at, by = ["--dir", "@v1", "--json"], ["--authority", "@first", "--json"]
+        self.use("access", "access", *at)
+        self.use("access-member", "access", "v1", *at)
+        self.use("access-unknown", "access", "nobody", "--dir", "@v1")
+        self.facts |= fields("/v1/addresses", self.c.ask("v1", "addresses"))
+        self.use("export", "export", "--out", "@export", *at)
+        self.use("authority-learn", "authority", "learn", "--from", "@export", *by)
+        self.use("authority-renew", "authority", "renew", "--all", "--from", "@export", "--out", "@renewals", *by)
+        self.use("apply-renewals", "apply", "@renewals", *at)
+        self.use("apply-no-order", "apply", "@export", "--dir", "@v1")
+
     def root(self) -> None:
         at, by = ["--dir", "@v1", "--json"], ["--authority", "@first", "--json"]
         self.use("root-keygen", "root", "keygen", "--key", "@key", "--json")
@@ -300,6 +312,8 @@ def observe(program, routes):
             observer.views()
             observer.templates()
             observer.lease()
+            if observer.has("export"):
+                observer.rights()
             observer.root()
     finally:
         observer.c.close()

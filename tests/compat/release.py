@@ -13,7 +13,8 @@ wait = agents.wait
 PATIENCE = 60  # seconds, for any one step
 CENTURY = ["--days", "36500"]
 # Member lists contain addresses, so a stored cluster must come back where it was.
-NETWORKS = {"ca616dc": "127.202.97", "f2065456": "127.242.6", "16136ea5": "127.161.36", "102bc171": "127.102.171"}
+NETWORKS = {"ca616dc": "127.202.97", "f2065456": "127.242.6", "16136ea5": "127.161.36", "102bc171": "127.102.171",
+            "7d0dea34": "127.125.13"}
 CONFIG = 'preset = "local"\nrotate_interval = "0s"\n[bootstrap]\nepoch_interval_min = "1s"\n'
 
 

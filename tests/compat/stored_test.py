@@ -13,6 +13,7 @@ RELEASE, PROGRAM = sys.argv[1:3]
 STORED = HERE / RELEASE / "stored"
 PROTOCOL2 = HERE / RELEASE / "stored_protocol2"
 PROTOCOL3 = HERE / RELEASE / "stored_protocol3"
+RIGHTS = HERE / RELEASE / "stored_rights"
 IS_FIRST = RELEASE == "ca616dc"
 
 
@@ -234,6 +235,48 @@ class Protocol3(unittest.TestCase):
               "--new-authority", c.path("next"), "--out", c.path("leaked.order"))
         signed = json.loads(c.run("root", "sign", c.path("leaked.order"), "--key", c.path("key3"), "--json"))
         self.assertCountEqual([member["name"] for member in signed["members"]], ["n1", "n2", "n3", "n4", "n5", "n8"])
+
+
+@unittest.skipUnless(RIGHTS.exists(), "this release has no bans, exports or allow rules")
+class Rights(unittest.TestCase):
+    """make_rights_fixtures.py describes this cluster."""
+
+    def setUp(self):
+        self.c = Cluster(PROGRAM, RELEASE)
+        self.addCleanup(self.c.close)
+        self.c.load(RIGHTS)
+        self.ids = json.loads(self.c.read("expected.json"))["ids"]
+
+    def test_waiting_runs_keep_the_roles_and_the_zone_of_their_sender(self):
+        c = self.c
+        c.write("n1.go", "")
+        c.write("n1.got", "")
+        c.up("n1")
+        wait(lambda: sorted(c.read("n1.got").split()) == [b"by-role", b"by-zone", b"private"], PATIENCE)
+
+    def test_the_ban_and_the_answered_addresses_stay(self):
+        c = self.c
+        c.up("n1")
+        self.assertIn(f"quorumor evict {self.ids['n3']}", c.term("n1")["reason"])
+        c.up("n2")  # a node lists other members once it has joined; n4 stays off, so it cannot answer again
+        wait(lambda: c.address("n4") in [one["address"] for one in c.ask("n1", "addresses")], PATIENCE)
+
+    def check_export(self, file):
+        c = self.c
+        self.assertNotIn("n4 ", c.by("authority2", "list"))
+        c.by("authority2", "learn", "--from", c.path(file))
+        self.assertIn("n4 ", c.by("authority2", "list"))
+        proposed = json.loads(c.run("root", "propose", "--planned", "--authority", c.path("authority2"), "--json",
+                                    "--from", c.path(file), "--new-authority", c.path("next"),
+                                    "--out", c.path("order")))
+        # The ledger still has n3. Only the exported ban keeps it out.
+        self.assertCountEqual([member["name"] for member in proposed["members"]], ["n1", "n2", "n4"])
+
+    def test_the_export_of_a_running_node_opens(self):
+        self.check_export("running.export")
+
+    def test_the_export_of_a_stopped_node_opens(self):
+        self.check_export("stopped.export")
 
 
 @unittest.skipUnless(IS_FIRST, "the files of later releases need no migration")
