@@ -63,7 +63,9 @@ std::string waiting_reason(const Applicant& applicant, const InvitationToken& to
     case Outcome::used_up: return "one keymaster's share of the invitation is used up";
     case Outcome::closed: return "one keymaster's share of the invitation is closed";
     case Outcome::expired: return "the invitation has expired by its clock; check the clocks";
-    case Outcome::name_not_allowed: return "it says that the name is not allowed";
+    case Outcome::name_not_allowed:  // this node has checked the pattern itself
+      return "this node's key belongs to a member of another name; if its directory was copied, stop the node, delete "
+             "the directory and start again";
     case Outcome::name_taken:
       return "the name '" + name + "' is in use; it is free once that member has failed or left, unless it has a role";
     case Outcome::no_keymaster: return "no keymaster alive that has uses of this invitation left; start one";

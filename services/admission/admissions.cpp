@@ -22,12 +22,15 @@ bool is_sound_book(const ClusterId& cluster, Bytes content) {
 }
 
 // Empty if the outcome is no refusal, or passes by itself.
-std::string_view refusal_reason(Outcome outcome) noexcept {
+std::string_view refusal_reason(const Application& application, Outcome outcome) noexcept {
   switch (outcome) {
     case Outcome::used_up: return "this share of it is used up; the node tries any other keymaster's";
     case Outcome::closed: return "this share of it is closed";
     case Outcome::expired: return "it has expired";
-    case Outcome::name_not_allowed: return "it does not allow that name";
+    case Outcome::name_not_allowed:
+      return matches_pattern(application.grant.pattern, application.name)
+                 ? "its key belongs to a member of another name"
+                 : "it does not allow that name";
     case Outcome::name_taken: return "that name is in use";
     case Outcome::no_keymaster: return "the keymaster of this share is not alive";
     case Outcome::needs_protocol_2: return "this cluster lacks the feature protocol-2";
@@ -53,7 +56,7 @@ Admissions::Admissions(const ServiceHost& host)
     : s_(host),
       counters_(host.own_counters),
       sender_(host.sender),
-      admitter_(host, host.own_slot, host.own_file, counters_["members_admitted"]),
+      admitter_(host, host.own_slot, host.own_file, host.services.get<Issued>(), counters_["members_admitted"]),
       issued_(host.services.get<Issued>()),
       verdicts_(host.services.get<AdmissionVerdicts>()) {}
 
@@ -88,7 +91,7 @@ void Admissions::notify(Event::Kind kind, const std::string& name, std::string s
 
 // Anybody can make up an invitation, so all of those share one limit.
 void Admissions::notify_if_refused(const Application& application, Outcome outcome) {
-  const std::string reason(refusal_reason(outcome));
+  const std::string reason(refusal_reason(application, outcome));
   if (reason.empty()) return;
   const std::string invitation = invitation_text(application.grant.invitation);
   refusals_.collect(s_.now);

@@ -52,6 +52,27 @@ bool Admitter::is_name_taken(std::string_view name) const {
   return holder == nullptr || holder->state == MemberState::unknown;
 }
 
+// True if this node knows the key, but only under other names. Evicted members count, because they still have the key.
+bool Admitter::is_key_taken(const Application& application) const {
+  bool has_other_name = false, has_this_name = false;
+  const auto compare = [&](const auto& credential) {
+    if (credential.identity != application.identity) return;
+    (credential.name == application.name ? has_this_name : has_other_name) = true;
+  };
+  const auto compare_record = [&](Bytes record) {
+    if (as_text(record).find(as_text(application.identity)) == std::string_view::npos) return;  // saves the decoding
+    if (const auto credential = decode_credential(content_of(record))) compare(credential.value());
+  };
+  for (const Member* const member : s_.table.all()) compare(member->credential->credential);
+  for (const Floor& floor : s_.floors.all()) compare_record(s_.floors.credential_of(floor.id));
+  for (const AdmissionRecord& admission : issued_.all()) compare(admission.credential);
+  for (const ByteVector& record : unwritten_) compare_record(record);
+  for (std::size_t i = 0; i < s_.verdicts.size(); ++i) {
+    if (const Rumor verdict = s_.verdicts.at(i); verdict.kind == kLatestAdmissionRumor) compare_record(verdict.record);
+  }
+  return has_other_name && !has_this_name;
+}
+
 Decision Admitter::decide(const Application& application, Bytes record) {
   const Grant& grant = application.grant;
   const Digest digest = application_digest(record);
@@ -66,6 +87,7 @@ Decision Admitter::decide(const Application& application, Bytes record) {
     }
     if (!is_valid_public_key(application.identity)) return {Outcome::not_signed, digest};
     if (is_name_taken(application.name)) return {Outcome::name_taken, digest};
+    if (is_key_taken(application)) return {Outcome::name_not_allowed, digest};
     if (!book_.has_room(grant, s_.wall_now())) return {Outcome::busy, digest};
     entry = &book_.add(application, digest, number, s_.wall_now());
     file_.mark_changed();

@@ -6,6 +6,7 @@
 #include "membership/parts/needs.h"
 #include "services/admission/admission_book.h"
 #include "services/admission/decision.h"
+#include "services/admission/issued.h"
 
 #include <optional>
 #include <vector>
@@ -24,10 +25,11 @@ class Admitter {
                                 ReadsVerdicts, ReadsJoined, UsesOutputs>;
 
   // `file`: empty, or a sound book.
-  Admitter(const Needs& needs, Persist::What file_slot, Bytes file, std::uint64_t& admitted)
+  Admitter(const Needs& needs, Persist::What file_slot, Bytes file, const Issued& issued, std::uint64_t& admitted)
       : s_(needs),
         file_(needs, file_slot),
         book_(AdmissionBook::decode(s_.cluster, file).value_or(AdmissionBook())),
+        issued_(issued),
         admitted_(admitted) {}
 
   void on_start() noexcept { admits_from_ = s_.now + kSyncGrace; }
@@ -49,10 +51,12 @@ class Admitter {
  private:
   std::uint16_t free_number(const Grant& grant) const;
   bool is_name_taken(std::string_view name) const;
+  bool is_key_taken(const Application& application) const;
 
   Needs s_;
   DurableFile file_;
   AdmissionBook book_;
+  const Issued& issued_;
   std::uint64_t& admitted_;
   std::vector<ByteVector> unwritten_;  // at most AdmissionBook::kRecentMost
   Instant admits_from_ = Instant::max();

@@ -2,6 +2,7 @@
 
 #include "base/duration_text.h"
 #include "services/admission/admissions.h"
+#include "services/admission/shared_keys.h"
 #include "services/operations/described.h"
 #include "services/operations/route_of.h"
 
@@ -94,7 +95,8 @@ const ServiceInterface& admission_interface() {
                                                      .text = "This node has refused the holder of an invitation."}},
                                         .gauges = invitation_gauges,
                                         .status = {{"invitations", invitations_section, "invitations", invitations_line,
-                                                    check_invitations}}};
+                                                    check_invitations},
+                                                   shared_keys_status()}};
   return offered;
 }
 
