@@ -24,7 +24,7 @@ Fallible<void> obtain_credential(const EnrolmentOptions& invited, Duration timeo
     loop.stop();
   };
   BOOST_OUTCOME_TRY(const auto enrolment, Enrolment::make(loop, invited, runtime.join, std::move(hooks)));
-  BOOST_OUTCOME_TRY(Reservation reservation, Reservation::make(loop, runtime, enrolment->cluster()));
+  BOOST_OUTCOME_TRY(Reservation reservation, Reservation::make(loop, runtime, enrolment->cluster(), enrolment->name()));
   BOOST_OUTCOME_TRY(const PublicKey identity, reservation.directory().public_key());
   enrolment->begin(identity);
 

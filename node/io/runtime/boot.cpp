@@ -3,6 +3,7 @@
 #include "crypto/primitives/drbg.h"
 #include "node/core/services.h"
 #include "node/io/address_problem.h"
+#include "node/io/store/applicant_file.h"
 #include "node/io/store/first_release.h"
 #include "node/io/store/introducer_file.h"
 #include "pki/files/system_rng.h"
@@ -120,23 +121,38 @@ Fallible<void> load_keys_and_services(const StateDirectory& directory, CoreOptio
   return success();
 }
 
-enum class MissingIdentity { fails, is_made };
-
-Fallible<HeldDirectory> hold_directory(const RuntimeOptions& options, MissingIdentity missing) {
+Fallible<HeldDirectory> hold_directory(const RuntimeOptions& options) {
   if (options.held) return std::move(*options.held);
-  if (missing == MissingIdentity::is_made && !may_exist(options.directory / "identity")) {
-    BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase(options.passphrase));
-    SystemRng rng;
-    BOOST_OUTCOME_TRY(auto made, StateDirectory::create(options.directory, SigningKey::generate(rng), passphrase, rng));
-    BOOST_OUTCOME_TRY(FileLock lock, made.lock());
-    BOOST_OUTCOME_TRYV(made.unlock(passphrase));
-    return HeldDirectory{std::move(made), std::move(lock)};
-  }
   BOOST_OUTCOME_TRY(StateDirectory directory, StateDirectory::open(options.directory));
   BOOST_OUTCOME_TRY(FileLock lock, directory.lock());
   BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase(options.passphrase));
   BOOST_OUTCOME_TRYV(directory.unlock(passphrase));
   return HeldDirectory{std::move(directory), std::move(lock)};
+}
+
+Fallible<HeldDirectory> create_held_directory(const RuntimeOptions& options, const SigningKey& identity, Rng& rng) {
+  BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase(options.passphrase));
+  BOOST_OUTCOME_TRY(auto made, StateDirectory::create(options.directory, identity, passphrase, rng));
+  BOOST_OUTCOME_TRY(FileLock lock, made.lock());
+  BOOST_OUTCOME_TRYV(made.unlock(passphrase));
+  return HeldDirectory{std::move(made), std::move(lock)};
+}
+
+// The identity is written before its mark, so that a crash between the two cannot leave a copied key unmarked.
+Fallible<HeldDirectory> hold_applicant_directory(const RuntimeOptions& options, std::string_view name) {
+  SystemRng rng;
+  const SigningKey fresh = SigningKey::generate(rng);
+  const bool has_identity = may_exist(options.directory / "identity");
+  BOOST_OUTCOME_TRY(HeldDirectory held,
+                    has_identity ? hold_directory(options) : create_held_directory(options, fresh, rng));
+  if (has_identity) {
+    BOOST_OUTCOME_TRY(const PublicKey key, held.directory.public_key());
+    BOOST_OUTCOME_TRY(const bool is_renamed, is_key_of_other_applicant(options.directory, key, name));
+    if (!is_renamed || may_exist(options.directory / "credential")) return held;
+    BOOST_OUTCOME_TRYV(held.directory.replace_identity(fresh, rng));
+  }
+  BOOST_OUTCOME_TRYV(mark_applicant(options.directory, fresh.public_key(), name));
+  return held;
 }
 
 Fallible<void> check_room_for_credential(const std::filesystem::path& directory) {
@@ -217,11 +233,12 @@ Fallible<void> sort_seeds(const std::vector<std::string>& texts, std::vector<End
 
 Fallible<Boot> boot(const RuntimeOptions& options, WallTime wall) {
   BOOST_OUTCOME_TRY(ValidatedConfig config, check_config(options.config));
-  BOOST_OUTCOME_TRY(HeldDirectory held, hold_directory(options, MissingIdentity::fails));
+  BOOST_OUTCOME_TRY(HeldDirectory held, hold_directory(options));
   const StateDirectory& directory = held.directory;
   BOOST_OUTCOME_TRY(OwnTags tags, OwnTags::load(options.directory, options.tags));
   Boot out{directory, std::move(held.lock), config, {}, {}, {}, {}, false, std::move(tags), {}};
   BOOST_OUTCOME_TRYV(load(directory, options, wall, out));
+  unmark_applicant(options.directory);
   out.core.metadata = out.tags.metadata();
   out.core.service_options = options.service_options;
   system_random(out.core.entropy);
@@ -232,9 +249,9 @@ Fallible<Boot> boot(const RuntimeOptions& options, WallTime wall) {
 }
 
 Fallible<HeldDirectory> boot_without_credential(const RuntimeOptions& options, const ClusterId& cluster,
-                                                WallTime wall) {
+                                                std::string_view name, WallTime wall) {
   BOOST_OUTCOME_TRYV(check_config(options.config));
-  BOOST_OUTCOME_TRY(HeldDirectory held, hold_directory(options, MissingIdentity::is_made));
+  BOOST_OUTCOME_TRY(HeldDirectory held, hold_applicant_directory(options, name));
   BOOST_OUTCOME_TRYV(OwnTags::load(options.directory, options.tags));
   CoreOptions core;
   core.cluster = cluster;

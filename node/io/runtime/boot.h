@@ -31,7 +31,8 @@ struct Boot {
 // The last step persists a new generation.
 Fallible<Boot> boot(const RuntimeOptions& options, WallTime wall);
 // The same checks as far as they need no credential, for a node that will apply to `cluster` (reservation.h).
-Fallible<HeldDirectory> boot_without_credential(const RuntimeOptions& options, const ClusterId& cluster, WallTime wall);
+Fallible<HeldDirectory> boot_without_credential(const RuntimeOptions& options, const ClusterId& cluster,
+                                                std::string_view name, WallTime wall);
 
 // Each text is HOST:PORT. Numeric addresses are checked and added to `numeric`, names to `named`.
 Fallible<void> sort_seeds(const std::vector<std::string>& texts, std::vector<Endpoint>& numeric,

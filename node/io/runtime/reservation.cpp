@@ -9,7 +9,7 @@
 namespace quorumor {
 
 Fallible<Reservation> Reservation::make(boost::asio::io_context& loop, const RuntimeOptions& options,
-                                        const ClusterId& cluster) {
+                                        const ClusterId& cluster, std::string_view name) {
   if (const auto problem = find_address_problem(options.bind, options.advertise, options.join)) {
     return problem->to_failure();
   }
@@ -18,7 +18,7 @@ Fallible<Reservation> Reservation::make(boost::asio::io_context& loop, const Run
   std::vector<HostPort> named_seeds;
   BOOST_OUTCOME_TRYV(sort_seeds(options.join, seeds, named_seeds));
   Reservation out;
-  BOOST_OUTCOME_TRY(HeldDirectory held, boot_without_credential(options, cluster, Clock::wall_now()));
+  BOOST_OUTCOME_TRY(HeldDirectory held, boot_without_credential(options, cluster, name, Clock::wall_now()));
   out.held_ = std::make_shared<HeldDirectory>(std::move(held));
   BOOST_OUTCOME_TRY(std::vector<Binding> bindings, bind_all(loop, options.bind));
   for (Binding& binding : bindings) {

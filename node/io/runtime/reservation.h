@@ -11,16 +11,18 @@
 
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace quorumor {
 
 class Reservation {
  public:
-  // Makes an identity if the directory has none. It is on disk before it is sent, so that a restart repeats the
+  // Makes an identity if the directory has none, or only one that was made for another `name` (applicant_file.h).
+  // It is on disk before it is sent, so that a restart repeats the
   // application and spends no second use. Fails with the line that Runtime::start would give in `cluster`.
   static Fallible<Reservation> make(boost::asio::io_context& loop, const RuntimeOptions& options,
-                                    const ClusterId& cluster);
+                                    const ClusterId& cluster, std::string_view name = {});
 
   const StateDirectory& directory() const noexcept { return held_->directory; }
   std::vector<std::string> listening() const;

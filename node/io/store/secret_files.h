@@ -24,7 +24,7 @@ class SecretFiles {
  public:
   explicit SecretFiles(std::filesystem::path folder) : folder_(std::move(folder)) {}
 
-  // Creates the first identity; sealed if there is a passphrase. Requires: no identity exists.
+  // Writes the identity; sealed if there is a passphrase, or after `unlock` with one. Requires: no ring exists.
   Fallible<void> create(const SigningKey& identity, const Passphrase& passphrase, Rng& secret_rng);
   // Required before identity(), ring() and store_ring() in a sealed directory. Fails if a passphrase is given for a
   // directory that is not sealed: files that were meant to be sealed must not silently be plain.

@@ -10,6 +10,7 @@
 //                error, because without this file a revoked member would be let in again
 //   succession   the order of the root that began this term, or will begin the next (services/succession/terms.h)
 //   request      the node's request for admission (cli/node/own_request.h); no secret; damaged counts as missing
+//   applicant    the name for which a waiting node has generated its identity (applicant_file.h)
 //   tags         what commands have changed of this node's tags (node/io/runtime/own_tags.h)
 //   *.ca616dc    the ring and the member list as they were before their migration (first_release.h); never read
 //   lock         held by the running agent, so that a second start does not look like a clone
@@ -56,6 +57,8 @@ class StateDirectory {
   Fallible<void> unseal(const Passphrase& passphrase) { return secrets_.unseal(passphrase); }
   Fallible<PublicKey> public_key() const { return secrets_.public_key(); }
   Fallible<SigningKey> identity() const { return secrets_.identity(); }  // if missing, the failure says what to do
+  // A sealed directory stays sealed. Requires: lock and unlock; the node has never been a member.
+  Fallible<void> replace_identity(const SigningKey& key, Rng& rng) { return secrets_.create(key, std::nullopt, rng); }
   // Fails unless the bundle is verified and matches this directory's identity.
   Fallible<std::optional<Bundle>> bundle() const;
   // Checks that the bundle matches this directory's identity. Refuses an older serial of the same id, and a bundle of

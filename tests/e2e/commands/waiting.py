@@ -6,6 +6,7 @@
 import json
 import os
 import pathlib
+import shutil
 import signal
 import socket
 import subprocess
@@ -97,6 +98,40 @@ class Waiting(unittest.TestCase):
         with p.agents["web"].stdin as pipe:
             pipe.write(b"a b c d e f g h\n")
         self.wait_until_joined("web")
+
+    def public_key(self, name):
+        return self.p.run("node", "public-key", "--dir", self.p.path(name))
+
+    def test_a_copy_of_a_waiting_node_gets_its_own_key(self):
+        p = self.p
+        sealed = ["--passphrase-file", self.write("secret", "a b c d e f g h")]
+        image = self.start_waiting(*sealed)
+        image.terminate()
+        image.wait(10)
+        key = self.public_key("web")
+        shutil.copytree(p.path("web"), p.path("copy"))
+        self.start_hub()
+        self.invite(p.address("hub"), "--uses", "2")
+        for name in ("copy", "web"):
+            self.start(name, *sealed)
+            self.wait_until_joined(name)
+        self.assertEqual(self.public_key("web"), key)
+        self.assertNotEqual(self.public_key("copy"), key)
+        self.assertTrue(json.loads(p.run("node", "show", "--json", "--dir", p.path("copy")))["sealed"])
+
+    def test_a_copy_of_an_admitted_or_given_key_is_kept_and_refused(self):
+        p = self.p
+        self.start_hub()
+        self.invite(p.address("hub"), "--uses", "3")
+        self.start("web")
+        self.wait_until_joined("web")
+        for original, copy in (("web", "admitted"), ("hub", "given")):
+            os.mkdir(p.path(copy), 0o700)
+            for file in {"identity", "applicant"} & set(os.listdir(p.path(original))):
+                shutil.copy(p.path(f"{original}/{file}"), p.path(copy))
+            self.start(copy)
+            wait(lambda: "key belongs to a member of another name" in self.admission(copy).get("reason", ""), 10)
+            self.assertEqual(self.public_key(copy), self.public_key(original))
 
     def test_commands(self):
         p = self.p
