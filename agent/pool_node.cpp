@@ -101,7 +101,8 @@ Fallible<void> PoolNode::wait_for_admission(const EnrolmentOptions& invited) {
   hooks.is_other_pool = hooks_.is_other_pool;
   hooks.on_over = [this](const Fallible<std::optional<Bundle>>& result) { on_enrolment_over(result); };
   BOOST_OUTCOME_TRY(enrolment_, Enrolment::make(loop_, invited, settings_.join, std::move(hooks)));
-  BOOST_OUTCOME_TRY(reservation_, Reservation::make(loop_, options_to_start(false), enrolment_->cluster()));
+  BOOST_OUTCOME_TRY(reservation_,
+                    Reservation::make(loop_, options_to_start(false), enrolment_->cluster(), enrolment_->name()));
   BOOST_OUTCOME_TRYV(Handlers::check_stored(reservation_->directory()));
   BOOST_OUTCOME_TRY(const PublicKey identity, reservation_->directory().public_key());
   BOOST_OUTCOME_TRY(const auto socket, admin_socket_path(settings_.dir));

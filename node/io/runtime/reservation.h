@@ -22,7 +22,7 @@ class Reservation {
   // It is on disk before it is sent, so that a restart repeats the
   // application and spends no second use. Fails with the line that Runtime::start would give in `cluster`.
   static Fallible<Reservation> make(boost::asio::io_context& loop, const RuntimeOptions& options,
-                                    const ClusterId& cluster, std::string_view name = {});
+                                    const ClusterId& cluster, std::string_view name);
 
   const StateDirectory& directory() const noexcept { return held_->directory; }
   std::vector<std::string> listening() const;
