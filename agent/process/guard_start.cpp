@@ -81,8 +81,8 @@ struct GuardExec {
   int socket, file;  // their numbers in the guard
 };
 
-// Runs in the owner's memory, so it only makes system calls.
-[[noreturn]] void execute_guard(const GuardExec& exec) noexcept {
+// Runs in the owner's memory, so it only makes system calls, and needs a stack frame of its own.
+[[noreturn, gnu::noinline]] void execute_guard(const GuardExec& exec) noexcept {
   if (exec.plan.is_attached) drop_input_in_background();
   ::setsid();
   if (!exec.plan.is_attached && !keep_own_descriptors(exec.input, exec.output, exec.plan.socket)) {

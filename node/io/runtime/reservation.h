@@ -19,8 +19,8 @@ namespace quorumor {
 class Reservation {
  public:
   // Makes an identity if the directory has none, or only one that was made for another `name` (applicant_file.h).
-  // It is on disk before it is sent, so that a restart repeats the
-  // application and spends no second use. Fails with the line that Runtime::start would give in `cluster`.
+  // It is on disk before it is sent, so that a restart repeats the application and spends no second use. Fails with
+  // the line that Runtime::start would give in `cluster`.
   static Fallible<Reservation> make(boost::asio::io_context& loop, const RuntimeOptions& options,
                                     const ClusterId& cluster, std::string_view name);
 
