@@ -54,6 +54,12 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The newest key of {{ $labels.instance }} is older than two rotations; quorumor check on a keymaster says why"
+      - alert: QuorumorOpenBan
+        expr: quorumor_open_bans > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The root's order lists an evicted member; quorumor check on {{ $labels.instance }} prints the command that evicts it everywhere"
       - alert: QuorumorEclipsed
         expr: quorumor_eclipsed == 1
         for: 5m

@@ -16,6 +16,7 @@ tests:
       - {series: 'quorumor_rotate_interval_seconds{instance="n2"}', values: '0x40'}
       - {series: 'quorumor_agreed_views{instance="n2"}', values: '0x40'}
       - {series: 'quorumor_agreed_view_in_touch{instance="n2"}', values: '0x40'}
+      - {series: 'quorumor_open_bans{instance="n1"}', values: '0x20 1x20'}
       - {series: 'quorumor_eclipsed{instance="n1"}', values: '0x20 1x20'}
       - {series: 'quorumor_members{instance="n1",state="dead"}', values: '0x20 1x20'}
       - {series: 'quorumor_members{instance="n1",state="suspect"}', values: '0x20 1x20'}
@@ -44,7 +45,7 @@ tests:
       - expr: count(count by (alertname) (ALERTS{alertstate="firing"}))
         eval_time: 36m
         exp_samples:
-          - {labels: '{}', value: 16}  # all, without the two about what has grown: it grows no more
+          - {labels: '{}', value: 17}  # all, without the two about what has grown: it grows no more
   - interval: 1m
     input_series:
       # After twenty minutes, n1 stops, and n2 leaves a text file behind. n3 stays, and db was never an agent.
