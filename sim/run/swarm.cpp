@@ -278,7 +278,7 @@ void draw_rules(std::uint64_t seed, Scenario& s) {
 }
 
 void draw_root_changes(std::uint64_t seed, Scenario& s) {
-  Draws draw(seed, "swarm roots");
+  Draws draw(seed, "swarm new root");
   for (Action& action : s.actions) {
     if (action.what == Action::What::succeed || action.what == Action::What::leak)
       action.changes_root = draw.chance(35);
