@@ -11,6 +11,7 @@
 #include "pki/times.h"
 #include "services/succession/bans.h"
 #include "services/succession/operations.h"
+#include "services/succession/order/pinned_root.h"
 #include "services/succession/order/root_change.h"
 #include "services/succession/order/root_text.h"
 #include "services/succession/terms.h"
@@ -98,21 +99,49 @@ Fallible<int> succeed_at_agent(const SucceedOptions& o, const Succession& order)
                        {"open_bans", to_array(term.open_bans)}});
 }
 
-// The agent judges the file again at its start, with its own setting `root`.
+// The stored orders up to the node's term. A later one may be waiting in the same file.
+std::optional<SuccessionHead> followed_orders(const StateDirectory& directory, const Authorities& held) {
+  const auto file = directory.service_file(held.cluster(), Terms::kFile);
+  const SuccessionPtr stored = file ? Succession::decode(file.value()) : nullptr;
+  const Term& own = held.term();
+  if (!stored || own.number == 1 || own.number > stored->term().number || stored->head().term(own.number) != own) {
+    return std::nullopt;
+  }
+  SuccessionHead head = stored->head();
+  head.orders.resize(own.number - 1);
+  return head;
+}
+
+// Returns `next` or `present`. Without --root the node may still have a pin, so no refusal suggests the order's root.
+Fallible<Heir> judge_at_stopped_node(const SucceedOptions& o, const StateDirectory& directory, Authorities held,
+                                     const SuccessionHead& head, bool takes_named_root) {
+  const auto pin = parse_root_fingerprint(o.root);
+  const auto followed = followed_orders(directory, held);
+  const Heir verdict = judge_with_pin(head, held, pin, followed ? &*followed : nullptr, takes_named_root);
+  if (verdict == Heir::no_root) {
+    return fail(
+        "this node has no root; put the output of `quorumor root fingerprint` for your keys into its setting root, and "
+        "also give it as --root");
+  }
+  if (verdict != Heir::next && verdict != Heir::present) {
+    if (pin && !(followed && has_signed_in(*followed, *pin))) held.pin_root(pin);
+    const bool may_have_setting = !pin && verdict == Heir::other_root;
+    return fail(refusal_text(verdict, head, held) +
+                (may_have_setting ? "; for a stopped node, also give its setting root as --root" : ""));
+  }
+  // The order replaces the stored ones, so the agent judges it without them at its start.
+  if (judge_with_pin(head, held, pin, nullptr, takes_named_root) == verdict) return verdict;
+  return fail("only a running node can leave its term for this order; start its agent, and repeat this command");
+}
+
 Fallible<int> succeed_at_next_start(const SucceedOptions& o, const Succession& order) {
   BOOST_OUTCOME_TRY(const auto directory, StateDirectory::open(o.dir));
   BOOST_OUTCOME_TRY(const Bundle bundle, member_bundle(directory));
   BOOST_OUTCOME_TRY(const auto guard, directory.lock());
   BOOST_OUTCOME_TRY(const auto verdicts, directory.verdicts(bundle.cluster()));
-  Authorities held = stored_authorities(bundle, verdicts);
-  held.pin_root(parse_root_fingerprint(o.root));
   const Credential& own = bundle.credential.credential;
-  const Heir verdict = judge_succession(order.head(), held, !own.has_role(kSharedSecretRole));
-  if (verdict != Heir::next && verdict != Heir::present) {
-    const bool may_have_setting = o.root.empty() && (verdict == Heir::no_root || verdict == Heir::other_root);
-    return fail(refusal_text(verdict, order.head(), held) +
-                (may_have_setting ? "; for a stopped node, also give its setting root as --root" : ""));
-  }
+  BOOST_OUTCOME_TRY(const Heir verdict, judge_at_stopped_node(o, directory, stored_authorities(bundle, verdicts),
+                                                              order.head(), !own.has_role(kSharedSecretRole)));
   const std::string term = "term " + text(order.term().number);
   if (verdict == Heir::next && order.find(own.id, own.identity) == nullptr) {
     return fail("'" + own.name + "' is not on the list of " + term + "; give the order to a member that is");

@@ -1,6 +1,7 @@
 #include "services/federation/trusted_pools.h"
 
 #include "crypto/primitives/container.h"
+#include "services/succession/order/pinned_root.h"
 
 #include <algorithm>
 
@@ -23,10 +24,7 @@ std::optional<std::vector<Envelope>> decode_file(const ClusterId& cluster, Bytes
 
 // A root that has handed over to another one does not come back by an old setting.
 void follow_orders(TrustedPools::Pool& pool, SuccessionHead head) {
-  bool has_handed_over = false;
-  for (std::uint32_t number = 1; number < head.newest().number; ++number) {
-    has_handed_over = has_handed_over || pool.given.root == head.term(number).root.fingerprint();
-  }
+  const bool has_handed_over = pool.given.root && has_signed_in(head, *pool.given.root);
   pool.authorities = head.authorities();
   pool.authorities.pin_root(has_handed_over ? std::nullopt : pool.given.root);
   pool.revoked.clear();
@@ -143,7 +141,8 @@ TrustedPools::OrderNews TrustedPools::take_orders(const Envelope& envelope) {
   if (!head) return {Kind::refused};
   if (head->newest() == pool.authorities.term()) return {};
   const std::uint32_t term = head->newest().number;
-  const Heir verdict = judge_succession(*head, pool.authorities, false);
+  const SuccessionHead* const followed = pool.term() > 1 && pool.orders ? &*pool.orders : nullptr;
+  const Heir verdict = judge_with_pin(*head, pool.authorities, pool.given.root, followed, false);
   if (verdict == Heir::next) {
     follow_orders(pool, std::move(*head));
     return {Kind::followed, term};

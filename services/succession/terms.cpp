@@ -7,6 +7,7 @@
 #include "services/revocation/revocations.h"
 #include "services/succession/bans.h"
 #include "services/succession/operations.h"
+#include "services/succession/order/pinned_root.h"
 #include "services/succession/order/root_change.h"
 #include "services/succession/root_endorsements.h"
 
@@ -23,12 +24,6 @@ constexpr Duration kRefusalPause = 10s;  // between two checks of a refused orde
 constexpr Duration kRefusalShownFor = 1h;
 
 std::string short_key(Bytes key) { return to_hex(key.first(8)); }
-
-bool has_signed_in(const SuccessionHead& head, const Digest& root) {
-  return std::ranges::any_of(head.orders, [&](const SuccessionOrder& order) {
-    return head.term(order.term.number - 1).root.fingerprint() == root;
-  });
-}
 
 Fallible<void> check_keymaster_remains(const Succession& order, const std::vector<Ban>& bans) {
   const auto remains = [&bans](const Succession::Listed& listed) {
@@ -168,20 +163,13 @@ void Terms::on_call_end() {
 // before it had the setting, or under release 0.5.
 bool Terms::lacks_pinned_signature() const { return pin_ && present_ && !has_signed_in(present_->head(), *pin_); }
 
-// An order of the pinned root replaces a term that lacks its signature, whatever the numbers are.
 Heir Terms::verdict_on(const SuccessionHead& head) const {
-  const Heir verdict = judge_succession(head, s_.authorities, takes_named_root());
-  // The successor of the pinned root must continue a chain that the pinned root has signed.
-  if (verdict == Heir::next && pin_ && !has_signed_in(head, *pin_)) return Heir::other_root;
-  if (verdict != Heir::older && verdict != Heir::other_root) return verdict;
-  return is_outranked_by(head) ? Heir::next : verdict;
+  return judge_with_pin(head, s_.authorities, pin_, present_ ? &present_->head() : nullptr, takes_named_root());
 }
 
+// True if this node's term only names the pinned root, and that root has signed `head`.
 bool Terms::is_outranked_by(const SuccessionHead& head) const {
-  if (!lacks_pinned_signature() || s_.authorities.pinned_root()) return false;
-  Authorities by_setting(s_.authorities.root(), s_.authorities.cluster());
-  by_setting.pin_root(pin_);
-  return judge_succession(head, by_setting, false) == Heir::next;
+  return lacks_pinned_signature() && !s_.authorities.pinned_root() && verdict_on(head) == Heir::next;
 }
 
 // Otherwise only the operator can move a node back, from a term that another root has begun.

@@ -11,6 +11,7 @@
 // before, or of term 1. So one genuine order proves all earlier ones.
 #pragma once
 
+#include "base/names.h"
 #include "crypto/identity/authorities.h"
 #include "crypto/keys/announcement.h"
 

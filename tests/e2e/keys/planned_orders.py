@@ -184,6 +184,7 @@ class PlannedOrders(unittest.TestCase):
         p, operator = self.p, self.operator
         self.form(THREE)
         operator.stop("n3")
+        self.order(name="stolen")
         proposed = operator.propose("order", "n1", "authority", "--planned", "--new-threshold", "1", "--new-root",
                                     *operator.make_keys(["dave"]))
         self.assertEqual(proposed["root"]["fingerprint"], operator.term("n1")["root"])
@@ -200,6 +201,9 @@ class PlannedOrders(unittest.TestCase):
         p.at("n1", "apply", p.path("copy"), "--timeout", "1ms")
         p.launch("n3", ["n1"], ["--root", proposed["next_root"]["fingerprint"]])
         operator.together(THREE, 3)
+        operator.stop("n2")
+        operator.refused("already in term 3", *operator.succeed_words("stolen", "n2"), "--force", "--root",
+                         proposed["root"]["fingerprint"])
 
     def test_a_rival_order_raises_an_alarm(self):
         p = self.p
