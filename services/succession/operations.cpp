@@ -57,10 +57,7 @@ CheckResult check_term(const boost::json::value& section) {
     said += "; the root is not yet at " + names_text(term.lacking_root, term.lacking_root_count);
   }
   if (term.awaited_count > 0) said += "; not yet in this term: " + names_text(term.awaited, term.awaited_count);
-  if (term.lacks_pinned_signature) {
-    said += "; the root of the setting has not signed this term: if the authority " + term.authority.substr(0, 16) +
-            " is not yours, apply an order of your root";
-  }
+  if (term.lacks_pinned_signature) said += "; this node still waits for the order that shows its root's signature";
   return {"root", true, said, term.lacking_root_count + term.awaited_count > 0 || term.lacks_pinned_signature};
 }
 

@@ -22,8 +22,14 @@ constexpr Duration kRootSendPause = 2s;  // to one member
 constexpr Duration kRootAlarmPause = 10min;
 constexpr Duration kRefusalPause = 10s;  // between two checks of a refused order's signatures
 constexpr Duration kRefusalShownFor = 1h;
+constexpr Duration kOrderAwaitedFor = 30s;  // from the start of a pinned node that lacks its term's order
 
 std::string short_key(Bytes key) { return to_hex(key.first(8)); }
+
+std::string unsigned_term_text(const Term& term) {
+  return "the root of this node's setting has not signed term " + std::to_string(term.number) + ", so its authority " +
+         short_key(term.authority) + " may be a thief's; apply an order which that root has signed";
+}
 
 Fallible<void> check_keymaster_remains(const Succession& order, const std::vector<Ban>& bans) {
   const auto remains = [&bans](const Succession::Listed& listed) {
@@ -69,6 +75,7 @@ Terms::Terms(const ServiceHost& host)
 
 void Terms::on_start() {
   if (!left_out_.empty()) raise_alarm(left_out_);
+  if (lacks_pinned_signature()) s_.event(kTermAlarm, *s_.self, unsigned_term_text(present_->term()));
 }
 
 // A root that has handed over to another one does not come back by an old setting.
@@ -209,6 +216,7 @@ Fallible<void> Terms::take(SuccessionPtr succession) {
   s_.out.push(Persist{slot_, true, to_vector(succession->file())});
   (is_present ? present_ : next_) = std::move(succession);
   follow_pin();
+  if (is_present && lacks_pinned_signature()) s_.event(kTermAlarm, *s_.self, unsigned_term_text(present_->term()));
   if (is_present && told_root_ != s_.authorities.trusted_root()) {
     told_root_ = s_.authorities.trusted_root();
     self_claim_.advance();
@@ -325,7 +333,16 @@ void Terms::on_term(const Succession& succession) {
 
 Terms::Status Terms::status() const {
   Status out{.trouble = left_out_.empty() && s_.now < refused_until_ ? refused_ : left_out_};
-  out.lacks_pinned_signature = lacks_pinned_signature();
+  // A thief's members could withhold the order, to hide who has signed it.
+  const bool awaits_order = pin_ && !present_ && s_.authorities.term().number > 1;
+  out.lacks_pinned_signature = awaits_order || lacks_pinned_signature();
+  if (out.trouble.empty() && lacks_pinned_signature()) out.trouble = unsigned_term_text(present_->term());
+  if (out.trouble.empty() && awaits_order && s_.self->core &&
+      s_.wall_now() >= began_at(s_.self->core->core.at.generation) + kOrderAwaitedFor) {
+    out.trouble =
+        "no member has shown that the root of this node's setting has signed its term; give this node the term's order "
+        "with `quorumor apply FILE`";
+  }
   out.is_on = !out.trouble.empty() || s_.authorities.trusted_root() || has_all(cluster_features(s_), kProtocol3);
   for (const Member* const member : s_.table.all()) {
     if (member == s_.self || member->state == MemberState::left || member->state == MemberState::evicted) continue;

@@ -125,7 +125,7 @@ TEST_CASE("root: the setting's root replaces a term that a thief's root has hand
   });
   for (const std::size_t i : lab.members) lab.world.restart(i);
   REQUIRE(lab.gathers());
-  CHECK(lab.term_at(1).lacks_pinned_signature);
+  CHECK(has_trouble(lab, 1, "has not signed term 2"));
 
   lab.give(0);
   const std::string genuine = to_hex(lab.world.order().term().authority);

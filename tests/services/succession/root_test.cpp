@@ -182,3 +182,21 @@ TEST_CASE("root: a standby without a genuine endorsement names none, and the mem
   CHECK(lab.within(30s, [&] { return says(lab.term_at(1).reason.value_or(""), "this node has no root"); }));
   CHECK(lab.term_at(1).number == 1);
 }
+
+TEST_CASE("root: a pinned newcomer reports a term that its root has not signed, also if the order is withheld") {
+  SuccessionLab lab({.members = 1});
+  lab.succeed();
+  lab.world.crash(0);
+  lab.world.put_file(0, slot_of(*Terms::kDeclaration.file), {});
+  lab.world.start(0);
+  const std::size_t newcomer = lab.world.add(test::spec("newcomer", {0}));
+  lab.world.set_root_setting(newcomer, sim::next_root_keys(lab.world).root.fingerprint());
+  lab.world.start(newcomer);
+  const auto reports = [&](std::string_view words) { return says(lab.term_at(newcomer).reason.value_or(""), words); };
+  CHECK_FALSE(lab.term_at(newcomer).reason);
+  CHECK(lab.within(40s, [&] { return reports("no member has shown"); }));
+  lab.world.clear_events();
+  lab.give(newcomer);
+  CHECK(reports("has not signed term 2"));
+  CHECK(lab.has_told(newcomer, kTermAlarm));
+}
