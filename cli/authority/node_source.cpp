@@ -14,6 +14,7 @@
 #include "services/admission/issued.h"
 #include "services/renewal/renewals.h"
 #include "services/succession/bans.h"
+#include "services/succession/order/root_change.h"
 #include "services/succession/order/succession.h"
 #include "services/views/operations.h"
 #include "services/views/view_log.h"
@@ -148,7 +149,7 @@ Fallible<void> strip_waiting_signatures(const Term& term, NodeSource& node) {
   if (!order) return fail(node.name_of("succession") + " is damaged; use another node");
   if (order->term().is_same_term(term)) return success();
   SuccessionHead head = order->head();
-  head.orders.back().signatures.clear();
+  for (SuccessionOrder& one : std::span(head.orders).subspan(first_proposed_order(head))) one.signatures.clear();
   part->second = to_vector(Succession::assemble(std::move(head), order->body())->file());
   return success();
 }

@@ -79,7 +79,8 @@ void NodeCore::Impl::stop_asking_for_term() {
 }
 
 void NodeCore::Impl::keep_listed_members(const Succession& succession) {
-  const std::string reason = "its credential has ended with term " + std::to_string(succession.term().number - 1);
+  const std::string reason =
+      "its credential has ended at the start of term " + std::to_string(succession.term().number);
   for (Member* const member : std::vector<Member*>(state.table.all())) {
     if (member == state.self) continue;
     const auto* const listed = succession.find(member->id(), member->credential->credential.identity);
