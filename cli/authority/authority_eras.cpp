@@ -130,9 +130,9 @@ Fallible<int> sign_era(const EraOptions& o) {
         "with this order all members vote, even if the cluster has named voters; to keep those, run this command "
         "again with --voters");
   }
-  // A backup and a standby lack the last era, and their own orders do not tell them that they have caught up.
+  // A backup and a standby lack the last era, so they begin again with the term's second.
   const std::uint32_t era = order.first.view->number.era;
-  if (o.from.empty() && o.era == 0) {
+  if (o.from.empty() && o.era == 0 && era == first_era_of(authority.term().number) + 1) {
     warn("this order begins era " + std::to_string(era) + "; if this authority is restored or a standby, the cluster " +
          "may have used that era, so delete the order and run this command again with --from EXPORT");
   }
