@@ -97,12 +97,14 @@ Fallible<std::set<NodeId>> choose_renewed(Ledger& ledger, const RenewalRequest& 
   return ids;
 }
 
-Fallible<std::vector<std::string>> roles_without(const LedgerEntry& entry, const std::vector<std::string>& removed) {
+// `decided`: the entry in the own ledger, or nullptr. It still has a role whose removal was only learnt.
+Fallible<std::vector<std::string>> roles_without(const LedgerEntry& entry, const LedgerEntry* decided,
+                                                 const std::vector<std::string>& removed) {
   std::vector<std::string> roles = entry.roles;
   for (const std::string& role : removed) {
     if (role == kSharedSecretRole)
       return misuse("the role " + role + " ends only with a new term; see `quorumor root --help`");
-    if (!entry.has_role(role)) {
+    if (!entry.has_role(role) && (decided == nullptr || !decided->has_role(role))) {
       return fail("'" + entry.name + "' does not have the role '" + role + "' (it has " +
                   (entry.roles.empty() ? "none" : comma_list(entry.roles)) +
                   "); if you removed it earlier, leave --remove-role out to write that renewal again");
@@ -110,6 +112,22 @@ Fallible<std::vector<std::string>> roles_without(const LedgerEntry& entry, const
     std::erase(roles, role);
   }
   return roles;
+}
+
+// Makes the removal the authority's own decision, even if the ledger had learnt it before.
+Fallible<void> remove_own_roles(const fs::path& folder, const ClusterId& cluster, const std::set<NodeId>& ids,
+                                const std::vector<std::string>& removed) {
+  if (removed.empty()) return success();
+  BOOST_OUTCOME_TRY(auto own, read_own_ledger(folder, cluster));
+  if (!own) return success();
+  for (const NodeId& id : ids) {
+    const LedgerEntry* const held = own->find_id(id);
+    if (held == nullptr) continue;
+    LedgerEntry entry = *held;
+    for (const std::string& role : removed) std::erase(entry.roles, role);
+    own->put(std::move(entry));
+  }
+  return write_own_ledger(folder, own);
 }
 
 // The first step of a handover. Without a handover, there is nothing to finish.
@@ -482,6 +500,10 @@ Fallible<Reissued> AuthorityDirectory::reissue(const Admission& admission, const
       then.put(make_revocation(namesake.id, &namesake, "its name went to " + to_hex(entry.id), now));
     }
     out.namesakes.push_back(sign(key, *then.find_revocation(namesake.id)));
+    if (shares == FormerShares::open || !known.owns_grants(namesake)) continue;
+    BOOST_OUTCOME_TRY(const auto closures, close_grants(then, namesake.identity,
+                                                        shares == FormerShares::closed_with_unknown, revocation.at));
+    BOOST_OUTCOME_TRYV(add_closures(out.namesakes.back(), closures, key));
   }
   if (shares != FormerShares::open && known.owns_grants(*old)) {
     // A repeated call does not know the former key any more.
@@ -503,6 +525,7 @@ Fallible<RenewalResult> AuthorityDirectory::renew(const RenewalRequest& request,
   Ledger then = known;
   BOOST_OUTCOME_TRY(const auto named, choose_renewed(then, request));
   then.drop_expired_others(now);
+  BOOST_OUTCOME_TRY(const auto decided, read_own_ledger(path_, cluster()));
   RenewalResult out;
   std::vector<ByteVector> records;
   for (const LedgerEntry& entry : std::vector(then.entries())) {
@@ -531,7 +554,8 @@ Fallible<RenewalResult> AuthorityDirectory::renew(const RenewalRequest& request,
     admission.name = entry.name;
     admission.not_after = request.not_after;
     if (!request.removed_roles.empty()) {
-      BOOST_OUTCOME_TRY(admission.roles, roles_without(entry, request.removed_roles));
+      BOOST_OUTCOME_TRY(admission.roles,
+                        roles_without(entry, decided ? decided->find_id(entry.id) : nullptr, request.removed_roles));
     }
     BOOST_OUTCOME_TRY(LedgerEntry renewed, plan(own, admission, now, rng));
     const SignedCredential issued = issue_credential(key, cluster(), credential_of(renewed));
@@ -544,6 +568,7 @@ Fallible<RenewalResult> AuthorityDirectory::renew(const RenewalRequest& request,
   const auto& chain = authorities().endorsements();
   out.file = encode_renewals({cluster(), {chain.begin(), chain.end()}, {records.begin(), records.end()}});
   BOOST_OUTCOME_TRYV(record(known, then, now, hand_over, out));
+  BOOST_OUTCOME_TRYV(remove_own_roles(path_, cluster(), named, request.removed_roles));
   return out;
 }
 

@@ -11,6 +11,7 @@ namespace {
 
 // The holder comes last.
 std::vector<Credential> members_named(const Ledger& ledger, const std::string& name) {
+  if (name.empty()) return {};
   std::vector<Credential> out = ledger.namesakes(name);
   if (const LedgerEntry* const holder = ledger.find_name(name)) out.push_back(*holder);
   return out;
@@ -64,7 +65,8 @@ Fallible<NodeId> find_one_member(const Ledger& ledger, const std::string& word, 
   // A node that lost a keymaster's answer has a second id for its key, which it has never used.
   const Credential holder = members.back();
   std::erase_if(members, [&](const Credential& one) {
-    return one.id != holder.id && (one.identity == holder.identity || (!for_pardon && ledger.is_revoked(one)));
+    const bool is_unused = one.identity == holder.identity && one.serial == kInvitedSerial;
+    return one.id != holder.id && (is_unused || (!for_pardon && ledger.is_revoked(one)));
   });
   if (members.size() == 1) return holder.id;
   return fail("several members have the name '" + word + "': " + ids_with_admission_times(ledger, members) +
@@ -108,7 +110,7 @@ Fallible<void> give_name_to(Ledger& ledger, const NodeId& id) {
   if (found == nullptr) return success();
   Credential member = *found;
   if (const LedgerEntry* const holder = ledger.find_name(member.name)) {
-    if (!holder->roles.empty() && !ledger.is_revoked(*holder)) {
+    if (!holder->roles.empty() && holder->identity != member.identity && !ledger.is_revoked(*holder)) {
       return fail(name_and_id(*holder) + " has a role, so it keeps its name; revoke that id first, or the id " +
                   to_hex(id));
     }

@@ -143,10 +143,17 @@ Fallible<Finish> hand_over_both(const AdmitOptions& o, const std::optional<State
 // Returns the invitations in which the present holder of the name has an open share. Without --from those shares stay
 // open, so no admission needs to be known.
 Fallible<std::vector<std::string>> learn_before_replacing(const AdmitOptions& o, const AuthorityDirectory& authority) {
+  std::vector<Credential> members;
   if (!o.from.empty()) {
-    BOOST_OUTCOME_TRYV(learn_before_revoking(authority, o.name, o.from, false));
+    BOOST_OUTCOME_TRY(members, learn_before_revoking(authority, o.name, o.from, false));
   }
   BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
+  for (const Credential& one : members) {
+    if (ledger.find_newest(one.id) != nullptr || ledger.is_revoked(one)) continue;
+    warn(to_hex(one.id) +
+         " has this name too, and stays valid until the closure of its invitation is published; apply that order, or "
+         "revoke this id");
+  }
   const LedgerEntry* const old = ledger.find_name(o.name);
   std::vector<std::string> out;
   if (old == nullptr) return out;

@@ -258,7 +258,12 @@ Fallible<std::vector<Credential>> learn_before_revoking(const AuthorityDirectory
     const auto typed = array_from_hex<sizeof(NodeId)>(member);
     const LedgerEntry* const known = typed ? before.find_newest(*typed) : before.find_name(member);
     const bool closes = closes_invitation || (known != nullptr && known->has_role(kKeymasterRole));
-    BOOST_OUTCOME_TRY(learned, learn_from(authority, from, {closes, !closes}));
+    // Any admission that the node lacks may have this name. An invited member cannot use a name that has a role.
+    const bool may_have_namesakes = !typed && (known == nullptr || known->roles.empty());
+    BOOST_OUTCOME_TRY(learned, learn_from(authority, from, {closes, !closes && !may_have_namesakes}));
+    if (may_have_namesakes) {
+      BOOST_OUTCOME_TRYV(warn_of_unknown(authority));
+    }
   }
   BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
   BOOST_OUTCOME_TRY(auto members, members_to_revoke(ledger, member, learned.excluded, even_revoked));

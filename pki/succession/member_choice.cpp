@@ -58,7 +58,10 @@ class MemberChooser {
       }
     }
     BOOST_OUTCOME_TRYV(check_keymasters());
-    if (!wishes_.is_planned) warn_of_differences();
+    if (!wishes_.is_planned) {
+      warn_of_differences();
+      warn_of_returning_roles();
+    }
     return std::move(out_);
   }
 
@@ -134,6 +137,13 @@ class MemberChooser {
 
   void gather() {
     read_credentials();
+    if (wishes_.is_planned) {
+      // The ledger has learnt their renewals.
+      for (const Credential& namesake : known_.namesakes()) {
+        Credential& held = seen_.try_emplace({namesake.id, namesake.identity}, namesake).first->second;
+        if (namesake.serial > held.serial) held = namesake;
+      }
+    }
     for (const auto& [key, stated] : wishes_.stated) {
       Credential& held = seen_[{stated.id, key}];
       held.id = stated.id;
@@ -299,6 +309,25 @@ class MemberChooser {
       out_.warnings.push_back("these members get the ledger's zone and roles, although " + node_.place +
                               " holds other ones: " + some_of(changed, all));
     }
+  }
+
+  void warn_of_returning_roles() {
+    std::set<std::string> names;
+    for (const ByteVector& record : node_.evidence.renewals) {
+      if (!is_signed_record(record)) continue;
+      const auto verified = verify_credential(node_.authorities, content_of(record), signature_of(record));
+      if (!verified) continue;
+      const Credential& renewal = verified.value().credential;
+      const LedgerEntry* const entry = known_.find_id(renewal.id);
+      if (entry == nullptr || renewal.serial < entry->serial || out_.ledger.find_id(entry->id) == nullptr) continue;
+      const auto is_kept = [&renewal](const std::string& role) { return renewal.has_role(role); };
+      if (!std::ranges::all_of(entry->roles, is_kept)) names.insert(entry->name);
+    }
+    if (names.empty()) return;
+    out_.warnings.push_back(
+        "these members get roles back that a renewal at " + node_.place + " has removed: " +
+        some_of({names.begin(), names.end()}, names.size()) + "; if that was your decision, repeat it with " +
+        "`quorumor authority renew NAME --remove-role ROLE --authority DIR --out FILE`, and propose again");
   }
 
   const NodeReport& node_;

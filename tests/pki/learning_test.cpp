@@ -195,6 +195,7 @@ TEST_CASE("learning: a namesake is remembered after the nodes have forgotten it"
   desk.learn(desk.node({former}));
   desk.learn(desk.node({heir}));
   REQUIRE(desk.to_revoke("web").size() == 2);
+  CHECK_FALSE(desk.renew("").has_value());
   const std::string id = to_hex(desk.id(0));
   check_message(message_of(desk.renew("web")), {"several members", id.c_str(), "admitted 20"});
 
@@ -223,6 +224,11 @@ TEST_CASE("learning: a namesake is remembered after the nodes have forgotten it"
       CHECK(done.order.id() == desk.id(1));
       CHECK(done.namesakes.at(0).id() == desk.id(0));
     }
+  }
+  SUBCASE("a planned order names it") {
+    const NodeReport report{"NODE", desk.authority.label(), desk.authority.authorities()};
+    const Ledger ledger = desk.ledger();
+    CHECK(choose_members(report, &ledger, {.is_planned = true}, desk.now, desk.rng).value().left_out.size() == 1);
   }
   SUBCASE("until it expires") {
     desk.now += 26h;
@@ -293,4 +299,30 @@ TEST_CASE("learning: renewals and eras count only if signed, and not after a lea
   }
   REQUIRE(desk.renew("k1", 48h, {"keymaster"}).has_value());
   CHECK(desk.authority.own_ledger().value().find_name("k1")->roles.empty());
+}
+
+TEST_CASE("learning: a role that another authority has touched can still be removed") {
+  LearningDesk desk;
+  const Ledger before = desk.ledger();
+  Credential other = credential_of(*before.find_name("k1"));
+  other.serial = other.serial.next().value();
+  NodeReport report{"NODE", desk.authority.label(), desk.authority.authorities()};
+  const auto learn_other = [&] {
+    const SignedCredential issued = issue_credential(desk.key, desk.authority.cluster(), credential_of(other));
+    report.evidence.renewals = {join_record(issued.content, issued.signature)};
+    desk.learn(report.evidence);
+  };
+  SUBCASE("it has removed the role") {
+    other.roles.clear();
+    learn_other();
+    check_message(choose_members(report, &before, {}, desk.now, desk.rng).value().warnings.at(0), {"roles back"});
+    REQUIRE(desk.renew("k1", 48h, {"keymaster"}).has_value());
+    CHECK(desk.authority.own_ledger().value().find_name("k1")->roles.empty());
+  }
+  SUBCASE("it has given the key a second id") {
+    desk.rng.fill(other.id);
+    learn_other();
+    check_message(message_of(desk.renew("k1", 48h, {"keymaster"})), {"several members"});
+    CHECK(desk.renew(to_hex(other.id), 48h, {"keymaster"}).has_value());
+  }
 }

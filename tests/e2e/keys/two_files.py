@@ -341,6 +341,10 @@ class Namesakes(Case):
         for one in self.ids:
             self.assertIn(one, self.run_words(f"authority admit --renew {one} --pardon --authority ca --out bundle"))
 
+    def test_an_admission_that_the_node_lacks_is_named(self):
+        done = self.p.call(*"authority revoke web-1 --reason x --authority ca --from spare/credential --out o".split())
+        self.assertIn(self.ids[0], done.stderr)
+
     def test_evict_takes_both(self):
         # The rotation has to wait for the minimum interval, so the command is not awaited.
         with subprocess.Popen([PROGRAM, *"evict web-1 --reason stolen --authority ca --dir k1".split()],
