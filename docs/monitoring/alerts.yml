@@ -47,9 +47,11 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} reaches no keymaster, so keys cannot rotate and invitations admit nobody"
-      # Each node compares with its own rotate_interval, so give all nodes the keymasters' value.
+      # Only keymasters report an interval. It applies to all nodes of the job, for a week after they were last seen.
       - alert: QuorumorKeyOverdue
-        expr: quorumor_epoch_age_seconds > 2 * (quorumor_rotate_interval_seconds > 0)
+        expr: >-
+          quorumor_epoch_age_seconds > on (job, pool) group_left
+          2 * max by (job, pool) (last_over_time(quorumor_rotate_interval_seconds[7d]) > 0)
         for: 5m
         labels: {severity: critical}
         annotations:

@@ -10,10 +10,10 @@ tests:
       - {series: 'quorumor_agreed_view_in_touch{instance="n1"}', values: '1x20 0x20'}
       - {series: 'quorumor_keymasters_alive{instance="n1"}', values: '1x20 0x20'}
       - {series: 'quorumor_epoch_age_seconds{instance="n1"}', values: '0+60x40'}
-      - {series: 'quorumor_rotate_interval_seconds{instance="n1"}', values: '600x40'}
+      - {series: 'quorumor_rotate_interval_seconds{instance="keymaster"}', values: '600x5 stale'}
       # A node of a cluster without views and without automatic rotation raises no alert.
-      - {series: 'quorumor_epoch_age_seconds{instance="n2"}', values: '0+60x40'}
-      - {series: 'quorumor_rotate_interval_seconds{instance="n2"}', values: '0x40'}
+      - {series: 'quorumor_epoch_age_seconds{job="other",instance="n2"}', values: '0+60x40'}
+      - {series: 'quorumor_rotate_interval_seconds{job="other",instance="n2"}', values: '0x40'}
       - {series: 'quorumor_agreed_views{instance="n2"}', values: '0x40'}
       - {series: 'quorumor_agreed_view_in_touch{instance="n2"}', values: '0x40'}
       - {series: 'quorumor_open_bans{instance="n1"}', values: '0x20 1x20'}

@@ -11,8 +11,8 @@ std::vector<Gauge> rotation_gauges(const Services& services) {
   const auto seconds = [](Duration time) { return static_cast<std::uint64_t>(time / 1s); };
   return {{"epoch_age_seconds", "Age of the newest epoch whose key this node holds; 0: none.",
            seconds(services.get<Keymaster>().key_age())},
-          {"rotate_interval_seconds", "This node's setting rotate_interval; 0: keys rotate only on command.",
-           seconds(services.get<RotationWatch>().interval())}};
+          {"rotate_interval_seconds", "This keymaster's rotate_interval; 0: this node does not rotate by itself.",
+           services.get<Keymaster>().is_keymaster() ? seconds(services.get<RotationWatch>().interval()) : 0}};
 }
 
 const ServiceInterface& rotation_watch_interface() {
