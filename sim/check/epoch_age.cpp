@@ -2,9 +2,10 @@
 //
 //  * While the key is overdue, the keymaster reports a problem, which fails `check`. Soon it also logs a notice.
 //  * The key is not overdue at a keymaster that has been able to rotate for a while. It is able if its disk works, and
-//    most members that it lists as alive are in touch with it and hold that key.
+//    most members that it lists as alive are in touch with it and hold that key. Alone, it is able unless it is far
+//    ahead of an absent member.
 //
-// The checker measures the age itself. Bound: one entry for each machine.
+// The checker measures the age itself. Bound: one entry for each keymaster and member.
 #include "services/keys/keymaster/rotation_watch.h"
 #include "sim/check/in_touch.h"
 #include "sim/check/parts.h"
@@ -31,6 +32,9 @@ class EpochAge final : public Checker {
   }
 
  private:
+  // The manual allows eight epochs. The keymaster may not have heard that a member held the last shared one.
+  static constexpr std::uint64_t kLeadMax = 7;
+
   // One process's newest key.
   struct HeldKey {
     std::uint64_t boot = 0;
@@ -56,15 +60,28 @@ class EpochAge final : public Checker {
     return held;
   }
 
-  static bool is_able(const Stage& stage, World::Index node, const HeldKey& key) {
-    if (stage.world.disk(node).fault() == Disk::Fault::fail) return false;
-    const NodeParts& state = look_into(stage.world, node);
-    if (state.joined && state.table.size() == 1) return true;
-    const auto peers = std::ranges::count_if(InTouch(stage, node).remaining(stage), [&](World::Index peer) {
+  // Also notes which epoch the keymaster shares with each of them.
+  std::size_t count_sharing_peers(const Stage& stage, World::Index node, const HeldKey& key) {
+    std::size_t count = 0;
+    for (const World::Index peer : InTouch(stage, node).remaining(stage)) {
       const Keyring::Entry* const newest = look_into(stage.world, peer).ring.newest_with_key();
-      return newest != nullptr && newest->commitment() == key.commitment;
+      if (newest == nullptr || newest->commitment() != key.commitment) continue;
+      last_shared_[{node, stage.world.id(peer)}] = newest->epoch();
+      ++count;
+    }
+    return count;
+  }
+
+  bool is_able(const Stage& stage, World::Index node, const HeldKey& key) {
+    const NodeParts& state = look_into(stage.world, node);
+    const std::size_t peers = count_sharing_peers(stage, node, key), alive = alive_members(state.table);
+    if (!state.joined || stage.world.disk(node).fault() == Disk::Fault::fail) return false;
+    if (alive > 1) return 2 * (peers + 1) > alive;
+    return std::ranges::all_of(state.table.all(), [&](const Member* member) {
+      const Epoch shared = last_shared_[{node, member->id()}];
+      const bool is_absent = member->is_failed() || member->state == MemberState::unknown;
+      return !is_absent || state.ring.newest_with_key()->epoch().value < shared.value + kLeadMax;
     });
-    return peers > 0 && 2 * static_cast<std::size_t>(peers + 1) > alive_members(state.table);
   }
 
   void check(const Stage& stage, World::Index node) {
@@ -99,6 +116,7 @@ class EpochAge final : public Checker {
 
   SharedPtr shared_;
   std::map<World::Index, HeldKey> keys_;
+  std::map<std::pair<World::Index, NodeId>, Epoch> last_shared_;  // by keymaster and peer
 };
 
 }  // namespace

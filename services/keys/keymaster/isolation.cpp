@@ -34,8 +34,8 @@ std::optional<Epoch> Isolation::decode(const ClusterId& cluster, Bytes file) {
 Isolation::Isolation(const ServiceHost& host)
     : s_(host), slot_(host.own_slot), since_(decode(host.cluster, host.own_file).value_or(Epoch{})) {}
 
-Epoch Isolation::begin_or_continue(Epoch newest) {
-  if (since_ == Epoch{} || newest < since_) store(newest);  // a lower number belongs to another chain
+Epoch Isolation::begin_or_continue(Epoch shared) {
+  if (since_ == Epoch{} || shared < since_) store(shared);
   return since_;
 }
 

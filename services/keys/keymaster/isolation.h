@@ -1,4 +1,4 @@
-// Remembers the epoch that a keymaster held when it began to rotate alone, cut off from members that have failed.
+// Remembers the last epoch that a keymaster shared with failed members, while it rotates alone.
 //
 // A keymaster can prove only its last kRememberedLinksMax epochs to a returning member, so it limits how far it gets
 // ahead (keymaster.h). A restart forgets which epoch each member held. This file lets the count go on.
@@ -23,8 +23,8 @@ class Isolation final : public Service {
 
   explicit Isolation(const ServiceHost& host);
 
-  // The keymaster is isolated, and holds `newest`. Returns the epoch at which the isolation began.
-  Epoch begin_or_continue(Epoch newest);
+  // The keymaster is isolated, and last shared this epoch with failed members. Returns the lowest such epoch so far.
+  Epoch begin_or_continue(Epoch shared);
   void end() { store(Epoch{}); }
 
   void on_term(const Succession& /*succession*/) override { end(); }

@@ -12,10 +12,24 @@ constexpr std::string_view kRingUnwritable = "this node cannot write a new key t
 constexpr std::string_view kKeyNotShared =
     "most members do not hold that key; `quorumor keys status` names them, so check their credentials and clocks";
 constexpr std::string_view kTooFarAhead =
-    "this node is alone, and failed members could not follow more rotations; bring them back, or evict them";
+    "this node is alone, and absent members could not follow more rotations; bring them back, or evict them";
 
+// A member from the stored list is `unknown` until this process hears of it.
 bool may_return(const Member* member) noexcept {
+  if (member->state == MemberState::unknown) return member->core && !is_revoked(*member);
   return member->is_failed() && member->state != MemberState::left && member->state != MemberState::evicted;
+}
+
+// If this keymaster is alone: records that, and returns how many epochs it is ahead of absent members. Otherwise 0.
+std::uint64_t note_isolation(const Keymaster::Needs& node) {
+  if (alive_members(node.table) > 1 || std::ranges::none_of(node.table.all(), may_return)) return 0;
+  const Epoch newest = node.ring.newest_with_key()->epoch();
+  Epoch shared = newest;
+  for (const Member* const member : node.table.all()) {
+    const Epoch stated = node.contacts[*member].stated.epoch;  // 0 if this process has not heard the member
+    if (may_return(member) && stated != Epoch{}) shared = std::min(shared, stated);
+  }
+  return newest.value - node.services.get<Isolation>().begin_or_continue(shared).value;
 }
 
 }  // namespace
@@ -145,6 +159,7 @@ std::optional<KeysError> Keymaster::rotate(const RotateOptions& options) {
   const auto link = s_.draws.link(s_.self->credential->whole().draws, a.signed_at);
   if (!link) return KeysError::no_link;
   a.link = *link;
+  note_isolation(s_);
   return own_.prepare(sign_announcement(s_.identity, s_.ring.cluster(), std::move(a)), std::move(key));
 }
 
@@ -295,22 +310,6 @@ void Keymaster::rotate_early() {
   try_rotation();
 }
 
-bool Keymaster::is_isolated() const {
-  return alive_members(s_.table) == 1 && std::ranges::any_of(s_.table.all(), may_return);
-}
-
-// A keymaster that is cut off stays within the part of the chain that it can prove to the others when it returns.
-bool Keymaster::is_too_far_ahead() {
-  if (!is_isolated()) return false;
-  const Epoch newest = s_.ring.newest_with_key()->epoch();
-  const Epoch isolated_since = s_.services.get<Isolation>().begin_or_continue(newest);
-  return std::ranges::any_of(s_.table.all(), [&](const Member* member) {
-    const Epoch stated = s_.contacts[*member].stated.epoch;  // 0 if this process has not heard the member
-    const Epoch held = stated == Epoch{} ? isolated_since : stated;
-    return may_return(member) && held < newest && newest.value - held.value >= kRememberedLinksMax / 2;
-  });
-}
-
 // A failed attempt is repeated at the next look.
 void Keymaster::try_rotation() {
   if (own_.is_pending()) return;
@@ -320,7 +319,8 @@ void Keymaster::try_rotation() {
     // If most others do not hold the last key, they lack more than a new one: their credentials have expired, most
     // likely. Each further epoch would push one that all share out of the ring.
     obstacle_ = kKeyNotShared;
-  } else if (is_too_far_ahead()) {
+  } else if (note_isolation(s_) >= kRememberedLinksMax / 2) {
+    // A keymaster that is cut off stays within the part of the chain that it can prove to the others when it returns.
     obstacle_ = kTooFarAhead;
   } else if (const auto refusal = rotate({})) {
     obstacle_ = to_string(*refusal);

@@ -103,6 +103,33 @@ TEST_CASE("rotation watch: a keymaster that restarts alone rotates as far as the
   }
 }
 
+TEST_CASE("rotation watch: a keymaster rotates after a restart among members that are long gone") {
+  ScheduleLab lab(30s);
+  lab.world.run_for(5min);
+  REQUIRE(lab.epoch_of(0).value > kRememberedLinksMax / 2);
+  lab.isolate();
+  lab.world.run_for(2min);
+  lab.world.set_seeds(0, {});
+  lab.world.restart(0);
+  REQUIRE(lab.world.run_until([&] { return lab.world.peek(0).stats().failed == 2; }, 3min));
+  CHECK(lab.rotates_within(3min));
+}
+
+TEST_CASE("rotation watch: rotations by command count towards the lead of an isolated keymaster") {
+  ScheduleLab lab(2min);
+  lab.world.run_for(15s);
+  lab.isolate();
+  lab.world.run_for(30s);
+  for (std::size_t i = 0; i < kRememberedLinksMax / 2; ++i) {
+    REQUIRE_FALSE(lab.rotate(0));
+    lab.world.run_for(2s);
+  }
+  lab.world.set_seeds(0, {});
+  lab.world.restart(0);
+  CHECK_FALSE(lab.rotates_within(5min));
+  CHECK(lab.problem().find("is alone") != std::string::npos);
+}
+
 TEST_CASE("rotation watch: a member that a renewal makes keymaster rotates without a restart") {
   RotationLab lab(62, 3, 2, ScheduleLab::every(20s));
   const Credential keymaster = lab.world.credential(1).credential;
