@@ -80,8 +80,6 @@ class Keymaster {
   void outlive_signed();
   std::optional<Epoch> stranded() const;
   bool is_shared(const Keyring::Entry& entry) const;
-  bool is_isolated() const;
-  bool is_too_far_ahead();
   void try_rotation();
   void retire_if_due();
 
