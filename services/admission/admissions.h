@@ -49,7 +49,7 @@ class Admissions final : public Service, private ConnectionUser {
   Account account() const;
   std::vector<OpenInvitation> open_invitations() const { return find_open_invitations(s_); }
   std::vector<InvitationStock> invitation_stocks() const { return find_invitation_stocks(s_); }
-  const MemberTable& table() const noexcept { return s_.table; }
+  const Needs& state() const noexcept { return s_; }
   bool is_silent() const noexcept { return s_.silent; }  // then its account may be out of date
 
   void on_start() override;

@@ -19,32 +19,41 @@ QUORUMOR_JSON_OBJECT(KeyHolder, (api::Text, name), (api::Text, id), (bool, evict
 QUORUMOR_JSON_OBJECT(SharedKeysSection, (api::Count, count), (api::Count, member_count),
                      (api::vector<KeyHolder>, members));
 
-bool is_evicted_holder(const Member* member) { return member->state == MemberState::evicted; }
+struct ProvenHolder {
+  Shared<HeldCredential> held;
+  bool is_evicted = false;
+};
 
-// Sorted by key. Of one key, evicted members come last.
-std::vector<const Member*> proven_key_holders(const MemberTable& table) {
-  std::vector<const Member*> out;
-  for (const Member* const member : table.all()) {
-    if (member->core) out.push_back(member);
+// Sorted by key. Of one key, evicted members come last. They count also after this node has forgotten them.
+std::vector<ProvenHolder> proven_key_holders(const Needs<ReadsTable, ReadsFloors, ReadsVerdicts>& node) {
+  std::vector<ProvenHolder> out;
+  for (const Member* const member : node.table.all()) {
+    if (member->core) out.push_back({member->credential, member->state == MemberState::evicted});
   }
-  std::ranges::sort(out, {}, [](const Member* member) {
-    const HeldCredential::Parsed& held = member->credential->credential;
-    return std::tuple(as_text(held.identity), is_evicted_holder(member), held.name, as_text(held.id));
+  for (const Floor& floor : node.floors.all()) {
+    const Bytes record = node.floors.credential_of(floor.id);
+    if (!node.verdicts.is_evicted(floor.id, floor.at.serial) || !is_signed_record(record)) continue;
+    if (const auto credential = decode_credential(content_of(record)))
+      out.push_back({HeldCredential(credential.value(), to_vector(record)), true});
+  }
+  std::ranges::sort(out, {}, [](const ProvenHolder& holder) {
+    const HeldCredential::Parsed& held = holder.held->credential;
+    return std::tuple(as_text(held.identity), holder.is_evicted, held.name, as_text(held.id));
   });
   return out;
 }
 
 boost::json::value shared_keys_section(const Services& services) {
-  const std::vector<const Member*> all = proven_key_holders(services.get<Admissions>().table());
+  const std::vector<ProvenHolder> all = proven_key_holders(services.get<Admissions>().state());
   SharedKeysSection out{};
-  std::span<const Member* const> worst;
+  std::span<const ProvenHolder> worst;
   std::ptrdiff_t unevicted_max = 0;
   for (auto first = all.begin(), end = first; first != all.end(); first = end) {
-    const HeldCredential::Parsed& held = (*first)->credential->credential;
-    const auto has_key = [&](const Member* other) { return other->credential->credential.identity == held.identity; };
-    const auto has_name = [&](const Member* other) { return other->credential->credential.name == held.name; };
+    const HeldCredential::Parsed& held = first->held->credential;
+    const auto has_key = [&](const ProvenHolder& other) { return other.held->credential.identity == held.identity; };
+    const auto has_name = [&](const ProvenHolder& other) { return other.held->credential.name == held.name; };
     end = std::find_if_not(first, all.end(), has_key);
-    const std::ptrdiff_t unevicted = std::find_if(first, end, is_evicted_holder) - first;
+    const std::ptrdiff_t unevicted = std::ranges::count(first, end, false, &ProvenHolder::is_evicted);
     if (unevicted == 0 || std::all_of(first, end, has_name)) continue;
     ++out.count;
     if (unevicted > unevicted_max) worst = {first, end};
@@ -52,9 +61,8 @@ boost::json::value shared_keys_section(const Services& services) {
   }
   if (worst.empty()) return nullptr;
   out.member_count = worst.size();
-  for (const Member* const member : worst.first(std::min(worst.size(), kKeyHoldersShownMax))) {
-    out.members.push_back(
-        {std::string(member->credential->credential.name), to_hex(member->id()), is_evicted_holder(member)});
+  for (const auto& [held, is_evicted] : worst.first(std::min(worst.size(), kKeyHoldersShownMax))) {
+    out.members.push_back({std::string(held->credential.name), to_hex(held->credential.id), is_evicted});
   }
   return api::to_json(out);
 }
@@ -75,9 +83,6 @@ CheckResult check_shared_keys(const boost::json::value& value) {
       " have the same private key; run `quorumor evict ID --reason copied --authority DIR --dir NODEDIR` for each of " +
       ids + ", and admit those machines again with empty directories";
   if (section.count > 1) text += "; " + std::to_string(section.count) + " keys are shared in all";
-  // The operator may have wiped the evicted copies, and then the last member is safe.
-  if (std::ranges::count(section.members, false, &KeyHolder::evicted) < 2)
-    return CheckResult::warning("identities", text);
   return {"identities", false, text};
 }
 

@@ -51,7 +51,15 @@ TEST_CASE("one key: check fails once two members have signed claims with it, unt
 
   REQUIRE_FALSE(sim::revoke(lab.world, original, kOther).has_value());
   REQUIRE_FALSE(section().is_null());
-  CHECK(status.check(section()).is_warning);
+  CHECK_FALSE(status.check(section()).is_well);
+  lab.world.act(kOther, [&](NodeCore& core) {
+    CoreAccess::Impl& node = CoreAccess::impl(core);
+    node.begin(lab.world.now());
+    node.forget(*node.state.table.find(lab.world.id(original)));
+    return node.end();
+  });
+  REQUIRE_FALSE(section().is_null());
+  CHECK(status.check(section()).text.starts_with("web-2 and web-1 (evicted) have"));
   REQUIRE_FALSE(sim::revoke(lab.world, copy, kOther).has_value());
   CHECK(section().is_null());
 }
