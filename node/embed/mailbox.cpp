@@ -97,18 +97,17 @@ void Mailbox::set_source(std::shared_ptr<QueuedData> source) {
   source_ = std::move(source);
 }
 
-void Mailbox::review(const Services& services) {
+std::size_t Mailbox::review(const Services& services) {
   std::vector<Call> dropped;  // outlives the lock, because a dropped query answers its asker
   const std::lock_guard lock{mutex_};
-  for (Call& call : std::exchange(calls_, {})) {
-    if (!call.source || call.source->review(services)) {
-      calls_.push_back(std::move(call));
-    } else {
-      unload(call);
-      dropped.push_back(std::move(call));
-    }
+  for (Call& call : calls_) {
+    if (!call.source || call.source->review(services)) continue;
+    unload(call);
+    dropped.push_back(std::exchange(call, {}));  // leaves an empty gap
   }
+  std::erase_if(calls_, [](const Call& call) { return call.lane == Lane::gap && call.dropped == 0; });
   update_descriptor();
+  return dropped.size();
 }
 
 // Requires: `mutex_` is held.

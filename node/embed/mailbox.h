@@ -37,8 +37,8 @@ class Mailbox {
   SendDone queueing(SendDone done);
   // The data from which the next call is made; null if it is not a member's.
   void set_source(std::shared_ptr<QueuedData> source);
-  // Drops the calls whose senders have lost the right to them.
-  void review(const Services& services);
+  // Drops the calls whose senders have lost the right to them, and returns their number.
+  std::size_t review(const Services& services);
   void end();  // no further call will be queued
 
   int descriptor() const noexcept { return descriptor_; }

@@ -288,7 +288,9 @@ void ThreadHost::plan_review() {
   if (std::exchange(is_review_due_, true)) return;
   runtime_->post([this] {
     is_review_due_ = false;
-    mailbox_->review(runtime_->core().services());
+    const std::size_t dropped = mailbox_->review(runtime_->core().services());
+    if (dropped == 0) return;
+    say("note", std::to_string(dropped) + " waiting callbacks are dropped, because their senders have lost the right");
   });
 }
 

@@ -4,6 +4,8 @@
 #include "crypto/identity/record.h"
 #include "wire/records.h"
 
+#include <algorithm>
+
 using namespace quorumor;
 using test::Embedded;
 
@@ -55,7 +57,7 @@ TEST_CASE("a revocation removes a member's data from the queue of a polled node"
   options.bind = {"127.0.0.1:0"};
   options.bootstrap = options.polled = options.admin_socket = true;
   std::vector<std::string> heard;
-  Callbacks callbacks;
+  Callbacks callbacks = Embedded::into(e.log_a);
   callbacks.on_event = [&](const UserEvent& event) { heard.push_back(event.member + " " + event.payload); };
   callbacks.on_message = [&](const UserEvent& message, const Payload&) { heard.push_back(message.member + " sends"); };
   callbacks.on_state = [&](const StateUpdate& update) {
@@ -82,4 +84,6 @@ TEST_CASE("a revocation removes a member's data from the queue of a polled node"
   REQUIRE_FALSE(a->state("n2", "key"));
   a->dispatch(1000);
   CHECK(heard == std::vector<std::string>{"n1 v1", "n1 sets", "n1 sends", "n2 deletes"});
+  const auto tells_loss = [](const Notice& note) { return note.reason.starts_with("3 waiting callbacks are dropped"); };
+  CHECK(std::ranges::any_of(e.log_a.of("note"), tells_loss));
 }
