@@ -134,8 +134,9 @@ IntakeResult Intake::credential(const Rumor& rumor) {
     const bool pardons = is_revoked(*held) && !s_.verdicts.is_evicted(id, offered.identity, offered.serial);
     fit = judge_credential(*held, offered, pardons, s_.wall_now());
   }
-  if (fit == CredentialFit::known) {
-    passed_over_ = to_vector(rumor.record);  // an event that it has signed may follow
+  if (held != nullptr && fit == CredentialFit::known) {
+    // An event that an older credential has signed may follow.
+    if (offered.serial < held->newest_serial()) passed_over_.assign(rumor.record.begin(), rumor.record.end());
     return IntakeResult::known;
   }
   if (held == nullptr && passes_over(id, rumor)) return IntakeResult::known;

@@ -125,9 +125,8 @@ void EventSequencer::tell(Event& event) {
   while (has_earlier(awaited_, key)) overtaken_.insert(awaited_.extract(awaited_.lower_bound({key.origin, {}})));
   if (is_dropped_with_origin(s_, key) || !gate_.access.judge_senders(event)) return;
   if (event.needs_quorum) return quorum_.take(key);
-  if (!gate_.access.rules().empty()) {  // the credential that signed may have come into force during the wait
-    if (auto sender = s_.services.get<Events>().store.signatory_of(key)) set_sender(event, std::move(*sender));
-  }
+  // The credential that signed may have arrived, or come into force, during the wait.
+  if (auto sender = s_.services.get<Events>().store.signatory_of(key)) set_sender(event, std::move(*sender));
   const bool needs_others = cosigned_.needs_others(event);
   if (!needs_others) deliveries_.add(key.origin, key.at);
   if (gate_.forwarding != nullptr) gate_.forwarding->on_local_event(event, {&key, 1});

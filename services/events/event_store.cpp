@@ -66,8 +66,9 @@ Bytes EventStore::credential_for(const NodeId& id, const Held& event) const noex
 
 Bytes EventStore::former_credential(const NodeId& id, const Held& event) const noexcept {
   const Member* const member = s_.table.find(id);
-  if (member == nullptr || !member->is_live() || member->credential->credential.serial <= event.serial) return {};
-  const HeldCredential* const former = access_.rights.find_former(*member->credential, event.serial);
+  const HeldCredential& present = member != nullptr ? *member->credential : *origins_.at(id).credential;
+  if (present.credential.serial <= event.serial) return {};
+  const HeldCredential* const former = access_.rights.find_former(present, event.serial);
   return former != nullptr && !former->credential.is_invited ? Bytes(former->record) : Bytes();
 }
 

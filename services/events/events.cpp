@@ -266,6 +266,14 @@ IntakeResult Events::on_rumor(RumorOffer& offer) {
 
   const IntakeResult judged =
       judge(event, signer, origin, rumor, offer.sender != nullptr && *offer.sender == event.origin);
+  const bool is_replaced = event.serial < signer->credential.serial && !s_.has_met_old_key;
+  if (is_replaced && (judged == IntakeResult::accepted || store.find(key_in_store(event)) != nullptr)) {
+    // Failed checks are limited like those under an old key (signed_by.h).
+    Rights& rights = gate.access.rights;
+    const std::uint64_t checks = s_.counters.signature_checks;
+    rights.offer_former(*signer, event.serial, offer.forgotten_credential);
+    s_.has_met_old_key = s_.counters.signature_checks > checks && rights.find_former(*signer, event.serial) == nullptr;
+  }
   if (judged == IntakeResult::accepted) apply(event, signer, origin, offer);
   return judged;
 }
@@ -376,7 +384,6 @@ void Events::apply(const EventHeader& event, const Signer& signer, Member* origi
   entry.backlog.take(s_.now, backlog);
   entry.kept_until = std::max(entry.kept_until, entry.backlog.ready_at(backlog, backlog.burst()));
   store.add(entry, event, rumor);
-  gate.access.rights.offer_former(*signer, event.serial, offer.forgotten_credential);
   handover_.on_added(event);
   if (is_delivered(event)) {
     const auto verdict = deliveries.judge(event.origin, key_in_store(event).at);

@@ -181,7 +181,9 @@ Event QuorumEvents::notice_of(const Digest& content, const Count& counted) const
   std::vector<Signatory> signers;
   for (auto& other : others) signers.push_back(std::move(other.second));
   gate_.access.add_signers(out, std::move(signers));
-  signatures_of(out)->needed = std::clamp<std::size_t>(counted.needed, 1, out.senders.size());
+  // Senders that were not drawn cannot replace counted ones, so only as many may go as the count had to spare.
+  const std::size_t spare = counted.tally.counting - counted.needed;
+  signatures_of(out)->needed = out.senders.size() - std::min(spare, out.senders.size() - 1);
   for (const EventKey& key : counted.statements) out.signers.push_back(store_.origin_name(key.origin));
   if (std::ranges::count(counted.statements, out.id, &EventKey::origin) == 0) out.signers.push_back(out.name);
   std::sort(out.signers.begin(), out.signers.end());

@@ -134,10 +134,14 @@ void Federation::on_carrier(const Event& carrier) {
     if (wake_) send_roster(query, envelope->payload);
   }
   export_event(*envelope, carrier.large);
-  if (!record_delivery(envelope->pool, opened.value())) return void(++counters_["forwarded_copies"]);
-  ++counters_["forwarded_delivered"];
   Event event = notice_of(opened.value(), *envelope, carrier.large, *pools_.find(envelope->pool), events_.gate.access);
   event.gateway = carrier.name;
+  // Another gateway may still bring the credential that signed, so such a refusal is not recorded.
+  const auto lacks_credential = [](const auto& statement) { return statement.signer.serial != statement.event.serial; };
+  const bool may_improve = !is_query && std::ranges::any_of(opened.value().statements, lacks_credential);
+  if (may_improve && !events_.gate.access.admits(event)) return;
+  if (!record_delivery(envelope->pool, opened.value())) return void(++counters_["forwarded_copies"]);
+  ++counters_["forwarded_delivered"];
   if (is_query && (!open_query(event, *s_.self) || !event.zone.empty())) return;
   events_.gate.deliver(std::move(event));
 }

@@ -315,7 +315,7 @@ void OwnPart::add_events(StreamMessage& chunk, std::size_t size) {
     chunk.rumors.push_back(rumor);
     size += rumor_size(rumor);
   };
-  while (!events_.empty() && size < kChunk && chunk.rumors.size() + 2 <= limits::kStreamRumors) {
+  while (!events_.empty() && size < kChunk && chunk.rumors.size() + 4 <= limits::kStreamRumors) {
     const EventKey key = events_.back();
     events_.pop_back();
     const EventStore::Held* const event = store_.find(key);
@@ -323,11 +323,13 @@ void OwnPart::add_events(StreamMessage& chunk, std::size_t size) {
     if (peer != nullptr && !events_sent_.own(*peer).take(s_.now, budgets::events_synced(s_.quotas.crowd())))
       return events_.clear();
     const Member* const origin = s_.table.find(key.origin);
+    const Bytes former = store_.former_credential(key.origin, *event);
     if (origins_.insert(key.origin).second && (origin == nullptr || !origin->is_live())) {
       add({RumorKind::credential, store_.origin(key.origin)->credential->record, {}});
-    } else if (const Bytes former = store_.former_credential(key.origin, *event); !former.empty()) {
-      add({RumorKind::credential, former, {}});
+      // A peer that has forgotten the origin takes its first event only directly after the present credential.
+      if (!former.empty()) add(event->rumor());
     }
+    if (!former.empty()) add({RumorKind::credential, former, {}});
     add(event->rumor());
   }
 }

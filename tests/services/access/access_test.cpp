@@ -269,8 +269,9 @@ TEST_CASE("rights: a pardon does not revive a waiting event of the revoked crede
 }
 
 TEST_CASE("rights: a late event gains nothing from a promotion, and loses nothing by a routine renewal") {
-  for (const bool is_newcomer : {false, true}) {
-    CAPTURE(is_newcomer);
+  for (const int variant : {0, 1, 2}) {
+    CAPTURE(variant);
+    const bool is_newcomer = variant > 0, has_left = variant == 2;
     AccessLab lab({{{"user"}, {"role:ops"}}});
     lab.world.crash(AccessLab::kRuled);
     if (is_newcomer) lab.world.wipe_disk(AccessLab::kRuled);
@@ -279,6 +280,8 @@ TEST_CASE("rights: a late event gains nothing from a promotion, and loses nothin
       lab.renew(from, {"ops"}, AccessLab::kKeymaster);
     }
     lab.world.run_for(20s);
+    if (has_left) lab.world.leave(AccessLab::kOps1);
+    lab.world.run_for(5s);
     lab.world.start(AccessLab::kRuled);
     lab.world.run_for(20s);
     CHECK(lab.kept() == AccessLab::Names{"ops-1"});

@@ -161,6 +161,22 @@ TEST_CASE("one use of an invitation supplies one signer of a forwarded quorum ev
   CHECK(lab.takes(lab.far.envelope({invited(lower), invited(lower == 0 ? 1 : 0)}, "v")));
 }
 
+TEST_CASE("rights: a copy with a newer credential has no role, and does not hide the copy with the signing one") {
+  ReceiverLab lab;
+  const AllowRules rules = AllowRules::parse(std::vector<AllowText>{{{"user"}, {"far/role:ops"}}}).value();
+  lab.world.act(2, [&](NodeCore& core) { return core.call(lab.world.now(), SetAllowRules{rules}); });
+  Credential credential = lab.far.members[0].credential.credential;
+  credential.roles = {"ops"};
+  lab.far.members[0].credential = issue_credential(lab.far.authority, lab.far.cluster, credential);
+  const Envelope genuine = lab.far.event(0, 1, "v", lab.now());
+  ++credential.serial.value;
+  const SignedCredential newer = issue_credential(lab.far.authority, lab.far.cluster, credential);
+  Envelope copy = genuine;
+  copy.records.front().credential = join_record(newer.content, newer.signature);
+  CHECK_FALSE(lab.takes(copy));
+  CHECK(lab.takes(genuine));
+}
+
 TEST_CASE("a revoked member of another pool stays refused after a restart") {
   ReceiverLab lab;
   lab.send(kRevokedName, encode_envelope(lab.far.revocation(0, lab.now(), &lab.forger)));
