@@ -30,9 +30,6 @@ class RightsEnd final : public Checker {
     if (!is_data || event.senders.empty() || !event.origin_pool.empty() || !stage.cast.is_honest(r.node)) return;
     const auto sender = stage.world.find(event.id);
     if (!sender) return;
-    const auto report = [&](const std::string& why) {
-      violated(stage, name_of(stage, r.node) + " delivers " + event.topic + " of " + name_of(stage, *sender) + why, {});
-    };
     in_force();
     std::vector<Credential> needed = credentials_at(stage, r.node, event.id);
     Serial serial = needed.empty() ? stage.world.credential(*sender).credential.serial : needed.front().serial;
@@ -45,13 +42,13 @@ class RightsEnd final : public Checker {
                held != nullptr && event.kind != kMessageNotice) {
       serial = held->serial;
     }
-    if (const char* const order = order_against(stage, r.node, *sender, serial))
-      report(std::string(" despite ") + order);
-    for (const Credential& credential : needed) {
-      for (const std::string& role : event.senders.front().roles) {
-        if (credential.serial < serial || credential.has_role(role)) continue;
-        report(" with the role " + role + ", which serial " + std::to_string(credential.serial.value) + " lacks");
-      }
+    check_signer(stage, r, 0, *sender, serial, needed);
+    // Only the product knows which statements of the other signers it has counted.
+    const Signatures* const signatures = signatures_of(event);
+    for (std::size_t i = 1; signatures != nullptr && i < event.senders.size(); ++i) {
+      const SignedUnder& under = signatures->of_senders[i];
+      const auto other = stage.world.find(under.id);
+      if (other) check_signer(stage, r, i, *other, under.serial, credentials_at(stage, r.node, under.id));
     }
   }
 
@@ -67,6 +64,22 @@ class RightsEnd final : public Checker {
 
  private:
   static constexpr std::size_t kEventsMax = 4096;
+
+  void check_signer(const Stage& stage, const Recorded& r, std::size_t index, World::Index signer, Serial serial,
+                    const std::vector<Credential>& needed) {
+    const auto report = [&](const std::string& why) {
+      violated(stage, name_of(stage, r.node) + " delivers " + r.event.topic + " of " + name_of(stage, signer) + why,
+               {});
+    };
+    if (const char* const order = order_against(stage, r.node, signer, serial))
+      report(std::string(" despite ") + order);
+    for (const Credential& credential : needed) {
+      for (const std::string& role : r.event.senders[index].roles) {
+        if (credential.serial < serial || credential.has_role(role)) continue;
+        report(" with the role " + role + ", which serial " + std::to_string(credential.serial.value) + " lacks");
+      }
+    }
+  }
 
   void check_state(const Stage& stage, World::Index reader, World::Index owner) {
     const Member* const member = held_by(stage.world, reader, stage.world.id(owner));

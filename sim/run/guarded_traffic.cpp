@@ -7,6 +7,7 @@
 #include "sim/cast/guards.h"
 #include "sim/cast/inspect.h"
 #include "sim/world/authority.h"
+#include "sim/world/process.h"
 
 #include <algorithm>
 #include <vector>
@@ -35,11 +36,17 @@ void GuardedTraffic::on_phase(const Stage& stage, Phase phase) {
   stage.world.call_at(stage.world.now() + defiance_.between(2s, 8s), [this] { begin_ignoring(); });
 }
 
-// The skipped sequence makes readers hold the event back, so the revocation overtakes it there.
+// All readers get the event at once. The skipped sequence makes them hold it back, so the revocation overtakes it.
 void GuardedTraffic::on_action(const Stage& stage, const std::string& what, Index node) {
   if (!is_working_ || what != "revoke" || !stage.world.is_running(node) || stage.cast[node].paused) return;
-  ++CoreAccess::impl(stage.world.core(node)).state.next_event.value;
+  const Sequence sequence{++CoreAccess::impl(stage.world.core(node)).state.next_event.value};
   call(node, BroadcastEvent{"role-last", make_payload(what), kGuardedTtl, EventPolicy::origin_signed, {}});
+  if (!stage.world.is_running(node)) return;
+  const Rumor sent = CoreAccess::impl(stage.world.peek(node)).events.find(stage.world.id(node), sequence);
+  for (Index reader = 0; !sent.record.empty() && reader < stage.cast.size(); ++reader) {
+    if (!stage.cast.is_reader(reader) || !stage.world.is_running(reader)) continue;
+    with_core(stage.world, reader, [&sent](CoreAccess::Impl& impl) { impl.intake.take(sent); });
+  }
 }
 
 void GuardedTraffic::begin_ignoring() {
