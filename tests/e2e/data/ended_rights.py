@@ -31,7 +31,7 @@ def runs(p):
 
 def send(p, sender, name, reader):
     p.run("event", name, "--dir", p.path(sender))
-    wait(lambda: f"{name} of {sender}" in p.log(reader), PATIENCE)
+    wait(lambda: f"{name} of member {sender}" in p.log(reader), PATIENCE)
 
 
 def orders_end_waiting_runs_without_any_rule(p):
@@ -90,6 +90,7 @@ join = ["{p.address('wan-ops')}"]
 name = "far"
 label = "far"
 authority = "{far}"
+liars = 1
 [[allow]]
 on = "user:pair"
 from = ["dc1/role:ops"]
