@@ -85,7 +85,7 @@ class EventStore {
   // The origin's credential that covers the event's serial, as a signed record. It may be a renewal that is not in
   // force here yet. Requires: the event is held.
   Bytes credential_for(const NodeId& id, const Held& event) const noexcept;
-  // The credential that signed the event, if a live origin has replaced it since; otherwise empty. A peer that never
+  // The credential that signed the event, if the origin has replaced it since; otherwise empty. A peer that never
   // saw it needs it to know the event's roles.
   Bytes former_credential(const NodeId& id, const Held& event) const noexcept;
   // The event's signer with its present rights. Empty if the event is not held, or its signature is void.
