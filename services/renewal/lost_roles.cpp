@@ -74,7 +74,7 @@ CheckResult check_lost_roles(const boost::json::value& section) {
   if (lost.members.empty()) return {"roles", true, "no member uses a role that it has lost"};
   const api::DemotedMember& first = lost.members.front();
   const std::string cure = "revoke " + first.name + " and close its grants with `quorumor authority revoke " +
-                           first.id + " --from EXPORT --authority DIR --out FILE`, and apply FILE";
+                           first.id + " --reason demoted --from EXPORT --authority DIR --out FILE`, and apply FILE";
   if (!first.live) {
     return CheckResult::warning("roles", "absent members have not taken the renewals that remove their roles: " +
                                              lost_roles_line(section) + "; start them, or " + cure);

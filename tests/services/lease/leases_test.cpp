@@ -480,7 +480,7 @@ TEST_CASE("lost roles: the check fails until a lying keymaster and voter is revo
   CHECK(lab.view(1)->find(lab.world.id(0))->roles == std::vector<std::string>{"voter"});
   CHECK_FALSE(lab.check(1).is_well);
   CHECK(lab.check_says(1, "n0 (keymaster, voter)"));
-  CHECK(lab.check_says(1, "authority revoke " + to_hex(lab.world.id(0)) + " --from EXPORT"));
+  CHECK(lab.check_says(1, "authority revoke " + to_hex(lab.world.id(0)) + " --reason demoted --from EXPORT"));
   REQUIRE_FALSE(sim::revoke(lab.world, 0, 1, {}, Serial{2}));
   CHECK(lab.check(1).text.empty());
   CHECK(lab.within(10s, [&] { return lab.view(1)->voters.size() == 2; }));
