@@ -48,7 +48,7 @@ void draw_frozen_host(Scenario& s) {
 // A small cluster first grows, so that it can lose both machines of the name.
 void draw_namesake(std::uint64_t seed, Scenario& s) {
   constexpr std::size_t kNodesLeast = 5, kNodesMax = 12;
-  Draws draw(seed, "swarm namesakes");
+  Draws draw(seed, "swarm lost nodes");
   const ClusterPart& c = s.cluster;
   if (c.nodes > kNodesMax || !draw.chance(25)) return;
   const Duration period = c.config.probe_interval;
