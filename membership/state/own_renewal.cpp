@@ -34,6 +34,9 @@ std::optional<RenewError> OwnRenewal::by_order(const SignedCredential& offered) 
     const bool done = has_adopted_ && *error == RenewError::not_newer && equal(s_.self->credential->record, record);
     return done ? std::nullopt : error;
   }
+  // A repeated write of an adopted credential may be under way, and overwrite the operator's. This one follows it.
+  if (has_adopted_)
+    s_.out.push(Persist{Persist::What::credential, false, encode_renewal(record, s_.authorities.chain())});
   put_in_force(decode_credential(offered.content).value(), std::move(record));
   return std::nullopt;
 }
