@@ -1,6 +1,8 @@
 #include "services/renewal/lost_roles.h"
 
 #include "base/text.h"
+#include "crypto/identity/record.h"
+#include "services/keys/keymaster/commands.h"
 #include "services/operations/described.h"
 #include "services/operations/fields.h"
 #include "services/operations/interface.h"
@@ -14,9 +16,10 @@
 namespace quorumor {
 namespace api {
 
+// `active`: it is live, or has signed an epoch since its renewal.
 // `awaits_view`: this node's view gives the member a role that the next view should remove.
-QUORUMOR_JSON_OBJECT(DemotedMember, (Text, name), (Text, id), (Texts, roles), (bool, live), (bool, awaits_view));
-// The section of GET /v1/status: the first members, live ones first, and how many `more`.
+QUORUMOR_JSON_OBJECT(DemotedMember, (Text, name), (Text, id), (Texts, roles), (bool, active), (bool, awaits_view));
+// The section of GET /v1/status: the first members, active ones first, and how many `more`.
 QUORUMOR_JSON_OBJECT(LostRoles, (vector<DemotedMember>, members), (Count, more));
 
 }  // namespace api
@@ -35,6 +38,17 @@ bool awaits_narrower_view(const Services& services, const Member& member, const 
          });
 }
 
+// Members also take the epochs of a keymaster that has left. Requires: this node holds a renewal of the member.
+bool has_rotated_since_renewal(const Services& services, const Member& member) {
+  const Bytes record = member.renewal() != nullptr
+                           ? Bytes(member.renewal()->record)
+                           : services.get<Renewals>().find_newer(member.id(), member.credential->credential.serial);
+  const HeldCredential renewal(decode_credential(content_of(record)).value(), to_vector(record));
+  return std::ranges::any_of(ReadKeys::read(services).epochs, [&](const EpochView& epoch) {
+    return epoch.signer == member.id() && epoch.signed_at > wall_from_seconds(renewal.credential.issued);
+  });
+}
+
 boost::json::value lost_roles_section(const Services& services) {
   api::LostRoles out{};
   services.get<Renewals>().for_each_outdated([&](const Member& member) {
@@ -43,13 +57,14 @@ boost::json::value lost_roles_section(const Services& services) {
     const Credential used = member.credential->whole();
     api::Texts lost = used.roles;
     std::erase_if(lost, [&rights](const std::string& role) { return std::ranges::count(rights.roles, role) > 0; });
-    const bool is_live = member.is_live() && !member.is_failed();
-    if (is_live ? lost.empty() : std::ranges::none_of(lost, ends_only_by_revocation)) return;
-    out.members.push_back({used.name, to_hex(used.id), lost, is_live, awaits_narrower_view(services, member, lost)});
+    const bool is_active = (member.is_live() && !member.is_failed()) || (std::ranges::count(lost, kKeymasterRole) > 0 &&
+                                                                         has_rotated_since_renewal(services, member));
+    if (is_active ? lost.empty() : std::ranges::none_of(lost, ends_only_by_revocation)) return;
+    out.members.push_back({used.name, to_hex(used.id), lost, is_active, awaits_narrower_view(services, member, lost)});
   });
   if (out.members.empty()) return nullptr;
   std::ranges::sort(out.members, [](const api::DemotedMember& a, const api::DemotedMember& b) {
-    return std::tie(b.live, a.name, a.id) < std::tie(a.live, b.name, b.id);
+    return std::tie(b.active, a.name, a.id) < std::tie(a.active, b.name, b.id);
   });
   const std::size_t listed = std::min(out.members.size(), kDemotedListedMax);
   out.more = out.members.size() - listed;
@@ -75,14 +90,14 @@ CheckResult check_lost_roles(const boost::json::value& section) {
   const api::DemotedMember& first = lost.members.front();
   const std::string cure = "revoke " + first.name + " and close its grants with `quorumor authority revoke " +
                            first.id + " --reason demoted --from EXPORT --authority DIR --out FILE`, and apply FILE";
-  if (!first.live) {
+  if (!first.active) {
     return CheckResult::warning("roles", "absent members have not taken the renewals that remove their roles: " +
                                              lost_roles_line(section) + "; start them, or " + cure);
   }
   std::string text =
       "members still use roles that a renewal has removed: " + lost_roles_line(section) + "; if this lasts, " + cure;
   if (std::ranges::any_of(lost.members, &api::DemotedMember::awaits_view)) {
-    text += "; the agreed view still lists such a role, and voters of 0.5 or older cannot remove it, so upgrade those";
+    text += "; the agreed view lists such a role until a quorum removes it, which voters of 0.5 or older cannot do";
   }
   return {"roles", false, text};
 }

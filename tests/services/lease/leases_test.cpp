@@ -2,6 +2,7 @@
 #include "services/lease/leases.h"
 
 #include "membership/spread/overload.h"
+#include "services/keys/keymaster/commands.h"
 #include "services/operations/interface.h"
 #include "services/renewal/commands.h"
 #include "services/renewal/lost_roles.h"
@@ -484,6 +485,23 @@ TEST_CASE("lost roles: the check fails until a lying keymaster and voter is revo
   REQUIRE_FALSE(sim::revoke(lab.world, 0, 1, {}, Serial{2}));
   CHECK(lab.check(1).text.empty());
   CHECK(lab.within(10s, [&] { return lab.view(1)->voters.size() == 2; }));
+}
+
+TEST_CASE("lost roles: an absent keymaster fails the check only if it has rotated since its renewal") {
+  for (const bool rotates : {false, true}) {
+    RoleLab lab;
+    lab.ignore_renewals(0);
+    Credential next = lab.without_roles(0).credential;
+    next.not_before = std::chrono::floor<std::chrono::seconds>(lab.parts(1).wall_now());
+    lab.apply(1, issue_credential(lab.world.authority(), lab.world.cluster(), next));
+    lab.world.run_for(1min);
+    if (rotates)
+      REQUIRE_FALSE(sim::bring(lab.world, 0, [&](NodeCore& core) { return core.call(lab.world.now(), Rotate{}); }));
+    lab.leave(0);
+    lab.world.run_for(2s);
+    CHECK(lab.check_says(1, "n0 (keymaster, voter)"));
+    CHECK(lab.check(1).is_well != rotates);
+  }
 }
 
 TEST_CASE("lost roles: an owner with a failing disk uses its renewal from memory") {
