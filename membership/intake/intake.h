@@ -107,7 +107,7 @@ class Intake {
   const NodeId* told_by_ = nullptr;  // during `take`: who has passed the record on
   bool restoring_ = false;
   bool returns_ = false;    // the credential is taken in spite of a floor
-  ByteVector passed_over_;  // the last credential of a forgotten member: taken if a newer claim under it follows
+  ByteVector passed_over_;  // the last credential of a forgotten member, or a replaced one: for a record that follows
 };
 
 }  // namespace quorumor

@@ -90,7 +90,7 @@ std::unique_ptr<Service> make_service(const ServiceHost& host) {
 struct RumorOffer {
   const Rumor& rumor;
   const NodeId* sender = nullptr;  // the member that passed it on, if known
-  Bytes forgotten_credential;      // the last one that was offered for a forgotten member; not verified
+  Bytes forgotten_credential;      // the last one offered that is replaced or of a forgotten member; not verified
   WantItem missing = {};           // set with the result `orphaned`: the record that the rumor depends on
   std::uint64_t coordinate = 0;    // set with it: how to ask for the rumor itself again
 };
