@@ -113,7 +113,7 @@ bool read_signatures(Reader& r, Event& event) {
   out.needed = r.u8();
   out.of_senders.resize(event.senders.size());
   for (SignedUnder& under : out.of_senders) {
-    under = {r.array<16>(), r.array<32>(), Serial{r.u64()}, r.u32()};
+    under = {r.array<16>(), r.array<32>(), Serial{r.u64()}, r.array<32>()};
     if (r.u8() != 0) under.admitted = Admitted{r.array<32>(), r.array<32>(), r.u16(), r.array<16>()};
   }
   return out.needed >= 1 && out.needed <= event.senders.size();
@@ -127,7 +127,7 @@ void append_signatures(ByteVector& out, std::uint64_t number, const Signatures& 
       w.raw(under.id);
       w.raw(under.key.value_or(PublicKey{}));
       w.u64(under.serial.value);
-      w.u32(under.term);
+      w.raw(under.authority);
       w.u8(under.admitted ? 1 : 0);
       if (!under.admitted) continue;
       w.raw(under.admitted->invitation);

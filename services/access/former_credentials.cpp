@@ -13,13 +13,13 @@ constexpr Duration kFormerKeptFor = kEventTtlMax + 2 * kFormerExpiryPause;
 
 }  // namespace
 
-void FormerCredentials::keep(Instant now, const Shared<HeldCredential>& held, std::uint32_t term) {
+void FormerCredentials::keep(Instant now, const Shared<HeldCredential>& held, const PublicKey& authority) {
   if (size_ == kCredentialsMax) return;
   std::vector<Entry>& kept = entries_[held->credential.id];
   size_ -= kept.size();
   std::erase_if(kept, [&held](const Entry& entry) { return entry.held->record == held->record; });
   if (kept.size() == kOfMemberMax) kept.erase(kept.begin());
-  kept.push_back({held, term, now + kFormerKeptFor});
+  kept.push_back({held, authority, now + kFormerKeptFor});
   size_ += kept.size();
 }
 

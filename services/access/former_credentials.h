@@ -21,12 +21,12 @@ class FormerCredentials {
 
   struct Entry {
     Shared<HeldCredential> held;
-    std::uint32_t term = 1;
+    PublicKey authority{};  // of its term
     Instant until{};
   };
 
   // The credential may still be in force. Its time begins when it no longer is.
-  void keep(Instant now, const Shared<HeldCredential>& held, std::uint32_t term);
+  void keep(Instant now, const Shared<HeldCredential>& held, const PublicKey& authority);
   std::span<const Entry> of(const NodeId& id) const noexcept;  // in the order in which they were kept
   void expire(Instant now, const MemberTable& table);
 

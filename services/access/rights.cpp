@@ -22,10 +22,10 @@ void keep_common(Principal& member, const Credential& other) {
   std::erase_if(member.roles, [&](const std::string& role) { return !other.has_role(role); });
 }
 
-Signatory signatory_under(const HeldCredential& held, std::uint32_t term) {
+Signatory signatory_under(const HeldCredential& held, const PublicKey& authority) {
   const HeldCredential::Parsed& parsed = held.credential;
   Signatory out{{.name = std::string(parsed.name), .zone = std::string(parsed.zone)},
-                {parsed.id, parsed.identity, parsed.serial, term}};
+                {parsed.id, parsed.identity, parsed.serial, authority}};
   if (!parsed.has_role && !parsed.is_invited) return out;
   Credential whole = held.whole();
   out.rights.roles = std::move(whole.roles);
@@ -44,7 +44,7 @@ bool has_serial_and_key(const HeldCredential& one, Serial serial, const HeldCred
 bool Rights::judge(const SignedUnder& under, Principal& rights) const {
   if (!rights.pool.empty()) {
     const auto orders = foreign != nullptr ? foreign->orders_about(rights.pool, under.id) : std::nullopt;
-    if (!orders || orders->term > under.term) return false;
+    if (!orders || orders->authority != under.authority) return false;
     return orders->revoked_through == Serial{} || orders->revoked_through < under.serial;
   }
   SignedUnder present = under;
@@ -59,11 +59,11 @@ bool Rights::judge(const SignedUnder& under, Principal& rights) const {
   return stands;
 }
 
-// Applies the credential that a later term gives to the signer. False if there is none. The order counts as soon as
+// Applies the credential that another term gives to the signer. False if there is none. The order counts as soon as
 // Terms has it, because the core still delivers events while it enters the term.
 bool Rights::carry_into_term(SignedUnder& under, Principal& rights) const {
   const SuccessionPtr& order = *present_order;
-  if (under.term >= (order ? order->term().number : term())) return true;
+  if (under.authority == (order ? order->term().authority : authority())) return true;
   Bytes record = known_credential(s_, under.id);
   if (order) {
     const auto listed = std::ranges::lower_bound(order->members(), under.id, {}, &Succession::Listed::id);
@@ -93,7 +93,7 @@ void Rights::for_each_newer(const NodeId& id, Serial serial, FunctionRef<void(By
     if (held != nullptr && held->credential.serial > serial) visit_record(held->record);
   };
   for (const FormerCredentials::Entry& entry : former_.of(id)) {
-    if (entry.term == term()) visit_held(&*entry.held);
+    if (entry.authority == authority()) visit_held(&*entry.held);
   }
   if (const Member* const member = s_.table.find(id)) {
     visit_held(&*member->credential);
@@ -106,14 +106,14 @@ void Rights::for_each_newer(const NodeId& id, Serial serial, FunctionRef<void(By
 
 // --- the credential that signed ---
 
-Signatory Rights::signatory_of(const Member& member) const { return signatory_under(*member.credential, term()); }
+Signatory Rights::signatory_of(const Member& member) const { return signatory_under(*member.credential, authority()); }
 
 // The credential in force always counts, also if the event names a renewal that waits or that an order has undone.
 Signatory Rights::signatory_of(const HeldCredential& held, Serial serial) const {
   const Member* const member = s_.table.find(held.credential.id);
   const HeldCredential& in_force = member != nullptr ? *member->credential : held;
   const HeldCredential* const signing = find_signing(held, serial);
-  Signatory out = signatory_under(signing != nullptr ? *signing : held, term());
+  Signatory out = signatory_under(signing != nullptr ? *signing : held, authority());
   if (signing == nullptr) out.rights.roles.clear();
   if (signing != &in_force) keep_common(out.rights, in_force.whole());
   out.under.serial = std::min(serial, member != nullptr ? member->newest_serial() : held.credential.serial);
@@ -136,7 +136,7 @@ const HeldCredential* Rights::find_signing(const HeldCredential& held, Serial se
 
 const HeldCredential* Rights::find_former(const HeldCredential& held, Serial serial) const noexcept {
   for (const FormerCredentials::Entry& entry : former_.of(held.credential.id)) {
-    if (entry.term == term() && has_serial_and_key(*entry.held, serial, held)) return &*entry.held;
+    if (entry.authority == authority() && has_serial_and_key(*entry.held, serial, held)) return &*entry.held;
   }
   return nullptr;
 }
@@ -144,7 +144,7 @@ const HeldCredential* Rights::find_former(const HeldCredential& held, Serial ser
 Bytes Rights::credential_to_forward(const HeldCredential& held, Serial serial) const {
   const HeldCredential* const signing = held.credential.serial == serial ? &held : find_former(held, serial);
   if (signing == nullptr || signing->credential.not_after < s_.wall_now()) return {};
-  const Principal as_signed = signatory_under(*signing, term()).rights;
+  const Principal as_signed = signatory_under(*signing, authority()).rights;
   Bytes out = signing->record;
   for_each_newer(held.credential.id, serial, [&](Bytes record, const Credential& newer) {
     Principal left = as_signed;
@@ -158,7 +158,8 @@ Bytes Rights::credential_to_forward(const HeldCredential& held, Serial serial) c
 void Rights::keep_former(const Shared<HeldCredential>& held, const HeldCredential* next) {
   const HeldCredential::Parsed& old = held->credential;
   const HeldCredential::Parsed& now = next != nullptr ? next->credential : old;
-  if (old.has_role || now.has_role || old.name != now.name || old.zone != now.zone) former_.keep(s_.now, held, term());
+  if (old.has_role || now.has_role || old.name != now.name || old.zone != now.zone)
+    former_.keep(s_.now, held, authority());
 }
 
 void Rights::offer_former(const HeldCredential& held, Serial serial, Bytes record) {
@@ -168,7 +169,7 @@ void Rights::offer_former(const HeldCredential& held, Serial serial, Bytes recor
   if (offered->id != held.credential.id || offered->identity != held.credential.identity) return;
   ++s_.counters.signature_checks;
   if (!verify_credential(s_.authorities, *offered, content_of(record), signature_of(record))) return;
-  former_.keep(s_.now, HeldCredential(*offered, to_vector(record)), term());
+  former_.keep(s_.now, HeldCredential(*offered, to_vector(record)), authority());
 }
 
 // --- runs that were stored without signatures ---
@@ -195,13 +196,13 @@ std::optional<NodeId> Rights::find_id(std::string_view name) const {
 SignedUnder Rights::infer(const NodeId& id, const Event& event) const {
   if (!event.origin_pool.empty()) {
     const auto orders = foreign != nullptr ? foreign->orders_about(event.origin_pool, id) : std::nullopt;
-    return {.id = id, .term = orders && orders->term_ordered_at < event.sent_at ? orders->term : 1};
+    return {.id = id, .authority = orders && orders->term_ordered_at < event.sent_at ? orders->authority : PublicKey{}};
   }
   const Bytes record = known_credential(s_, id);
   const auto known = read_held_credential(record);
-  if (!known) return {.id = id};
+  if (!known) return {.id = id, .authority = s_.authorities.root()};
   const HeldCredential held(*known, to_vector(record));
-  SignedUnder out = signatory_under(held, term()).under;
+  SignedUnder out = signatory_under(held, authority()).under;
   if (held.credential.issued >= unix_seconds(event.sent_at)) out.serial = Serial{};
   return out;
 }

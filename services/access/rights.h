@@ -32,7 +32,7 @@ class HeldRenewals {
 class ForeignOrders {
  public:
   struct About {
-    std::uint32_t term = 1;
+    PublicKey authority{};
     WallTime term_ordered_at{};
     Serial revoked_through{};  // 0: not revoked
   };
@@ -75,7 +75,7 @@ class Rights {
   const ForeignOrders* foreign = nullptr;                            // null without the federation service
 
  private:
-  std::uint32_t term() const noexcept { return s_.authorities.term().number; }
+  const PublicKey& authority() const noexcept { return s_.authorities.term().authority; }
   const HeldCredential* find_signing(const HeldCredential& held, Serial serial) const noexcept;
   void for_each_newer(const NodeId& id, Serial serial, FunctionRef<void(Bytes, const Credential&)> visit) const;
   bool carry_into_term(SignedUnder& under, Principal& rights) const;

@@ -15,7 +15,7 @@ struct SignedUnder {
   NodeId id{};
   std::optional<PublicKey> key{};  // empty if it is not known
   Serial serial{};                 // 0 if it is not known, so that every revocation and renewal of the id applies
-  std::uint32_t term = 1;          // of the signer's pool, when this node verified the signature
+  PublicKey authority{};           // of the signer's pool, when this node verified it. Two terms can have one number.
   std::optional<Admitted> admitted{};
   friend bool operator==(const SignedUnder&, const SignedUnder&) = default;
 };

@@ -8,6 +8,10 @@ namespace {
 
 constexpr Duration kPoolAlarmPause = 10min;
 
+PublicKey later_authority(const Authorities& held) noexcept {
+  return held.term().number > 1 ? held.term().authority : PublicKey{};
+}
+
 }  // namespace
 
 // --- accepted pools ---
@@ -17,7 +21,8 @@ std::optional<ForeignOrders::About> Federation::orders_about(std::string_view po
     const TrustedPools::Pool& one = entry.second;
     if (one.given.name != pool) continue;
     const auto revoked = one.revoked.find(id);
-    return About{one.term(), one.orders ? one.orders->orders.back().at : WallTime{},
+    return About{one.authorities.term().authority,
+                 one.term() > 1 && one.orders ? one.orders->orders.back().at : WallTime{},
                  revoked != one.revoked.end() ? revoked->second.through : Serial{}};
   }
   return std::nullopt;
@@ -82,10 +87,13 @@ std::map<PoolTag, AuthorityVersion> Federation::revocation_versions() const {
   std::map<PoolTag, AuthorityVersion> out;
   const SuccessionPtr& own = s_.services.get<Terms>().present();
   if (own || s_.verdicts.revocations() > 0) {
-    out[tag()] = {s_.authorities.term().number, own ? own->term().number : 1U, s_.verdicts.revocations()};
+    out[tag()] = {s_.authorities.term().number, own ? own->term().number : 1U, s_.verdicts.revocations(),
+                  later_authority(s_.authorities)};
   }
   for (const auto& [foreign, pool] : pools_.all()) {
-    if (pool.version > 0) out[foreign] = {pool.term(), pool.orders ? pool.orders->newest().number : 1U, pool.version};
+    if (pool.version == 0) continue;
+    out[foreign] = {pool.term(), pool.orders ? pool.orders->newest().number : 1U, pool.version,
+                    later_authority(pool.authorities)};
   }
   return out;
 }

@@ -18,7 +18,7 @@ NodeId delivery_id(PoolTag pool, const Credential& signer) noexcept {
 Signatory foreign_signatory(const ForwardedEvent::Statement& statement, const TrustedPools::Pool& pool) {
   const Credential& shown = statement.signer;
   Signatory out{{pool.given.name, shown.name, shown.zone},
-                {shown.id, shown.identity, statement.event.serial, pool.term()}};
+                {shown.id, shown.identity, statement.event.serial, pool.authorities.term().authority}};
   if (shown.serial == statement.event.serial) out.rights.roles = shown.roles;
   return out;
 }

@@ -55,6 +55,7 @@ struct AuthorityVersion {
   std::uint32_t term = 1;         // that this node believes
   std::uint32_t orders = 1;       // the newest term of the orders that it can show
   std::uint64_t revocations = 0;  // changes with them
+  PublicKey authority{};          // zero in term 1. A pinned root can replace a term under the same number.
   friend bool operator==(const AuthorityVersion&, const AuthorityVersion&) = default;
 };
 

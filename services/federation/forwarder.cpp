@@ -235,7 +235,8 @@ bool Forwarder::owes_orders(const Rule& rule) const {
   return std::ranges::any_of(sides_[rule.from].versions, [&](const auto& entry) {
     const auto told = to.revocations.find({rule.from, entry.first});
     const AuthorityVersion sent = told != to.revocations.end() ? told->second.version : AuthorityVersion{};
-    return entry.first != to.tag && (entry.second.orders != sent.orders || entry.second.term != sent.term);
+    return entry.first != to.tag && (entry.second.orders != sent.orders || entry.second.term != sent.term ||
+                                     entry.second.authority != sent.authority);
   });
 }
 

@@ -384,7 +384,9 @@ TEST_CASE("a stored run keeps the credentials that signed it") {
   Disk disk;
   Event news = event(1);
   const PublicKey key = identity().public_key();
-  const Signatures signatures{{{news.id, key, Serial{7}, 3}, {NodeId{}, key, Serial{1}, 3, Admitted{key, {}, 9}}}, 2};
+  const Signatures signatures{{{news.id, key, Serial{7}, {std::byte{3}}},
+                               {NodeId{}, key, Serial{1}, {std::byte{3}}, Admitted{key, {}, 9}}},
+                              2};
   news.senders = {{.name = "a"}, {.name = "b"}};
   news.detail = signatures;
   REQUIRE(disk.journal.add({1}, news));

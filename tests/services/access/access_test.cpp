@@ -330,6 +330,13 @@ TEST_CASE("rights: each order signals the queues, and ends what they hold of its
   REQUIRE(world.term_of(AccessLab::kRuled) == 2);
   CHECK(lab.kept() == AccessLab::Names{"k1", "ops-3"});
   CHECK(lab.kept(true) == AccessLab::Names{"k1", "ops-3"});
+
+  // A pinned root's order may have replaced a thief's term of the same number. The order omits this member.
+  SignedUnder under{.id = world.id(AccessLab::kOps1), .serial = Serial{9}, .authority = world.authority().public_key()};
+  Principal rights;
+  CHECK(lab.access().rights.judge(under, rights));
+  under.authority = PublicKey{std::byte{1}};
+  CHECK_FALSE(lab.access().rights.judge(under, rights));
 }
 
 TEST_CASE("rights: a queued event of several signers ends with any signer that it needs") {
