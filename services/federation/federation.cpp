@@ -134,13 +134,14 @@ void Federation::on_carrier(const Event& carrier) {
     if (wake_) send_roster(query, envelope->payload);
   }
   export_event(*envelope, carrier.large);
+  if (!is_undelivered(envelope->pool, opened.value())) return void(++counters_["forwarded_copies"]);
   Event event = notice_of(opened.value(), *envelope, carrier.large, *pools_.find(envelope->pool), events_.gate.access);
   event.gateway = carrier.name;
   // Another gateway may still bring the credential that signed, so such a refusal is not recorded.
   const auto lacks_credential = [](const auto& statement) { return statement.signer.serial != statement.event.serial; };
   const bool may_improve = !is_query && std::ranges::any_of(opened.value().statements, lacks_credential);
   if (may_improve && !events_.gate.access.admits(event)) return;
-  if (!record_delivery(envelope->pool, opened.value())) return void(++counters_["forwarded_copies"]);
+  record_delivery(envelope->pool, opened.value());
   ++counters_["forwarded_delivered"];
   if (is_query && (!open_query(event, *s_.self) || !event.zone.empty())) return;
   events_.gate.deliver(std::move(event));
@@ -148,7 +149,7 @@ void Federation::on_carrier(const Event& carrier) {
 
 // False if the event was delivered before. Gateways may bring different statements of one quorum event, so a delivered
 // one absorbs statements as in quorum_events.h.
-bool Federation::record_delivery(PoolTag pool, const ForwardedEvent& forwarded) {
+bool Federation::is_undelivered(PoolTag pool, const ForwardedEvent& forwarded) const {
   const bool is_quorum = forwarded.header().policy == EventPolicy::corroborated;
   const Digest content = agreed_digest(pool, forwarded.header());
   const auto is_new = [&](const ForwardedEvent::Statement& statement) {
@@ -156,14 +157,17 @@ bool Federation::record_delivery(PoolTag pool, const ForwardedEvent& forwarded) 
     return !is_quorum || !events_.quorum.is_absorbed(content, statement.event.at);
   };
   const auto news = static_cast<std::size_t>(std::ranges::count_if(forwarded.statements, is_new));
-  if (news <= (is_quorum ? pools_.find(pool)->given.liars : 0)) return false;
+  return news > (is_quorum ? pools_.find(pool)->given.liars : 0);
+}
+
+void Federation::record_delivery(PoolTag pool, const ForwardedEvent& forwarded) {
   WallTime ends;
   for (const auto& statement : forwarded.statements) {
     events_.deliveries.add(delivery_id(pool, statement.signer), key_in_store(statement.event).at);
     ends = std::max(ends, statement.event.at + statement.event.ttl);
   }
-  if (is_quorum) events_.quorum.note_delivered(content, ends);
-  return true;
+  if (forwarded.header().policy == EventPolicy::corroborated)
+    events_.quorum.note_delivered(agreed_digest(pool, forwarded.header()), ends);
 }
 
 SiteReport Federation::count_members() const {

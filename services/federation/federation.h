@@ -144,7 +144,8 @@ class Federation final : public Service, private Forwarding, private ForeignOrde
   bool complete_carrier(Event& notice) override;
   void on_reserved_event(const Event& event) override;
   void on_carrier(const Event& carrier);
-  bool record_delivery(PoolTag pool, const ForwardedEvent& forwarded);
+  bool is_undelivered(PoolTag pool, const ForwardedEvent& forwarded) const;
+  void record_delivery(PoolTag pool, const ForwardedEvent& forwarded);
   Instant instant_of(WallTime time) const noexcept { return s_.now + (time - s_.wall_now()); }
 
   // authority_news.cpp

@@ -175,6 +175,8 @@ TEST_CASE("rights: a copy with a newer credential has no role, and does not hide
   copy.records.front().credential = join_record(newer.content, newer.signature);
   CHECK_FALSE(lab.takes(copy));
   CHECK(lab.takes(genuine));
+  CHECK_FALSE(lab.takes(copy));
+  CHECK(lab.world.count(kRefusedNotice) == 1);  // a copy of a delivered event is no refusal
 }
 
 TEST_CASE("a revoked member of another pool stays refused after a restart") {
