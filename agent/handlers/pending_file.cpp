@@ -114,9 +114,10 @@ bool read_signatures(Reader& r, Event& event) {
   out.of_senders.resize(event.senders.size());
   for (SignedUnder& under : out.of_senders) {
     under = {r.array<16>(), r.array<32>(), Serial{r.u64()}, r.array<32>()};
+    under.is_counted = r.u8() != 0;
     if (r.u8() != 0) under.admitted = Admitted{r.array<32>(), r.array<32>(), r.u16(), r.array<16>()};
   }
-  return out.needed >= 1 && out.needed <= event.senders.size();
+  return out.needed <= out.counted();
 }
 
 void append_signatures(ByteVector& out, std::uint64_t number, const Signatures& signatures) {
@@ -128,6 +129,7 @@ void append_signatures(ByteVector& out, std::uint64_t number, const Signatures& 
       w.raw(under.key.value_or(PublicKey{}));
       w.u64(under.serial.value);
       w.raw(under.authority);
+      w.u8(under.is_counted ? 1 : 0);
       w.u8(under.admitted ? 1 : 0);
       if (!under.admitted) continue;
       w.raw(under.admitted->invitation);

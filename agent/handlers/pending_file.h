@@ -10,7 +10,7 @@
 //            6 | run number u64 | zone bytes8 | origin pool bytes8 | gateway bytes8    (after its run, if one is set)
 //            7 | run number u64 | {name bytes8 | zone bytes8 | role count u8 | role bytes8 ...} after a u8 count
 //            8 | run number u64 | signers needed u8 | credential ...    (one for each sender)
-//   credential  id 16 | key 32 | serial u64 | authority 32 | is invited u8 |
+//   credential  id 16 | key 32 | serial u64 | authority 32 | is counted u8 | is invited u8 |
 //            [invitation 32 | keymaster 32 | number u16 | digest 16]
 //   event    origin 16 | origin name bytes8 | generation u64 | sequence u64 | sent at i64 (ms) | TTL u32 (ms) |
 //            name bytes8 | payload bytes16 | needs quorum u8 | signer count u16 | signer name bytes8 ...

@@ -91,7 +91,7 @@ bool Access::judge_senders(Event& event) const {
   Signatures* const signatures = signatures_of(event);
   if (signatures == nullptr) return true;
   for (std::size_t i = event.senders.size(); i-- > 0;) {
-    if (event.senders.size() <= signatures->needed) {
+    if (event.senders.size() == 1) {
       if (!rights.judge(signatures->of_senders[i], event.senders[i])) return false;
       continue;
     }
@@ -99,7 +99,7 @@ bool Access::judge_senders(Event& event) const {
     if (rights.judge(signatures->of_senders[i], event.senders[i])) continue;
     remove_sender(event, *signatures, static_cast<std::ptrdiff_t>(i), name);
   }
-  return event.senders.size() >= signatures->needed;
+  return signatures->counted() >= signatures->needed;
 }
 
 bool Access::review(Event& event) const { return judge_senders(event) && !rules_.refusing(event); }

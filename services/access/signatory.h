@@ -5,6 +5,7 @@
 #include "crypto/identity/credential.h"
 #include "membership/parts/output.h"
 
+#include <algorithm>
 #include <optional>
 #include <vector>
 
@@ -17,6 +18,7 @@ struct SignedUnder {
   Serial serial{};                 // 0 if it is not known, so that every revocation and renewal of the id applies
   PublicKey authority{};           // of the signer's pool, when this node verified it. Two terms can have one number.
   std::optional<Admitted> admitted{};
+  bool is_counted = true;  // false for a signer of a quorum event that was not drawn for the quorum
   friend bool operator==(const SignedUnder&, const SignedUnder&) = default;
 };
 
@@ -28,7 +30,10 @@ struct Signatory {
 // The Event::detail of an event, a query or a message.
 struct Signatures {
   std::vector<SignedUnder> of_senders{};  // one for each of Event::senders
-  std::size_t needed = 1;                 // for a quorum event, how many of them must remain
+  std::size_t needed = 1;                 // for a quorum event, how many counted ones must remain
+  std::size_t counted() const noexcept {
+    return static_cast<std::size_t>(std::ranges::count(of_senders, true, &SignedUnder::is_counted));
+  }
   friend bool operator==(const Signatures&, const Signatures&) = default;
 };
 

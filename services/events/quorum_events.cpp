@@ -183,7 +183,11 @@ Event QuorumEvents::notice_of(const Digest& content, const Count& counted) const
   gate_.access.add_signers(out, std::move(signers));
   // Senders that were not drawn cannot replace counted ones, so only as many may go as the count had to spare.
   const std::size_t spare = counted.tally.counting - counted.needed;
-  signatures_of(out)->needed = out.senders.size() - std::min(spare, out.senders.size() - 1);
+  Signatures& signatures = *signatures_of(out);
+  for (SignedUnder& under : signatures.of_senders) {
+    under.is_counted = std::ranges::count(counted.statements, under.id, &EventKey::origin) > 0;
+  }
+  signatures.needed = signatures.counted() - std::min(spare, signatures.counted());
   for (const EventKey& key : counted.statements) out.signers.push_back(store_.origin_name(key.origin));
   if (std::ranges::count(counted.statements, out.id, &EventKey::origin) == 0) out.signers.push_back(out.name);
   std::sort(out.signers.begin(), out.signers.end());

@@ -339,6 +339,19 @@ TEST_CASE("rights: each order signals the queues, and ends what they hold of its
   CHECK_FALSE(lab.access().rights.judge(under, rights));
 }
 
+TEST_CASE("rights: a signer that was not drawn neither ends nor saves a queued quorum event") {
+  for (const auto evicted : {AccessLab::kRunner, AccessLab::kOps1}) {
+    AccessLab lab({});
+    for (const auto from : {AccessLab::kOps1, AccessLab::kOps2}) lab.send(from, "agreed", "", true);
+    Event event = lab.heard(AccessLab::kRuled).at(0);
+    Signatory undrawn = lab.access().find_signatory(lab.world.id(AccessLab::kRunner)).value();
+    undrawn.under.is_counted = false;
+    lab.access().add_signers(event, {undrawn});
+    REQUIRE_FALSE(sim::revoke(lab.world, evicted, AccessLab::kRuled));
+    CHECK(lab.access().review(event) == (evicted == AccessLab::kRunner));
+  }
+}
+
 TEST_CASE("rights: a queued event of several signers ends with any signer that it needs") {
   for (const bool needs_quorum : {false, true}) {
     for (const auto evicted : {AccessLab::kOps1, AccessLab::kOps2}) {
