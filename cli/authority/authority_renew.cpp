@@ -79,6 +79,21 @@ std::string renewal_text(const RenewOptions& o, const RenewalResult& done, const
          file_word(o.out.place) + " --dir NODEDIR\n";
 }
 
+// A grant names its keymaster by key, so it outlasts the role.
+Fallible<void> warn_of_remaining_grants(const AuthorityDirectory& authority) {
+  BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
+  for (const LedgerInvitation& invitation : ledger.invitations()) {
+    for (const auto& share : invitation.ranges) {
+      const LedgerEntry* const holder = share.is_closed ? nullptr : ledger.find_key(share.keymaster);
+      if (holder == nullptr || holder->has_role(kKeymasterRole) || !ledger.owns_grants(*holder)) continue;
+      warn(holder->name +
+           " is no longer a keymaster, but its key can still admit members; run `quorumor authority close " +
+           invitation.id() + " --from EXPORT --authority DIR --out FILE`, and apply FILE");
+    }
+  }
+  return success();
+}
+
 Fallible<int> renew_credentials(const RenewOptions& o) {
   if (o.all != o.members.empty()) return misuse("give either --all or the names of members");
   if (o.all && !o.removed_roles.empty()) return misuse("--remove-role goes with the names of members, not with --all");
@@ -123,6 +138,7 @@ Fallible<int> renew_credentials(const RenewOptions& o) {
                                o.skip_expired, o.skip_gone ? absent.forgotten : std::set<NodeId>{},
                                node.banned,    o.removed_roles};
   BOOST_OUTCOME_TRY(const auto done, authority.renew(request, key, now, rng, hand_over));
+  BOOST_OUTCOME_TRYV(warn_of_remaining_grants(authority));
   std::vector<std::string> gone = done.renewed;
   std::erase_if(gone, [&absent](const std::string& name) { return !absent.names.contains(name); });
 

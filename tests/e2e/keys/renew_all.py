@@ -68,6 +68,18 @@ class RemovedRole(Case):
         aside.rename(stored)
         wait(lambda: stored.read_bytes() != former, 30)
 
+    def test_a_former_keymasters_invitation_is_named_until_it_is_closed(self):
+        p = self.p
+        paths = {"EXPORT": p.path("export"), "DIR": p.path("authority"), "FILE": p.path("order")}
+        p.run("authority", "invite", "--authority", paths["DIR"], "--keymaster", "n2", "--out", p.path("token"),
+              "--name", "web-*", "--uses", "2", "--expires", "1h", "--introduce", p.address("n1"))
+        renew = ["authority", "renew", "n2", "--authority", paths["DIR"], "--out", self.file]
+        warning = p.call(*renew, "--remove-role", "keymaster").stderr
+        self.assertIn("n2 is no longer a keymaster", warning)
+        p.run("export", "--dir", p.path("n2"), "--out", paths["EXPORT"])
+        p.run(*(paths.get(word, word) for word in warning.split("`")[1].split()[1:]))
+        self.assertEqual(p.call(*renew).stderr, "")
+
     def test_an_absent_member_loses_its_roles_and_the_advice_revokes_it(self):
         p = self.p
         p.run("authority", "invite", "--authority", p.path("authority"), "--keymaster", "n2", "--out", p.path("token"),
