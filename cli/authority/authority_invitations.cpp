@@ -120,7 +120,7 @@ Fallible<int> list_invitations(const CloseOptions& o) {
       if (member.admitted && member.admitted->invitation == one.key) one.admitted[member.admitted->number];
     }
     const char* const state = state_of(one, wall_now());
-    if (std::string_view(state) == "used up" && wall_now() <= one.expires && may_have_unknown_shares(ledger, one)) {
+    if (std::string_view(state) != "open" && wall_now() <= one.expires && may_have_unknown_shares(ledger, one)) {
       doubts +=
           one.id() + " may be open at other keymasters if this ledger is from an earlier backup; if so, close it.\n";
     }

@@ -95,6 +95,10 @@ class Invitations(unittest.TestCase):
         for authority in ("restored", "authority"):
             listed = p.run("authority", "invitations", "--authority", p.path(authority), "--from", p.path("k1"))
             self.assertEqual("may be open at other keymasters" in listed, authority == "restored", listed)
+        p.run("authority", "revoke", "k1", "--authority", p.path("restored"), "--from", p.path("k1"),
+              "--reason", "stolen", "--out", self.order)
+        self.assertRegex(p.run("authority", "invitations", "--authority", p.path("restored")),
+                         r"closed\n.* may be open at other keymasters")
 
     def test_refusals(self):
         self.invite(2, "--expires", "1s")
