@@ -114,6 +114,7 @@ class Runbook(unittest.TestCase):
         names = self.form(5)
         self.assertEqual(commands("A stolen node"), commands("Revoke it step by step")[:4])
         self.assertEqual(self.run_all("Revoke it step by step", self.places()), 5)
+        self.assertEqual(self.run_all("If a spare already has the name", self.places()), 2)
         wait(lambda: all(self.place.states(n)["n5"]["state"] == "evicted" for n in names[:4]), 2)
         wait(lambda: all(self.newest(n) == 2 for n in names[:4]), 5)
 
@@ -289,6 +290,12 @@ class Runbook(unittest.TestCase):
         self.assertEqual(self.run_all("Use the root", places), 2)
         self.run_block(commands("Replace the authority")[2:], places)
         self.expect_term_2(names)
+
+    def test_replacing_the_root(self):
+        p, (names, places) = self.place, self.form_with_root()
+        places.update({name: p.path(name) for name in ("dave", "dave.pub")})
+        self.assertEqual(self.run_all("Replace the root", places), 7)
+        wait(lambda: (p.ask("n2", "term") or {}).get("number") == 3 and p.all_alive(names), 40)
 
     def test_a_leaked_authority_key(self):
         p, (names, places) = self.place, self.form_with_root()
