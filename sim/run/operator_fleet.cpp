@@ -38,8 +38,9 @@ Operator::Index Operator::add_machine(std::optional<Index> predecessor, std::opt
     spec.zone = world_.spec(*predecessor).zone;
   }
   if (predecessor && keeps_name) {
-    spec.name = world_.credential(*predecessor).credential.name;
-    spec.not_before = world_.spec(*predecessor).not_before + 1s;  // the newer credential holds the name
+    const Credential& former = world_.credential(*predecessor).credential;
+    spec.name = former.name;
+    spec.not_before = former.not_before + 1s;  // the newer credential holds the name
   }
   const bool stays_public = predecessor && is_public(world_, *predecessor);
   if (!stays_public) spec.router = run_.placement_.router_for(world_, machine);
