@@ -81,17 +81,18 @@ TEST_CASE("restored backup: the node gets its newest credential back, also after
   r.check_return();
 }
 
-TEST_CASE("restored backup: a node that cannot store the credential stays out, across restarts of the others") {
+TEST_CASE("restored backup: a node that cannot store its newest credential returns with it, and stores it later") {
   Restore r(2);
   r.forget();
+  r.restart_others();
+  r.restart_others();
+  CHECK(parts(r.world, 0).floors.supersedes(r.world.id(r.backup), Serial{1}));
   r.world.start(r.backup);
   r.world.set_disk_fault(r.backup, sim::Disk::Fault::fail);
-  r.restart_others();
-  r.restart_others();
-  CHECK(!r.world.run_until([&] { return r.is_back(); }, 30s));
-  CHECK(parts(r.world, 0).floors.supersedes(r.world.id(r.backup), Serial{1}));
-  r.world.set_disk_fault(r.backup, sim::Disk::Fault::none);
   CHECK(r.world.run_until([&] { return r.is_back(); }, 3min));
+  CHECK(r.world.credential(r.backup).credential.serial == Serial{1});
+  r.world.set_disk_fault(r.backup, sim::Disk::Fault::none);
+  CHECK(r.world.run_until([&] { return r.world.credential(r.backup).credential.serial == Serial{2}; }, 30s));
 }
 
 TEST_CASE("restored backup: the node may join through a newcomer that has never known it") {
