@@ -15,7 +15,8 @@
 #include "services/renewal/renewals.h"
 #include "services/sync/sessions.h"
 
-#include <deque>
+#include <boost/container/deque.hpp>
+
 #include <map>
 
 namespace quorumor {
@@ -81,7 +82,7 @@ class RenewalCourier final : private ConnectionUser, private RenewalDesk {
   Instant news_at_;  // the earliest time to act on a newer version
   std::optional<Instant> feed_at_;
   Gcra fed_, unplanned_;
-  std::deque<Delivery> planned_;  // at most 2 * kRound
+  boost::container::deque<Delivery> planned_;  // at most 2 * kRound
   std::map<StreamId, Delivery> under_way_;
   std::map<NodeId, Instant> sent_at_;  // those of the last kPause
 };

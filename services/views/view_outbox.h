@@ -8,7 +8,8 @@
 #include "services/views/view_limits.h"
 #include "services/views/view_message.h"
 
-#include <deque>
+#include <boost/container/deque.hpp>
+
 #include <functional>
 
 namespace quorumor {
@@ -49,7 +50,7 @@ class ViewOutbox {
   ViewCounters counters_;
   const ViewPtr& view_;
   Filter filter_;
-  std::deque<Queued> queue_;
+  boost::container::deque<Queued> queue_;
   Instant flushed_at_;
   PerMember<Gcra> sent_{s_.table};
 };
