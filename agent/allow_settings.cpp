@@ -85,9 +85,8 @@ std::vector<std::string> missing_pool_warnings(const AgentSettings& settings) {
     if (term == rule.from.end()) continue;
     const std::string text =
         one_line(std::string(trim(rule.text.from[static_cast<std::size_t>(term - rule.from.begin())])));
-    out.push_back(allow_rule_name(i) + ": '" + text +
-                  "' matches members of all pools; name each pool that you mean, as in '" +
-                  settings.pools.front().pool + "/" + text + "'");
+    std::string& line = out.emplace_back(allow_rule_name(i) + ": '" + text + "' matches members of all pools; ");
+    line += "name each pool that you mean, as in '" + settings.pools.front().pool + "/" + text + "'";
   }
   return out;
 }
