@@ -121,8 +121,9 @@ Fallible<int> list_invitations(const CloseOptions& o) {
     }
     const char* const state = state_of(one, wall_now());
     if (std::string_view(state) != "open" && wall_now() <= one.expires && may_have_unknown_shares(ledger, one)) {
-      doubts +=
-          one.id() + " may be open at other keymasters if this ledger is from an earlier backup; if so, close it.\n";
+      doubts += one.id() +
+                " may be open at other keymasters if this ledger is from an earlier backup; if so, close it, unless "
+                "you have done that since.\n";
     }
     rows.push_back({one.id(), one.pattern, one.zone.empty() ? "-" : one.zone, std::to_string(one.used()),
                     std::to_string(one.uses()), to_text(one.expires), state});
