@@ -184,8 +184,11 @@ Event QuorumEvents::notice_of(const Digest& content, const Count& counted) const
   // Senders that were not drawn cannot replace counted ones, so only as many may go as the count had to spare.
   const std::size_t spare = counted.tally.counting - counted.needed;
   Signatures& signatures = *signatures_of(out);
+  const auto ballot = s_.policy->ballot(subject(), counted.witnesses);  // the statements include those of reserves
   for (SignedUnder& under : signatures.of_senders) {
-    under.is_counted = std::ranges::count(counted.statements, under.id, &EventKey::origin) > 0;
+    const Ballot::Place counting{.id = under.id, .out_of_reach = false, .accuses = true};
+    under.is_counted = ballot ? std::ranges::count(ballot->ranked, counting) > 0
+                              : std::ranges::count(counted.statements, under.id, &EventKey::origin) > 0;
   }
   signatures.needed = signatures.counted() - std::min(spare, signatures.counted());
   for (const EventKey& key : counted.statements) out.signers.push_back(store_.origin_name(key.origin));

@@ -1,5 +1,6 @@
 // Events that need several members' signatures: how many are enough, what does not add up, and who hears that it
 // failed.
+#include "services/access/signatory.h"
 #include "services/events/commands.h"
 #include "support/labs/support.h"
 
@@ -153,7 +154,9 @@ TEST_CASE("quorum event: in a large cluster those count that are drawn, however 
   lab.world.run_for(10s);
   CHECK(lab.told("deploy") == 40);
   for (const auto& r : lab.world.events()) {
-    if (r.event.kind == Event::Kind::user_event) CHECK(r.event.signers.size() < 32);
+    if (r.event.kind != Event::Kind::user_event) continue;
+    CHECK(r.event.signers.size() < 32);
+    CHECK(signatures_of(r.event)->needed <= lab.needed());  // a queued run does not depend on the other signers
   }
 }
 
