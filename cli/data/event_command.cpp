@@ -1,4 +1,5 @@
 // `event` sends an event and follows the upload of a large payload. `payloads` shows the payloads of a node.
+#include "base/backoff.h"
 #include "cli/client/asking.h"
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"
@@ -99,12 +100,12 @@ Fallible<bool> is_alone(const std::string& dir, const std::string& zone) {
 // Returns when other members hold every byte.
 Fallible<void> wait_for_upload(const EventFlags& o, const std::string& root) {
   using Steady = std::chrono::steady_clock;
-  constexpr std::chrono::milliseconds kFirstPause{5}, kLongestPause{200};
+  constexpr Backoff::Range kPollPauses{5ms, 200ms};
   const Duration timeout = parse_duration(o.timeout).value_or(Duration{});
   UploadProgress progress(o.shows_progress);
   std::size_t uploaded = 0;
   auto until = Steady::now() + timeout;
-  for (auto pause = kFirstPause;; pause = std::min(2 * pause, kLongestPause)) {
+  for (Backoff backoff;;) {
     BOOST_OUTCOME_TRY(const auto all, ask_payloads(o.dir));
     const auto own =
         std::find_if(all.begin(), all.end(), [&](const api::HeldPayload& one) { return one.root == root; });
@@ -117,7 +118,7 @@ Fallible<void> wait_for_upload(const EventFlags& o, const std::string& root) {
                   o.timeout +
                   "; members can fetch it until the TTL ends; check `quorumor reachability` and the TCP port");
     }
-    std::this_thread::sleep_for(pause);
+    std::this_thread::sleep_for(backoff.next(kPollPauses));
   }
 }
 

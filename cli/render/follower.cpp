@@ -17,7 +17,7 @@ namespace {
 constexpr Duration kLookPause = 250ms;
 constexpr int kPauseFactor = 10;  // times the length of a look, so that a long member list does not occupy the agent
 constexpr Duration kLookPauseMax = 5s;
-constexpr Duration kRetryPauseMax = 30s;
+constexpr Backoff::Range kRetryPauses{1s, 30s};
 constexpr std::size_t kWarningsMax = 65'536;
 
 void tell(const std::string& line) { std::fprintf(stderr, "quorumor: %s\n", valid_utf8(one_line(line)).c_str()); }
@@ -57,10 +57,7 @@ Entries entries_of(const Listing& listing) {
   return out;
 }
 
-void Follower::Retry::on_failure() {
-  at_ = Steady::now() + pause_;
-  pause_ = std::min(2 * pause_, kRetryPauseMax);
-}
+void Follower::Retry::on_failure() { at_ = Steady::now() + backoff_.next(kRetryPauses); }
 
 Fallible<void> Follower::run_once() {
   BOOST_OUTCOME_TRY(const Listing listing, list_once(reader_, lister_));

@@ -2,6 +2,7 @@
 // failed is tried again with a growing pause, and each problem is reported once.
 #pragma once
 
+#include "base/backoff.h"
 #include "base/time.h"
 #include "cli/render/agent_reader.h"
 #include "cli/render/listing.h"
@@ -43,7 +44,7 @@ class Follower {
 
    private:
     Steady::time_point at_{};
-    Duration pause_ = 1s;
+    Backoff backoff_;
   };
 
   void on_reread(const Fallible<void>& done);

@@ -44,8 +44,7 @@ void Exposure::on_accused() {
 
 void Exposure::on_probed_indirectly() {
   if (s_.now < indirect_at_ && !found_.lacks_udp) return;
-  indirect_at_ = s_.now + indirect_interval_;
-  indirect_interval_ = std::min<Duration>(2 * indirect_interval_, 2 * kRecheck);
+  indirect_at_ = s_.now + indirect_backoff_.next({kDoubtInterval, 2 * kRecheck});
   on_accused();
 }
 

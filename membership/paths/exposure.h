@@ -14,6 +14,7 @@
 // Then the node is accused, and the test for a filter finds it.
 #pragma once
 
+#include "base/backoff.h"
 #include "membership/detect/return_path.h"
 #include "membership/parts/sampler.h"
 #include "membership/paths/routes.h"
@@ -110,7 +111,7 @@ class Exposure {
   boost::container::static_vector<NodeId, 2> reached_by_;  // at the present address
   bool was_dialled_ = false;                               // at the present address
   Instant indirect_at_;                                    // the earliest time for a check because of an indirect probe
-  Duration indirect_interval_ = kDoubtInterval;
+  Backoff indirect_backoff_;
   Instant doubt_at_;  // the earliest time for a check because of a doubt
 };
 

@@ -16,7 +16,7 @@
 namespace quorumor {
 namespace {
 
-constexpr Duration kFirstPause = 100ms, kLongestPause = 3s;
+constexpr Backoff::Range kAttemptPauses{100ms, 3s, Backoff::Growth::by_half};
 constexpr std::size_t kInvitationIdShown = 12;  // digits, as in the authority's list
 constexpr const char* kAskAgain =
     "; write a new one with `quorumor authority invite --authority DIR --introduce HOST:PORT --out FILE`";
@@ -131,7 +131,6 @@ Enrolment::Enrolment(boost::asio::io_context& loop, EnrolmentOptions options, co
       hooks_(std::move(hooks)),
       token_(std::move(token)),
       name_(std::move(name)),
-      pause_(kFirstPause),
       timer_(loop) {}
 
 Enrolment::~Enrolment() = default;
@@ -174,7 +173,7 @@ void Enrolment::reread_invitation() {
   applicant_.emplace(token_, identity_, name_);
   addresses_.clear();
   answer_.clear();
-  pause_ = kFirstPause;
+  backoff_.reset();
   list_addresses();
   hooks_.note(LogLevel::info, "applies with the new invitation " + shown_id(token_) + " from " + options_.invitation);
 }
@@ -226,11 +225,12 @@ void Enrolment::on_attempted(const std::string& address, const Fallible<void>& s
   seed.failed_at = to_text_ms(Clock::wall_now());
   hooks_.note(is_news ? LogLevel::warning : LogLevel::debug, "not admitted yet by " + address + ": " + why);
   SystemRng rng;
-  const auto jitter = static_cast<Duration::rep>(rng.below(static_cast<std::uint64_t>(pause_.count())));
+  const Duration pause = backoff_.pause(kAttemptPauses);
+  const auto jitter = static_cast<Duration::rep>(rng.below(static_cast<std::uint64_t>(pause.count())));
   // Addresses without an answer share one pause, so that they do not delay a live one for long.
   const auto shares = static_cast<Duration::rep>(outcome ? 1 : addresses_.size());
-  attempt_after((pause_ + Duration{jitter}) / 2 / shares);
-  if (outcome || turn_ % addresses_.size() == 0) pause_ = std::min(pause_ * 3 / 2, kLongestPause);
+  attempt_after((pause + Duration{jitter}) / 2 / shares);
+  if (outcome || turn_ % addresses_.size() == 0) backoff_.grow(kAttemptPauses);
 }
 
 void Enrolment::finish(const Fallible<std::optional<Bundle>>& result) {

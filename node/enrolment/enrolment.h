@@ -5,6 +5,7 @@
 // invitation's file again before each attempt and before it gives up, so a new invitation needs no restart.
 #pragma once
 
+#include "base/backoff.h"
 #include "base/failure.h"
 #include "node/api/json/objects.h"
 #include "node/api/log_ring.h"
@@ -91,7 +92,7 @@ class Enrolment {
   std::string answered_by_;
   std::string file_problem_;  // why the file's present content is not used
   std::size_t turn_ = 0;
-  Duration pause_{};
+  Backoff backoff_;
   boost::asio::steady_timer timer_;
   std::shared_ptr<char> alive_ = std::make_shared<char>();
 };

@@ -1,5 +1,6 @@
 #include "services/addresses/addresses.h"
 
+#include "base/backoff.h"
 #include "membership/detect/probes.h"
 #include "membership/parts/paths.h"
 #include "membership/spread/zones.h"
@@ -111,7 +112,7 @@ void Addresses::try_addresses(Member& member, const Endpoints& addresses) {
         dials && dials_.take(s_.now, kAddressDials) && s_.services.probes().dial(address, 4 * timeout);
     if (address == known.at && (has_dialled || (!dials && is_plainly_reached(s_, member)))) known.tried_at = s_.now;
   }
-  known.due = s_.now + timeout * (1 << known.tries);
+  known.due = s_.now + Backoff::after(known.tries).pause(Backoff::doubling(timeout, kAddressTriesMax - 1));
   if (known.tries + 1 < kAddressTriesMax) ++known.tries;
 }
 

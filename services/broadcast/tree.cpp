@@ -1,5 +1,6 @@
 #include "services/broadcast/tree.h"
 
+#include "base/backoff.h"
 #include "membership/parts/cluster_features.h"
 
 #include <algorithm>
@@ -286,7 +287,8 @@ std::size_t Tree::room_for(Neighbour& link) {
     if (s_.now >= link.knock_at) {
       send(*link.member, {TreeMessage::Kind::knock});
       link.knocks = std::min(link.knocks + 1, kKnocksMost + 1);
-      link.knock_at = s_.now + patience(*link.member) * (1U << link.knocks);
+      const auto pauses = Backoff::doubling(patience(*link.member), kKnocksMost + 1);
+      link.knock_at = s_.now + Backoff::after(link.knocks).pause(pauses);
       if (link.knocks > kKnocksMost) neighbours_.draw_again(link);
     }
     keep_earlier(push_at_, link.knock_at);

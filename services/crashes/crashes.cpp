@@ -1,5 +1,6 @@
 #include "services/crashes/crashes.h"
 
+#include "base/backoff.h"
 #include "membership/detect/probes.h"
 #include "membership/parts/sampler.h"
 #include "membership/spread/zones.h"
@@ -252,7 +253,8 @@ void Crashes::ping(Inquiry& inquiry, Member& member) {
   const auto address = endpoint_of(s_, member);
   if (inquiry.pings > 0 && address == dial_address(inquiry, member) && !std::exchange(inquiry.has_dialled, true))
     links_.test(member, *address);
-  inquiry.due = s_.now + s_.services.get<Zones>().probe_timeout(member) * (1 << inquiry.pings) / 8;
+  const auto timeouts = Backoff::doubling(s_.services.get<Zones>().probe_timeout(member), kPingsMax);
+  inquiry.due = s_.now + Backoff::after(inquiry.pings).pause(timeouts) / 8;
   ++inquiry.pings;
   if (!address || !s_.services.probes().ping(member, Sender::bare(address)) || address != process.by_udp) return;
   const auto* const sent = std::get_if<Transmit>(&s_.out.list().back());

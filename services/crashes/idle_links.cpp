@@ -63,7 +63,7 @@ void IdleLinks::choose_successor() {
   if (successor_ == best->id() && successor_generation_ == best->core->core.at.generation) return;
   successor_ = best->id();
   successor_generation_ = best->core->core.at.generation;
-  doublings_ = 0;
+  dial_backoff_.reset();
   dial_at_ = s_.now;
 }
 
@@ -84,8 +84,7 @@ void IdleLinks::on_timer() {
 }
 
 void IdleLinks::back_off() {
-  dial_at_ = s_.now + s_.config.probe_interval * (1 << doublings_);
-  doublings_ = std::min(doublings_ + 1, kDoublingsMax);
+  dial_at_ = s_.now + dial_backoff_.next(Backoff::doubling(s_.config.probe_interval, kDoublingsMax));
   keep_earlier(due_, dial_at_);
 }
 
@@ -159,7 +158,7 @@ void IdleLinks::on_closed(Connection& connection) {
   if (link.role == Role::replaced) return keep_earlier(due_, s_.now + s_.config.probe_interval);
   const bool was_open = connection.deadline == Instant::max();
   if (link.role != Role::test && link.peer == successor_) {
-    if (was_open && s_.now >= connection.began + kStablePeriods * s_.config.probe_interval) doublings_ = 0;
+    if (was_open && s_.now >= connection.began + kStablePeriods * s_.config.probe_interval) dial_backoff_.reset();
     back_off();
   }
   if (was_open) listener_.on_link_lost(link.peer);

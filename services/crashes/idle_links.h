@@ -10,6 +10,7 @@
 // first sign. Bound: one dialled connection and its predecessor, kAcceptedMax accepted ones and kTestsMax test dials.
 #pragma once
 
+#include "base/backoff.h"
 #include "membership/parts/service.h"
 #include "membership/streams/connections.h"
 
@@ -87,7 +88,7 @@ class IdleLinks final : private ConnectionUser {
   bool is_dialling_ = false;
   std::optional<NodeId> successor_;
   Generation successor_generation_;
-  unsigned doublings_ = 0;
+  Backoff dial_backoff_;
   Instant dial_at_;
   std::optional<Instant> due_;
 };

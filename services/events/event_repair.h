@@ -8,12 +8,11 @@
 // * After kDifferences such acks in a row differ, this node syncs with the sender of the last. The sync exchanges
 // events
 //   in both directions. One member that lags therefore starts the sync itself, and the others do not.
-// * The pause between these syncs starts at kPauseLeast and doubles up to kPauseMost until an ack matches. While
-// members
-//   flood this node, it is kPauseMost. Why: a flooder, or a clock that is far off, causes a difference that no sync
-//   ends.
+// * The pause between these syncs doubles within kPauses until an ack matches. While members flood this node, it is the
+//   longest one. Why: a flooder, or a clock that is far off, causes a difference that no sync ends.
 #pragma once
 
+#include "base/backoff.h"
 #include "services/events/event_store.h"
 
 namespace quorumor {
@@ -21,7 +20,8 @@ namespace quorumor {
 class EventRepair {
  public:
   static constexpr unsigned kDifferences = 2;
-  static constexpr Duration kPauseLeast = 2s, kPauseMost = 32s;
+  static constexpr Duration kPauseMost = 32s;
+  static constexpr Backoff::Range kPauses{2s, kPauseMost};
 
   using Needs = quorumor::Needs<ReadsClock, ReadsJoined, ReadsQuotas, UsesEffects>;
 
@@ -32,13 +32,13 @@ class EventRepair {
     if (summary == 0 || !s_.joined) return;
     if (store_.matches(summary)) {
       differences_ = 0;
-      pause_ = kPauseLeast;
+      backoff_.reset();
       return;
     }
     differences_ = std::min(differences_ + 1, kDifferences);
-    const Duration pause = s_.quotas.is_flooded(s_.now) ? kPauseMost : pause_;
+    const Duration pause = s_.quotas.is_flooded(s_.now) ? kPauseMost : backoff_.pause(kPauses);
     if (differences_ < kDifferences || (synced_at_ && s_.now < *synced_at_ + pause)) return;
-    if (synced_at_) pause_ = std::min(2 * pause_, kPauseMost);
+    if (synced_at_) backoff_.grow(kPauses);
     differences_ = 0;
     synced_at_ = s_.now;
     s_.effects.post(SyncWished{peer.id()});
@@ -48,7 +48,7 @@ class EventRepair {
   Needs s_;
   const EventStore& store_;
   unsigned differences_ = 0;  // in a row
-  Duration pause_ = kPauseLeast;
+  Backoff backoff_;
   std::optional<Instant> synced_at_;
 };
 

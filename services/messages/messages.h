@@ -18,6 +18,7 @@
 // message to it open for one timeout for each chunk.
 #pragma once
 
+#include "base/backoff.h"
 #include "services/events/event_gate.h"
 #include "services/messages/letter.h"
 #include "services/messages/operations.h"
@@ -86,7 +87,8 @@ class Messages final : public Service {
     std::uint8_t slot = 0;
     ByteVector letter{};
     std::optional<Manifest> manifest{};
-    Duration timeout{}, pause = kAgain;
+    Duration timeout{};
+    Backoff backoff{};
     Instant until{}, due{};
     std::optional<Instant> knocked_at{};
     std::size_t chunks = 0;  // that the receiver has reported

@@ -1,4 +1,5 @@
 // The sending side of direct messages. messages.h has the rules.
+#include "base/backoff.h"
 #include "membership/parts/cluster_features.h"
 #include "membership/parts/names.h"
 #include "membership/parts/paths.h"
@@ -142,12 +143,14 @@ void Messages::transmit(Member& to, const LetterId& id, Open& message) {
     message.due = outbox.pace.ready_at(kPace);
     return;
   }
+  constexpr Backoff::Range kPauses{kAgain, kAgainMost};
+  const Duration pause = message.backoff.pause(kPauses);
   // The receiver's dial fails while liars hold this node's accepted connections, or the receiver's dialled ones.
-  if (message.manifest && message.pause > 2 * kAgain) payloads_.knock(*message.manifest, to);
+  if (message.manifest && pause > 2 * kAgain) payloads_.knock(*message.manifest, to);
   // Receipts report progress, so several must fit in one timeout.
-  message.due = s_.now + std::min(message.pause, std::max(message.timeout / 4, kAgain / 4));
+  message.due = s_.now + std::min(pause, std::max(message.timeout / 4, kAgain / 4));
   if (send_letter(to, message.letter) || is_proven) {
-    message.pause = std::min(2 * message.pause, kAgainMost);
+    message.backoff.grow(kPauses);
     return;
   }
   message.knocked_at = s_.now;

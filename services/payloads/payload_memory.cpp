@@ -186,11 +186,11 @@ void PayloadMemory::evict(Instant now, PayloadKey key, NodeId owner) {
   ++evictions_;
   Entry& entry = entries_.at(key);
   if (entry.is_complete) return drop(key, owner);
-  constexpr unsigned kDoublingsMost = 8;
+  constexpr Backoff::Range kRestartPauses = Backoff::doubling(kStalledAfter, 8);
   Claim& claim = entry.claims.at(owner);
   unlink(key, owner, claim);
   claim.is_admitted = false;
-  claim.start_at = now + kStalledAfter * (1 << std::min(claim.evictions++, kDoublingsMost));
+  claim.start_at = now + claim.backoff.next(kRestartPauses);
   link(key, owner, claim);
 }
 

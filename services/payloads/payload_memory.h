@@ -23,6 +23,7 @@
 // So a member that withholds chunks or announces endless payloads uses up only its own share. Pure; not thread-safe.
 #pragma once
 
+#include "base/backoff.h"
 #include "base/time.h"
 #include "crypto/identity/cluster.h"
 #include "wire/manifest.h"
@@ -95,7 +96,7 @@ class PayloadMemory {
     std::uint64_t number = 0;  // orders claims by age
     Instant until{};
     Instant start_at{};  // while it waits
-    unsigned evictions = 0;
+    Backoff backoff{};   // grows with each eviction
     bool is_admitted = false, is_pinned = false;
   };
   struct Entry {

@@ -54,7 +54,7 @@ MessageResult StateRepair::on_summary(const Member& sender, Bytes payload) {
   const StateBuckets::Set wanted = StateBuckets::compare(own.hashes, theirs->hashes).wanted;
   if (wanted.none()) {
     candidates_.erase(sender.id());
-    pause_ = std::max(pause_ / 2, kPauseMin);
+    backoff_.shrink();
     return MessageResult::taken;
   }
   if (candidates_.empty()) settled_at_ = s_.now + kSettle;
@@ -103,8 +103,8 @@ bool StateRepair::may_find_own_head() const noexcept {
 void StateRepair::end_turn() {
   has_reconciled_ = true;
   partner_.reset();
-  paused_until_ = has_brought_news_ ? s_.now : s_.now + pause_;
-  pause_ = has_brought_news_ ? kPauseMin : std::min(2 * pause_, kPauseMax);
+  paused_until_ = has_brought_news_ ? s_.now : s_.now + backoff_.next({kPauseMin, kPauseMax});
+  if (has_brought_news_) backoff_.reset();
 }
 
 std::optional<Instant> StateRepair::next_deadline() const noexcept {

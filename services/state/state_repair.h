@@ -11,6 +11,7 @@
 // Bound: a member causes one pass over the held heads at the rate kSummaries, and is one candidate.
 #pragma once
 
+#include "base/backoff.h"
 #include "services/state/departed_states.h"
 #include "services/state/state_handover.h"
 #include "services/state/state_requests.h"
@@ -84,7 +85,7 @@ class StateRepair {
   unsigned probes_ = 0;
   std::optional<NodeId> partner_;  // of the running reconciliation
   bool has_brought_news_ = false, has_reconciled_ = false;
-  Duration pause_ = kPauseMin;
+  Backoff backoff_;
   Instant paused_until_;  // with a partner: the end of its turn
   Instant settled_at_;    // of the oldest candidate
   std::optional<Instant> asked_at_;

@@ -32,8 +32,7 @@ void ParcelFetcher::on_erase(const NodeId& member) {
 void ParcelFetcher::report(const NodeId& from, bool is_useful) {
   if (is_useful) return void(penalties_.erase(from));
   Penalty& penalty = penalties_[from];
-  penalty.until = s_.now + view_timeout(s_.config) * (1 << penalty.failures);
-  penalty.failures = std::min(penalty.failures + 1, kPenaltyDoublingsMax);
+  penalty.until = s_.now + penalty.backoff.next(Backoff::doubling(view_timeout(s_.config), kPenaltyDoublingsMax));
 }
 
 std::optional<ParcelFetcher::Fetched> ParcelFetcher::on_part(const NodeId& from, const ViewMessage::Part& part) {

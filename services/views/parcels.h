@@ -10,6 +10,7 @@
 // Bound: one offer for each member and kind; kRunningMax parcels of each kind, which grow only as their parts arrive.
 #pragma once
 
+#include "base/backoff.h"
 #include "services/views/view_outbox.h"
 
 #include <map>
@@ -53,7 +54,7 @@ class ParcelFetcher {
     std::size_t window_end = 0;
   };
   struct Penalty {
-    unsigned failures = 0;
+    Backoff backoff{};
     Instant until{};
   };
   std::optional<Instant> start_next(Parcel::Kind kind);

@@ -1,5 +1,6 @@
 #include "services/views/view_evidence.h"
 
+#include "base/backoff.h"
 #include "membership/parts/cluster_features.h"
 #include "membership/parts/names.h"
 #include "membership/spread/overload.h"
@@ -148,7 +149,7 @@ void ViewEvidence::age(const NodeId& id, Record& record, const Member& member) c
     const bool is_troubled = !is_answering(member) || std::popcount(record.lost) >= kLostToStayOut ||
                              failure_of(record, member, Standard::to_accept);
     if (is_troubled) record.quiet_since = s_.now;
-  } else if (s_.now >= record.quiet_since + view_quarantine(s_.config) * (1 << kDoublingsMax)) {
+  } else if (s_.now >= record.quiet_since + Backoff::doubling(view_quarantine(s_.config), kDoublingsMax).longest) {
     record.removals = 0;
   }
 }
@@ -357,7 +358,8 @@ bool ViewEvidence::is_needed(const Member& member, Stays stays) const {
 bool ViewEvidence::is_kept_out(const Record& record, const Member& member, Standard standard) const {
   if (!record.is_quarantined || is_pardoned(record, member)) return false;
   if (has_second_chance(record) && member.core && member.core->core.at.generation > record.silent_process) return false;
-  const Duration whole = view_quarantine(s_.config) * (1 << (record.removals - 1));
+  const auto quarantines = Backoff::doubling(view_quarantine(s_.config), kDoublingsMax);
+  const Duration whole = Backoff::after(record.removals - 1).pause(quarantines);
   return s_.now < record.quiet_since + (standard == Standard::to_propose ? whole : whole * 3 / 4);
 }
 

@@ -1,5 +1,6 @@
 #include "services/views/view_planner.h"
 
+#include "base/backoff.h"
 #include "membership/state/transitions.h"
 #include "services/views/chain/ownership.h"
 
@@ -89,7 +90,7 @@ void ViewPlanner::on_refused(const ViewChange& own) {
   for (const NodeId& id : items_of(own, *view_)) {
     Refused& refused = refused_[id];
     if (++refused.times < 2) continue;
-    refused.until = s_.now + unit * (1 << std::min(refused.times - 2, kPauseDoublingsMax));
+    refused.until = s_.now + Backoff::after(refused.times - 2).pause(Backoff::doubling(unit, kPauseDoublingsMax));
   }
   is_stale_ = true;
 }

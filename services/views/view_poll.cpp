@@ -1,5 +1,6 @@
 #include "services/views/view_poll.h"
 
+#include "base/backoff.h"
 #include "defense/quorum/committee.h"
 #include "membership/parts/cluster_features.h"
 #include "services/views/view_roles.h"
@@ -160,8 +161,8 @@ std::optional<Instant> ViewPoll::advance(bool in_touch) {
     }
   }
   if (count_at_ || !is_wanted_) return count_at_;
-  const unsigned doublings = std::min(batches_ / kBatchesPerDoubling, kDoublingsMax);
-  const Instant ask_at = asked_at_ + 2 * timeout * (1 << doublings);
+  const auto pauses = Backoff::doubling(2 * timeout, kDoublingsMax);
+  const Instant ask_at = asked_at_ + Backoff::after(batches_ / kBatchesPerDoubling).pause(pauses);
   if (batches_ > 0 && s_.now < ask_at) return ask_at;
   is_wanted_ = false;
   ask_batch();

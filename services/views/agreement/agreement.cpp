@@ -14,7 +14,7 @@ namespace {
 // proposer must have that quorum, or liars could hide a new lock from it in every round.
 constexpr int kProposeWait = 2;
 constexpr int kPrecommitWait = 3;
-constexpr int kRepeatDoublingsMax = 3;
+constexpr unsigned kRepeatDoublingsMax = 3;
 
 std::pair<Round, Phase> step_of(const Vote& vote) { return {vote.round, vote.phase}; }
 
@@ -97,7 +97,7 @@ Actions Agreement::advance(Instant now, Host& host) {
     repeat(now, actions);
   } else {
     timers_ = {};
-    repeats_ = 0;
+    repeat_backoff_.reset();
     busy_rounds_ = 0;
     if (state_.precommit) actions.behind = behind_;
   }
@@ -229,19 +229,20 @@ void Agreement::start_timers(Instant now) {
 }
 
 void Agreement::repeat(Instant now, Actions& actions) {
+  // Longer rounds must allow more repetitions, or heavy loss would spoil every round.
+  const auto pauses = Backoff::doubling(std::min(timeout(), 4 * settings_.timeout), kRepeatDoublingsMax);
   if (actions.proposal || !actions.votes.empty()) {
-    repeats_ = 0;
+    repeat_backoff_.reset();
   } else if (is_due(timers_.repeat, now)) {
     if (is_of(state_.proposal, state_.round)) actions.proposal = state_.proposal;
     if (state_.prevote) actions.votes.push_back(*state_.prevote);
     if (state_.precommit) actions.votes.push_back(*state_.precommit);
     actions.share = state_.valid;
-    repeats_ = std::min(repeats_ + 1, kRepeatDoublingsMax);
+    repeat_backoff_.grow(pauses);
   } else if (timers_.repeat) {
     return;
   }
-  // Longer rounds must allow more repetitions, or heavy loss would spoil every round.
-  timers_.repeat = now + std::min(timeout(), 4 * settings_.timeout) * (1 << repeats_);
+  timers_.repeat = now + repeat_backoff_.pause(pauses);
 }
 
 // A voter always has a precommit for the round before its own. That one vote lets voters that are behind catch up.
@@ -250,7 +251,7 @@ void Agreement::enter(Round round, Actions& actions) {
   ++busy_rounds_;
   if (!is_of(state_.precommit, round - 1)) cast(round - 1, Phase::kPrecommit, std::nullopt, actions);
   timers_ = {};
-  repeats_ = 0;
+  repeat_backoff_.reset();
   actions.proposal.reset();
   std::erase_if(proposals_, [&](const Proposal& held) { return held.round < round; });
   for (std::vector<Vote>& votes : votes_) prune(votes);

@@ -34,6 +34,7 @@
 // when an answer of the Host may have changed. on_vote and advance take O(voters).
 #pragma once
 
+#include "base/backoff.h"
 #include "base/time.h"
 #include "crypto/primitives/hash.h"
 
@@ -210,7 +211,7 @@ class Agreement {
   std::optional<Backed> decision_;
   bool reported_ = false;
   Timers timers_;
-  int repeats_ = 0;
+  Backoff repeat_backoff_;
   std::uint32_t busy_rounds_ = 0, late_rounds_ = 0;
   std::optional<Round> late_round_, proposed_round_;  // the latest of each
 };
