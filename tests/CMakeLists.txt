@@ -126,6 +126,15 @@ quorumor_sim_test(swarm_forgotten_origin COMMAND ${sim} swarm --operations --fir
 quorumor_sim_test(swarm_leaving_candidate COMMAND ${sim} swarm --operations --first-seed 7000001 --seeds 1 --fast-crypto)
 quorumor_sim_test(swarm_origin_of_three_boots COMMAND ${sim} swarm --views --nodes-most 8 --first-seed 398006524 --seeds 1 --fast-crypto)
 quorumor_sim_test(swarm_leave_and_death COMMAND ${sim} swarm --operations --first-seed 2002268 --seeds 1 --fast-crypto)
+# Each of these scenarios has shown a fault. sim/regressions/NAME.toml is the test sim_regression_NAME.
+file(GLOB regressions CONFIGURE_DEPENDS sim/regressions/*.toml)
+foreach(file IN LISTS regressions)
+  cmake_path(GET file STEM name)
+  quorumor_sim_test(regression_${name} COMMAND ${sim} run ${file} --fast-crypto --quiet)
+endforeach()
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS sim/expected_failures.txt)
+file(STRINGS sim/expected_failures.txt expected_failures REGEX "^sim_")
+set_property(TEST ${expected_failures} PROPERTY PASS_REGULAR_EXPRESSION "  (BROKEN|MISSED)  ")
 
 foreach(folder services/example bindings e2e compat)
   add_subdirectory(${folder})

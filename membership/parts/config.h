@@ -45,6 +45,8 @@ struct Config {
   std::size_t relay_members = 1024;           // hidden members that may name this node as their relay
   std::map<std::string, std::int64_t, std::less<>> of_services;  // by name: the settings that were given
 
+  friend bool operator==(const Config&, const Config&) = default;
+
   static constexpr std::size_t kViewLeast = 32;  // of view_max, unless that is 0
 
   static Config lan() { return {}; }

@@ -5,6 +5,7 @@
 #include "sim/cli/summary_view.h"
 #include "sim/cli/trace_file.h"
 #include "sim/run/swarm.h"
+#include "sim/scenario/scenario_writer.h"
 
 #include <CLI/CLI.hpp>
 
@@ -21,6 +22,7 @@ struct AskedSwarm {
   unsigned seeds = 100;
   SwarmOptions options;
   bool first_only = false;
+  bool shows = false;
   std::string trace;
   Output output;
 };
@@ -67,7 +69,15 @@ void print_coverage(const std::vector<RunResult>& runs) {
   }
 }
 
+int show_drawn(const AskedSwarm& asked) {
+  if (asked.seeds != 1)
+    return sim_report(misuse("--show prints one seed; add --seeds 1, and --first-seed N to choose it"));
+  std::fputs(write_scenario(swarm_scenario(asked.first, asked.options)).c_str(), stdout);
+  return 0;
+}
+
 int swarm(const AskedSwarm& asked) {
+  if (asked.shows) return show_drawn(asked);
   if (!asked.trace.empty() && asked.seeds != 1)
     return sim_report(misuse("--trace records one seed; add --seeds 1, and --first-seed N to choose it"));
   if (const auto able = begin_output(asked.output); !able) return sim_report(able.error());
@@ -143,6 +153,8 @@ void add_swarm_command(CLI::App& app, Chosen& chosen) {
                    "For a single seed: write what happened to this file, for `quorumor-sim replay`")
       ->type_name("FILE");
   add_output_options(command, asked->output);
+  command->add_flag("--show", asked->shows, "For a single seed: print its scenario as a file, and run nothing")
+      ->excludes("--trace", "--json", "--html");
   command->callback([asked, &chosen] { chosen = [asked] { return swarm(*asked); }; });
 }
 

@@ -1,5 +1,7 @@
 #include "sim/scenario/keys.h"
 
+#include "sim/scenario/words.h"
+
 #include <algorithm>
 #include <array>
 
@@ -12,69 +14,6 @@ constexpr Duration kNoTime{};
 constexpr Duration kLong = 24h;
 constexpr Duration kSkewMost = 20 * 365 * 24h;  // the run's clocks stand at 2023: none gets before 1970
 constexpr std::uint64_t kAnyNumber = 1'000'000'000;
-
-constexpr std::array<std::string_view, 4> kProtocols = {"quorumor", "swim+lifeguard", "swim", "heartbeat"};
-constexpr std::array<std::string_view, 3> kStarts = {"formed", "together", "staggered"};
-constexpr std::array<std::string_view, 4> kEndings = {"container", "process", "machine", "any"};
-constexpr std::array<std::string_view, 3> kPresets = {"lan", "wan", "local"};
-constexpr std::array<std::string_view, 2> kSuites = {"chacha20-poly1305", "aes-256-gcm"};
-constexpr std::array<std::string_view, 3> kShapes = {"uniform", "exponential", "lognormal"};
-constexpr std::array<std::string_view, 48> kActions = {"crash",
-                                                       "restart",
-                                                       "leave",
-                                                       "pause",
-                                                       "block",
-                                                       "join",
-                                                       "churn",
-                                                       "cut",
-                                                       "flip-flop",
-                                                       "degrade",
-                                                       "mend",
-                                                       "skew",
-                                                       "event",
-                                                       "rotate",
-                                                       "retire",
-                                                       "revoke",
-                                                       "renew",
-                                                       "fall",
-                                                       "disk",
-                                                       "roam",
-                                                       "renumber",
-                                                       "close",
-                                                       "reach",
-                                                       "message",
-                                                       "state",
-                                                       "order-views",
-                                                       "starve",
-                                                       "roll",
-                                                       "replace",
-                                                       "grow",
-                                                       "shrink",
-                                                       "stop",
-                                                       "start",
-                                                       "lose",
-                                                       "invite",
-                                                       "reinstall",
-                                                       "close-invitations",
-                                                       "renew-all",
-                                                       "enable",
-                                                       "backup",
-                                                       "restore",
-                                                       "name-root",
-                                                       "promote",
-                                                       "evict",
-                                                       "propose",
-                                                       "succeed",
-                                                       "force-order",
-                                                       "leak"};
-constexpr std::array<std::string_view, 3> kFeatures = {"protocol-3", "views", "post-quantum"};
-constexpr std::array<std::string_view, 6> kNats = {"one-to-one", "address-filtered", "port-filtered",
-                                                   "symmetric",  "firewall",         "mixed"};
-constexpr std::array<std::string_view, 6> kNatPlaces = {"one-to-one", "address-filtered", "port-filtered",
-                                                        "symmetric",  "firewall",         "none"};
-constexpr std::array<std::string_view, 4> kDuring = {"call", "write", "urgent-write", "vote"};
-constexpr std::array<std::string_view, 3> kWhere = {"before", "torn", "after"};
-constexpr std::array<std::string_view, 3> kDiskFaults = {"none", "fail", "lose"};
 
 template <class Enum, std::size_t N>
 Complaint word(V v, const std::array<std::string_view, N>& words, Enum& out) {
@@ -111,6 +50,20 @@ Complaint roams_to(V v, Action& action) {
   Complaint wrong = word(v, kNatPlaces, choice);
   if (wrong.empty()) action.nat = choice > NatChoice::firewall ? NatChoice::none : choice;
   return wrong;
+}
+
+Workload& workload_in(Scenario& s) { return s.workload ? *s.workload : s.workload.emplace(); }
+
+Complaint workload_kinds(V v, std::vector<Workload::Kind>& out) {
+  if (!v.is_list() || v.list().empty()) return R"(must be a list of words, such as ["event", "message"])";
+  out.clear();
+  TomlValue item;
+  item.kind = TomlValue::Kind::text;
+  for (const std::string& text : v.list()) {
+    item.text = text;
+    if (Complaint wrong = word(item, kWorkloadKinds, out.emplace_back()); !wrong.empty()) return wrong;
+  }
+  return {};
 }
 
 // --- what a network profile takes, wherever it stands ---
@@ -283,6 +236,13 @@ constexpr ScenarioKey kCluster[] = {
     {"cluster", "shared_secret", "true or false",
      "Whether members admit themselves by a passphrase, so that anybody who knows it can add any number of them.",
      [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.shared_secret); }},
+    {"cluster", "access_rules", "true or false",
+     "Whether two of three members have [[allow]] rules, while all send guarded data and gain and lose roles.",
+     [](Scenario& s, unsigned, V v) { return read_flag(v, s.has_rules); }},
+    {"cluster", "advertise", "a word",
+     "The address that members behind routers advertise: their \"own\" (the default), that of their \"router\", or a "
+     "\"wrong\" one.",
+     [](Scenario& s, unsigned, V v) { return word(v, kAdvertised, s.advertise); }},
     {"cluster", "hybrid_tls", "true or false", "Whether all machines have hybrid TLS, which \"post-quantum\" needs.",
      [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.hybrid_tls); }},
     {"cluster", "wire_protocol", "1, 2 or 3",
@@ -434,6 +394,12 @@ constexpr ScenarioKey kActionKeys[] = {
     {"action", "overlap", "true or false",
      "Whether `replace` starts the successors before it stops their predecessors (true).",
      [](Scenario& s, unsigned i, V v) { return read_flag(v, action(s, i).overlaps); }},
+    {"action", "returns", "true or false",
+     "The former machine returns under its name: with `reinstall` it was only frozen, and with `replace` it was "
+     "stolen.",
+     [](Scenario& s, unsigned i, V v) { return read_flag(v, action(s, i).returns); }},
+    {"action", "quorum", "true or false", "With `event`: each sender also signs one common event that needs a quorum.",
+     [](Scenario& s, unsigned i, V v) { return read_flag(v, action(s, i).agrees); }},
     {"action", "power_cut", "true or false",
      "`stop` and `reinstall` end the processes without a leave. In `succeed` and `leak`, one member crashes at a write "
      "of the change.",
@@ -510,6 +476,19 @@ constexpr ScenarioKey kAdversaryKeys[] = {
      [](Scenario& s, unsigned i, V v) { return number(v, 1, 100'000, liar(s, i).count); }},
 };
 
+constexpr ScenarioKey kWorkloadKeys[] = {
+    {"workload", "kinds", "a list of words",
+     "Random members send data in steps, until the healing. Each step draws one entry of this list: \"event\", "
+     "\"message\", \"query\", \"state\" or \"tags\".",
+     [](Scenario& s, unsigned, V v) { return workload_kinds(v, workload_in(s).kinds); }},
+    {"workload", "pause", "a duration", "The mean time between two steps (1 s).",
+     [](Scenario& s, unsigned, V v) { return read_duration(v, 1ms, 1h, workload_in(s).pause); }},
+    {"workload", "bursts", "true or false", "Whether some steps send as much as a node accepts at once.",
+     [](Scenario& s, unsigned, V v) { return read_flag(v, workload_in(s).has_bursts); }},
+    {"workload", "gateways", "true or false", "Whether every second member forwards events from and to another pool.",
+     [](Scenario& s, unsigned, V v) { return read_flag(v, workload_in(s).has_far_pool); }},
+};
+
 constexpr ScenarioKey kCheck[] = {
     {"check", "safety", "true or false", "Check the safety promises; a run that breaks one does not pass.",
      [](Scenario& s, unsigned, V v) { return read_flag(v, s.check.safety); }},
@@ -534,6 +513,7 @@ std::vector<ScenarioKey> all_keys() {
   add(kActionKeys);
   add(profile_keys<degraded>("action"));
   add(kAdversaryKeys);
+  add(kWorkloadKeys);
   add(kCheck);
   return out;
 }

@@ -67,6 +67,7 @@ struct Picks {
   std::uint32_t zone = 0;                                   // zone
   std::size_t subject = 0;                                  // observers, relays
   std::string text;                                         // as it was written
+  friend bool operator==(const Picks& a, const Picks& b) { return a.kind == b.kind && a.text == b.text; }
 };
 
 enum class Start : std::uint8_t {
@@ -105,11 +106,13 @@ struct ClusterPart {
   Duration t_cleanup = std::chrono::seconds(10);
 
   bool is_defended() const noexcept { return protocol == Protocol::quorumor && defenses == Defenses{}; }
+  friend bool operator==(const ClusterPart&, const ClusterPart&) = default;
 };
 
 struct ZoneLink {
   std::uint32_t from = 0, to = 0;  // both directions
   LinkProfile profile;
+  friend bool operator==(const ZoneLink&, const ZoneLink&) = default;
 };
 
 // A kind of router as a scenario names it. The first five are NatKind's.
@@ -138,6 +141,7 @@ struct NatPart {
   std::size_t members_per_router = 1;
   Duration mapping_timeout = RouterSpec{}.mapping_timeout;
   unsigned line = 0;
+  friend bool operator==(const NatPart&, const NatPart&) = default;
 };
 
 // Members with closed ports or a small MTU, from their first start on.
@@ -145,6 +149,7 @@ struct PortsPart {
   Picks who;
   Ports ports;
   unsigned line = 0;
+  friend bool operator==(const PortsPart&, const PortsPart&) = default;
 };
 
 struct Action {
@@ -212,20 +217,21 @@ struct Action {
   Duration open = std::chrono::seconds(20), shut = std::chrono::seconds(20);  // flip_flop
   bool one_way = false, wipe = false, behind = false, deletes = false;
   bool rejects = false;            // cut: a router answers with ICMP errors
-  bool returns = false;            // for the swarm; reinstall: a machine is only frozen; replace: it is stolen
+  bool returns = false;            // reinstall: a machine is only frozen; replace: it is stolen
   bool overlaps = true;            // replace: the successors start first
   bool cuts_power = false;         // stop, reinstall: a crash instead of a leave; succeed, leak: one crash at a write
   bool changes_root = false;       // succeed, leak
   std::optional<Feature> feature;  // enable
   std::size_t count = 0;           // join: members; state: keys
   std::size_t size = 16;           // event, message, state: bytes of the payload or value
-  bool agrees = false;             // event: `who` sign one that needs a quorum as well; for the swarm
+  bool agrees = false;             // event: `who` sign one that needs a quorum as well
   LinkProfile profile;             // degrade
   Fall fall;                       // fall; its `outputs` is drawn
   Disk::Fault disk = Disk::Fault::none;
   std::optional<NatChoice> nat;  // roam
   Ports ports;                   // close
   unsigned line = 0;             // in the file, for messages
+  friend bool operator==(const Action&, const Action&) = default;
 };
 const char* to_string(Action::What what) noexcept;
 constexpr bool is_operation(Action::What what) noexcept { return what >= Action::What::roll; }
@@ -243,21 +249,24 @@ struct AdversaryPart {
   Duration delay = std::chrono::seconds(1);
   std::size_t count = 0;  // by behaviour: Sybils, prefixes ...
   unsigned line = 0;
+  friend bool operator==(const AdversaryPart&, const AdversaryPart&) = default;
 };
 
-// Random data from random members, until the healing (run/applications.h). Only the swarm draws one.
+// Random data from random members, until the healing (run/applications.h).
 struct Workload {
   enum class Kind : std::uint8_t { event, message, query, state, tags };
   std::vector<Kind> kinds;                   // each step draws one; not empty
   Duration pause = std::chrono::seconds(1);  // the mean time between two steps
   bool has_bursts = false;                   // some steps send as much as a core accepts at once
   bool has_far_pool = false;                 // gateways forward events from and to a second pool (run/far_pool.h)
+  friend bool operator==(const Workload&, const Workload&) = default;
 };
 
 struct CheckPart {
   bool safety = true;
   bool liveness = true;            // heal at the end, and wait
   std::optional<Duration> within;  // for liveness; else computed (check/liveness.h)
+  friend bool operator==(const CheckPart&, const CheckPart&) = default;
 };
 
 // "false_deaths" "= 0", "<= 3", "> 0", "1.4..1.8"; names are those of measure/figures.h.
@@ -266,6 +275,7 @@ struct Expectation {
   double least = -1e300, most = 1e300;
   std::string text;
   unsigned line = 0;
+  friend bool operator==(const Expectation&, const Expectation&) = default;
 };
 
 struct Scenario {
@@ -283,11 +293,11 @@ struct Scenario {
   std::uint32_t matrix_jitter_ppm = 0;
   std::vector<ZoneLink> zone_links;
   std::vector<NatPart> nats;
-  Advertise advertise = Advertise::own;  // only the swarm draws it
+  Advertise advertise = Advertise::own;
   std::vector<PortsPart> ports;
   std::vector<Action> actions;
   std::optional<Workload> workload;
-  bool has_rules = false;  // cast/guards.h; only the swarm draws them
+  bool has_rules = false;  // cast/guards.h
   std::vector<AdversaryPart> adversaries;
   CheckPart check;
   std::vector<Expectation> expect;             // if cluster.is_defended()
@@ -299,6 +309,7 @@ struct Scenario {
   bool enables(Action::Feature feature) const {
     return std::ranges::any_of(actions, [feature](const Action& action) { return action.feature == feature; });
   }
+  friend bool operator==(const Scenario&, const Scenario&) = default;
 };
 
 }  // namespace quorumor::sim

@@ -62,6 +62,9 @@ bool takes_members(What what) {
 
 void check_operation(const Scenario& s, const Action& a, const std::string& where, Problems& out) {
   if (!a.overlaps && a.what != What::replace) out.push_back(where + ": `overlap` belongs to replace");
+  if (a.returns && a.what != What::replace && a.what != What::reinstall) {
+    out.push_back(where + ": `returns` belongs to replace and reinstall");
+  }
   if (a.cuts_power && a.what != What::stop && a.what != What::reinstall && !begins_term(a.what)) {
     out.push_back(where + ": `power_cut` belongs to stop, reinstall, succeed and leak");
   }
@@ -98,6 +101,17 @@ void check_voters(const Scenario& s, Problems& out) {
   const bool gets_protocol_3 = s.enables(Action::Feature::protocol_3) && s.enables(Action::Feature::views);
   if (!has_all(c.parameters.features, kProtocol3) && !gets_protocol_3) {
     out.push_back("[cluster] voters need protocol 3; set wire_protocol = 3");
+  }
+}
+
+void check_traffic(const Scenario& s, Problems& out) {
+  if (s.workload && s.workload->kinds.empty()) out.push_back("[workload] `kinds` is missing");
+  if (!s.workload && !s.has_rules) return;
+  if (!has_all(s.cluster.parameters.features, kProtocol2) || s.cluster.shared_secret) {
+    out.push_back("[workload] and access_rules need wire_protocol = 2 or 3 in [cluster], and no shared secret");
+  }
+  if (s.cluster.protocol == Protocol::heartbeat) {
+    out.push_back("protocol \"heartbeat\" supports neither [workload] nor access_rules");
   }
 }
 
@@ -143,6 +157,7 @@ void check_action(const Scenario& s, const Action& a, Problems& out) {
   if (a.lasts && (a.what == What::roam || a.what == What::renumber || a.what == What::reach || a.what == What::state)) {
     out.push_back(where + ": it does not end, so remove `for`");
   }
+  if (a.agrees && a.what != What::event) out.push_back(where + ": `quorum` belongs to event");
   if (a.deletes && a.what != What::state) out.push_back(where + ": `delete` belongs to state");
   const bool is_large_event = a.what == What::event && a.size > limits::kEventPayload;
   if ((is_large_event || a.what == What::message || a.what == What::state) &&
@@ -265,6 +280,7 @@ Problems find_problems(const Scenario& s) {
     check_profile(a.profile, line_of("action", a.line), out);
   }
   check_voters(s, out);
+  check_traffic(s, out);
   check_networks(s, out);
   check_adversaries(s, out);
   return out;

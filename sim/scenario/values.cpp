@@ -134,8 +134,8 @@ Complaint read_text(const TomlValue& value, std::size_t longest, std::string& ou
 Complaint read_duration(const TomlValue& value, Duration least, Duration most, Duration& out) {
   const std::string allowed = duration_text(least) + " to " + duration_text(most);
   if (value.kind != Kind::text) return "must be a duration in quotes, like \"500ms\", from " + allowed;
-  const std::optional<Duration> read = parse_duration(value.text, 1us);
-  if (!read) return "\"" + value.text + "\" " + duration_problem(value.text, 1us);
+  const std::optional<Duration> read = parse_duration(value.text, 1ns);
+  if (!read) return "\"" + value.text + "\" " + duration_problem(value.text, 1ns);
   if (*read < least || *read > most) return "must be from " + allowed + ", not " + value.text;
   out = *read;
   return {};

@@ -298,7 +298,14 @@ class Traces(Sim):
                 self.assertIn(" checkpoint - ", text)
                 self.assertIn("the same as its trace", self.ok("replay", "t").stdout)
 
+    def test_a_shown_seed_gives_the_same_run(self):
+        words = ["swarm", "--operations", "--seeds", "1", "--first-seed", "3", "--fast-crypto"]
+        shown = self.scenario(self.ok(*words, "--show").stdout)
+        drawn, read = (self.trace(*w).splitlines()[-1] for w in (words, ["run", shown, "--fast-crypto"]))
+        self.assertEqual(drawn, read)
+
     def test_one_run_only(self):
+        self.refused(2, "--seeds 1", "swarm", "--show")
         self.refused(2, "--runs 1", "run", "small.toml", "--runs", "2", "--trace", "t")
         self.refused(2, "--seeds 1", "swarm", "--seeds", "2", "--trace", "t")
 

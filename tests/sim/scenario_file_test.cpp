@@ -1,6 +1,8 @@
 // Scenarios from TOML: what is taken, and that each mistake is one clear line.
 #include "sim/scenario/scenario_file.h"
+#include "sim/run/swarm.h"
 #include "sim/scenario/keys.h"
+#include "sim/scenario/scenario_writer.h"
 
 #include <doctest/doctest.h>
 
@@ -262,6 +264,30 @@ TEST_CASE("every key has a place, a type and words for people, and none stands t
     CHECK_FALSE(keys[i].takes.empty());
     for (std::size_t j = 0; j < i; ++j) CHECK((keys[i].table != keys[j].table || keys[i].name != keys[j].name));
   }
+}
+
+TEST_CASE("each scenario of the swarm is the same after it has been written and read") {
+  const auto forget_lines = [](auto& parts) {
+    for (auto& part : parts) part.line = 0;
+  };
+  for (std::uint64_t seed = 1; seed <= 600; ++seed) {
+    const Scenario drawn = swarm_scenario(seed, {.views = seed % 3 == 0, .operations = seed % 3 == 1});
+    const std::string text = write_scenario(drawn);
+    CAPTURE(text);
+    Scenario read = good(text);
+    read.name = drawn.name;
+    forget_lines(read.actions);
+    forget_lines(read.adversaries);
+    forget_lines(read.nats);
+    forget_lines(read.ports);
+    REQUIRE((read == drawn));
+  }
+}
+
+TEST_CASE("a workload needs its kinds and protocol 2") {
+  CHECK(bad("cluster.wire_protocol = 2\nworkload.bursts = true").ends_with("`kinds` is missing"));
+  CHECK(bad(R"(workload.kinds = ["event", "mesage"])").ends_with(R"(did you mean "message"?)"));
+  CHECK(bad(R"(workload.kinds = ["event"])").find("wire_protocol = 2") != std::string::npos);
 }
 
 TEST_CASE("a key of a hundred thousand parts is refused, and does not overflow the stack") {
