@@ -9,11 +9,12 @@ namespace quorumor {
 
 namespace {
 
-constexpr std::size_t kFields = Position::kDimensions + 1;
-constexpr double kFieldMax = 2047;  // of a signed component; the height may be twice that
+constexpr std::size_t kFields = Position::kDimensions + 1;  // the components of the point, then the height
+// The largest signed 12-bit number. The height has no sign, so it may be twice as large.
+constexpr double kFieldMax = 2047;
 constexpr unsigned kFieldMask = 0xfff, kFieldSign = 0x800, kExponentMax = 15;
 
-// A field lies in two bytes, and every second one begins in the middle of a byte.
+// The 12-bit fields follow the first byte. Each spans two bytes, and every second one begins in the middle of a byte.
 constexpr std::size_t field_offset(std::size_t field) noexcept { return 1 + field * 3 / 2; }
 constexpr unsigned field_shift(std::size_t field) noexcept { return field % 2 == 0 ? 0 : 4; }
 
@@ -45,6 +46,7 @@ Position PackedPosition::position() const noexcept {
   };
   Position out;
   for (std::size_t i = 0; i < Position::kDimensions; ++i) {
+    // Flipping the sign bit and subtracting it extends the sign of a 12-bit two's complement number.
     out.point[i] = unit * (static_cast<double>(field(i) ^ kFieldSign) - kFieldSign);
   }
   out.height = unit * field(Position::kDimensions);
@@ -66,6 +68,7 @@ std::optional<CoordinateNote> decode_coordinate_note(Bytes bytes) noexcept {
   Reader in(bytes);
   CoordinateNote out;
   out.own.bytes = in.array<sizeof(PackedPosition)>();
+  // The note has no type field: its length tells whether a question or a report follows.
   if (in.left() == sizeof(std::uint32_t)) out.wanted = in.u32();
   if (in.left() > 0) out.report = CoordinateNote::Report{{in.array<sizeof(PackedPosition)>()}, in.u16()};
   return in.finish() ? std::optional(out) : std::nullopt;

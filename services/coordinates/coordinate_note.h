@@ -1,4 +1,6 @@
-// The note (wire/notes.h) that carries coordinates.
+// The encoding of network coordinates. They travel in a *note*, an optional field of a ping or an ack (wire/notes.h).
+// Each position has a *grade*: four bits that give the error of the sender's own position, or the age of a position
+// that the sender reports for another member.
 //
 //   ping:      position (grade: error) [| wanted u32]
 //   ack:       position (grade: error) [| position (grade: age) | wanted u16]
@@ -17,7 +19,7 @@
 
 namespace quorumor {
 
-// Any ten bytes are a position, though perhaps one out of bounds.
+// A position in its wire form. Any ten bytes decode to a position, though perhaps to one that is out of bounds.
 struct PackedPosition {
   static constexpr unsigned kGradeMax = 15;
 
@@ -34,13 +36,13 @@ struct CoordinateNote {
   static constexpr std::size_t kBytesMax = 22;
   struct Report {
     PackedPosition position{};  // grade: its owner stated it at most 2^grade periods ago
-    std::uint16_t wanted = 0;
+    std::uint16_t wanted = 0;   // the low half of the ping's `wanted`, which ties the report to its question
     friend bool operator==(const Report&, const Report&) = default;
   };
 
-  PackedPosition own{};  // grade: the sender's relative error in tenths; kGradeMax: it has not settled
-  std::optional<std::uint32_t> wanted{};
-  std::optional<Report> report{};
+  PackedPosition own{};                   // grade: the sender's relative error in tenths; kGradeMax: it has not settled
+  std::optional<std::uint32_t> wanted{};  // only in a ping
+  std::optional<Report> report{};         // only in an ack
   friend bool operator==(const CoordinateNote&, const CoordinateNote&) = default;
 };
 

@@ -5,9 +5,9 @@
 
 namespace quorumor {
 
-double Position::radius() const noexcept { return span_between(*this, {}); }
+double Position::radius() const noexcept { return point_distance(*this, {}); }
 
-double span_between(const Position& a, const Position& b) noexcept {
+double point_distance(const Position& a, const Position& b) noexcept {
   double sum = 0;
   for (std::size_t i = 0; i < Position::kDimensions; ++i) sum += (a.point[i] - b.point[i]) * (a.point[i] - b.point[i]);
   return std::sqrt(sum);

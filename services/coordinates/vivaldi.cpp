@@ -8,21 +8,22 @@ namespace quorumor {
 
 namespace {
 
-constexpr double kHeightLeast = 10;        // microseconds
-constexpr double kNoise = 1000;            // microseconds; errors are relative to the round trip plus this
-constexpr double kGain = 0.6;              // the share of the mean force that one pass moves the point by
-constexpr double kHeightGain = 0.06;       // the height changes all distances at once, so it moves more slowly
-constexpr double kOutlier = 3;             // at this many median errors a sample has a quarter of its weight
-constexpr double kMedianErrorLeast = .03;  // so that a perfect fit still follows a change
-constexpr double kErrorLeast = 0.1;        // the unit in which members state their error
-constexpr double kGravity = 1e-5;          // for each sample; keeps the cluster from wandering to the bounds
-constexpr std::size_t kFewSamples = 4;     // a smaller window has no median of its own
-constexpr int kPasses = 2;
+constexpr double kHeightMin = 10;        // microseconds
+constexpr double kNoise = 1000;          // microseconds; errors are relative to the round trip plus this
+constexpr double kGain = 0.6;            // the share of the mean force that one pass moves the point by
+constexpr double kHeightGain = 0.06;     // the height changes all distances at once, so it moves more slowly
+constexpr double kOutlier = 3;           // at this many median errors a sample has a quarter of its weight
+constexpr double kMedianErrorMin = .03;  // so that a perfect fit still follows a change
+constexpr double kErrorMin = 0.1;        // the unit in which members state their error
+// Each sample moves the point towards the origin by this share, so that the cluster does not drift to the bounds.
+constexpr double kGravity = 1e-5;
+constexpr std::size_t kFewSamples = 4;  // a smaller window has no median of its own
+constexpr int kPasses = 2;              // steps of gradient descent for each sample
 
 // The median of a value of the samples in these windows; 0 if they are empty.
 template <class Value>
 double median_over(std::span<const std::vector<Vivaldi::Sample>> windows, const Value& value) noexcept {
-  std::array<double, 2 * Vivaldi::kWindow> values{};
+  std::array<double, 2 * Vivaldi::kWindowSamplesMax> values{};
   std::size_t count = 0;
   for (const auto& window : windows) {
     for (const Vivaldi::Sample& sample : window) values[count++] = value(sample);
@@ -33,7 +34,7 @@ double median_over(std::span<const std::vector<Vivaldi::Sample>> windows, const 
 
 // Adds a move of this length to `point`, in the direction from `other` to `own`.
 void push_away(Position& point, const Position& own, const Position& other, double length) noexcept {
-  const double span = span_between(own, other);
+  const double span = point_distance(own, other);
   if (span == 0) return;
   for (std::size_t i = 0; i < Position::kDimensions; ++i) {
     point.point[i] += length * (own.point[i] - other.point[i]) / span;
@@ -45,9 +46,9 @@ void push_away(Position& point, const Position& own, const Position& other, doub
 Vivaldi::Vivaldi(std::uint64_t seed) noexcept {
   for (double& component : position_.point) {
     seed = seed * 6364136223846793005U + 1442695040888963407U;  // Knuth's generator
-    component = static_cast<double>(seed >> 57) - 63.5;
+    component = static_cast<double>(seed >> 57) - 63.5;         // the top seven bits, centered on zero
   }
-  position_.height = kHeightLeast;
+  position_.height = kHeightMin;
 }
 
 void Vivaldi::observe(Sample sample) {
@@ -59,13 +60,18 @@ void Vivaldi::observe(Sample sample) {
     sample.round_trip = std::min(sample.round_trip, (3 * last->round_trip + sample.round_trip) / 4);
   }
   forget(sample.member);
-  if (window.size() == kWindow) window.erase(window.begin());
-  window.reserve(kWindow);
+  if (window.size() == kWindowSamplesMax) window.erase(window.begin());
+  window.reserve(kWindowSamplesMax);
   window.push_back(sample);
 
   const Position before = position_;
   for (int pass = 0; pass < kPasses; ++pass) descend();
   limit_step(before);
+  pull_towards_origin();
+}
+
+// Applies kGravity, and keeps the position in bounds.
+void Vivaldi::pull_towards_origin() noexcept {
   // Rounding for the wire must not take the position out of bounds.
   constexpr double kOwnMax = 0.99 * Position::kRadiusMax;
   const double shrink = std::min(1 - kGravity, kOwnMax / std::max(position_.radius(), 1.0));
@@ -77,20 +83,22 @@ double Vivaldi::relative_error(const Sample& sample) const noexcept {
   return std::abs(sample.round_trip - predicted_round_trip(position_, sample.position)) / (sample.round_trip + kNoise);
 }
 
-// Each sample is a spring whose rest length is its round trip. Short springs are stiffer, because users compare near
-// members.
+// One step of gradient descent. Each sample is a spring whose rest length is its round trip, and the position moves
+// along the weighted mean of their forces. Short springs are stiffer, because users compare near members.
 void Vivaldi::descend() noexcept {
   const auto error_of = [this](const Sample& sample) { return relative_error(sample); };
-  const double overall = median_over(windows_, error_of);
-  error_ = std::min(overall, kErrorMax);
-  const double own_error = std::max(error_, kErrorLeast);
+  const double overall_median = median_over(windows_, error_of);
+  error_ = std::min(overall_median, kErrorMax);
+  const double own_error = std::max(error_, kErrorMin);
   Position force;
   double weights = 0;
   for (const Window& window : windows_) {
-    const double usual = window.size() < kFewSamples ? overall : median_over({&window, 1}, error_of);
+    const double median = window.size() < kFewSamples ? overall_median : median_over({&window, 1}, error_of);
     for (const Sample& sample : window) {
-      const double excess = relative_error(sample) / (kOutlier * std::max(usual, kMedianErrorLeast));
+      // `fit` falls from 1 towards 0 as the sample becomes an outlier in its window.
+      const double excess = relative_error(sample) / (kOutlier * std::max(median, kMedianErrorMin));
       const double fit = 1 / (1 + excess * excess);
+      // This is the paper's weight, but capped at one half, so that claiming a tiny error gains nothing.
       const double confidence = own_error / (own_error + std::max(sample.error, own_error));
       const double weight = fit * fit * confidence / std::sqrt(sample.round_trip + kNoise);
       const double stretch = sample.round_trip - predicted_round_trip(position_, sample.position);
@@ -100,17 +108,18 @@ void Vivaldi::descend() noexcept {
     }
   }
   for (std::size_t i = 0; i < Position::kDimensions; ++i) position_.point[i] += kGain * force.point[i] / weights;
-  position_.height = std::max(position_.height + kHeightGain * force.height / weights, kHeightLeast);
+  position_.height = std::max(position_.height + kHeightGain * force.height / weights, kHeightMin);
 }
 
+// Shortens the move that began at `from` to kStepMax of the larger of the windows' median round trips.
 void Vivaldi::limit_step(const Position& from) noexcept {
-  double usual = 0;
+  double median = 0;
   for (const Window& window : windows_) {
-    usual = std::max(usual, median_over({&window, 1}, [](const Sample& sample) { return sample.round_trip; }));
+    median = std::max(median, median_over({&window, 1}, [](const Sample& sample) { return sample.round_trip; }));
   }
-  const double step = span_between(position_, from) + std::abs(position_.height - from.height);
-  if (step <= kStepMax * usual) return;
-  const auto shortened = [share = kStepMax * usual / step](double start, double end) {
+  const double step = point_distance(position_, from) + std::abs(position_.height - from.height);
+  if (step <= kStepMax * median) return;
+  const auto shortened = [share = kStepMax * median / step](double start, double end) {
     return start + share * (end - start);
   };
   for (std::size_t i = 0; i < Position::kDimensions; ++i) {
@@ -120,16 +129,16 @@ void Vivaldi::limit_step(const Position& from) noexcept {
 }
 
 // Figure 3 of the paper, with both constants at 0.25.
-void Vivaldi::observe_plainly(const Sample& sample) noexcept {
+void Vivaldi::observe_undefended(const Sample& sample) noexcept {
   ++samples_;
   const double predicted = predicted_round_trip(position_, sample.position);
   const double stretch = sample.round_trip - predicted;
   const double share = 0.25 * error_ / std::max(error_ + sample.error, 1e-6);
   error_ = std::min(error_ + share * (std::abs(stretch) / std::max(sample.round_trip, 1.0) - error_), kErrorMax);
   const Position before = position_;
-  const double heights = (before.height + sample.position.height) / predicted;
-  push_away(position_, before, sample.position, share * stretch * (1 - heights));
-  position_.height = std::max(before.height + share * stretch * heights, kHeightLeast);
+  const double height_share = (before.height + sample.position.height) / predicted;
+  push_away(position_, before, sample.position, share * stretch * (1 - height_share));
+  position_.height = std::max(before.height + share * stretch * height_share, kHeightMin);
 }
 
 void Vivaldi::update(std::uint64_t member, const Position& position, double error) noexcept {

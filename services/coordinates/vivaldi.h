@@ -1,5 +1,6 @@
 // Moves this node's position so that distances predict round trips: Vivaldi with heights (Dabek, Cox, Kaashoek, Morris
-// 2004). The paper follows each sample as it comes, and so follows each liar. Here:
+// 2004). A *sample* is a measured round trip to a member, with the position that the member states. The paper moves the
+// position for each sample as it comes, so any liar can steer it. This version differs as follows:
 //
 //  * The position is fitted to a window of samples, one for each member. Answering more often gains no weight.
 //  * Members of this zone and of other zones have a window each, because probes of other zones are rare.
@@ -9,7 +10,8 @@
 //  * One sample moves the position by at most a quarter of the median round trip, and never out of bounds.
 //
 // An attacker can still: choose its own position; pull within the usual error; take over a window that it holds half
-// of. Cost of a sample: two passes over the windows. Nothing is drawn, and only exactly rounded operations are used.
+// of. Cost of a sample: two passes over the windows. It uses no random numbers and only exactly rounded operations, so
+// a simulation gives the same result on every machine.
 #pragma once
 
 #include "services/coordinates/position.h"
@@ -21,14 +23,14 @@ namespace quorumor {
 
 class Vivaldi {
  public:
-  static constexpr std::size_t kWindow = 40;
+  static constexpr std::size_t kWindowSamplesMax = 40;  // samples in one window
   static constexpr std::uint64_t kSamplesToSettle = 8;
-  static constexpr double kErrorMax = 1.5;
-  static constexpr double kStepMax = 0.25;  // of the median round trip
+  static constexpr double kErrorMax = 1.5;  // a relative error; a new node starts with it
+  static constexpr double kStepMax = 0.25;  // the longest move for one sample, as a share of the median round trip
 
   struct Sample {
-    std::uint64_t member = 0;
-    bool is_near = true;  // in this node's zone
+    std::uint64_t member = 0;  // the first eight bytes of the member's id
+    bool is_near = true;       // in this node's zone
     Position position{};
     double error = 0;       // relative, as the member states it
     double round_trip = 0;  // microseconds
@@ -37,9 +39,10 @@ class Vivaldi {
   // Starts close to the origin. Members need different seeds, because coinciding points have no direction to part in.
   explicit Vivaldi(std::uint64_t seed) noexcept;
 
+  // Adds the sample, in place of an earlier one of that member, and fits the position again.
   void observe(Sample sample);
   // The paper's rule, without any bound, for experiments (Ablation::coordinate_bounds).
-  void observe_plainly(const Sample& sample) noexcept;
+  void observe_undefended(const Sample& sample) noexcept;
   // A member has stated a newer position. Does nothing unless a window has a sample of it.
   void update(std::uint64_t member, const Position& position, double error) noexcept;
   void forget(std::uint64_t member) noexcept;
@@ -54,11 +57,12 @@ class Vivaldi {
   double relative_error(const Sample& sample) const noexcept;
   void descend() noexcept;
   void limit_step(const Position& from) noexcept;
+  void pull_towards_origin() noexcept;
 
   Position position_;
   double error_ = kErrorMax;
-  std::uint64_t samples_ = 0;
-  std::array<Window, 2> windows_;  // far, near
+  std::uint64_t samples_ = 0;      // all that were ever observed
+  std::array<Window, 2> windows_;  // [0]: members of other zones; [1]: members of this zone
 };
 
 }  // namespace quorumor

@@ -37,7 +37,7 @@ TEST_CASE("vivaldi: a minority that lies about its position has no effect, and m
       sample.error = 0;
     }
     robust.observe(sample);
-    plain.observe_plainly(sample);
+    plain.observe_undefended(sample);
   }
   CHECK(worst_error(robust) < 0.05);
   CHECK(worst_error(plain) > 0.5);
@@ -47,8 +47,8 @@ TEST_CASE("vivaldi: one sample moves a position by a quarter of the median round
   Vivaldi fitted(1);
   const Position before = fitted.position();
   fitted.observe({1, true, {{1e6}, 0}, 0, 2'000});
-  CHECK(span_between(before, fitted.position()) <= 501);
-  CHECK(span_between(before, fitted.position()) > 100);
+  CHECK(point_distance(before, fitted.position()) <= 501);
+  CHECK(point_distance(before, fitted.position()) > 100);
 }
 
 TEST_CASE("vivaldi: a position stays in bounds, also on the wire") {
@@ -61,7 +61,7 @@ TEST_CASE("coordinate note: a position keeps 11 bits, and each form has one size
   const Position position{{123'456, -98'765, 3, 0, -50'000}, 7'000};
   const PackedPosition packed = PackedPosition::pack(position, 9);
   CHECK(packed.grade() == 9);
-  CHECK(span_between(packed.position(), position) < 123'456 / 1024.0);
+  CHECK(point_distance(packed.position(), position) < 123'456 / 1024.0);
   CHECK(std::abs(packed.position().height - position.height) <= 32);
 
   ByteArray<CoordinateNote::kBytesMax> buffer{};
