@@ -1,4 +1,16 @@
-// The leader's lease (docs/protocol/lease.md). In one era, no two honest members hold the lease of one scope at once.
+// The leader's lease: the right to act alone as the leader for some seconds (docs/protocol/lease.md). In one era, no
+// two honest members hold the lease of one scope at once. services/views/views.h defines view, era, voter and f.
+//
+// Terms:
+//   scope        the members that share one leader: all, a role, a zone, or both (the type `Among`)
+//   holder       an application on the leader's node that has the lease
+//   round        the leader asks all voters whether it still leads; a quorum of *agreements* grants the lease
+//   predecessor  the scope's leader before the present one
+//   release      a holder's or a predecessor's statement that it no longer uses its lease
+//   age          the time since a voter last agreed to a round in a scope
+//
+// This is the file to start with. lease_scope.h tracks a new leader's wait and the holders of one scope,
+// lease_message.h has the wire format, and operations.h has what applications can ask.
 //
 //  * Each request of an application is answered by a round that begins after it. So the application counts the lease on
 //    its own clock, from before its request, and no pause of this process can extend a lease.
@@ -34,7 +46,7 @@ class Views;
 class Leases final : public Service {
  public:
   static const ServiceDeclaration kDeclaration;
-  static constexpr std::size_t kRequestsMax = 256;  // open ones, in each scope
+  static constexpr std::size_t kRequestsMax = 256;  // open requests in each scope
   static constexpr Duration kRoundPause = 100ms;    // between the starts of two rounds in one scope
 
   explicit Leases(const ServiceHost& host);
@@ -52,29 +64,32 @@ class Leases final : public Service {
   std::optional<Instant> next_deadline() const override { return due_; }
 
  private:
+  enum class Outcome : std::uint8_t { refused, granted };
+  // An application's request for the lease that has no answer yet.
   struct Request {
     Ticket ticket = kNoTicket;
     std::string holder{};
-    Instant at{};
+    Instant at{};               // when the request arrived; its lease and its timeout count from here
     bool is_withdrawn = false;  // its holder has released the lease meanwhile
   };
   struct Round {
     std::uint64_t nonce = 0;
-    std::size_t requests = 0;  // it answers so many of the first
-    std::set<NodeId> agreed{};
-    std::size_t next_voter = 0;
-    Instant send_at{};
+    std::size_t requests = 0;    // the round answers this many of the oldest requests, which came before it
+    std::set<NodeId> agreed{};   // the voters that have agreed
+    std::size_t next_voter = 0;  // where sending resumes after the outputs were full
+    Instant send_at{};           // when the other voters are asked (again)
   };
   struct Scope : LeaseScope {
     using LeaseScope::LeaseScope;
 
     std::vector<Request> requests;  // oldest first
     std::optional<Round> round;
-    Instant round_at;                            // the next may begin
+    Instant next_round_at;                       // the earliest time for the next round or request for a release
     std::optional<std::uint64_t> release_nonce;  // drawn after this node learnt that it leads
-    std::map<NodeId, Instant> ends{};            // of the predecessor's leases, by the voters of `before_`
-    Instant ages_at;                             // the voters may be asked again
-    bool owes_release = false;                   // this process has held the lease since it last gave a release
+    // When the predecessor's leases end, according to the age that each voter of `previous_view_` has stated.
+    std::map<NodeId, Instant> stated_ends{};
+    Instant ask_ages_at;        // when the voters may be asked for their ages again
+    bool owes_release = false;  // this process has held the lease since it last gave a release
   };
 
   const Scope* find(const Among& among) const noexcept;
@@ -84,11 +99,12 @@ class Leases final : public Service {
   std::string why_not_leading(const ViewMember& leader, const Among& among) const;
   bool leads(const Scope& scope) const;
   void follow_view();
-  void begin_wait();
+  void update_voter_history(const ViewPtr& before, bool is_consecutive);
+  void begin_term_wait();
   Instant free_at(const Scope& scope) const;
   void add_own_scopes();
-  bool may_ask(const Scope& scope) const;
-  bool agree(const LeaseLeader& leader, const Among& among);
+  bool may_run_round(const Scope& scope) const;
+  bool try_agree(const LeaseLeader& leader, const Among& among);
   void forget_agreements();
   std::optional<std::chrono::milliseconds> age_of_agreement(const Among& among) const;
   void ask_for_ages(Scope& scope);
@@ -96,8 +112,8 @@ class Leases final : public Service {
   void advance(Scope& scope);
   void advance_round(Scope& scope);
   void ask_for_release(Scope& scope);
-  void answer(Scope& scope, std::size_t requests, bool is_held);
-  bool give_release(const LeaseMessage& question);
+  void answer_requests(Scope& scope, std::size_t requests, Outcome outcome);
+  bool try_release(const LeaseMessage& question);
   void advance_leave();
   void send(const NodeId& to, const LeaseMessage& message);
 
@@ -108,21 +124,29 @@ class Leases final : public Service {
   const Access& access_;
   const Views& views_;
   std::span<std::uint64_t> counters_;
-  ViewPtr view_, before_;       // the second is null unless the first has followed it by a step
-  std::vector<Scope> scopes_;   // those that this node has been a member of
-  Instant wait_until_;          // all leases that were granted before the present view have ended by then
-  Instant term_free_at_;        // the same for leases of former terms; no release shortens this wait
-  Duration longest_lease_{};    // of the views that this process has held since a wait last began
-  bool awaits_quorum_ = false;  // no quorum of the present view is known to have left the former term
-  std::map<std::pair<std::string, std::string>, Instant> agreed_at_;  // as a voter, by role and zone
-  Instant voters_since_;       // when this node learnt of the present voters and f
-  Instant agreements_since_;   // all later ones are in `agreed_at_`, and no later round had other voters than `before_`
-  bool has_had_view_ = false;  // on disk at the start, or since then
-  Instant abstains_until_;
+  ViewPtr view_;               // the view that `follow_view` saw last
+  ViewPtr previous_view_;      // the view directly before `view_`; null if this node skipped it
+  std::vector<Scope> scopes_;  // the scopes that this node is or was a member of
+
+  // --- as a leader ---
+  Instant wait_until_;               // all leases that were granted before the present view have ended by then
+  Instant term_free_at_;             // the same for leases of former terms; no release shortens this wait
+  Duration longest_lease_{};         // of the views that this process has held since a wait last began
+  bool awaits_term_quorum_ = false;  // no quorum of the present view is known to have left the former term
+
+  // --- as a voter ---
+  std::map<std::pair<std::string, std::string>, Instant> agreed_at_;  // the last agreement, by role and zone
+  Instant voters_since_;  // when this node learnt of the present voters and f
+  // No stated age reaches back beyond this time. `agreed_at_` covers all later agreements, and no later round had
+  // other voters than those of `previous_view_`.
+  Instant agreements_since_;
+  bool has_had_view_ = false;  // this process found a view on disk, or has received one since
+  Instant abstains_until_;     // a voter that started without a stored view agrees to nothing before this time
+
   std::optional<Instant> started_at_;
   std::optional<Instant> lingers_until_;  // set when the leave begins
-  std::optional<Instant> due_;
-  bool has_news_ = false;
+  std::optional<Instant> due_;            // when the next request times out, or a round or the leave must go on
+  bool needs_advance_ = false;  // a view, request, release or agreement has arrived since the scopes last advanced
 };
 
 }  // namespace quorumor
