@@ -20,6 +20,19 @@ namespace {
 
 fuzz::Outcomes decoded_messages("decoded_message"), streams("decoded_stream"), datagrams("decoded_datagram");
 
+// Files that get a valid checksum, which the fuzzer would not find.
+struct Checksummed {
+  std::string_view magic, domain;
+};
+constexpr Checksummed kChecksummed[] = {{kRenewalsMagic, "quorumor renewals"},
+                                        {kAddressesMagic, "quorumor addresses"},
+                                        {kAdmissionBookMagic, "quorumor admissions"},
+                                        {kIssuedMagic, "quorumor issued"},
+                                        {kIsolationMagic, "quorumor isolation"},
+                                        {kBansMagic, "quorumor bans"},
+                                        {kForeignRevocationsMagic, "quorumor foreign revocations"},
+                                        {kExportMagic, "quorumor exported node"}};
+
 // The ring of the input, if it is one, else an empty one.
 Keyring ring_of(Bytes input) {
   ClusterId cluster{};
@@ -87,8 +100,9 @@ FUZZ_TARGET(decode) {
   const DatagramKeys keys{kGiven, fuzz::id_of("receiver")};
   check_output(decoded_bytes(input, nullptr), kGiven, input);
   check_output(decoded_bytes(input, &keys), kGiven, input);
-  if (as_text(input).starts_with(kRenewalsMagic)) {
-    const ByteVector whole = fuzz::with_checksum(input, [](Bytes body) { return hash("quorumor renewals", {body}); });
+  for (const Checksummed& file : kChecksummed) {
+    if (!as_text(input).starts_with(file.magic)) continue;
+    const ByteVector whole = fuzz::with_checksum(input, [&](Bytes body) { return hash(file.domain, {body}); });
     check_output(decoded_bytes(whole, nullptr), kGiven, whole);
   }
   if (decoded_messages.note(decoded_message(input))) check_decoded_message(input);

@@ -1,5 +1,6 @@
 #include "pki/authority_key.h"
 
+#include "base/magics.h"
 #include "base/typed_text.h"
 #include "crypto/identity/passphrase.h"
 #include "pki/files/seed_file.h"
@@ -11,8 +12,8 @@ namespace {
 
 // The domain is also the purpose of the seal.
 SeedLayout key_layout(KeyRole role) noexcept {
-  return role == KeyRole::root ? SeedLayout{"QRKEY1", "quorumor root key"}
-                               : SeedLayout{"QAUTH1", "quorumor authority key"};
+  return role == KeyRole::root ? SeedLayout{kRootKeyMagic, "quorumor root key"}
+                               : SeedLayout{kAuthorityKeyMagic, "quorumor authority key"};
 }
 
 // A root key signs only the order of a succession.

@@ -1,5 +1,6 @@
 #include "pki/authority_record.h"
 
+#include "base/magics.h"
 #include "crypto/identity/endorsement_list.h"
 #include "crypto/identity/record.h"
 #include "pki/era_order.h"
@@ -11,9 +12,6 @@
 
 namespace quorumor {
 namespace {
-
-constexpr std::string_view kMagic = "QRECD1";
-constexpr std::string_view kMagicEndorsed = "QRECD2";
 
 SignDomain domain_of(RumorKind order) noexcept { return *find_verdict(order)->domain; }
 
@@ -73,7 +71,7 @@ AuthorityRecord sign_record(const SigningKey& by, const Authorities& authorities
 ByteVector encode_record(const AuthorityRecord& record) {
   ByteVector buffer(kAuthorityRecordMax - (kOrderClosuresMax - record.closures.size()) * (2 + kClosureContentMax + 64));
   Writer w(buffer);
-  w.raw(as_bytes(record.endorsements.empty() ? kMagic : kMagicEndorsed));
+  w.raw(as_bytes(record.endorsements.empty() ? kAuthorityRecordMagic : kAuthorityRecordMagicEndorsed));
   w.raw(record.authority);
   w.bytes8(as_bytes(record.label));
   if (!record.endorsements.empty()) write_endorsements(w, record.endorsements);
@@ -92,9 +90,9 @@ Fallible<AuthorityRecord> decode_record(Bytes bytes, const std::string& file) {
   const Failure forged = fail(
       file + " is not signed by the authority that it names: damaged or forged; have the authority write it again");
   Reader r(bytes);
-  const Bytes magic = r.raw(kMagic.size());
-  const bool endorsed = equal(magic, as_bytes(kMagicEndorsed));
-  const bool has_magic = endorsed || equal(magic, as_bytes(kMagic));
+  const Bytes magic = r.raw(kAuthorityRecordMagic.size());
+  const bool endorsed = equal(magic, as_bytes(kAuthorityRecordMagicEndorsed));
+  const bool has_magic = endorsed || equal(magic, as_bytes(kAuthorityRecordMagic));
   AuthorityRecord out;
   out.authority = r.array<32>();
   out.label = std::string(as_text(r.bytes8()));

@@ -6,6 +6,7 @@
 // endorsements, so the file can be verified without other data.
 #pragma once
 
+#include "base/magics.h"
 #include "pki/authority_record.h"
 #include "services/views/chain/view_order.h"
 
@@ -13,7 +14,6 @@
 
 namespace quorumor {
 
-inline constexpr std::string_view kEraOrderMagic = "QVERA1";
 inline constexpr std::size_t kEraOrderMax = std::size_t{16} << 20;
 
 struct EraOrder {

@@ -7,6 +7,7 @@
 #pragma once
 
 #include "base/bytes.h"
+#include "base/magics.h"
 #include "base/time.h"
 
 #include <functional>
@@ -16,7 +17,6 @@
 
 namespace quorumor {
 
-inline constexpr std::string_view kExportMagic = "QEXPT1";
 inline constexpr std::size_t kExportBytesMax = std::size_t{256} << 20;
 inline constexpr std::size_t kExportPartsMax = 64;
 

@@ -9,6 +9,7 @@
 // Each record is signed by the authority, so no container needs a signature. The decoders check sizes only.
 #pragma once
 
+#include "base/magics.h"
 #include "crypto/identity/credential.h"
 
 #include <array>
@@ -17,7 +18,6 @@
 
 namespace quorumor {
 
-inline constexpr std::string_view kRenewalsMagic = "QRENW1";
 inline constexpr std::size_t kRenewalsMax = 65'536;  // as many as a ledger holds
 inline constexpr std::size_t kRenewalsBytesMax =
     128 + kEndorsementListMax + kRenewalsMax * (2 + kCredentialContentMax + sizeof(Signature));

@@ -1,4 +1,5 @@
 // `quorumor audit`: a member's whole story at one node, with the evidence for its last verdict.
+#include "base/magics.h"
 #include "cli/client/asking.h"
 #include "cli/cluster/why_view.h"
 #include "cli/common/answer.h"
@@ -20,7 +21,7 @@ struct AuditOptions {
   bool json = false;
 };
 
-constexpr std::string_view kFileBegins = "QCERT";
+constexpr std::string_view kFileBegins = any_version(kCertificateMagic);
 
 // A mistyped path must not destroy another file.
 Fallible<void> write_certificate(const std::string& path, Bytes certificate) {

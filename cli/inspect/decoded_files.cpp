@@ -1,6 +1,7 @@
 // The files of a node's and an authority's directory, and what operators pass on.
 #include "base/codec.h"
 #include "base/duration_text.h"
+#include "base/magics.h"
 #include "base/utf8.h"
 #include "cli/inspect/decoded.h"
 #include "cli/inspect/decoded_terms.h"
@@ -15,12 +16,18 @@
 #include "node/io/store/generation_file.h"
 #include "pki/authority_record.h"
 #include "pki/files/carried.h"
-#include "pki/files/sealed_file.h"
+#include "pki/node_export.h"
 #include "pki/pasted_request.h"
 #include "pki/succession/root_order.h"
+#include "services/addresses/addresses.h"
+#include "services/admission/admission_book.h"
+#include "services/admission/issued.h"
 #include "services/admission/token/invitation_token.h"
+#include "services/federation/trusted_pools.h"
+#include "services/keys/keymaster/isolation.h"
 #include "services/revocation/verdict_file.h"
 #include "services/state/state_image.h"
+#include "services/succession/bans.h"
 #include "wire/renewals.h"
 
 #include <boost/json/array.hpp>
@@ -32,8 +39,8 @@ namespace {
 
 namespace json = boost::json;
 
-constexpr std::array<std::string_view, 6> kSecretMagics = {
-    "QIDEN1", "QAUTH1", "QRKEY1", "QSEAL1", kSealedIdentity.magic, kSealedRing.magic};
+constexpr std::array<std::string_view, 6> kSecretMagics = {kIdentityMagic, kAuthorityKeyMagic,   kRootKeyMagic,
+                                                           kSealMagic,     kSealedIdentityMagic, kSealedRingMagic};
 
 // A ring, a snapshot and a verdict file name their cluster behind six characters.
 ClusterId cluster_named_in(Bytes bytes) {
@@ -240,6 +247,90 @@ std::optional<json::object> decoded_renewals(Bytes bytes) {
                       {"credentials", std::move(credentials)}};
 }
 
+std::optional<json::object> decoded_member_change(Bytes bytes) {
+  return decoded_snapshot(bytes.subspan(std::min(bytes.size(), kPieceHead)));
+}
+
+// The first fields of a file that names its cluster after the magic.
+json::object cluster_file_fields(const char* format, Bytes bytes) {
+  return {{"format", format}, {"cluster", to_hex(cluster_named_in(bytes))}};
+}
+
+std::optional<json::object> decoded_addresses(Bytes bytes) {
+  const auto addresses = Addresses::decode(cluster_named_in(bytes), bytes);
+  if (!addresses) return std::nullopt;
+  json::object out = cluster_file_fields("addresses", bytes);
+  out["members"] = json_list(*addresses, [](const auto& entry) {
+    return json::object{{"id", to_hex(entry.first)}, {"address", to_string(entry.second)}};
+  });
+  return out;
+}
+
+std::optional<json::object> decoded_admission_book(Bytes bytes) {
+  const auto book = AdmissionBook::decode(cluster_named_in(bytes), bytes);
+  if (!book) return std::nullopt;
+  json::object out = cluster_file_fields("admissions", bytes);
+  out["invitations"] = json_list(book->next_numbers(), [](const auto& entry) {
+    return json::object{{"id", to_hex(entry.first)}, {"next_number", entry.second}};
+  });
+  return out;
+}
+
+std::optional<json::object> decoded_issued(Bytes bytes) {
+  const auto issued = Issued::decode(cluster_named_in(bytes), bytes);
+  if (!issued) return std::nullopt;
+  json::object out = cluster_file_fields("issued credentials", bytes);
+  out["credentials"] = json_list(*issued, [](const AdmissionRecord& admission) {
+    return record_value(RumorKind::credential, admission.record);
+  });
+  return out;
+}
+
+std::optional<json::object> decoded_isolation(Bytes bytes) {
+  const auto since = Isolation::decode(cluster_named_in(bytes), bytes);
+  if (!since) return std::nullopt;
+  json::object out = cluster_file_fields("isolation", bytes);
+  out["last_shared_epoch"] = std::to_string(since->value);
+  return out;
+}
+
+std::optional<json::object> decoded_bans(Bytes bytes) {
+  const auto bans = Bans::decode(cluster_named_in(bytes), bytes);
+  if (!bans) return std::nullopt;
+  json::object out = cluster_file_fields("bans", bytes);
+  out["bans"] = json_list(*bans, [](const Ban& ban) {
+    return json::object{{"name", text_or_hex(as_bytes(ban.name))}, {"id", to_hex(ban.id)},
+                        {"identity_key", to_hex(ban.key)},         {"serial", std::to_string(ban.serial.value)},
+                        {"authority", to_hex(ban.authority)},      {"settled", ban.is_settled}};
+  });
+  return out;
+}
+
+std::optional<json::object> decoded_foreign_revocations(Bytes bytes) {
+  const auto envelopes = TrustedPools::decode_file(cluster_named_in(bytes), bytes);
+  if (!envelopes) return std::nullopt;
+  const auto revocation = [](const Envelope::Signed& one) { return record_value(RumorKind::revocation, one.record); };
+  json::object out = cluster_file_fields("revocations of other pools", bytes);
+  out["pools"] = json_list(*envelopes, [&](const Envelope& envelope) {
+    return json::object{{"tag", std::to_string(envelope.pool)}, {"records", json_list(envelope.records, revocation)}};
+  });
+  return out;
+}
+
+// The runs hold the application's payloads, so they stay encrypted.
+std::optional<json::object> decoded_pending(Bytes bytes) {
+  return json::object{{"format", "pending handler runs"}, {"bytes", bytes.size()}, {"content", "encrypted, not shown"}};
+}
+
+std::optional<json::object> decoded_export(Bytes bytes) {
+  const auto node = decode_export(bytes);
+  if (!node) return std::nullopt;
+  const auto part = [](const auto& entry) {
+    return json::object{{"name", text_or_hex(as_bytes(entry.first))}, {"bytes", entry.second.size()}};
+  };
+  return json::object{{"format", "export"}, {"at", to_text(node->time)}, {"parts", json_list(node->parts, part)}};
+}
+
 struct FileFormat {
   std::string_view magic, name;
   std::optional<json::object> (*decode)(Bytes);
@@ -247,26 +338,36 @@ struct FileFormat {
 
 const FileFormat* format_of(Bytes file) noexcept {
   static constexpr FileFormat kFormats[] = {
-      {"QBNDL", "a bundle", decoded_bundle},
+      {any_version(kBundleMagic), "a bundle", decoded_bundle},
       {"qreq1-", "a request token", decoded_token},
       {"qreq2-", "a request token", decoded_token},
       {"qinv1-", "an invitation", decoded_invitation},
-      {"QTERM", "an order of the root", decoded_succession},
-      {"QROOT", "an order that names the root", decoded_root_order},
-      {"QRECD", "an order", decoded_order},
+      {any_version(kSuccessionMagic), "an order of the root", decoded_succession},
+      {any_version(kRootOrderMagic), "an order that names the root", decoded_root_order},
+      {any_version(kAuthorityRecordMagic), "an order", decoded_order},
       {kRenewalsMagic, "a file of renewals", decoded_renewals},
-      {"QRING", "a ring", decoded_ring},
-      {"QMEMS1", "a snapshot", decoded_members},
-      {"QSNAP", "a snapshot", decoded_snapshot},
-      {"QVERD", "a file of verdicts", decoded_verdicts},
-      {"QGENR", "a generation", decoded_generation},
-      {"QSTAT1", "a member's state", decoded_state},
-      {"QCERT", "a certificate", decoded_certificate},
-      {"QVIEW", "a chain of views", decoded_view_chain},
-      {"QVERA", "an order to start views", decoded_era_order},
-      {"QVORD", "the first view of an era", decoded_view_order},
-      {"QVLOG", "a node's views", decoded_view_log},
-      {"QVOTE", "a node's votes", decoded_vote_file},
+      {any_version(kRingMagic), "a ring", decoded_ring},
+      {kMemberLogMagic, "a snapshot", decoded_members},
+      {any_version(kSnapshotMagic), "a snapshot", decoded_snapshot},
+      {any_version(kVerdictMagic), "a file of verdicts", decoded_verdicts},
+      {any_version(kGenerationMagic), "a generation", decoded_generation},
+      {kStateMagic, "a member's state", decoded_state},
+      {any_version(kCertificateMagic), "a certificate", decoded_certificate},
+      {any_version(kViewChainMagic), "a chain of views", decoded_view_chain},
+      {any_version(kEraOrderMagic), "an order to start views", decoded_era_order},
+      {any_version(kViewOrderMagic), "the first view of an era", decoded_view_order},
+      {any_version(kViewLogMagic), "a node's views", decoded_view_log},
+      {kOrphanedLogMagic, "a node's views", decoded_view_log},
+      {any_version(kVoteFileMagic), "a node's votes", decoded_vote_file},
+      {kMemberChangeMagic, "a change of a snapshot", decoded_member_change},
+      {any_version(kAddressesMagic), "a file of addresses", decoded_addresses},
+      {any_version(kAdmissionBookMagic), "a keymaster's admissions", decoded_admission_book},
+      {any_version(kIssuedMagic), "a keymaster's issued credentials", decoded_issued},
+      {any_version(kIsolationMagic), "a keymaster's isolation", decoded_isolation},
+      {any_version(kBansMagic), "a file of bans", decoded_bans},
+      {any_version(kForeignRevocationsMagic), "a file of other pools' revocations", decoded_foreign_revocations},
+      {any_version(kPendingMagic), "a file of pending handler runs", decoded_pending},
+      {any_version(kExportMagic), "an export", decoded_export},
   };
   for (const FileFormat& format : kFormats) {
     if (as_text(file).starts_with(format.magic)) return &format;

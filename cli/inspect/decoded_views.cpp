@@ -103,6 +103,7 @@ std::optional<json::object> decoded_view_log(Bytes bytes) {
   if (!log) return std::nullopt;
   json::object out = view_chain_fields("views of a node", log->chain());
   out["last"] = agreed_view_fields(*log->view());
+  if (log->is_orphaned()) out["orphaned"] = true;
   return out;
 }
 

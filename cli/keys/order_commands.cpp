@@ -1,5 +1,6 @@
 #include "cli/keys/order_commands.h"
 
+#include "base/magics.h"
 #include "base/typed_text.h"
 #include "cli/client/agent_term.h"
 #include "cli/client/asking.h"
@@ -310,7 +311,13 @@ constexpr OrderKind kOrderKinds[] = {
 
 // The next place after `from` at which a file of these kinds may begin, or the end.
 std::size_t next_order_mark(std::string_view text, std::size_t from) {
-  constexpr std::string_view kMarks[] = {"QRECD", "QVERA", "QRENW", "QBNDL", "QROOT", "QTERM", "-----BEGIN QUORUMOR"};
+  constexpr std::string_view kMarks[] = {any_version(kAuthorityRecordMagic),
+                                         any_version(kEraOrderMagic),
+                                         any_version(kRenewalsMagic),
+                                         any_version(kBundleMagic),
+                                         any_version(kRootOrderMagic),
+                                         any_version(kSuccessionMagic),
+                                         "-----BEGIN QUORUMOR"};
   for (std::size_t at = from + 1; at < text.size(); ++at) {
     if (text[at] != 'Q' && text[at] != '-') continue;
     if (std::ranges::any_of(kMarks, [&](std::string_view mark) { return text.substr(at).starts_with(mark); }))

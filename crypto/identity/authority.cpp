@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/codec.h"
+#include "base/magics.h"
 #include "crypto/identity/endorsement_list.h"
 #include "crypto/identity/invitation.h"
 #include "crypto/identity/passphrase.h"
@@ -12,8 +13,6 @@
 namespace quorumor {
 namespace {
 
-constexpr std::string_view kBundleMagic = "QBNDL1";
-constexpr std::string_view kBundleMagicEndorsed = "QBNDL2";
 constexpr unsigned kStrengthMin = 80;            // bits
 constexpr std::size_t kCharactersCounted = 256;  // the rest of a passphrase adds nothing to the estimate
 constexpr unsigned kWordQuarterBits = 7;         // of a letter: word lists give 12.9 bits for 7 letters

@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/codec.h"
+#include "base/magics.h"
 #include "crypto/primitives/aead.h"
 
 #include <optional>
@@ -11,7 +12,6 @@
 namespace quorumor {
 namespace {
 
-constexpr std::string_view kSealMagic = "QSEAL1";
 constexpr std::size_t kHeaderBytes = 6 + 4 + 4 + 16 + 24;
 constexpr std::uint32_t kMemoryKibMin = crypto_pwhash_argon2id_MEMLIMIT_MIN / 1024;
 

@@ -33,6 +33,7 @@
 // Not thread-safe; owned by the core.
 #pragma once
 
+#include "base/magics.h"
 #include "base/result.h"
 #include "crypto/identity/credential.h"
 #include "crypto/keys/announcement.h"
@@ -227,8 +228,6 @@ class Keyring {
   std::optional<Retirement> retirement_;
   std::uint64_t version_ = 0;
 };
-// The start of a ring that release ca616dc wrote.
-inline constexpr std::string_view kFirstRingMagic = "QRING3";
 inline constexpr std::size_t kSignerBytesMax = kCredentialContentMax + 64;
 inline constexpr std::size_t kRingBytesMax =
     6 + 32 + 8 + 2 + (kReadableEpochsMax + kKeylessMax) * (2 + kAnnouncementContentMax + 64 + 2 + kSignerBytesMax + 1) +

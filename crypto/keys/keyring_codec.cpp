@@ -1,5 +1,6 @@
 // The ring's bytes (layout: keyring.h). Apart from what a ring does, because it is the one place where the parts that a
 // disk gives back are checked against each other.
+#include "base/magics.h"
 #include "crypto/keys/keyring.h"
 
 #include "crypto/primitives/container.h"
@@ -11,8 +12,7 @@
 namespace quorumor {
 namespace {
 
-constexpr std::string_view kRingMagic = "QRING6", kRingDomain = "quorumor ring";
-constexpr std::array<std::string_view, 4> kFormerMagics = {"QRING1", "QRING2", "QRING4", "QRING5"};
+constexpr std::string_view kRingDomain = "quorumor ring";
 // The bytes that QRING3 has in addition (keyring.h).
 constexpr std::size_t kFirstEntrySkipped = 32, kFirstLinkSkipped = 8 + 32 + 32 + 8 + 4;
 
@@ -138,7 +138,7 @@ ByteVector Keyring::serialize() const {
 Result<Keyring, RingError> Keyring::deserialize(const ClusterId& cluster, Bytes bytes) {
   if (bytes.size() > kRingBytesMax) return RingError::damaged;
   ContainerReader r(bytes, kRingDomain);
-  if (std::count(kFormerMagics.begin(), kFormerMagics.end(), r.magic()) > 0) return RingError::old_layout;
+  if (std::count(kFormerRingMagics.begin(), kFormerRingMagics.end(), r.magic()) > 0) return RingError::old_layout;
   const bool is_first_layout = r.magic() == kFirstRingMagic;
   if (!is_first_layout && r.magic() != kRingMagic) return RingError::damaged;
   const bool is_ours = r.array<32>() == cluster;

@@ -1,6 +1,7 @@
 #include "defense/certificate/certificate.h"
 
 #include "base/codec.h"
+#include "base/magics.h"
 #include "crypto/identity/authorities.h"
 
 #include <algorithm>
@@ -10,7 +11,6 @@ namespace {
 
 using Verdict = Certificate::Verdict;
 
-constexpr std::string_view kCertificateMagic = "QCERT1";
 constexpr std::size_t kRankedSize = sizeof(NodeId) + 1;
 constexpr std::size_t kAccuserLeast = 3 * 2;  // three lengths
 

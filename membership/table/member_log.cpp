@@ -1,6 +1,7 @@
 #include "membership/table/member_log.h"
 
 #include "base/codec.h"
+#include "base/magics.h"
 
 #include <boost/unordered/unordered_flat_set.hpp>
 
@@ -9,8 +10,6 @@
 
 namespace quorumor {
 namespace {
-
-constexpr std::string_view kWhole = "QMEMS1", kChange = "QMEMS+";
 
 bool begins_with(Bytes bytes, std::string_view magic) noexcept {
   return bytes.size() >= magic.size() && equal(bytes.first(magic.size()), as_bytes(magic));
@@ -79,16 +78,16 @@ Snapshot merge(std::vector<Snapshot>& pieces) {
 }  // namespace
 
 ByteVector encode_members(const ClusterId& cluster, const Snapshot& whole) {
-  return encode_piece(kWhole, cluster, whole);
+  return encode_piece(kMemberLogMagic, cluster, whole);
 }
 ByteVector encode_member_change(const ClusterId& cluster, const Snapshot& change) {
-  return encode_piece(kChange, cluster, change);
+  return encode_piece(kMemberChangeMagic, cluster, change);
 }
-bool is_member_change(Bytes bytes) noexcept { return begins_with(bytes, kChange); }
+bool is_member_change(Bytes bytes) noexcept { return begins_with(bytes, kMemberChangeMagic); }
 
 Result<MemberLog, SnapshotError> decode_members(const ClusterId& cluster, Bytes file) {
   Bytes left = file;
-  const auto first = take_piece(left, kWhole);
+  const auto first = take_piece(left, kMemberLogMagic);
   if (!first) return SnapshotError::damaged;
   std::vector<Snapshot> pieces;
   BOOST_OUTCOME_TRY(auto whole, decode_snapshot(cluster, *first));
@@ -96,7 +95,7 @@ Result<MemberLog, SnapshotError> decode_members(const ClusterId& cluster, Bytes 
   MemberLog out;
   while (!left.empty()) {
     out.lost = left.size();
-    const auto content = take_piece(left, kChange);
+    const auto content = take_piece(left, kMemberChangeMagic);
     auto change = content ? decode_snapshot(cluster, *content) : SnapshotError::damaged;
     if (!change) break;
     pieces.push_back(std::move(change).value());

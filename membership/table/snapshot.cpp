@@ -1,13 +1,13 @@
 #include "membership/table/snapshot.h"
 
 #include "base/assert.h"
+#include "base/magics.h"
 #include "crypto/primitives/container.h"
 #include "wire/records.h"
 
 namespace quorumor {
 namespace {
 
-constexpr std::string_view kMagic = "QSNAP4", kMagicWithAbsences = "QSNAP5";
 constexpr std::string_view kSnapshotDomain = "quorumor snapshot";
 constexpr std::size_t kHeaderBytes = 32 + 4 + 4 + 1 + 4;
 
@@ -104,7 +104,7 @@ ByteVector encode_snapshot(const ClusterId& cluster, const Snapshot& snapshot) {
   if (has_absences) size += 1 + (2 * sizeof(std::uint16_t) + 1) * snapshot.absences.size();
 
   ByteVector out(size + kContainerOverhead);
-  ContainerWriter w(out, has_absences ? kMagicWithAbsences : kMagic);
+  ContainerWriter w(out, has_absences ? kSnapshotMagicWithAbsences : kSnapshotMagic);
   w.raw(cluster);
   w.u32(snapshot.live_peak);
   w.u32(snapshot.heard_peak);
@@ -131,8 +131,8 @@ ByteVector encode_snapshot(const ClusterId& cluster, const Snapshot& snapshot) {
 Result<Snapshot, SnapshotError> decode_snapshot(const ClusterId& cluster, Bytes bytes) {
   ContainerReader r(bytes, kSnapshotDomain);
   if (r.left() < kHeaderBytes) return SnapshotError::damaged;
-  const bool has_absences = r.magic() == kMagicWithAbsences;
-  if (!has_absences && r.magic() != kMagic) return SnapshotError::other_layout;
+  const bool has_absences = r.magic() == kSnapshotMagicWithAbsences;
+  if (!has_absences && r.magic() != kSnapshotMagic) return SnapshotError::other_layout;
   if (r.array<32>() != cluster) return SnapshotError::wrong_cluster;
 
   Snapshot out;

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "base/bytes.h"
+#include "base/magics.h"
 #include "crypto/identity/passphrase.h"
 
 #include <optional>
@@ -16,8 +17,8 @@ struct SealedKind {
   std::string_view magic;  // 6 bytes
   std::string_view purpose;
 };
-inline constexpr SealedKind kSealedIdentity{"QIDNS1", "quorumor identity"};
-inline constexpr SealedKind kSealedRing{"QRNGS1", "quorumor ring"};
+inline constexpr SealedKind kSealedIdentity{kSealedIdentityMagic, "quorumor identity"};
+inline constexpr SealedKind kSealedRing{kSealedRingMagic, "quorumor ring"};
 inline constexpr std::size_t kSealedOverhead = 6 + 32 + kPassphraseBoxOverhead + 32;  // bytes
 
 struct SealedFile {

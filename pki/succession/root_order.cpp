@@ -1,15 +1,11 @@
 #include "pki/succession/root_order.h"
 
 #include "base/assert.h"
+#include "base/magics.h"
 #include "crypto/identity/endorsement_list.h"
 #include "services/views/chain/view_order.h"
 
 namespace quorumor {
-namespace {
-
-constexpr std::string_view kRootOrderMagic = "QROOT1";
-
-}  // namespace
 
 ByteVector encode_root_order(const RootOrder& order) {
   ByteArray<kRootOrderMax> buffer;

@@ -1,6 +1,7 @@
 #include "services/addresses/addresses.h"
 
 #include "base/backoff.h"
+#include "base/magics.h"
 #include "membership/detect/probes.h"
 #include "membership/parts/paths.h"
 #include "membership/spread/zones.h"
@@ -12,7 +13,7 @@
 namespace quorumor {
 namespace {
 
-constexpr std::string_view kAddressesMagic = "QADDR1", kAddressesDomain = "quorumor addresses";
+constexpr std::string_view kAddressesDomain = "quorumor addresses";
 constexpr Rate kAddressPings{100, 1s, 128}, kAddressDials{5, 1s, 8};
 constexpr std::uint8_t kAddressTriesAwaited = 2, kAddressMissesMax = 4;
 constexpr std::uint8_t kAddressTriesMax = 8;  // the pause stops doubling, at 128 probe timeouts

@@ -1,11 +1,13 @@
 #include "services/admission/admission_book.h"
 
+#include "base/magics.h"
+
 #include <algorithm>
 
 namespace quorumor {
 namespace {
 
-constexpr std::string_view kBookMagic = "QADMS1", kBookDomain = "quorumor admissions";
+constexpr std::string_view kBookDomain = "quorumor admissions";
 
 ByteArray<16> name_digest(std::string_view name) noexcept {
   return Reader(hash("quorumor admitted name", {as_bytes(name)})).array<16>();
@@ -67,7 +69,7 @@ const AdmissionBook::Recent* AdmissionBook::find_name(std::string_view name) con
 
 ByteVector AdmissionBook::encode(const ClusterId& cluster) const {
   ByteVector out(kBytesMax);
-  ContainerWriter w(out, kBookMagic);
+  ContainerWriter w(out, kAdmissionBookMagic);
   w.raw(cluster);
   w.u32(static_cast<std::uint32_t>(uses_.size()));
   for (const auto& [invitation, use] : uses_) {
@@ -91,7 +93,7 @@ std::optional<AdmissionBook> AdmissionBook::decode(const ClusterId& cluster, Byt
   ContainerReader r(bytes, kBookDomain);
   const ClusterId of = r.array<32>();
   const std::size_t invitations = r.u32();
-  if (r.magic() != kBookMagic || of != cluster || invitations > kInvitationsMost) return std::nullopt;
+  if (r.magic() != kAdmissionBookMagic || of != cluster || invitations > kInvitationsMost) return std::nullopt;
   AdmissionBook out;
   for (std::size_t i = 0; i < invitations; ++i) {
     Use& use = out.uses_[r.array<16>()];

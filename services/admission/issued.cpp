@@ -1,12 +1,14 @@
 #include "services/admission/issued.h"
 
+#include "base/magics.h"
+
 #include <string_view>
 #include <utility>
 
 namespace quorumor {
 namespace {
 
-constexpr std::string_view kIssuedMagic = "QISSU1", kIssuedDomain = "quorumor issued";
+constexpr std::string_view kIssuedDomain = "quorumor issued";
 
 bool is_sound_issued(const ClusterId& cluster, Bytes content) { return Issued::decode(cluster, content).has_value(); }
 

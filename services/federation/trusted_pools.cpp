@@ -1,5 +1,6 @@
 #include "services/federation/trusted_pools.h"
 
+#include "base/magics.h"
 #include "crypto/primitives/container.h"
 #include "services/succession/order/pinned_root.h"
 
@@ -8,19 +9,7 @@
 namespace quorumor {
 namespace {
 
-constexpr std::string_view kFileMagic = "QFORN1", kFileDomain = "quorumor foreign revocations";
-
-std::optional<std::vector<Envelope>> decode_file(const ClusterId& cluster, Bytes file) {
-  ContainerReader in(file, kFileDomain);
-  if (in.magic() != kFileMagic || in.array<sizeof(ClusterId)>() != cluster || in.failed()) return std::nullopt;
-  std::vector<Envelope> out;
-  while (in.left() > 0) {
-    auto envelope = decode_envelope(in.raw(in.u32()));
-    if (!envelope) return std::nullopt;
-    out.push_back(std::move(*envelope));
-  }
-  return out;
-}
+constexpr std::string_view kFileDomain = "quorumor foreign revocations";
 
 // A root that has handed over to another one does not come back by an old setting.
 void follow_orders(TrustedPools::Pool& pool, SuccessionHead head) {
@@ -55,6 +44,19 @@ TrustedPools::TrustedPools(const Authorities& own, Bytes file) : cluster_(own.cl
   unaccepted_ = decode_file(cluster_, file).value_or(std::vector<Envelope>{});
 }
 
+std::optional<std::vector<Envelope>> TrustedPools::decode_file(const ClusterId& cluster, Bytes file) {
+  ContainerReader in(file, kFileDomain);
+  if (in.magic() != kForeignRevocationsMagic || in.array<sizeof(ClusterId)>() != cluster || in.failed())
+    return std::nullopt;
+  std::vector<Envelope> out;
+  while (in.left() > 0) {
+    auto envelope = decode_envelope(in.raw(in.u32()));
+    if (!envelope) return std::nullopt;
+    out.push_back(std::move(*envelope));
+  }
+  return out;
+}
+
 bool TrustedPools::is_sound(const ClusterId& cluster, Bytes file) { return decode_file(cluster, file).has_value(); }
 
 ByteVector TrustedPools::file() const {
@@ -70,7 +72,7 @@ ByteVector TrustedPools::file() const {
   std::size_t size = kContainerOverhead + sizeof(ClusterId);
   for (const ByteVector& part : parts) size += 4 + part.size();
   ByteVector bytes(size);
-  ContainerWriter out(bytes, kFileMagic);
+  ContainerWriter out(bytes, kForeignRevocationsMagic);
   out.raw(cluster_);
   for (const ByteVector& part : parts) {
     out.u32(static_cast<std::uint32_t>(part.size()));

@@ -52,6 +52,7 @@ class TrustedPools {
   // `own` verifies the reports and answers of this node's own pool. Requires: `file` is empty or sound.
   TrustedPools(const Authorities& own, Bytes file);
   static bool is_sound(const ClusterId& cluster, Bytes file);
+  static std::optional<std::vector<Envelope>> decode_file(const ClusterId& cluster, Bytes file);
   ByteVector file() const;
 
   // Takes the first kForeignPoolsMax pools, with their stored orders and revocations.

@@ -1,6 +1,7 @@
 #include "services/revocation/verdict_file.h"
 
 #include "base/assert.h"
+#include "base/magics.h"
 
 #include "crypto/primitives/container.h"
 #include "wire/verdict_kinds.h"
@@ -8,7 +9,7 @@
 namespace quorumor {
 namespace {
 
-constexpr std::string_view kVerdictMagic = "QVERD1", kVerdictDomain = "quorumor verdicts";
+constexpr std::string_view kVerdictDomain = "quorumor verdicts";
 
 }  // namespace
 

@@ -1,5 +1,6 @@
 #include "services/state/state_image.h"
 
+#include "base/magics.h"
 #include "base/utf8.h"
 #include "crypto/primitives/container.h"
 
@@ -10,7 +11,6 @@ namespace quorumor {
 namespace {
 
 constexpr std::uint32_t kTombstoneSize = 0xffff'ffff;
-constexpr std::string_view kStateMagic = "QSTAT1";
 constexpr std::string_view kStateFileDomain = "quorumor state file";
 
 std::shared_ptr<const StateEntry> make_entry(std::string_view key, std::uint64_t version, Payload value) {

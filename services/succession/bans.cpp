@@ -1,5 +1,6 @@
 #include "services/succession/bans.h"
 
+#include "base/magics.h"
 #include "membership/parts/twins.h"
 #include "services/succession/terms.h"
 
@@ -10,7 +11,7 @@
 namespace quorumor {
 namespace {
 
-constexpr std::string_view kBansMagic = "QBANS1", kBansDomain = "quorumor bans";
+constexpr std::string_view kBansDomain = "quorumor bans";
 
 }  // namespace
 

@@ -1,5 +1,6 @@
 #include "services/views/view_log.h"
 
+#include "base/magics.h"
 #include "crypto/primitives/container.h"
 
 #include <utility>
@@ -7,8 +8,6 @@
 namespace quorumor {
 namespace {
 
-constexpr std::string_view kViewLogMagic = "QVLOG1";
-constexpr std::string_view kOrphanedLogMagic = "QVLOST";
 constexpr std::string_view kViewLogDomain = "quorumor view log";
 
 }  // namespace

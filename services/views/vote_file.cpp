@@ -1,11 +1,11 @@
 #include "services/views/vote_file.h"
 
+#include "base/magics.h"
 #include "crypto/primitives/container.h"
 
 namespace quorumor {
 namespace {
 
-constexpr std::string_view kVoteFileMagic = "QVOTE1";
 constexpr std::string_view kVoteFileDomain = "quorumor vote file";
 constexpr std::size_t kVoteFileFixedMax = 512;
 

@@ -8,12 +8,22 @@
 #include "membership/table/snapshot.h"
 #include "node/io/store/helpers.h"
 #include "pki/authority_record.h"
+#include "pki/node_export.h"
+#include "services/addresses/addresses.h"
+#include "services/admission/admission_book.h"
+#include "services/admission/issued.h"
+#include "services/federation/trusted_pools.h"
+#include "services/keys/keymaster/isolation.h"
 #include "services/revocation/verdict_file.h"
 #include "services/state/state_wire.h"
+#include "services/succession/bans.h"
 #include "support/term_cast.h"
 #include "wire/messages/message_samples.h"
 
 #include <boost/json/serialize.hpp>
+
+#include <fstream>
+#include <set>
 
 using namespace quorumor;
 
@@ -181,6 +191,36 @@ TEST_CASE("decode: other bytes are nothing, and files with secrets are named as 
   CHECK(is_secret_file(as_bytes("QIDEN1...")));
   CHECK(is_secret_file(as_bytes("QAUTH1...")));
   CHECK_FALSE(is_secret_file(as_bytes("QBNDL1...")));
+}
+
+TEST_CASE("decode: each magic of the table is distinct, and is known as a format or as a secret") {
+  std::ifstream table(QUORUMOR_SOURCE_DIR "/base/magics.h");
+  std::set<std::string> seen;
+  for (std::string before, magic; std::getline(table, before, '"') && std::getline(table, magic, '"');) {
+    CAPTURE(magic);
+    CHECK(magic.size() == kMagicBytes);
+    CHECK(seen.insert(magic).second);
+    CHECK(is_secret_file(as_bytes(magic)) == file_format_name(as_bytes(magic)).empty());
+  }
+  CHECK(seen.size() > 40);
+}
+
+TEST_CASE("decode: the files of the services are shown, unless they are damaged") {
+  const ClusterId cluster{std::byte{7}};
+  const auto check_shows = [](ByteVector file, const std::string& expected) {
+    CAPTURE(expected);
+    CHECK(boost::json::serialize(decoded_file(file).value()).find(expected) != std::string::npos);
+    file.pop_back();
+    CHECK_FALSE(decoded_file(file));
+  };
+  check_shows(Addresses::encode(cluster, {{NodeId{}, parse_endpoint("192.0.2.1:7946").value()}}), "192.0.2.1:7946");
+  check_shows(AdmissionBook().encode(cluster), R"("invitations":[])");
+  check_shows(Issued::encode(cluster, {}), R"("credentials":[])");
+  check_shows(Isolation::encode(cluster, Epoch{12}), R"("last_shared_epoch":"12")");
+  check_shows(Bans::encode(cluster, std::array{Ban{.name = "web-1"}}), R"("name":"web-1")");
+  check_shows(TrustedPools(Authorities({}, {}), {}).file(), R"("pools":[])");
+  check_shows(encode_export({WallTime{}, {{"bans", ByteVector(3)}}}), R"({"name":"bans","bytes":3})");
+  CHECK(decoded_file(as_bytes("QPEND1...")).value().at("content") == "encrypted, not shown");
 }
 
 TEST_CASE("decode: text for people is aligned, indented, and harmless to a terminal") {

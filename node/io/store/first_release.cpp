@@ -1,11 +1,10 @@
 #include "node/io/store/first_release.h"
 
+#include "base/magics.h"
 #include "crypto/primitives/container.h"
 
 namespace quorumor {
 namespace {
-
-constexpr std::string_view kFirstSnapshotMagic = "QSNAP2";
 
 bool read_first_members(Reader& r, std::vector<SnapshotRecord>& out) {
   const std::size_t count = r.u32();

@@ -1,11 +1,12 @@
 #include "node/io/store/generation_file.h"
 
+#include "base/magics.h"
 #include "crypto/primitives/container.h"
 
 namespace quorumor {
 namespace {
 
-constexpr std::string_view kGenerationMagic = "QGENR1", kGenerationDomain = "quorumor generation";
+constexpr std::string_view kGenerationDomain = "quorumor generation";
 
 }  // namespace
 

@@ -1,6 +1,7 @@
 #include "node/io/store/secret_files.h"
 
 #include "base/codec.h"
+#include "base/magics.h"
 #include "crypto/primitives/container.h"
 #include "node/io/store/first_release.h"
 #include "pki/files/sealed_file.h"
@@ -14,7 +15,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr SeedLayout kIdentityLayout{"QIDEN1", "quorumor identity"};
+constexpr SeedLayout kIdentityLayout{kIdentityMagic, "quorumor identity"};
 // Reading takes somewhat more than belongs there: what was appended is damage too, and told as such.
 constexpr std::size_t kSecretSlack = 4096;
 

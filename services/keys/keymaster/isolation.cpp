@@ -1,11 +1,13 @@
 #include "services/keys/keymaster/isolation.h"
 
+#include "base/magics.h"
+
 #include <string_view>
 
 namespace quorumor {
 namespace {
 
-constexpr std::string_view kIsolationMagic = "QISOL1", kIsolationDomain = "quorumor isolation";
+constexpr std::string_view kIsolationDomain = "quorumor isolation";
 
 bool is_usable_isolation_file(const ClusterId& /*cluster*/, Bytes /*content*/) { return true; }
 

@@ -7,6 +7,7 @@
 // The credentials are those of the members that stay, ascending by id. The new authority has signed them.
 #pragma once
 
+#include "base/magics.h"
 #include "crypto/identity/credential.h"
 #include "crypto/primitives/container.h"
 #include "services/succession/order/succession_head.h"
@@ -15,7 +16,6 @@
 
 namespace quorumor {
 
-inline constexpr std::string_view kSuccessionMagic = "QTERM1";
 inline constexpr std::size_t kSuccessionMembersMax = 16'384;
 inline constexpr std::size_t kSuccessionBytesMax = kContainerOverhead + 4 + kSuccessionHeadMax + kSuccessionBodyMax;
 

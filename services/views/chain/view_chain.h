@@ -10,12 +10,12 @@
 #pragma once
 
 #include "base/failure.h"
+#include "base/magics.h"
 #include "services/views/chain/view_order.h"
 #include "services/views/chain/view_vote.h"
 
 namespace quorumor {
 
-inline constexpr std::string_view kViewChainMagic = "QVIEW1";
 inline constexpr std::size_t kViewChainBytesMax = std::size_t{32} << 20;
 inline constexpr std::size_t kViewChainStepsMax = 1024;
 

@@ -5,12 +5,12 @@
 // The signature covers the view's digest, under SignDomain::view_order.
 #pragma once
 
+#include "base/magics.h"
 #include "crypto/identity/authorities.h"
 #include "services/views/chain/view.h"
 
 namespace quorumor {
 
-inline constexpr std::string_view kViewOrderMagic = "QVORD1";
 // Era 1 belongs to the bootstrap, of which the authority may not know.
 inline constexpr std::uint32_t kOrderedEraLeast = 2;
 
