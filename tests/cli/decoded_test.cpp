@@ -213,7 +213,7 @@ TEST_CASE("decode: the files of the services are shown, unless they are damaged"
     file.pop_back();
     CHECK_FALSE(decoded_file(file));
   };
-  check_shows(Addresses::encode(cluster, {{NodeId{}, parse_endpoint("192.0.2.1:7946").value()}}), "192.0.2.1:7946");
+  check_shows(Addresses::encode(cluster, {{NodeId{}, Endpoint::parse("192.0.2.1:7946").value()}}), "192.0.2.1:7946");
   check_shows(AdmissionBook().encode(cluster), R"("invitations":[])");
   check_shows(Issued::encode(cluster, {}), R"("credentials":[])");
   check_shows(Isolation::encode(cluster, Epoch{12}), R"("last_shared_epoch":"12")");
