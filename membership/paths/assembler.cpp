@@ -8,22 +8,23 @@ Assembler::Slot& Assembler::slot_for(const NodeId& sender, const Endpoint& from,
   Slot *oldest = nullptr, *oldest_of_sender = nullptr;
   std::size_t of_sender = 0;
   for (Slot& slot : slots_) {
-    if (oldest == nullptr || slot.begun < oldest->begun) oldest = &slot;
+    if (oldest == nullptr || slot.arrival_order < oldest->arrival_order) oldest = &slot;
     if (slot.missing == 0 || slot.sender != sender) continue;
     if (slot.from == from && slot.number == part.number && slot.total == part.total) return slot;
-    if (oldest_of_sender == nullptr || slot.begun < oldest_of_sender->begun) oldest_of_sender = &slot;
+    if (oldest_of_sender == nullptr || slot.arrival_order < oldest_of_sender->arrival_order) oldest_of_sender = &slot;
     ++of_sender;
   }
-  Slot* slot = of_sender == kOfSender ? oldest_of_sender : oldest;
-  if (slot == nullptr || (of_sender < kOfSender && slot->missing != 0 && slots_.size() < kSlots)) {
+  Slot* slot = of_sender == kSlotsPerSenderMax ? oldest_of_sender : oldest;
+  if (slot == nullptr || (of_sender < kSlotsPerSenderMax && slot->missing != 0 && slots_.size() < kSlotsMax)) {
     slot = &slots_.emplace_back();
   }
   slot->sender = sender;
   slot->from = from;
   slot->number = part.number;
   slot->total = part.total;
-  slot->missing = (1U << ((part.total + path::kPartSize - 1) / path::kPartSize)) - 1;
-  slot->begun = ++begun_;
+  const std::size_t parts = (part.total + path::kPartSize - 1) / path::kPartSize;
+  slot->missing = (1U << parts) - 1;
+  slot->arrival_order = ++datagrams_begun_;
   return *slot;
 }
 
@@ -32,7 +33,7 @@ std::optional<Bytes> Assembler::add(const NodeId& sender, const Endpoint& from, 
   std::ranges::copy(part.bytes, slot.bytes.begin() + part.index * path::kPartSize);
   slot.missing &= ~(1U << part.index);
   if (slot.missing != 0) return std::nullopt;
-  slot.begun = 0;
+  slot.arrival_order = 0;
   return Bytes(slot.bytes).first(slot.total);
 }
 

@@ -18,8 +18,8 @@ Carrier::Carrier(const Needs& needs, Sender& sender, Routes& routes)
     : s_(needs),
       sender_(sender),
       routes_(routes),
-      half_(bytes_per_second(s_.config.relay_bandwidth / 2)),
-      quarter_(bytes_per_second(s_.config.relay_bandwidth / 4)) {}
+      half_bandwidth_(bytes_per_second(s_.config.relay_bandwidth / 2)),
+      quarter_bandwidth_(bytes_per_second(s_.config.relay_bandwidth / 4)) {}
 
 bool Carrier::accepts(const Member& client) {
   if (s_.config.relay_bandwidth == 0 || s_.leaving || s_.reach.is_hidden || !s_.reach.relays.empty()) return false;
@@ -28,7 +28,7 @@ bool Carrier::accepts(const Member& client) {
 }
 
 void Carrier::grant(const Member& client, const Endpoint& path) {
-  routes_.lease_to_client(client, path, kLease);
+  routes_.lease_to_client(client, path, kLeaseDuration);
   sender_.send(client, path::Held{true, path}, path);
 }
 
@@ -41,11 +41,12 @@ void Carrier::on_hold(const Member& client, const Endpoint& from) {
   if (!accepts(client)) return static_cast<void>(sender_.send(client, path::Held{}, from));
   if (is_validated(s_, client, from) || s_.without.path_challenges) return grant(client, from);
   Routes::Lease* const lease = routes_.lease_of(client);
-  const auto old = s_.contacts[client].proven;
-  if (lease != nullptr && lease->is_client && old && old->is_ip()) {
-    // The client repeats its request. By then the old address has had its time.
+  const auto old_path = s_.contacts[client].proven;
+  if (lease != nullptr && lease->is_client && old_path && old_path->is_ip()) {
+    // The client repeats its hold after one probe timeout. If the old address has not answered by then, the new one is
+    // challenged.
     if (!lease->doubted_at) lease->doubted_at = s_.now;
-    challenge(client, *old);
+    challenge(client, *old_path);
     if (s_.now < *lease->doubted_at + s_.config.probe_timeout * 3 / 4) return;
   }
   challenge(client, from);
@@ -53,51 +54,53 @@ void Carrier::on_hold(const Member& client, const Endpoint& from) {
 
 // A response for the address in use counts from any source, because an attacker may deliver its copy first.
 void Carrier::on_response(const Member& client, const Endpoint& from, Sequence token) {
-  const auto old = s_.contacts[client].proven;
-  if (old && tokens_.proves(client.id(), *old, token)) {
-    if (accepts(client)) grant(client, *old);
+  const auto old_path = s_.contacts[client].proven;
+  if (old_path && tokens_.proves(client.id(), *old_path, token)) {
+    if (accepts(client)) grant(client, *old_path);
   } else if (from.is_ip() && tokens_.proves(client.id(), from, token) && accepts(client)) {
     const Routes::Lease* const lease = routes_.lease_of(client);
-    const bool old_answers = lease != nullptr && lease->is_client && old && old->is_ip() && !lease->doubted_at;
-    if (!old_answers) grant(client, from);
+    const bool old_path_answers =
+        lease != nullptr && lease->is_client && old_path && old_path->is_ip() && !lease->doubted_at;
+    if (!old_path_answers) grant(client, from);
   }
 }
 
 bool Carrier::take_bandwidth(Source& source, const Member& target, std::uint32_t bytes) {
   if (s_.without.relay_shares) return shared_.take(s_.now, bytes_per_second(s_.config.relay_bandwidth), bytes);
   Gcra& pair = source.to[target.slot % source.to.size()];
-  if (pair.allows(s_.now, kAssuredOfPair, bytes) && source.assured.allows(s_.now, kAssured, bytes) &&
-      assured_.take(s_.now, half_, bytes)) {
-    return pair.take(s_.now, kAssuredOfPair, bytes) && source.assured.take(s_.now, kAssured, bytes);
+  if (pair.allows(s_.now, kReservedPairRate, bytes) && source.reserved.allows(s_.now, kReservedRate, bytes) &&
+      reserved_.take(s_.now, half_bandwidth_, bytes)) {
+    return pair.take(s_.now, kReservedPairRate, bytes) && source.reserved.take(s_.now, kReservedRate, bytes);
   }
-  return source.shared.allows(s_.now, quarter_, bytes) && shared_.take(s_.now, half_, bytes) &&
-         source.shared.take(s_.now, quarter_, bytes);
+  return source.shared.allows(s_.now, quarter_bandwidth_, bytes) && shared_.take(s_.now, half_bandwidth_, bytes) &&
+         source.shared.take(s_.now, quarter_bandwidth_, bytes);
 }
 
 void Carrier::on_carry(const Member& sender, const Endpoint& from, const path::Carry& carry) {
   const std::size_t bytes = carry.datagram.size() + kCarryOverhead;
   const Member* const target = s_.table.find(carry.to);
   Source& source = sources_.own(sender);
-  const bool may_carry =
-      s_.config.relay_bandwidth != 0 && target != nullptr && target != &sender && carry.hops < path::kHopsMax &&
-      take_bandwidth(carry.hops == 0 ? source : gateways_.own(sender), *target, static_cast<std::uint32_t>(bytes));
+  const bool may_carry = s_.config.relay_bandwidth != 0 && target != nullptr && target != &sender &&
+                         carry.hops < path::kHopsMax &&
+                         take_bandwidth(carry.hops == 0 ? source : upstream_relays_.own(sender), *target,
+                                        static_cast<std::uint32_t>(bytes));
   if (may_carry && from.is_ip() && !is_validated(s_, sender, from)) {
-    const bool is_same = source.address == from && s_.now < source.heard_at + kReturnLife;
+    const bool is_same = source.address == from && s_.now < source.heard_at + kReturnAddressLifetime;
     source.credit = (is_same ? source.credit : 0) + limits::kAmplification * bytes;
     source.address = from;
     source.heard_at = s_.now;
   }
-  if (!may_carry || !pass_on(*target, carry, bytes)) return static_cast<void>(++s_.counters.frames_not_carried);
+  if (!may_carry || !forward_frame(*target, carry, bytes)) return static_cast<void>(++s_.counters.frames_not_carried);
   ++s_.counters.frames_carried;
   s_.counters.bytes_carried += bytes;
 }
 
-bool Carrier::pass_on(const Member& target, const path::Carry& carry, std::size_t bytes) {
+bool Carrier::forward_frame(const Member& target, const path::Carry& carry, std::size_t bytes) {
   const path::Carry next{carry.to, static_cast<std::uint8_t>(carry.hops + 1), carry.datagram};
   const auto path = path_to(s_, target);
   const bool is_valid = path && is_validated(s_, target, *path);
   if (is_valid && !is_relayed(*path)) return sender_.send(target, next, *path);
-  if (sources_[target].credit >= bytes && s_.now < sources_[target].heard_at + kReturnLife) {
+  if (sources_[target].credit >= bytes && s_.now < sources_[target].heard_at + kReturnAddressLifetime) {
     Source& source = sources_.own(target);
     source.credit -= bytes;
     return sender_.send(target, next, source.address, bytes);

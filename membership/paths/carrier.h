@@ -1,15 +1,16 @@
-// This node as a relay: it keeps paths to hidden members (its clients), and passes sealed frames on.
+// The server side of a NAT relay. This node keeps paths to hidden members (its *clients*), and forwards sealed frames
+// between members. A client asks for this service with a *hold* message. network.h defines the other terms.
 //
 //  * A client's address is used only after the client has answered a challenge there. A request from a new address
 //    first challenges the old one, and has no effect if that still answers. So an attacker on the path gains nothing
 //    by delivering copies of requests early.
 //  * A frame goes on only along a validated path, or back to the address that its receiver has just sent from. That
 //    address gets three bytes for each byte that came from it.
-//  * Half of `relay_bandwidth` is reserved for each sender's first kAssured bytes, which covers probes. All other
-//    traffic shares the second half, and one sender gets half of that. So flooders cannot starve the failure detector.
-//  * Only kAssuredOfPair of that goes to one receiver. Otherwise a liar could use up an honest sender's reserve by
-//  asking
-//    it for long answers.
+//  * Half of `relay_bandwidth` is reserved: each sender may use it at kReservedRate, which covers probes. All other
+//    traffic shares the second half, and one sender gets at most half of that. So a flood cannot starve the failure
+//    detector.
+//  * A sender's reserved traffic to one receiver is limited to kReservedPairRate. Otherwise a liar could use up an
+//    honest sender's reserve by asking it for long answers.
 //
 // A relay can still drop or delay frames. own_relays.h deals with that.
 #pragma once
@@ -25,43 +26,51 @@ namespace quorumor {
 
 class Carrier {
  public:
-  static constexpr Duration kLease = 45s;  // clients renew after 20 s
-  static constexpr Duration kReturnLife = 5s;
-  static constexpr Rate kAssured{4096, 1s, 16384};  // bytes of one sender
-  static constexpr Rate kAssuredOfPair{1024, 1s, 6144};
+  static constexpr Duration kLeaseDuration = 45s;  // clients renew after 20 s
+  static constexpr Duration kReturnAddressLifetime =
+      5s;  // how long frames may go back to a source address that is not validated
+  static constexpr Rate kReservedRate{4096, 1s, 16384};  // bytes of one sender
+  static constexpr Rate kReservedPairRate{1024, 1s, 6144};
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, ReadsTable, ReadsContacts,
                                 ReadsLeaving, ReadsAblation, UsesCounters, UsesLinks>;
 
   Carrier(const Needs& needs, Sender& sender, Routes& routes);
 
+  // Grants or refuses the client's request for a relay, or first challenges its address.
   void on_hold(const Member& client, const Endpoint& from);
   void on_response(const Member& client, const Endpoint& from, Sequence token);
   // Passes on a frame that is for another member.
   void on_carry(const Member& sender, const Endpoint& from, const path::Carry& carry);
 
  private:
+  // The rate limits of one sender, and the way back to it while it has no validated path.
   struct Source {
-    Gcra assured, shared;
-    std::array<Gcra, 16> to;  // by the receiver's slot in the table
-    Endpoint address;         // not validated
+    Gcra reserved, shared;
+    std::array<Gcra, 16> to;  // reserved traffic; receivers share these buckets by their slot in the table
+    Endpoint address;         // the source of its last frame, which is not validated
     Instant heard_at;
-    std::size_t credit = 0;  // bytes that may go there
+    std::size_t credit = 0;  // bytes that may still go to `address` (the anti-amplification limit)
   };
   bool accepts(const Member& client);
   void grant(const Member& client, const Endpoint& path);
   void challenge(const Member& client, const Endpoint& address);
+  // Charges a frame to the reserved half if it fits there, otherwise to the shared half. Returns false if neither has
+  // room.
   bool take_bandwidth(Source& source, const Member& target, std::uint32_t bytes);
-  bool pass_on(const Member& target, const path::Carry& carry, std::size_t bytes);
+  // Tries a validated direct path, then the target's recent source address, then a second relay. Returns true if the
+  // frame was sent.
+  bool forward_frame(const Member& target, const path::Carry& carry, std::size_t bytes);
 
   Needs s_;
   Sender& sender_;
   Routes& routes_;
   ReturnPath tokens_{s_.links.secret("quorumor clients")};
   PerMember<Source> sources_{s_.table};
-  PerMember<Source> gateways_{s_.table};  // what a member passes on for others must not use up its own reserve
-  Rate half_, quarter_;                   // of relay_bandwidth
-  Gcra assured_, shared_;
+  // Frames that a member forwards for others are counted apart, so that they do not use up its own reserve.
+  PerMember<Source> upstream_relays_{s_.table};
+  Rate half_bandwidth_, quarter_bandwidth_;  // of relay_bandwidth
+  Gcra reserved_, shared_;                   // the two halves of the bandwidth, over all senders
 };
 
 }  // namespace quorumor

@@ -21,11 +21,7 @@ std::optional<Network::Inner> Network::on_path_message(const Member& sender, con
   if (const auto* const carry = std::get_if<path::Carry>(&message)) {
     if (is_relayed(from)) return std::nullopt;  // relays pass a frame on, and never nest it
     if (carry->to == s_.id()) return Inner{by_relay(sender.id()), carry->datagram};
-    carrier_.on_carry(sender, from, *carry);
-    // Only for senders that depend on relays. Otherwise the challenges of one search would start further ones.
-    const bool depends = carry->hops == 0 && (has_relays(sender) || reach_of(sender).lacks_udp);
-    const Member* const target = depends ? s_.table.find(carry->to) : nullptr;
-    if (target != nullptr && s_.config.relay_bandwidth != 0) finder_.on_traffic(*target);
+    forward_for(sender, from, *carry);
   } else if (const auto* const part = std::get_if<path::Part>(&message)) {
     if (const auto whole = from.is_ip() ? assembler_.add(sender.id(), from, *part) : std::nullopt)
       return Inner{from, *whole};
@@ -33,6 +29,7 @@ std::optional<Network::Inner> Network::on_path_message(const Member& sender, con
              segment != nullptr && !Tunnels::opens(*segment)) {
     tunnels.on_segment(sender, from, *segment);
   } else if (const auto* const response = std::get_if<path::Response>(&message)) {
+    // Each machine has its own key for tokens, and ignores the responses to the others' challenges.
     carrier_.on_response(sender, from, response->token);
     exposure_.on_response(sender, from, *response);
     relays_.on_response(sender, from, response->token);
@@ -46,8 +43,17 @@ std::optional<Network::Inner> Network::on_path_message(const Member& sender, con
   return std::nullopt;
 }
 
+void Network::forward_for(const Member& sender, const Endpoint& from, const path::Carry& carry) {
+  carrier_.on_carry(sender, from, carry);
+  // This node searches for a path to the target only on behalf of senders that depend on relays. Otherwise the relayed
+  // challenges of one search would start further searches.
+  const bool depends_on_relays = carry.hops == 0 && (has_relays(sender) || reach_of(sender).lacks_udp);
+  const Member* const target = depends_on_relays ? s_.table.find(carry.to) : nullptr;
+  if (target != nullptr && s_.config.relay_bandwidth != 0) finder_.on_traffic(*target);
+}
+
 void Network::on_request(const Member& sender, const Endpoint& from, const path::Message& message) {
-  if (!budgets_.own(sender).requests.take(s_.now, kRequests)) {
+  if (!budgets_.own(sender).requests.take(s_.now, kRequestRate)) {
     ++s_.counters.dropped[static_cast<std::size_t>(DropReason::over_limit)];
   } else if (const auto* const challenge = std::get_if<path::Challenge>(&message)) {
     respond(sender, from, *challenge);
@@ -58,13 +64,13 @@ void Network::on_request(const Member& sender, const Endpoint& from, const path:
     tunnels.on_segment(sender, from, *segment);
   } else if (const auto* const offer = std::get_if<path::Offer>(&message)) {
     puncher_.on_offer(sender, from, *offer);
-  } else {
+  } else {  // a hold
     exposure_.on_asked_to_relay(sender, from);
     carrier_.on_hold(sender, from);
   }
 }
 
-// A response has the size of its challenge.
+// A response is padded to the size of its challenge, so that it tests the MTU in both directions.
 void Network::respond(const Member& asker, const Endpoint& from, const path::Challenge& challenge) {
   using Route = path::Challenge::Route;
   path::Response response{challenge.token, std::nullopt, challenge.size};
@@ -75,21 +81,23 @@ void Network::respond(const Member& asker, const Endpoint& from, const path::Cha
   if (connection != nullptr && connection->is_inbound()) response.observed = connection->endpoint;
   sender_.send(asker, response, from);
   if (challenge.route == Route::source) return puncher_.on_challenge(asker, from);
-  // A client's leased address would make it believe that its claimed one works.
+  // The asker also wants a response at its claimed address. A leased address must not stand in for that one, or a
+  // hidden asker would conclude that it is reachable.
   auto claimed = endpoint_of(s_, asker);
   if (claimed && routes.lease_of(asker) != nullptr && !claims(asker, *claimed)) {
     const Endpoints all = endpoints_of(s_, asker);
     claimed = all.empty() ? std::nullopt : std::optional(all.front());
   }
   response.size = 0;
-  if (claimed && budgets_.own(asker).knocks.take(s_.now, kKnocks)) sender_.send(asker, response, *claimed);
+  if (claimed && budgets_.own(asker).claimed_address_responses.take(s_.now, kClaimedAddressRate))
+    sender_.send(asker, response, *claimed);
 }
 
-// A hidden member keeps its own connection open. Dialling it would need a tunnel, and that needs frames.
-// A tunnel runs in frames, so it carries none.
+// Drops the frame if its connection is a tunnel or would have to be one: a tunnel runs in frames, so it cannot carry
+// them. A hidden member dials a TCP connection itself, and a tunnel in that connection's place is closed.
 void Network::send_in_stream(const Member& to, Bytes datagram) {
   const Connection* const connection = channels_.connection_to(to.id());
-  if (connection != nullptr && tunnels.runs(connection->id)) {
+  if (connection != nullptr && tunnels.is_tunnelled(connection->id)) {
     if (path_to(s_, to) == by_stream(to.id())) channels_.close_soon(to.id());
     return;
   }
@@ -100,7 +108,7 @@ void Network::send_in_stream(const Member& to, Bytes datagram) {
 
 Reading Network::on_channel_message(const Member& peer, Bytes datagram) {
   const Connection* const connection = channels_.connection_to(peer.id());
-  if (!is_enabled() || connection == nullptr || tunnels.runs(connection->id)) return Reading::taken;
+  if (!is_enabled() || connection == nullptr || tunnels.is_tunnelled(connection->id)) return Reading::taken;
   channels_.on_frames(peer.id());
   receive_(by_stream(peer.id()), datagram);
   return Reading::taken;
@@ -112,7 +120,8 @@ void Network::on_sent_to_hidden(const Member& to) {
   if (has_relays(to) && kind_of_path(s_, to) != PathKind::none) puncher_.on_sent(to);
 }
 
-// A frame without `from` was inside the `relayed` message before it.
+// Looks for signs that a path is broken. A frame without `from` is part of an indirect probe: it was inside the
+// `relayed` message that this function saw just before.
 void Network::on_frame(Member& sender, const std::optional<Endpoint>& from, const Message& message) {
   if (message.kind == MessageKind::relayed) probe_relay_ = sender.id();
   if (from && is_relayed(*from)) finder_.on_carried(sender, member_of(*from));
@@ -155,8 +164,8 @@ bool Network::on_stream(StreamId id, const StreamEvent& event) {
   if (event.kind == StreamEvent::Kind::connected && (id & kInboundStream) != 0) exposure_.on_dialled();
   // A tunnel is about to replace a dial that has failed, and needs a path that works.
   const bool has_failed = event.kind == StreamEvent::Kind::closed;
-  if (const Member* const peer = has_failed ? tunnels.peer_of_race(id) : nullptr) finder_.on_doubt(*peer);
-  return tunnels.hides(id, event);
+  if (const Member* const peer = has_failed ? tunnels.standby_peer_of(id) : nullptr) finder_.on_doubt(*peer);
+  return tunnels.intercepts(id, event);
 }
 
 void Network::on_moved() {
@@ -178,7 +187,7 @@ bool Network::is_claim_outdated() const {
          !std::equal(relays.begin(), relays.end(), reach_.relays.begin(), reach_.relays.end());
 }
 
-void Network::claim() {
+void Network::publish_reach() {
   const Exposure::Findings& found = exposure_.found();
   const auto relays = relays_.granted();
   const bool regains_udp = reach_.lacks_udp && !found.lacks_udp;
@@ -205,7 +214,7 @@ void Network::on_timer() {
   if (!claim_at_) claim_at_ = std::max(s_.now + s_.config.probe_timeout / 2, claimed_at_ + kClaimInterval);
   if (s_.now < *claim_at_) return;
   claim_at_.reset();
-  claim();
+  publish_reach();
 }
 
 std::optional<Instant> Network::next_deadline() const {

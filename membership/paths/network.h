@@ -1,5 +1,22 @@
-// Joins the machines that maintain paths (docs/protocol/paths.md). It passes each path message to the machine that it
-// concerns, responds to challenges, and states this node's reach in its claim.
+// NAT traversal: finds and keeps a path to every member (docs/protocol/paths.md). Start reading this folder here.
+// `Network` passes each path message to the state machine that it concerns, responds to challenges, and states this
+// node's reach in its claim.
+//
+// Terms:
+//  * A *path* is an IP address, a relay or a stream by which frames reach a member (membership/parts/paths.h).
+//  * A *challenge* carries an unguessable token. A *response* that repeats the token *validates*, or proves, the path.
+//  * A *hidden* member is behind NAT or a firewall. A *narrow* one has a small MTU.
+//  * A member's *reach* states whether it is hidden, narrow or without UDP, and names its relays.
+//  * A *hold* asks a member to be the sender's relay. The answer is a *held* message.
+//  * A *detour* is a relay that only one pair of members uses.
+//
+// Files:
+//  * routes.h records the path in use for each member.
+//  * exposure.h finds out this node's reach.
+//  * own_relays.h is the client side of a relay, and carrier.h is the server side.
+//  * puncher.h does UDP hole punching, and path_finder.h searches for other addresses and detours.
+//  * tunnels.h runs connections in frames, with reliable_stream.h as their transport.
+//  * assembler.h reassembles datagrams that were split for a narrow network link.
 //
 // Nothing here runs before the cluster has switched on protocol 2, because older members know neither the messages nor
 // the field of the body.
@@ -21,10 +38,10 @@ class Network final : public Service, private PathKeeper {
  public:
   static constexpr ChannelId kFrameChannel = Channels::kFrameChannel;
   static constexpr ServiceDeclaration kDeclaration{.name = "paths", .stream_channel = kFrameChannel};
-  // Challenges, holds, offers and new tunnels of one member. A check sends it four a second.
-  static constexpr Rate kRequests{10, 1s, 40};
-  // Responses to an address that a member only claims.
-  static constexpr Rate kKnocks{1, 5s, 2 * Exposure::kEnough};
+  // Limits one member's challenges, holds, offers and new tunnels. An honest check (exposure.h) sends four a second.
+  static constexpr Rate kRequestRate{10, 1s, 40};
+  // Limits responses to an address that a member claims and has not proved, because it may be a stranger's.
+  static constexpr Rate kClaimedAddressRate{1, 5s, 2 * Exposure::kConclusiveResponses};
   static constexpr Duration kClaimInterval = 1s;  // members accept one claim a second
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, ReadsTable, UsesContacts, ReadsRing,
@@ -37,7 +54,7 @@ class Network final : public Service, private PathKeeper {
     Bytes datagram;
   };
 
-  // `reach` is the one that `needs` reads.
+  // `reach` is this node's own, which this class updates. It must be the same object that `needs` reads.
   Network(const Needs& needs, Reach& reach, SelfClaim& self, Sender& sender, Connections& connections,
           Channels& channels);
   // Where frames from streams go. Must be called before the first connection.
@@ -64,16 +81,19 @@ class Network final : public Service, private PathKeeper {
 
  private:
   struct Budgets {
-    Gcra requests, knocks;
+    Gcra requests, claimed_address_responses;
   };
   void send_in_stream(const Member& to, Bytes datagram) override;
   void on_sent_to_hidden(const Member& to) override;
   void on_stream_ended(const StreamEnded& ended);
+  // Handles the messages that count against kRequestRate.
   void on_request(const Member& sender, const Endpoint& from, const path::Message& message);
   void respond(const Member& asker, const Endpoint& from, const path::Challenge& challenge);
+  void forward_for(const Member& sender, const Endpoint& from, const path::Carry& carry);
   bool is_active() const noexcept { return s_.joined && !s_.leaving && is_enabled(); }
   bool is_claim_outdated() const;
-  void claim();
+  // Adopts the present findings and relays as this node's reach, and signs a new claim with it.
+  void publish_reach();
 
   Needs s_;
   Reach& reach_;
@@ -94,8 +114,8 @@ class Network final : public Service, private PathKeeper {
   Assembler assembler_;
   PerMember<Budgets> budgets_{s_.table};
   std::function<void(const Endpoint&, Bytes)> receive_;
-  NodeId probe_relay_{};  // the sender of the last `relayed` message
-  std::optional<Instant> claim_at_;
+  NodeId probe_relay_{};             // the sender of the last `relayed` message
+  std::optional<Instant> claim_at_;  // when the outdated claim will be replaced
   Instant claimed_at_ = Instant::min();
 };
 

@@ -10,6 +10,7 @@ boost::container::static_vector<NodeId, Reach::kRelaysMax> OwnRelays::granted() 
   boost::container::static_vector<NodeId, Reach::kRelaysMax> out;
   for (const Entry& entry : entries_) {
     if (!entry.is_granted || out.size() == out.capacity()) continue;
+    // Senders prefer the first relay, and after an accusation the temporary one is the least suspect.
     out.insert(entry.temporary_since ? out.begin() : out.end(), entry.id);
   }
   return out;
@@ -27,13 +28,13 @@ bool OwnRelays::may_serve(const Member& member) const noexcept {
          (!reach.lacks_udp || found_.is_hidden());
 }
 
-void OwnRelays::draw(std::size_t count, bool is_temporary) {
+void OwnRelays::draw_candidates(std::size_t count, bool is_temporary) {
   for (const bool needs_udp : {true, false}) {
     count = std::min(count, entries_.capacity() - entries_.size());
     if (count == 0) return;
     const auto fits = [&](const Member& m) {
       return may_serve(m) && m.state == MemberState::alive && reach_of(m).lacks_udp != needs_udp &&
-             s_.now >= shunned_until_[m] && find(m.id()) == nullptr &&
+             s_.now >= retry_at_[m] && find(m.id()) == nullptr &&
              (found_.lacks_udp ? endpoint_of(s_, m).has_value() : has_direct_path(s_, m));
     };
     for (const Member* const m : s_.sampler.draw_spread(s_.table.all(), count, fits)) {
@@ -43,7 +44,8 @@ void OwnRelays::draw(std::size_t count, bool is_temporary) {
   }
 }
 
-// One hold, which is not repeated. A neighbor would learn nothing from it.
+// Sends a single hold to a random hidden member, and expects no answer. Members in this node's own network are skipped,
+// because they do not count its hold as evidence.
 void OwnRelays::appeal() {
   if (s_.now < appeal_at_ || found_.lacks_udp || s_.without.relay_tests) return;
   appeal_at_ = s_.now + kAppealInterval;
@@ -59,27 +61,27 @@ void OwnRelays::review() {
   review_at_ = s_.now + s_.config.probe_interval;
   const auto is_over = [this](const Entry& entry) {
     const Member* const member = s_.table.find(entry.id);
-    const bool has_expired = entry.temporary_since && s_.now >= *entry.temporary_since + kTemporary;
+    const bool has_expired = entry.temporary_since && s_.now >= *entry.temporary_since + kTemporaryLifetime;
     return !is_needed() || member == nullptr || !may_serve(*member) || has_expired;
   };
   entries_.erase(std::remove_if(entries_.begin(), entries_.end(), is_over), entries_.end());
-  const auto is_sound = [](const Entry& entry) { return !entry.has_failed && !entry.temporary_since; };
-  const auto sound = static_cast<std::size_t>(std::count_if(entries_.begin(), entries_.end(), is_sound));
-  if (!is_needed() || sound >= kWanted) return;
+  const auto is_healthy = [](const Entry& entry) { return !entry.has_failed && !entry.temporary_since; };
+  const auto healthy = static_cast<std::size_t>(std::count_if(entries_.begin(), entries_.end(), is_healthy));
+  if (!is_needed() || healthy >= kRelaysWanted) return;
   const std::size_t before = entries_.size();
-  draw(kWanted - sound, false);
+  draw_candidates(kRelaysWanted - healthy, false);
   if (entries_.size() == before) appeal();
 }
 
 void OwnRelays::refresh() {
-  silent_at_ = s_.now + silence();
+  refresh_at_ = s_.now + silence_timeout();
   for (Entry& entry : entries_) {
     if (entry.step == Step::idle) entry.due = s_.now;
   }
 }
 
 void OwnRelays::on_probed_through(const NodeId& relay) {
-  if (find(relay) != nullptr) silent_at_ = s_.now + silence();
+  if (find(relay) != nullptr) refresh_at_ = s_.now + silence_timeout();
 }
 
 void OwnRelays::on_changed(const NodeId& member) {
@@ -95,32 +97,35 @@ void OwnRelays::on_accused() {
   if (!is_needed() || s_.without.relay_tests) return;
   const auto is_temporary = [](const Entry& entry) { return entry.temporary_since.has_value(); };
   const auto old = std::find_if(entries_.begin(), entries_.end(), is_temporary);
-  if (old != entries_.end() && s_.now < *old->temporary_since + kTemporaryMin) return;
+  if (old != entries_.end() && s_.now < *old->temporary_since + kTemporaryLifetimeMin) return;
   const std::size_t before = entries_.size();
   appeal();
-  draw(1, true);
-  if (old < entries_.begin() + static_cast<std::ptrdiff_t>(before) && entries_.size() > before) entries_.erase(old);
+  draw_candidates(1, true);
+  const bool had_temporary = old < entries_.begin() + static_cast<std::ptrdiff_t>(before);
+  const bool has_drawn_another = entries_.size() > before;
+  if (had_temporary && has_drawn_another) entries_.erase(old);
   for (Entry& entry : entries_) entry.test_at = s_.now;
   refresh();
 }
 
-void OwnRelays::rest(Entry& entry, bool has_failed) {
+void OwnRelays::become_idle(Entry& entry, bool has_failed) {
   if (has_failed && !entry.has_failed) review_at_ = s_.now;
   entry.has_failed = has_failed && !s_.without.relay_tests;
   entry.step = Step::idle;
-  entry.due = s_.now + (has_failed ? kShunned : kKeepalive);
+  entry.due = s_.now + (has_failed ? kRetryDelay : kKeepaliveInterval);
 }
 
-// As many as have a substitute.
-void OwnRelays::drop_failed() {
+// Drops relays until only kRelaysWanted lasting ones are left, failed ones first. So a failed relay stays until its
+// substitute has accepted.
+void OwnRelays::drop_surplus() {
   const auto is_lasting = [](const Entry& entry) { return entry.is_granted && !entry.temporary_since; };
-  while (static_cast<std::size_t>(std::count_if(entries_.begin(), entries_.end(), is_lasting)) > kWanted) {
+  while (static_cast<std::size_t>(std::count_if(entries_.begin(), entries_.end(), is_lasting)) > kRelaysWanted) {
     auto worst =
         std::find_if(entries_.begin(), entries_.end(), [&](const Entry& e) { return is_lasting(e) && e.has_failed; });
-    if (worst == entries_.end()) {  // the failed relay has recovered, and keeps its place
+    if (worst == entries_.end()) {  // the failed relay has recovered, so its substitute goes
       worst = std::prev(std::find_if(entries_.rbegin(), entries_.rend(), is_lasting).base());
     } else if (const Member* const member = s_.table.find(worst->id)) {
-      shunned_until_.own(*member) = s_.now + kShunned;
+      retry_at_.own(*member) = s_.now + kRetryDelay;
       ++s_.counters.relays_replaced;
     }
     entries_.erase(worst);
@@ -131,25 +136,26 @@ void OwnRelays::on_held(const Member& relay, const path::Held& held) {
   Entry* const entry = find(relay.id());
   if (entry == nullptr || entry->step != Step::holding) return;
   if (!held.is_granted) {
-    shunned_until_.own(relay) = s_.now + kShunned;
+    retry_at_.own(relay) = s_.now + kRetryDelay;
     entries_.erase(entries_.begin() + (entry - entries_.data()));
     return;
   }
   if (held.observed) observed_ = held.observed;
   const auto before = std::exchange(entry->observed, held.observed);
-  if (before && before != held.observed && s_.now >= moved_at_) {  // the others still have the old address
-    moved_at_ = s_.now + silence();
+  if (before && before != held.observed &&
+      s_.now >= address_refresh_at_) {  // the other relays still have the old address
+    address_refresh_at_ = s_.now + silence_timeout();
     refresh();
   }
   entry->is_granted = true;
   if (s_.without.relay_tests || (s_.now < entry->test_at && !entry->has_failed)) {
-    rest(*entry, false);
+    become_idle(*entry, false);
   } else {
     entry->step = Step::testing;
     entry->tries = 0;
     entry->due = s_.now;
   }
-  drop_failed();
+  drop_surplus();
 }
 
 void OwnRelays::test(Entry& entry, const Member& relay) {
@@ -158,7 +164,7 @@ void OwnRelays::test(Entry& entry, const Member& relay) {
   };
   const Member* const helper = s_.sampler.draw_one(s_.table.all(), fits);
   const auto path = helper != nullptr ? path_to(s_, *helper) : std::nullopt;
-  if (!path) return rest(entry, false);
+  if (!path) return become_idle(entry, false);
   const path::Challenge challenge{tokens_.next(helper->id(), by_relay(relay.id())), path::Challenge::Route::relay,
                                   relay.id(), message_size(sender_.blank(MessageKind::ping))};
   sender_.send(*helper, challenge, *path);
@@ -167,18 +173,19 @@ void OwnRelays::test(Entry& entry, const Member& relay) {
 void OwnRelays::on_response(const Member& helper, const Endpoint& from, Sequence token) {
   Entry* const entry = is_relayed(from) ? find(member_of(from)) : nullptr;
   if (entry == nullptr || entry->step != Step::testing || !tokens_.proves(helper.id(), from, token)) return;
-  entry->test_at = s_.now + kKeepalive / 2;
-  rest(*entry, false);
+  entry->test_at = s_.now + kKeepaliveInterval / 2;
+  become_idle(*entry, false);
 }
 
-void OwnRelays::proceed(Entry& entry, const Member& relay) {
+void OwnRelays::send_next_try(Entry& entry, const Member& relay) {
   if (entry.step == Step::idle) {
     entry.step = Step::holding;
     entry.tries = 0;
   }
-  if (entry.tries++ == kTries) return rest(entry, true);
+  if (entry.tries++ == kTriesMax) return become_idle(entry, true);
   const Duration usual = s_.config.probe_timeout;
-  entry.due = s_.now + (entry.tries == kTries ? s_.services.get<Overload>().patience(usual) : usual);
+  // The last try decides on failure, so it waits longer under overload.
+  entry.due = s_.now + (entry.tries == kTriesMax ? s_.services.get<Overload>().patience(usual) : usual);
   if (entry.step == Step::testing) return test(entry, relay);
   const bool has_udp = !found_.lacks_udp && !reach_of(relay).lacks_udp;
   if (const auto path = has_udp ? endpoint_of(s_, relay) : by_stream(relay.id()))
@@ -188,19 +195,19 @@ void OwnRelays::proceed(Entry& entry, const Member& relay) {
 void OwnRelays::on_timer() {
   if (!next_deadline()) return;
   if (s_.now >= review_at_) review();
-  if (s_.now >= silent_at_) refresh();
+  if (s_.now >= refresh_at_) refresh();
   for (auto entry = entries_.begin(); entry != entries_.end();) {
     const Member* const relay = s_.table.find(entry->id);
-    if (relay != nullptr && s_.now >= entry->due) proceed(*entry, *relay);
+    if (relay != nullptr && s_.now >= entry->due) send_next_try(*entry, *relay);
     const bool has_refused = !entry->is_granted && entry->step == Step::idle;
-    if (relay != nullptr && has_refused) shunned_until_.own(*relay) = s_.now + kShunned;
+    if (relay != nullptr && has_refused) retry_at_.own(*relay) = s_.now + kRetryDelay;
     entry = relay == nullptr || has_refused ? entries_.erase(entry) : std::next(entry);
   }
 }
 
 std::optional<Instant> OwnRelays::next_deadline() const noexcept {
   if (!is_needed() && entries_.empty()) return std::nullopt;
-  Instant next = std::min(review_at_, silent_at_);
+  Instant next = std::min(review_at_, refresh_at_);
   for (const Entry& entry : entries_) next = std::min(next, entry.due);
   return next;
 }

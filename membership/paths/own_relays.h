@@ -1,13 +1,14 @@
-// The relays of a node that members cannot reach directly. It draws kWanted of them from different networks with its
-// secret generator, keeps their mappings open, and tests them end to end.
+// The client side of NAT relays, for a node that is hidden or has no UDP. The node draws kRelaysWanted relays from
+// different networks with its secret generator. It sends each one regular *holds* (requests to relay), which also keep
+// its router's mappings open, and tests each one end to end. network.h defines the other terms.
 //
 //  * A test asks another member, the helper, to respond through the relay. The response has the size of a ping.
-//  * A relay is replaced only when kTries helpers in a row get nothing through it, and a substitute has accepted. So a
-//    node that is cut off keeps its relays.
+//  * A relay is replaced only when kTriesMax helpers in a row get nothing through it, and a substitute has accepted. So
+//    a node that is cut off keeps its relays.
 //  * An accusation adds a temporary relay and removes none. Otherwise a lying observer could force new draws until
 //    liars hold all places. The temporary relay also defeats liars that pass tests and drop everything else.
-//  * A node that lacks relays, or is accused, also sends holds to members that call themselves hidden. Liars may have
-//    misled them (exposure.h).
+//  * A node that lacks relays, or is accused, also sends holds to members that call themselves hidden. Lying witnesses
+//    may have misled such a member, and this *appeal* shows it that it is reachable (exposure.h).
 //  * A running node is probed about once a period. After 1.5 periods without a probe through a relay, it renews
 //    all mappings. That finds a new address of its router, which nothing else announces.
 //
@@ -22,14 +23,15 @@ namespace quorumor {
 
 class OwnRelays {
  public:
-  static constexpr std::size_t kWanted = 3;
+  static constexpr std::size_t kRelaysWanted = 3;
   static constexpr std::size_t kEntriesMax = 8;
-  static constexpr unsigned kTries = 4;
-  static constexpr Duration kKeepalive = 20s;  // many routers forget a mapping after 30 s
-  static constexpr Duration kShunned = 10s;    // a candidate that has refused or failed
+  static constexpr unsigned kTriesMax = 4;
+  static constexpr Duration kKeepaliveInterval = 20s;  // many routers forget a mapping after 30 s
+  static constexpr Duration kRetryDelay = 10s;         // before a member that has refused or failed is asked again
   static constexpr Duration kAppealInterval = 3s;
-  static constexpr Duration kTemporary = 10min;
-  static constexpr Duration kTemporaryMin = 3s;  // until another accusation replaces it
+  static constexpr Duration kTemporaryLifetime = 10min;
+  static constexpr Duration kTemporaryLifetimeMin =
+      3s;  // before this age, another accusation does not replace a temporary relay
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, ReadsTable, ReadsContacts,
                                 UsesSampler, ReadsAblation, UsesCounters, UsesLinks, ReadsServices>;
@@ -54,39 +56,46 @@ class OwnRelays {
   std::optional<Instant> next_deadline() const noexcept;
 
  private:
+  // Each relay cycles through these steps: waiting for the next keepalive, for the answer to a hold, and for a helper's
+  // response.
   enum class Step : std::uint8_t { idle, holding, testing };
+  // A relay, or a candidate that has not granted a hold yet.
   struct Entry {
     NodeId id{};
-    Instant due;
-    std::optional<Instant> temporary_since{};
+    Instant due;                               // of the next hold or test
+    std::optional<Instant> temporary_since{};  // set if an accusation has added this relay
     Step step = Step::holding;
-    unsigned tries = 0;
+    unsigned tries = 0;  // holds or tests sent in this step
     bool is_granted = false, has_failed = false;
-    std::optional<Endpoint> observed{};
-    Instant test_at{};  // the earliest time for the next test
+    std::optional<Endpoint> observed{};  // this node's address as this relay sees it
+    Instant test_at{};                   // the earliest time for the next test
   };
   bool is_needed() const noexcept { return found_.is_hidden() || found_.lacks_udp; }
-  Duration silence() const noexcept { return s_.config.probe_interval * 3 / 2; }
+  Duration silence_timeout() const noexcept { return s_.config.probe_interval * 3 / 2; }
   Entry* find(const NodeId& id) noexcept;
   bool may_serve(const Member& member) const noexcept;
-  void draw(std::size_t count, bool is_temporary);
+  // Adds up to `count` candidates, and prefers those with UDP.
+  void draw_candidates(std::size_t count, bool is_temporary);
   void appeal();
+  // Drops the relays that are no longer needed or suitable, and draws candidates for missing and failed ones.
   void review();
-  void proceed(Entry& entry, const Member& relay);
+  // Sends the entry's next hold or test, or marks it as failed after kTriesMax of them.
+  void send_next_try(Entry& entry, const Member& relay);
   void test(Entry& entry, const Member& relay);
-  void rest(Entry& entry, bool has_failed);
-  void drop_failed();
+  void become_idle(Entry& entry, bool has_failed);
+  void drop_surplus();
 
   Needs s_;
   Sender& sender_;
   const Exposure::Findings& found_;
   ReturnPath tokens_{s_.links.secret("quorumor relays")};
   boost::container::static_vector<Entry, kEntriesMax> entries_;
-  PerMember<Instant> shunned_until_{s_.table};
+  PerMember<Instant> retry_at_{s_.table};
   std::optional<Endpoint> observed_;
   Instant review_at_, appeal_at_;
-  Instant moved_at_;   // the earliest time at which a relay's word causes a renewal of all
-  Instant silent_at_;  // when the mappings are renewed, unless a probe comes first
+  // A relay that reports a new public address causes a refresh, but not before this time, because it may lie.
+  Instant address_refresh_at_;
+  Instant refresh_at_;  // when the mappings are renewed, unless a probe comes first
 };
 
 }  // namespace quorumor

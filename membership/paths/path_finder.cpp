@@ -13,7 +13,8 @@ bool PathFinder::has_path(const Member& member) const {
   return path && is_validated(s_, member, *path);
 }
 
-// The member tests and replaces such relays itself, and probes try each of them.
+// True if the path in use follows from a claimed reach, such as a relay that the member names. That needs no search:
+// the member tests and replaces its relays itself, and probes try each of them.
 bool PathFinder::is_served_by_named_relay(const Member& member) const {
   if (is_plainly_reached(s_, member)) return false;
   const auto path = path_to(s_, member);
@@ -29,10 +30,12 @@ void PathFinder::on_doubt(const Member& member, const std::optional<NodeId>& rel
     return;
   }
   if (searches_.size() == kSearchesMax || is_served_by_named_relay(member)) return;
-  if (paces_.own(member).searches.take(s_.now, kSearches)) searches_.emplace(member.id(), Search{s_.now, relay});
+  if (rate_limits_.own(member).searches.take(s_.now, kSearchRate))
+    searches_.emplace(member.id(), Search{s_.now, relay});
 }
 
-// All frames for a node with relays come that way.
+// A relayed frame between two members with a direct path suggests that the sender has found that path broken. It
+// suggests nothing if this node names relays, because then its frames normally come that way.
 void PathFinder::on_carried(const Member& member, const NodeId& relay) {
   const bool is_needless = s_.reach.relays.empty() && is_plainly_reached(s_, member) && has_direct_path(s_, member);
   if (is_needless || !has_path(member)) on_doubt(member, relay);
@@ -41,14 +44,15 @@ void PathFinder::on_carried(const Member& member, const NodeId& relay) {
 void PathFinder::on_traffic(const Member& member) {
   if (has_direct_path(s_, member)) return;
   if (!has_path(member)) return on_doubt(member);
-  if (has_detour(s_, member) && paces_.own(member).reviews.take(s_.now, kReviews)) on_doubt(member);
+  if (has_detour(s_, member) && rate_limits_.own(member).reviews.take(s_.now, kReviewRate)) on_doubt(member);
 }
 
 void PathFinder::challenge(const Member& member, const Endpoint& path) {
   sender_.send(member, path::Challenge{tokens_.next(member.id(), path)}, path);
 }
 
-// The claimed addresses have a head start over the dialled one.
+// Round 0 tries only the direct path in use, if there is one. Each round tries one of the other claimed addresses, and
+// from round 1 also the address that was dialled as a seed.
 void PathFinder::try_addresses(const Member& member, Search& search) {
   if (!is_plainly_reached(s_, member)) return;
   const auto proven = s_.contacts[member].proven;
@@ -59,10 +63,11 @@ void PathFinder::try_addresses(const Member& member, Search& search) {
   Endpoints others = endpoints_of(s_, member);
   const auto is_skipped = [&](const Endpoint& at) { return at == proven || std::ranges::count(s_.advertise, at) != 0; };
   others.erase(std::remove_if(others.begin(), others.end(), is_skipped), others.end());
-  if ((others.empty() && !tries_dialled) || search.round >= kPatience) return;
+  if ((others.empty() && !tries_dialled) || search.round >= kDirectRounds) return;
   if (search.round == 0 && has_direct_path(s_, member)) return;
-  if (!search.may_knock) search.may_knock = paces_.own(member).knocks.take(s_.now, kKnocks);
-  if (!*search.may_knock) return;
+  if (!search.may_try_unvalidated)
+    search.may_try_unvalidated = rate_limits_.own(member).unvalidated.take(s_.now, kUnvalidatedRate);
+  if (!*search.may_try_unvalidated) return;
   if (!others.empty()) challenge(member, others[search.round % others.size()]);
   if (tries_dialled) challenge(member, *dialled);
 }
@@ -72,34 +77,37 @@ void PathFinder::try_relay(const Member& member, Search& search, const NodeId& r
   challenge(member, by_relay(relay));
 }
 
-// A relay may have an IP version that it does not claim, so the last rounds draw from all members.
+// A direct path has a head start of one round, and the hinted relay has another. Random relays follow, at first only
+// those that share an IP version with the member. A relay may have an IP version that it does not claim, so the last
+// rounds drop that condition.
 void PathFinder::try_relays(const Member& member, Search& search) {
   const unsigned first_round = has_direct_path(s_, member) ? 1 : 0;
   if (search.is_found_both_ways || search.round < first_round) return;
   if (search.hint) try_relay(member, search, *search.hint);
   if (search.round == first_round) return;
-  if (search.round == kPatience && has_detour(s_, member))
+  if (search.round == kDirectRounds && has_detour(s_, member))
     try_relay(member, search, member_of(*s_.contacts[member].proven));
   const auto fits = [&](const Member& m) {
     if (&m == s_.self || &m == &member || m.state != MemberState::alive || m.is_failed() || !m.body) return false;
     if (is_old(m) || !is_plainly_reached(s_, m) || !has_direct_path(s_, m)) return false;
-    return search.round >= kPatience ||
+    return search.round >= kDirectRounds ||
            (shares_ip_version(m.body->endpoints, member) && std::ranges::count(search.asked, m.id()) == 0);
   };
-  for (const Member* const relay : s_.sampler.draw_spread(s_.table.all(), kRelaysOfRound, fits)) {
+  for (const Member* const relay : s_.sampler.draw_spread(s_.table.all(), kRelaysPerRound, fits)) {
     try_relay(member, search, relay->id());
   }
 }
 
-// A relay that has a detour of its own uses up the hops that others may need, so it is the last resort.
-void PathFinder::adopt(const Member& member, const Search& search) {
+// If the response came back another way, the relay probably has a detour of its own to the member. That uses up both
+// hops, which others may need, so such a relay is the last resort.
+void PathFinder::adopt_detour(const Member& member, const Search& search) {
   if (!search.found || is_served_by_named_relay(member)) return;
-  // Answers go back through this node's own relays, which needs a direct path. A relay without one is replaced.
+  // This node's own relays carry its answers, so they must be reached directly. OwnRelays replaces one that is not.
   if (std::ranges::count(s_.reach.relays, member.id()) != 0) return;
   const bool is_best = search.is_found_both_ways || has_relays(member);
-  if (search.round <= kPatience && (has_direct_path(s_, member) || !is_best)) return;
+  if (search.round <= kDirectRounds && (has_direct_path(s_, member) || !is_best)) return;
   routes_.use_detour(member, *search.found);
-  paces_.own(member).reviews.take(s_.now, kReviews);
+  rate_limits_.own(member).reviews.take(s_.now, kReviewRate);
 }
 
 void PathFinder::on_response(const Member& member, const Endpoint& from, Sequence token) {
@@ -117,26 +125,26 @@ void PathFinder::on_response(const Member& member, const Endpoint& from, Sequenc
   search.is_found_both_ways = from == by_relay(*asked);
   if (search.is_found_both_ways || !search.found) search.found = *asked;
   if (is_relayed(from)) search.hint = member_of(from);
-  // A member that was paused answers on all paths at once.
-  if (!has_direct_path(s_, member)) adopt(member, search);
+  // A member that was paused answers on all paths at once, so the response on its direct path may be about to arrive.
+  if (!has_direct_path(s_, member)) adopt_detour(member, search);
 }
 
 // Returns false when the search is over.
-bool PathFinder::proceed(const Member& member, Search& search) {
+bool PathFinder::run_round(const Member& member, Search& search) {
   if (!member.is_live() || s_.reach.lacks_udp || is_served_by_named_relay(member)) return false;
-  adopt(member, search);
-  if (search.round == kRounds) return false;
+  adopt_detour(member, search);
+  if (search.round == kRoundsMax) return false;
   try_addresses(member, search);
   try_relays(member, search);
   // The last responses get more time.
-  const Duration usual = s_.config.probe_timeout / (++search.round == kRounds ? 1 : 2);
-  search.due = s_.now + (search.round > kPatience ? s_.services.get<Overload>().patience(usual) : usual);
+  const Duration usual = s_.config.probe_timeout / (++search.round == kRoundsMax ? 1 : 2);
+  search.due = s_.now + (search.round > kDirectRounds ? s_.services.get<Overload>().patience(usual) : usual);
   return true;
 }
 
 void PathFinder::on_timer() {
   for (auto it = searches_.begin(); it != searches_.end();) {
-    const bool goes_on = s_.now < it->second.due || proceed(*s_.table.find(it->first), it->second);
+    const bool goes_on = s_.now < it->second.due || run_round(*s_.table.find(it->first), it->second);
     it = goes_on ? std::next(it) : searches_.erase(it);
   }
 }

@@ -1,7 +1,7 @@
 // One side of an ordered byte stream over segments that may be lost, repeated or reordered. It uses selective
 // acknowledgements, a timeout from measured round trips, and a congestion window that halves at each loss.
 //
-// Bound: kWindow segments in each direction, and the bytes of one `write`. Pure; not thread-safe.
+// Bound: kWindowMax segments in each direction, and the bytes of one `write`. Pure; not thread-safe.
 #pragma once
 
 #include "base/function_ref.h"
@@ -15,7 +15,8 @@ namespace quorumor {
 
 class ReliableStream {
  public:
-  static constexpr std::uint32_t kWindow = 32;  // the bits of Segment::later
+  static constexpr std::uint32_t kWindowMax =
+      32;  // segments; the selective acknowledgement (Segment::later) has one bit for each
   static constexpr Duration kTimeoutMin = 100ms;
   static constexpr Duration kTimeoutMax = 2s;
 
@@ -23,7 +24,7 @@ class ReliableStream {
   explicit ReliableStream(Duration timeout);
 
   void write(Bytes bytes) { unsent_.insert(unsent_.end(), bytes.begin(), bytes.end()); }
-  // The end follows the written bytes.
+  // Closes the sending direction, like TCP's FIN: an end segment follows the bytes that were written.
   void finish() noexcept { is_finished_ = true; }
   // Calls `send` for each segment that is due. The caller fills in the tunnel and the side.
   void transmit(Instant now, FunctionRef<void(path::Segment&)> send);
@@ -34,12 +35,16 @@ class ReliableStream {
   // The next bytes in order, if they have arrived.
   std::optional<ByteVector> read();
 
-  bool is_drained() const noexcept { return taken_ == unsent_.size(); }
-  bool is_acknowledged() const noexcept { return first_ > 0; }  // the peer has answered
-  bool is_delivered() const noexcept { return has_sent_end_ && flight_.empty(); }
+  bool is_drained() const noexcept {
+    return segmented_ == unsent_.size();
+  }  // all written bytes have been put into segments
+  bool is_acknowledged() const noexcept { return first_in_flight_ > 0; }  // the peer has answered
+  bool is_delivered() const noexcept {
+    return has_sent_end_ && in_flight_.empty();
+  }                                                       // the peer has acknowledged everything, including the end
   bool has_ended() const noexcept { return has_ended_; }  // `read` has reached the peer's end
   // Since when segments have waited without any acknowledgement; empty if none waits.
-  std::optional<Instant> stalled_since() const noexcept { return flight_.empty() ? std::nullopt : stalled_since_; }
+  std::optional<Instant> stalled_since() const noexcept { return in_flight_.empty() ? std::nullopt : stalled_since_; }
 
  private:
   struct Piece {
@@ -48,26 +53,29 @@ class ReliableStream {
   };
   struct Sent {
     Piece piece;
-    Instant sent_at{}, due{};
+    Instant sent_at{}, due{};  // the last and the next transmission
     unsigned transmissions = 0;
     bool is_acknowledged = false;
   };
-  bool has_room() const noexcept;
+  bool can_add_segment() const noexcept;
+  // Cuts the written bytes into segments, as far as the congestion window allows.
+  void fill_window();
   void take_acknowledgements(Instant now, const path::Segment& segment);
   path::Segment acknowledgement() const noexcept;
 
   ByteVector unsent_;
-  std::size_t taken_ = 0;  // of unsent_
-  std::deque<Sent> flight_;
-  std::uint32_t first_ = 0;  // the number of flight_.front()
-  std::uint32_t window_ = 4;
-  Duration timeout_;
-  std::optional<Duration> round_trip_;
-  std::optional<Instant> stalled_since_;
-  bool is_finished_ = false, has_sent_end_ = false;
+  std::size_t segmented_ = 0;            // bytes at the start of unsent_ that are already in segments
+  std::deque<Sent> in_flight_;           // from the oldest unacknowledged segment on
+  std::uint32_t first_in_flight_ = 0;    // the number of in_flight_.front()
+  std::uint32_t congestion_window_ = 4;  // in segments
+  Duration retransmit_timeout_;
+  std::optional<Duration> smoothed_round_trip_;
+  std::optional<Instant> stalled_since_;  // the first transmission, or the last new acknowledgement
+  bool is_finished_ = false,
+       has_sent_end_ = false;  // `finish` was called; the end segment is in flight or acknowledged
 
-  std::map<std::uint32_t, Piece> arrived_;
-  std::uint32_t next_ = 0;  // to be read
+  std::map<std::uint32_t, Piece> arrived_;  // the reorder buffer, by segment number
+  std::uint32_t next_to_read_ = 0;
   bool owes_acknowledgement_ = false, has_ended_ = false;
 };
 

@@ -9,7 +9,8 @@
 namespace quorumor {
 namespace {
 
-constexpr std::size_t kSegmentLeast = limits::kShortOverhead + 23;  // bytes of a frame without data
+// The size of a frame with a segment header (23 bytes) and no data.
+constexpr std::size_t kSegmentFrameMin = limits::kShortOverhead + 23;
 
 bool is_client(StreamId id) noexcept { return (id & kInboundStream) == 0; }
 
@@ -32,9 +33,9 @@ void Tunnels::stand_by(StreamId id, const Endpoint& to) {
     // Frames to a member without UDP may depend on this very connection.
     if (!m->is_live() || !s_.contacts[*m].proven || is_stream(*s_.contacts[*m].proven)) continue;
     if (endpoint_of(s_, *m) != to) continue;
-    // The tunnel needs the second half of the stream's time.
+    // TCP gets at most half of `stream_deadline`, so that the tunnel has time to finish the exchange.
     const Duration patience = std::min(s_.services.get<Overload>().patience_with(*m), s_.config.stream_deadline / 2);
-    add(id, m->id(), s_.public_rng.next_u64(), s_.now + std::max(kHeadStart, patience)).races_tcp = true;
+    add(id, m->id(), s_.public_rng.next_u64(), s_.now + std::max(kTcpHeadStart, patience)).races_tcp = true;
     return;
   }
 }
@@ -53,29 +54,34 @@ bool Tunnels::take(const StreamRequest& request) {
     tunnel.is_authenticated = tunnel.is_authenticated || request.authenticated;
     return true;
   }
+  // The request is to close. The tunnel lingers to deliver its last bytes, unless too many already do.
   const auto lingering =
       std::count_if(tunnels_.begin(), tunnels_.end(), [](const auto& t) { return t.second.is_closed; });
   tunnel.is_closed = true;
   tunnel.is_broken = !tunnel.is_connected || static_cast<std::size_t>(lingering) >= s_.config.streams_max / 2;
   tunnel.stream.finish();
-  return !std::exchange(tunnel.races_tcp, false);
+  return !std::exchange(tunnel.races_tcp, false);  // the driver must also close a dial that is still under way
 }
 
-bool Tunnels::hides(StreamId id, const StreamEvent& event) {
+bool Tunnels::intercepts(StreamId id, const StreamEvent& event) {
   const auto found = tunnels_.find(id);
   if (found == tunnels_.end()) return false;
   Tunnel& tunnel = found->second;
-  if (tunnel.races_tcp && event.kind != StreamEvent::Kind::closed) return tunnels_.erase(found), false;
+  if (tunnel.races_tcp && event.kind != StreamEvent::Kind::closed) {  // TCP has won
+    tunnels_.erase(found);
+    return false;
+  }
+  // If the dial has failed, the tunnel starts at once.
   if (std::exchange(tunnel.races_tcp, false)) tunnel.start_at = std::min(tunnel.start_at, s_.now);
   return true;
 }
 
-bool Tunnels::runs(StreamId id) const noexcept {
+bool Tunnels::is_tunnelled(StreamId id) const noexcept {
   const auto found = tunnels_.find(id);
   return found != tunnels_.end() && !found->second.races_tcp;
 }
 
-const Member* Tunnels::peer_of_race(StreamId id) const noexcept {
+const Member* Tunnels::standby_peer_of(StreamId id) const noexcept {
   const auto found = tunnels_.find(id);
   return found != tunnels_.end() && found->second.races_tcp ? s_.table.find(found->second.peer) : nullptr;
 }
@@ -89,7 +95,7 @@ bool Tunnels::make_room_for(const NodeId& peer) {
     ++inbound;
     if (oldest == tunnels_.end() && !it->second.is_authenticated) oldest = it;
   }
-  if (of_peer >= kOfPeerMax || tunnels_.size() >= s_.config.streams_max) return false;
+  if (of_peer >= kPerPeerMax || tunnels_.size() >= s_.config.streams_max) return false;
   // A peer that has a tunnel may be replacing it (membership/streams/channels.h).
   if (inbound < s_.config.streams_max / 4 + (of_peer > 0 ? s_.config.streams_max / 8 : 0)) return true;
   if (oldest == tunnels_.end()) return false;
@@ -108,15 +114,15 @@ void Tunnels::on_segment(const Member& peer, const Endpoint& from, const path::S
     found = tunnels_.find(next_inbound_++);
   }
   if (found == tunnels_.end()) {
-    const bool waits = segment.type == Type::data || segment.type == Type::end;
-    if (waits)
+    const bool peer_awaits_ack = segment.type == Type::data || segment.type == Type::end;
+    if (peer_awaits_ack)
       sender_.send(peer, path::Segment{segment.tunnel, Type::reset, !segment.is_from_client, 0, 0, 0, {}}, from);
     return;
   }
   Tunnel& tunnel = found->second;
   tunnel.is_broken = tunnel.is_broken || segment.type == Type::reset;
   tunnel.stream.receive(s_.now, segment);
-  tunnel.has_news = true;
+  tunnel.has_new_segment = true;
   tunnel.source = from;
 }
 
@@ -138,7 +144,7 @@ void Tunnels::connect(StreamId id, Tunnel& tunnel) {
 void Tunnels::deliver(StreamId id, Tunnel& tunnel) {
   if (!tunnel.is_connected && (!is_client(id) || tunnel.stream.is_acknowledged())) connect(id, tunnel);
   if (!tunnel.is_connected) return;
-  // The peer may already answer the last batch, and the user expects to hear of its departure first.
+  // The incoming bytes may already answer the user's last write, and the user expects `drained` before an answer.
   do {
     if (tunnel.owes_drained && tunnel.stream.is_drained() && !tunnel.is_closed) {
       tunnel.owes_drained = false;
@@ -151,14 +157,15 @@ void Tunnels::deliver(StreamId id, Tunnel& tunnel) {
   } while (true);
 }
 
-// Until the peer has a validated path, short segments go back to where its own came from.
+// Until the peer has a validated path, segments go back to the source of its last one. The anti-amplification limit
+// then credits that address with the smallest possible segment.
 void Tunnels::transmit(StreamId id, Tunnel& tunnel) {
   const Member* const peer = s_.table.find(tunnel.peer);
   auto path = peer != nullptr ? path_to(s_, *peer) : std::nullopt;
   const auto source = std::exchange(tunnel.source, std::nullopt);
-  const bool answers = source && peer != nullptr && (!path || !is_validated(s_, *peer, *path));
-  if (answers) path = source;
-  const Sender::Metering metering(sender_, answers ? *source : Endpoint{}, kSegmentLeast);
+  const bool replies_to_source = source && peer != nullptr && (!path || !is_validated(s_, *peer, *path));
+  if (replies_to_source) path = source;
+  const Sender::Metering metering(sender_, replies_to_source ? *source : Endpoint{}, kSegmentFrameMin);
   tunnel.stream.transmit(s_.now, [&](path::Segment& segment) {
     segment.tunnel = tunnel.number;
     segment.is_from_client = is_client(id);
@@ -168,7 +175,7 @@ void Tunnels::transmit(StreamId id, Tunnel& tunnel) {
 
 std::optional<Instant> Tunnels::gives_up_at(const Tunnel& tunnel) const noexcept {
   const Overload& overload = s_.services.get<Overload>();
-  if (!tunnel.is_connected) return tunnel.start_at + overload.patience(kOpenPatience * s_.config.probe_timeout);
+  if (!tunnel.is_connected) return tunnel.start_at + overload.patience(kOpenProbeTimeouts * s_.config.probe_timeout);
   const auto since = tunnel.stream.stalled_since();
   return since ? std::optional(*since + overload.patience(s_.config.stream_deadline)) : std::nullopt;
 }
@@ -176,15 +183,15 @@ std::optional<Instant> Tunnels::gives_up_at(const Tunnel& tunnel) const noexcept
 void Tunnels::serve(TunnelMap::iterator entry) {
   const StreamId id = entry->first;
   Tunnel& tunnel = entry->second;
-  tunnel.has_news = false;
+  tunnel.has_new_segment = false;
   if (const auto at = gives_up_at(tunnel); at && s_.now >= *at) tunnel.is_broken = true;
   if (!tunnel.is_broken && s_.now < tunnel.start_at) return;
   if (!tunnel.is_broken) deliver(id, tunnel);
   if (!tunnel.is_broken) transmit(id, tunnel);
   if (!tunnel.is_broken && !tunnel.stream.has_ended() && !tunnel.stream.is_delivered()) return;
-  const bool tells = !tunnel.is_closed && !tunnel.races_tcp;
+  const bool notifies_user = !tunnel.is_closed && !tunnel.races_tcp;
   tunnels_.erase(entry);
-  if (tells) connections_.on_event(id, event_of(StreamEvent::Kind::closed));
+  if (notifies_user) connections_.on_event(id, event_of(StreamEvent::Kind::closed));
 }
 
 // An event may add or close other tunnels, so the search starts again by id.
@@ -200,7 +207,7 @@ std::optional<Instant> Tunnels::next_deadline() const noexcept {
   std::optional<Instant> next;
   for (const auto& [id, tunnel] : tunnels_) {
     const bool may_drain = tunnel.owes_drained && tunnel.stream.is_drained() && !tunnel.is_closed;
-    if (tunnel.is_broken || tunnel.has_news || may_drain) return s_.now;
+    if (tunnel.is_broken || tunnel.has_new_segment || may_drain) return s_.now;
     if (const auto due = tunnel.stream.next_deadline()) keep_earlier(next, std::max(*due, tunnel.start_at));
     keep_earlier(next, gives_up_at(tunnel));
   }

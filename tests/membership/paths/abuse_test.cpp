@@ -21,7 +21,7 @@ TEST_CASE("offers of a stranger's address cause only a few short datagrams") {
     site.world.run_for(100ms);
   }
   CHECK(bytes > 0);
-  CHECK(bytes <= Puncher::kAttempts.burst() * Puncher::kTries * 64);
+  CHECK(bytes <= Puncher::kAttemptRate.burst() * Puncher::kTriesMax * 64);
 }
 
 TEST_CASE("a request under a forged source does not move a client") {
@@ -72,7 +72,7 @@ TEST_CASE("a member opens only a few tunnels at once") {
         return false;
       },
       1s);
-  CHECK(most == Tunnels::kOfPeerMax);
+  CHECK(most == Tunnels::kPerPeerMax);
 }
 
 TEST_CASE("relays that carry nothing are replaced within ten seconds") {

@@ -54,7 +54,7 @@ TEST_CASE("a pair with traffic does not keep one detour for ever") {
   REQUIRE(both_use(site, 1, 2, PathKind::relayed));
   const auto first = relay_between(site, 1, 2);
   for (int i = 0; i < 10 && relay_between(site, 1, 2) == first; ++i) {
-    site.world.run_for(PathFinder::kReviews.time_of(1));
+    site.world.run_for(PathFinder::kReviewRate.time_of(1));
     CHECK(site.syncs(1, 2));
     site.world.run_for(2s);
   }

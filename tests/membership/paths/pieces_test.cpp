@@ -83,12 +83,12 @@ TEST_CASE("parts make a datagram in any order, whatever another sender leaves un
   CHECK_FALSE(assembler.add(honest, {}, part_of(datagram, 5, 2)));
   for (std::uint8_t number = 0; number < 200; ++number)
     CHECK_FALSE(assembler.add(liar, {}, part_of(datagram, number, 0)));
-  CHECK(assembler.size() == 1 + Assembler::kOfSender);
+  CHECK(assembler.size() == 1 + Assembler::kSlotsPerSenderMax);
   CHECK_FALSE(assembler.add(honest, {}, part_of(datagram, 5, 0)));
   CHECK_FALSE(assembler.add(honest, Endpoint::v4(192, 0, 2, 1, 1), part_of(datagram, 5, 1)));
   CHECK(to_vector(assembler.add(honest, {}, part_of(datagram, 5, 1)).value()) == datagram);
   for (std::uint8_t id = 0; id < 200; ++id) assembler.add({std::byte{3}, std::byte{id}}, {}, part_of(datagram, 0, 0));
-  CHECK(assembler.size() == Assembler::kSlots);
+  CHECK(assembler.size() == Assembler::kSlotsMax);
 }
 
 TEST_CASE("a reliable stream delivers in order over a link that loses, repeats and reorders") {
