@@ -19,15 +19,15 @@ FailureDigest::Note FailureDigest::note_of(std::uint64_t sum) noexcept {
 void FailureDigest::refresh() noexcept {
   if (s_.now < refresh_at_) return;
   refresh_at_ = s_.now + s_.config.probe_interval;
-  failed_ = condemned_ = 0;
+  failed_sum_ = condemned_sum_ = 0;
   for (const Member* const member : s_.table.unsettled()) {
     const bool is_doubted = member->state != MemberState::alive && member->state != MemberState::unknown;
     if (!is_doubted || member->omitted || member->evidence().witnesses().empty()) continue;
     const Doubt* const doubt = transitions_.doubt(*member);
     if (member->is_failed()) {
-      failed_ += id_prefix(member->id());
+      failed_sum_ += id_prefix(member->id());
     } else if (doubt != nullptr && doubt->condemned_at) {
-      condemned_ += id_prefix(member->id());
+      condemned_sum_ += id_prefix(member->id());
     }
   }
 }
@@ -35,7 +35,7 @@ void FailureDigest::refresh() noexcept {
 void FailureDigest::fill_notes(const Member& /*to*/, MessageKind kind, Notes& notes) {
   if (kind != MessageKind::ack) return;
   refresh();
-  if (failed_ != 0) notes.add(kFailuresNote, note_of(failed_));
+  if (failed_sum_ != 0) notes.add(kFailuresNote, note_of(failed_sum_));
 }
 
 // An ack without the note does not count down: its sender may run an older release, or have missed the same gossip.
@@ -43,14 +43,14 @@ void FailureDigest::on_awaited_frame(const Member& sender, const Message& messag
   const Bytes theirs = message.kind == MessageKind::ack ? message.notes.find(kFailuresNote) : Bytes{};
   if (theirs.empty()) return;
   refresh();
-  if (equal(theirs, note_of(failed_)) || equal(theirs, note_of(failed_ + condemned_))) {
-    if (differences_ > 0) --differences_;
+  if (equal(theirs, note_of(failed_sum_)) || equal(theirs, note_of(failed_sum_ + condemned_sum_))) {
+    if (mismatches_ > 0) --mismatches_;
     return;
   }
-  differences_ = std::min(differences_ + 1, kDifferences);
-  if (differences_ < kDifferences || s_.now < sync_at_) return;
-  differences_ = 0;
-  sync_at_ = s_.now + kPausePeriods * s_.config.probe_interval;
+  mismatches_ = std::min(mismatches_ + 1, kMismatchesForSync);
+  if (mismatches_ < kMismatchesForSync || s_.now < sync_at_) return;
+  mismatches_ = 0;
+  sync_at_ = s_.now + kSyncPausePeriods * s_.config.probe_interval;
   s_.effects.post(SyncWished{sender.id()});
 }
 

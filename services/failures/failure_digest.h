@@ -2,15 +2,20 @@
 // probe cycle takes up to two periods for each member. Without this service, a node that missed the gossip about a
 // crash would list the member as alive until the others omit it.
 //
+// A *note* is a small tagged field that a service adds to a message. A member is *condemned* if it has a death quorum
+// here and is not marked as failed yet. This header and its source file are the whole service.
+//
 //  * An ack carries a digest of the members that its sender holds as accused and failed, except omitted ones. Without
 //    such members there is no note, so an idle cluster sends nothing more.
-//  * In the answers to this node's own probes, a digest that differs counts up, and one that agrees counts down. A
-//    digest also agrees if it includes the suspects that have a death quorum here, since a sync adds nothing to those.
-//  * At kDifferences this node syncs with the sender. The sync brings the accusations, which are judged as gossip is.
+//  * This node counts mismatches in the acks to its own probes: a digest that differs adds one, and a digest that
+//    agrees subtracts one. A digest also agrees if it includes the condemned members, since a sync adds nothing to
+//    those.
+//  * At kMismatchesForSync this node syncs with the sender. The sync brings the accusations, which are checked like
+//    those from gossip.
 //
 // A digest is no evidence, and changes no state. This node chooses whom it probes, so liars get only their share of the
-// count. They can cause one sync in kPausePeriods, and withhold the accusations if the sync is with one of them.
-// Cost: at most one walk over the unsettled members in each period.
+// count. They can cause one sync in kSyncPausePeriods, and withhold the accusations if the sync is with one of them.
+// Cost: at most one walk over MemberTable::unsettled() in each probe period.
 #pragma once
 
 #include "membership/parts/service.h"
@@ -24,8 +29,9 @@ inline constexpr NoteTag kFailuresNote{5};
 class FailureDigest final : public Service {
  public:
   static const ServiceDeclaration kDeclaration;
-  static constexpr unsigned kDifferences = 8;  // members see one death up to a few periods apart
-  static constexpr int kPausePeriods = 30;
+  // A few mismatches are normal, because members learn of one death up to a few probe periods apart.
+  static constexpr unsigned kMismatchesForSync = 8;
+  static constexpr int kSyncPausePeriods = 30;
 
   // The low bytes of the sum of the members' id prefixes. With its tag and size, the note fills one word.
   using Note = ByteArray<6>;
@@ -39,13 +45,14 @@ class FailureDigest final : public Service {
  private:
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsTable, UsesEffects>;
 
+  // Recomputes both sums, at most once in a probe period.
   void refresh() noexcept;
 
   Needs s_;
   const Transitions& transitions_;
-  std::uint64_t failed_ = 0, condemned_ = 0;  // sums of id prefixes; the second is of members not failed yet
-  Instant refresh_at_, sync_at_;
-  unsigned differences_ = 0;
+  std::uint64_t failed_sum_ = 0, condemned_sum_ = 0;  // sums of the members' id prefixes
+  Instant refresh_at_, sync_at_;                      // the earliest times for the next refresh and the next sync
+  unsigned mismatches_ = 0;
 };
 
 }  // namespace quorumor

@@ -80,10 +80,10 @@ TEST_CASE("failure digest: false digests fail nobody, and cause one sync in kPau
   sim::start_formed(world, 8);
   world.run_for(3s);
   const std::uint64_t before = streams_out(world, 0);
-  show(world, id_prefix(world.id(2)), FailureDigest::kDifferences - 1);
+  show(world, id_prefix(world.id(2)), FailureDigest::kMismatchesForSync - 1);
   CHECK(streams_out(world, 0) == before);
-  for (int period = 0; period < 2 * FailureDigest::kPausePeriods; ++period) {
-    show(world, id_prefix(world.id(2)), FailureDigest::kDifferences);
+  for (int period = 0; period < 2 * FailureDigest::kSyncPausePeriods; ++period) {
+    show(world, id_prefix(world.id(2)), FailureDigest::kMismatchesForSync);
     world.run_for(1s);
   }
   CHECK(streams_out(world, 0) == before + 2);
@@ -98,12 +98,12 @@ TEST_CASE("failure digest: a third of the answers can neither cause a sync nor p
   world.crash(7);
   world.run_for(1min);
   const std::uint64_t agreeing = id_prefix(world.id(7)), differing = agreeing + 1, before = streams_out(world, 0);
-  for (unsigned i = 0; i < FailureDigest::kDifferences; ++i) {
+  for (unsigned i = 0; i < FailureDigest::kMismatchesForSync; ++i) {
     show(world, differing, 1);
     show(world, agreeing, 2);
   }
   CHECK(streams_out(world, 0) == before);
-  for (unsigned i = 0; i < FailureDigest::kDifferences; ++i) {
+  for (unsigned i = 0; i < FailureDigest::kMismatchesForSync; ++i) {
     show(world, differing, 2);
     show(world, agreeing, 1);
   }
