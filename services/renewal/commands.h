@@ -1,4 +1,5 @@
-// The commands and the read of renewals.
+// What the driver can ask of the renewal service (renewals.h): to take renewed credentials, and which one expires
+// first.
 #pragma once
 
 #include "crypto/identity/credential.h"

@@ -18,7 +18,8 @@ RenewalCourier::RenewalCourier(const Needs& needs, Intake& intake, Connections& 
   connections.set_renewal_desk(*this);
 }
 
-// A renewal may also have come by gossip, or be the credential in force of a member that was restored from a backup.
+// Returns the newest valid credential that replaces `expired`, or nothing. The store is not the only source: a renewal
+// may have come by gossip, and a member that was restored from a backup may already be listed with a newer credential.
 Bytes RenewalCourier::renewal_of(const Credential& expired) const {
   Bytes best;
   Serial highest = expired.serial;
@@ -63,9 +64,9 @@ const Member& RenewalCourier::first_to_expire() const {
 
 void RenewalCourier::on_timer() {
   if (s_.leaving) return;
-  if (version_seen_ != renewals_.version() && s_.now >= news_at_) {
+  if (version_seen_ != renewals_.version() && s_.now >= next_round_at_) {
     version_seen_ = renewals_.version();
-    news_at_ = s_.now + kFeedPause;
+    next_round_at_ = s_.now + kFeedPause;
     feed_at_ = s_.now;
     plan_round();
   }
@@ -76,8 +77,8 @@ void RenewalCourier::on_timer() {
 std::optional<Instant> RenewalCourier::next_deadline() const {
   if (s_.leaving) return std::nullopt;
   std::optional<Instant> next = feed_at_;
-  if (version_seen_ != renewals_.version()) keep_earlier(next, news_at_);
-  if (!planned_.empty() && under_way_.size() < kAtOnce) keep_earlier(next, s_.now);
+  if (version_seen_ != renewals_.version()) keep_earlier(next, next_round_at_);
+  if (!planned_.empty() && under_way_.size() < kDialsMax) keep_earlier(next, s_.now);
   return next;
 }
 
@@ -93,7 +94,8 @@ void RenewalCourier::on_news_of(const NodeId& id) {
   if (member != nullptr && member->newest_serial() < stored->serial) keep_earlier(feed_at_, s_.now + kFeedPause);
 }
 
-// An expired node does not wait for its turn. This node may be busy with another renewal, so its own is tried again.
+// If this node has expired, its own renewal bypasses the rate limit. That renewal is tried again later in any case,
+// because the node may still be busy with an earlier one.
 void RenewalCourier::feed() {
   feed_at_.reset();
   const auto take = [this](const RenewalStore::Entry& entry) {
@@ -101,43 +103,44 @@ void RenewalCourier::feed() {
   };
   const auto* const own = renewals_.store().find(s_.id());
   if (own != nullptr && needs_feed(*s_.self, *own)) {
-    feed_at_ = s_.now + kPause;
+    feed_at_ = s_.now + kRetryPause;
     if (has_expired(*s_.self)) take(*own);
   }
   for (const auto& [id, entry] : renewals_.store().all()) {
     const Member* const member = s_.table.find(id);
     if (member == nullptr || !needs_feed(*member, entry)) continue;
-    if (!fed_.allows(s_.now, kFeed)) return keep_earlier(feed_at_, s_.now + kFeedPause);
-    if (take(entry)) fed_.take(s_.now, kFeed);
+    if (!feed_limit_.allows(s_.now, kFeedRate)) return keep_earlier(feed_at_, s_.now + kFeedPause);
+    if (take(entry)) feed_limit_.take(s_.now, kFeedRate);
   }
 }
 
 // --- delivery ---
 
+// Members that are dead or have left get only the places that remain after the others.
 void RenewalCourier::plan_round() {
   planned_.clear();
-  for (const bool was_gone : {false, true}) {
+  for (const bool wants_gone : {false, true}) {
     const auto fits = [&](const Member& m) {
       const bool is_gone = m.state == MemberState::dead || m.state == MemberState::left;
-      if (is_gone != was_gone || &m == s_.self || !has_expired(m) || is_heard(m) || is_old(m)) return false;
+      if (is_gone != wants_gone || &m == s_.self || !has_expired(m) || is_heard(m) || is_old(m)) return false;
       const auto address = dial_address_of(s_, m);
       return address && address->is_ip() && !is_revoked(m) && renewals_.store().find(m.id()) != nullptr;
     };
-    for (const Member* const m : s_.sampler.draw(s_.table.all(), kRound - planned_.size(), fits)) {
+    for (const Member* const m : s_.sampler.draw(s_.table.all(), kRoundSizeMax - planned_.size(), fits)) {
       planned_.push_back({m->credential->whole(), *dial_address_of(s_, *m)});
     }
-    if (planned_.size() == kRound) return;
+    if (planned_.size() == kRoundSizeMax) return;
   }
 }
 
 void RenewalCourier::on_expired_server(const Credential& expired, const Endpoint& at) {
-  if (!at.is_ip() || planned_.size() >= 2 * kRound || renewal_of(expired).empty()) return;
-  if (unplanned_.take(s_.now, kUnplanned)) planned_.push_front({expired, at});
+  if (!at.is_ip() || planned_.size() >= 2 * kRoundSizeMax || renewal_of(expired).empty()) return;
+  if (unplanned_limit_.take(s_.now, kUnplannedRate)) planned_.push_front({expired, at});
 }
 
 void RenewalCourier::deliver() {
-  std::erase_if(sent_at_, [this](const auto& sent) { return s_.now >= sent.second + kPause; });
-  for (; !planned_.empty() && under_way_.size() < kAtOnce; planned_.pop_front()) {
+  std::erase_if(sent_at_, [this](const auto& sent) { return s_.now >= sent.second + kRetryPause; });
+  for (; !planned_.empty() && under_way_.size() < kDialsMax; planned_.pop_front()) {
     const Delivery& next = planned_.front();
     const auto is_same = [&next](const auto& other) { return other.second.to.id == next.to.id; };
     const Member* const member = s_.table.find(next.to.id);
@@ -148,7 +151,7 @@ void RenewalCourier::deliver() {
   }
 }
 
-// The server closes the connection when it has written the credential.
+// Sends the renewal in place of a hello. The owner closes the connection when it has written the credential to disk.
 void RenewalCourier::on_connected(Connection& connection) {
   Delivery& delivery = under_way_.at(connection.id);
   const Bytes renewal = renewal_of(delivery.to);

@@ -1,15 +1,16 @@
-// Brings each stored renewal to its owner (docs/protocol/renewal.md). There are three ways:
+// Brings each stored renewal (renewals.h) to its *owner*, the member whose credential it renews. There are three ways:
 //
-//  * Gossip. The renewals of live members enter the member table, in the order of their ids and at the rate kFeed, and
-//    pings take them to their owners. Why a rate: each renewal causes a new claim that all members must hear. Members
-//    of protocol 1 have no other way, so their renewals enter the table in any state.
+//  * Gossip. This node *feeds* the renewals of live members into its member table, in the order of their ids, and pings
+//    take them to their owners. kFeedRate limits this, because each renewal causes a new claim that all members must
+//    hear. Members of protocol 1 have no other way, so their renewals are fed whatever their state.
 //  * Fetch. An expired client that proves its key gets its renewal instead of the server's hello (handshake.h).
-//  * Delivery. After news, and at its start, this node dials up to kRound expired members that it does not hear, sends
-//    each its renewal and then syncs with it. Why: a node that has been refused for long dials seldom. Each renewed
-//    member does the same, so a cluster that has expired as a whole heals in a few steps. This node also delivers to a
-//    server that it had to refuse as expired.
+//  * Delivery. At its start and after new renewals, this node plans a *round*: it dials up to kRoundSizeMax expired
+//    members that it does not hear, sends each its renewal and then syncs with it. This is needed because a node that
+//    has long been refused seldom dials. Each renewed member does the same, so a cluster that has expired as a whole
+//    heals in a few steps. This node also delivers to a server that it had to refuse as expired.
 //
-// Bounds: kAtOnce dials; one delivery to a member in kPause; kUnplanned for deliveries outside a round.
+// Bounds: kDialsMax dials at once; one delivery to a member in kRetryPause; kUnplannedRate for deliveries outside a
+// round.
 #pragma once
 
 #include "services/renewal/renewals.h"
@@ -23,12 +24,12 @@ namespace quorumor {
 
 class RenewalCourier final : private ConnectionUser, private RenewalDesk {
  public:
-  static constexpr Rate kFeed{20, 1s, 64};
+  static constexpr Rate kFeedRate{20, 1s, 64};
   static constexpr Duration kFeedPause = 500ms;
-  static constexpr std::size_t kRound = 32;
-  static constexpr std::size_t kAtOnce = 8;
-  static constexpr Duration kPause = 30s;
-  static constexpr Rate kUnplanned{1, 1s, 8};
+  static constexpr std::size_t kRoundSizeMax = 32;
+  static constexpr std::size_t kDialsMax = 8;
+  static constexpr Duration kRetryPause = 30s;
+  static constexpr Rate kUnplannedRate{1, 1s, 8};
 
   using Needs = quorumor::Needs<ReadsClock, ReadsCluster, ReadsAuthorities, ReadsSelf, ReadsAddresses, UsesTable,
                                 ReadsContacts, ReadsFloors, ReadsVerdicts, UsesSampler, ReadsLeaving, UsesServices>;
@@ -37,7 +38,8 @@ class RenewalCourier final : private ConnectionUser, private RenewalDesk {
 
   // A record of this member was taken, or it has answered: it may need its renewal by gossip now.
   void on_news_of(const NodeId& id);
-  // When the member loses its place. A member that is away will get its renewal on its return, so that one counts.
+  // When the member's credential expires. For an absent member its stored renewal counts, because the member will get
+  // that on its return.
   WallTime expiry_of(const Member& member) const;
   const Member& first_to_expire() const;
   void on_effect(const RecordHeld& held) { on_news_of(held.id); }
@@ -49,7 +51,7 @@ class RenewalCourier final : private ConnectionUser, private RenewalDesk {
 
  private:
   struct Delivery {
-    Credential to;  // the expired one
+    Credential to;  // the owner's expired credential
     Endpoint at;
     bool is_sent = false;
   };
@@ -78,13 +80,13 @@ class RenewalCourier final : private ConnectionUser, private RenewalDesk {
   Connections& connections_;
   Sessions& sessions_;
   Renewals& renewals_ = s_.services.get<Renewals>();
-  std::uint64_t version_seen_ = 0;
-  Instant news_at_;  // the earliest time to act on a newer version
+  std::uint64_t version_seen_ = 0;  // Renewals::version() when the last round was planned
+  Instant next_round_at_;           // the earliest time to act on a newer version
   std::optional<Instant> feed_at_;
-  Gcra fed_, unplanned_;
-  boost::container::deque<Delivery> planned_;  // at most 2 * kRound
+  Gcra feed_limit_, unplanned_limit_;          // the state of kFeedRate and kUnplannedRate
+  boost::container::deque<Delivery> planned_;  // at most 2 * kRoundSizeMax
   std::map<StreamId, Delivery> under_way_;
-  std::map<NodeId, Instant> sent_at_;  // those of the last kPause
+  std::map<NodeId, Instant> sent_at_;  // the deliveries within the last kRetryPause
 };
 
 }  // namespace quorumor

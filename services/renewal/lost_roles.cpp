@@ -16,6 +16,7 @@
 namespace quorumor {
 namespace api {
 
+// A member that has lost `roles`.
 // `active`: it is live, or has signed an epoch since its renewal.
 // `awaits_view`: this node's view gives the member a role that the next view should remove.
 QUORUMOR_JSON_OBJECT(DemotedMember, (Text, name), (Text, id), (Texts, roles), (bool, active), (bool, awaits_view));
@@ -30,6 +31,8 @@ constexpr std::size_t kDemotedListedMax = 8;
 
 bool ends_only_by_revocation(const std::string& role) { return role == kKeymasterRole || role == kVoterRole; }
 
+// True if the agreed view still lists a lost role that a later view can remove. A named voter's role does not count,
+// because only a revocation ends it.
 bool awaits_narrower_view(const Services& services, const Member& member, const api::Texts& lost) {
   const ViewPtr& view = services.get<Views>().view();
   const ViewMember* const entry = view ? view->find(member.id()) : nullptr;
@@ -38,7 +41,8 @@ bool awaits_narrower_view(const Services& services, const Member& member, const 
          });
 }
 
-// Members also take the epochs of a keymaster that has left. Requires: this node holds a renewal of the member.
+// True if the member has signed an epoch after its renewal was issued. Such a keymaster is a danger even if it has
+// left, because members still accept its epochs. Requires: this node holds a renewal of the member.
 bool has_rotated_since_renewal(const Services& services, const Member& member) {
   const Bytes record = member.renewal() != nullptr
                            ? Bytes(member.renewal()->record)
@@ -59,7 +63,8 @@ boost::json::value lost_roles_section(const Services& services) {
     std::erase_if(lost, [&rights](const std::string& role) { return std::ranges::count(rights.roles, role) > 0; });
     const bool is_active = (member.is_live() && !member.is_failed()) || (std::ranges::count(lost, kKeymasterRole) > 0 &&
                                                                          has_rotated_since_renewal(services, member));
-    if (is_active ? lost.empty() : std::ranges::none_of(lost, ends_only_by_revocation)) return;
+    const bool is_reported = is_active ? !lost.empty() : std::ranges::any_of(lost, ends_only_by_revocation);
+    if (!is_reported) return;
     out.members.push_back({used.name, to_hex(used.id), lost, is_active, awaits_narrower_view(services, member, lost)});
   });
   if (out.members.empty()) return nullptr;

@@ -32,8 +32,8 @@ void RenewalStore::put(const Credential& credential, Bytes record) {
   changed_.set(RenewalBuckets::of(credential.id));
 }
 
-bool RenewalStore::erase_if(FunctionRef<bool(const NodeId&, const Entry&)> goes) {
-  const auto erased = std::erase_if(entries_, [&](const auto& held) { return goes(held.first, held.second); });
+bool RenewalStore::erase_if(FunctionRef<bool(const NodeId&, const Entry&)> should_erase) {
+  const auto erased = std::erase_if(entries_, [&](const auto& held) { return should_erase(held.first, held.second); });
   if (erased > 0) changed_.set();
   return erased > 0;
 }

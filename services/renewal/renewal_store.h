@@ -31,12 +31,13 @@ class RenewalStore {
   // Requires: is_news; `record` is the credential's content || signature.
   void put(const Credential& credential, Bytes record);
   // Returns true if an entry was erased.
-  bool erase_if(FunctionRef<bool(const NodeId&, const Entry&)> goes);
+  bool erase_if(FunctionRef<bool(const NodeId&, const Entry&)> should_erase);
 
   const Entry* find(const NodeId& id) const;  // nullptr if there is none
   const Entries& all() const noexcept { return entries_; }
   // An empty bucket's digest is all zeros.
   const RenewalDigests& digests();
+  // The hash of all buckets' digests, which a summary carries.
   RenewalDigest digest();
 
  private:
@@ -45,7 +46,7 @@ class RenewalStore {
   Entries entries_;
   RenewalDigests digests_{};
   RenewalDigest digest_{};
-  RenewalBuckets::Set changed_;
+  RenewalBuckets::Set changed_;  // the buckets whose digests `refresh` must recompute
 };
 
 }  // namespace quorumor

@@ -27,7 +27,7 @@ Renewals::Renewals(const ServiceHost& host)
 
 // --- the store ---
 
-std::optional<Credential> Renewals::news_in(Bytes record) const {
+std::optional<Credential> Renewals::decode_if_new(Bytes record) const {
   auto decoded = decode_credential(content_of(record));
   if (!decoded) return std::nullopt;
   Credential& c = decoded.value();
@@ -42,7 +42,7 @@ void Renewals::put(const Credential& credential, Bytes record) {
   store_.put(credential, record);
   count(taken);
   ++version_;
-  eager_rounds_ = kEagerRounds;
+  eager_rounds_left_ = kEagerRounds;
   round_at_ = std::min(round_at_, s_.now + kEagerPause / 4);
   file_.mark_changed();
 }
@@ -61,7 +61,7 @@ void Renewals::for_each_outdated(FunctionRef<void(const Member&)> visit) const {
 
 void Renewals::take_verified(std::span<const Bytes> credentials) {
   for (const Bytes record : credentials) {
-    if (const auto credential = news_in(record)) put(*credential, record);
+    if (const auto credential = decode_if_new(record)) put(*credential, record);
   }
 }
 
@@ -72,6 +72,7 @@ void Renewals::prune() {
   if (has_changed) file_.mark_changed();
 }
 
+// A new authority rules, so the credentials that the previous one signed are void.
 void Renewals::on_term(const Succession& /*succession*/) {
   if (store_.erase_if([](const NodeId&, const RenewalStore::Entry&) { return true; })) file_.mark_changed();
 }
@@ -85,10 +86,10 @@ void Renewals::on_timer() {
   if (store_.all().empty() || s_.now < round_at_) return;
   prune();
   const auto fits = [this](const Member& m) { return is_peer(s_, m) && takes_part(m); };
-  const auto drawn = s_.sampler.draw(s_.table.all(), eager_rounds_ > 0 ? kFanout : 1, fits);
+  const auto drawn = s_.sampler.draw(s_.table.all(), eager_rounds_left_ > 0 ? kFanout : 1, fits);
   for (Member* const member : drawn) send_summary(*member);
-  if (eager_rounds_ > 0) --eager_rounds_;
-  round_at_ = s_.now + (eager_rounds_ > 0 ? kEagerPause : kQuietPause);
+  if (eager_rounds_left_ > 0) --eager_rounds_left_;
+  round_at_ = s_.now + (eager_rounds_left_ > 0 ? kEagerPause : kQuietPause);
 }
 
 std::optional<Instant> Renewals::next_deadline() const {
@@ -99,6 +100,7 @@ std::optional<Instant> Renewals::next_deadline() const {
 
 // --- summaries ---
 
+// Members of protocol 1 do not know these messages, and expired members cannot open a channel.
 bool Renewals::takes_part(const Member& member) const {
   return !is_old(member) && s_.wall_now() <= member.credential->credential.not_after + kClockTolerance;
 }
@@ -130,10 +132,10 @@ MessageResult Renewals::on_message(Member& sender, const Endpoint& /*from*/, con
 // --- the exchange ---
 
 void Renewals::ask(const Member& peer, RenewalMessage::Type type) {
-  if (!peers_[peer].asks.allows(s_.now, kAsks) || !s_.quotas.allows(s_.now, peer, Channel::forgeries)) return;
+  if (!rate_limits_[peer].asks.allows(s_.now, kAskRate) || !s_.quotas.allows(s_.now, peer, Channel::forgeries)) return;
   const ByteVector message = encode_renewal_message({type, store_.digests()});
   if (s_.services.channels().send(peer, kChannel, message) != SendResult::queued) return;
-  peers_.own(peer).asks.take(s_.now, kAsks);
+  rate_limits_.own(peer).asks.take(s_.now, kAskRate);
   asked_[peer.id()] = kRenewalsMax;
 }
 
@@ -150,7 +152,7 @@ void Renewals::on_channel_closed(const NodeId& peer) {
 }
 
 void Renewals::on_ask(const Member& peer, const RenewalMessage& message) {
-  if (!peers_.own(peer).answers.take(s_.now, kAnswers)) return;
+  if (!rate_limits_.own(peer).answers.take(s_.now, kAnswerRate)) return;
   const auto [differing, wanted] = RenewalBuckets::compare(store_.digests(), message.digests);
   answers_[peer.id()] = {.buckets = differing, .asks_back = wanted.any() && message.type == RenewalMessage::Type::ask};
   answer(peer);
@@ -158,6 +160,7 @@ void Renewals::on_ask(const Member& peer, const RenewalMessage& message) {
 
 // This node asks back after its last batch, so that the peer sends only what still differs.
 void Renewals::answer(const Member& peer) {
+  constexpr std::size_t kTypeBytes = 1, kLengthBytes = 2;  // before a batch, and before each of its credentials
   const auto found = answers_.find(peer.id());
   if (found == answers_.end()) return;
   Answer& planned = found->second;
@@ -165,14 +168,15 @@ void Renewals::answer(const Member& peer) {
   for (auto it = store_.all().lower_bound(planned.next); it != end;) {
     planned.next = it->first;
     RenewalMessage batch;
-    for (std::size_t size = 1; it != end && size + 2 + it->second.record.size() <= kChannelMessageMax; ++it) {
+    for (std::size_t size = kTypeBytes;
+         it != end && size + kLengthBytes + it->second.record.size() <= kChannelMessageMax; ++it) {
       if (!planned.buckets[RenewalBuckets::of(it->first)]) continue;
       batch.credentials.emplace_back(it->second.record);
-      size += 2 + it->second.record.size();
+      size += kLengthBytes + it->second.record.size();
     }
     if (batch.credentials.empty()) break;
     const SendResult result = s_.services.channels().send(peer, kChannel, encode_renewal_message(batch));
-    if (result == SendResult::full) return;
+    if (result == SendResult::full) return;  // on_channel_room resumes at `planned.next`
     if (result != SendResult::queued) break;
   }
   const bool asks_back = planned.asks_back;
@@ -185,7 +189,7 @@ void Renewals::on_batch(const Member& peer, const RenewalMessage& message) {
   if (allowed == asked_.end() || allowed->second < message.credentials.size()) return;
   allowed->second -= message.credentials.size();
   for (const Bytes record : message.credentials) {
-    const auto credential = news_in(record);
+    const auto credential = decode_if_new(record);
     if (!credential) continue;
     if (!s_.authorities.verify(SignDomain::credential, content_of(record), signature_of(record))) {
       count(forged);
