@@ -142,7 +142,7 @@ struct Hello {  # the first frame of each side, sealed: wire/first_frame.h
   features @7 :UInt32;   # that the sender supports (wire/features.h); uses former padding
   channels @8 :Bool;     # channel frames follow the hellos (wire/channel_frame.h); uses former padding
   visit @9 :Bool;        # the client only tests its network (wire/visit.h); uses former padding
-  watch @10 :Bool;       # nothing follows the hellos (services/crashes/idle_links.h); uses former padding
+  watch @10 :Bool;       # nothing follows the hellos (services/crashes/idle_connections.h); uses former padding
   continues @11 :Bool;   # the channels of the previous connection go on (membership/streams/channels.h); uses former padding
 }
 

@@ -17,7 +17,7 @@ struct CrashHint {
   static constexpr std::size_t kSize = sizeof(NodeId) + sizeof(std::uint64_t);
 
   NodeId member{};
-  Generation generation;
+  Generation generation;  // identifies the process that is said to have crashed
 };
 
 inline ByteArray<CrashHint::kSize> encode_crash_hint(const CrashHint& hint) noexcept {

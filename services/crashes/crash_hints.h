@@ -1,5 +1,8 @@
-// Receives crash hints for `Crashes`. It is a service of its own because budgets are listed in the order of their
-// services: released budgets keep their places, and the views need `Crashes` before them.
+// Receives crash hints, and passes them to `Crashes` (crashes.h).
+//
+// It is a separate service because of the order in node/core/service_list.cpp. `Crashes` must come before the views,
+// which use it. But budgets are listed in the order of their services, and the budget for hints must come after those
+// of earlier releases, so that these keep their positions.
 #pragma once
 
 #include "services/crashes/crashes.h"

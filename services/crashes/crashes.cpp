@@ -24,8 +24,8 @@ constexpr Rate kLookupsRate{20, 1s, 64};
 
 // Liars must not make this node exceed a member's limits on pings or relays, or its probes would go unanswered.
 Rate inquiry_rate(const Config& config) { return {1, 60 * config.probe_interval, 3}; }
-// A liar can claim a restart several times a second.
-Rate greeting_rate(const Config& config) { return {1, 60 * config.probe_interval, 8}; }
+// Limits the pings that establish a process's UDP address, because a liar can claim a restart several times a second.
+Rate address_ping_rate(const Config& config) { return {1, 60 * config.probe_interval, 8}; }
 
 }  // namespace
 
@@ -45,7 +45,7 @@ Crashes::Crashes(const ServiceHost& host)
       counters_(host.own_counters),
       is_enabled_(fails_early(host.config)) {}
 
-bool Crashes::is_on() const noexcept { return is_enabled_ && s_.joined && !s_.leaving; }
+bool Crashes::is_active() const noexcept { return is_enabled_ && s_.joined && !s_.leaving; }
 
 // --- processes ---
 
@@ -55,11 +55,11 @@ const Crashes::Process& Crashes::process_of(const Member& member) const noexcept
   return member.core && process.generation == member.core->core.at.generation ? process : kNone;
 }
 
-Crashes::Process& Crashes::own_process(const Member& member) {
+Crashes::Process& Crashes::mutable_process(const Member& member) {
   Process& process = processes_.own(member);
   const Generation generation = member.core->core.at.generation;
   if (process.generation != generation) {
-    process = {.generation = generation, .is_restarted = process.is_restarted, .greetings = process.greetings};
+    process = {.generation = generation, .is_restarted = process.is_restarted, .address_pings = process.address_pings};
   }
   return process;
 }
@@ -71,60 +71,66 @@ bool Crashes::is_refusing(const Member& member) const noexcept {
 
 bool Crashes::is_watching(const Member& member) const noexcept {
   const Process& process = process_of(member);
-  return is_on() && links_.is_linked(member.id()) && (process.by_udp.is_ip() || process.by_tcp.is_ip());
+  return is_active() && idle_connections_.is_connected_to(member.id()) &&
+         (process.udp_address.is_ip() || process.tcp_address.is_ip());
 }
 
-void Crashes::on_start() { links_.start(s_.services.channels().connections()); }
+void Crashes::on_start() { idle_connections_.start(s_.services.channels().connections()); }
 
-// Thousands of hidden members would all dial the same few public ones.
-void Crashes::on_call_end() { links_.set_dialling(is_on() && s_.reach.relays.empty()); }
+// A node with relays dials no idle connection. Otherwise thousands of hidden members would dial the same few public
+// ones.
+void Crashes::on_call_end() { idle_connections_.set_dialling(is_active() && s_.reach.relays.empty()); }
 
 void Crashes::on_member(const Member& member) {
-  links_.on_member(member);
-  if (!member.unanswering && has_crashed(member)) own_process(member).has_crashed = false;
+  idle_connections_.on_member(member);
+  if (!member.unanswering && has_crashed(member)) mutable_process(member).has_crashed = false;
 }
 
 void Crashes::on_restart(const Member& member) {
-  links_.on_member(member);
-  if (is_enabled_) processes_.own(member) = {.is_restarted = true, .greetings = processes_[member].greetings};
+  idle_connections_.on_member(member);
+  if (is_enabled_) processes_.own(member) = {.is_restarted = true, .address_pings = processes_[member].address_pings};
 }
 
-// A new process pings all members. Its address is proven already, so nothing else would ping it before its turn in the
-// probe cycle.
+// Learns from acks at which UDP address a process answers. A restarted member pings all members, and this node pings
+// back to get such an ack early. Otherwise it would have to wait for the member's turn in the probe cycle.
 void Crashes::on_frame(Member& sender, const std::optional<Endpoint>& from, const Message& message) {
   if (!is_enabled_) return;
   const bool is_direct = from && from->is_ip();
   if (message.kind == MessageKind::ping && is_direct && processes_[sender].is_restarted &&
-      own_process(sender).greetings.take(s_.now, greeting_rate(s_.config))) {
-    own_process(sender).is_restarted = false;
+      mutable_process(sender).address_pings.take(s_.now, address_ping_rate(s_.config))) {
+    mutable_process(sender).is_restarted = false;
     if (s_.contacts[sender].proven == from) s_.services.probes().ping(sender, Sender::bare(from));
   }
   if (message.kind != MessageKind::ack) return;
   on_answer(sender);
-  if (is_direct && process_of(sender).is_rejected) own_process(sender).is_rejected = false;
-  if (!is_direct || process_of(sender).by_udp == *from) return;
+  if (is_direct && process_of(sender).is_rejected) mutable_process(sender).is_rejected = false;
+  if (!is_direct || process_of(sender).udp_address == *from) return;
   if (!s_.services.probes().proves(sender, *from, message.sequence)) return;
-  Process& process = own_process(sender);
-  process.by_udp = *from;
+  Process& process = mutable_process(sender);
+  process.udp_address = *from;
   process.is_restarted = false;
+}
+
+// A sync validates the peer's address without a ping, but refusals count only at an address that has answered a ping.
+void Crashes::ping_after_sync(const StreamEnded& ended) {
+  Member* const peer = is_enabled_ && ended.purpose != StreamPurpose::probe ? s_.table.find(ended.peer) : nullptr;
+  const bool is_untried = peer != nullptr && is_peer(s_, *peer) && !process_of(*peer).udp_address.is_ip();
+  if (is_untried && is_plainly_reached(s_, *peer) &&
+      mutable_process(*peer).address_pings.take(s_.now, address_ping_rate(s_.config))) {
+    s_.services.probes().ping(*peer, Sender::bare());
+  }
 }
 
 void Crashes::on_effect(const Effect& effect) {
   if (const auto* const result = std::get_if<ProbeResult>(&effect)) return on_probed(*result);
-  if (std::holds_alternative<SessionKeySwitched>(effect)) return links_.reopen();
+  if (std::holds_alternative<SessionKeySwitched>(effect)) return idle_connections_.reopen();
   if (const auto* const changed = std::get_if<BodyChanged>(&effect)) {
-    if (const Member* const member = s_.table.find(changed->member)) links_.on_member(*member);
+    if (const Member* const member = s_.table.find(changed->member)) idle_connections_.on_member(*member);
   } else if (const auto* const ended = std::get_if<StreamEnded>(&effect); ended != nullptr && ended->succeeded) {
-    // A sync proves an address without a ping.
-    Member* const peer = is_enabled_ && ended->purpose != StreamPurpose::probe ? s_.table.find(ended->peer) : nullptr;
-    const bool is_untried = peer != nullptr && is_peer(s_, *peer) && !process_of(*peer).by_udp.is_ip();
-    if (is_untried && is_plainly_reached(s_, *peer) &&
-        own_process(*peer).greetings.take(s_.now, greeting_rate(s_.config))) {
-      s_.services.probes().ping(*peer, Sender::bare());
-    }
+    ping_after_sync(*ended);
   } else if (const auto* const answered = std::get_if<DialAnswered>(&effect); answered != nullptr && is_enabled_) {
     const Member* const member = s_.table.find(answered->member);
-    if (member != nullptr && member->core) own_process(*member).by_tcp = answered->at;
+    if (member != nullptr && member->core) mutable_process(*member).tcp_address = answered->at;
   }
 }
 
@@ -135,17 +141,18 @@ Crashes::Inquiry* Crashes::inquiry_about(const NodeId& member) noexcept {
   return found != inquiries_.end() ? &*found : nullptr;
 }
 
-// Empty if the inquiry's question no longer stands. A router refuses on behalf of a hidden member that still runs.
+// Returns nullptr if the inquiry is obsolete: the member has gone, failed, restarted or become hidden. A hidden
+// member's router refuses traffic even while the member runs.
 Member* Crashes::subject_of(const Inquiry& inquiry) const {
   Member* const member = s_.table.find(inquiry.member);
-  const bool is_open = is_on() && member != nullptr && member->is_live() && !member->is_failed() &&
+  const bool is_open = is_active() && member != nullptr && member->is_live() && !member->is_failed() &&
                        member->core->core.at.generation == inquiry.generation && is_plainly_reached(s_, *member);
   return is_open ? member : nullptr;
 }
 
 bool Crashes::may_inquire(const Member& member) {
   const Process& process = process_of(member);
-  return (process.by_udp.is_ip() || process.by_tcp.is_ip()) && !process.is_rejected &&
+  return (process.udp_address.is_ip() || process.tcp_address.is_ip()) && !process.is_rejected &&
          inquiries_.size() < kInquiriesMax && inquiry_about(member.id()) == nullptr &&
          subject_of({member.id(), process.generation}) != nullptr;
 }
@@ -156,13 +163,14 @@ void Crashes::inquire(const Member& member) {
 }
 
 void Crashes::inquire_on_hearsay(const Member& member) {
-  if (may_inquire(member) && own_process(member).hearsay.take(s_.now, inquiry_rate(s_.config))) inquire(member);
+  if (may_inquire(member) && mutable_process(member).hearsay_inquiries.take(s_.now, inquiry_rate(s_.config)))
+    inquire(member);
 }
 
-void Crashes::on_link_lost(const NodeId& peer) {
+void Crashes::on_connection_lost(const NodeId& peer) {
   const Member* const member = s_.table.find(peer);
   if (member == nullptr || !may_inquire(*member)) return;
-  if (own_process(*member).losses.take(s_.now, inquiry_rate(s_.config))) inquire(*member);
+  if (mutable_process(*member).loss_inquiries.take(s_.now, inquiry_rate(s_.config))) inquire(*member);
 }
 
 MessageResult Crashes::on_message(Member& sender, const Endpoint& /*from*/, const Message& message) {
@@ -172,6 +180,7 @@ MessageResult Crashes::on_message(Member& sender, const Endpoint& /*from*/, cons
   if (subject == nullptr || subject == s_.self || !subject->core) return MessageResult::taken;
   const auto& core = subject->core->core;
   if (core.at.generation > hint->generation || core.leaving) {  // the sender has missed a restart or a leave
+    // A `want` that asks for nothing only carries the newer claim.
     Message& answer = sender_.blank(MessageKind::want);
     answer.rumors.push_back({RumorKind::core, subject->core->record, {}});
     sender_.send(sender, answer, Sender::bare());
@@ -179,34 +188,35 @@ MessageResult Crashes::on_message(Member& sender, const Endpoint& /*from*/, cons
     inquire_on_hearsay(*subject);
     Inquiry* const inquiry = inquiry_about(hint->member);
     if (inquiry != nullptr) inquiry->is_hinted = true;
-    if (inquiry != nullptr && s_.without.own_refusals) on_own_refusal(*inquiry, *subject, &Process::by_udp);
+    if (inquiry != nullptr && s_.without.own_refusals) on_own_refusal(*inquiry, *subject, &Process::udp_address);
   }
   return MessageResult::taken;
 }
 
 void Crashes::on_refused(const Endpoint& to, Bytes quote) {
-  if (!is_on()) return;
+  if (!is_active()) return;
   const auto is_quoted = [&](const ByteArray<kQuoteBytes>& ping) {
     return s_.without.refusal_quotes ||
            (quote.size() >= ping.size() && std::ranges::equal(ping, quote.first(ping.size())));
   };
   for (Inquiry& inquiry : inquiries_) {
     Member* const member = subject_of(inquiry);
-    if (member == nullptr || process_of(*member).by_udp != to) continue;
-    if (std::ranges::any_of(inquiry.quotes, is_quoted)) on_own_refusal(inquiry, *member, &Process::by_udp);
+    if (member == nullptr || process_of(*member).udp_address != to) continue;
+    if (std::ranges::any_of(inquiry.quotes, is_quoted)) on_own_refusal(inquiry, *member, &Process::udp_address);
     return;
   }
   if (!lookups_.take(s_.now, kLookupsRate)) return;
   for (const Member* const member : s_.table.all()) {
-    if (processes_[*member].by_udp == to) inquire_on_hearsay(*member);
+    if (processes_[*member].udp_address == to) inquire_on_hearsay(*member);
   }
 }
 
 void Crashes::on_rejected(const Endpoint& to) {
-  if (!is_on()) return;
+  if (!is_active()) return;
   const auto reject = [&](const Member* member) {
-    if (member == nullptr || (process_of(*member).by_udp != to && process_of(*member).by_tcp != to)) return false;
-    own_process(*member).is_rejected = true;
+    if (member == nullptr || (process_of(*member).udp_address != to && process_of(*member).tcp_address != to))
+      return false;
+    mutable_process(*member).is_rejected = true;
     return true;
   };
   std::erase_if(inquiries_, [&](const Inquiry& inquiry) { return reject(s_.table.find(inquiry.member)); });
@@ -215,13 +225,14 @@ void Crashes::on_rejected(const Endpoint& to) {
 
 Endpoint Crashes::dial_address(const Inquiry& inquiry, const Member& member) const {
   const Process& process = process_of(member);
-  return !process.by_tcp.is_ip() && inquiry.is_hinted && !process.refuses_dials ? process.by_udp : process.by_tcp;
+  return !process.tcp_address.is_ip() && inquiry.is_hinted && !process.refuses_dials ? process.udp_address
+                                                                                     : process.tcp_address;
 }
 
-// That address counts again once it has answered again.
-void Crashes::distrust(const Member& member, Endpoint Process::*address) {
-  own_process(member).*address = {};
-  if (address == &Process::by_tcp) own_process(member).refuses_dials = true;
+// Refusals at this address no longer count, until the process answers there again.
+void Crashes::distrust(const Member& member, AddressField address) {
+  mutable_process(member).*address = {};
+  if (address == &Process::tcp_address) mutable_process(member).refuses_dials = true;
 }
 
 // Outside an inquiry, nothing suggests a crash. So the refusal may be a new firewall's, and later ones must not count.
@@ -229,15 +240,15 @@ void Crashes::on_dial_refused(const NodeId& peer, const Endpoint& at) {
   Member* const member = s_.table.find(peer);
   if (member == nullptr || !member->core) return;
   Inquiry* const inquiry = inquiry_about(peer);
-  if (inquiry == nullptr) return distrust(*member, &Process::by_tcp);
-  if (dial_address(*inquiry, *member) == at) on_own_refusal(*inquiry, *member, &Process::by_tcp);
+  if (inquiry == nullptr) return distrust(*member, &Process::tcp_address);
+  if (dial_address(*inquiry, *member) == at) on_own_refusal(*inquiry, *member, &Process::tcp_address);
 }
 
 void Crashes::on_test_connected(const NodeId& peer) {
   if (const Member* const member = s_.table.find(peer)) on_answer(*member);
 }
 
-// A refusal that has proved false was a firewall's.
+// The member is running, so its inquiry ends. Any refusal in that inquiry came from a firewall.
 void Crashes::on_answer(const Member& member) {
   const Inquiry* const inquiry = inquiry_about(member.id());
   if (inquiry == nullptr) return;
@@ -247,23 +258,25 @@ void Crashes::on_answer(const Member& member) {
 
 // --- an inquiry ---
 
-// The pauses double. The first ping may come before the kernel has closed the dying process's UDP socket.
+// Sends the inquiry's next ping. One is not enough, because it may arrive before the kernel has closed the dying
+// process's UDP socket. The pauses double, from an eighth of the probe timeout.
 void Crashes::ping(Inquiry& inquiry, Member& member) {
   const Process process = process_of(member);
   const auto address = endpoint_of(s_, member);
   if (inquiry.pings > 0 && address == dial_address(inquiry, member) && !std::exchange(inquiry.has_dialled, true))
-    links_.test(member, *address);
+    idle_connections_.test_dial(member, *address);
   const auto timeouts = Backoff::doubling(s_.services.get<Zones>().probe_timeout(member), kPingsMax);
   inquiry.due = s_.now + Backoff::after(inquiry.pings).pause(timeouts) / 8;
   ++inquiry.pings;
-  if (!address || !s_.services.probes().ping(member, Sender::bare(address)) || address != process.by_udp) return;
+  if (!address || !s_.services.probes().ping(member, Sender::bare(address)) || address != process.udp_address) return;
+  // The last output is the sealed ping. Its start is kept, to recognize an ICMP error that quotes it.
   const auto* const sent = std::get_if<Transmit>(&s_.out.list().back());
-  if (sent == nullptr || sent->to != process.by_udp || sent->datagram.size() < kQuoteBytes) return;
+  if (sent == nullptr || sent->to != process.udp_address || sent->datagram.size() < kQuoteBytes) return;
   std::ranges::copy(sent->datagram.first(kQuoteBytes), inquiry.quotes.emplace_back().begin());
 }
 
 void Crashes::on_timer() {
-  links_.on_timer();
+  idle_connections_.on_timer();
   std::erase_if(inquiries_, [this](const Inquiry& inquiry) {
     return s_.now >= inquiry.due &&
            (inquiry.pings == kPingsMax || inquiry.refused_at || subject_of(inquiry) == nullptr);
@@ -274,24 +287,26 @@ void Crashes::on_timer() {
 }
 
 std::optional<Instant> Crashes::next_deadline() const {
-  std::optional<Instant> next = links_.next_deadline();
+  std::optional<Instant> next = idle_connections_.next_deadline();
   for (const Inquiry& inquiry : inquiries_) keep_earlier(next, inquiry.due);
   return next;
 }
 
-void Crashes::on_own_refusal(Inquiry& inquiry, Member& member, Endpoint Process::*refusing) {
+// A refusal that counts has reached this node. It starts the probe that decides the inquiry (on_probed).
+void Crashes::on_own_refusal(Inquiry& inquiry, Member& member, AddressField refusing) {
   if (inquiry.refused_at || subject_of(inquiry) == nullptr) return;
-  if (s_.without.crash_probes) return conclude(member);
+  if (s_.without.crash_probes) return fail_early(member);
   if (!s_.services.probes().begin(member, ProbeKind::crash)) return;
   ++counters_["crash_refusals"];
   inquiry.refused_at = s_.now;
   inquiry.refusing = refusing;
   inquiry.due = s_.now + 4 * s_.services.get<Zones>().probe_timeout(member);  // the probe ends well before
-  if (refusing == &Process::by_udp) links_.test(member, process_of(member).by_udp);
+  if (refusing == &Process::udp_address) idle_connections_.test_dial(member, process_of(member).udp_address);
   hint_others(member);
 }
 
-// The draws alone would miss a member in one of thirty clusters. The ring of ids reaches it.
+// Sends a hint to about log2(n) random members, and to the next member by id. Random choices alone would leave some
+// member without a hint in about 3 % of the clusters.
 void Crashes::hint_others(const Member& subject) {
   if (!own_hints_.take(s_.now, kOwnCrashHintsRate)) return;
   const auto fits = [&](const Member& m) {
@@ -299,7 +314,7 @@ void Crashes::hint_others(const Member& subject) {
   };
   Member* next = nullptr;
   for (Member* const m : s_.table.all()) {
-    if (fits(*m) && (next == nullptr || links_.comes_before(m->id(), next->id()))) next = m;
+    if (fits(*m) && (next == nullptr || idle_connections_.comes_before(m->id(), next->id()))) next = m;
   }
   if (next == nullptr) return;
   const auto count = static_cast<std::size_t>(std::bit_width(s_.live));
@@ -320,22 +335,23 @@ void Crashes::on_probed(const ProbeResult& result) {
   Member* const member = subject_of(*inquiry);
   if (member == nullptr || !result.over) return end_inquiry(result.target);
   const Duration heard_after = s_.contacts[*member].last_heard - *inquiry->refused_at;
+  // A frame in the second half of the probe is too late to be a delayed one, so it counts as an answer.
   if (result.answered || heard_after > (s_.now - *inquiry->refused_at) / 2) return on_answer(*member);
-  if (heard_after <= Duration::zero()) return conclude(*member);
+  if (heard_after <= Duration::zero()) return fail_early(*member);
   // The refusal may have overtaken the last frames of a crashed process. A new inquiry decides.
   const bool is_hinted = inquiry->is_hinted;
   end_inquiry(result.target);
-  on_link_lost(result.target);
+  on_connection_lost(result.target);
   if (Inquiry* const next = inquiry_about(result.target)) next->is_hinted = is_hinted;
 }
 
-// The refusal was a firewall's if this process returns.
-void Crashes::conclude(Member& member) {
+// The refusing address is distrusted in advance: if this same process turns out to be alive, a firewall has refused.
+void Crashes::fail_early(Member& member) {
   const Inquiry* const inquiry = inquiry_about(member.id());
   if (inquiry != nullptr && inquiry->refusing != nullptr) distrust(member, inquiry->refusing);
   end_inquiry(member.id());
   ++counters_["early_failures"];
-  own_process(member).has_crashed = true;
+  mutable_process(member).has_crashed = true;
   transitions_.on_failed(member, kReason);
 }
 

@@ -253,8 +253,8 @@ TEST_CASE("early failure: a member cannot cause many inquiries by closing its co
   const auto before = pings();
   for (int round = 0; round < 20; ++round) {
     sim::with_core(lab.world, 0, [&](CoreAccess::Impl& core) {
-      IdleLinks::Listener& listener = core.state.services.get<Crashes>();
-      listener.on_link_lost(lab.world.id(1));
+      IdleConnections::Listener& listener = core.state.services.get<Crashes>();
+      listener.on_connection_lost(lab.world.id(1));
     });
     lab.world.run_for(50ms);
   }

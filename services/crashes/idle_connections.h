@@ -1,13 +1,15 @@
 // Idle TLS connections, which the kernel closes as soon as the process at either end has ended.
 //
-//  * A node dials its successor: the next member by id that it reaches without a relay. Both ends watch, so a member
+//  * A node dials its *successor*: the next member by id that it reaches without a relay. Both ends watch, so a member
 //    has two watchers, and a node dials one connection.
 //  * Nothing follows the hellos. So a connection costs no traffic, and gives its peer no way to cause work.
 //  * Each lost connection doubles the wait before the next dial, so forged resets cause few handshakes and pings.
 //  * A test dial only asks whether an address refuses connections. It ends before the hellos.
 //
-// An attacker can still: take all accepted places, or cut connections. The next probe of a crashed member is then the
-// first sign. Bound: one dialled connection and its predecessor, kAcceptedMax accepted ones and kTestsMax test dials.
+// An attacker can still fill all places for accepted connections, or cut connections. The next probe of a crashed
+// member is then the first sign.
+//
+// Bound: one dialled connection and the one that it replaces, kAcceptedMax accepted ones and kTestsMax test dials.
 #pragma once
 
 #include "base/backoff.h"
@@ -18,16 +20,16 @@
 
 namespace quorumor {
 
-class IdleLinks final : private ConnectionUser {
+class IdleConnections final : private ConnectionUser {
  public:
   static constexpr std::size_t kAcceptedMax = 8;
   static constexpr std::size_t kTestsMax = 8;
-  static constexpr unsigned kDoublingsMax = 9;  // of a probe period
+  static constexpr unsigned kDoublingsMax = 9;  // of the wait before a dial, which starts at one probe period
   static constexpr int kStablePeriods = 60;     // a connection that lasts this long resets the wait
 
   class Listener {
    public:
-    virtual void on_link_lost(const NodeId& peer) = 0;
+    virtual void on_connection_lost(const NodeId& peer) = 0;
     virtual void on_dial_refused(const NodeId& peer, const Endpoint& at) = 0;
     virtual void on_test_connected(const NodeId& peer) = 0;  // some process speaks TLS at that address
 
@@ -37,7 +39,7 @@ class IdleLinks final : private ConnectionUser {
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, ReadsTable, ReadsContacts>;
 
-  IdleLinks(const Needs& needs, Listener& listener) : s_(needs), listener_(listener) {}
+  IdleConnections(const Needs& needs, Listener& listener) : s_(needs), listener_(listener) {}
 
   // Must be called before all others.
   void start(Connections& connections);
@@ -50,18 +52,20 @@ class IdleLinks final : private ConnectionUser {
   std::optional<Instant> next_deadline() const noexcept { return due_; }
   // Replaces the dialled connection by one with new TLS keys. Neither end's listener hears of it.
   void reopen();
-  void test(const Member& member, const Endpoint& at);
-  bool is_linked(const NodeId& peer) const noexcept;
-  // On the ring of ids that starts at this node.
+  // Starts a test dial. The listener hears if it connects or is refused.
+  void test_dial(const Member& member, const Endpoint& at);
+  bool is_connected_to(const NodeId& peer) const noexcept;
+  // True if `a` comes before `b` on the ring of ids that starts at this node.
   bool comes_before(const NodeId& a, const NodeId& b) const;
 
  private:
+  // A `replaced` connection was dialled, and stays open until the one from `reopen` is accepted.
   enum class Role : std::uint8_t { dialled, accepted, test, replaced };
-  struct Link {
+  struct Entry {
     Connection* connection = nullptr;
     Role role = Role::dialled;
     NodeId peer{};
-    Generation generation;
+    Generation generation;  // of the peer's process when the connection began
   };
 
   bool serves(const Hello& hello) const override { return hello.watch; }
@@ -84,12 +88,12 @@ class IdleLinks final : private ConnectionUser {
   Needs s_;
   Listener& listener_;
   Connections* connections_ = nullptr;
-  std::vector<Link> links_;
+  std::vector<Entry> entries_;
   bool is_dialling_ = false;
   std::optional<NodeId> successor_;
   Generation successor_generation_;
   Backoff dial_backoff_;
-  Instant dial_at_;
+  Instant dial_at_;  // the earliest time to dial the successor
   std::optional<Instant> due_;
 };
 
