@@ -9,7 +9,8 @@
 namespace quorumor::agreement {
 namespace {
 
-// In units of T. Voters enter a round up to T and two message delays apart, so they wait 2 T for the proposal.
+// These waits are in units of the timeout T (agreement.h).
+// Voters enter a round up to T and two message delays apart, so they wait 2 T for the proposal.
 // A voter may lock T after the precommit timer of another has started, and shares its quorum T later. The next
 // proposer must have that quorum, or liars could hide a new lock from it in every round.
 constexpr int kProposeWait = 2;
@@ -21,7 +22,7 @@ std::pair<Round, Phase> step_of(const Vote& vote) { return {vote.round, vote.pha
 bool is_due(const std::optional<Instant>& timer, Instant now) { return timer && *timer <= now; }
 
 template <class T>
-bool is_of(const std::optional<T>& item, Round round) {
+bool is_of_round(const std::optional<T>& item, Round round) {
   return item && item->round == round;
 }
 
@@ -36,20 +37,21 @@ Agreement::Agreement(const Settings& settings, const Durable& stored)
   for (std::optional<Vote>* own : {&state_.prevote, &state_.precommit}) {
     if (!*own) continue;
     (*own)->voter = settings.self;
-    hold(**own);
+    record_vote(**own);
   }
 }
 
-// `own` is this voter's latest vote of the step that the message could have changed.
+// A proposal or a prevote for a value has arrived. It is late if this voter has already voted nil in the step that the
+// message could have changed, or has left that round. `own` is this voter's latest vote in such a step.
 void Agreement::note_if_late(Round round, const std::optional<Vote>& own) {
-  if (!own || own->round < round || (own->round == round && own->value) || late_round_ >= round) return;
-  late_round_ = round;
+  if (!own || own->round < round || (own->round == round && own->value) || last_late_round_ >= round) return;
+  last_late_round_ = round;
   ++late_rounds_;
 }
 
 Intake Agreement::on_proposal(const Proposal& proposal) {
-  if (proposal.round > proposed_round_ && proposal.round <= state_.round + 1) {
-    proposed_round_ = proposal.round;
+  if (proposal.round > last_proposal_round_ && proposal.round <= state_.round + 1) {
+    last_proposal_round_ = proposal.round;
     note_if_late(proposal.round, state_.prevote);
   }
   if (decision_ || proposal.round < state_.round || proposal.round - state_.round > 1) return Intake::kIgnored;
@@ -67,14 +69,15 @@ Intake Agreement::on_vote(const Vote& vote) {
   if (first != nullptr && first->value != vote.value) return Intake::kContradiction;
   if (vote.voter == settings_.self) return Intake::kIgnored;
 
-  // The answer is a precommit, which is never answered in turn.
+  // A voter that prevotes in an old round gets this voter's precommit, to catch up. Precommits get no answer, so two
+  // voters cannot answer each other for ever.
   const bool is_behind = vote.phase == Phase::kPrevote && vote.round < state_.round;
   if (is_behind && std::find(behind_.begin(), behind_.end(), vote.voter) == behind_.end()) {
     behind_.push_back(vote.voter);
   }
   if (first != nullptr) return Intake::kIgnored;
-  hold(vote);
-  if (!holds(vote)) return Intake::kIgnored;
+  record_vote(vote);
+  if (!holds(vote)) return Intake::kIgnored;  // its round is not among those that are kept
   if (vote.phase == Phase::kPrevote && vote.value) note_if_late(vote.round, state_.precommit);
   return Intake::kHeld;
 }
@@ -88,11 +91,11 @@ Intake Agreement::on_prevote_quorum(const Backed& backed) {
 
 Actions Agreement::advance(Instant now, Host& host) {
   Actions actions;
-  while (!decision_ && take_step(now, host, actions)) {
+  while (!decision_ && apply_next_rule(now, host, actions)) {
   }
   if (decision_) {
     timers_ = {};
-    if (!std::exchange(reported_, true)) actions.decision = decision_;
+    if (!std::exchange(has_reported_decision_, true)) actions.decision = decision_;
   } else if (is_active(host)) {
     repeat(now, actions);
   } else {
@@ -111,8 +114,8 @@ std::optional<Instant> Agreement::next_timeout() const {
   const auto consider = [&](const std::optional<Instant>& timer) {
     if (timer && (!next || *timer < *next)) next = timer;
   };
-  if (!is_of(state_.prevote, state_.round)) consider(timers_.propose);
-  if (!is_of(state_.precommit, state_.round)) consider(timers_.prevote);
+  if (!is_of_round(state_.prevote, state_.round)) consider(timers_.propose);
+  if (!is_of_round(state_.precommit, state_.round)) consider(timers_.prevote);
   if (state_.round < kLastRound) consider(timers_.precommit);
   consider(timers_.repeat);
   return next;
@@ -131,13 +134,13 @@ bool Agreement::needs(const Digest& value) const {
 }
 
 // Applies the first rule that changes something. Returns false if there is none.
-bool Agreement::take_step(Instant now, Host& host, Actions& actions) {
+bool Agreement::apply_next_rule(Instant now, Host& host, Actions& actions) {
   const Round ahead = std::max(round_of_honest_voter(), state_.valid ? state_.valid->round : 0);
   if (ahead > state_.round) {
-    enter(ahead, actions);
+    enter_round(ahead, actions);
     return true;
   }
-  if (!is_of(state_.valid, state_.round)) {
+  if (!is_of_round(state_.valid, state_.round)) {
     const std::optional<Digest> value = value_with_prevote_quorum();
     if (value && host.judge(*value) != Judgement::kUnusable) state_.valid = Backed{state_.round, *value};
   }
@@ -149,7 +152,8 @@ bool Agreement::take_step(Instant now, Host& host, Actions& actions) {
 
 bool Agreement::try_propose(Host& host, Actions& actions) {
   const Round round = state_.round;
-  if (is_of(state_.proposal, round) || is_of(state_.prevote, round) || is_of(state_.valid, round)) return false;
+  if (is_of_round(state_.proposal, round) || is_of_round(state_.prevote, round) || is_of_round(state_.valid, round))
+    return false;
   if (host.proposer(round) != settings_.self) return false;
   if (state_.valid) {
     state_.proposal = Proposal{round, state_.valid->value, state_.valid->round};
@@ -165,12 +169,13 @@ bool Agreement::try_propose(Host& host, Actions& actions) {
 
 bool Agreement::try_prevote(Instant now, Host& host, Actions& actions) {
   const Round round = state_.round;
-  if (is_of(state_.prevote, round)) return false;
+  if (is_of_round(state_.prevote, round)) return false;
   std::optional<Digest> value;
   for (const Proposal& proposal : proposals_) {
     if (proposal.round == round && is_acceptable(proposal, host)) value = proposal.value;
   }
-  if (is_of(state_.valid, round)) value = state_.valid->value;
+  if (is_of_round(state_.valid, round)) value = state_.valid->value;
+  // Before a timeout, only a failed proposer is a reason to prevote nil.
   if (!value && !is_due(timers_.propose, now) && !is_due(timers_.prevote, now)) {
     const Voter proposer = host.proposer(round);
     if (proposer == settings_.self || !host.is_failed(proposer)) return false;
@@ -181,8 +186,8 @@ bool Agreement::try_prevote(Instant now, Host& host, Actions& actions) {
 
 bool Agreement::try_precommit(Instant now, Actions& actions) {
   const Round round = state_.round;
-  if (!is_of(state_.prevote, round) || is_of(state_.precommit, round)) return false;
-  if (is_of(state_.valid, round)) {
+  if (!is_of_round(state_.prevote, round) || is_of_round(state_.precommit, round)) return false;
+  if (is_of_round(state_.valid, round)) {
     state_.locked = state_.valid;
     cast(round, Phase::kPrecommit, state_.valid->value, actions);
     return true;
@@ -199,7 +204,7 @@ bool Agreement::try_next_round(Instant now, Actions& actions) {
   const bool is_void =
       count_reached(Phase::kPrecommit) >= settings_.quorum && has_quorum(round, Phase::kPrevote, std::nullopt);
   if (!is_void && !is_due(timers_.precommit, now)) return false;
-  enter(round + 1, actions);
+  enter_round(round + 1, actions);
   return true;
 }
 
@@ -214,6 +219,7 @@ bool Agreement::is_acceptable(const Proposal& proposal, Host& host) const {
   return proposal.valid_round || judgement == Judgement::kGood;
 }
 
+// False if this voter is idle. More than f prevotes include an honest one, so liars alone cannot start a round.
 bool Agreement::is_active(const Host& host) const {
   const std::uint32_t prevoted = count_reached(Phase::kPrevote);
   return state_.valid || prevoted > settings_.liars || host.has_change() || (prevoted > 0 && host.has_paused_change());
@@ -228,13 +234,14 @@ void Agreement::start_timers(Instant now) {
   if (!timers_.precommit && precommitted >= settings_.quorum) timers_.precommit = now + kPrecommitWait * timeout();
 }
 
+// Sends this voter's latest messages again if it has had nothing new to send for a while, because they may be lost.
 void Agreement::repeat(Instant now, Actions& actions) {
   // Longer rounds must allow more repetitions, or heavy loss would spoil every round.
   const auto pauses = Backoff::doubling(std::min(timeout(), 4 * settings_.timeout), kRepeatDoublingsMax);
   if (actions.proposal || !actions.votes.empty()) {
     repeat_backoff_.reset();
   } else if (is_due(timers_.repeat, now)) {
-    if (is_of(state_.proposal, state_.round)) actions.proposal = state_.proposal;
+    if (is_of_round(state_.proposal, state_.round)) actions.proposal = state_.proposal;
     if (state_.prevote) actions.votes.push_back(*state_.prevote);
     if (state_.precommit) actions.votes.push_back(*state_.precommit);
     actions.share = state_.valid;
@@ -246,10 +253,10 @@ void Agreement::repeat(Instant now, Actions& actions) {
 }
 
 // A voter always has a precommit for the round before its own. That one vote lets voters that are behind catch up.
-void Agreement::enter(Round round, Actions& actions) {
+void Agreement::enter_round(Round round, Actions& actions) {
   state_.round = round;
   ++busy_rounds_;
-  if (!is_of(state_.precommit, round - 1)) cast(round - 1, Phase::kPrecommit, std::nullopt, actions);
+  if (!is_of_round(state_.precommit, round - 1)) cast(round - 1, Phase::kPrecommit, std::nullopt, actions);
   timers_ = {};
   repeat_backoff_.reset();
   actions.proposal.reset();
@@ -261,10 +268,11 @@ void Agreement::cast(Round round, Phase phase, const std::optional<Digest>& valu
   const Vote vote{settings_.self, round, phase, value};
   (phase == Phase::kPrevote ? state_.prevote : state_.precommit) = vote;
   actions.votes.push_back(vote);
-  hold(vote);
+  record_vote(vote);
 }
 
-void Agreement::hold(const Vote& vote) {
+// Counts the vote, and decides if it completes a quorum of precommits.
+void Agreement::record_vote(const Vote& vote) {
   std::vector<Vote>& votes = votes_[vote.voter];
   const auto is_later = [&](const Vote& held) { return step_of(held) > step_of(vote); };
   votes.insert(std::find_if(votes.begin(), votes.end(), is_later), vote);
@@ -274,6 +282,7 @@ void Agreement::hold(const Vote& vote) {
   }
 }
 
+// Keeps one voter's votes of the previous, current and next round, and of its highest round, which shows where it is.
 void Agreement::prune(std::vector<Vote>& votes) const {
   if (votes.empty()) return;
   const Round highest = votes.back().round;

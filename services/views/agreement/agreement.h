@@ -1,6 +1,11 @@
 // One Tendermint decision (Buchman, Kwon, Milosevic: "The latest gossip on BFT consensus", arXiv 1807.04938,
 // algorithm 1) as a deterministic state machine. The caller authenticates messages, writes the disk and sends.
 //
+// The *voters* decide one *value*, a hash whose *content* only the caller knows. At most f of them lie. They try in
+// numbered *rounds*, each with a proposal and two *steps* of voting: prevotes and precommits. A vote for *nil* is a
+// vote for no value. A voter that precommits a value *locks* it, and prevotes no other until it sees a newer quorum of
+// prevotes. services/views/voter.h is the caller, and docs/protocol/views.md has the protocol.
+//
 // Safety: with at most f liars, no two honest voters decide different values, whatever the network does, and an honest
 // voter judged the decided value kGood. Liveness: once a quorum of honest voters is connected, with delays well below
 // `timeout_max`, and they judge each other's candidates kGood, they decide.
@@ -112,8 +117,10 @@ class Host {
   virtual Voter proposer(Round round) const = 0;
   // Only a hint that saves a timeout. It must not stay true for voters that are reachable.
   virtual bool is_failed(Voter voter) const = 0;
+  // True if the caller wants something decided. That makes an idle voter take part in the round.
   virtual bool has_change() const = 0;
-  // Such a voter starts no round, but follows any other voter into one.
+  // True if the caller holds its change back after refusals. Such a voter starts no round, but follows any other voter
+  // into one.
   virtual bool has_paused_change() const { return false; }
   // The value that this voter would propose now, if any. Asked until it gives one, once it is this voter's turn.
   virtual std::optional<Digest> candidate() = 0;
@@ -171,7 +178,9 @@ class Agreement {
   // Whether a held proposal, the lock or the valid value names `value`. The caller keeps the content of these.
   bool needs(const Digest& value) const;
   // A value has come too late within the last turn of the proposers. Rounds then fail by timing, not by refusal.
-  bool is_slow() const { return late_round_ && state_.round <= std::uint64_t{*late_round_} + settings_.voters; }
+  bool is_slow() const {
+    return last_late_round_ && state_.round <= std::uint64_t{*last_late_round_} + settings_.voters;
+  }
 
  private:
   struct Timers {
@@ -181,7 +190,7 @@ class Agreement {
     std::optional<Instant> repeat{};
   };
 
-  bool take_step(Instant now, Host& host, Actions& actions);
+  bool apply_next_rule(Instant now, Host& host, Actions& actions);
   bool try_propose(Host& host, Actions& actions);
   bool try_prevote(Instant now, Host& host, Actions& actions);
   bool try_precommit(Instant now, Actions& actions);
@@ -191,9 +200,9 @@ class Agreement {
   void note_if_late(Round round, const std::optional<Vote>& own);
   void start_timers(Instant now);
   void repeat(Instant now, Actions& actions);
-  void enter(Round round, Actions& actions);
+  void enter_round(Round round, Actions& actions);
   void cast(Round round, Phase phase, const std::optional<Digest>& value, Actions& actions);
-  void hold(const Vote& vote);
+  void record_vote(const Vote& vote);
   void prune(std::vector<Vote>& votes) const;
   const Vote* find(Voter voter, Round round, Phase phase) const;
   bool has_quorum(Round round, Phase phase, const std::optional<Digest>& value) const;
@@ -204,16 +213,18 @@ class Agreement {
 
   Settings settings_;
   Durable state_;
-  Durable stored_;
+  Durable stored_;                        // as in the last Actions::store
   std::vector<std::vector<Vote>> votes_;  // by voter, each sorted by round and phase
   std::vector<Proposal> proposals_;
-  std::vector<Voter> behind_;
+  std::vector<Voter> behind_;  // collected for the next Actions::behind
   std::optional<Backed> decision_;
-  bool reported_ = false;
+  bool has_reported_decision_ = false;  // an Actions::decision has been returned
   Timers timers_;
   Backoff repeat_backoff_;
-  std::uint32_t busy_rounds_ = 0, late_rounds_ = 0;
-  std::optional<Round> late_round_, proposed_round_;  // the latest of each
+  std::uint32_t busy_rounds_ = 0;             // rounds entered since this voter was last idle; each lengthens T
+  std::uint32_t late_rounds_ = 0;             // rounds in which a value came too late; each lengthens T for good
+  std::optional<Round> last_late_round_;      // the latest of those rounds
+  std::optional<Round> last_proposal_round_;  // the latest round whose proposal has arrived
 };
 
 }  // namespace quorumor::agreement
