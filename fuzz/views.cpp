@@ -26,7 +26,7 @@ void order_views(sim::World& world) {
   std::vector<ViewMember> members;
   for (sim::World::Index i = 0; i < world.size(); ++i)
     members.push_back(ViewMember::of(world.credential(i).credential));
-  const ViewPtr first = first_view(kOrderedEraLeast, 100'000, {}, members);
+  const ViewPtr first = first_view(kOrderedEraMin, 100'000, {}, members);
   const ByteVector order = encode_view_order(sign_view_order(world.authority(), world.cluster(), first));
   QUORUMOR_ASSERT(!sim::bring(world, fuzz::kListener, [&](NodeCore& core) {
     return core.call(world.now(), TakeViewOrder{make_payload(Bytes(order))});

@@ -152,7 +152,7 @@ void add_authority_eras(CLI::App* group, Chosen& chosen) {
   c->add_option("--beta", o->beta, "The share of members that may lie (that of --from, otherwise 0.1)");
   add_duration(c, "--lease", o->lease,
                "The length of the leader's lease (that of --from, otherwise 5s). Any but 5s switches on protocol-3",
-               kLeaseLeast, kLeaseMax);
+               kLeaseMin, kLeaseMax);
   auto* const voters = c->add_flag(
       "--voters", o->voters,
       "Only members with the role voter vote; needs protocol 3. Without --from, give it to keep named voters");

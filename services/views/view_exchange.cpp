@@ -66,7 +66,7 @@ void Views::on_stated(const Member& sender, const ViewNumber& held) {
   if (held <= own) return;
   if (held.era == own.era && view()) {
     fetcher_.offer(sender.id(), {Parcel::Kind::step, own.next()});
-  } else if (held.era >= kOrderedEraLeast) {
+  } else if (held.era >= kOrderedEraMin) {
     fetcher_.offer(sender.id(), {Parcel::Kind::order, {held.era, 1}});
   } else {
     return;

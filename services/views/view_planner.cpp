@@ -40,7 +40,7 @@ void ViewPlanner::on_view() {
 
 // Drawn voters follow the newest epoch. A view in which all members vote keeps its seed.
 Digest ViewPlanner::seed_for(std::size_t added) const {
-  const bool is_drawn = view_->candidates() + (view_->voting == Voting::everybody ? added : 0) > kVotersLeast;
+  const bool is_drawn = view_->candidates() + (view_->voting == Voting::everybody ? added : 0) > kDrawnVotersMin;
   return is_drawn && s_.ring.newest() != nullptr ? s_.ring.newest()->seed : view_->seed;
 }
 

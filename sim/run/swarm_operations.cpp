@@ -14,7 +14,7 @@ namespace {
 
 using What = Action::What;
 
-constexpr std::size_t kDrawnVotersNodes = 104;    // a few more than kVotersLeast
+constexpr std::size_t kDrawnVotersNodes = 104;    // a few more than kDrawnVotersMin
 constexpr std::uint64_t kDrawnVotersEvery = 250;  // seeds
 
 Picks all_members() {

@@ -274,7 +274,7 @@ TEST_CASE("the swarm of operations draws valid scenarios with every operation") 
   }
   CHECK(drawn.size() ==
         static_cast<std::size_t>(Action::What::leak) - static_cast<std::size_t>(Action::What::roll) + 1);
-  CHECK(nodes_most > kVotersLeast);
+  CHECK(nodes_most > kDrawnVotersMin);
   CHECK((successions > 200 && successions < 300));
   CHECK(post_quantum > 50);
 }

@@ -32,10 +32,12 @@ std::vector<const ViewMember*> owners_of(const AgreedView& view, Bytes key, std:
   for (const ViewMember& member : view.members) {
     if (among.matches(member)) bids.push_back({0, siphash(hash_key, member.id), &member});
   }
+  // The first sort is by score alone, because all places are still 0. That gives each member its place in its zone. The
+  // second sort then puts the best member of every zone first, then the second best of every zone, and so on.
   const auto order = [](const Bid& bid) { return std::tie(bid.place_in_zone, bid.score, bid.member->id); };
   std::ranges::sort(bids, {}, order);
-  std::map<std::string_view, std::size_t> seen;
-  for (Bid& bid : bids) bid.place_in_zone = seen[bid.member->zone]++;
+  std::map<std::string_view, std::size_t> placed_in_zone;
+  for (Bid& bid : bids) bid.place_in_zone = placed_in_zone[bid.member->zone]++;
   std::ranges::sort(bids, {}, order);
 
   std::vector<const ViewMember*> owners(std::min(replicas, bids.size()));

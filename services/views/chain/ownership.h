@@ -1,4 +1,5 @@
-// The leader of a view and the owners of a key. All members that hold the view compute the same.
+// The leader of a view, and the members that own a key of an application, such as the name of a shard. All members that
+// hold the view compute the same result.
 #pragma once
 
 #include "services/views/chain/view.h"

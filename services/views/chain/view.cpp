@@ -10,15 +10,17 @@
 namespace quorumor {
 namespace {
 
-constexpr std::size_t kViewHeadBytes = 1 + 4 + 4 + 32 + 32 + 4 + 2 + 8 + 2 + 2;
-constexpr std::size_t kRetainedBytes = 16 + 32;
+// The fixed fields of the layout in view.h, including the two counts.
+constexpr std::size_t kViewFixedBytes = 1 + 4 + 4 + 32 + 32 + 4 + 2 + 8 + 2 + 2;
+constexpr std::size_t kRetainedBytes = 16 + 32;  // id, identity
 
 std::string read_text(Reader& in) {
   const Bytes bytes = in.bytes8();
   return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
 }
 
-bool has_distinct_candidates(const AgreedView& view) {
+// True if the members ascend by id, and no id occurs twice among members and retained voters.
+bool has_distinct_ids(const AgreedView& view) {
   const auto is_unordered = [](const ViewMember& a, const ViewMember& b) { return a.id >= b.id; };
   if (std::ranges::adjacent_find(view.members, is_unordered) != view.members.end()) return false;
   std::vector<NodeId> retained;
@@ -31,11 +33,12 @@ bool has_distinct_candidates(const AgreedView& view) {
   return std::ranges::adjacent_find(retained) == retained.end();
 }
 
-bool is_sound_view(const AgreedView& view) {
+// Besides the ranges, Byzantine agreement needs more than three candidates for each liar.
+bool is_well_formed_view(const AgreedView& view) {
   return view.number.era >= 1 && view.number.era <= kEraMax && view.number.count >= 1 && view.beta_ppm <= kBetaMax &&
          !view.members.empty() && view.members.size() + view.retained.size() <= kViewMembersMax &&
-         view.lease >= kLeaseLeast && view.lease <= kLeaseMax && 3 * view.liars < view.candidates() &&
-         has_distinct_candidates(view);
+         view.lease >= kLeaseMin && view.lease <= kLeaseMax && 3 * view.liars < view.candidates() &&
+         has_distinct_ids(view);
 }
 
 }  // namespace
@@ -100,7 +103,7 @@ ViewPtr first_view(std::uint32_t era, std::uint32_t beta_ppm, const Digest& seed
   for (ViewMember& member : view.members) member.rank = view.next_rank++;
   std::ranges::sort(view.members, {}, &ViewMember::id);
   view.liars = tolerated_liars(view.candidates(), beta_ppm);
-  return is_sound_view(view) ? seal_view(std::move(view)) : nullptr;
+  return is_well_formed_view(view) ? seal_view(std::move(view)) : nullptr;
 }
 
 std::size_t view_member_size(const ViewMember& member) noexcept {
@@ -135,7 +138,7 @@ std::optional<ViewMember> read_view_member(Reader& in) {
 }
 
 ByteVector encode_view(const AgreedView& view) {
-  std::size_t size = kViewHeadBytes + view.retained.size() * kRetainedBytes + (view.lease != kLeaseDefault ? 4 : 0);
+  std::size_t size = kViewFixedBytes + view.retained.size() * kRetainedBytes + (view.lease != kLeaseDefault ? 4 : 0);
   for (const ViewMember& member : view.members) size += view_member_size(member) + 8;
   ByteVector encoded(size);
   Writer out(encoded);
@@ -176,7 +179,7 @@ ViewPtr decode_view(Bytes encoded) {
   view.liars = in.u16();
   view.next_rank = in.u64();
   const std::size_t members = in.u16();
-  if (members > in.left() / kViewMemberBytesLeast) return nullptr;
+  if (members > in.left() / kViewMemberBytesMin) return nullptr;
   view.members.reserve(members);
   for (std::size_t i = 0; i < members; ++i) {
     auto member = read_view_member(in);
@@ -190,9 +193,10 @@ ViewPtr decode_view(Bytes encoded) {
   for (ViewVoter& voter : view.retained) voter = {in.array<16>(), in.array<32>()};
   if (in.left() != 0) {
     view.lease = std::chrono::milliseconds{in.u32()};
+    // The default is never written. A view has only one encoding, and therefore only one digest.
     if (view.lease == kLeaseDefault) return nullptr;
   }
-  return in.finish() && is_sound_view(view) ? seal_view(std::move(view)) : nullptr;
+  return in.finish() && is_well_formed_view(view) ? seal_view(std::move(view)) : nullptr;
 }
 
 }  // namespace quorumor

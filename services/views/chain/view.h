@@ -1,5 +1,14 @@
 // An agreed view: a numbered list of members, and the voters that decide the next one (docs/protocol/views.md).
 //
+// This folder has the data of the views and their rules, without network or disk. services/views/views.h defines the
+// terms. This is the file to start with. The others are:
+//   view_change.h  the difference between a view and the next
+//   view_vote.h    what voters sign, and the step: a change with its certificate
+//   view_order.h   the authority's order that begins an era
+//   view_chain.h   a view with the steps after it, as a file
+//   voter_draw.h   which members vote
+//   ownership.h    the leader, and the owners of a key
+//
 // Everything here follows from the encoding, so all members that hold one digest find the same voters, leader and
 // owners.
 //
@@ -8,7 +17,7 @@
 //   | lease ms u32, or nothing for kLeaseDefault
 //   member: id 16 | identity 32 | name str8 | zone str8 | role count u8 | role str8 ...
 //
-// The version is 1 if everybody votes, and 2 with named voters.
+// The version is 1 if everybody votes, and 2 with named voters. A str8 is a length byte and the text.
 #pragma once
 
 #include "base/codec.h"
@@ -21,10 +30,10 @@
 namespace quorumor {
 
 inline constexpr std::size_t kViewMembersMax = 16'384;
-inline constexpr std::size_t kVotersLeast = 100;    // up to this many, all candidates vote
-inline constexpr std::uint32_t kEraMax = 1U << 20;  // keeps a token exact in a JSON number
+inline constexpr std::size_t kDrawnVotersMin = 100;  // up to this many candidates all vote; no draw yields fewer
+inline constexpr std::uint32_t kEraMax = 1U << 20;   // keeps fencing tokens below 2^53, so exact in JSON
 // The length of the leader's lease (services/lease). Any but the default needs protocol 3.
-inline constexpr std::chrono::milliseconds kLeaseDefault = 5s, kLeaseLeast = 1s, kLeaseMax = 10min;
+inline constexpr std::chrono::milliseconds kLeaseDefault = 5s, kLeaseMin = 1s, kLeaseMax = 10min;
 
 // Who votes. It is the same in all views of an era.
 enum class Voting : std::uint8_t {  // wire values
@@ -36,7 +45,7 @@ struct ViewNumber {
   std::uint32_t era = 0;    // 1 from a bootstrap; only the authority raises it
   std::uint32_t count = 0;  // from 1 in each era
 
-  // The fencing token. It has the order of the numbers.
+  // The fencing token: the number as one integer, which is higher for each later view.
   std::uint64_t token() const noexcept { return std::uint64_t{era} << 32 | count; }
   ViewNumber next() const noexcept { return {era, count + 1}; }
   friend auto operator<=>(const ViewNumber&, const ViewNumber&) = default;
@@ -65,11 +74,11 @@ struct ViewVoter {
 
 struct AgreedView {
   ViewNumber number{};
-  Digest previous{};  // the digest of the view before; zero for the first of an era
-  Digest seed{};      // from which the voters are drawn
-  std::uint32_t beta_ppm = 0;
-  std::size_t liars = 0;  // assumed among the candidates: the members that may vote, and the retained voters
-  std::uint64_t next_rank = 0;
+  Digest previous{};            // the digest of the view before; zero for the first of an era
+  Digest seed{};                // from which the voters are drawn
+  std::uint32_t beta_ppm = 0;   // the share of the candidates that may lie, in parts per million
+  std::size_t liars = 0;        // assumed among the candidates: the members that may vote, and the retained voters
+  std::uint64_t next_rank = 0;  // the rank that the next new member gets
   std::vector<ViewMember> members{};  // at least one, ascending by id
   // Former members that keep their vote, newest first (view_change.h).
   std::vector<ViewVoter> retained{};
@@ -107,8 +116,8 @@ Digest view_digest(Bytes encoded) noexcept;
 // Null unless the bytes are the exact encoding of a view.
 ViewPtr decode_view(Bytes encoded);
 
-// A member without its rank, for other layouts.
-inline constexpr std::size_t kViewMemberBytesLeast = 16 + 32 + 2 + 1 + 1;
+// The encoding of a member without its rank, which changes use too. The shortest has a name of one byte.
+inline constexpr std::size_t kViewMemberBytesMin = 16 + 32 + 2 + 1 + 1;
 std::size_t view_member_size(const ViewMember& member) noexcept;
 void write_view_member(Writer& out, const ViewMember& member) noexcept;
 std::optional<ViewMember> read_view_member(Reader& in);

@@ -18,8 +18,8 @@ std::size_t records_size(const std::vector<ByteVector>& records) noexcept {
   return size;
 }
 
-bool read_records(Reader& in, std::size_t count, std::size_t most, std::vector<ByteVector>& out) {
-  if (count > most) return false;
+bool read_records(Reader& in, std::size_t count, std::size_t count_max, std::vector<ByteVector>& out) {
+  if (count > count_max) return false;
   for (std::size_t i = 0; i < count; ++i) {
     const Bytes record = in.bytes16();
     if (!is_signed_record(record)) return false;
@@ -32,8 +32,8 @@ CheckedChain::Entry entry_of(const AgreedView& view, std::size_t signers, std::s
   return {view.number, view.members.size(), signers, voters, leader_of(view)->name};
 }
 
-// Each key and each id counts once, because a keymaster can sign many credentials for an invited member's id. A signer
-// without a credential in the chain does not count.
+// The names of the signers whose credential is in the chain and verifies. Each key and each id counts once, because a
+// keymaster can sign many credentials for an invited member's id.
 std::vector<std::string> vouchers_of(const ViewChain& chain, const Authorities& authorities,
                                      std::map<PublicKey, NodeId> signers) {
   std::vector<std::string> names;
@@ -108,7 +108,8 @@ std::optional<ViewChain> decode_view_chain(Bytes encoded) {
 Fallible<CheckedChain> check_view_chain(const ViewChain& chain, const PublicKey& authority) {
   BOOST_OUTCOME_TRY(const Authorities authorities, trust_evidence_chain(authority, chain.cluster, chain.endorsements));
   const std::uint32_t term = authorities.term().number;
-  // Members that stay have also signed the views of earlier terms, which a thief may have ordered.
+  // A thief of an earlier authority's key may have ordered views, which honest members then signed. So signatures of
+  // present members do not vouch for the views of an earlier term.
   if (!is_era_of_term(chain.first->number.era, authorities)) {
     return fail("view " + to_string(chain.first->number) + " is not of term " + std::to_string(term));
   }

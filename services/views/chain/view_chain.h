@@ -1,4 +1,5 @@
-// A view and the certified steps after it, as a file that a stranger can check.
+// A *chain* is a view and the certified steps after it. It is encoded as a file that can be checked outside the
+// cluster, with only the authority's public key. services/views/views.h defines the terms.
 //
 //   "QVIEW1" | cluster 32 | view length u32 | view (view.h) | ordered u8 | signature 64 if ordered
 //   | count u32 | step ... (view_vote.h) | count u16 | {id 16 | signature 64} ... (confirmations of the last view)
@@ -19,6 +20,7 @@ namespace quorumor {
 inline constexpr std::size_t kViewChainBytesMax = std::size_t{32} << 20;
 inline constexpr std::size_t kViewChainStepsMax = 1024;
 
+// A member's signed statement that it holds the chain's last view.
 struct ViewConfirmation {
   NodeId id{};
   Signature signature{};  // of ViewStatement::confirming
@@ -32,7 +34,7 @@ struct ViewChain {
   // The rest serves only readers outside the cluster.
   std::vector<ViewConfirmation> confirmations{};  // of the last view
   std::vector<ByteVector> credentials{};          // of the signers, each content || signature
-  std::vector<ByteVector> endorsements{};         // evidence_chain: the term record and the standbys
+  std::vector<ByteVector> endorsements{};         // show which authorities count (crypto/identity/evidence_chain.h)
 };
 
 // Requires: at most kViewChainStepsMax steps and kChainRecordsMax endorsements; other lists of at most
@@ -41,6 +43,7 @@ ByteVector encode_view_chain(const ViewChain& chain);
 // Checks the layout and the limits, and no signature.
 std::optional<ViewChain> decode_view_chain(Bytes encoded);
 
+// What a valid chain shows. The caller decides from `is_ordered` and `vouchers` whether to trust it.
 struct CheckedChain {
   struct Entry {
     ViewNumber number{};

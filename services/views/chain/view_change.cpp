@@ -19,12 +19,14 @@ const Item* find_item(const std::vector<Item>& items, const NodeId& id) noexcept
   return found != items.end() && found->id == id ? &*found : nullptr;
 }
 
-bool fits(const AgreedView& before, const ViewChange& change) {
+// True if the change does something, and each of its items can be applied to `before`.
+bool is_applicable_change(const AgreedView& before, const ViewChange& change) {
   if (change.added.empty() && change.removed.empty() && change.seed == before.seed) return false;
   if (before.number.count == std::numeric_limits<std::uint32_t>::max()) return false;
   for (const ViewMember& added : change.added) {
-    const ViewMember* const held = before.find(added.id);
-    if (held != nullptr && (held->identity != added.identity || held->is_same(added))) return false;
+    const ViewMember* const listed = before.find(added.id);
+    // Adding a listed member updates its entry. That must change something, and must keep the key.
+    if (listed != nullptr && (listed->identity != added.identity || listed->is_same(added))) return false;
   }
   return std::ranges::all_of(change.removed, [&](const ViewRemoval& removal) {
     if (find_item(change.added, removal.id) != nullptr) return false;
@@ -32,6 +34,18 @@ bool fits(const AgreedView& before, const ViewChange& change) {
     if (before.find(removal.id) != nullptr) return true;
     return ends_vote(removal.reason, before.voting) && before.find_retained(removal.id) != nullptr;
   });
+}
+
+// Where everybody votes, only signed departures lower the number of liars, and only as many voters are retained as
+// that number needs.
+void set_liars_and_trim_retained(const AgreedView& before, const ViewChange& change, AgreedView& next) {
+  const auto departures =
+      static_cast<std::size_t>(std::ranges::count_if(change.removed, is_signed_departure, &ViewRemoval::reason));
+  next.liars =
+      std::max(tolerated_liars(next.members.size(), next.beta_ppm), before.liars - std::min(before.liars, departures));
+  // This never lengthens the list: each departure takes away one candidate and lowers the need by three.
+  const std::size_t needed = 3 * next.liars + 1;
+  next.retained.resize(needed - std::min(needed, next.members.size()));
 }
 
 }  // namespace
@@ -94,7 +108,7 @@ Digest change_value(const AgreedView& before, Bytes encoded_change) noexcept {
 }
 
 ViewPtr apply_change(const AgreedView& before, const ViewChange& change) {
-  if (!fits(before, change)) return nullptr;
+  if (!is_applicable_change(before, change)) return nullptr;
   AgreedView next{.number = before.number.next(),
                   .previous = before.digest,
                   .seed = change.seed,
@@ -113,8 +127,8 @@ ViewPtr apply_change(const AgreedView& before, const ViewChange& change) {
   }
   const auto kept = static_cast<std::ptrdiff_t>(next.members.size());
   for (const ViewMember& added : change.added) {
-    const ViewMember* const held = before.find(added.id);
-    next.members.emplace_back(added).rank = held != nullptr ? held->rank : next.next_rank++;
+    const ViewMember* const listed = before.find(added.id);
+    next.members.emplace_back(added).rank = listed != nullptr ? listed->rank : next.next_rank++;
   }
   if (next.members.empty() || next.members.size() > kViewMembersMax) return nullptr;
   std::ranges::inplace_merge(next.members, next.members.begin() + kept, {}, &ViewMember::id);
@@ -128,13 +142,7 @@ ViewPtr apply_change(const AgreedView& before, const ViewChange& change) {
     const bool is_possible = next.candidates() > 0 && next.members.size() + next.retained.size() <= kViewMembersMax;
     return is_possible ? seal_view(std::move(next)) : nullptr;
   }
-  const auto departures =
-      static_cast<std::size_t>(std::ranges::count_if(change.removed, is_signed_departure, &ViewRemoval::reason));
-  next.liars =
-      std::max(tolerated_liars(next.members.size(), next.beta_ppm), before.liars - std::min(before.liars, departures));
-  // Enough are left: each departure takes away one candidate and lowers the need by three.
-  const std::size_t needed = 3 * next.liars + 1;
-  next.retained.resize(needed - std::min(needed, next.members.size()));
+  set_liars_and_trim_retained(before, change, next);
   return seal_view(std::move(next));
 }
 

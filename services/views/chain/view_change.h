@@ -1,4 +1,5 @@
-// The difference between a view and the next, and how it changes the number of tolerated liars.
+// A *change* is the difference between a view and the next. This file also decides how a change affects the votes and
+// the number of tolerated liars. services/views/views.h defines the terms.
 //
 // With named voters, a voter that is silent or has left keeps its vote. It loses the vote by an eviction, by retiring,
 // or by a credential without the role. The number of tolerated liars follows from the number of voters.
@@ -27,8 +28,10 @@ enum class RemovalReason : std::uint8_t {  // wire values
   retired = 5                              // by its own signed claim; only with named voters
 };
 const char* to_string(RemovalReason reason) noexcept;
+// True if a signed record proves the removal, so that liars cannot have caused it by cutting the member off.
 constexpr bool is_signed_departure(RemovalReason reason) noexcept { return reason >= RemovalReason::left; }
 
+// False if a voter that is removed for this reason may stay on as a retained voter.
 constexpr bool ends_vote(RemovalReason reason, Voting voting) noexcept {
   return reason >= (voting == Voting::named ? RemovalReason::evicted : RemovalReason::left);
 }
@@ -52,7 +55,7 @@ struct ViewChange {
 ByteVector encode_view_change(const ViewChange& change);
 // Empty unless the bytes are an exact encoding with ascending ids.
 std::optional<ViewChange> decode_view_change(Bytes encoded);
-// What voters vote on. It covers the whole chain up to the change.
+// The *value* of a change: the hash that voters vote on. Through the digest of `before`, it covers all earlier views.
 Digest change_value(const AgreedView& before, Bytes encoded_change) noexcept;
 
 // The next view. Null if the change does not fit: an id is unknown or in both lists, an addition changes nothing or a

@@ -8,7 +8,7 @@ namespace quorumor {
 namespace {
 
 bool begins_ordered_era(const AgreedView& view) noexcept {
-  return view.number.era >= kOrderedEraLeast && view.number.count == 1;
+  return view.number.era >= kOrderedEraMin && view.number.count == 1;
 }
 
 // Checks the signature unless `authorities` is nullptr.

@@ -6,8 +6,10 @@ namespace {
 constexpr std::uint8_t kStatementVersion = 1;
 constexpr std::size_t kVoterSignatureBytes = 2 + sizeof(Signature);
 
-ByteArray<2 + 4 * 4 + 32> statement_content(const ViewStatement& statement) noexcept {
-  ByteArray<2 + 4 * 4 + 32> content{};
+using ViewStatementContent = ByteArray<2 + 4 * 4 + 32>;  // the layout is in view_vote.h
+
+ViewStatementContent statement_content(const ViewStatement& statement) noexcept {
+  ViewStatementContent content{};
   Writer out(content);
   out.u8(kStatementVersion);
   out.u8(static_cast<std::uint8_t>(statement.kind));
@@ -76,11 +78,11 @@ ViewPtr follow_step(const AgreedView& before, const ViewStep& step, const Cluste
   if (step.precommits.size() != before.quorum()) return nullptr;
   const ViewStatement statement{ViewStatement::Kind::precommit, before.number.next(), step.round,
                                 change_value(before, step.change)};
-  std::size_t least_voter = 0;
+  std::size_t voter_min = 0;  // the indexes must ascend, so that no voter counts twice
   for (const VoterSignature& precommit : step.precommits) {
-    if (precommit.voter < least_voter || precommit.voter >= before.voters.size()) return nullptr;
+    if (precommit.voter < voter_min || precommit.voter >= before.voters.size()) return nullptr;
     if (!statement.is_signed_by(before.voters[precommit.voter].identity, cluster, precommit.signature)) return nullptr;
-    least_voter = std::size_t{precommit.voter} + 1;
+    voter_min = std::size_t{precommit.voter} + 1;
   }
   const auto change = decode_view_change(step.change);
   return change ? apply_change(before, *change) : nullptr;

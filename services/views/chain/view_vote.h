@@ -1,4 +1,5 @@
-// What voters sign, and the certificate that proves a decision.
+// What voters sign, and the certificate that proves a decision. Rounds, prevotes, precommits and nil are those of
+// Tendermint (services/views/agreement/agreement.h).
 //
 // Statement, signed under SignDomain::view_vote:
 //   version u8 = 1 | kind u8 | era u32 | count u32 | round u32 | valid round u32 | value 32
@@ -22,7 +23,7 @@ struct ViewStatement {
   ViewNumber number{};  // of the view that is being decided or confirmed
   std::uint32_t round = 0;
   Digest value{};                        // change_value; zero for nil
-  std::uint32_t valid_round = kNoRound;  // of a proposal
+  std::uint32_t valid_round = kNoRound;  // of a proposal: an earlier round in which a quorum prevoted the value
 
   static ViewStatement confirming(const AgreedView& view) noexcept {
     return {Kind::confirmation, view.number, 0, view.digest};

@@ -11,7 +11,7 @@ namespace {
 struct Candidate {
   ViewVoter voter{};
   std::string_view zone{};
-  std::uint64_t lot = 0;
+  std::uint64_t lot = 0;   // a hash of the seed and the id, which orders the candidates of one zone
   std::uint64_t turn = 0;  // candidates are drawn in this order
 };
 
@@ -26,6 +26,7 @@ void assign_turns(std::vector<Candidate>& candidates, const Digest& seed) {
     const auto last = std::find_if(first, candidates.end(), [&](const Candidate& c) { return c.zone != first->zone; });
     const auto size = static_cast<std::uint64_t>(last - first);
     const std::uint64_t offset = siphash(key, as_bytes(first->zone)) >> 32;
+    // In fixed point with 32 fractional bits: turn = (place + offset) / size, where the offset is between 0 and 1.
     for (std::uint64_t place = 0; first != last; ++first, ++place) first->turn = (place << 32 | offset) / size;
   }
 }
@@ -41,8 +42,8 @@ void draw_voters(AgreedView& view) {
   for (const ViewVoter& voter : view.retained) candidates.push_back({voter});
 
   VoterCount count{candidates.size(), view.liars};
-  if (candidates.size() > kVotersLeast) {
-    count = smallest_voter_count(candidates.size(), view.liars, kVotersLeast);
+  if (candidates.size() > kDrawnVotersMin) {
+    count = smallest_voter_count(candidates.size(), view.liars, kDrawnVotersMin);
     assign_turns(candidates, view.seed);
     std::ranges::sort(candidates, {}, [](const Candidate& c) { return std::tie(c.turn, c.lot, c.voter.id); });
   }

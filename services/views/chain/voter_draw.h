@@ -1,6 +1,6 @@
 // Chooses the voters of a view among its candidates: the members that may vote, and the retained voters.
 //
-// Up to kVotersLeast candidates all vote. Above that the view's seed draws them, from the zones in proportion. A
+// Up to kDrawnVotersMin candidates all vote. Above that the view's seed draws them, from the zones in proportion. A
 // candidate's lot depends only on the seed and its id, so a change of the members moves few voters.
 #pragma once
 
