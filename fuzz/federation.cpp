@@ -66,9 +66,9 @@ void judge_head(const SuccessionHead& head) {
   Authorities held(far_site().authority.public_key(), far_site().cluster);
   for (const bool is_pinned : {false, true}) {
     if (is_pinned) held.pin_root(fuzz::root_keys().root.fingerprint());
-    const Heir verdict = judge_succession(head, held, true);
-    QUORUMOR_ASSERT(verdict == Heir::next ? is_heir(head.authorities().term())
-                                          : !refusal_text(verdict, head, held).empty());
+    const HeadVerdict verdict = judge_succession(head, held, true);
+    QUORUMOR_ASSERT(verdict == HeadVerdict::next ? is_heir(head.authorities().term())
+                                                 : !refusal_text(verdict, head, held).empty());
   }
 }
 

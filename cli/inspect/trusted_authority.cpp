@@ -24,8 +24,8 @@ std::optional<PublicKey> key_in_file(std::string_view text) {
 Fallible<TrustedAuthority> authority_of_order(Bytes file, const std::string& name) {
   BOOST_OUTCOME_TRY(const SuccessionPtr order, open_succession(file, name));
   const Authorities newest = order->head().authorities();
-  const Heir verdict = judge_succession(order->head(), newest, false);
-  if (verdict != Heir::present) return fail(refusal_text(verdict, order->head(), newest));
+  const HeadVerdict verdict = judge_succession(order->head(), newest, false);
+  if (verdict != HeadVerdict::present) return fail(refusal_text(verdict, order->head(), newest));
   return TrustedAuthority{order->term().authority, order->term().number};
 }
 

@@ -113,19 +113,19 @@ std::optional<SuccessionHead> followed_orders(const StateDirectory& directory, c
 }
 
 // Returns `next` or `present`. Without --root the node may still have a pin, so no refusal suggests the order's root.
-Fallible<Heir> judge_at_stopped_node(const SucceedOptions& o, const StateDirectory& directory, Authorities held,
-                                     const SuccessionHead& head, bool takes_named_root) {
+Fallible<HeadVerdict> judge_at_stopped_node(const SucceedOptions& o, const StateDirectory& directory, Authorities held,
+                                            const SuccessionHead& head, bool takes_named_root) {
   const auto pin = parse_root_fingerprint(o.root);
   const auto followed = followed_orders(directory, held);
-  const Heir verdict = judge_with_pin(head, held, pin, followed ? &*followed : nullptr, takes_named_root);
-  if (verdict == Heir::no_root) {
+  const HeadVerdict verdict = judge_with_pin(head, held, pin, followed ? &*followed : nullptr, takes_named_root);
+  if (verdict == HeadVerdict::no_root) {
     return fail(
         "this node has no root; put the output of `quorumor root fingerprint` for your keys into its setting root, and "
         "also give it as --root");
   }
-  if (verdict != Heir::next && verdict != Heir::present) {
+  if (verdict != HeadVerdict::next && verdict != HeadVerdict::present) {
     if (pin && !(followed && has_signed_in(*followed, *pin))) held.pin_root(pin);
-    const bool may_have_setting = !pin && verdict == Heir::other_root;
+    const bool may_have_setting = !pin && verdict == HeadVerdict::other_root;
     return fail(refusal_text(verdict, head, held) +
                 (may_have_setting ? "; for a stopped node, also give its setting root as --root" : ""));
   }
@@ -140,22 +140,22 @@ Fallible<int> succeed_at_next_start(const SucceedOptions& o, const Succession& o
   BOOST_OUTCOME_TRY(const auto guard, directory.lock());
   BOOST_OUTCOME_TRY(const auto verdicts, directory.verdicts(bundle.cluster()));
   const Credential& own = bundle.credential.credential;
-  BOOST_OUTCOME_TRY(const Heir verdict, judge_at_stopped_node(o, directory, stored_authorities(bundle, verdicts),
-                                                              order.head(), !own.has_role(kSharedSecretRole)));
+  BOOST_OUTCOME_TRY(const HeadVerdict verdict, judge_at_stopped_node(o, directory, stored_authorities(bundle, verdicts),
+                                                                     order.head(), !own.has_role(kSharedSecretRole)));
   const std::string term = "term " + text(order.term().number);
-  if (verdict == Heir::next && order.find(own.id, own.identity) == nullptr) {
+  if (verdict == HeadVerdict::next && order.find(own.id, own.identity) == nullptr) {
     return fail("'" + own.name + "' is not on the list of " + term + "; give the order to a member that is");
   }
   if (!has_all(kSupportedFeatures, order.term().features)) {
     return fail(term + " needs a feature that this release lacks; upgrade this node");
   }
-  if (verdict == Heir::next && order.order().is_planned && !o.force) {
+  if (verdict == HeadVerdict::next && order.order().is_planned && !o.force) {
     BOOST_OUTCOME_TRYV(check_planned_order(o.dir, false, order));
   }
   const api::Texts banned =
-      verdict == Heir::next && order.order().is_planned ? evicted_on_list(o.dir, order) : api::Texts{};
+      verdict == HeadVerdict::next && order.order().is_planned ? evicted_on_list(o.dir, order) : api::Texts{};
   BOOST_OUTCOME_TRYV(directory.store_service_file(Terms::kFile, order.file()));
-  const std::string said = verdict == Heir::present
+  const std::string said = verdict == HeadVerdict::present
                                ? o.dir + " is in " + term + " already. Its agent is not running.\n"
                                : "Stored the order in " + o.dir + ". Start its agent with its usual options: it " +
                                      "enters " + term + ", and passes the order on.\n";

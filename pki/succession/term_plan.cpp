@@ -171,8 +171,8 @@ class TermPlanner {
       return fail("the thief may have begun the term of " + node_.place +
                   "; give --root KEY for each key of the root that signed your latest order, and its --threshold");
     }
-    const Heir verdict = judge_succession(head, trusted, false);
-    if (verdict == Heir::present || verdict == Heir::next) return head;
+    const HeadVerdict verdict = judge_succession(head, trusted, false);
+    if (verdict == HeadVerdict::present || verdict == HeadVerdict::next) return head;
     return fail("your root has not signed the orders in " + node_.place +
                 "; give --from another node, or --root the keys that signed your latest order");
   }

@@ -27,7 +27,7 @@ void keep_for_others(TrustedPools::Pool& pool, SuccessionHead head) {
   if (pool.term() > 1 || (pool.orders && head.newest().number <= pool.orders->newest().number)) return;
   Authorities unpinned = pool.authorities;
   unpinned.pin_root(std::nullopt);
-  if (judge_succession(head, unpinned, true) != Heir::next) return;
+  if (judge_succession(head, unpinned, true) != HeadVerdict::next) return;
   pool.orders = std::move(head);
   ++pool.version;
 }
@@ -144,15 +144,15 @@ TrustedPools::OrderNews TrustedPools::take_orders(const Envelope& envelope) {
   if (head->newest() == pool.authorities.term()) return {};
   const std::uint32_t term = head->newest().number;
   const SuccessionHead* const followed = pool.term() > 1 && pool.orders ? &*pool.orders : nullptr;
-  const Heir verdict = judge_with_pin(*head, pool.authorities, pool.given.root, followed, false);
-  if (verdict == Heir::next) {
+  const HeadVerdict verdict = judge_with_pin(*head, pool.authorities, pool.given.root, followed, false);
+  if (verdict == HeadVerdict::next) {
     follow_orders(pool, std::move(*head));
     return {Kind::followed, term};
   }
   if (term <= pool.term()) return {};
   // A root that has signed or been named by a followed order is no mistake in the configuration.
-  const bool may_be_misconfigured = verdict == Heir::other_root && pool.authorities.pinned_root();
-  if (verdict != Heir::no_root && !may_be_misconfigured) return {Kind::refused};
+  const bool may_be_misconfigured = verdict == HeadVerdict::other_root && pool.authorities.pinned_root();
+  if (verdict != HeadVerdict::no_root && !may_be_misconfigured) return {Kind::refused};
   keep_for_others(pool, std::move(*head));
   return {Kind::unfollowed, term};
 }

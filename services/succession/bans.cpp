@@ -59,7 +59,7 @@ Bans::Bans(const ServiceHost& host)
   enforce();
 }
 
-// Like the proof against an invited member, such a conviction does not count in the sum of the verdicts.
+// `is_invited` is set because the verdicts leave such convictions out of their digest, which a ban needs too.
 void Bans::enforce() {
   revoked_since_.clear();
   for (const Ban& ban : bans_) {
@@ -79,7 +79,8 @@ bool Bans::is_out(const Succession::Listed& listed, WallTime proposed_at) const 
   if (has_key && s_.verdicts.is_void(held.value())) return true;
   const Serial through = s_.verdicts.revoked_through(listed.id);
   if (through == Serial{} || (has_key && held.value().serial > through)) return false;
-  // This node may have missed a pardon. Then the order is later than the revocation, and has the pardon's expiry.
+  // The authority may have readmitted the member by a renewal that this node has missed. In that case the order was
+  // proposed after the revocation, and lists a credential that expires later than the revoked one.
   const Revocation revocation = decode_revocation(s_.verdicts.revocation_of(listed.id).content()).value();
   const bool is_renewed = held && held.value().serial == through &&
                           decode_credential(content_of(listed.record)).value().not_after > held.value().not_after;
@@ -87,7 +88,8 @@ bool Bans::is_out(const Succession::Listed& listed, WallTime proposed_at) const 
 }
 
 std::vector<Ban> Bans::bans_for(const Succession& order) const {
-  // A node that was away may skip terms.
+  // A node that was away may skip terms. If any order on the way followed a leak, this node's verdicts may be a
+  // thief's, and it bans nobody.
   const std::uint32_t from = std::min(s_.authorities.term().number, order.term().number - 1);
   const auto skipped = std::span(order.head().orders).subspan(from - 1);
   std::vector<Ban> out;
@@ -135,7 +137,8 @@ std::vector<NodeId> Bans::open_ids() const {
   return out;
 }
 
-// A node that was away may never see the epoch that names the revocation, so any later one counts too.
+// Settles each ban whose member is revoked, once the cluster key has been rotated. A node that was away may never see
+// the epoch that names the revocation, so any epoch signed after this node learned of the revocation counts too.
 void Bans::settle() {
   bool is_changed = false;
   for (Ban& ban : bans_) {

@@ -1,5 +1,6 @@
-// A ban keeps a key out that a planned order lists, although a former term had revoked, convicted or voided it. Signing
-// an order takes days, and the evicted member can carry it out by itself (docs/protocol/succession.md).
+// A *ban* keeps out a key that a planned order lists, although a former term had revoked, convicted or voided it.
+// Signing an order takes days. A member that is evicted in that time is still on the list, and could return by applying
+// the order itself (docs/protocol/succession.md). terms.h defines the terms.
 //
 // * Bans are decided from this node's verdicts and written before the new credential, because the new term drops those.
 // * A ban acts as a conviction without a proof: no renewal lifts it, only another key. It is never sent, and does not
@@ -35,7 +36,8 @@ std::string ban_ending_command(const std::string& id_in_hex);
 class Bans final : public Service {
  public:
   static constexpr std::size_t kBansMax = 2 * kSuccessionMembersMax;  // of the present term and of the next
-  static constexpr std::size_t kFixedBytes = 32 + 16 + 32 + 8 + 1 + 1;
+  static constexpr std::size_t kFixedBytes =
+      32 + 16 + 32 + 8 + 1 + 1;  // of one ban in the file, without the name's characters
   static ByteVector encode(const ClusterId& cluster, std::span<const Ban> bans);
   static std::optional<std::vector<Ban>> decode(const ClusterId& cluster, Bytes file);
   static constexpr StoredFile kFile{"bans", kContainerOverhead + sizeof(ClusterId) + kBansMax*(kFixedBytes + 255),
@@ -48,12 +50,14 @@ class Bans final : public Service {
 
   // The bans with which this node would enter the order's term, ascending by id.
   std::vector<Ban> bans_for(const Succession& order) const;
-  // Writes them beside those of the present term. True if a write has begun; Terms::on_bans_written gets its result.
+  // Writes the order's bans together with those of the present term. Returns true if a write has begun.
+  // Terms::on_bans_written then gets its result.
   bool prepare(const Succession& order);
   // Adds the present term's bans to the verdicts. Call it whenever those begin afresh.
   void enforce();
-  std::size_t unproven() const noexcept;  // the convictions of the verdicts that are only bans
-  std::vector<NodeId> open_ids() const;   // of the bans that are not settled
+  // The number of convictions in the verdicts that come from bans, and so have no proof.
+  std::size_t unproven() const noexcept;
+  std::vector<NodeId> open_ids() const;  // of the bans that are not settled
   // One line on the bans that are not settled; empty if there is none.
   std::string trouble() const;
 
@@ -65,6 +69,7 @@ class Bans final : public Service {
   void on_written(bool on_disk) override;
 
  private:
+  // True if this node's verdicts have evicted the listed key, and the authority has not readmitted it.
   bool is_out(const Succession::Listed& listed, WallTime proposed_at) const;
   bool is_open(const Ban& ban) const noexcept;
   void settle();

@@ -37,9 +37,12 @@ void RootEndorsements::keep_own(const SuccessionHead& head) {
 void RootEndorsements::take(const SuccessionHead& head, Bytes offered) {
   const std::vector<ByteVector> records = verified_root_endorsements(head, offered);
   if (records.empty()) return;
+  // In a later term the list is only kept for others. In term 1 this node adopts the endorsements, so that it can
+  // verify the root.
   if (s_.authorities.term().number > 1) return store(offered);
   auto& revocations = s_.services.get<Revocations>();
   const std::size_t known = s_.authorities.endorsed().size();
+  // `endorse` returns an error, or nothing on success.
   if (!revocations.endorse(records) && s_.authorities.endorsed().size() > known) revocations.persist(true);
 }
 

@@ -1,7 +1,8 @@
 // Keeps the endorsements of term 1 in later terms, if a standby has named the first root (docs/protocol/succession.md).
+// A *standby* is a second key of the authority, and an *endorsement* is the record that authorizes it.
 //
-// A member that was off since then has neither the root nor the standby's endorsement, and an order has no room for
-// endorsements. So it asks the member that shows the order (term_exchange.h). In a later term the records give no
+// A member that has been off since then has neither the root nor the standby's endorsement, and an order has no room
+// for endorsements. So it asks the member that shows the order (term_exchange.h). In a later term the records give no
 // right.
 //
 //   list  endorsement record 105 ...   (at most kEndorsedMax; the founding key or an earlier one has signed each)

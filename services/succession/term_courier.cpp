@@ -11,11 +11,11 @@ namespace {
 constexpr Duration kTermRoundPause = 400ms;
 constexpr std::size_t kTermFanout = 3;        // members in one round
 constexpr Duration kTermDialPause = 3s;       // to one address
-constexpr Duration kKeymastersFirst = 2s;     // for a node without a cluster key
+constexpr Duration kKeymastersFirst = 2s;     // a node without a cluster key dials only keymasters for this long
 constexpr Duration kFetchPause = 30s;         // at most, between two tries to fetch the present term's order
 constexpr Duration kFirstEpochPause = 200ms;  // for other members to show that they have a key
-constexpr int kRankPeriods = 2;               // between the turns of two keymasters
-constexpr Rate kAfterRefusals{2, 1s, 8};
+constexpr int kKeymasterTurnPeriods = 2;      // probe periods between the turns of two keymasters
+constexpr Rate kRefusalDialRate{2, 1s, 8};
 
 bool is_in_cluster(const Member& member) noexcept {
   return member.state != MemberState::left && member.state != MemberState::evicted;
@@ -62,8 +62,8 @@ void TermCourier::on_term() {
 }
 
 void TermCourier::on_other_authority(const Endpoint& server) {
-  if (!s_.leaving && refusals_.allows(s_.now, kAfterRefusals) && try_dial(server))
-    refusals_.take(s_.now, kAfterRefusals);
+  if (!s_.leaving && refusal_dials_.allows(s_.now, kRefusalDialRate) && try_dial(server))
+    refusal_dials_.take(s_.now, kRefusalDialRate);
 }
 
 void TermCourier::on_unanswered(const NodeId& member) {
@@ -80,8 +80,8 @@ bool TermCourier::may_begin_epochs() const {
          order->find(s_.id(), s_.identity.public_key()) != nullptr;
 }
 
-// A keymaster counts unless this node knows that it is down.
-unsigned TermCourier::rank() const {
+// The number of listed keymasters whose turn comes before this node's. Those that are known to be down do not count.
+unsigned TermCourier::keymasters_ahead() const {
   return static_cast<unsigned>(std::ranges::count_if(terms_.present()->members(), [this](const auto& listed) {
     const Member* const member = s_.table.find(listed.id);
     const bool is_down = member != nullptr && (member->is_failed() || !is_in_cluster(*member));
@@ -97,6 +97,7 @@ void TermCourier::postpone_first_epoch() noexcept { first_epoch_at_ = s_.now + k
 
 // --- dials ---
 
+// After an exchange, plans a sync if one side has a cluster key to give, and adjusts this keymaster's turn.
 void TermCourier::on_exchange(const TermExchange::Outcome& outcome) {
   const TermGreeting& peer = outcome.peer;
   // What a banned member says of its key must not delay the first epoch.
@@ -104,20 +105,22 @@ void TermCourier::on_exchange(const TermExchange::Outcome& outcome) {
   if (member != nullptr && is_revoked(*member) && !outcome.has_taken && peer.term == s_.authorities.term_id()) return;
   const bool is_in_term = outcome.has_taken || peer.term == s_.authorities.term_id();
   const bool has_key = is_in_term && peer.has_key;
-  // A sync without a key would spread claims of the new term, and end their owners' truce too early.
-  const bool moves_key = outcome.has_taken ? peer.has_key : has_key || !lacks_key();
-  if (outcome.dialed && (outcome.has_given || is_in_term) && moves_key) syncs_.push_back(*outcome.dialed);
+  // For a while after the change (the *truce*), failed probes of members without a claim of the new term are ignored. A
+  // sync without a key would spread such claims before their owners can answer probes.
+  const bool can_pass_key = outcome.has_taken ? peer.has_key : has_key || !lacks_key();
+  if (outcome.dialed && (outcome.has_given || is_in_term) && can_pass_key) syncs_.push_back(*outcome.dialed);
   const SuccessionPtr& order = outcome.has_taken ? terms_.next() : terms_.present();
   if (!order || order->find(peer.id, peer.identity) == nullptr) return;
-  // Only the first counts, so a member that merely claims to have the key cannot keep this node waiting.
+  // Only the first report of a key delays the first epoch, so a member that merely claims to have one cannot keep this
+  // node waiting.
   if (has_key && !key_seen_at_ && (outcome.has_taken || lacks_key())) key_seen_at_ = s_.now;
   if (asks_until_ || !may_begin_epochs()) return;
-  const Duration turn = kFirstEpochPause + kRankPeriods * rank() * s_.config.probe_interval;
+  const Duration turn = kFirstEpochPause + kKeymasterTurnPeriods * keymasters_ahead() * s_.config.probe_interval;
   if (!has_key) keep_earlier(first_epoch_at_, s_.now + turn);
   if (key_seen_at_ && first_epoch_at_) first_epoch_at_ = std::max(*first_epoch_at_, *key_seen_at_ + kAloneAfter);
 }
 
-// Members that this node has dialed without a key need it now.
+// The members that this node dialed while it had no cluster key need that key now, so they are dialed again.
 void TermCourier::on_ring() {
   if (lacks_key()) return;
   key_seen_at_.reset();
@@ -125,7 +128,7 @@ void TermCourier::on_ring() {
   if (s_.now < pushes_until_) round_at_ = s_.now;
 }
 
-// The time without an answer shows nothing.
+// This process was paused, so having met nobody does not show that it is alone.
 void TermCourier::on_gap() {
   if (!first_epoch_at_ || terms_.present()->members().size() == 1) return;
   postpone_first_epoch();
@@ -166,23 +169,25 @@ void TermCourier::dial_remembered() {
   try_dial(remembered_[static_cast<std::size_t>(s_.secret_rng.below(remembered_.size()))].second);
 }
 
+// The member that is asked may lack the order too, and a gateway forwards nothing without it. So the first tries come
+// quickly, and the pause grows with the time spent waiting.
+void TermCourier::fetch_present_order() {
+  const Duration pause = std::clamp<Duration>((s_.now - entered_at_) / 8, kTermDialPause, kFetchPause);
+  round_at_ = s_.now + (s_.joined ? pause : kTermDialPause);
+  const Member* const giver = s_.sampler.draw_one(s_.table.all(), [this](const Member& member) {
+    return is_peer(s_, member) && !member.is_failed() && !has_relays(member) && endpoint_of(s_, member);
+  });
+  if (giver != nullptr && s_.joined) try_dial(*endpoint_of(s_, *giver));
+}
+
 void TermCourier::dial_round() {
   round_at_ = s_.now + kTermRoundPause;
   if (asks_until_) {
     dial_seed();
     return dial_members([](const Member&) { return true; });
   }
+  if (!terms_.present()) return fetch_present_order();
   const bool pushes = s_.now < pushes_until_;
-  if (!terms_.present()) {
-    // The giver may lack the order too, and a gateway forwards nothing without it. So the first tries come quickly.
-    const Duration pause = std::clamp<Duration>((s_.now - entered_at_) / 8, kTermDialPause, kFetchPause);
-    round_at_ = s_.now + (s_.joined ? pause : kTermDialPause);
-    const Member* const giver = s_.sampler.draw_one(s_.table.all(), [this](const Member& member) {
-      return is_peer(s_, member) && !member.is_failed() && !has_relays(member) && endpoint_of(s_, member);
-    });
-    if (giver != nullptr && s_.joined) try_dial(*endpoint_of(s_, *giver));
-    return;
-  }
   if (lacks_key()) {
     if (!pushes) round_at_ = s_.now + kTermDialPause;
     dial_members([](const Member& member) { return member.credential->credential.is_keymaster; });

@@ -8,7 +8,7 @@
 namespace quorumor {
 namespace {
 
-constexpr std::size_t kBodyPart = limits::kStreamMessage / 2;
+constexpr std::size_t kBodyPartBytes = limits::kStreamMessage / 2;
 
 }  // namespace
 
@@ -26,7 +26,7 @@ std::size_t TermExchange::count(bool inbound) const noexcept {
 
 bool TermExchange::dial(const Endpoint& to, bool is_seed) {
   const auto is_same = [&to](const auto& entry) { return entry.second.outcome.dialed == to; };
-  if (!to.is_ip() || count(false) >= (is_seed ? 2 : 1) * kEachWayMax || std::ranges::any_of(exchanges_, is_same))
+  if (!to.is_ip() || count(false) >= (is_seed ? 2 : 1) * kPerDirectionMax || std::ranges::any_of(exchanges_, is_same))
     return false;
   Connection* const connection = connections_.dial(to, *this, false);
   if (connection == nullptr) return false;
@@ -37,7 +37,7 @@ bool TermExchange::dial(const Endpoint& to, bool is_seed) {
 
 // The oldest connection gives way, unless it carries the body to a listed key.
 bool TermExchange::make_inbound_room() {
-  if (count(true) < kEachWayMax) return true;
+  if (count(true) < kPerDirectionMax) return true;
   const auto oldest = std::ranges::find_if(exchanges_, [](const auto& entry) {
     return !entry.second.outcome.dialed && !entry.second.given && !entry.second.outcome.has_taken;
   });
@@ -74,7 +74,8 @@ bool TermExchange::on_petition(Connection& connection, std::span<const Rumor> re
   const auto proven = session_proof_content(!connection.is_inbound(), connection.exporter);
   if (!verify(peer->identity, SignDomain::session, s_.cluster, proven, peer->proof)) return false;
   if (connection.is_inbound() && (peer->id == s_.id() || !make_inbound_room())) {
-    return connections_.refuse(connection, Refusal::busy), true;
+    connections_.refuse(connection, Refusal::busy);
+    return true;
   }
   Exchange& exchange = exchanges_[connection.id];
   exchange.connection = &connection;
@@ -102,16 +103,19 @@ void TermExchange::on_frame(Connection& connection, Bytes frame) {
     case TermFrame::Type::want_endorsements: is_in_turn = is_in_turn && on_want_endorsements(exchange); break;
     case TermFrame::Type::endorsements: is_in_turn = on_endorsements(exchange, decoded->bytes); break;
     case TermFrame::Type::done: is_in_turn = is_in_turn && !std::exchange(exchange.is_peer_done, true); break;
-    case TermFrame::Type::denied:
-      is_in_turn = exchange.wanted.has_value();
-      if (!is_in_turn) break;
-      if (exchange.wanted->newest() != s_.authorities.term()) {
-        terms_.on_left_out(*exchange.wanted,
-                           "a peer says that it is not on the list; `quorumor apply FILE` tells for sure");
-      }
-      finish(exchange);
+    case TermFrame::Type::denied: is_in_turn = on_denied(exchange); break;
   }
   is_in_turn ? on_drained(connection) : connections_.close(connection);
+}
+
+bool TermExchange::on_denied(Exchange& exchange) {
+  if (!exchange.wanted) return false;
+  if (exchange.wanted->newest() != s_.authorities.term()) {
+    terms_.on_left_out(*exchange.wanted,
+                       "a peer says that it is not on the list; `quorumor apply FILE` tells for sure");
+  }
+  finish(exchange);
+  return true;
 }
 
 void TermExchange::finish(Exchange& exchange) {
@@ -125,9 +129,10 @@ bool TermExchange::on_head(Exchange& exchange, Bytes encoded) {
   if (encoded.empty()) return finish(exchange), true;
   auto head = decode_succession_head(encoded);
   if (!head) return false;
-  const bool has_it = terms_.present() && head->newest() == terms_.present()->term();
-  const Heir verdict = has_it ? Heir::older : terms_.judge(*head);
-  if (verdict == Heir::no_root && terms_.takes_named_root() && head->first_signature != Signature{}) {
+  // An order that this node already holds is treated like an outdated one, so that its body is not fetched again.
+  const bool holds_order = terms_.present() && head->newest() == terms_.present()->term();
+  const HeadVerdict verdict = holds_order ? HeadVerdict::older : terms_.judge(*head);
+  if (verdict == HeadVerdict::no_root && terms_.takes_named_root() && head->first_signature != Signature{}) {
     ask_for_endorsements(exchange, std::move(*head));
   } else {
     answer_head(exchange, std::move(*head), verdict);
@@ -135,8 +140,8 @@ bool TermExchange::on_head(Exchange& exchange, Bytes encoded) {
   return true;
 }
 
-void TermExchange::answer_head(Exchange& exchange, SuccessionHead head, Heir verdict) {
-  if (verdict != Heir::next && verdict != Heir::present) {
+void TermExchange::answer_head(Exchange& exchange, SuccessionHead head, HeadVerdict verdict) {
+  if (verdict != HeadVerdict::next && verdict != HeadVerdict::present) {
     report_refusal(exchange.outcome, head, verdict);
     return finish(exchange);
   }
@@ -144,7 +149,8 @@ void TermExchange::answer_head(Exchange& exchange, SuccessionHead head, Heir ver
   append_term_frame({TermFrame::Type::want}, exchange.unsent);
 }
 
-void TermExchange::report_refusal(const Outcome& outcome, const SuccessionHead& head, Heir verdict) {
+// Only members and servers that this node has dialed are reported, so that strangers cannot raise alarms.
+void TermExchange::report_refusal(const Outcome& outcome, const SuccessionHead& head, HeadVerdict verdict) {
   const Member* const member = s_.table.find(outcome.peer.id);
   if (member != nullptr && member->credential->credential.identity == outcome.peer.identity) {
     const std::string name(member->credential->credential.name);
@@ -169,8 +175,9 @@ bool TermExchange::on_endorsements(Exchange& exchange, Bytes list) {
   auto head = std::exchange(exchange.unendorsed, std::nullopt);
   if (!head) return false;
   s_.services.get<RootEndorsements>().take(*head, list);
+  // A node that holds its order has fetched the list only to pass it on.
   if (terms_.present()) return finish(exchange), true;
-  const Heir verdict = terms_.judge(*head);
+  const HeadVerdict verdict = terms_.judge(*head);
   answer_head(exchange, std::move(*head), verdict);
   return true;
 }
@@ -194,8 +201,8 @@ bool TermExchange::on_want(Exchange& exchange) {
 bool TermExchange::on_body(Exchange& exchange, Bytes part) {
   if (!exchange.wanted || part.empty()) return false;
   const std::size_t size = exchange.wanted->orders.back().body_size;
-  if (part.size() != std::min(size - exchange.body.size(), kBodyPart)) return false;
-  // Anybody can show a genuine head, so only progress buys time.
+  if (part.size() != std::min(size - exchange.body.size(), kBodyPartBytes)) return false;
+  // Anybody can show a genuine head, so the deadline moves only when a full part of the body arrives.
   Connection& connection = *exchange.connection;
   connection.deadline = std::min(s_.now + s_.config.stream_deadline, connection.began + s_.config.sync_deadline);
   exchange.body.insert(exchange.body.end(), part.begin(), part.end());
@@ -203,17 +210,19 @@ bool TermExchange::on_body(Exchange& exchange, Bytes part) {
   const SuccessionPtr whole = Succession::assemble(*std::exchange(exchange.wanted, std::nullopt), exchange.body);
   if (!whole) return false;
   // This node may have learnt a root since it judged the head.
-  const Heir verdict = terms_.judge(whole->head());
-  if ((verdict != Heir::next && verdict != Heir::present) || terms_.next()) return finish(exchange), true;
+  const HeadVerdict verdict = terms_.judge(whole->head());
+  if ((verdict != HeadVerdict::next && verdict != HeadVerdict::present) || terms_.next()) return finish(exchange), true;
   if (const auto taken = terms_.take(whole); !taken) terms_.on_left_out(whole->head(), taken.error().message);
-  // The change of term closes the connection. So the peer learns by its end that this node is ready for a sync.
+  // After taking a later term's order, this node sends no `done`. The change of term closes the connection, which tells
+  // the peer that this node is ready for a sync.
   exchange.outcome.has_taken = terms_.next() != nullptr;
   if (terms_.present() == whole && s_.services.get<RootEndorsements>().are_missing_for(whole->head())) {
     ask_for_endorsements(exchange, whole->head());  // a newcomer passes them on with the order
   } else if (!exchange.outcome.has_taken) {
     finish(exchange);
   }
-  connection.deadline = std::min(connection.deadline, s_.now + s_.config.probe_interval);  // if a write fails
+  // If a write fails, there is no change of term, and this deadline closes the connection.
+  connection.deadline = std::min(connection.deadline, s_.now + s_.config.probe_interval);
   return true;
 }
 
@@ -223,7 +232,7 @@ void TermExchange::on_drained(Connection& connection) {
   Exchange& exchange = exchanges_.at(connection.id);
   if (exchange.given && !exchange.outcome.has_given) {
     const Bytes rest = exchange.shown->body().subspan(*exchange.given);
-    const Bytes part = rest.first(std::min(rest.size(), kBodyPart));
+    const Bytes part = rest.first(std::min(rest.size(), kBodyPartBytes));
     append_term_frame({TermFrame::Type::body, part}, exchange.unsent);
     *exchange.given += part.size();
     exchange.outcome.has_given = part.size() == rest.size();
@@ -240,7 +249,7 @@ void TermExchange::on_closed(Connection& connection) {
   if (!ended || !ended.mapped().is_greeted) return;
   const Exchange& exchange = ended.mapped();
   if (exchange.unendorsed && !s_.authorities.trusted_root() && !terms_.next()) {
-    report_refusal(exchange.outcome, *exchange.unendorsed, Heir::no_root);
+    report_refusal(exchange.outcome, *exchange.unendorsed, HeadVerdict::no_root);
   }
   listener_(exchange.outcome);
 }

@@ -13,6 +13,7 @@ namespace {
 constexpr std::uint8_t kGreetingVersion = 1;
 constexpr std::size_t kGreetingBytes = 1 + 32 + 1 + 16 + 32 + 64;
 
+// The type, the size and the bytes, rounded up to a multiple of 8.
 constexpr std::size_t term_frame_size(std::size_t bytes) noexcept { return (1 + 4 + bytes + 7) / 8 * 8; }
 static_assert(term_frame_size(kSuccessionHeadMax) <= limits::kStreamMessage);
 

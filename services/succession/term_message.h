@@ -1,10 +1,11 @@
-// What two nodes say on a connection for orders of the root (term_courier.h).
+// The messages by which two nodes exchange orders of the root (term_exchange.h).
 //
 //   greeting  version u8 = 1 | term id 32 | flags u8 (bit 0: holds its term's order, 1: holds a cluster key)
 //             | id 16 | identity key 32 | proof 64
 //   frame     type u8 | size u32 | that many bytes | zeros to a multiple of 8
 //
-// A greeting is the only record of a first frame (wire/first_frame.h). Its proof is that of a hello.
+// A greeting is the only record of a first frame (wire/first_frame.h). As in a hello, its proof is the identity key's
+// signature over the TLS exporter, so it is useless on another connection.
 #pragma once
 
 #include "crypto/primitives/sign.h"

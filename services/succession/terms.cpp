@@ -58,28 +58,29 @@ Terms::Terms(const ServiceHost& host)
       pin_(host.option<PinnedRoot>().fingerprint) {
   const SuccessionPtr stored = Succession::decode(host.own_file);
   if (stored && stored->term() == s_.authorities.term()) present_ = stored;
-  follow_pin();
-  told_root_ = s_.authorities.trusted_root();
+  apply_pin();
+  claimed_root_ = s_.authorities.trusted_root();
   if (!stored || present_) return;
-  const Heir verdict = verdict_on(stored->head());
-  if (verdict != Heir::next) {
-    if (verdict == Heir::older || verdict == Heir::foreign) return;
-    left_out_ =
+  const HeadVerdict verdict = verdict_on(stored->head());
+  if (verdict != HeadVerdict::next) {
+    if (verdict == HeadVerdict::older || verdict == HeadVerdict::foreign) return;
+    left_out_reason_ =
         "the order in this node's directory is refused: " + refusal_text(verdict, stored->head(), s_.authorities);
-  } else if (const auto fits = check_entry(*stored); !fits) {
-    left_out_ = fits.error().message;
+  } else if (const auto fits = check_can_enter(*stored); !fits) {
+    left_out_reason_ = fits.error().message;
   } else {
     next_ = stored;
   }
 }
 
 void Terms::on_start() {
-  if (!left_out_.empty()) raise_alarm(left_out_);
+  if (!left_out_reason_.empty()) raise_alarm(left_out_reason_);
   if (lacks_pinned_signature()) s_.event(kTermAlarm, *s_.self, unsigned_term_text(present_->term()));
 }
 
-// A root that has handed over to another one does not come back by an old setting.
-void Terms::follow_pin() {
+// Applies the setting `root`, unless that root has signed in the present chain. From then on the term's own root
+// counts, so an old setting cannot bring back a root that has handed over.
+void Terms::apply_pin() {
   const bool has_handed_over = pin_ && present_ && has_signed_in(present_->head(), *pin_);
   s_.authorities.pin_root(has_handed_over ? std::nullopt : pin_);
 }
@@ -113,6 +114,7 @@ Fallible<void> Terms::name_root(std::span<const ByteVector> chain) {
   return success();
 }
 
+// Takes the record by which the authority names the first root.
 IntakeResult Terms::on_rumor(RumorOffer& offer) {
   if (!is_term_record(offer.rumor.record)) return IntakeResult::refused;
   if (!s_.authorities.term().root.empty() || !takes_named_root()) return IntakeResult::known;
@@ -126,27 +128,30 @@ IntakeResult Terms::on_rumor(RumorOffer& offer) {
   return IntakeResult::accepted;
 }
 
-Terms::Stated Terms::root_stated_by(const Member& member) const {
-  if (!member.body || member.body->fields_size == 0 || member.has_former_claim()) return Stated::unknown;
+Terms::StatedRoot Terms::root_stated_by(const Member& member) const {
+  if (!member.body || member.body->fields_size == 0 || member.has_former_claim()) return StatedRoot::unknown;
   const Bytes stated = member.body->fields().root;
-  if (stated.empty()) return Stated::none;
-  return told_root_ && equal(stated, Bytes(*told_root_).first(stated.size())) ? Stated::same : Stated::other;
+  if (stated.empty()) return StatedRoot::none;
+  return claimed_root_ && equal(stated, Bytes(*claimed_root_).first(stated.size())) ? StatedRoot::same
+                                                                                    : StatedRoot::other;
 }
 
+// Compares roots at each ping and ack. Raises an alarm for another root, and sends this node's to a member without one.
 void Terms::on_frame(Member& sender, const std::optional<Endpoint>& /*from*/, const Message& message) {
-  if (!told_root_ || (message.kind != MessageKind::ping && message.kind != MessageKind::ack)) return;
-  const Stated stated = root_stated_by(sender);
-  if (stated == Stated::other && s_.now >= alarm_at_) {
-    alarm_at_ = s_.now + kRootAlarmPause;
+  if (!claimed_root_ || (message.kind != MessageKind::ping && message.kind != MessageKind::ack)) return;
+  const StatedRoot stated = root_stated_by(sender);
+  if (stated == StatedRoot::other && s_.now >= root_alarm_at_) {
+    root_alarm_at_ = s_.now + kRootAlarmPause;
     s_.event(kTermAlarm, sender,
              std::string(sender.credential->credential.name) +
                  " obeys another root than this node; set `root` in the configuration of the one that is wrong");
   }
   // In a later term every member has the root from its credential's file.
   const bool can_send = s_.authorities.term().number == 1 && !s_.authorities.pinned_root();
-  if (stated != Stated::none || !can_send || s_.now < send_at_[sender]) return;
+  if (stated != StatedRoot::none || !can_send || s_.now < send_at_[sender]) return;
   if (!has_all(cluster_features(s_), kProtocol3)) return;
   send_at_.own(sender) = s_.now + kRootSendPause;
+  // A `want` that asks for nothing only carries the records.
   Message& told = sender_.blank(MessageKind::want);
   for (const ByteVector& record : s_.authorities.endorsements()) {  // a standby may have named the root
     told.rumors.push_back({RumorKind::endorsement, record, {}});
@@ -155,10 +160,11 @@ void Terms::on_frame(Member& sender, const std::optional<Endpoint>& /*from*/, co
   sender_.send(sender, told, Sender::bare());
 }
 
+// Reports a root that this node has just learned, and puts it into its claim.
 void Terms::on_call_end() {
   const Root& root = s_.authorities.term().root;
-  if (told_root_ || root.empty() || s_.silent || s_.leaving) return;
-  told_root_ = s_.authorities.trusted_root();
+  if (claimed_root_ || root.empty() || s_.silent || s_.leaving) return;
+  claimed_root_ = s_.authorities.trusted_root();
   s_.event(kTermNotice, *s_.self,
            "the authority has named a root of " + root.to_string() + " keys: " + to_hex(root.fingerprint()));
   self_claim_.adapt();
@@ -170,27 +176,29 @@ void Terms::on_call_end() {
 // before it had the setting, or under release 0.5.
 bool Terms::lacks_pinned_signature() const { return pin_ && present_ && !has_signed_in(present_->head(), *pin_); }
 
-Heir Terms::verdict_on(const SuccessionHead& head) const {
+HeadVerdict Terms::verdict_on(const SuccessionHead& head) const {
   return judge_with_pin(head, s_.authorities, pin_, present_ ? &present_->head() : nullptr, takes_named_root());
 }
 
 // True if this node's term only names the pinned root, and that root has signed `head`.
 bool Terms::is_outranked_by(const SuccessionHead& head) const {
-  return lacks_pinned_signature() && !s_.authorities.pinned_root() && verdict_on(head) == Heir::next;
+  return lacks_pinned_signature() && !s_.authorities.pinned_root() && verdict_on(head) == HeadVerdict::next;
 }
 
-// Otherwise only the operator can move a node back, from a term that another root has begun.
-Heir Terms::judge(const SuccessionHead& head) {
+// Judges a head from a peer. Unlike the operator, a peer cannot move this node to a term of the same or a lower number,
+// except in the case of is_outranked_by.
+HeadVerdict Terms::judge(const SuccessionHead& head) {
   const Term& own = s_.authorities.term();
   if (head.newest().number <= own.number && head.newest() != own) {
-    return is_outranked_by(head) ? Heir::next : Heir::older;
+    return is_outranked_by(head) ? HeadVerdict::next : HeadVerdict::older;
   }
-  const Heir verdict = verdict_on(head);
-  if (verdict != Heir::next && verdict != Heir::present && verdict != Heir::older) ++counters_["successions_refused"];
+  const HeadVerdict verdict = verdict_on(head);
+  if (verdict != HeadVerdict::next && verdict != HeadVerdict::present && verdict != HeadVerdict::older)
+    ++counters_["successions_refused"];
   return verdict;
 }
 
-Fallible<void> Terms::check_entry(const Succession& succession) const {
+Fallible<void> Terms::check_can_enter(const Succession& succession) const {
   const std::string term = "term " + std::to_string(succession.term().number);
   const Succession::Listed* const own = succession.find(s_.id(), s_.identity.public_key());
   if (own == nullptr)
@@ -209,16 +217,16 @@ Fallible<void> Terms::take(SuccessionPtr succession) {
   const bool is_present = succession->term() == s_.authorities.term();
   if (is_present && present_) return success();
   if (!is_present) {
-    BOOST_OUTCOME_TRYV(check_entry(*succession));
+    BOOST_OUTCOME_TRYV(check_can_enter(*succession));
     BOOST_OUTCOME_TRYV(check_keymaster_remains(*succession, s_.services.get<Bans>().bans_for(*succession)));
     if (s_.leaving || (s_.silent && !is_waiting_)) return fail("this node is about to end; start it again");
   }
   s_.out.push(Persist{slot_, true, to_vector(succession->file())});
   (is_present ? present_ : next_) = std::move(succession);
-  follow_pin();
+  apply_pin();
   if (is_present && lacks_pinned_signature()) s_.event(kTermAlarm, *s_.self, unsigned_term_text(present_->term()));
-  if (is_present && told_root_ != s_.authorities.trusted_root()) {
-    told_root_ = s_.authorities.trusted_root();
+  if (is_present && claimed_root_ != s_.authorities.trusted_root()) {
+    claimed_root_ = s_.authorities.trusted_root();
     self_claim_.advance();
   }
   return success();
@@ -227,14 +235,14 @@ Fallible<void> Terms::take(SuccessionPtr succession) {
 Fallible<void> Terms::take_order(Bytes file, Ticket ticket) {
   const SuccessionPtr succession = Succession::decode(file);
   if (!succession) return misuse("the body is not an order of the root");
-  const Heir verdict = verdict_on(succession->head());
-  if (verdict != Heir::next && verdict != Heir::present) {
+  const HeadVerdict verdict = verdict_on(succession->head());
+  if (verdict != HeadVerdict::next && verdict != HeadVerdict::present) {
     return fail(refusal_text(verdict, succession->head(), s_.authorities));
   }
   BOOST_OUTCOME_TRYV(take(succession));
   if (next_) {
     ticket_ = ticket;
-    is_commanded_ = true;
+    is_from_operator_ = true;
   } else if (ticket != kNoTicket) {
     s_.out.push(OperationNews{ticket, NoResult{}});
   }
@@ -242,16 +250,17 @@ Fallible<void> Terms::take_order(Bytes file, Ticket ticket) {
 }
 
 void Terms::on_left_out(const SuccessionHead& head, const std::string& why) {
-  left_out_ = "the root has begun term " + std::to_string(head.newest().number) + " without this node: " + why;
-  raise_alarm(left_out_);
+  left_out_reason_ = "the root has begun term " + std::to_string(head.newest().number) + " without this node: " + why;
+  raise_alarm(left_out_reason_);
 }
 
-// An order of an earlier term only shows that the peer is behind. The line has no fingerprint to copy, because a thief
-// may have made the order.
-void Terms::on_refused_order(Heir verdict, const SuccessionHead& head, const std::string& peer) {
+// An order of an earlier term raises no alarm, because it only shows that the peer is behind. A *rival* order begins
+// another term of the same number. The alarm shows no fingerprint, because the operator might pin it, and a thief may
+// have made the order.
+void Terms::on_refused_order(HeadVerdict verdict, const SuccessionHead& head, const std::string& peer) {
   const Term& own = s_.authorities.term();
-  const bool is_rival = verdict == Heir::older && head.newest().number == own.number && head.newest() != own;
-  if (!is_rival && verdict != Heir::no_root && verdict != Heir::other_root) return;
+  const bool is_rival = verdict == HeadVerdict::older && head.newest().number == own.number && head.newest() != own;
+  if (!is_rival && verdict != HeadVerdict::no_root && verdict != HeadVerdict::other_root) return;
   if (head.cluster() != s_.authorities.cluster() || s_.now < refusal_check_at_) return;
   refusal_check_at_ = s_.now + kRefusalPause;
   if (first_unsigned_order(head) || !head.is_sound()) return;
@@ -263,7 +272,7 @@ void Terms::on_refused_order(Heir verdict, const SuccessionHead& head, const std
   } else if (pin_) {
     refused_ += "the root of this node's setting has not signed it; apply an order which that root has signed";
   } else {
-    refused_ += verdict == Heir::no_root ? "this node has no root" : "another root has signed it";
+    refused_ += verdict == HeadVerdict::no_root ? "this node has no root" : "another root has signed it";
     refused_ += "; if the order is yours, set `root` to the root that signed it, and restart this node";
   }
   refused_until_ = s_.now + kRefusalShownFor;
@@ -277,12 +286,13 @@ void Terms::raise_alarm(const std::string& text) {
 }
 
 void Terms::on_written(bool on_disk) {
-  // Without room for the present order, no file is better than the wrong one. A member sends it again.
+  // If the present order cannot be written back, the file is emptied, so that the next start does not obey the failed
+  // order. A member sends the present one again.
   if (std::exchange(restores_order_, false) && !on_disk) return s_.out.push(Persist{slot_, true, {}});
   if (!next_ || writes_credential_) return;
   if (on_disk) return write_credential();
-  is_commanded_ = false;  // the file is as it was
-  give_up("the order is not on disk, so this node stays in its term");
+  is_from_operator_ = false;  // the file is as it was
+  abandon_next_term("the order is not on disk, so this node stays in its term");
 }
 
 void Terms::write_credential() {
@@ -291,7 +301,7 @@ void Terms::write_credential() {
 }
 
 void Terms::on_bans_written(bool on_disk) {
-  if (!on_disk) return give_up("the bans are not on disk, so this node stays in its term");
+  if (!on_disk) return abandon_next_term("the bans are not on disk, so this node stays in its term");
   const Bytes own = next_->find(s_.id(), s_.identity.public_key())->record;
   s_.out.push(Persist{Persist::What::credential, true, encode_renewal(own, {next_->head().term_record()})});
   writes_credential_ = true;
@@ -299,14 +309,15 @@ void Terms::on_bans_written(bool on_disk) {
 
 SuccessionPtr Terms::on_credential_written(bool on_disk) {
   if (!std::exchange(writes_credential_, false)) return nullptr;
-  if (!on_disk) give_up("the new credential is not on disk, so this node stays in its term");
+  if (!on_disk) abandon_next_term("the new credential is not on disk, so this node stays in its term");
   return next_;
 }
 
-// The courier fetches the order again.
-void Terms::give_up(const char* reason) {
+// Abandons the change of term after a failed write. An order from a peer is fetched again by the courier. An order from
+// the operator is taken off the disk, because the command reports a failure.
+void Terms::abandon_next_term(const char* reason) {
   next_ = nullptr;
-  if (std::exchange(is_commanded_, false)) {
+  if (std::exchange(is_from_operator_, false)) {
     restores_order_ = present_ != nullptr;
     s_.out.push(Persist{slot_, true, present_ ? to_vector(present_->file()) : ByteVector{}});
   }
@@ -316,11 +327,11 @@ void Terms::give_up(const char* reason) {
 
 void Terms::on_term(const Succession& succession) {
   present_ = std::exchange(next_, nullptr);
-  follow_pin();
-  told_root_ = s_.authorities.trusted_root();
-  left_out_.clear();
+  apply_pin();
+  claimed_root_ = s_.authorities.trusted_root();
+  left_out_reason_.clear();
   refused_.clear();
-  is_commanded_ = false;
+  is_from_operator_ = false;
   ++counters_["successions"];
   s_.event(kTermNotice, *s_.self,
            "term " + std::to_string(succession.term().number) + " has begun" +
@@ -332,7 +343,7 @@ void Terms::on_term(const Succession& succession) {
 }
 
 Terms::Status Terms::status() const {
-  Status out{.trouble = left_out_.empty() && s_.now < refused_until_ ? refused_ : left_out_};
+  Status out{.trouble = left_out_reason_.empty() && s_.now < refused_until_ ? refused_ : left_out_reason_};
   // A thief's members could withhold the order, to hide who has signed it.
   const bool awaits_order = pin_ && !present_ && s_.authorities.term().number > 1;
   out.lacks_pinned_signature = awaits_order || lacks_pinned_signature();
@@ -347,11 +358,11 @@ Terms::Status Terms::status() const {
   for (const Member* const member : s_.table.all()) {
     if (member == s_.self || member->state == MemberState::left || member->state == MemberState::evicted) continue;
     const std::string_view name = member->credential->credential.name;
-    const Stated stated = root_stated_by(*member);
+    const StatedRoot stated = root_stated_by(*member);
     if (s_.authorities.term().number > 1 && member->has_former_claim()) {
       out.awaited.emplace_back(name);
-    } else if (told_root_ && stated != Stated::same && member->core) {
-      (stated == Stated::other ? out.other_root : out.lacking).emplace_back(name);
+    } else if (claimed_root_ && stated != StatedRoot::same && member->core) {
+      (stated == StatedRoot::other ? out.other_root : out.lacking).emplace_back(name);
     }
   }
   if (is_waiting_) {

@@ -144,7 +144,7 @@ TEST_CASE("succession: the new authority keeps the cluster's id, and nothing of 
   const AuthorityDirectory next = c.succeed("second");
   const SigningKey key = next.key(std::nullopt).value();
   CHECK(open_succession(c.order->file(), "F").has_value());
-  CHECK(judge_succession(c.order->head(), c.node.authorities, true) == Heir::next);
+  CHECK(judge_succession(c.order->head(), c.node.authorities, true) == HeadVerdict::next);
   CHECK(next.cluster() == c.authority.cluster());
   CHECK(next.term() == c.order->term());
   CHECK_FALSE(next.is_standby());
@@ -369,7 +369,7 @@ TEST_CASE("succession: a later proposal needs a trusted authority or root for th
   c.wishes.root.reset();
   c.authority = second;
   CHECK(c.succeed("third").term().number == 3);
-  CHECK(judge_succession(c.order->head(), second.authorities(), true) == Heir::next);
+  CHECK(judge_succession(c.order->head(), second.authorities(), true) == HeadVerdict::next);
 }
 
 TEST_CASE("succession: the advice after a leak keeps the root's features, and each lost feature is named") {
@@ -398,8 +398,8 @@ TEST_CASE("succession: a new root signs too, and a key of both roots signs for b
   Authorities pinned = c.node.authorities;
   pinned.pin_root(next.term().root.fingerprint());
   for (const Authorities& held : {c.node.authorities, pinned}) {
-    CHECK(judge_succession(c.order->head(), held, true) == Heir::too_few_signatures);
-    CHECK(judge_succession(whole->head(), held, true) == Heir::next);
+    CHECK(judge_succession(c.order->head(), held, true) == HeadVerdict::too_few_signatures);
+    CHECK(judge_succession(whole->head(), held, true) == HeadVerdict::next);
   }
   SuccessionHead interim = whole->head();
   interim.orders.pop_back();
@@ -429,9 +429,9 @@ TEST_CASE("succession: a shared secret's cluster moves by a root that only the s
   SuccessionPtr order = sign_term_plan(c.plan(false).value(), SigningKey::generate(c.rng)).value();
   order = add_root_signature(*add_root_signature(*order, c.root_keys[0]), c.root_keys[1]);
   CHECK(order->head().first_signature == Signature{});
-  CHECK(judge_succession(order->head(), c.node.authorities, false) == Heir::no_root);
+  CHECK(judge_succession(order->head(), c.node.authorities, false) == HeadVerdict::no_root);
   c.node.authorities.pin_root(c.root.fingerprint());
-  CHECK(judge_succession(order->head(), c.node.authorities, false) == Heir::next);
+  CHECK(judge_succession(order->head(), c.node.authorities, false) == HeadVerdict::next);
 
   bundle.endorsements = order->head().authorities().chain();
   check_message(message_of(admit_self(secret, identity, self, bundle, c.now, c.rng)), {"has an authority now"});

@@ -10,14 +10,14 @@ bool has_signed_in(const SuccessionHead& head, const Digest& root) {
   });
 }
 
-Heir judge_with_pin(const SuccessionHead& head, Authorities held, const std::optional<Digest>& pin,
-                    const SuccessionHead* followed, bool takes_named_root) {
+HeadVerdict judge_with_pin(const SuccessionHead& head, Authorities held, const std::optional<Digest>& pin,
+                           const SuccessionHead* followed, bool takes_named_root) {
   if (!pin || head.newest() == held.term()) return judge_succession(head, held, takes_named_root);
   const bool is_term_signed = followed != nullptr && has_signed_in(*followed, *pin);
   if (followed != nullptr && !is_term_signed) held = Authorities(held.root(), held.cluster());
   held.pin_root(is_term_signed ? std::nullopt : pin);
-  const Heir verdict = judge_succession(head, held, takes_named_root);
-  return verdict == Heir::next && !has_signed_in(head, *pin) ? Heir::other_root : verdict;
+  const HeadVerdict verdict = judge_succession(head, held, takes_named_root);
+  return verdict == HeadVerdict::next && !has_signed_in(head, *pin) ? HeadVerdict::other_root : verdict;
 }
 
 }  // namespace quorumor

@@ -1,4 +1,5 @@
-// Which orders count under the setting `root`: one rule for a running node, a stopped one, and an accepted pool.
+// Which orders count if the setting `root` *pins* a root by its fingerprint. A running node, a stopped node and an
+// accepted pool of the federation all use this rule. ../terms.h defines the terms.
 #pragma once
 
 #include "services/succession/order/succession_head.h"
@@ -13,7 +14,7 @@ bool has_signed_in(const SuccessionHead& head, const Digest& root);
 // * The pinned root must have signed in `head`.
 // * If it has signed in `followed`, the held term's root decides, so a root that has handed over cannot come back.
 // * If it has not, its order replaces the held term, whatever the numbers are.
-Heir judge_with_pin(const SuccessionHead& head, Authorities held, const std::optional<Digest>& pin,
-                    const SuccessionHead* followed, bool takes_named_root);
+HeadVerdict judge_with_pin(const SuccessionHead& head, Authorities held, const std::optional<Digest>& pin,
+                           const SuccessionHead* followed, bool takes_named_root);
 
 }  // namespace quorumor

@@ -19,7 +19,8 @@ std::set<NodeId> candidate_ids(const AgreedView& view) {
   return out;
 }
 
-// The listed serial is above all that were issued before the proposal.
+// True if the member was renewed after the proposal, with other rights or another key. The listed serial is above all
+// that were issued before the proposal, so a lower one means that there was no such renewal.
 bool has_changed_since(const Credential& listed, const Credential& held) {
   if (held.serial < listed.serial || held.has_role(kSharedSecretRole)) return false;
   return !std::ranges::is_permutation(held.roles, listed.roles) || held.zone != listed.zone ||

@@ -1,4 +1,5 @@
-// The rules that keep a planned order from undoing anything: pure functions for the commands and the simulator.
+// The rules that keep a planned order from undoing recent changes, such as an eviction or a new member. They are pure
+// functions, for the commands and the simulator. ../terms.h defines the terms.
 //
 // The order restores the cluster as it was at the proposal, and signing it takes days (docs/protocol/proposals.md).
 #pragma once
@@ -13,8 +14,9 @@
 
 namespace quorumor {
 
-// The first view of `era`: `held` without the members for which `staying` returns null. It keeps the ranks, the seed
-// and f, so leaders and voters stay too. Null if no voter would be a member.
+// Builds the new term's first agreed view, in `era`: `held` without the members for which `staying` returns null. It
+// keeps the ranks, the seed and the number of tolerated liars, so leaders and voters stay the same. Returns null if no
+// voter would be a member.
 ViewPtr continued_view(const AgreedView& held, std::uint32_t era,
                        const std::function<const Credential*(const NodeId&)>& staying);
 
@@ -32,10 +34,13 @@ struct KnownCluster {
 
 // Each conflict is a reason to refuse the order.
 struct OrderConflicts {
-  std::vector<NodeId> readmitted{}, cut_off{}, expired{};
-  std::vector<NodeId> changed{};  // in roles, zone or key
-  std::vector<NodeId> changed_voters{}, missing_voters{};
-  Features lost_features = 0;
+  std::vector<NodeId> readmitted{};      // listed, but evicted by now
+  std::vector<NodeId> cut_off{};         // running, but not listed
+  std::vector<NodeId> expired{};         // listed with a credential that has expired
+  std::vector<NodeId> changed{};         // renewed with other roles, another zone or another key
+  std::vector<NodeId> changed_voters{};  // may vote in the present view or in the order's, but not in both
+  std::vector<NodeId> missing_voters{};  // stopped voters, if the order's view has no quorum without them
+  Features lost_features = 0;            // switched on now, but not in the order
   friend bool operator==(const OrderConflicts&, const OrderConflicts&) = default;
 };
 OrderConflicts find_conflicts(const Succession& order, const KnownCluster& known, WallTime now);

@@ -13,7 +13,7 @@ constexpr std::string_view kSuccessionDomain = "quorumor succession file";
 
 Digest succession_body_digest(Bytes body) noexcept { return hash("quorumor succession body", {body}); }
 
-// A credential's id follows its version.
+// Compares two encoded credentials. The id follows the version byte.
 bool has_lower_id(const ByteVector& one, const ByteVector& other) {
   return std::ranges::lexicographical_compare(Bytes(one).subspan(1, sizeof(NodeId)),
                                               Bytes(other).subspan(1, sizeof(NodeId)));
@@ -64,11 +64,13 @@ bool Succession::read_body() {
   first_view_ = in.raw(in.u32());
   const std::size_t count = in.u32();
   if (in.failed() || count > kSuccessionMembersMax) return false;
+  // The body has a first view exactly if the term has agreed views.
   if (first_view_.empty() == has_all(term().features, kViews)) return false;
   for (std::size_t i = 0; i < count; ++i) {
     const Bytes record = in.bytes16();
     if (!is_signed_record(record)) return false;
     const auto decoded = decode_credential(content_of(record));
+    // The new authority signs each credential itself, so none is from an invitation or a shared secret.
     if (!decoded || decoded.value().admitted) return false;
     const Credential& credential = decoded.value();
     if (credential.has_role(kSharedSecretRole) || (i > 0 && credential.id <= members_.back().id)) return false;
@@ -108,6 +110,7 @@ SuccessionPtr propose_succession(const SigningKey& authority, SuccessionHead bef
   before.term_signature = authority.sign(SignDomain::term, before.cluster(), encode_term(order.term));
   before.order_signature = authority.sign(SignDomain::succession, before.cluster(), order.content());
   before.orders.push_back(std::move(order));
+  // Decoding checks all rules of the format.
   auto head = decode_succession_head(encode_succession_head(before));
   return head ? Succession::assemble(std::move(*head), body) : nullptr;
 }

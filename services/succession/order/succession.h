@@ -1,5 +1,5 @@
-// A succession as a whole: the root's orders, and what the newest term starts with. It is not secret. Signers pass it
-// on, `quorumor succeed` takes it, and every node stores it for members that were away.
+// The file of a succession: the root's orders (the *head*), and what the newest term starts with (the *body*). It is
+// not secret. Signers pass it on, `quorumor succeed` takes it, and every node stores it for members that were away.
 //
 //   file  "QTERM1" | head size u32 | head (succession_head.h) | body | checksum 32
 //   body  size u32 | order for the first view (view_order.h), or nothing | count u32 | credential bytes16 ...
@@ -24,11 +24,12 @@ using SuccessionPtr = std::shared_ptr<const Succession>;
 
 class Succession {
  public:
+  // A member that stays in the new term.
   struct Listed {
     NodeId id{};
     PublicKey identity{};
     Serial serial{};
-    bool is_keymaster = false;  // and has draws, so it can begin epochs
+    bool is_keymaster = false;  // and its credential has a draw chain, so it can begin epochs
     Bytes record{};             // its credential, content || signature
   };
 
@@ -43,7 +44,7 @@ class Succession {
   const SuccessionHead& head() const noexcept { return head_; }
   const SuccessionOrder& order() const noexcept { return head_.orders.back(); }
   const Term& term() const noexcept { return order().term; }
-  // The views are valid as long as this object.
+  // These spans are valid as long as this object.
   Bytes file() const noexcept { return file_; }
   Bytes encoded_head() const noexcept { return encoded_head_; }
   Bytes body() const noexcept { return body_; }

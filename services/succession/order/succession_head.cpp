@@ -12,15 +12,19 @@ namespace {
 
 static_assert(kSuccessionOrderMax <= kSignedContentMax);
 
+// The byte `defense` is 0 for off, 1 for on, and this value if the defense also assumes an on-path attacker.
+constexpr std::uint8_t kOnPathDefenseByte = 2;
+
 void write_parameters(Writer& out, const ClusterParameters& parameters) noexcept {
   out.u8(static_cast<std::uint8_t>(parameters.suite));
-  out.u8(parameters.path_attacker ? 2 : static_cast<std::uint8_t>(parameters.defense));
+  out.u8(parameters.path_attacker ? kOnPathDefenseByte : static_cast<std::uint8_t>(parameters.defense));
   out.u32(parameters.beta_ppm);
   out.u8(parameters.epsilon_exponent);
   out.u32(parameters.min_interval_s);
   out.u32(parameters.interval_floor_s);
 }
 
+// The parameters are read into an announcement of epoch 1, so that the rules for announcements validate them.
 std::optional<ClusterParameters> read_parameters(Reader& in) {
   Announcement first;
   first.epoch = Epoch{1};
@@ -28,12 +32,12 @@ std::optional<ClusterParameters> read_parameters(Reader& in) {
   parameters.suite = static_cast<Suite>(in.u8());
   const std::uint8_t defense = in.u8();
   parameters.defense = defense != 0;
-  parameters.path_attacker = defense == 2;
+  parameters.path_attacker = defense == kOnPathDefenseByte;
   parameters.beta_ppm = in.u32();
   parameters.epsilon_exponent = in.u8();
   parameters.min_interval_s = in.u32();
   parameters.interval_floor_s = in.u32();
-  if (defense > 2 || !is_valid(first)) return std::nullopt;
+  if (defense > kOnPathDefenseByte || !is_valid(first)) return std::nullopt;
   return parameters;
 }
 
@@ -160,7 +164,7 @@ std::optional<SuccessionHead> decode_succession_head(Bytes encoded) {
   for (std::size_t i = 0; i < orders; ++i) {
     auto order = read_order(in, head.newest().root);
     if (!order || order->term.number != i + 2 || order->previous != head.digest()) return std::nullopt;
-    // What an earlier authority signed would count again.
+    // An authority's key must not return, or everything that it signed in its earlier term would be valid again.
     for (std::uint32_t earlier = 1; earlier < order->term.number; ++earlier) {
       if (head.term(earlier).authority == order->term.authority) return std::nullopt;
     }
@@ -172,50 +176,52 @@ std::optional<SuccessionHead> decode_succession_head(Bytes encoded) {
   return head;
 }
 
-Heir judge_succession(const SuccessionHead& head, const Authorities& held, bool takes_named_root) {
-  if (head.cluster() != held.cluster()) return Heir::foreign;
+HeadVerdict judge_succession(const SuccessionHead& head, const Authorities& held, bool takes_named_root) {
+  if (head.cluster() != held.cluster()) return HeadVerdict::foreign;
   const Term& own = held.term();
   const bool is_present = head.newest() == own;
   if (!is_present) {
     // Anybody can name the pinned root in an order, so only its signatures count.
     const auto& pin = held.pinned_root();
     const bool is_by_pin = pin.has_value();
-    if (!is_by_pin && head.newest().number <= own.number) return Heir::older;
+    if (!is_by_pin && head.newest().number <= own.number) return HeadVerdict::older;
+    // The chain of trust starts at this term, whose root must have signed the following order.
     const std::uint32_t from = is_by_pin ? term_of_root(head, *pin) : own.number;
-    if (from == 0) return Heir::other_root;
+    if (from == 0) return HeadVerdict::other_root;
     if (!held.trusted_root()) {
       const bool is_named = held.verify(SignDomain::term, encode_term(head.first), head.first_signature);
-      if (!takes_named_root || !is_named) return Heir::no_root;
+      if (!takes_named_root || !is_named) return HeadVerdict::no_root;
     } else if (!is_by_pin && head.term(from).root != own.root) {
-      return Heir::other_root;
+      return HeadVerdict::other_root;
     }
-    if (first_unsigned_order(head)) return Heir::too_few_signatures;
-    // The trusted root first: anybody can make the rest of a head.
-    if (!has_valid_signatures(head, from + 1)) return Heir::forged;
+    if (first_unsigned_order(head)) return HeadVerdict::too_few_signatures;
+    // The trusted root's signatures are checked first. Anybody can sign the rest of a head, and so waste this node's
+    // time.
+    if (!has_valid_signatures(head, from + 1)) return HeadVerdict::forged;
   }
-  if (first_unsigned_order(head)) return Heir::too_few_signatures;
-  if (!head.is_sound()) return Heir::forged;
-  return is_present ? Heir::present : Heir::next;
+  if (first_unsigned_order(head)) return HeadVerdict::too_few_signatures;
+  if (!head.is_sound()) return HeadVerdict::forged;
+  return is_present ? HeadVerdict::present : HeadVerdict::next;
 }
 
-std::string refusal_text(Heir verdict, const SuccessionHead& head, const Authorities& held) {
+std::string refusal_text(HeadVerdict verdict, const SuccessionHead& head, const Authorities& held) {
   switch (verdict) {
-    case Heir::older:
+    case HeadVerdict::older:
       return "this order begins term " + std::to_string(head.newest().number) + ", and this node is already in term " +
              std::to_string(held.term().number) +
              (head.newest().number == held.term().number ? " by another order" : "") +
              "; give that term's order, or propose a new one from this node's export";
-    case Heir::foreign: return "this order is for another cluster, '" + head.label + "'";
-    case Heir::no_root:
+    case HeadVerdict::foreign: return "this order is for another cluster, '" + head.label + "'";
+    case HeadVerdict::no_root:
       return "this node has no root; if you trust this one, set root = \"" + to_hex(head.signers().fingerprint()) +
              "\" in its configuration and restart it";
-    case Heir::other_root:
+    case HeadVerdict::other_root:
       return "another root has signed this order; this node obeys only the root " +
              to_hex(held.trusted_root().value_or(Digest{})) + ", so give it an order which that root has signed";
-    case Heir::too_few_signatures: return missing_signatures_text(head);
-    case Heir::next:
-    case Heir::present:
-    case Heir::forged: break;
+    case HeadVerdict::too_few_signatures: return missing_signatures_text(head);
+    case HeadVerdict::next:
+    case HeadVerdict::present:
+    case HeadVerdict::forged: break;
   }
   return "this order has a wrong signature; get it from its signers again";
 }

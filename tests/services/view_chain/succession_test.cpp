@@ -28,7 +28,9 @@ struct RootOrderLab {
   SuccessionHead stolen() const {
     return order_of(other, first_term(founder, "prod", other.root), {.authority = "thief"})->head();
   }
-  static Heir judge(const SuccessionHead& head, const Authorities& held) { return judge_succession(head, held, true); }
+  static HeadVerdict judge(const SuccessionHead& head, const Authorities& held) {
+    return judge_succession(head, held, true);
+  }
 };
 
 }  // namespace
@@ -67,13 +69,13 @@ TEST_CASE("order: the format refuses a reused authority key, a list without a ke
 TEST_CASE("order: it needs M different keys of the root") {
   const RootOrderLab lab;
   const SuccessionPtr one = order_of(lab.root, lab.first, {.signatures = 1});
-  CHECK(lab.judge(one->head(), lab.rooted()) == Heir::too_few_signatures);
-  CHECK(lab.judge(add_root_signature(*one, lab.root.keys[0])->head(), lab.rooted()) == Heir::too_few_signatures);
+  CHECK(lab.judge(one->head(), lab.rooted()) == HeadVerdict::too_few_signatures);
+  CHECK(lab.judge(add_root_signature(*one, lab.root.keys[0])->head(), lab.rooted()) == HeadVerdict::too_few_signatures);
   CHECK(add_root_signature(*one, lab.other.keys[0]) == nullptr);
-  CHECK(lab.judge(add_root_signature(*one, lab.root.keys[2])->head(), lab.rooted()) == Heir::next);
+  CHECK(lab.judge(add_root_signature(*one, lab.root.keys[2])->head(), lab.rooted()) == HeadVerdict::next);
   // A complete later order does not make up for it.
   CHECK(lab.judge(order_of(lab.root, one->head(), {.authority = "third"})->head(), lab.rooted()) ==
-        Heir::too_few_signatures);
+        HeadVerdict::too_few_signatures);
 
   SuccessionHead twice = one->head();
   twice.orders.back().signatures.push_back(twice.orders.back().signatures.front());
@@ -90,39 +92,39 @@ TEST_CASE("order: each signature counts") {
     head = order_of(lab.root, lab.first, {.authority = "thief", .signatures = 0})->head();
     head.orders.back().signatures = lab.second.orders.back().signatures;
   }
-  CHECK(lab.judge(head, lab.rooted()) == Heir::forged);
+  CHECK(lab.judge(head, lab.rooted()) == HeadVerdict::forged);
 }
 
 TEST_CASE("order: a replay, another cluster's and a second root's change nothing") {
   const RootOrderLab lab;
   const SuccessionHead third = order_of(lab.root, lab.second, {.authority = "third"})->head();
-  CHECK(lab.judge(third, lab.rooted()) == Heir::next);
-  CHECK(lab.judge(third, third.authorities()) == Heir::present);
-  CHECK(lab.judge(lab.second, third.authorities()) == Heir::older);
+  CHECK(lab.judge(third, lab.rooted()) == HeadVerdict::next);
+  CHECK(lab.judge(third, third.authorities()) == HeadVerdict::present);
+  CHECK(lab.judge(lab.second, third.authorities()) == HeadVerdict::older);
   CHECK(lab.judge(order_of(lab.root, first_term(lab.founder, "test", lab.root.root))->head(), lab.rooted()) ==
-        Heir::foreign);
-  CHECK(lab.judge(lab.stolen(), lab.rooted()) == Heir::other_root);
+        HeadVerdict::foreign);
+  CHECK(lab.judge(lab.stolen(), lab.rooted()) == HeadVerdict::other_root);
   CHECK(lab.judge(order_of(lab.other, lab.stolen(), {.authority = "third"})->head(), lab.second.authorities()) ==
-        Heir::other_root);
+        HeadVerdict::other_root);
 }
 
 TEST_CASE("order: a node without a root takes only one that its authority has named") {
   const RootOrderLab lab;
-  CHECK(lab.judge(lab.second, lab.rootless) == Heir::next);
-  CHECK(judge_succession(lab.second, lab.rootless, false) == Heir::no_root);
+  CHECK(lab.judge(lab.second, lab.rootless) == HeadVerdict::next);
+  CHECK(judge_succession(lab.second, lab.rootless, false) == HeadVerdict::no_root);
   SuccessionHead unnamed = lab.second;
   unnamed.first_signature = {};
-  CHECK(lab.judge(unnamed, lab.rootless) == Heir::no_root);
-  CHECK(lab.judge(unnamed, lab.pinned(lab.rootless, lab.root)) == Heir::next);
+  CHECK(lab.judge(unnamed, lab.rootless) == HeadVerdict::no_root);
+  CHECK(lab.judge(unnamed, lab.pinned(lab.rootless, lab.root)) == HeadVerdict::next);
 }
 
 TEST_CASE("order: a pinned root overrides a learnt one, also in a later term") {
   const RootOrderLab lab;
-  CHECK(lab.judge(lab.stolen(), lab.pinned(lab.rootless, lab.root)) == Heir::other_root);
-  CHECK(lab.judge(lab.second, lab.pinned(lab.rooted(), lab.other)) == Heir::other_root);
+  CHECK(lab.judge(lab.stolen(), lab.pinned(lab.rootless, lab.root)) == HeadVerdict::other_root);
+  CHECK(lab.judge(lab.second, lab.pinned(lab.rooted(), lab.other)) == HeadVerdict::other_root);
   const Authorities misled = order_of(lab.other, lab.stolen(), {.authority = "third"})->head().authorities();
-  CHECK(lab.judge(lab.second, misled) == Heir::older);
-  CHECK(lab.judge(lab.second, lab.pinned(misled, lab.root)) == Heir::next);
+  CHECK(lab.judge(lab.second, misled) == HeadVerdict::older);
+  CHECK(lab.judge(lab.second, lab.pinned(misled, lab.root)) == HeadVerdict::next);
 }
 
 TEST_CASE("order: a root that has handed over signs no further term") {
@@ -131,11 +133,11 @@ TEST_CASE("order: a root that has handed over signs no further term") {
   const SuccessionHead third = order_of(lab.other, handed, {.authority = "third"})->head();
   CHECK(order_of(lab.root, handed, {.authority = "third"}) == nullptr);
   for (const Authorities& held : {lab.rooted(), handed.authorities(), lab.pinned(lab.rootless, lab.other)}) {
-    CHECK(lab.judge(third, held) == Heir::next);
+    CHECK(lab.judge(third, held) == HeadVerdict::next);
   }
-  CHECK(lab.judge(handed, lab.pinned(lab.rootless, lab.other)) == Heir::other_root);
+  CHECK(lab.judge(handed, lab.pinned(lab.rootless, lab.other)) == HeadVerdict::other_root);
   CHECK(lab.judge(order_of(lab.root, lab.second, {.authority = "third"})->head(), handed.authorities()) ==
-        Heir::other_root);
+        HeadVerdict::other_root);
 }
 
 TEST_CASE("order: naming the pinned root does not replace its signature, and the refusal suggests no other root") {
@@ -143,18 +145,19 @@ TEST_CASE("order: naming the pinned root does not replace its signature, and the
   const SuccessionHead named = order_of(lab.root, lab.second, {.authority = "thief", .root = lab.other.root})->head();
   for (const Authorities& learnt : {lab.rootless, lab.rooted(), lab.second.authorities()}) {
     const Authorities held = lab.pinned(learnt, lab.other);
-    CHECK(lab.judge(named, held) == Heir::other_root);
-    CHECK(refusal_text(Heir::other_root, named, held).find(to_hex(lab.root.root.fingerprint())) == std::string::npos);
+    CHECK(lab.judge(named, held) == HeadVerdict::other_root);
+    CHECK(refusal_text(HeadVerdict::other_root, named, held).find(to_hex(lab.root.root.fingerprint())) ==
+          std::string::npos);
   }
 }
 
 TEST_CASE("order: the next term heals two orders for one term") {
   const RootOrderLab lab;
   const SuccessionHead twin = order_of(lab.root, lab.first, {.authority = "twin"})->head();
-  CHECK(lab.judge(twin, lab.second.authorities()) == Heir::older);
+  CHECK(lab.judge(twin, lab.second.authorities()) == HeadVerdict::older);
   const SuccessionHead third = order_of(lab.root, twin, {.authority = "third"})->head();
-  CHECK(lab.judge(third, lab.second.authorities()) == Heir::next);
-  CHECK(lab.judge(third, twin.authorities()) == Heir::next);
+  CHECK(lab.judge(third, lab.second.authorities()) == HeadVerdict::next);
+  CHECK(lab.judge(third, twin.authorities()) == HeadVerdict::next);
 }
 
 TEST_CASE("a root's fingerprint is read as people paste it") {
