@@ -154,13 +154,13 @@ Fallible<void> PoolNode::start_admitted(const std::optional<Bundle>& bundle) {
 }
 
 Fallible<void> PoolNode::start(const RuntimeOptions& options) {
-  const auto on_change = [this](const Event& event, WallTime at) { on_event(event, at); };
+  const auto on_change = [this](const Report& event, WallTime at) { on_event(event, at); };
   const auto on_note = [this](const std::string& line) { note(LogLevel::warning, "note", line); };
   const auto on_problem = [this](const std::string& line) { on_error(line); };
   BOOST_OUTCOME_TRY(runtime_, Runtime::start(loop_, options, on_change, on_note, on_problem));
   cluster_ = runtime_->cluster();
   const auto on_report = [this](const HandlerReport& report) { on_handler(report); };
-  const auto on_answer = [this](const Event& query, AnswerStatus status, Bytes payload) {
+  const auto on_answer = [this](const Delivery& query, AnswerStatus status, Bytes payload) {
     if (serf_) return serf_->on_handler_answer(query, status, payload);
     runtime_->answer(query, status, payload);
   };
@@ -368,16 +368,16 @@ void PoolNode::close_runtime() {
   runtime_->close();
 }
 
-void PoolNode::on_event(const Event& event, WallTime at) {
+void PoolNode::on_event(const Report& event, WallTime at) {
   const Sentence sentence = admin_->on_event(event, at);
-  note(sentence.level, event_name(event.kind), sentence.text, event.name);
+  note(sentence.level, event_name(event->kind), sentence.text, event->name);
   if (read_only_) read_only_->announce();
   if (serf_) serf_->on_event(event);
   handlers_->on_event(event);
-  if (event.kind == Event::Kind::joined) warn_of_unpublished_checks();
-  if (event.kind == Event::Kind::clone_alarm) end(kExitCloned);
-  if (event.kind == Event::Kind::revoked) end(kExitRevoked);
-  if (event.kind == Event::Kind::left) end(kExitLeft);
+  if (event->kind == Event::Kind::joined) warn_of_unpublished_checks();
+  if (event->kind == Event::Kind::clone_alarm) end(kExitCloned);
+  if (event->kind == Event::Kind::revoked) end(kExitRevoked);
+  if (event->kind == Event::Kind::left) end(kExitLeft);
 }
 
 void PoolNode::warn_of_expiry() {

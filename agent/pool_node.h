@@ -70,7 +70,7 @@ class PoolNode {
   void on_enrolment_over(const Fallible<std::optional<Bundle>>& result);
   Fallible<void> start_admitted(const std::optional<Bundle>& bundle);
   Fallible<void> start(const RuntimeOptions& options);
-  void on_event(const Event& event, WallTime at);
+  void on_event(const Report& event, WallTime at);
   void on_error(const std::string& line);
   void on_handler(const HandlerReport& report);
   void start_checks();

@@ -11,7 +11,7 @@ namespace {
 
 // A second delivery of a quorum event may name another signer as its origin, so only its content identifies it. The
 // same content is a new event if it was signed after the first one's TTL (services/events/quorum_events.h).
-Digest identity_of(const Event& event) {
+Digest identity_of(const Delivery& event) {
   if (event.needs_quorum || !event.signers.empty()) {
     const Digest name = hash("quorumor pending name", {as_bytes(event.topic)});
     if (event.large) return hash("quorumor pending large content", {name, event.manifest.root});
@@ -49,7 +49,8 @@ Fallible<PendingFile> EventJournal::load(std::string& note) {
   for (auto& entry : std::exchange(stored->runs, {})) {
     PendingRun& run = entry.second;
     // The core never repeats a message after a restart.
-    if (run.event.kind == Event::Kind::user_event) loaded_[identity_of(run.event)] = run.event.sent_at + run.event.ttl;
+    if (run.event.kind == Delivery::Kind::user_event)
+      loaded_[identity_of(run.event)] = run.event.sent_at + run.event.ttl;
     if (run.is_done || !stored->handlers.contains(run.handler)) continue;
     const std::uint64_t number = insert(run.handler, run.event);
     stored->runs.emplace(number, std::move(run));
@@ -69,7 +70,7 @@ Fallible<std::filesystem::path> EventJournal::end_load(bool has_dropped) {
   return copy;
 }
 
-bool EventJournal::is_repeat(const Event& event) const {
+bool EventJournal::is_repeat(const Delivery& event) const {
   const std::lock_guard lock{mutex_};
   if (loaded_.empty()) return false;
   const auto found = loaded_.find(identity_of(event));
@@ -84,7 +85,7 @@ void EventJournal::set_handlers(const PendingHandlers& handlers) {
   if (is_dirty_ || !runs_.empty()) flush_soon();
 }
 
-std::optional<std::uint64_t> EventJournal::add(const std::vector<std::uint64_t>& handlers, const Event& event) {
+std::optional<std::uint64_t> EventJournal::add(const std::vector<std::uint64_t>& handlers, const Delivery& event) {
   const std::lock_guard lock{mutex_};
   const std::size_t bytes =
       handlers.size() * encode_pending_run(0, 0, event, event.large ? 1 : 0).size() + stored_size(event.large);
@@ -113,7 +114,7 @@ std::size_t EventJournal::size() const {
   return runs_.size();
 }
 
-std::uint64_t EventJournal::insert(std::uint64_t handler, const Event& event) {
+std::uint64_t EventJournal::insert(std::uint64_t handler, const Delivery& event) {
   const std::uint64_t number = next_number_++;
   ByteVector record = encode_pending_run(number, handler, event, event.large ? use(event.large) : 0);
   run_bytes_ += record.size();

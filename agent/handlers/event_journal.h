@@ -39,12 +39,12 @@ class EventJournal {
   // kept under the name that this returns. Otherwise the name is empty.
   Fallible<std::filesystem::path> end_load(bool has_dropped);
   // True if the loaded file had this event, whether its runs were done or not.
-  bool is_repeat(const Event& event) const;
+  bool is_repeat(const Delivery& event) const;
 
   void set_handlers(const PendingHandlers& handlers);
   // Adds a run for each handler, and returns the first of their consecutive numbers, or nothing if the journal is full
   // or closed. The runs reach the disk together, because after a crash `is_repeat` answers for all handlers.
-  std::optional<std::uint64_t> add(const std::vector<std::uint64_t>& handlers, const Event& event);
+  std::optional<std::uint64_t> add(const std::vector<std::uint64_t>& handlers, const Delivery& event);
   void remove(std::uint64_t number);
   std::size_t size() const;
 
@@ -65,8 +65,8 @@ class EventJournal {
   using NumberedPayloads = std::map<std::uint64_t, Payload>;
 
   // These four require that `mutex_` is held.
-  std::uint64_t insert(std::uint64_t handler, const Event& event);  // returns the run's number
-  std::uint64_t use(const Payload& payload);                        // returns the payload's number
+  std::uint64_t insert(std::uint64_t handler, const Delivery& event);  // returns the run's number
+  std::uint64_t use(const Payload& payload);                           // returns the payload's number
   void append(Bytes record);
   void flush_soon();
 

@@ -75,8 +75,8 @@ Fallible<void> check_topic(const Trigger& trigger) {
 
 }  // namespace
 
-std::string_view serf_word(const Event& event) noexcept {
-  switch (event.kind) {
+std::string_view serf_word(const Report& event) noexcept {
+  switch (event->kind) {
     case Event::Kind::joined:  // Serf tells a node's handlers of the node itself too
     case Event::Kind::member_recovered:
     case Event::Kind::member_alive: return kSerfWords[0];
@@ -87,25 +87,25 @@ std::string_view serf_word(const Event& event) noexcept {
     case Event::Kind::member_dead: return kSerfWords[2];
     case Event::Kind::member_updated: return kSerfWords[3];
     case Event::Kind::member_forgotten: return kSerfWords[4];
-    case Event::Kind::user_event: return kUser;
-    case Event::Kind::query: return kQuery;
+    case Delivery::Kind::user_event: return kUser;
+    case Delivery::Kind::query: return kQuery;
     default: return {};
   }
 }
 
 Backlog backlog_of(Event::Kind kind) {
   if (const NoticeType* const notice = declared_notice(kind)) return notice->backlog;
-  return kind == Event::Kind::user_event ? Backlog::stored : Backlog::bounded;
+  return kind == Delivery::Kind::user_event ? Backlog::stored : Backlog::bounded;
 }
 
-bool Trigger::matches(const Event& event, Vocabulary vocabulary) const {
+bool Trigger::matches(const Report& event, Vocabulary vocabulary) const {
   if (const DeclaredTrigger* const declared = declared_trigger(word)) {
-    if (vocabulary == Vocabulary::serf || event.kind != declared->kind) return false;
+    if (vocabulary == Vocabulary::serf || event->kind != declared->kind) return false;
     return declared->matches == nullptr || declared->matches(event, topic);
   }
-  if (!topic.empty() && topic != event.topic) return false;
-  if (word == kQuorum) return event.kind == Event::Kind::user_event && event.needs_quorum;
-  if (vocabulary != Vocabulary::serf && word == event_name(event.kind)) return true;
+  if (!topic.empty() && topic != event.topic()) return false;
+  if (word == kQuorum) return event->kind == Delivery::Kind::user_event && event.delivery().needs_quorum;
+  if (vocabulary != Vocabulary::serf && word == event_name(event->kind)) return true;
   const std::string_view serf = serf_word(event);
   return vocabulary != Vocabulary::own && !serf.empty() && (word == kAll || word == serf);
 }
@@ -131,7 +131,7 @@ bool Handler::serves(std::string_view pool, bool is_first) const {
   return std::any_of(pools.begin(), pools.end(), [pool](const std::string& one) { return one == pool || one == kAll; });
 }
 
-bool Handler::wants(const Event& event, Vocabulary vocabulary) const {
+bool Handler::wants(const Report& event, Vocabulary vocabulary) const {
   return std::any_of(on.begin(), on.end(), [&](const Trigger& trigger) { return trigger.matches(event, vocabulary); });
 }
 

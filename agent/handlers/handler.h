@@ -16,7 +16,7 @@ namespace quorumor {
 
 // Serf's word for the event: "member-join", "member-leave", "member-failed", "member-update", "member-reap", "user" or
 // "query"; empty if Serf has no such event.
-std::string_view serf_word(const Event& event) noexcept;
+std::string_view serf_word(const Report& event) noexcept;
 
 // The triggers that an event can match. A notice about a member matches only its word of `quorumor events`, and a
 // change of the roster (member_roster.h) only Serf's word. A notice that coincides with a change matches both.
@@ -34,7 +34,7 @@ struct Trigger {
   // After "user:", "quorum:" or "query:", the only name that matches. A service gives its own topics their meaning.
   std::string topic;
 
-  bool matches(const Event& event, Vocabulary vocabulary = Vocabulary::both) const;
+  bool matches(const Report& event, Vocabulary vocabulary = Vocabulary::both) const;
   std::string text() const { return topic.empty() ? word : word + ":" + topic; }
   bool operator==(const Trigger&) const = default;
 };
@@ -51,7 +51,7 @@ struct Handler {
   std::vector<std::string> pools{};  // names, or "*" for all; empty: the agent's first pool
 
   bool serves(std::string_view pool, bool is_first) const;
-  bool wants(const Event& event, Vocabulary vocabulary = Vocabulary::both) const;
+  bool wants(const Report& event, Vocabulary vocabulary = Vocabulary::both) const;
   bool operator==(const Handler&) const = default;
 };
 

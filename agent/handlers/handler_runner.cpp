@@ -157,7 +157,7 @@ void HandlerRunner::Shared::drop(Lane& lane, const char* why) {
   if (lost.empty()) return;
   std::string names;
   for (const auto& [occasion, query] : lost) {
-    const std::string name = occasion.name() + (occasion.event.topic.empty() ? "" : ":" + occasion.event.topic);
+    const std::string name = occasion.name() + (occasion.event.topic().empty() ? "" : ":" + occasion.event.topic());
     if (names.size() < HandlerRunner::kOutputKept) names += (names.empty() ? "" : ", ") + name;
     if (query)
       report(HandlerReport::End::failed, what_of(lane.handler, occasion) + ": not run, because " + why, &*query);
@@ -232,7 +232,7 @@ void HandlerRunner::Shared::start_one(const std::shared_ptr<Lane>& lane, const H
   }
   ++counters.runs;
   running.push_back({lane, handler.timeout, std::move(what), std::move(process).value(), SteadyClock::now(), job.query,
-                     job.occasion.event.large});
+                     job.occasion.event.large()});
 }
 
 void HandlerRunner::Shared::wait_for_news() {
@@ -274,31 +274,31 @@ void HandlerRunner::Shared::configure(std::vector<Handler> handlers) {
 
 // Removes from `takers` the lanes that have no room. Requires: `mutex` is held.
 void HandlerRunner::Shared::enqueue(std::vector<Lane*>& takers, const Occasion& occasion) {
-  Event event = occasion.event;
-  if (backlog_of(event.kind) ==
+  Report event = occasion.event;
+  if (backlog_of(event->kind) ==
       Backlog::newest_by_topic) {  // needs no room: see lane.h; the core holds the value anyway
     for (Lane* const lane : takers) lane->add({event, occasion.own_environment});
     return;
   }
   std::erase_if(takers, [&event](const Lane* lane) {
-    if (event.kind == Event::Kind::query) return lane->queue.size() >= kWaitingBeforeQuery;
+    if (event->kind == Delivery::Kind::query) return lane->queue.size() >= kWaitingBeforeQuery;
     return lane->queue.size() - lane->topic_runs.size() >= kWaiting;
   });
   if (takers.empty()) return;
-  if (!budget.has_room(event.id, event.large)) {
-    tell({HandlerReport::End::failed, "queue: " + occasion.name() + ":" + event.topic + " of " + event.name +
+  if (!budget.has_room(event->id, event.large())) {
+    tell({HandlerReport::End::failed, "queue: " + occasion.name() + ":" + event.topic() + " of " + event->name +
                                           " is dropped, because that member's waiting payloads would exceed its share "
                                           "of " +
                                           std::to_string(PayloadBudget::kBytesMost >> 20) +
                                           " MiB; make the handlers faster, or send less"});
     return takers.clear();
   }
-  event.large = budget.charge(event.id, event.large);
+  if (event.is_delivery()) event.delivery().large = budget.charge(event->id, event.large());
   std::optional<std::uint64_t> number;
-  if (journal && backlog_of(event.kind) == Backlog::stored) {
+  if (journal && backlog_of(event->kind) == Backlog::stored) {
     std::vector<std::uint64_t> ids;
     for (const Lane* const lane : takers) ids.push_back(lane->id);
-    number = journal->add(ids, event);
+    number = journal->add(ids, event.delivery());
     if (!number) takers.clear();
   }
   for (Lane* const lane : takers) {
@@ -317,14 +317,15 @@ void HandlerRunner::replace(std::vector<Handler> handlers) {
 }
 
 // State and checks need nothing here: the core reports their deletion, which replaces the waiting run.
-void HandlerRunner::drop_refused(FunctionRef<bool(Event&)> admits) {
+void HandlerRunner::drop_refused(FunctionRef<bool(Delivery&)> admits) {
   const std::lock_guard lock{shared_->mutex};
   for (const auto& lane : shared_->lanes) {
     Lane refused;
     refused.handler = lane->handler;
     for (auto at = lane->queue.begin(); at != lane->queue.end();) {
       const auto waiting = at++;
-      Event& event = waiting->event;
+      if (!waiting->event.is_delivery()) continue;
+      Delivery& event = waiting->event.delivery();
       if (signatures_of(event) == nullptr || admits(event)) continue;
       refused.queue.splice(refused.queue.end(), lane->queue, waiting);
     }
@@ -365,7 +366,7 @@ Fallible<std::size_t> HandlerRunner::suspend() {
   return kept;
 }
 
-bool HandlerRunner::is_wanted(const Event& event) const {
+bool HandlerRunner::is_wanted(const Report& event) const {
   const std::lock_guard lock{shared_->mutex};
   return std::any_of(shared_->lanes.begin(), shared_->lanes.end(),
                      [&event](const auto& lane) { return lane->handler.wants(event); });
@@ -385,8 +386,8 @@ bool HandlerRunner::offer(const Occasion& occasion) {
   const std::size_t wanted = takers.size();
   if (!occasion.is_about_member) {
     shared_->enqueue(takers, occasion);
-    if (occasion.event.kind == Event::Kind::query && !takers.empty()) {
-      const auto query = std::make_shared<Lane::Query>(Lane::Query{occasion.event, QueryAnswer(wanted)});
+    if (occasion.event->kind == Delivery::Kind::query && !takers.empty()) {
+      const auto query = std::make_shared<Lane::Query>(Lane::Query{occasion.event.delivery(), QueryAnswer(wanted)});
       for (std::size_t i = takers.size(); i < wanted; ++i) query->answer.on_end(false, {});  // these had no room
       for (Lane* const lane : takers) lane->queue.back().query = query;
     }

@@ -24,7 +24,7 @@ struct HandlerReport {
   std::string text;  // "'notify' for member-failed: exit code 3 after 12ms: last lines | of its output"
   // Set in one report for each query: this node's answer (query_answer.h). Its text may exceed limits::kLargePayload by
   // one byte, which tells the core to mark the answer as truncated.
-  std::optional<Event> query = {};
+  std::optional<Delivery> query = {};
   QueryAnswer::Said answer{AnswerStatus::failed, {}};
 };
 
@@ -46,7 +46,7 @@ class HandlerRunner {
   // would have; what waits for them is dropped, and reported.
   void replace(std::vector<Handler> handlers);
   // Drops and reports the waiting events, queries and messages that `admits` refuses. It may change their senders.
-  void drop_refused(FunctionRef<bool(Event&)> admits);
+  void drop_refused(FunctionRef<bool(Delivery&)> admits);
   // Starts the runs that `journal` has loaded, and keeps user events and messages in it from now on until their
   // programs end. Requires: called after the first `replace` and before the first `offer`.
   void resume(std::shared_ptr<EventJournal> journal, PendingFile stored, const SharedEnvironment& own);
@@ -56,7 +56,7 @@ class HandlerRunner {
   Fallible<std::size_t> suspend();
   // Never blocks. Starts the thread with the first event that a handler wants. False: no handler has room for it.
   bool offer(const Occasion& occasion);
-  bool is_wanted(const Event& event) const;
+  bool is_wanted(const Report& event) const;
   bool is_backed_up() const;  // see MemberQueue
   HandlerCounters counters() const;
   bool is_idle() const;  // no program runs, and no event waits

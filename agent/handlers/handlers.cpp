@@ -101,7 +101,7 @@ Fallible<void> Handlers::resume(const EventRules& rules) {
 void Handlers::drop_refused() {
   is_review_due_ = false;
   const Access& access = runtime_.core().services().get<Access>();
-  runner_.drop_refused([&access](Event& event) { return access.review(event); });
+  runner_.drop_refused([&access](Delivery& event) { return access.review(event); });
 }
 
 void Handlers::replace(std::vector<Handler> handlers) {
@@ -127,29 +127,29 @@ void Handlers::tell_reports() {
   }
 }
 
-void Handlers::on_event(const Event& event) {
-  if (const NoticeType* const notice = declared_notice(event.kind);
+void Handlers::on_event(const Report& event) {
+  if (const NoticeType* const notice = declared_notice(event->kind);
       notice != nullptr && notice->backlog != Backlog::member) {
     if (notice->split == nullptr) return offer_if_wanted(event);
-    return notice->split(event, [this](const Event& part) { offer_if_wanted(part); });
+    return notice->split(event, [this](const Report& part) { offer_if_wanted(part); });
   }
   const bool is_wanted = runner_.is_wanted(event);
-  if (event.kind == Event::Kind::query) {
+  if (event->kind == Delivery::Kind::query) {
     const bool has_room = is_wanted && offer(occasion_of(event, std::nullopt));
     const AnswerStatus begun = has_room ? AnswerStatus::working : AnswerStatus::failed;
-    return answer_(event, is_wanted ? begun : AnswerStatus::received, {});
+    return answer_(event.delivery(), is_wanted ? begun : AnswerStatus::received, {});
   }
-  if (event.kind == Event::Kind::user_event && journal_->is_repeat(event)) return;
-  roster_.on_notice(event);
-  if (event.id == NodeId{} || event.kind == Event::Kind::user_event) {
+  if (event->kind == Delivery::Kind::user_event && journal_->is_repeat(event.delivery())) return;
+  if (!event.is_delivery()) roster_.on_notice(event.notice());
+  if (event->id == NodeId{} || event.is_delivery()) {
     if (is_wanted) offer(occasion_of(event, std::nullopt));
     return;
   }
-  if (is_wanted) news_.add(runtime_.now(), event);
+  if (is_wanted) news_.add(runtime_.now(), event.notice());
   if (is_wanted || wants_roster_) look_within(kGather);
 }
 
-void Handlers::offer_if_wanted(const Event& event) {
+void Handlers::offer_if_wanted(const Report& event) {
   if (runner_.is_wanted(event)) offer(occasion_of(event, std::nullopt));
 }
 

@@ -16,7 +16,7 @@ namespace quorumor {
 class Handlers {
  public:
   using Tell = std::function<void(const HandlerReport&)>;  // called on the loop's thread
-  using Answer = std::function<void(const Event& query, AnswerStatus status, Bytes payload)>;  // as Runtime::answer
+  using Answer = std::function<void(const Delivery& query, AnswerStatus status, Bytes payload)>;  // as Runtime::answer
 
   // Requires: loop and runtime outlive this object. `directory` is NODEDIR. `pool` is empty without pools.
   Handlers(boost::asio::io_context& loop, Runtime& runtime, const std::string& directory, std::vector<Handler> handlers,
@@ -33,7 +33,7 @@ class Handlers {
   Fallible<std::size_t> suspend() { return runner_.suspend(); }
 
   // Answers queries too: with what a handler prints, or that none wants the query.
-  void on_event(const Event& event);
+  void on_event(const Report& event);
   // As in Serf, a new handler sees later changes only: it gets no member-join for the present members.
   void replace(std::vector<Handler> handlers);
   HandlerCounters counters() const { return runner_.counters(); }
@@ -48,7 +48,7 @@ class Handlers {
   void look(bool updates_roster);
   void look_within(Duration pause);
   bool offer(Occasion occasion);  // as HandlerRunner::offer
-  void offer_if_wanted(const Event& event);
+  void offer_if_wanted(const Report& event);
   const SharedEnvironment& environment();
   void tell_reports();
 

@@ -20,7 +20,7 @@ std::shared_ptr<Lane> hand_over(Lane& lane, Handler heir) {
     owner.add(std::move(waiting));
   }
   std::erase_if(lane.topics_seen, [&heir](const Lane::Topic& topic) {
-    Event deletion;
+    Delivery deletion;
     std::tie(deletion.kind, deletion.id, deletion.topic) = topic;
     return !heir.wants(deletion);  // nothing else would ever remove it
   });
@@ -35,17 +35,17 @@ std::shared_ptr<Lane> hand_over(Lane& lane, Handler heir) {
 }  // namespace
 
 void Lane::add(Waiting waiting) {
-  const Event::Kind kind = waiting.event.kind;
+  const Event::Kind kind = waiting.event->kind;
   const Backlog backlog = backlog_of(kind);
-  const auto is_same_kind = [kind](const Waiting& one) { return one.event.kind == kind; };
+  const auto is_same_kind = [kind](const Waiting& one) { return one.event->kind == kind; };
   if (backlog == Backlog::newest_few && std::count_if(queue.begin(), queue.end(), is_same_kind) >= kNewestFew) {
     queue.erase(std::find_if(queue.begin(), queue.end(), is_same_kind));
   }
   if (backlog != Backlog::newest_by_topic) return queue.push_back(std::move(waiting));
-  const auto [run, is_new] = topic_runs.try_emplace({kind, waiting.event.id, waiting.event.topic});
+  const auto [run, is_new] = topic_runs.try_emplace({kind, waiting.event->id, waiting.event.topic()});
   if (is_new) {
     run->second = queue.insert(queue.end(), std::move(waiting));
-  } else if (waiting.event.large || topics_seen.contains(run->first)) {
+  } else if (waiting.event.large() || topics_seen.contains(run->first)) {
     *run->second = std::move(waiting);
   } else {
     queue.erase(run->second);
@@ -56,10 +56,10 @@ void Lane::add(Waiting waiting) {
 Lane::Waiting Lane::take() {
   Waiting out = std::move(queue.front());
   queue.pop_front();
-  if (backlog_of(out.event.kind) != Backlog::newest_by_topic) return out;
-  const Topic topic{out.event.kind, out.event.id, out.event.topic};
+  if (backlog_of(out.event->kind) != Backlog::newest_by_topic) return out;
+  const Topic topic{out.event->kind, out.event->id, out.event.topic()};
   topic_runs.erase(topic);
-  if (out.event.large) {
+  if (out.event.large()) {
     topics_seen.insert(topic);
   } else {
     topics_seen.erase(topic);

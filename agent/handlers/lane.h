@@ -15,7 +15,7 @@ namespace quorumor {
 
 struct Lane {
   struct Query {
-    Event event;
+    Delivery event;
     QueryAnswer answer;
   };
   struct Job {
@@ -24,7 +24,7 @@ struct Lane {
   };
   // A job in the queue. Its variables and input are made when it starts, which keeps a long queue small.
   struct Waiting {
-    Event event;
+    Report event;
     SharedEnvironment own_environment;
     std::shared_ptr<Query> query = {};
     std::optional<std::uint64_t> number = {};  // in the journal

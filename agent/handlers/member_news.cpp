@@ -31,7 +31,7 @@ std::vector<Occasion> merge_news(std::vector<Occasion> notices, const std::vecto
   std::map<std::string, Occasion*> last;
   for (Occasion& notice : notices) {
     notice.vocabulary = Vocabulary::own;
-    last[notice.event.name] = &notice;
+    last[notice.event->name] = &notice;
   }
   std::vector<Occasion> changed;
   for (const MemberRoster::Change& change : changes) {
@@ -41,7 +41,7 @@ std::vector<Occasion> merge_news(std::vector<Occasion> notices, const std::vecto
     event.reason = change.reason;
     const auto notice = last.find(event.name);
     const bool absorbs = notice != last.end() && serf_word(notice->second->event) == serf_word(event);
-    changed.push_back(occasion_of(absorbs ? notice->second->event : event, change.member));
+    changed.push_back(occasion_of(absorbs ? notice->second->event.notice() : event, change.member));
     changed.back().vocabulary = absorbs ? Vocabulary::both : Vocabulary::serf;
     if (absorbs) notice->second->vocabulary = Vocabulary::both;
   }

@@ -23,7 +23,7 @@ class MemberQueue {
   // False: dropped.
   bool add(const Occasion& occasion) {
     const bool extends = !batches_.empty() && batches_.back().size() < kLinesMost &&
-                         batches_.back().front().event.kind == occasion.event.kind;
+                         batches_.back().front().event->kind == occasion.event->kind;
     if (!extends && occasion.vocabulary == Vocabulary::own && batches_.size() >= kBatchesMost) return false;
     if (!extends) batches_.emplace_back();
     batches_.back().push_back(occasion);

@@ -48,30 +48,31 @@ std::vector<std::string> own_environment(const std::string& name, const Tags& ta
 
 std::string Occasion::name() const {
   const std::string_view serf = serf_word(event);
-  return std::string(serf.empty() ? event_name(event.kind) : serf);
+  return std::string(serf.empty() ? event_name(event->kind) : serf);
 }
 
-std::string_view Occasion::standard_input() const { return event.large ? *event.large : input; }
+std::string_view Occasion::standard_input() const { return event.large() ? *event.delivery().large : input; }
 
-Occasion occasion_of(const Event& event, const std::optional<HandlerMember>& member) {
+Occasion occasion_of(const Report& event, const std::optional<HandlerMember>& member) {
   Occasion out;
   out.event = event;
   out.environment.push_back("SERF_EVENT=" + out.name());
-  out.environment.push_back("QUORUMOR_EVENT=" + std::string(event_name(event.kind)));
+  out.environment.push_back("QUORUMOR_EVENT=" + std::string(event_name(event->kind)));
   out.environment.push_back("QUORUMOR_REASON=" + event_reason(event));
-  const NoticeType* const notice = declared_notice(event.kind);
-  const bool is_query = event.kind == Event::Kind::query;
-  if (is_query || event.kind == Event::Kind::user_event) {
-    const std::string sent_at = std::to_string(event.sent_at.time_since_epoch().count());
-    out.environment.push_back((is_query ? "SERF_QUERY_NAME=" : "SERF_USER_EVENT=") + event.topic);
+  const NoticeType* const notice = declared_notice(event->kind);
+  const bool is_query = event->kind == Delivery::Kind::query;
+  if (is_query || event->kind == Delivery::Kind::user_event) {
+    const Delivery& delivery = event.delivery();
+    const std::string sent_at = std::to_string(delivery.sent_at.time_since_epoch().count());
+    out.environment.push_back((is_query ? "SERF_QUERY_NAME=" : "SERF_USER_EVENT=") + event.topic());
     out.environment.push_back((is_query ? "SERF_QUERY_LTIME=" : "SERF_USER_LTIME=") + sent_at);
     add_sender(event, {out.environment, out.input});
     std::string signers;
-    for (const std::string& name : event.signers) signers += (signers.empty() ? "" : ",") + name;
+    for (const std::string& name : delivery.signers) signers += (signers.empty() ? "" : ",") + name;
     out.environment.push_back("QUORUMOR_SIGNERS=" + signers);
-    out.environment.push_back("QUORUMOR_ORIGIN_POOL=" + event.origin_pool);
-    out.environment.push_back("QUORUMOR_GATEWAY=" + event.gateway);
-    out.environment.push_back("QUORUMOR_ZONE=" + event.zone);
+    out.environment.push_back("QUORUMOR_ORIGIN_POOL=" + delivery.origin_pool);
+    out.environment.push_back("QUORUMOR_GATEWAY=" + delivery.gateway);
+    out.environment.push_back("QUORUMOR_ZONE=" + delivery.zone);
     if (!out.input.empty() && out.input.back() != '\n') out.input += '\n';
   } else if (notice != nullptr && notice->fill_input != nullptr) {
     notice->fill_input(event, {out.environment, out.input});

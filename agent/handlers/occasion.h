@@ -37,7 +37,7 @@ namespace quorumor {
 using SharedEnvironment = std::shared_ptr<const std::vector<std::string>>;
 
 struct Occasion {
-  Event event;                           // by which triggers match
+  Report event;                          // by which triggers match
   std::vector<std::string> environment;  // "NAME=VALUE"
   SharedEnvironment own_environment;     // further variables, about this node; may be null
   std::string input;                     // empty if the event has a shared payload
@@ -59,6 +59,6 @@ HandlerMember handler_member(const MemberView& member);  // requires: the member
 
 // SERF_SELF_NAME, SERF_SELF_ROLE and SERF_TAG_...: with upper-case letters, and '_' for whatever a shell does not take.
 std::vector<std::string> own_environment(const std::string& name, const Tags& tags);
-Occasion occasion_of(const Event& event, const std::optional<HandlerMember>& member);
+Occasion occasion_of(const Report& event, const std::optional<HandlerMember>& member);
 
 }  // namespace quorumor

@@ -38,7 +38,7 @@ void append_record(ByteVector& out, Record kind, std::size_t variable_bytes, Wri
   out.resize(before + w.finish().size());
 }
 
-void write_event(Writer& w, const Event& event) {
+void write_event(Writer& w, const Delivery& event) {
   w.raw(event.id);
   w.bytes8(as_bytes(event.name));
   w.u64(event.generation.value);
@@ -58,8 +58,8 @@ bool read_name(Reader& r, std::string& out) {
   return is_valid_member_name(out);
 }
 
-bool read_event(Reader& r, Event& out) {
-  out.kind = Event::Kind::user_event;
+bool read_event(Reader& r, Delivery& out) {
+  out.kind = Delivery::Kind::user_event;
   out.id = r.array<16>();
   if (!read_name(r, out.name)) return false;
   out.senders = {Principal{.name = out.name != to_hex(out.id) ? out.name : ""}};
@@ -78,7 +78,7 @@ bool read_event(Reader& r, Event& out) {
   return out.payload.size() <= limits::kEventPayload;
 }
 
-bool read_senders(Reader& r, Event& event) {
+bool read_senders(Reader& r, Delivery& event) {
   const std::size_t count = r.u8();
   if (count == 0 || count > 1 + AllowRule::kSignersMax || signatures_of(event) != nullptr) return false;
   event.senders.assign(count, Principal{.pool = event.origin_pool});
@@ -108,7 +108,7 @@ void append_senders(ByteVector& out, std::uint64_t number, const std::vector<Pri
   });
 }
 
-bool read_signatures(Reader& r, Event& event) {
+bool read_signatures(Reader& r, Delivery& event) {
   Signatures& out = event.detail.emplace<Signatures>();
   out.needed = r.u8();
   out.of_senders.resize(event.senders.size());
@@ -176,7 +176,7 @@ bool read_record(Reader& r, PendingFile& out) {
     case Record::route: {
       const auto run = out.runs.find(number);
       if (run == out.runs.end()) return false;
-      Event& event = run->second.event;
+      Delivery& event = run->second.event;
       for (std::string* const name : {&event.zone, &event.origin_pool, &event.gateway}) {
         if (!read_name(r, *name) && !name->empty()) return false;
       }
@@ -239,7 +239,8 @@ ByteVector encode_pending_handlers(const PendingHandlers& handlers) {
   return out;
 }
 
-ByteVector encode_pending_run(std::uint64_t number, std::uint64_t handler, const Event& event, std::uint64_t payload) {
+ByteVector encode_pending_run(std::uint64_t number, std::uint64_t handler, const Delivery& event,
+                              std::uint64_t payload) {
   const bool is_message = event.kind == kMessageNotice;
   const Record kind = is_message || payload != 0 ? Record::data_run : Record::run;
   ByteVector out;

@@ -53,7 +53,7 @@ using PendingHandlers = std::map<std::uint64_t, PendingHandler>;  // by id; at m
 // One event for one handler.
 struct PendingRun {
   std::uint64_t handler = 0;
-  Event event;
+  Delivery event;
   bool is_done = false;
   std::uint64_t payload = 0;  // the number of `event.large`
 };
@@ -67,7 +67,7 @@ struct PendingFile {
 
 ByteVector encode_pending_handlers(const PendingHandlers& handlers);
 // Requires: a user event or a message as the core delivers it. `payload`: the number of its large payload, if any.
-ByteVector encode_pending_run(std::uint64_t number, std::uint64_t handler, const Event& event,
+ByteVector encode_pending_run(std::uint64_t number, std::uint64_t handler, const Delivery& event,
                               std::uint64_t payload = 0);
 ByteVector encode_pending_payload(std::uint64_t number, Bytes payload);
 ByteVector encode_pending_done(std::uint64_t number);

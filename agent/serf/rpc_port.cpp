@@ -107,9 +107,9 @@ void RpcPort::serve(const ServedNode& node) {
   impl_->listener = Listener<Tcp>::start(std::move(impl_->acceptor), admit);
 }
 
-void RpcPort::on_event(const Event& event) { impl_->commands->streams().on_event(event); }
+void RpcPort::on_event(const Report& event) { impl_->commands->streams().on_event(event); }
 
-void RpcPort::on_handler_answer(const Event& query, AnswerStatus status, Bytes payload) {
+void RpcPort::on_handler_answer(const Delivery& query, AnswerStatus status, Bytes payload) {
   impl_->commands->streams().on_handler_answer(query, status, payload);
 }
 

@@ -17,7 +17,7 @@ constexpr std::pair<LogLevel, const char*> kLevelWords[] = {{LogLevel::debug, "D
                                                             {LogLevel::warning, "WARN"},
                                                             {LogLevel::error, "ERR"}};
 
-bool is_same_query(const Event& a, const Event& b) {
+bool is_same_query(const Delivery& a, const Delivery& b) {
   return a.id == b.id && a.generation == b.generation && a.sequence == b.sequence && a.origin_pool == b.origin_pool;
 }
 
@@ -61,7 +61,7 @@ void ClientStreams::stop(const Client& client, std::uint64_t seq) {
   std::erase_if(streams_, [&](const Stream& stream) { return stream.client == client && stream.seq == seq; });
 }
 
-std::vector<const ClientStreams::Stream*> ClientStreams::wanting(const Event& event) const {
+std::vector<const ClientStreams::Stream*> ClientStreams::wanting(const Report& event) const {
   const auto matches = [&event](const Trigger& trigger) { return trigger.matches(event, Vocabulary::serf); };
   std::vector<const Stream*> out;
   for (const Stream& stream : streams_) {
@@ -70,13 +70,15 @@ std::vector<const ClientStreams::Stream*> ClientStreams::wanting(const Event& ev
   return out;
 }
 
-void ClientStreams::on_event(const Event& event) {
-  const bool is_query = event.kind == Event::Kind::query;
-  if (!is_query && event.kind != Event::Kind::user_event) {
-    roster_.on_notice(event);
-    if (!serf_word(event).empty()) roster_due_ = {};
+void ClientStreams::on_event(const Report& report) {
+  if (!report.is_delivery()) {
+    roster_.on_notice(report.notice());
+    if (!serf_word(report).empty()) roster_due_ = {};
     return;
   }
+  const Delivery& event = report.delivery();
+  const bool is_query = event.kind == Delivery::Kind::query;
+  if (!is_query && event.kind != Delivery::Kind::user_event) return;
   const std::uint64_t number = ++(is_query ? last_query_ : last_event_);
   const std::vector<const Stream*> streams = wanting(event);
   if (streams.empty()) return;
@@ -97,7 +99,7 @@ void ClientStreams::on_event(const Event& event) {
   for (const Stream* stream : streams) waiting.clients.push_back(stream->client);
 }
 
-void ClientStreams::on_handler_answer(const Event& query, AnswerStatus status, Bytes payload) {
+void ClientStreams::on_handler_answer(const Delivery& query, AnswerStatus status, Bytes payload) {
   const auto is_this = [&query](const auto& entry) { return is_same_query(entry.second.event, query); };
   const auto waiting = std::find_if(queries_.begin(), queries_.end(), is_this);
   if (waiting == queries_.end() || status == AnswerStatus::working) return runtime_.answer(query, status, payload);
@@ -118,7 +120,7 @@ Fallible<void> ClientStreams::respond(const Client& client, std::uint64_t id, st
   }
   found->second.clients.clear();
   found->second.held.reset();
-  runtime_.answer(Event(found->second.event), AnswerStatus::answered, as_bytes(payload));
+  runtime_.answer(Delivery(found->second.event), AnswerStatus::answered, as_bytes(payload));
   return success();
 }
 

@@ -31,9 +31,9 @@ class ClientStreams {
   void stop(const Client& client, std::uint64_t seq);
 
   // Requires: called with every event of the runtime, before the handlers get it.
-  void on_event(const Event& event);
+  void on_event(const Report& report);
   // Takes the place of Runtime::answer for the handlers.
-  void on_handler_answer(const Event& query, AnswerStatus status, Bytes payload);
+  void on_handler_answer(const Delivery& query, AnswerStatus status, Bytes payload);
   // Call it every kTick while a client is connected, and once after the last has gone.
   void on_tick();
   void send_member_events();
@@ -47,7 +47,7 @@ class ClientStreams {
     std::uint64_t last_line = 0;
   };
   struct WaitingQuery {
-    Event event{};
+    Delivery event{};
     std::vector<Client> clients{};
     Instant until{};
     std::optional<std::pair<AnswerStatus, ByteVector>> held{};  // empty while a handler runs
@@ -55,7 +55,7 @@ class ClientStreams {
   using WaitingQueries = std::map<std::uint64_t, WaitingQuery>;  // by the id that clients get
 
   Fallible<void> add(Stream stream);
-  std::vector<const Stream*> wanting(const Event& event) const;
+  std::vector<const Stream*> wanting(const Report& event) const;
   void send_lines(Stream& monitor);
   WaitingQueries::iterator release(WaitingQueries::iterator query);
 

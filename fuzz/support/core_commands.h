@@ -54,7 +54,7 @@ class Command {
   static void answer_queries(sim::World& world, Index node) {
     world.add_meddler(node, [&world, node](NodeCore&, std::span<const Output> outputs) {
       for (const Output& output : outputs) {
-        const auto* const event = std::get_if<Event>(&output);
+        const auto* const event = delivery_in(output);
         if (event == nullptr || event->kind != Event::Kind::query) continue;
         world.call_at(world.now(), [&world, node, query = *event] { answer(world, node, query); });
       }
@@ -66,7 +66,7 @@ class Command {
   static bool takes_commands(const sim::World& world, Index node) {
     return world.is_running(node) && !world.is_paused(node);
   }
-  static void answer(sim::World& world, Index node, const Event& query) {
+  static void answer(sim::World& world, Index node, const Delivery& query) {
     const unsigned how = query.payload.empty() ? 0 : std::to_integer<unsigned>(query.payload.front());
     const auto say = [&](AnswerStatus status, const ByteVector& payload) {
       if (!takes_commands(world, node)) return;

@@ -12,7 +12,7 @@
 #include "base/failure.h"
 #include "base/payload.h"
 #include "base/time.h"
-#include "wire/manifest.h"
+#include "membership/parts/report.h"
 #include "wire/message.h"
 #include "wire/stream.h"
 
@@ -63,120 +63,6 @@ struct StreamEvent {
   bool is_hybrid = false;    // connected: the key exchange resists a quantum computer
 };
 
-// What a member's state rests on. Event::reason says the same as a phrase.
-struct Cause {
-  enum class Kind : std::uint8_t {
-    none,         // nothing counts against the member
-    accusations,  // of `accusers`; `needed` of them are enough for a death
-    silence,      // this node's own probes failed, and too few members accuse it
-    own_word,     // the member announced its leave
-    force_leave,  // the authority declared the process gone
-    revocation,   // the authority refuses the node
-    proof         // the member's key has signed what no honest member signs
-  } kind = Kind::none;
-  std::vector<std::string> accusers;  // names of those that count, best rank first
-  std::size_t needed = 0;
-};
-const char* to_string(Cause::Kind kind) noexcept;  // "none", "accusations", "force_leave", ...
-
-// What an authority has signed about a member, as far as it holds at this node (services/access/access.h).
-struct Principal {
-  std::string pool{};  // empty: this node's own
-  std::string name{};  // empty if another member holds it
-  std::string zone{};
-  std::vector<std::string> roles{};
-  friend bool operator==(const Principal&, const Principal&) = default;
-};
-
-// A change or problem that is reported to operators and embedding programs.
-struct Event {
-  enum class Kind : std::uint8_t {
-    member_alive,
-    member_suspect,
-    member_unreachable,
-    member_dead,
-    member_left,
-    member_evicted,
-    member_updated,  // same member, now reached at `endpoint` (kRestarted: by a new process)
-    joined,          // this node has a ring and a member list
-    join_refused,    // by `endpoint`, because of `refusal`, which is unauthenticated
-    seed_refused,    // this node refused the peer that answered at `endpoint` (`name`, if proven), because of
-                     // `refusal`; if time is the cause, the reason has both times
-    peer_refused,    // this node refused a peer that connected from `endpoint` (`name`, if an authority has signed it),
-                     // because of `refusal`; at a limited rate (refusal_notes.h)
-    join_failed,     // no node could be reached at `endpoint`
-    refuted,         // this node was suspected and answered with a new incarnation
-    clone_alarm,     // another process runs with this node's identity: this process stops sending
-    revoked,         // this node is revoked: it stops sending, and its process should end with that error
-    left,            // this node's leave is complete: the process may end
-    user_event,      // an application's event from the member `id` (perhaps this node); delivered once
-    epoch_began,     // this node has the key of a newer epoch, announced by the member `id`
-    epoch_retired,   // this node applies a retirement announced by the member `id`
-    clock_warning,   // this machine's clock is wrong, or another machine's was; the reason has both times
-    authority_endorsed,  // another key may speak for the authority; the reason names it
-    renewed,             // this node adopted a newer credential for itself that a member passed on
-    address_conflict,    // the member `id` does not answer at its address, which another (the reason) claims too
-    foreign_chain,       // the member `id` shows a chain of epochs that does not meet ours; the reason names the chain
-    chain_adopted,       // by an operator's command this node has adopted that chain, from the member `id`
-    undeliverable,       // an application's data has not arrived, or has got no quorum; the reason says which
-    eclipsed,            // this node knows far fewer members than its cluster has; the reason says how many
-    member_forgotten,    // the member was gone for long, or an operator said so: it is no longer listed
-    member_failed,       // the member stopped answering this node's own probes, or is dead; its state may not change
-    member_recovered,    // the member was failed, and no longer is: it is neither gone nor silent
-    member_cloned,       // two processes ran as the member `id`, as the one that continues reports (self_claim.h)
-    query                // of the member `id` (perhaps this node); the driver answers with NodeCore::answer
-  } kind = Kind::joined;
-  NodeId id{};
-  std::string name;
-  std::string reason;  // one short phrase
-  Cause cause;         // member_unreachable, _dead, _left and _evicted
-  Generation generation;
-  Incarnation incarnation;
-  Endpoint endpoint;
-  Refusal refusal = Refusal::malformed;
-  // user_event, query, message:
-  std::string topic;   // the event's own name
-  ByteVector payload;  // at most limits::kEventPayload; arbitrary bytes
-  Sequence sequence;   // within the origin's generation
-  WallTime sent_at;    // by the origin's clock
-  std::chrono::milliseconds ttl{};
-  bool wants_acks = false;           // query: members that have no handler for it answer too
-  bool needs_quorum = false;         // several members have signed it, each for itself
-  std::vector<std::string> signers;  // their names, sorted; `id` is that of one of them
-  // user_event, message: a payload of more than limits::kEventPayload bytes, and its name. `payload` is empty then.
-  Payload large{};
-  Manifest manifest{};
-  // user_event, query: the only zone whose members get it; empty for all.
-  std::string zone{};
-  // user_event, query: the pool of the origin, and the member that has forwarded it. Both are empty for this pool.
-  std::string origin_pool{}, gateway{};
-  // Of an application's data: the member `id`, then some of the other signers.
-  std::vector<Principal> senders{};
-  bool is_unconfirmed = false;  // for the simulator's checkers; applications do not hear of it
-  std::any detail{};            // of a service's notice; its kind says of which type
-
-  // Requires: the detail has this type.
-  template <class Detail>
-  const Detail& details() const noexcept {
-    const auto* const held = std::any_cast<Detail>(&detail);
-    QUORUMOR_ASSERT(held != nullptr);
-    return *held;
-  }
-
-  Bytes data() const noexcept { return large ? bytes_of(large) : Bytes(payload); }
-};
-// Services declare the kinds from here on (services/operations/notice.h).
-inline constexpr std::uint8_t kFirstNoticeKind = 32;
-static_assert(static_cast<std::uint8_t>(Event::Kind::query) + 1 == kFirstNoticeKind);
-const char* event_name(Event::Kind kind) noexcept;  // "alive", "join_refused", ...
-const char* to_string(Event::Kind kind) noexcept;   // the same with hyphens, for the simulator
-// The reason of Event::left if the node had never joined: there was no member to tell.
-inline constexpr const char* kLeftWithoutJoining = "it had not joined";
-// The reason of a member_alive whose claim this node already held: from a snapshot, or since it last heard the member.
-inline constexpr const char* kKnownClaim = "known claim";
-// The reason of a member_updated with a new process: the previous process ended unnoticed.
-inline constexpr const char* kRestarted = "restarted";
-
 // Why an event was not sent. Nothing has changed then.
 enum class BroadcastError : std::uint8_t {
   bad_name,   // not an event name, or one that needs protocol 2 while that is off (wire/event_names.h)
@@ -223,7 +109,17 @@ struct OperationNews {
   }
 };
 
-using Output = std::variant<Transmit, StreamRequest, Event, Persist, OperationNews>;
+using Output = std::variant<Transmit, StreamRequest, Report, Persist, OperationNews>;
+
+// The notice or the delivery that the output carries; nullptr if it carries something else.
+inline const Event* notice_in(const Output& output) noexcept {
+  const auto* const report = std::get_if<Report>(&output);
+  return report != nullptr && !report->is_delivery() ? &report->notice() : nullptr;
+}
+inline const Delivery* delivery_in(const Output& output) noexcept {
+  const auto* const report = std::get_if<Report>(&output);
+  return report != nullptr && report->is_delivery() ? &report->delivery() : nullptr;
+}
 
 // The result that the output carries, if it has this type.
 template <class Value>

@@ -23,27 +23,30 @@ const char* join_advice(const std::string& reason) {
 
 }  // namespace
 
-std::string event_json(std::uint64_t sequence, WallTime at, const Event& event) {
+std::string event_json(std::uint64_t sequence, WallTime at, const Report& event) {
   using api::only_if;
-  const bool has_id = event.id != NodeId{};  // of a refused node, only the name in its credential is known
+  const bool has_id = event->id != NodeId{};  // of a refused node, only the name in its credential is known
   const std::string reason = event_reason(event);
-  const Cause& cause = event.cause;
   api::EventLine out{.seq = api::U64(sequence),
                      .time = to_text_ms(at),
-                     .event = event_name(event.kind),
-                     .member = only_if(has_id || !event.name.empty(), event.name),
-                     .id = only_if(has_id, to_hex(event.id)),
-                     .generation = only_if(has_id, api::U64(event.generation.value)),
-                     .incarnation = only_if(has_id, api::U64(event.incarnation.value)),
+                     .event = event_name(event->kind),
+                     .member = only_if(has_id || !event->name.empty(), event->name),
+                     .id = only_if(has_id, to_hex(event->id)),
+                     .generation = only_if(has_id, api::U64(event->generation.value)),
+                     .incarnation = only_if(has_id, api::U64(event->incarnation.value)),
                      .reason = only_if(!reason.empty(), reason)};
-  if (event.endpoint.family != Endpoint::Family::none) out.endpoint = event.endpoint.to_string();
-  if (cause.kind != Cause::Kind::none) out.cause = api::Cause{to_string(cause.kind), cause.accusers, cause.needed};
-  if (event.kind == Event::Kind::query) out.user_event = user_event_of(event, "query");
-  if (event.kind == Event::Kind::user_event)
-    out.user_event = user_event_of(event, event.needs_quorum ? "quorum" : "signed");
+  if (!event.is_delivery()) {
+    const Endpoint& endpoint = event.notice().endpoint;
+    const Cause& cause = event.notice().cause;
+    if (endpoint.family != Endpoint::Family::none) out.endpoint = endpoint.to_string();
+    if (cause.kind != Cause::Kind::none) out.cause = api::Cause{to_string(cause.kind), cause.accusers, cause.needed};
+  }
+  if (event->kind == Delivery::Kind::query) out.user_event = user_event_of(event.delivery(), "query");
+  if (event->kind == Delivery::Kind::user_event)
+    out.user_event = user_event_of(event.delivery(), event.delivery().needs_quorum ? "quorum" : "signed");
   boost::json::object line = api::to_object(out);
   for (const NoticeType& notice : declared_notices()) {
-    if (notice.json != nullptr) line[notice.name] = notice.kind == event.kind ? notice.json(event) : nullptr;
+    if (notice.json != nullptr) line[notice.name] = notice.kind == event->kind ? notice.json(event) : nullptr;
   }
   return valid_utf8(boost::json::serialize(line));
 }
@@ -121,8 +124,8 @@ std::string fault_of_seed(Refusal refusal, const std::string& clocks) {
 
 namespace {
 
-Sentence sentence_of_user_event(const Event& event, const std::string& member) {
-  std::string by = member;
+Sentence sentence_of_user_event(const Delivery& event) {
+  std::string by = member_text(event);
   if (event.needs_quorum || !event.signers.empty()) {
     by = std::to_string(event.signers.size()) + " members";
     for (std::size_t i = 0; i < event.signers.size(); ++i) by += (i == 0 ? ": " : ", ") + event.signers[i];
@@ -131,9 +134,9 @@ Sentence sentence_of_user_event(const Event& event, const std::string& member) {
   return {LogLevel::info, "event " + event.topic + " of " + by + payload_summary(event)};
 }
 
-Sentence sentence_of_query(const Event& event, const std::string& member) {
-  return {LogLevel::info,
-          "query " + event.topic + " of " + member + route_text(event.origin_pool, event.gateway, event.zone)};
+Sentence sentence_of_query(const Delivery& event) {
+  return {LogLevel::info, "query " + event.topic + " of " + member_text(event) +
+                              route_text(event.origin_pool, event.gateway, event.zone)};
 }
 
 std::string fault_of_peer(Refusal refusal) {
@@ -237,8 +240,8 @@ Sentence describe_own_kind(const Event& event, const Subject& self) {
     case Event::Kind::left:
       if (event.reason == kLeftWithoutJoining) return {LogLevel::info, "ends; it had not joined a cluster"};
       return {LogLevel::info, "left the cluster" + why};
-    case Event::Kind::user_event: return sentence_of_user_event(event, member);
-    case Event::Kind::query: return sentence_of_query(event, member);
+    case Delivery::Kind::user_event:
+    case Delivery::Kind::query: break;  // these are deliveries
     case Event::Kind::undeliverable: return {LogLevel::warning, "not delivered: " + event.reason};
     case Event::Kind::epoch_began: return {LogLevel::info, "a new cluster key is in use" + why};
     case Event::Kind::epoch_retired: return {LogLevel::info, "an old cluster key is retired" + why};
@@ -269,12 +272,15 @@ Sentence describe_own_kind(const Event& event, const Subject& self) {
 
 }  // namespace
 
-Sentence describe(const Event& event, const Subject& self) {
-  if (const NoticeType* const notice = declared_notice(event.kind)) {
+Sentence describe(const Report& event, const Subject& self) {
+  if (const NoticeType* const notice = declared_notice(event->kind)) {
     if (notice->sentence != nullptr) return {notice->level, notice->sentence(event)};
-    return {notice->level, event.reason.empty() ? std::string(notice->text) : event.reason};
+    const std::string reason = reason_of(event);
+    return {notice->level, reason.empty() ? std::string(notice->text) : reason};
   }
-  return describe_own_kind(event, self);
+  if (!event.is_delivery()) return describe_own_kind(event.notice(), self);
+  return event->kind == Delivery::Kind::query ? sentence_of_query(event.delivery())
+                                              : sentence_of_user_event(event.delivery());
 }
 
 }  // namespace quorumor

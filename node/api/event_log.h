@@ -10,7 +10,7 @@
 namespace quorumor {
 
 // One line, without the newline.
-std::string event_json(std::uint64_t sequence, WallTime at, const Event& event);
+std::string event_json(std::uint64_t sequence, WallTime at, const Report& event);
 
 // " in pool east via gw1 for zone a", without the parts that are empty.
 std::string route_text(const std::string& origin_pool, const std::string& gateway, const std::string& zone);
@@ -21,7 +21,7 @@ class EventRing final : public LineRing {
 
   using LineRing::LineRing;
   // Returns the event's sequence number.
-  std::uint64_t add(WallTime at, const Event& event) { return put(at, event_json(newest() + 1, at, event)); }
+  std::uint64_t add(WallTime at, const Report& event) { return put(at, event_json(newest() + 1, at, event)); }
 };
 
 struct Sentence {
@@ -34,7 +34,7 @@ struct Subject {
   bool has_shared_secret = false;
 };
 // For people: what happened, why, and what to do about it, if anything.
-Sentence describe(const Event& event, const Subject& self);
+Sentence describe(const Report& event, const Subject& self);
 // "credential expired; ask your authority to renew it: ..."
 std::string describe(Refusal refusal, const Subject& self);
 inline constexpr const char* kTryingAgain = "; trying again";  // ends the texts of refusals that may pass

@@ -38,27 +38,28 @@ std::unique_ptr<RuntimeAdmin> RuntimeAdmin::take_over(std::unique_ptr<AdminServe
   return out;
 }
 
-Sentence RuntimeAdmin::on_event(const Event& event, WallTime at) {
+Sentence RuntimeAdmin::on_event(const Report& event, WallTime at) {
   using Kind = Event::Kind;
   events_.add(at, event);
   for (const Watch& one : watches_) {
     if (const auto lines = one.lines.lock()) one.watcher(event, runtime_.core().services(), *lines);
   }
-  if (event.kind == Event::Kind::clock_warning) clock_ = {event.reason, at};
+  if (event->kind == Event::Kind::clock_warning) clock_ = {event.notice().reason, at};
   const Credential own = runtime_.credential();
   Sentence out = describe(event, {directory_, own.name, own.has_role(kSharedSecretRole)});
   // After a succession this is routine, and a new credential would be the wrong advice. `status` keeps that advice.
-  if (event.kind == Kind::join_refused && event.refusal == Refusal::unknown_authority &&
+  if (event->kind == Kind::join_refused && event.notice().refusal == Refusal::unknown_authority &&
       runtime_.core().authorities().trusted_root()) {
-    out = {LogLevel::info, "refused by " + event.endpoint.to_string() +
+    out = {LogLevel::info, "refused by " + event.notice().endpoint.to_string() +
                                ": it knows no authority that signed this node's credential; it may be in another term"};
   }
-  if (std::string own_words = program_.reword ? program_.reword(event) : ""; !own_words.empty()) {
+  if (std::string own_words = program_.reword && !event.is_delivery() ? program_.reword(event.notice()) : "";
+      !own_words.empty()) {
     out.text = std::move(own_words);
   }
   const bool is_about_seed =
-      event.kind == Kind::join_refused || event.kind == Kind::seed_refused || event.kind == Kind::join_failed;
-  if (is_about_seed && !seed_news_.is_news(event, at, out.text)) out.level = LogLevel::debug;
+      event->kind == Kind::join_refused || event->kind == Kind::seed_refused || event->kind == Kind::join_failed;
+  if (is_about_seed && !seed_news_.is_news(event.notice(), at, out.text)) out.level = LogLevel::debug;
   server_->announce();
   return out;
 }

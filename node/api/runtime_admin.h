@@ -45,7 +45,7 @@ class RuntimeAdmin {
 
   // Returns the event as a sentence for people, with level `debug` if an address to join through has failed again in
   // the same way. Requires: called with each event of the runtime.
-  Sentence on_event(const Event& event, WallTime at);
+  Sentence on_event(const Report& event, WallTime at);
   void on_lines() { server_->announce(); }  // a ring that a client may follow has grown, such as the log
   // Joins through these addresses too.
   void join(std::vector<std::string> endpoints);

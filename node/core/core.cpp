@@ -602,8 +602,8 @@ EventNames names_of(Event::Kind kind) noexcept {
     case Event::Kind::clone_alarm: return {"clone_alarm", "clone-alarm"};
     case Event::Kind::revoked: return {"revoked"};
     case Event::Kind::left: return {"leave_done", "leave-done"};
-    case Event::Kind::user_event: return {"user_event", "user-event"};
-    case Event::Kind::query: return {"query"};
+    case Delivery::Kind::user_event: return {"user_event", "user-event"};
+    case Delivery::Kind::query: return {"query"};
     case Event::Kind::epoch_began: return {"epoch_began", "epoch-began"};
     case Event::Kind::epoch_retired: return {"epoch_retired", "epoch-retired"};
     case Event::Kind::clock_warning: return {"clock_warning", "clock-warning"};

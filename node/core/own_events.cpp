@@ -6,16 +6,16 @@ namespace quorumor {
 
 OwnEvents::OwnEvents(const Needs& needs, SelfClaim& self, Probes& probes)
     : s_(needs), self_(self), probes_(probes), events_(s_.services.get<Events>()) {
-  events_.gate.answer_itself = [this](const Event& query) {
+  events_.gate.answer_itself = [this](const Delivery& query) {
     const auto [status, text] = answer(query);
     s_.services.get<Queries>().answer(query, status, as_bytes(text));
   };
-  events_.gate.answer_refused = [this](const Event& query) {
+  events_.gate.answer_refused = [this](const Delivery& query) {
     s_.services.get<Queries>().answer(query, AnswerStatus::failed, as_bytes("refused by an [[allow]] rule"));
   };
 }
 
-std::pair<AnswerStatus, std::string> OwnEvents::answer(const Event& query) const {
+std::pair<AnswerStatus, std::string> OwnEvents::answer(const Delivery& query) const {
   if (query.topic != kRoundTripQuery) return {AnswerStatus::received, ""};
   const Member* const member = find_by_name_or_id(s_, as_text(query.payload));
   if (member == nullptr) return {AnswerStatus::failed, "it knows no such member"};

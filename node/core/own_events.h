@@ -28,7 +28,7 @@ class OwnEvents {
   std::optional<Instant> next_deadline() const noexcept;
 
  private:
-  std::pair<AnswerStatus, std::string> answer(const Event& query) const;
+  std::pair<AnswerStatus, std::string> answer(const Delivery& query) const;
 
   Needs s_;
   SelfClaim& self_;

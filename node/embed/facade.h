@@ -41,7 +41,7 @@ class Host : public std::enable_shared_from_this<Host> {
   virtual void log(const Notice& /*about_process*/) {}
 
   // Passes an event of the core to the program, and answers it if it is a query.
-  void tell(const Event& event, WallTime at);
+  void tell(const Report& report, WallTime at);
   // A notice about this process: `note`, `error` or `stopped`.
   void say(const char* kind, const std::string& line);
   bool has_left() const noexcept { return leave_ != Leave::not_done; }
@@ -57,9 +57,10 @@ class Host : public std::enable_shared_from_this<Host> {
 
   void notice(const Notice& notice);
   void note_seldom(const std::string& topic, const std::string& line);  // once in five minutes for each topic
-  void tell_event(const Event& event);
-  void tell_query(const Event& query);
-  void tell_question(const Event& query);
+  void tell_notice(const Event& event, WallTime at);
+  void tell_event(const Delivery& event);
+  void tell_query(const Delivery& query);
+  void tell_question(const Delivery& query);
   void tell_sent(const SendDone& done, const std::string& name, const Fallible<void>& result);
 
   RateLimiter notes_{RateLimiter::kNotes};

@@ -3,6 +3,7 @@
 #include "node/embed/library_words.h"
 #include "node/embed/told.h"
 #include "node/embed/told_views.h"
+#include "node/io/runtime/event_name.h"
 #include "services/messages/operations.h"
 #include "services/state/state_change.h"
 #include "services/views/view_notices.h"
@@ -14,7 +15,7 @@ namespace quorumor {
 // A query that waits for its Reply. Any thread may use it, and it may outlive the host.
 class Host::OpenQuery {
  public:
-  OpenQuery(std::weak_ptr<Host> host, Event query) : host_(std::move(host)), query_(std::move(query)) {}
+  OpenQuery(std::weak_ptr<Host> host, Delivery query) : host_(std::move(host)), query_(std::move(query)) {}
   OpenQuery(const OpenQuery&) = delete;
   OpenQuery& operator=(const OpenQuery&) = delete;
   ~OpenQuery() {
@@ -40,7 +41,7 @@ class Host::OpenQuery {
 
  private:
   std::weak_ptr<Host> host_;
-  Event query_;
+  Delivery query_;
   std::atomic<bool> has_ended_ = false;
 };
 
@@ -61,7 +62,11 @@ void Host::note_seldom(const std::string& topic, const std::string& line) {
   if (notes_.admit(topic, Instant{driver().wall_now().time_since_epoch()})) say("note", line);
 }
 
-void Host::tell(const Event& event, WallTime at) {
+void Host::tell(const Report& report, WallTime at) {
+  if (!report.is_delivery()) return tell_notice(report.notice(), at);
+  const Delivery& event = report.delivery();
+  if (event.kind == Delivery::Kind::user_event) return tell_event(event);
+  if (event.kind == Delivery::Kind::query) return callbacks_->on_question ? tell_question(event) : tell_query(event);
   if (event.kind == kMessageNotice) {
     if (callbacks_->on_message)
       guard("on_message", [&] { callbacks_->on_message(to_header(event), to_payload(event)); });
@@ -71,18 +76,18 @@ void Host::tell(const Event& event, WallTime at) {
     if (callbacks_->on_state) guard("on_state", [&] { callbacks_->on_state(to_state_update(event)); });
     return;
   }
+  // Other deliveries, such as the results of health checks, have no callback of their own.
+  tell_notice(Event{event, event_reason(report)}, at);
+}
+
+void Host::tell_notice(const Event& event, WallTime at) {
   if (const NewView* const news = new_view_in(event)) {
     if (callbacks_->on_view) guard("on_view", [&] { callbacks_->on_view(to_view(*news->view, driver().core().id())); });
     return;
   }
-  switch (event.kind) {
-    case Event::Kind::user_event: return tell_event(event);
-    case Event::Kind::query: return callbacks_->on_question ? tell_question(event) : tell_query(event);
-    case Event::Kind::left:
-      leave_ = event.reason == "acknowledged" ? Leave::acknowledged : Leave::unacknowledged;
-      wake();
-      break;
-    default: break;
+  if (event.kind == Event::Kind::left) {
+    leave_ = event.reason == "acknowledged" ? Leave::acknowledged : Leave::unacknowledged;
+    wake();
   }
   Notice out = to_notice(event, at);
   using Kind = Event::Kind;
@@ -95,7 +100,7 @@ void Host::tell(const Event& event, WallTime at) {
 }
 
 // Released programs rely on the limit of on_event, so a large event must never reach it.
-void Host::tell_event(const Event& event) {
+void Host::tell_event(const Delivery& event) {
   if (callbacks_->on_payload) {
     guard("on_payload", [&] { callbacks_->on_payload(to_header(event), to_payload(event)); });
   } else if (callbacks_->on_event && !event.large) {
@@ -107,7 +112,7 @@ void Host::tell_event(const Event& event) {
   }
 }
 
-void Host::tell_query(const Event& query) {
+void Host::tell_query(const Delivery& query) {
   std::optional<std::string> said;
   const auto ask = [&] { said = callbacks_->on_query(to_user_event(query)); };
   if (callbacks_->on_query && !guard("on_query", ask)) return driver().answer(query, AnswerStatus::failed);
@@ -115,7 +120,7 @@ void Host::tell_query(const Event& query) {
   driver().answer(query, AnswerStatus::answered, as_bytes(*said));
 }
 
-void Host::tell_question(const Event& query) {
+void Host::tell_question(const Delivery& query) {
   const auto open = std::make_shared<OpenQuery>(weak_from_this(), query);
   const Reply reply([open](Answer answer) {
     const AnswerStatus status = answer.failed ? AnswerStatus::failed : AnswerStatus::answered;

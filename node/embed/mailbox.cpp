@@ -33,13 +33,13 @@ std::size_t held_bytes(const StateUpdate& update) {
 
 // A callback's argument, without what a review has removed from its source.
 template <class Other>
-const Other& as_reviewed(const Other& argument, const Event& /*source*/) {
+const Other& as_reviewed(const Other& argument, const Delivery& /*source*/) {
   return argument;
 }
 
-StateUpdate as_reviewed(const StateUpdate& /*update*/, const Event& source) { return to_state_update(source); }
+StateUpdate as_reviewed(const StateUpdate& /*update*/, const Delivery& source) { return to_state_update(source); }
 
-UserEvent as_reviewed(const UserEvent& event, const Event& source) {
+UserEvent as_reviewed(const UserEvent& event, const Delivery& source) {
   UserEvent out = to_header(source);
   out.payload = event.payload;
   return out;

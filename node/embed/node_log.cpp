@@ -20,14 +20,14 @@ LogEntry::Level to_entry_level(LogLevel level) noexcept {
 
 }  // namespace
 
-void NodeLog::on_event(const Event& event, WallTime at, const Credential& own, Instant now) {
+void NodeLog::on_event(const Report& event, WallTime at, const Credential& own, Instant now) {
   using Kind = Event::Kind;
   Sentence sentence = describe(event, {directory_, own.name, own.has_role(kSharedSecretRole)});
   const bool is_about_seed =
-      event.kind == Kind::join_refused || event.kind == Kind::seed_refused || event.kind == Kind::join_failed;
-  if (is_about_seed && !seeds_.is_news(event, at, sentence.text)) sentence.level = LogLevel::debug;
+      event->kind == Kind::join_refused || event->kind == Kind::seed_refused || event->kind == Kind::join_failed;
+  if (is_about_seed && !seeds_.is_news(event.notice(), at, sentence.text)) sentence.level = LogLevel::debug;
   write({std::chrono::system_clock::time_point{at.time_since_epoch()}, to_entry_level(sentence.level),
-         event_name(event.kind), event.name, std::move(sentence.text)},
+         event_name(event->kind), event->name, std::move(sentence.text)},
         now);
 }
 

@@ -15,7 +15,7 @@ class NodeLog {
   NodeLog(std::string directory, LogEntry::Level least, Sink sink)
       : directory_(std::move(directory)), least_(least), sink_(std::move(sink)) {}
 
-  void on_event(const Event& event, WallTime at, const Credential& own, Instant now);
+  void on_event(const Report& event, WallTime at, const Credential& own, Instant now);
   // Also reports how many lines were left out in the windows of the rate limit that have ended.
   void write(LogEntry entry, Instant now);
 

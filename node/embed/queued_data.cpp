@@ -7,7 +7,7 @@
 
 namespace quorumor {
 
-std::shared_ptr<QueuedData> QueuedData::of(const Event& given, const Services& services) {
+std::shared_ptr<QueuedData> QueuedData::of(const Delivery& given, const Services& services) {
   const bool has_owner = given.kind == kStateNotice || given.kind == kChecksNotice;
   if (!has_owner && signatures_of(given) == nullptr) return nullptr;
   auto out = std::make_shared<QueuedData>(QueuedData{given});
@@ -32,7 +32,7 @@ bool QueuedData::review(const Services& services) {
     return std::ranges::none_of(results, [&](const auto& one) { return is_refused(AllowKind::check, one.first); }) ||
            results == ReadChecks{event.id}.read(services);
   }
-  auto& changes = std::any_cast<StateChangeList&>(event.detail);
+  auto& changes = alternative<StateChangeList>(event.detail);
   std::erase_if(changes, [&](const StateChange& change) {
     if (!change.value || !is_refused(AllowKind::state, change.key)) return false;
     return std::ranges::none_of(ReadStates{to_hex(event.id), change.key}.read(services), [&](const StateView& view) {

@@ -133,7 +133,7 @@ class ThreadHost final : public Host {
   void check_process() const override;
   void log(const Notice& about_process) override;
 
-  void on_event(const Event& event, WallTime at);
+  void on_event(const Report& event, WallTime at);
   void plan_review();
   void leave_by_command();
   void stop_after_leave();
@@ -182,7 +182,7 @@ ThreadHost::ThreadHost(const NodeOptions& options, Callbacks callbacks, std::sha
   if (const auto path = admin_socket_path(options.directory); options.admin_socket && !path) {
     require(path.error());  // before a cluster is started
   }
-  const auto on_change = [this](const Event& event, WallTime at) { on_event(event, at); };
+  const auto on_change = [this](const Report& event, WallTime at) { on_event(event, at); };
   RuntimeOptions chosen = to_runtime_options(options);
   if (options.directory.empty()) {
     throw UsageError("set NodeOptions::directory, or NodeOptions::test_cluster for a throw-away node");
@@ -275,13 +275,14 @@ void ThreadHost::log(const Notice& about_process) {
   log_->write({about_process.at, level, about_process.kind, "", about_process.reason}, runtime_->now());
 }
 
-void ThreadHost::on_event(const Event& event, WallTime at) {
+void ThreadHost::on_event(const Report& event, WallTime at) {
   if (log_) log_->on_event(event, at, runtime_->credential(), runtime_->now());
   if (admin_) static_cast<void>(admin_->on_event(event, at));
-  if (mailbox_) mailbox_->set_source(QueuedData::of(event, runtime_->core().services()));
+  if (mailbox_ && event.is_delivery())
+    mailbox_->set_source(QueuedData::of(event.delivery(), runtime_->core().services()));
   tell(event, at);
   if (mailbox_) mailbox_->set_source(nullptr);
-  if (event.kind == Event::Kind::left && asked_to_leave_) stop_after_leave();
+  if (event->kind == Event::Kind::left && asked_to_leave_) stop_after_leave();
 }
 
 void ThreadHost::plan_review() {

@@ -70,7 +70,7 @@ Notice to_notice(const Event& event, WallTime at) {
   return out;
 }
 
-UserEvent to_header(const Event& event) {
+UserEvent to_header(const Delivery& event) {
   UserEvent out;
   out.sent = to_system(event.sent_at);
   out.name = event.topic;
@@ -87,15 +87,15 @@ UserEvent to_header(const Event& event) {
   return out;
 }
 
-UserEvent to_user_event(const Event& event) {
+UserEvent to_user_event(const Delivery& event) {
   UserEvent out = to_header(event);
   out.payload = std::string(as_text(event.payload));  // no spare capacity, so a sanitizer sees a read past its end
   return out;
 }
 
-Payload to_payload(const Event& event) { return event.large ? event.large : make_payload(Bytes(event.payload)); }
+Payload to_payload(const Delivery& event) { return event.large ? event.large : make_payload(Bytes(event.payload)); }
 
-StateUpdate to_state_update(const Event& event) {
+StateUpdate to_state_update(const Delivery& event) {
   StateUpdate out{event.name, to_hex(event.id), {}};
   for (const StateChange& change : event.details<StateChangeList>()) {
     out.changes[change.key] = change.value ? std::optional(*change.value) : std::nullopt;

@@ -11,10 +11,10 @@
 namespace quorumor {
 
 Notice to_notice(const Event& event, WallTime at);
-UserEvent to_header(const Event& event);  // without the payload
-UserEvent to_user_event(const Event& event);
-Payload to_payload(const Event& event);  // never null; shares a large payload
-StateUpdate to_state_update(const Event& event);
+UserEvent to_header(const Delivery& event);  // without the payload
+UserEvent to_user_event(const Delivery& event);
+Payload to_payload(const Delivery& event);  // never null; shares a large payload
+StateUpdate to_state_update(const Delivery& event);
 PublishedState to_published(const StateView& view);
 std::vector<StateChange> to_changes(const StateChanges& changes);
 Duration to_wait(std::chrono::milliseconds timeout);  // 0 to 1 h: `milliseconds::max()` would overflow

@@ -21,7 +21,7 @@ const ServiceInterface& access_interface() {
 }
 
 // The next signer of an event takes the place of a removed first one.
-void remove_sender(Event& event, Signatures& signatures, std::ptrdiff_t index, const std::string& name) {
+void remove_sender(Delivery& event, Signatures& signatures, std::ptrdiff_t index, const std::string& name) {
   std::erase(event.signers, name);
   event.senders.erase(event.senders.begin() + index);
   signatures.of_senders.erase(signatures.of_senders.begin() + index);
@@ -75,7 +75,7 @@ bool Access::counts(const Principal& signer, std::string_view name) const noexce
   return !rule || (!signer.name.empty() && rules_.all()[*rule].admits(signer));
 }
 
-void Access::add_signers(Event& event, std::vector<Signatory> others) const {
+void Access::add_signers(Delivery& event, std::vector<Signatory> others) const {
   std::erase_if(others, [](const Signatory& one) { return one.rights.name.empty(); });
   std::ranges::stable_sort(others, {}, [&](const Signatory& one) {
     return std::pair(!counts(one.rights, event.topic), one.rights.roles.empty());
@@ -87,7 +87,7 @@ void Access::add_signers(Event& event, std::vector<Signatory> others) const {
   }
 }
 
-bool Access::judge_senders(Event& event) const {
+bool Access::judge_senders(Delivery& event) const {
   Signatures* const signatures = signatures_of(event);
   if (signatures == nullptr) return true;
   for (std::size_t i = event.senders.size(); i-- > 0;) {
@@ -102,9 +102,9 @@ bool Access::judge_senders(Event& event) const {
   return signatures->counted() >= signatures->needed;
 }
 
-bool Access::review(Event& event) const { return judge_senders(event) && !rules_.refusing(event); }
+bool Access::review(Delivery& event) const { return judge_senders(event) && !rules_.refusing(event); }
 
-bool Access::admits(const Event& event) {
+bool Access::admits(const Delivery& event) {
   const auto rule = rules_.refusing(event);
   if (!rule) return true;
   note_refusal(event.id, event.name, {allow_kind_of(event), event.topic, false}, *rule, event.origin_pool);

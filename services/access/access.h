@@ -51,15 +51,15 @@ class Access final : public Service {
   // Adds other signers to the event's senders, up to AllowRule::kSignersMax. Those that count come first, and then
   // those with a role, which a later rule may need.
   // Requires: set_sender was called.
-  void add_signers(Event& event, std::vector<Signatory> others) const;
+  void add_signers(Delivery& event, std::vector<Signatory> others) const;
 
   // These three require an application's event, query or message.
   // Judges each sender, and removes those whose signature is void. False if too few remain.
-  bool judge_senders(Event& event) const;
+  bool judge_senders(Delivery& event) const;
   // The same, and false if a rule refuses the remaining senders.
-  bool review(Event& event) const;
+  bool review(Delivery& event) const;
   // Applies only the rules. A refusal is noted.
-  bool admits(const Event& event);
+  bool admits(const Delivery& event);
   void note_refusal(const NodeId& id, std::string sender, const AllowTarget& what, std::size_t rule,
                     const std::string& pool = {});
 

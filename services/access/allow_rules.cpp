@@ -168,7 +168,7 @@ std::optional<std::size_t> AllowRules::refusing(AllowKind kind, std::string_view
   return std::cmp_less(admitted, rule.text.signers) ? index : std::nullopt;
 }
 
-std::optional<std::size_t> AllowRules::refusing(const Event& event) const noexcept {
+std::optional<std::size_t> AllowRules::refusing(const Delivery& event) const noexcept {
   return refusing(allow_kind_of(event), event.topic, event.senders);
 }
 
@@ -216,9 +216,9 @@ bool operator==(const AllowRules& a, const AllowRules& b) noexcept {
   return a.rules_ == b.rules_ || std::ranges::equal(a.all(), b.all(), {}, &AllowRule::text, &AllowRule::text);
 }
 
-AllowKind allow_kind_of(const Event& event) noexcept {
-  if (event.kind == Event::Kind::user_event) return AllowKind::user;
-  return event.kind == Event::Kind::query ? AllowKind::query : AllowKind::message;
+AllowKind allow_kind_of(const Delivery& event) noexcept {
+  if (event.kind == Delivery::Kind::user_event) return AllowKind::user;
+  return event.kind == Delivery::Kind::query ? AllowKind::query : AllowKind::message;
 }
 
 std::string allow_rule_name(std::size_t index) { return "[[allow]] rule " + std::to_string(index + 1); }

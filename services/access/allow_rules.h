@@ -78,7 +78,7 @@ class AllowRules {
   std::optional<std::size_t> refusing(AllowKind kind, std::string_view name,
                                       std::span<const Principal> senders) const noexcept;
   // Requires: an application's event, query or message.
-  std::optional<std::size_t> refusing(const Event& event) const noexcept;
+  std::optional<std::size_t> refusing(const Delivery& event) const noexcept;
 
   // The easiest way for a member to get some name of `wanted` accepted.
   struct Reach {
@@ -96,8 +96,8 @@ class AllowRules {
   bool has_signers_ = false;
 };
 
-AllowKind allow_kind_of(const Event& event) noexcept;  // requires: an application's event, query or message
-std::string allow_rule_name(std::size_t index);        // "[[allow]] rule 1"
+AllowKind allow_kind_of(const Delivery& event) noexcept;  // requires: an application's event, query or message
+std::string allow_rule_name(std::size_t index);           // "[[allow]] rule 1"
 
 // What the rules accept of one member's state and checks.
 class Clearance {

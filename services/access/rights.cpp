@@ -193,7 +193,7 @@ std::optional<NodeId> Rights::find_id(std::string_view name) const {
 }
 
 // Assumes the credential that this node holds if it is older than the event, and otherwise the oldest possible one.
-SignedUnder Rights::infer(const NodeId& id, const Event& event) const {
+SignedUnder Rights::infer(const NodeId& id, const Delivery& event) const {
   if (!event.origin_pool.empty()) {
     const auto orders = foreign != nullptr ? foreign->orders_about(event.origin_pool, id) : std::nullopt;
     return {.id = id, .authority = orders && orders->term_ordered_at < event.sent_at ? orders->authority : PublicKey{}};
@@ -207,7 +207,7 @@ SignedUnder Rights::infer(const NodeId& id, const Event& event) const {
   return out;
 }
 
-void Rights::infer_signatures(Event& event) const {
+void Rights::infer_signatures(Delivery& event) const {
   if (signatures_of(event) != nullptr || event.senders.empty()) return;
   Signatures out{{infer(event.id, event)}};
   if (event.needs_quorum) out.needed = std::clamp<std::size_t>(event.signers.size(), 1, event.senders.size());

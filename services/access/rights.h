@@ -55,7 +55,7 @@ class Rights {
   // The signer of an event that names `serial`, and that the key of `held` has verified. Not judged yet.
   Signatory signatory_of(const HeldCredential& held, Serial serial) const;
   // Gives Signatures to a run that was stored without them, from the names and the time that it has.
-  void infer_signatures(Event& event) const;
+  void infer_signatures(Delivery& event) const;
 
   // The replaced credential of this serial and key, if the present authority has signed it; otherwise nullptr.
   const HeldCredential* find_former(const HeldCredential& held, Serial serial) const noexcept;
@@ -81,7 +81,7 @@ class Rights {
   bool carry_into_term(SignedUnder& under, Principal& rights) const;
   bool has_verdict(const SignedUnder& under) const;
   std::optional<NodeId> find_id(std::string_view name) const;
-  SignedUnder infer(const NodeId& id, const Event& event) const;
+  SignedUnder infer(const NodeId& id, const Delivery& event) const;
 
   Needs<ReadsClock, ReadsAuthorities, ReadsTable, ReadsFloors, ReadsVerdicts, UsesCounters> s_;
   FormerCredentials former_;

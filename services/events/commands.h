@@ -29,7 +29,7 @@ struct AskQuery {
 // This node's answer to a query that it was told of (Event::query): `received` or `working` first, and after `working`
 // once more. The asker gets the first limits::kAnswer bytes, and may fetch up to limits::kLargePayload.
 struct AnswerQuery {
-  const Event& query;
+  const Delivery& query;
   AnswerStatus status;
   Bytes payload{};
   void apply(const Services& services) const;

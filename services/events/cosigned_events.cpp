@@ -5,9 +5,9 @@
 
 namespace quorumor {
 
-bool CosignedEvents::needs_others(const Event& event) const noexcept {
+bool CosignedEvents::needs_others(const Delivery& event) const noexcept {
   const AllowRules& rules = gate_.access.rules();
-  if (!rules.has_signers() || event.kind != Event::Kind::user_event || is_own_name(event.topic)) return false;
+  if (!rules.has_signers() || event.kind != Delivery::Kind::user_event || is_own_name(event.topic)) return false;
   const auto rule = rules.find(AllowKind::user, event.topic);
   return rule && rules.all()[*rule].text.signers > 1 && gate_.access.counts(event.senders.front(), event.topic);
 }
@@ -28,7 +28,7 @@ bool CosignedEvents::find_statements(const NodeId& origin, const EventHeader& li
   return out.size() > before;
 }
 
-void CosignedEvents::take(Event event) {
+void CosignedEvents::take(Delivery event) {
   const EventKey key{event.id, {event.generation, event.sequence}};
   const EventStore::Held* const held = store_.find(key);
   if (held == nullptr) return;
@@ -61,7 +61,7 @@ void CosignedEvents::take(Event event) {
   gate_.deliver(std::move(event));
 }
 
-void CosignedEvents::report_wait(const Event& event, std::size_t found, std::size_t rule) const {
+void CosignedEvents::report_wait(const Delivery& event, std::size_t found, std::size_t rule) const {
   Event notice;
   notice.kind = kSignersNotice;
   notice.id = event.id;

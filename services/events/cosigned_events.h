@@ -22,16 +22,16 @@ class CosignedEvents {
       : s_(needs), store_(store), deliveries_(deliveries), quorum_(quorum), gate_(gate) {}
 
   // False if the gate can decide alone.
-  bool needs_others(const Event& event) const noexcept;
+  bool needs_others(const Delivery& event) const noexcept;
   // Delivers the event if it completes its count. Requires: needs_others.
-  void take(Event event);
+  void take(Delivery event);
 
  private:
   // Adds the origin's live events with this content that the rule for `topic` admits, and that no delivery has used or
   // absorbed. False if it has none.
   bool find_statements(const NodeId& origin, const EventHeader& like, const Digest& content, std::string_view topic,
                        std::vector<EventKey>& out) const;
-  void report_wait(const Event& event, std::size_t found, std::size_t rule) const;
+  void report_wait(const Delivery& event, std::size_t found, std::size_t rule) const;
 
   Needs s_;
   const EventStore& store_;

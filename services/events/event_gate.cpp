@@ -4,7 +4,7 @@
 
 namespace quorumor {
 
-bool EventGate::deliver(Event event) {
+bool EventGate::deliver(Delivery event) {
   if (!event.zone.empty() && event.zone != s_.self->credential->credential.zone) return false;
   if (!access.judge_senders(event)) return false;
   if (is_own_name(event.topic) || !rules.admits(event)) {
@@ -12,16 +12,16 @@ bool EventGate::deliver(Event event) {
     return false;
   }
   if (!access.admits(event)) {
-    if (event.kind == Event::Kind::query) answer_refused(event);
+    if (event.kind == Delivery::Kind::query) answer_refused(event);
     return false;
   }
   s_.out.push(std::move(event));
   return true;
 }
 
-void EventGate::keep_back(Event event) {
+void EventGate::keep_back(Delivery event) {
   if (!is_own_name(event.topic)) ++refused_;
-  if (event.kind == Event::Kind::query) return answer_itself(event);
+  if (event.kind == Delivery::Kind::query) return answer_itself(event);
   if (forwarding != nullptr && !event.needs_quorum) forwarding->on_reserved_event(event);
   if (event.topic != kClonedName) return;
   Event cloned;

@@ -27,18 +27,18 @@ class EventGate {
   EventGate(const Needs& needs, Access& rules_holder) : access(rules_holder), s_(needs) {}
 
   // True if the application gets it.
-  bool deliver(Event event);
+  bool deliver(Delivery event);
   std::uint64_t refused() const noexcept { return refused_; }
 
   Access& access;
   // These are set before the first event arrives (node/core/own_events.h).
   EventRules rules;
-  std::function<void(const Event& query)> answer_itself;
-  std::function<void(const Event& query)> answer_refused;  // by an [[allow]] rule
-  Forwarding* forwarding = nullptr;                        // null without the federation service
+  std::function<void(const Delivery& query)> answer_itself;
+  std::function<void(const Delivery& query)> answer_refused;  // by an [[allow]] rule
+  Forwarding* forwarding = nullptr;                           // null without the federation service
 
  private:
-  void keep_back(Event event);
+  void keep_back(Delivery event);
 
   Needs s_;
   std::uint64_t refused_ = 0;

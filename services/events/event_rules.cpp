@@ -36,7 +36,7 @@ EventRules::Rule EventRules::rule_of(std::string_view name) const noexcept {
   return matches_any_pattern(quorum, name) ? Rule::quorum : Rule::any_member;
 }
 
-bool EventRules::admits(const Event& event) const noexcept {
+bool EventRules::admits(const Delivery& event) const noexcept {
   const Rule rule = rule_of(event.topic);
   return rule == Rule::any_member || (rule == Rule::quorum && event.needs_quorum);
 }

@@ -34,7 +34,7 @@ struct EventRules {
   enum class Rule : std::uint8_t { any_member, quorum, refused };
   Rule rule_of(std::string_view name) const noexcept;
   // Requires: an application's event or query.
-  bool admits(const Event& event) const noexcept;
+  bool admits(const Delivery& event) const noexcept;
 };
 
 bool matches_any_pattern(const std::vector<std::string>& patterns, std::string_view name) noexcept;

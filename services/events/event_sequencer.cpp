@@ -14,7 +14,7 @@
 namespace quorumor {
 namespace {
 
-EventKey key_of_notice(const Event& event) noexcept { return {event.id, {event.generation, event.sequence}}; }
+EventKey key_of_notice(const Delivery& event) noexcept { return {event.id, {event.generation, event.sequence}}; }
 
 // True if the set has an earlier event of the same origin.
 bool has_earlier(const std::set<EventKey>& events, const EventKey& key) {
@@ -66,20 +66,20 @@ bool is_dropped_with_origin(const Needs<ReadsTable, ReadsServices>& node, const 
 
 }  // namespace
 
-bool EventSequencer::add(Event event) {
+bool EventSequencer::add(Delivery event) {
   Duration wait = EventGaps::kGrace * s_.config.gossip_interval + kPatience;
   // A query's answer must arrive before its TTL ends.
-  if (event.kind == Event::Kind::query) wait = std::min<Duration>(wait, event.ttl / 2);
+  if (event.kind == Delivery::Kind::query) wait = std::min<Duration>(wait, event.ttl / 2);
   const EventKey key = key_of_notice(event);
   if (held_.contains(key)) return false;
-  if (event.kind == Event::Kind::user_event && !event.needs_quorum &&
+  if (event.kind == Delivery::Kind::user_event && !event.needs_quorum &&
       is_overdue_order(s_, event.topic, event.sent_at)) {
     gate_.deliver(event);
     event.payload.clear();  // the event keeps its turn, and does nothing then
     event.large = nullptr;
   }
   // Queries need a bulletin at once. It applies again in its turn, because its reports may depend on orders.
-  if (event.kind == Event::Kind::user_event && event.topic == kBulletinName &&
+  if (event.kind == Delivery::Kind::user_event && event.topic == kBulletinName &&
       s_.services.get<Restarts>().waits_until(key, event.sent_at, deliveries_)) {
     gate_.deliver(event);
   }
@@ -111,13 +111,13 @@ void EventSequencer::note_news() {
   if (!std::exchange(has_news_, true)) s_.effects.post(EventsHeld{});
 }
 
-EventsTaken* EventSequencer::taken_of(const Event& event) {
+EventsTaken* EventSequencer::taken_of(const Delivery& event) {
   Member* const origin = s_.table.find(event.id);
   const bool is_present = origin != nullptr && origin->core && origin->core->core.at.generation == event.generation;
   return is_present ? &origin->own_events() : nullptr;
 }
 
-void EventSequencer::tell(Event& event) {
+void EventSequencer::tell(Delivery& event) {
   if (EventsTaken* const taken = taken_of(event)) {
     taken->told = std::max(taken->told, event.sequence.next().value_or(event.sequence));
   }
@@ -130,7 +130,7 @@ void EventSequencer::tell(Event& event) {
   const bool needs_others = cosigned_.needs_others(event);
   if (!needs_others) deliveries_.add(key.origin, key.at);
   if (gate_.forwarding != nullptr) gate_.forwarding->on_local_event(event, {&key, 1});
-  if (event.kind == Event::Kind::query && !open_query(event, *s_.self)) return;
+  if (event.kind == Delivery::Kind::query && !open_query(event, *s_.self)) return;
   if (needs_others) return cosigned_.take(std::move(event));
   gate_.deliver(std::move(event));
 }

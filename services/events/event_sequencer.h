@@ -41,7 +41,7 @@ class EventSequencer {
       : s_(needs), deliveries_(deliveries), gate_(gate), quorum_(quorum), cosigned_(cosigned) {}
 
   // False if the event is waiting already. Requires: it is verified and not delivered yet.
-  bool add(Event event);
+  bool add(Delivery event);
   // The event is in the store, and lacks its payload. `add` or `give_up` must follow.
   void await(const EventKey& key);
   // The event has ended. False if it was not awaited.
@@ -57,7 +57,7 @@ class EventSequencer {
 
  private:
   struct Held {
-    Event event;
+    Delivery event;
     Instant until;
     bool was_overtaken = false;
   };
@@ -66,8 +66,8 @@ class EventSequencer {
   bool is_ready(const EventKey& key, const Held& held);
   void note_news();
   // The state of the origin's current generation; nullptr if the event is of an earlier one.
-  EventsTaken* taken_of(const Event& event);
-  void tell(Event& event);
+  EventsTaken* taken_of(const Delivery& event);
+  void tell(Delivery& event);
   void tell_one_out_of_turn();
 
   Needs s_;

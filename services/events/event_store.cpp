@@ -79,12 +79,12 @@ std::optional<Signatory> EventStore::signatory_of(const EventKey& key) const {
   return access_.rights.judge(out.under, out.rights) ? std::optional(std::move(out)) : std::nullopt;
 }
 
-Event EventStore::notice_of(const EventKey& key) const {
+Delivery EventStore::delivery_of(const EventKey& key) const {
   const Origin& from = origins_.at(key.origin);
   const Held& held = from.events.at(key.at);
   const EventHeader event = decode_event(held.rumor().content()).value();
-  Event out;
-  out.kind = event.policy == EventPolicy::question ? Event::Kind::query : Event::Kind::user_event;
+  Delivery out;
+  out.kind = event.policy == EventPolicy::question ? Delivery::Kind::query : Delivery::Kind::user_event;
   out.id = event.origin;
   out.name = origin_name(key.origin);
   set_sender(out, access_.rights.signatory_of(*from.credential, held.serial));

@@ -91,7 +91,7 @@ class EventStore {
   // The event's signer with its present rights. Empty if the event is not held, or its signature is void.
   std::optional<Signatory> signatory_of(const EventKey& key) const;
   // The event as the application gets it, once its sender is judged. Requires: it is held.
-  Event notice_of(const EventKey& key) const;
+  Delivery delivery_of(const EventKey& key) const;
 
   bool is_share_full(EventPolicy policy) const noexcept;  // this node's own
   bool has_room(const NodeId& origin) const noexcept;

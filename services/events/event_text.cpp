@@ -6,7 +6,7 @@
 
 namespace quorumor {
 
-api::UserEvent user_event_of(const Event& event, const char* mode) {
+api::UserEvent user_event_of(const Delivery& event, const char* mode) {
   const auto [payload, encoding] = encode_payload(event.payload);
   api::UserEvent out{.name = event.topic,
                      .payload = payload,
@@ -29,7 +29,7 @@ api::UserEvent user_event_of(const Event& event, const char* mode) {
   return out;
 }
 
-std::string payload_summary(const Event& event) {
+std::string payload_summary(const Delivery& event) {
   const std::size_t size = event.data().size();
   return " (" + std::to_string(size) + (size == 1 ? " byte" : " bytes") +
          (event.large ? ", root " + to_hex(event.manifest.root) : "") + ")";

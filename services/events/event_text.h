@@ -17,8 +17,8 @@ QUORUMOR_JSON_OBJECT(UserEvent, (Text, name), (Text, payload), (Text, payload_en
                      (Omittable<Text>, gateway), (Omittable<Texts>, from_roles), (Omittable<Text>, from_zone));
 }  // namespace api
 
-api::UserEvent user_event_of(const Event& event, const char* mode);
+api::UserEvent user_event_of(const Delivery& event, const char* mode);
 // " (5 bytes)". The payload is the application's: it may be secret, and it is not for logs.
-std::string payload_summary(const Event& event);
+std::string payload_summary(const Delivery& event);
 
 }  // namespace quorumor

@@ -403,33 +403,33 @@ void Events::deliver(const EventHeader& event, Member* origin) {
   if (is_current(event, origin)) gaps.on_taken(*origin, event.sequence);
   // The process that asked may have ended. Otherwise deliver_question follows.
   if (!is_current(event, origin) && event.policy == EventPolicy::question) return;
-  release(store.notice_of(key_in_store(event)));
+  release(store.delivery_of(key_in_store(event)));
 }
 
 void Events::deliver_question(const EventKey& key) {
   const EventStore::Held* const held = store.find(key);
   if (held == nullptr || held->policy != EventPolicy::question || deliveries.has(key.origin, key.at)) return;
-  release(store.notice_of(key));
+  release(store.delivery_of(key));
 }
 
-// Gives the notice all payloads that it depends on. False if one is missing: on_payload follows then.
-bool Events::gather(Event& notice) {
-  if (!large.complete(notice)) return false;
-  return notice.needs_quorum || gate.forwarding == nullptr || gate.forwarding->complete_carrier(notice);
+// Gives the delivery all payloads that it depends on. False if one is missing: on_payload follows then.
+bool Events::gather(Delivery& delivery) {
+  if (!large.complete(delivery)) return false;
+  return delivery.needs_quorum || gate.forwarding == nullptr || gate.forwarding->complete_carrier(delivery);
 }
 
 // Fetches the payload of a delivered event, for the members that still lack it.
 void Events::keep_payload(const EventKey& key) {
   if (store.find(key) == nullptr) return;
-  Event notice = store.notice_of(key);
-  gather(notice);
+  Delivery delivery = store.delivery_of(key);
+  gather(delivery);
 }
 
 // A statement counts while its payload is on its way. The quorum's delivery waits for that.
-void Events::release(Event notice) {
-  const bool is_statement = notice.needs_quorum;
-  if (!gather(notice) && !is_statement) return order.await({notice.id, {notice.generation, notice.sequence}});
-  if (order.add(std::move(notice)) && !is_statement) ++counters_["events_delivered"];
+void Events::release(Delivery delivery) {
+  const bool is_statement = delivery.needs_quorum;
+  if (!gather(delivery) && !is_statement) return order.await({delivery.id, {delivery.generation, delivery.sequence}});
+  if (order.add(std::move(delivery)) && !is_statement) ++counters_["events_delivered"];
 }
 
 void Events::on_payload(const EventKey& key) {
@@ -440,9 +440,9 @@ void Events::on_payload(const EventKey& key) {
     order.give_up(key);  // a merged range of deliveries may have covered it meanwhile
     return keep_payload(key);
   }
-  Event notice = store.notice_of(key);
-  if (!is_statement) return release(std::move(notice));
-  if (large.complete(notice)) quorum.on_payload(key);
+  Delivery delivery = store.delivery_of(key);
+  if (!is_statement) return release(std::move(delivery));
+  if (large.complete(delivery)) quorum.on_payload(key);
 }
 
 void Events::on_payload_lost(const EventKey& key) {

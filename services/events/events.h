@@ -118,10 +118,10 @@ class Events final : public Service {
   void withdraw(const NodeId& origin);
   void on_payload(const EventKey& key);
   void on_payload_lost(const EventKey& key);
-  bool gather(Event& notice);
+  bool gather(Delivery& delivery);
   void keep_payload(const EventKey& key);
   void resume_own();
-  void release(Event notice);
+  void release(Delivery delivery);
   IntakeResult admit_forgotten(const EventHeader& event, RumorOffer& offer);
   IntakeResult judge(const EventHeader& event, const Signer& signer, const Member* origin, const Rumor& rumor,
                      bool is_by_origin);

@@ -14,20 +14,20 @@ class Forwarding {
  public:
   // An event or a query of this pool is about to be delivered. `statements`: its key, or those of all its signers,
   // drawn or not.
-  virtual void on_local_event(const Event& event, std::span<const EventKey> statements) = 0;
+  virtual void on_local_event(const Delivery& event, std::span<const EventKey> statements) = 0;
   // A further statement of a quorum event that was delivered.
   virtual void on_late_statement(const EventKey& statement) = 0;
   // The store holds an event again that an earlier process of this node has delivered.
   virtual void on_held_again(const EventHeader& event) = 0;
   // As LargeEvents::complete, for the payload of an event that this one carries.
-  virtual bool complete_carrier(Event& notice) = 0;
+  virtual bool complete_carrier(Delivery& delivery) = 0;
   // One member's event with a reserved name.
-  virtual void on_reserved_event(const Event& event) = 0;
+  virtual void on_reserved_event(const Delivery& event) = 0;
 
   // This node asks a query. Returns what it must wait for from other pools.
   virtual ForeignAnswers on_ask(const Question& question, Sequence sequence) = 0;
   // This node's final answer to a query of another pool.
-  virtual void answer_foreign(const Event& query, AnswerStatus status, Bytes payload) = 0;
+  virtual void answer_foreign(const Delivery& query, AnswerStatus status, Bytes payload) = 0;
   virtual void on_answer_message(const Payload& message) = 0;
 
  protected:

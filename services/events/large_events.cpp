@@ -10,26 +10,26 @@ LargeEvents::LargeEvents(const Needs<ReadsClock, ReadsSelf>& needs, Payloads& pa
   payloads_.listen([this](const Manifest& manifest, const Payload&) { on_payload(manifest.root); });
 }
 
-bool LargeEvents::complete(Event& notice) {
-  if (notice.manifest.size == 0) return true;
-  Payload payload = await(notice, notice.manifest);
-  if (!notice.zone.empty() && notice.zone != s_.self->credential->credential.zone) return true;
-  notice.large = std::move(payload);
-  if (!notice.large) return false;
+bool LargeEvents::complete(Delivery& delivery) {
+  if (delivery.manifest.size == 0) return true;
+  Payload payload = await(delivery, delivery.manifest);
+  if (!delivery.zone.empty() && delivery.zone != s_.self->credential->credential.zone) return true;
+  delivery.large = std::move(payload);
+  if (!delivery.large) return false;
   // The zone's name may have left no room for a small payload.
-  if (!notice.zone.empty() && notice.manifest.size <= limits::kEventPayload) {
-    notice.payload = to_vector(bytes_of(notice.large));
-    notice.large = nullptr;
-    notice.manifest = {};
+  if (!delivery.zone.empty() && delivery.manifest.size <= limits::kEventPayload) {
+    delivery.payload = to_vector(bytes_of(delivery.large));
+    delivery.large = nullptr;
+    delivery.manifest = {};
   }
   return true;
 }
 
-Payload LargeEvents::await(const Event& notice, const Manifest& manifest) {
-  const EventKey key{notice.id, {notice.generation, notice.sequence}};
+Payload LargeEvents::await(const Delivery& delivery, const Manifest& manifest) {
+  const EventKey key{delivery.id, {delivery.generation, delivery.sequence}};
   const EventStore::Held* const held = store_.find(key);
   if (held == nullptr) return nullptr;
-  const bool is_for_own_zone = !notice.zone.empty() && notice.zone == s_.self->credential->credential.zone;
+  const bool is_for_own_zone = !delivery.zone.empty() && delivery.zone == s_.self->credential->credential.zone;
   if (Payload payload = payloads_.fetch(manifest, {key.origin, std::nullopt, held->until, is_for_own_zone}))
     return payload;
   if (waiting_.empty()) look_at_ = s_.now + kLookEvery;

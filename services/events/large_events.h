@@ -26,11 +26,11 @@ class LargeEvents {
   LargeEvents(const LargeEvents&) = delete;  // the payload service refers to this object
   LargeEvents& operator=(const LargeEvents&) = delete;
 
-  // Gives a notice of the store its payload. False if the payload is missing: then it is fetched, and the event waits.
-  // An event for another zone does not wait for its payload.
-  bool complete(Event& notice);
-  // The same for any payload that the notice depends on. Null while it is missing.
-  Payload await(const Event& notice, const Manifest& manifest);
+  // Gives a delivery of the store its payload. False if the payload is missing: then it is fetched, and the event
+  // waits. An event for another zone does not wait for its payload.
+  bool complete(Delivery& delivery);
+  // The same for any payload that the delivery depends on. Null while it is missing.
+  Payload await(const Delivery& delivery, const Manifest& manifest);
   void on_timer();
   std::optional<Instant> next_deadline() const { return waiting_.empty() ? std::nullopt : std::optional(look_at_); }
 

@@ -258,7 +258,7 @@ void Queries::end(const Open& query) {
 
 // --- answering -----------------------------------------------------------------------------------------------------
 
-void Queries::answer(const Event& query, AnswerStatus status, Bytes payload) {
+void Queries::answer(const Delivery& query, AnswerStatus status, Bytes payload) {
   const bool has_handler = status != AnswerStatus::received && status != AnswerStatus::working;
   if (!has_handler && !query.wants_acks) return;
   if (!query.origin_pool.empty()) {

@@ -65,7 +65,7 @@ class Queries final : public Service {
   // The error that prevents the query, and then nothing has changed.
   std::optional<BroadcastError> ask(const Question& question);
   // This node's own answer to a query that it was told of. A payload over limits::kLargePayload cannot be fetched.
-  void answer(const Event& query, AnswerStatus status, Bytes payload);
+  void answer(const Delivery& query, AnswerStatus status, Bytes payload);
   // Verified replies from other pools to the query with this sequence. `news` has the pool, the member and the status.
   void take_foreign_answer(Sequence sequence, QueryNews news, Bytes answer);
   void take_roster(Sequence sequence, const ForeignAnswers::Gateway& from, const std::vector<std::string>& members);

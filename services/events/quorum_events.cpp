@@ -94,7 +94,7 @@ void QuorumEvents::take(const EventKey& statement) {
   open_.emplace(Statement{content, statement}, Terms{until, needed});
   if (statement.origin == s_.id()) {
     Own& own = own_[content];
-    if (own.until < until) own = {store_.notice_of(statement), until};
+    if (own.until < until) own = {store_.delivery_of(statement), until};
   }
   Witness witness;
   witness.accuser = statement.origin;
@@ -162,9 +162,9 @@ QuorumEvents::Count QuorumEvents::count(const Digest& content, std::size_t neede
   return out;
 }
 
-Event QuorumEvents::notice_of(const Digest& content, const Count& counted) const {
+Delivery QuorumEvents::delivery_of(const Digest& content, const Count& counted) const {
   const auto signed_at = [this](const EventKey& key) { return store_.find(key)->at; };
-  Event out = store_.notice_of(*std::ranges::min_element(counted.statements, {}, signed_at));
+  Delivery out = store_.delivery_of(*std::ranges::min_element(counted.statements, {}, signed_at));
   gate_.access.judge_senders(out);
   std::map<NodeId, Signatory> others;
   for (auto at = open_.lower_bound({content, {}}); at != open_.end() && at->first.content == content; ++at) {
@@ -174,7 +174,7 @@ Event QuorumEvents::notice_of(const Digest& content, const Count& counted) const
     const bool counts = gate_.access.counts(signer->rights, out.topic);
     if (counts || !others.contains(key.origin)) others[key.origin] = *signer;
     if (!counts || gate_.access.counts(out.senders.front(), out.topic)) continue;
-    out = store_.notice_of(key);
+    out = store_.delivery_of(key);
     set_sender(out, *signer);
   }
   others.erase(out.id);
@@ -206,7 +206,7 @@ void QuorumEvents::judge(const Digest& content) {
   if (counted.needed > needed_) retire(content);
   while (!counted.is_enough() && counted.needed > needed_) counted = count(content, counted.needed - 1);
   if (!counted.is_enough()) return;
-  Event out = notice_of(content, counted);
+  Delivery out = delivery_of(content, counted);
   if (!large_.complete(out)) return;
   own_.erase(content);
   std::vector<EventKey> statements;
@@ -251,10 +251,10 @@ void QuorumEvents::note_done(const EventSnapshot::Agreed& agreed) {
   done_.push_back({agreed, s_.now + kEventTtlMax + Deliveries::kKept});
 }
 
-void QuorumEvents::report(const Digest& content, Event notice) const {
+void QuorumEvents::report(const Digest& content, const Delivery& statement) const {
+  Event notice{statement};
   notice.kind = Event::Kind::undeliverable;
-  notice.detail.reset();
-  notice.reason = "event " + notice.topic + ": ";
+  notice.reason = "event " + statement.topic + ": ";
   if (transitions_.may_declare()) {
     std::size_t needed = 1;  // by this node's statements, which have just ended
     for (auto at = open_.lower_bound({content, {}}); at != open_.end() && at->first.content == content; ++at) {
@@ -293,7 +293,7 @@ void QuorumEvents::on_timer() {
   }
   for (auto at = own_.begin(); at != own_.end();) {
     const bool has_ended = at->second.until <= s_.now;
-    if (has_ended) report(at->first, std::move(at->second.notice));
+    if (has_ended) report(at->first, at->second.statement);
     at = has_ended ? own_.erase(at) : std::next(at);
   }
 }

@@ -86,7 +86,7 @@ class QuorumEvents {
   };
   using Open = std::map<Statement, Terms>;
   struct Own {
-    Event notice;
+    Delivery statement;
     Instant until;
   };
   struct Done : EventSnapshot::Agreed {
@@ -102,7 +102,7 @@ class QuorumEvents {
   };
 
   bool is_live(const Open::value_type& statement) const noexcept;
-  Event notice_of(const Digest& content, const Count& counted) const;
+  Delivery delivery_of(const Digest& content, const Count& counted) const;
   void follow_quorum();
   void retire(const Digest& content);
   std::size_t assumed_for(Instant signed_at) const;
@@ -110,7 +110,7 @@ class QuorumEvents {
   void judge(const Digest& content);
   void judge_some(std::size_t contents);
   void note_done(const EventSnapshot::Agreed& agreed);
-  void report(const Digest& content, Event notice) const;
+  void report(const Digest& content, const Delivery& statement) const;
 
   Needs s_;
   EventCounters counters_;

@@ -68,7 +68,7 @@ bool is_asked(const Selection& of, const Member& member) {
   });
 }
 
-bool open_query(Event& query, const Member& self) {
+bool open_query(Delivery& query, const Member& self) {
   const auto opened = decode_question(query.payload);
   if (!opened || !is_asked(opened->of, self)) return false;
   query.wants_acks = opened->of.wants_acks;

@@ -67,6 +67,6 @@ std::optional<OpenedQuestion> decode_question(Bytes event_payload);
 bool is_asked(const Selection& of, const Member& member);
 
 // Takes the selection off the payload of a query's event. False if `self` is not asked, or the payload is malformed.
-bool open_query(Event& query, const Member& self);
+bool open_query(Delivery& query, const Member& self);
 
 }  // namespace quorumor

@@ -28,7 +28,7 @@ std::optional<ForeignOrders::About> Federation::orders_about(std::string_view po
   return std::nullopt;
 }
 
-void Federation::on_revocations(const Event& event) {
+void Federation::on_revocations(const Delivery& event) {
   using Kind = TrustedPools::OrderNews::Kind;
   const auto envelope = decode_envelope(event.data());
   if (!envelope) return;

@@ -60,21 +60,21 @@ Federation::Again Federation::take_again(const EventKey& key) {
   // A succession has undone the origin's renewal. Other pools refuse the event until the new authority repeats it.
   const Bytes credential = events_.store.credential_for(key.origin, *held);
   if (decode_credential(content_of(credential)).value().serial < held->serial) return Again::waits;
-  Event notice = events_.store.notice_of(key);
-  if (!events_.large.complete(notice) || !complete_carrier(notice)) return Again::waits;
-  if (notice.topic == kCarrierName) {
-    export_carried(notice);
-  } else if (notice.topic == kRevokedName) {
-    on_revocations(notice);
-  } else if (notice.needs_quorum) {
-    export_statement(key, notice.large);
+  Delivery delivery = events_.store.delivery_of(key);
+  if (!events_.large.complete(delivery) || !complete_carrier(delivery)) return Again::waits;
+  if (delivery.topic == kCarrierName) {
+    export_carried(delivery);
+  } else if (delivery.topic == kRevokedName) {
+    on_revocations(delivery);
+  } else if (delivery.needs_quorum) {
+    export_statement(key, delivery.large);
   } else {
-    on_local_event(notice, {&key, 1});
+    on_local_event(delivery, {&key, 1});
   }
   return Again::done;
 }
 
-void Federation::export_carried(const Event& carrier) {
+void Federation::export_carried(const Delivery& carrier) {
   auto envelope = decode_envelope(carrier.payload);
   if (!envelope) return;
   const auto opened = open_envelope(pools_, *envelope, s_.wall_now(), s_.without.forwarded_proofs);

@@ -76,7 +76,7 @@ void Federation::add_record(Envelope& envelope, const EventKey& key, const Event
   envelope.payload = held.payload;
 }
 
-void Federation::on_local_event(const Event& event, std::span<const EventKey> statements) {
+void Federation::on_local_event(const Delivery& event, std::span<const EventKey> statements) {
   if (!event.zone.empty() || is_own_name(event.topic) || !matches_any_pattern(exported_names_, event.topic)) return;
   const EventKey key{event.id, {event.generation, event.sequence}};
   const EventStore::Held* const held = events_.store.find(key);
@@ -88,7 +88,7 @@ void Federation::on_local_event(const Event& event, std::span<const EventKey> st
     if (agreed_.size() < kAgreedMost) agreed_[content_of_statement(*held)] = std::move(agreed);
     return;
   }
-  if (event.kind == Event::Kind::query) {
+  if (event.kind == Delivery::Kind::query) {
     const auto question = decode_question(held->payload);
     if (!question || !question->of.zone.empty()) return;
     routes_.open(query_digest(tag(), key), held->until, event.id);

@@ -23,15 +23,15 @@ Signatory foreign_signatory(const ForwardedEvent::Statement& statement, const Tr
   return out;
 }
 
-Event notice_of(const ForwardedEvent& forwarded, const Envelope& envelope, const Payload& large,
-                const TrustedPools::Pool& pool, const Access& access) {
+Delivery delivery_of(const ForwardedEvent& forwarded, const Envelope& envelope, const Payload& large,
+                     const TrustedPools::Pool& pool, const Access& access) {
   const auto& first = *std::ranges::min_element(forwarded.statements, {}, [&](const auto& s) {
     return std::pair(!access.counts(foreign_signatory(s, pool).rights, s.event.name), s.event.at);
   });
-  Event out;
+  Delivery out;
   out.origin_pool = pool.given.name;
   set_sender(out, foreign_signatory(first, pool));
-  out.kind = first.event.policy == EventPolicy::question ? Event::Kind::query : Event::Kind::user_event;
+  out.kind = first.event.policy == EventPolicy::question ? Delivery::Kind::query : Delivery::Kind::user_event;
   out.id = first.signer.id;
   out.name = first.signer.name;
   out.generation = first.event.generation;
@@ -91,20 +91,20 @@ void Federation::on_restart(const Member& member) {
 
 // Afterwards a carrier's `payload` is the envelope, and its `large` is the payload of the event inside. Fetching before
 // the signature check is harmless: any member can have a payload of its own fetched.
-bool Federation::complete_carrier(Event& notice) {
-  if (notice.kind != Event::Kind::user_event || notice.topic != kCarrierName) return true;
-  const auto envelope = notice.data().size() <= kCarrierMost ? decode_envelope(notice.data()) : std::nullopt;
-  if (envelope && notice.large) notice.payload = to_vector(notice.data());
-  notice.large = nullptr;
+bool Federation::complete_carrier(Delivery& delivery) {
+  if (delivery.kind != Delivery::Kind::user_event || delivery.topic != kCarrierName) return true;
+  const auto envelope = delivery.data().size() <= kCarrierMost ? decode_envelope(delivery.data()) : std::nullopt;
+  if (envelope && delivery.large) delivery.payload = to_vector(delivery.data());
+  delivery.large = nullptr;
   if (!envelope || pools_.find(envelope->pool) == nullptr) return true;
   const auto event = decode_event(content_of(envelope->records.front().record));
   const auto manifest = event && event.value().is_large ? decode_manifest(envelope->payload) : std::nullopt;
   if (!manifest) return true;
-  notice.large = events_.large.await(notice, *manifest);
-  return notice.large != nullptr;
+  delivery.large = events_.large.await(delivery, *manifest);
+  return delivery.large != nullptr;
 }
 
-void Federation::on_reserved_event(const Event& event) {
+void Federation::on_reserved_event(const Delivery& event) {
   if (event.topic == kCarrierName) return on_carrier(event);
   if (event.topic == kBulletinName && !sites_.take(event)) {
     const bool is_in_turn = events_.deliveries.has(event.id, {event.generation, event.sequence});
@@ -113,7 +113,7 @@ void Federation::on_reserved_event(const Event& event) {
   if (event.topic == kRevokedName) on_revocations(event);
 }
 
-void Federation::on_carrier(const Event& carrier) {
+void Federation::on_carrier(const Delivery& carrier) {
   auto envelope = decode_envelope(carrier.payload);
   if (!envelope) return void(++counters_["forwarded_refused"]);
   const auto opened = open_envelope(pools_, *envelope, s_.wall_now(), s_.without.forwarded_proofs);
@@ -135,7 +135,8 @@ void Federation::on_carrier(const Event& carrier) {
   }
   export_event(*envelope, carrier.large);
   if (!is_undelivered(envelope->pool, opened.value())) return void(++counters_["forwarded_copies"]);
-  Event event = notice_of(opened.value(), *envelope, carrier.large, *pools_.find(envelope->pool), events_.gate.access);
+  Delivery event =
+      delivery_of(opened.value(), *envelope, carrier.large, *pools_.find(envelope->pool), events_.gate.access);
   event.gateway = carrier.name;
   // Another gateway may still bring the credential that signed, so such a refusal is not recorded.
   const auto lacks_credential = [](const auto& statement) { return statement.signer.serial != statement.event.serial; };

@@ -141,27 +141,27 @@ class Federation final : public Service, private Forwarding, private ForeignOrde
   enum class Again : std::uint8_t { done, waits, lost };
 
   // federation.cpp
-  bool complete_carrier(Event& notice) override;
-  void on_reserved_event(const Event& event) override;
-  void on_carrier(const Event& carrier);
+  bool complete_carrier(Delivery& delivery) override;
+  void on_reserved_event(const Delivery& event) override;
+  void on_carrier(const Delivery& carrier);
   bool is_undelivered(PoolTag pool, const ForwardedEvent& forwarded) const;
   void record_delivery(PoolTag pool, const ForwardedEvent& forwarded);
   Instant instant_of(WallTime time) const noexcept { return s_.now + (time - s_.wall_now()); }
 
   // authority_news.cpp
   std::optional<About> orders_about(std::string_view pool, const NodeId& id) const override;
-  void on_revocations(const Event& event);
+  void on_revocations(const Delivery& event);
   void on_unfollowed(PoolTag pool, std::uint32_t term, const std::string& gateway);
 
   // replies.cpp
   ForeignAnswers on_ask(const Question& question, Sequence sequence) override;
-  void answer_foreign(const Event& query, AnswerStatus status, Bytes payload) override;
+  void answer_foreign(const Delivery& query, AnswerStatus status, Bytes payload) override;
   void on_answer_message(const Payload& message) override;
   void send_roster(const Digest& query, Bytes question);
   void send_reply(QueryReply reply, Bytes payload);
 
   // exports.cpp
-  void on_local_event(const Event& event, std::span<const EventKey> statements) override;
+  void on_local_event(const Delivery& event, std::span<const EventKey> statements) override;
   void on_late_statement(const EventKey& statement) override;
   bool add_statement(Agreed& agreed, const EventKey& statement);
   void export_agreed(Agreed& agreed);
@@ -179,7 +179,7 @@ class Federation final : public Service, private Forwarding, private ForeignOrde
   bool is_catching_up() const noexcept;
   void catch_up();
   Again take_again(const EventKey& key);
-  void export_carried(const Event& carrier);
+  void export_carried(const Delivery& carrier);
   bool has_carried(const ByteVector& envelope) const;
 
   Needs s_;

@@ -38,7 +38,7 @@ ForeignAnswers Federation::on_ask(const Question& question, Sequence sequence) {
   return ForeignAnswers(std::move(gateways));
 }
 
-void Federation::answer_foreign(const Event& query, AnswerStatus status, Bytes payload) {
+void Federation::answer_foreign(const Delivery& query, AnswerStatus status, Bytes payload) {
   const bool is_truncated = payload.size() > kAnswerMost;
   for (const auto& [pool_of_asker, pool] : pools_.all()) {
     if (pool.given.name != query.origin_pool) continue;

@@ -13,7 +13,7 @@ bool SiteTable::counts(const NodeId& gateway, const Held& held) const {
   return s_.now < held.until && member != nullptr && member->is_live() && !member->is_failed();
 }
 
-bool SiteTable::take(const Event& event) {
+bool SiteTable::take(const Delivery& event) {
   auto bulletin = decode_bulletin(event.data());
   if (!bulletin) return false;
   std::erase_if(bulletins_, [this](const auto& entry) { return entry.second.until <= s_.now; });

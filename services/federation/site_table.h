@@ -34,7 +34,7 @@ class SiteTable {
   SiteTable(const Needs& needs, TrustedPools& pools) : s_(needs), pools_(pools) {}
 
   // False if the event's payload is no valid bulletin.
-  bool take(const Event& event);
+  bool take(const Delivery& event);
   void forget_reports(PoolTag pool);
   void clear() noexcept { bulletins_.clear(); }
   // The newest report of each signer, without those that have come by way of `not_via`. Valid until the next `take`.

@@ -101,7 +101,7 @@ Letter::Status Messages::deliver(const Member& from, Signatory sender, const Let
     return Letter::Status::delivered;
   }
   if (is_own_name(name)) return Letter::Status::refused;
-  Event event;
+  Delivery event;
   event.kind = kMessageNotice;
   event.id = from.id();
   event.name = reported_name(from);

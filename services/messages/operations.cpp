@@ -14,20 +14,22 @@ Fallible<void> check_trigger_name(std::string_view name) {
 }
 
 NoticeType message_notice() {
-  const auto sentence = [](const Event& event) {
-    return "message " + event.topic + " from " + member_text(event) + payload_summary(event);
+  const auto sentence = [](const Report& event) {
+    return "message " + event.topic() + " from " + member_text(event.delivery()) + payload_summary(event.delivery());
   };
-  const auto has_name = [](const Event& event, std::string_view name) { return name.empty() || name == event.topic; };
-  const auto fill_input = [](const Event& event, const HandlerInput& out) {
+  const auto has_name = [](const Report& event, std::string_view name) {
+    return name.empty() || name == event.topic();
+  };
+  const auto fill_input = [](const Report& event, const HandlerInput& out) {
     add_sender(event, out);
-    out.environment.push_back("QUORUMOR_MESSAGE=" + event.topic);
+    out.environment.push_back("QUORUMOR_MESSAGE=" + event.topic());
   };
   return {.kind = kMessageNotice,
           .name = "message",
           .text = "A message to this node arrived.",
           .level = LogLevel::info,
           .sentence = sentence,
-          .json = [](const Event& event) { return api::to_json(user_event_of(event, "message")); },
+          .json = [](const Report& event) { return api::to_json(user_event_of(event.delivery(), "message")); },
           .triggers = {{"message", has_name, "NAME", check_trigger_name}},
           .backlog = Backlog::stored,
           .fill_input = fill_input};

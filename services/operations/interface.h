@@ -32,7 +32,7 @@ class RouteContext {
     std::string name;
   };
   using Sink = std::function<void(const OperationNews&)>;
-  using Watcher = std::function<void(const Event& event, const Services& services, LineQueue& lines)>;
+  using Watcher = std::function<void(const Report& event, const Services& services, LineQueue& lines)>;
 
   virtual const Services& services() const = 0;
   virtual const std::string& label() const = 0;  // of the cluster

@@ -2,12 +2,13 @@
 
 namespace quorumor {
 
-const Principal& sender_of(const Event& event) noexcept {
+const Principal& sender_of(const Delivery& event) noexcept {
   static const Principal nobody;
   return event.senders.empty() ? nobody : event.senders.front();
 }
 
-void add_sender(const Event& event, const HandlerInput& out) {
+void add_sender(const Report& report, const HandlerInput& out) {
+  const Delivery& event = report.delivery();
   out.environment.push_back("QUORUMOR_FROM=" + event.name);
   out.environment.push_back("QUORUMOR_FROM_ID=" + to_hex(event.id));
   std::string roles;
@@ -18,6 +19,19 @@ void add_sender(const Event& event, const HandlerInput& out) {
   out.input = as_text(event.payload);
 }
 
-std::string member_text(const Event& event) { return "member " + (event.name.empty() ? to_hex(event.id) : event.name); }
+std::string reason_of(const Report& report) {
+  if (!report.is_delivery()) return report.notice().reason;
+  const auto* const results = std::get_if<CheckResults>(&report.delivery().detail);
+  if (results == nullptr) return {};
+  std::string out;
+  for (const auto& [check, is_passing] : *results) {
+    out.append(out.empty() ? "" : ", ").append(check).append(" ").append(check_word(is_passing));
+  }
+  return out.empty() ? "none" : out;
+}
+
+std::string member_text(const ReportHeader& event) {
+  return "member " + (event.name.empty() ? to_hex(event.id) : event.name);
+}
 
 }  // namespace quorumor

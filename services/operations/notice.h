@@ -1,5 +1,5 @@
-// A notice is an Event of a kind that a service declares. Its typed details are in Event::detail. The NoticeType tells
-// the log, the event stream, handlers and the reference what they need, so none of them knows the service.
+// A service can declare its own kinds of notices and deliveries (membership/parts/report.h). Each has a NoticeType,
+// which tells the log, the event stream, handlers and the reference what they need, so none of them knows the service.
 #pragma once
 
 #include "base/failure.h"
@@ -23,16 +23,17 @@ struct HandlerInput {
   std::vector<std::string>& environment;  // "NAME=VALUE"
   std::string& input;
 };
-const Principal& sender_of(const Event& event) noexcept;  // all empty if the event has none
+const Principal& sender_of(const Delivery& event) noexcept;  // all empty if the event has none
 // QUORUMOR_FROM with _ID, _ROLES and _ZONE, QUORUMOR_PAYLOAD_SIZE, and the event's payload as standard input.
-void add_sender(const Event& event, const HandlerInput& out);
+// Requires: the report is a delivery.
+void add_sender(const Report& report, const HandlerInput& out);
 
 // A word in a handler's `on`.
 struct NoticeTrigger {
   std::string_view word;
-  bool (*matches)(const Event& notice, std::string_view topic) = nullptr;  // nullptr: every notice of its type
-  std::string_view topic_form{};                                           // "NAME" for word:NAME; empty: takes none
-  Fallible<void> (*check_topic)(std::string_view topic) = nullptr;         // required with `topic_form`
+  bool (*matches)(const Report& notice, std::string_view topic) = nullptr;  // nullptr: every notice of its type
+  std::string_view topic_form{};                                            // "NAME" for word:NAME; empty: takes none
+  Fallible<void> (*check_topic)(std::string_view topic) = nullptr;          // required with `topic_form`
 };
 
 // What happens to the runs that wait for a slow handler.
@@ -49,20 +50,22 @@ struct NoticeType {
   std::string_view name;  // in `quorumor events`
   std::string_view text;  // Markdown, for the reference
   LogLevel level = LogLevel::warning;
-  std::string (*sentence)(const Event&) = nullptr;  // for the log; nullptr: the event's reason
+  std::string (*sentence)(const Report&) = nullptr;  // for the log; nullptr: the event's reason
   // The field `name` of the event's JSON line, which is null in other events. nullptr: there is no such field.
-  boost::json::value (*json)(const Event&) = nullptr;
+  boost::json::value (*json)(const Report&) = nullptr;
   // What `quorumor events` prints for that field, in place of the member and the reason.
   std::string (*line)(const boost::json::value&) = nullptr;
 
   std::vector<NoticeTrigger> triggers{};  // empty: `name`, without a topic
   Backlog backlog = Backlog::bounded;
   // Calls `run` for each run of a handler that the notice causes. nullptr: one run, for the notice itself.
-  void (*split)(const Event&, FunctionRef<void(const Event&)> run) = nullptr;
-  void (*fill_input)(const Event&, const HandlerInput&) = nullptr;
+  void (*split)(const Report&, FunctionRef<void(const Report&)> run) = nullptr;
+  void (*fill_input)(const Report&, const HandlerInput&) = nullptr;
 };
 
 // "member n2", or the id if the event has no name.
-std::string member_text(const Event& event);
+std::string member_text(const ReportHeader& event);
+// The reason of a notice, or the results of health checks as a phrase. Empty for other deliveries.
+std::string reason_of(const Report& report);
 
 }  // namespace quorumor

@@ -3,6 +3,7 @@
 
 #include "base/names.h"
 #include "base/payload.h"
+#include "membership/parts/report.h"
 
 #include <map>
 #include <optional>
@@ -20,11 +21,6 @@ constexpr bool is_check_name(std::string_view name) noexcept { return is_valid_n
 inline constexpr const char* kChecksNeedProtocol3 =
     "health checks are not published, because they need protocol-3; upgrade all members, then switch it on with "
     "`quorumor authority enable protocol-3`";
-
-// By name; true if the check is passing.
-using CheckResults = std::map<std::string, bool, std::less<>>;
-
-constexpr const char* check_word(bool is_passing) noexcept { return is_passing ? "passing" : "failing"; }
 
 // Null if there are no results. Requires: at most kChecksMax results, with valid names.
 Payload encode_check_results(const CheckResults& results);

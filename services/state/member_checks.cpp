@@ -88,7 +88,7 @@ void MemberChecks::report(const Member& member, CheckResults now) {
 }
 
 void MemberChecks::output(const Member& member, std::string name, CheckResults results) {
-  Event event;
+  Delivery event;
   event.kind = kChecksNotice;
   event.senders.push_back(access_.principal_of(member));
   event.id = member.id();
@@ -96,13 +96,10 @@ void MemberChecks::output(const Member& member, std::string name, CheckResults r
   if (member.core) event.generation = member.core->core.at.generation;
   std::string lines;
   for (const auto& [check, is_passing] : results) {
-    const std::string line = check + " " + check_word(is_passing);
-    event.reason.append(event.reason.empty() ? "" : ", ").append(line);
-    lines.append(line).append("\n");
+    lines.append(check).append(" ").append(check_word(is_passing)).append("\n");
   }
   event.detail = results;
   if (results.empty()) {
-    event.reason = "none";
     reported_.erase(member.id());
   } else {
     event.large = make_payload(std::move(lines));

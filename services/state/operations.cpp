@@ -34,9 +34,9 @@ void add_state_line(LineQueue& lines, const std::string& member, const NodeId& i
 }
 
 // Values are the application's, and a change may have thousands of keys.
-api::ChangedKeys changed_keys_of(const Event& event) {
+api::ChangedKeys changed_keys_of(const Report& event) {
   constexpr std::size_t kNamed = 8;
-  const auto& changes = event.details<StateChangeList>();
+  const auto& changes = event.delivery().details<StateChangeList>();
   api::ChangedKeys out;
   for (const StateChange& change : changes) {
     if (out.set.size() + out.deleted.size() == kNamed) break;
@@ -52,24 +52,27 @@ Fallible<void> check_key_prefix(std::string_view prefix) {
 }
 
 NoticeType state_notice() {
-  const auto sentence = [](const Event& event) {
-    return member_text(event) + " has changed its state: " + changed_keys_text(changed_keys_of(event));
+  const auto sentence = [](const Report& event) {
+    return member_text(event.delivery()) + " has changed its state: " + changed_keys_text(changed_keys_of(event));
   };
-  const auto has_prefix = [](const Event& event, std::string_view prefix) { return event.topic.starts_with(prefix); };
-  const auto split = [](const Event& event, FunctionRef<void(const Event&)> run) {
-    for (const StateChange& change : event.details<StateChangeList>()) run(state_key_event(event, change));
+  const auto has_prefix = [](const Report& event, std::string_view prefix) {
+    return event.topic().starts_with(prefix);
   };
-  const auto fill_input = [](const Event& event, const HandlerInput& out) {
+  const auto split = [](const Report& event, FunctionRef<void(const Report&)> run) {
+    for (const StateChange& change : event.delivery().details<StateChangeList>())
+      run(state_key_event(event.delivery(), change));
+  };
+  const auto fill_input = [](const Report& event, const HandlerInput& out) {
     add_sender(event, out);
-    out.environment.push_back("QUORUMOR_STATE_KEY=" + event.topic);
-    out.environment.emplace_back(event.large ? "QUORUMOR_STATE_CHANGE=set" : "QUORUMOR_STATE_CHANGE=delete");
+    out.environment.push_back("QUORUMOR_STATE_KEY=" + event.topic());
+    out.environment.emplace_back(event.large() ? "QUORUMOR_STATE_CHANGE=set" : "QUORUMOR_STATE_CHANGE=delete");
   };
   return {.kind = kStateNotice,
           .name = "state",
           .text = "Keys of a member's state changed.",
           .level = LogLevel::debug,
           .sentence = sentence,
-          .json = [](const Event& event) { return api::to_json(changed_keys_of(event)); },
+          .json = [](const Report& event) { return api::to_json(changed_keys_of(event)); },
           .triggers = {{"state", has_prefix, "PREFIX", check_key_prefix}},
           .backlog = Backlog::newest_by_topic,
           .split = split,
@@ -77,16 +80,20 @@ NoticeType state_notice() {
 }
 
 NoticeType checks_notice() {
-  const auto results_json = [](const Event& event) {
+  const auto results_json = [](const Report& event) {
     api::TextMap out;
-    for (const auto& [name, is_passing] : event.details<CheckResults>()) out.emplace(name, check_word(is_passing));
+    for (const auto& [name, is_passing] : event.delivery().details<CheckResults>())
+      out.emplace(name, check_word(is_passing));
     return api::to_json(out);
   };
   return {.kind = kChecksNotice,
           .name = "checks",
           .text = "The results of a member's health checks changed.",
           .level = LogLevel::info,
-          .sentence = [](const Event& event) { return "health checks of " + member_text(event) + ": " + event.reason; },
+          .sentence =
+              [](const Report& event) {
+                return "health checks of " + member_text(event.delivery()) + ": " + reason_of(event);
+              },
           .json = results_json,
           .backlog = Backlog::newest_by_topic,
           .fill_input = add_sender};
@@ -104,8 +111,8 @@ std::string changed_keys_text(const api::ChangedKeys& keys) {
   return keys.more == 0 ? out : out + "; " + std::to_string(keys.more) + " more";
 }
 
-Event state_key_event(const Event& notice, const StateChange& change) {
-  Event out;
+Delivery state_key_event(const Delivery& notice, const StateChange& change) {
+  Delivery out;
   out.kind = kStateNotice;
   out.id = notice.id;
   out.name = notice.name;
@@ -173,7 +180,7 @@ Fallible<RouteAnswer> ListState::serve(const RouteContext& context) const {
   }
   const std::shared_ptr<LineQueue> lines = open(current);
   if (watch) {
-    context.watch(lines, [selection = *this](const Event& event, const Services&, LineQueue& to) {
+    context.watch(lines, [selection = *this](const Report& event, const Services&, LineQueue& to) {
       selection.add_changes(event, to);
     });
   }
@@ -195,10 +202,10 @@ std::shared_ptr<LineQueue> ListState::open(const std::vector<StateView>& current
   return lines;
 }
 
-void ListState::add_changes(const Event& event, LineQueue& lines) const {
-  if (event.kind != kStateNotice || (member && *member != event.name && *member != to_hex(event.id))) return;
-  for (const StateChange& change : event.details<StateChangeList>()) {
-    if (!prefix || change.key.starts_with(*prefix)) add_state_line(lines, event.name, event.id, change);
+void ListState::add_changes(const Report& event, LineQueue& lines) const {
+  if (event->kind != kStateNotice || (member && *member != event->name && *member != to_hex(event->id))) return;
+  for (const StateChange& change : event.delivery().details<StateChangeList>()) {
+    if (!prefix || change.key.starts_with(*prefix)) add_state_line(lines, event->name, event->id, change);
   }
 }
 

@@ -120,7 +120,7 @@ struct ListState {
   Fallible<RouteAnswer> serve(const RouteContext& context) const;
   // The two parts of `serve`: the lines of the current keys, and those of a later event.
   std::shared_ptr<LineQueue> open(const std::vector<StateView>& current) const;
-  void add_changes(const Event& event, LineQueue& lines) const;
+  void add_changes(const Report& event, LineQueue& lines) const;
 };
 
 const ServiceInterface& state_interface();

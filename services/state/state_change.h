@@ -7,13 +7,6 @@
 
 namespace quorumor {
 
-// One key of a member's state.
-struct StateChange {
-  std::string key;
-  Payload value{};  // null: the key is deleted
-};
-using StateChangeList = std::vector<StateChange>;
-
 // The state of the member `id` (perhaps this node) has changed. The detail is a StateChangeList, sorted by key. When
 // the member is forgotten or evicted, all its keys are deleted.
 inline constexpr Event::Kind kStateNotice{kFirstNoticeKind + 1};
@@ -24,7 +17,7 @@ inline constexpr Event::Kind kChecksNotice{kFirstNoticeKind + 8};
 
 // Handlers run once for each changed key. This returns an event for one change, with the key as its topic and the value
 // as its `large` payload, which is null after a deletion.
-Event state_key_event(const Event& notice, const StateChange& change);
+Delivery state_key_event(const Delivery& notice, const StateChange& change);
 
 // A member's state as this node knows it.
 struct StateView {

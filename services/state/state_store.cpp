@@ -199,7 +199,7 @@ void StateStore::review(const Member& owner, std::uint64_t version, const StateI
 void StateStore::push(const Member& owner, std::string name, std::uint64_t version,
                       std::vector<StateChange> changes) const {
   if (changes.empty()) return;
-  Event event;
+  Delivery event;
   event.senders.push_back(access_.principal_of(owner));
   event.kind = kStateNotice;
   event.id = owner.id();

@@ -101,8 +101,9 @@ Fallible<RouteAnswer> GetView::serve(const RouteContext& context) const {
   };
   const auto lines = std::make_shared<LineQueue>(kBacklog);
   if (const ViewStatus status = views.status(); status.is_confirmed) add_line(status, status.told, *lines);
-  context.watch(lines, [add_line](const Event& event, const Services& services, LineQueue& to) {
-    if (const NewView* const news = new_view_in(event)) add_line(services.get<Views>().status(), news->view, to);
+  context.watch(lines, [add_line](const Report& event, const Services& services, LineQueue& to) {
+    if (event->kind == kViewNotice)
+      add_line(services.get<Views>().status(), event.notice().details<NewView>().view, to);
   });
   return RouteAnswer{.lines = lines};
 }

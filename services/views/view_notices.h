@@ -12,13 +12,7 @@ inline constexpr Event::Kind kViewNotice{kFirstNoticeKind + 2};
 // Views have stopped, or a voter has contradicted itself; the reason says which.
 inline constexpr Event::Kind kViewAlarm{kFirstNoticeKind + 3};
 
-struct NewView {
-  ViewPtr view{};
-  ViewPtr before{};        // null for this process's first view
-  bool is_leader = false;  // this node leads `view`
-};
-
 // nullptr for any other event.
-inline const NewView* new_view_in(const Event& event) noexcept { return std::any_cast<NewView>(&event.detail); }
+inline const NewView* new_view_in(const Event& event) noexcept { return std::get_if<NewView>(&event.detail); }
 
 }  // namespace quorumor

@@ -90,10 +90,10 @@ std::vector<Gauge> view_gauges(const Services& services) {
 // --- notices ---
 
 // No member counts as added to a first view.
-api::ViewNews view_news_of(const Event& event) {
+api::ViewNews view_news_of(const Report& event) {
   constexpr std::size_t kNamed = 16;  // of each list; the ring of events keeps thousands of lines
-  const AgreedView& view = *event.details<NewView>().view;
-  const AgreedView* const before = event.details<NewView>().before.get();
+  const AgreedView& view = *event.notice().details<NewView>().view;
+  const AgreedView* const before = event.notice().details<NewView>().before.get();
   const ViewMember& leader = *leader_of(view);
   api::ViewNews out{.view = to_string(view.number),
                     .token = view.number.token(),
@@ -127,16 +127,16 @@ std::string view_news_text(const api::ViewNews& news) {
 }
 
 // A leader that was removed and has returned has a new rank, and begins a new term.
-bool has_new_leader(const Event& event, std::string_view /*topic*/) {
-  const auto& news = event.details<NewView>();
+bool has_new_leader(const Report& event, std::string_view /*topic*/) {
+  const auto& news = event.notice().details<NewView>();
   if (!news.before || news.before->number.era != news.view->number.era) return true;
   const ViewMember *now = leader_of(*news.view), *before = leader_of(*news.before);
   return now->id != before->id || now->rank != before->rank;
 }
 
 // Standard input has a line for each member, oldest first, with name, id, zone and roles ("a,b").
-void add_view(const Event& event, const HandlerInput& out) {
-  const auto& news = event.details<NewView>();
+void add_view(const Report& event, const HandlerInput& out) {
+  const auto& news = event.notice().details<NewView>();
   const AgreedView& view = *news.view;
   const ViewMember& leader = *leader_of(view);
   out.environment.push_back("QUORUMOR_VIEW=" + to_string(view.number));
@@ -156,7 +156,7 @@ void add_view(const Event& event, const HandlerInput& out) {
 }
 
 NoticeType view_notice() {
-  const auto sentence = [](const Event& event) {
+  const auto sentence = [](const Report& event) {
     const api::ViewNews news = view_news_of(event);
     return "view " + news.view + ": " + view_news_text(news);
   };
@@ -169,7 +169,7 @@ NoticeType view_notice() {
           .text = "This node holds a new agreed view. `member` is its leader.",
           .level = LogLevel::info,
           .sentence = sentence,
-          .json = [](const Event& event) { return api::to_json(view_news_of(event)); },
+          .json = [](const Report& event) { return api::to_json(view_news_of(event)); },
           .line = line,
           .triggers = {{"leader", has_new_leader}, {"view"}},
           .backlog = Backlog::newest_few,  // a view may take megabytes, and only the newest is in force

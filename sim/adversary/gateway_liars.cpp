@@ -39,7 +39,7 @@ class LyingGateway final : public Scheme {
       if (is_colluder(node)) continue;
       meddle(node, [node, ledger = ledger_](NodeCore&, std::span<const Output> outputs) {
         for (const Output& output : outputs) {
-          const auto* const event = std::get_if<Event>(&output);
+          const auto* const event = delivery_in(output);
           if (event == nullptr || event->origin_pool.empty()) continue;
           const auto found = ledger->genuine.find(std::string(as_text(event->data())));
           if (found == ledger->genuine.end() || found->second.waiting.erase(node) == 0) ++ledger->wrong;

@@ -51,7 +51,7 @@ bool is_in_zone(const World& world, World::Index member, std::string_view zone) 
   return zone.empty() || world.credential(member).credential.zone == zone;
 }
 
-bool is_corrupt(const Event& event) {
+bool is_corrupt(const Delivery& event) {
   const auto data = TestData::parse(event.topic);
   return data && as_text(event.data()) != data->bytes();
 }

@@ -38,7 +38,7 @@ inline constexpr Duration kAnswerDelayMax = std::chrono::milliseconds(500);  // 
 bool is_in_zone(const World& world, World::Index member, std::string_view zone);
 
 // True if the event has a name of TestData, and other bytes than that name implies.
-bool is_corrupt(const Event& event);
+bool is_corrupt(const Delivery& event);
 
 // A member's state at one node. All fields are zero if the node holds no key of it. Guarded keys do not count.
 struct HeldState {

@@ -55,7 +55,7 @@ void Audience::tell_event(const SentEvent& event) {
   each([&](Watcher& w) { w.on_broadcast(stage_, event); });
 }
 
-void Audience::tell_far_delivery(const Event& event) {
+void Audience::tell_far_delivery(const Delivery& event) {
   each([&](Watcher& w) { w.on_far_delivery(stage_, event); });
 }
 

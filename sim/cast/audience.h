@@ -24,7 +24,7 @@ class Audience {
   void tell_action(const std::string& what, World::Index node);
   void tell_message(const SentMessage& message);
   void tell_event(const SentEvent& event);
-  void tell_far_delivery(const Event& event);
+  void tell_far_delivery(const Delivery& event);
   void tell_query(const SentQuery& query);
   void tell_answer(const QueryNews& news);
   // Advances the world, and tells the watchers of each whole virtual second (counted from the stage's beginning).

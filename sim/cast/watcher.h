@@ -68,10 +68,10 @@ class Watcher {
   virtual void on_stream_data(const Stage&, World::Index /*to*/, Bytes) {}  // before the core has it
   virtual void on_message(const Stage&, const SentMessage&) {}              // before any output of that call
   virtual void on_message_end(const Stage&, const OperationNews&) {}
-  virtual void on_broadcast(const Stage&, const SentEvent&) {}  // before any output of that call
-  virtual void on_query(const Stage&, const SentQuery&) {}      // likewise
-  virtual void on_answer(const Stage&, const QueryNews&) {}     // or the query's end
-  virtual void on_far_delivery(const Stage&, const Event&) {}   // of an event of this pool
+  virtual void on_broadcast(const Stage&, const SentEvent&) {}    // before any output of that call
+  virtual void on_query(const Stage&, const SentQuery&) {}        // likewise
+  virtual void on_answer(const Stage&, const QueryNews&) {}       // or the query's end
+  virtual void on_far_delivery(const Stage&, const Delivery&) {}  // of an event of this pool
   // Before and after each datagram that a running core is handed. Datagrams sent between the two calls answer it.
   // `from`: World::kNobody where no machine has the source's address.
   virtual void on_delivery(const Stage&, World::Index /*from*/, World::Index /*to*/, Bytes) {}

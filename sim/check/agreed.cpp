@@ -17,10 +17,10 @@ class Agreed final : public QuorumChecker {
     if (!stage.cast.is_honest(r.node)) return;
     const NodeParts& state = look_into(stage.world, r.node);
     note_event(stage, r);
-    if (!r.event.origin_pool.empty()) return;  // its signers are not in this world
-    if (r.event.kind != Event::Kind::user_event || !r.event.needs_quorum || !state.policy->probes_itself()) return;
+    if (!r.delivery.origin_pool.empty()) return;  // its signers are not in this world
+    if (r.event.kind != Event::Kind::user_event || !r.delivery.needs_quorum || !state.policy->probes_itself()) return;
     const Committee quorum = required(stage, r);
-    const auto& signers = r.event.signers;
+    const auto& signers = r.delivery.signers;
     const bool is_twice = std::adjacent_find(signers.begin(), signers.end()) != signers.end();
     const bool has_honest = std::any_of(signers.begin(), signers.end(), [&](const std::string& name) {
       for (World::Index i = 0; i < stage.world.size(); ++i) {
@@ -37,7 +37,7 @@ class Agreed final : public QuorumChecker {
  private:
   void report(const Stage& stage, const Recorded& r, const char* what) {
     const auto signer = stage.world.find(r.event.id).value_or(World::kNobody);
-    violated(stage, name_of(stage, r.node) + " delivers event " + r.event.topic + " " + what,
+    violated(stage, name_of(stage, r.node) + " delivers event " + r.delivery.topic + " " + what,
              shared_->trace.window(stage, r.node, signer));
   }
 

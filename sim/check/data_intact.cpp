@@ -11,16 +11,16 @@ class DataIntact final : public Checker {
   std::string_view promise() const noexcept override { return "data-intact"; }
 
   void on_event(const Stage& stage, const Recorded& r) override {
-    if (TestData::parse(r.event.topic)) in_force(stage.cast.is_honest(r.node));
-    if (!stage.cast.is_honest(r.node) || !is_corrupt(r.event)) return;
+    if (TestData::parse(r.delivery.topic)) in_force(stage.cast.is_honest(r.node));
+    if (!stage.cast.is_honest(r.node) || !is_corrupt(r.delivery)) return;
     const auto origin = stage.world.find(r.event.id).value_or(World::kNobody);
     violated(stage,
-             name_of(stage, r.node) + " delivers " + r.event.topic + " of " + name_of(stage, origin) +
+             name_of(stage, r.node) + " delivers " + r.delivery.topic + " of " + name_of(stage, origin) +
                  " with wrong bytes",
              shared_->trace.window(stage, r.node, origin));
   }
 
-  void on_far_delivery(const Stage& stage, const Event& event) override {
+  void on_far_delivery(const Stage& stage, const Delivery& event) override {
     if (is_corrupt(event)) violated(stage, "the far pool delivers " + event.topic + " with wrong bytes", {});
   }
 

@@ -61,13 +61,13 @@ class DeliveredOnce final : public Checker {
   }
 
   void on_event(const Stage& stage, const Recorded& r) override {
-    const Event& event = r.event;
-    if (event.kind == Event::Kind::left) on_process_end(stage, r.node, !leaves_.heirs_of(stage, r.node).empty());
-    const auto evicted = evicted_by(stage, event);
+    const Delivery& event = r.delivery;
+    if (r.event.kind == Event::Kind::left) on_process_end(stage, r.node, !leaves_.heirs_of(stage, r.node).empty());
+    const auto evicted = evicted_by(stage, r.event);
     if (evicted && !stage.cast[*evicted].is_victim) evicted_.insert(*evicted);
     // What a member delivers under a thief's authority counts too.
     if (event.kind != Event::Kind::user_event || stage.cast[r.node].byzantine) return;
-    const Delivery now = delivery_at(stage, r);
+    const Arrival now = delivery_at(stage, r);
     if (event.needs_quorum || event.senders.size() > 1) {
       const auto [first, is_new] = agreed_.try_emplace({r.node, event.topic, event.payload}, now);
       if (!is_new && event.sent_at < first->second.ends) check_repeat(stage, r, first->second);
@@ -91,7 +91,7 @@ class DeliveredOnce final : public Checker {
     first->second = now;
   }
 
-  void on_far_delivery(const Stage& stage, const Event& event) override {
+  void on_far_delivery(const Stage& stage, const Delivery& event) override {
     const auto found = sent_.find({stage.world.find(event.id).value_or(kFarPool), event.generation, event.sequence});
     if (found == sent_.end()) return;
     if (!found->second.zone.empty()) report(stage, kFarPool, "is outside the zone, but delivers", found->first);
@@ -131,7 +131,7 @@ class DeliveredOnce final : public Checker {
   static constexpr unsigned kWrittenAfter = 3;  // ticks of a second, so two whole seconds
 
   using Key = std::tuple<World::Index, Generation, Sequence>;
-  struct Delivery {
+  struct Arrival {
     std::uint64_t boot = 0;
     unsigned seconds_run = 0, wipes = 0;
     WallTime ends;
@@ -143,11 +143,11 @@ class DeliveredOnce final : public Checker {
     std::string zone;
     Guard guard = Guard::none;
     Permits permits;
-    std::uint32_t term = 0;                       // of the origin; 0 unless the runner has sent the event
-    std::map<World::Index, Instant> holders;      // running processes, and the TTL's end there
-    std::optional<Instant> inherited_until;       // some heir of a leaver holds it
-    std::set<World::Index> heirs;                 // the processes that stored it at that leave
-    std::map<World::Index, Delivery> deliveries;  // the last at each node
+    std::uint32_t term = 0;                      // of the origin; 0 unless the runner has sent the event
+    std::map<World::Index, Instant> holders;     // running processes, and the TTL's end there
+    std::optional<Instant> inherited_until;      // some heir of a leaver holds it
+    std::set<World::Index> heirs;                // the processes that stored it at that leave
+    std::map<World::Index, Arrival> deliveries;  // the last at each node
   };
   struct Node {
     std::map<std::uint64_t, unsigned> seconds_run;  // by boot; not while paused
@@ -231,32 +231,33 @@ class DeliveredOnce final : public Checker {
     }
   }
 
-  Delivery delivery_at(const Stage& stage, const Recorded& r) {
+  Arrival delivery_at(const Stage& stage, const Recorded& r) {
     nodes_.resize(stage.cast.size());
     Node& node = nodes_[r.node];
     if (!CoreAccess::impl(stage.world.peek(r.node)).writes_snapshots) node.has_bad_disk = true;
-    Delivery out;
+    Arrival out;
     out.boot = stage.world.boot(r.node);
     out.seconds_run = node.seconds_run[out.boot];
     out.wipes = stage.world.disk(r.node).wipes();
-    out.ends = r.event.sent_at + r.event.ttl;
-    out.held_until = r.at + std::clamp(out.ends - stage.world.wall_of(r.node), 0ms, r.event.ttl);
+    out.ends = r.delivery.sent_at + r.delivery.ttl;
+    out.held_until = r.at + std::clamp(out.ends - stage.world.wall_of(r.node), 0ms, r.delivery.ttl);
     return out;
   }
 
-  bool is_on_disk(const Stage& stage, World::Index node, const Delivery& delivery) const {
+  bool is_on_disk(const Stage& stage, World::Index node, const Arrival& delivery) const {
     const Node& held = nodes_[node];
     if (held.has_bad_disk || stage.world.disk(node).wipes() != delivery.wipes) return false;
     return held.left_boots.contains(delivery.boot) ||
            held.seconds_run.at(delivery.boot) >= delivery.seconds_run + kWrittenAfter;
   }
 
-  void check_repeat(const Stage& stage, const Recorded& r, const Delivery& first) {
+  void check_repeat(const Stage& stage, const Recorded& r, const Arrival& first) {
     if (first.boot != stage.world.boot(r.node) && !is_on_disk(stage, r.node, first)) return;
     const auto origin = stage.world.find(r.event.id).value_or(World::kNobody);
     violated(stage,
-             name_of(stage, r.node) + " delivers " + describe(stage, {origin, r.event.generation, r.event.sequence}) +
-                 " (" + r.event.topic + ") a second time",
+             name_of(stage, r.node) + " delivers " +
+                 describe(stage, {origin, r.event.generation, r.delivery.sequence}) + " (" + r.delivery.topic +
+                 ") a second time",
              shared_->trace.window(stage, r.node, origin));
   }
 
@@ -309,7 +310,7 @@ class DeliveredOnce final : public Checker {
   std::multimap<Instant, std::pair<Key, InTouch>> deadlines_;
   Leaves leaves_;
   std::set<World::Index> evicted_;
-  std::map<std::tuple<World::Index, std::string, ByteVector>, Delivery> agreed_;
+  std::map<std::tuple<World::Index, std::string, ByteVector>, Arrival> agreed_;
   Duration waited_{};
   bool has_given_up_ = false;
 };

@@ -25,10 +25,10 @@ class EventsInOrder final : public Checker {
 
   void on_event(const Stage& stage, const Recorded& r) override {
     if (r.event.kind == Event::Kind::joined) joined_at_[r.node] = r.at;
-    if (r.event.kind != Event::Kind::user_event || r.event.needs_quorum || !stage.cast.is_honest(r.node)) return;
+    if (r.event.kind != Event::Kind::user_event || r.delivery.needs_quorum || !stage.cast.is_honest(r.node)) return;
     const auto origin = stage.world.find(r.event.id);
     if (!origin || !stage.cast.is_honest(*origin)) return;
-    const Position position{r.event.generation, r.event.sequence};
+    const Position position{r.event.generation, r.delivery.sequence};
     const auto sent = sent_at_.find({*origin, position});
     if (sent == sent_at_.end()) return;
     const Delivered now{position, sent->second};
@@ -39,7 +39,7 @@ class EventsInOrder final : public Checker {
     } else if (applies) {
       violated(stage,
                name_of(stage, r.node) + " delivers event " + std::to_string(position.second.value) + " of " +
-                   name_of(stage, *origin) + " (" + r.event.topic + ") after event " +
+                   name_of(stage, *origin) + " (" + r.delivery.topic + ") after event " +
                    std::to_string(newest.position.second.value) +
                    (newest.position.first == position.first ? "" : " of a later process"),
                shared_->trace.window(stage, r.node, *origin));

@@ -28,7 +28,7 @@ class MessagesOnce final : public Checker {
 
   void on_event(const Stage& stage, const Recorded& r) override {
     if (r.event.kind != kMessageNotice || !stage.cast.is_honest(r.node)) return;
-    const auto found = followed_.find(TestData::parse(r.event.topic).value_or(TestData{}).serial);
+    const auto found = followed_.find(TestData::parse(r.delivery.topic).value_or(TestData{}).serial);
     if (found == followed_.end()) return;
     Followed& f = found->second;
     if (r.node != f.sent.to) report(stage, f, "is delivered at " + name_of(stage, r.node));

@@ -24,7 +24,7 @@ class QueriesAnswered final : public Checker {
 
   void on_event(const Stage& stage, const Recorded& r) override {
     if (r.event.kind != Event::Kind::query || !stage.cast.is_honest(r.node)) return;
-    const auto found = asked_.find(TestQuery::parse(r.event.topic).value_or(TestQuery{}).serial);
+    const auto found = asked_.find(TestQuery::parse(r.delivery.topic).value_or(TestQuery{}).serial);
     if (found == asked_.end()) return;
     Asked& asked = found->second;
     if (!is_in_zone(stage.world, r.node, asked.sent.zone)) report(stage, asked, r.node, "reaches another zone at");

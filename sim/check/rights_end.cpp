@@ -24,7 +24,7 @@ class RightsEnd final : public Checker {
   }
 
   void on_event(const Stage& stage, const Recorded& r) override {
-    const Event& event = r.event;
+    const Delivery& event = r.delivery;
     const bool is_data =
         event.kind == Event::Kind::user_event || event.kind == Event::Kind::query || event.kind == kMessageNotice;
     if (!is_data || event.senders.empty() || !event.origin_pool.empty() || !stage.cast.is_honest(r.node)) return;
@@ -68,13 +68,13 @@ class RightsEnd final : public Checker {
   void check_signer(const Stage& stage, const Recorded& r, std::size_t index, World::Index signer, Serial serial,
                     const std::vector<Credential>& needed) {
     const auto report = [&](const std::string& why) {
-      violated(stage, name_of(stage, r.node) + " delivers " + r.event.topic + " of " + name_of(stage, signer) + why,
+      violated(stage, name_of(stage, r.node) + " delivers " + r.delivery.topic + " of " + name_of(stage, signer) + why,
                {});
     };
     if (const char* const order = order_against(stage, r.node, signer, serial))
       report(std::string(" despite ") + order);
     for (const Credential& credential : needed) {
-      for (const std::string& role : r.event.senders[index].roles) {
+      for (const std::string& role : r.delivery.senders[index].roles) {
         if (credential.serial < serial || credential.has_role(role)) continue;
         report(" with the role " + role + ", which serial " + std::to_string(credential.serial.value) + " lacks");
       }

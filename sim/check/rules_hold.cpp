@@ -27,7 +27,7 @@ class RulesHold final : public Checker {
   }
 
   void on_event(const Stage& stage, const Recorded& r) override {
-    const Event& event = r.event;
+    const Delivery& event = r.delivery;
     const Guard guard = guard_of(event.topic);
     const bool is_data =
         event.kind == Event::Kind::user_event || event.kind == Event::Kind::query || event.kind == kMessageNotice;

@@ -44,7 +44,7 @@ class Others {
     }
     world_.set_listener([this](const sim::Recorded& r) {
       const bool needs_reaction = r.event.kind == Event::Kind::query || r.event.kind == Event::Kind::left;
-      if (r.node != kSelf && needs_reaction) world_.call_at(r.at, [this, r] { react(r.node, r.event); });
+      if (r.node != kSelf && needs_reaction) world_.call_at(r.at, [this, r] { react(r.node, r); });
     });
   }
 
@@ -119,14 +119,14 @@ class Others {
   void tell_tags(Index who) {
     if (world_.is_running(who)) world_.core(who).set_metadata(world_.now(), *encode_tags(tags_[who]));
   }
-  void react(Index who, const Event& event) {
+  void react(Index who, const sim::Recorded& r) {
     if (!world_.is_running(who)) return;
-    if (event.kind == Event::Kind::left) return world_.crash(who);
-    const auto found = answers_[who].find(event.topic);
+    if (r.event.kind == Event::Kind::left) return world_.crash(who);
+    const auto found = answers_[who].find(r.delivery.topic);
     world_.act(who, [&](NodeCore& core) {
-      if (found == answers_[who].end()) return core.call(world_.now(), AnswerQuery{event, AnswerStatus::received});
+      if (found == answers_[who].end()) return core.call(world_.now(), AnswerQuery{r.delivery, AnswerStatus::received});
       const AnswerStatus status = found->second.verb == Verb::fail ? AnswerStatus::failed : AnswerStatus::answered;
-      return core.call(world_.now(), AnswerQuery{event, status, bytes_of(payload_of(found->second))});
+      return core.call(world_.now(), AnswerQuery{r.delivery, status, bytes_of(payload_of(found->second))});
     });
   }
 

@@ -8,8 +8,8 @@ namespace quorumor::fuzz {
 SimulatedHost::SimulatedHost(sim::World& world, sim::World::Index index) : world_(world), index_(index) {
   world_.add_meddler(index_, [this](NodeCore&, std::span<const Output> outputs) {
     for (const Output& output : outputs) {
-      const auto* const event = std::get_if<Event>(&output);
-      if (event != nullptr && !event->is_unconfirmed) untold_.push_back(*event);
+      const auto* const event = std::get_if<Report>(&output);
+      if (event != nullptr && (event->is_delivery() || !event->notice().is_unconfirmed)) untold_.push_back(*event);
       if (const auto* const news = std::get_if<OperationNews>(&output)) tell_caller(*news);
     }
     return outputs;
@@ -21,7 +21,7 @@ void SimulatedHost::run_for(Duration limit, const std::function<bool()>& is_done
   const Instant end = world_.now() + limit;
   const auto has_news = [this] { return callbacks_ != nullptr && !untold_.empty() && !closed_; };
   while (world_.run_until([&] { return has_news() || is_done(); }, end - world_.now()) && has_news()) {
-    const Event event = std::move(untold_.front());
+    const Report event = std::move(untold_.front());
     untold_.pop_front();
     tell(event, wall_now());
   }

@@ -45,7 +45,7 @@ class SimulatedHost final : public Host, public Driver {
 
   sim::World& world_;
   sim::World::Index index_;
-  std::deque<Event> untold_;  // emptied whenever the world has run
+  std::deque<Report> untold_;  // emptied whenever the world has run
 };
 
 }  // namespace quorumor::fuzz

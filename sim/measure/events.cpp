@@ -18,11 +18,11 @@ class UserEvents final : public Measure {
   void on_phase(const Stage&, Phase phase) override { phase_ = phase; }
 
   void on_event(const Stage& stage, const Recorded& r) override {
-    if (r.event.kind != Event::Kind::user_event || r.event.needs_quorum) return;
+    if (r.event.kind != Event::Kind::user_event || r.delivery.needs_quorum) return;
     const auto origin = stage.world.find(r.event.id);
     if (!origin || !stage.cast.is_honest(*origin) || !stage.cast.is_honest(r.node)) return;
     if (stage.cast[*origin].revoked) return;
-    const Key key{*origin, r.event.generation, r.event.sequence};
+    const Key key{*origin, r.event.generation, r.delivery.sequence};
     if (r.node == *origin) {
       if (phase_ != Phase::measured || told_.size() >= kEventsMost) return;
       Told& told = told_[key];
@@ -30,7 +30,7 @@ class UserEvents final : public Measure {
       told.arrived.assign(stage.cast.size(), Instant::max());
       told.has_record.assign(stage.cast.size(), false);
       told.has_record[r.node] = true;
-      told.is_large = r.event.large != nullptr;
+      told.is_large = r.delivery.large != nullptr;
       told.due = count_readers(stage.cast) - 1;
       return;
     }

@@ -24,10 +24,11 @@ class Transfers final : public Measure {
   }
 
   void on_event(const Stage& stage, const Recorded& r) override {
-    has_payloads_ = has_payloads_ || r.event.large != nullptr;
+    has_payloads_ = has_payloads_ || r.delivery.large != nullptr;
     if (!stage.cast.is_honest(r.node)) return;
-    if (is_corrupt(r.event)) ++corrupt_;
-    if (r.event.large && r.event.id != stage.world.id(r.node)) traffic_[r.node].delivered += r.event.large->size();
+    if (is_corrupt(r.delivery)) ++corrupt_;
+    if (r.delivery.large && r.event.id != stage.world.id(r.node))
+      traffic_[r.node].delivered += r.delivery.large->size();
   }
 
   void on_stream_data(const Stage&, World::Index to, Bytes data) override {

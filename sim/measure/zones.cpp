@@ -28,8 +28,8 @@ class ZoneTraffic final : public Measure {
   void on_event(const Stage& stage, const Recorded& r) override {
     if (phase_ != Phase::measured || r.event.kind != Event::Kind::user_event) return;
     if (r.event.id != stage.world.id(r.node) || events_.size() >= kEventsMost) return;
-    if (r.event.large) payloads_.push_back({r.event.large->size(), {}});
-    latest_ = &events_[{r.event.id, r.event.generation, r.event.sequence}];
+    if (r.delivery.large) payloads_.push_back({r.delivery.large->size(), {}});
+    latest_ = &events_[{r.event.id, r.event.generation, r.delivery.sequence}];
   }
 
   void on_datagram(const Stage& stage, World::Index from, const Transmit& t) override {

@@ -87,14 +87,14 @@ void Applications::set_tags(Index member, std::size_t size) {
 
 // Like an agent, the member says `working` first. A core takes no call while its outputs are carried out.
 void Applications::on_event(const Stage&, const Recorded& r) {
-  const auto query = r.event.kind == Event::Kind::query ? TestQuery::parse(r.event.topic) : std::nullopt;
+  const auto query = r.event.kind == Event::Kind::query ? TestQuery::parse(r.delivery.topic) : std::nullopt;
   if (!query) return;
   const auto answer = [&](Duration delay, AnswerStatus status) {
     world_.call_at(r.at + delay, [this, r, query, status, boot = world_.boot(r.node)] {
       if (world_.boot(r.node) != boot || world_.is_paused(r.node)) return;
       const std::string bytes = status == AnswerStatus::answered ? query->answer_of(r.node) : std::string();
       world_.act(r.node, [&](NodeCore& core) {
-        return core.call(world_.now(), AnswerQuery{r.event, status, as_bytes(bytes)});
+        return core.call(world_.now(), AnswerQuery{r.delivery, status, as_bytes(bytes)});
       });
     });
   };

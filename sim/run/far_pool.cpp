@@ -79,8 +79,8 @@ void FarPool::start_gateway(Index machine) {
 }
 
 void FarPool::on_far_event(const Recorded& r) {
-  if (r.node == kFarMember && r.event.kind == Event::Kind::user_event && !r.event.origin_pool.empty()) {
-    audience_.tell_far_delivery(r.event);
+  if (r.node == kFarMember && r.event.kind == Event::Kind::user_event && !r.delivery.origin_pool.empty()) {
+    audience_.tell_far_delivery(r.delivery);
   }
   if (r.event.kind != Event::Kind::left) return;
   far_.call_at(r.at, [this, node = r.node, boot = far_.boot(r.node)] {

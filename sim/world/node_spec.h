@@ -2,6 +2,7 @@
 #pragma once
 
 #include "node/core/core.h"
+#include "services/operations/notice.h"
 
 #include <optional>
 #include <string>
@@ -47,10 +48,19 @@ struct PathEffect {
   Duration delay{};  // added to the network's own
 };
 
+// A node's report. `event` has the header of a delivery too, so that one filter by kind serves both.
 struct Recorded {
+  Recorded() = default;
+  Recorded(Instant when, std::size_t reader, const Report& report)
+      : at(when),
+        node(reader),
+        event(report.is_delivery() ? Event{report.delivery(), reason_of(report)} : report.notice()),
+        delivery(report.is_delivery() ? report.delivery() : Delivery{}) {}
+
   Instant at;
-  std::size_t node;
+  std::size_t node = 0;
   Event event;
+  Delivery delivery;  // empty for a notice
 };
 
 }  // namespace quorumor::sim

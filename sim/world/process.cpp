@@ -121,7 +121,7 @@ std::span<const Output> ignore_clones(NodeCore& core, std::span<const Output> ou
   impl.note_due();
   kept.clear();
   for (const Output& output : outputs) {
-    const auto* event = std::get_if<Event>(&output);
+    const auto* event = notice_in(output);
     if (event == nullptr || event->kind != Event::Kind::clone_alarm) kept.push_back(output);
   }
   return kept;

@@ -74,8 +74,9 @@ void TraceWriter::event(const Recorded& r) {
   if (!e.name.empty()) rest += " " + one_line(e.name);
   if (e.endpoint.port != 0) rest += " " + e.endpoint.to_string();
   rest += " " + std::to_string(e.generation.value) + "." + std::to_string(e.incarnation.value);
-  if (e.kind == Event::Kind::user_event) rest += " " + one_line(e.topic) + " " + std::to_string(e.sequence.value);
-  if (e.kind == Event::Kind::query || e.kind == kMessageNotice) rest += " " + one_line(e.topic);
+  if (e.kind == Event::Kind::user_event)
+    rest += " " + one_line(r.delivery.topic) + " " + std::to_string(r.delivery.sequence.value);
+  if (e.kind == Event::Kind::query || e.kind == kMessageNotice) rest += " " + one_line(r.delivery.topic);
   if (!e.reason.empty()) rest += " " + one_line(e.reason);
   line(r.at, "event", r.node, rest);
 }

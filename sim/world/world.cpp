@@ -210,10 +210,10 @@ void World::carry_out(Index index, std::span<const Output> outputs) {
       const bool done = persist(index, *p);
       if (p->before_sending || is_reported_file(p->what)) written.emplace_back(p->what, done);
       may_send = may_send && (done || !p->before_sending);
-    } else if (const auto* e = std::get_if<Event>(&output)) {
-      mix(static_cast<std::uint64_t>(e->kind) + 17 * index);
-      views_.on_event(index, *e);
-      if (recording_) events_.push_back({now_, index, *e});
+    } else if (const auto* e = std::get_if<Report>(&output)) {
+      mix(static_cast<std::uint64_t>((*e)->kind) + 17 * index);
+      if (!e->is_delivery()) views_.on_event(index, e->notice());
+      if (recording_) events_.emplace_back(now_, index, *e);
       if (listener_) listener_({now_, index, *e});
     } else if (const auto* news = std::get_if<OperationNews>(&output)) {
       if (operation_listener_) operation_listener_(index, *news);

@@ -415,7 +415,7 @@ TEST_CASE("events-once: an event is repeated after a restart, unless the crash c
     REQUIRE_FALSE(w.world.broadcast(1, "e", "", 1h));
     w.run(is_at_once ? 500ms : 5s);
     const EventKey key{w.world.id(1), {w.world.peek(1).stats().generation, Sequence{1}}};
-    const Event notice = inside(w, 1).event_store.notice_of(key);
+    const Delivery notice = inside(w, 1).event_store.delivery_of(key);
     w.crash(2);
     w.start(2);
     w.world.act(2, [&](NodeCore& core) {

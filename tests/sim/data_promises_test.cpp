@@ -37,10 +37,10 @@ struct DataLab : Watched {
   }
 
   // An event of n0 that only the checkers know of. Returns it as an application would get it.
-  Event announce(std::uint64_t sequence, std::size_t size, std::chrono::milliseconds ttl,
-                 const std::string& zone = {}) {
+  Delivery announce(std::uint64_t sequence, std::size_t size, std::chrono::milliseconds ttl,
+                    const std::string& zone = {}) {
     const sim::TestData data{sequence, size};
-    Event event;
+    Delivery event;
     event.kind = Event::Kind::user_event;
     event.id = world.id(0);
     event.generation = sim::look_into(world, 0).generation;
@@ -115,7 +115,7 @@ TEST_CASE("events-once: a zone's event is delivered in another zone") {
 
 TEST_CASE("events-once: a leave just after a delivery does not excuse a repeat") {
   DataLab lab;
-  const Event event = lab.announce(1, 10, 1h);
+  const Delivery event = lab.announce(1, 10, 1h);
   lab.make_up(1, event);
   lab.leave(1);
   lab.start(1);
@@ -126,7 +126,7 @@ TEST_CASE("events-once: a leave just after a delivery does not excuse a repeat")
 TEST_CASE("events-once: a running gateway must forward each event in both directions, once") {
   DataLab lab;
   lab.cast.make_gateway(1);
-  const Event event = lab.announce(1, 1'000, 1h);
+  const Delivery event = lab.announce(1, 1'000, 1h);
   for (const std::size_t node : {1U, 2U}) lab.make_up(node, event);
   std::string expected = "the far pool never gets event 1 of n0";
   SUBCASE("lost on the way out") {}
@@ -148,7 +148,7 @@ TEST_CASE("events-in-order: only an event that is seconds late may be overtaken"
   for (const std::size_t size : kBothSizes) {
     for (const bool is_late : {false, true}) {
       DataLab lab;
-      const Event earlier = lab.announce(1, size, 1h);
+      const Delivery earlier = lab.announce(1, size, 1h);
       lab.make_up(1, lab.announce(2, 10, 1h));
       lab.run(is_late ? 3s : 1s);
       lab.make_up(1, earlier);
@@ -161,7 +161,7 @@ TEST_CASE("events-in-order: a returning member gets its backlog in order, but go
   for (const bool is_gossip : {false, true}) {
     DataLab lab;
     lab.crash(1);
-    const Event earlier = lab.announce(1, 1'000, 1h), later = lab.announce(2, 1'000, 1h);
+    const Delivery earlier = lab.announce(1, 1'000, 1h), later = lab.announce(2, 1'000, 1h);
     lab.run(is_gossip ? 1s : 10s);
     lab.start(1);
     lab.make_up(1, later);
@@ -172,7 +172,7 @@ TEST_CASE("events-in-order: a returning member gets its backlog in order, but go
 
 TEST_CASE("events-in-order: an event with two signers keeps its place") {
   DataLab lab;
-  Event earlier = lab.announce(1, 10, 1h);
+  Delivery earlier = lab.announce(1, 10, 1h);
   earlier.senders.resize(2);
   lab.make_up(1, lab.announce(2, 10, 1h));
   lab.make_up(1, earlier);
@@ -181,7 +181,7 @@ TEST_CASE("events-in-order: an event with two signers keeps its place") {
 
 TEST_CASE("events-once: a guarded event is not repeated, even if the runner has not sent it") {
   DataLab lab;
-  Event event = lab.announce(1, 10, 1h);
+  Delivery event = lab.announce(1, 10, 1h);
   event.sequence = Sequence{2};
   event.topic = "role-1";
   lab.make_up(1, event);
@@ -219,7 +219,7 @@ TEST_CASE("queries-answered reports each way to break it") {
   DataLab lab;
   const sim::TestQuery query{2, 2'000};
   lab.audience.tell_query({0, query.serial, 10s, query.answer_size});
-  Event heard;
+  Delivery heard;
   heard.kind = Event::Kind::query;
   heard.topic = query.name();
   const auto hear = [&](std::size_t node) {

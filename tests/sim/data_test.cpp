@@ -33,8 +33,8 @@ void output(Watched& w, std::size_t node, const Output& made_up) {
   w.world.act(node, [&](NodeCore&) { return std::span(&made_up, 1); });
 }
 
-Event message_from(Watched& w, std::size_t sender, const sim::TestData& data) {
-  Event event;
+Delivery message_from(Watched& w, std::size_t sender, const sim::TestData& data) {
+  Delivery event;
   event.kind = kMessageNotice;
   event.id = w.world.id(sender);
   event.topic = data.name();
@@ -98,7 +98,7 @@ TEST_CASE("application data needs protocol 2") {
 TEST_CASE("data-intact: a wrong byte, a missing byte and another payload are reported") {
   Watched w(1, 2, with_protocol_2());
   const sim::TestData data{1, 600};
-  Event event = message_from(w, 0, data);
+  Delivery event = message_from(w, 0, data);
   output(w, 1, event);
   CHECK(w.count("data-intact") == 0);
   std::string wrong = data.bytes();

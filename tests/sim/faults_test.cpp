@@ -308,7 +308,7 @@ TEST_CASE("a clock that steps is seen by the running core, one that is set by th
       CHECK_FALSE(world.broadcast(1, "tick", "").has_value());
       world.run_for(1s);
       for (const auto& r : world.events()) {
-        if (r.node == 1 && r.event.kind == Event::Kind::user_event) return r.event.sent_at;
+        if (r.node == 1 && r.event.kind == Event::Kind::user_event) return r.delivery.sent_at;
       }
       return WallTime{};
     };

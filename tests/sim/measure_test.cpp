@@ -191,7 +191,8 @@ TEST_CASE("user events: half, all, and who was not told") {
   w.end();
   std::vector<Instant> arrivals;
   for (const auto& r : w.world.events()) {
-    if (r.event.kind == Event::Kind::user_event && r.node != 2 && r.event.sequence.value == 1) arrivals.push_back(r.at);
+    if (r.event.kind == Event::Kind::user_event && r.node != 2 && r.delivery.sequence.value == 1)
+      arrivals.push_back(r.at);
   }
   REQUIRE(arrivals.size() == 5);
   const auto result = w.report();

@@ -56,7 +56,7 @@ Fallible<void> Driver::broadcast_payload(std::string_view name, const Payload& p
   return success();
 }
 
-void Driver::answer(const Event& query, AnswerStatus status, Bytes payload) {
+void Driver::answer(const Delivery& query, AnswerStatus status, Bytes payload) {
   if (in_sink_) return post([this, query, status, bytes = to_vector(payload)] { answer(query, status, bytes); });
   call(AnswerQuery{query, status, payload});
 }

@@ -36,7 +36,7 @@ class Driver {
   Fallible<void> broadcast_payload(std::string_view name, const Payload& payload, std::chrono::milliseconds ttl,
                                    EventPolicy policy = EventPolicy::origin_signed, std::string_view zone = {});
   // Answers a query that the event sink has received; see NodeCore. An event sink must answer every query.
-  void answer(const Event& query, AnswerStatus status, Bytes payload = {});
+  void answer(const Delivery& query, AnswerStatus status, Bytes payload = {});
   // Carries out an operation of a service (services/operations/operation.h). On error nothing has changed, and `sink`
   // is dropped. Otherwise `sink` gets the result, perhaps before this function returns, and at the latest when this
   // node closes. It also gets the error of a deferred operation, which becomes a note if there is no sink.

@@ -12,6 +12,6 @@ namespace quorumor {
 const char* state_name(MemberState state, bool met) noexcept;
 inline constexpr const char* kUnconfirmed = "unconfirmed";
 // The event's reason for programs: the refusal's name if there is one, else the core's phrase.
-std::string event_reason(const Event& event);
+std::string event_reason(const Report& event);
 
 }  // namespace quorumor

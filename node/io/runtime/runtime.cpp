@@ -281,12 +281,15 @@ void Runtime::carry_out_one(const Transmit& transmit) {
 
 void Runtime::carry_out_one(const StreamRequest& request) { streams_->carry_out(request); }
 
-void Runtime::carry_out_one(const Event& event) {
-  if (!started_) return post([this, event] { run_as_sink([&] { carry_out_one(event); }); });
-  if (!on_event_ || closed_ || event.is_unconfirmed) return;
+void Runtime::carry_out_one(const Report& report) {
+  if (!started_) return post([this, report] { run_as_sink([&] { carry_out_one(report); }); });
+  if (!on_event_ || closed_) return;
+  if (report.is_delivery()) return on_event_(report, Clock::wall_now());
+  const Event& event = report.notice();
+  if (event.is_unconfirmed) return;
   // The core sees only that a stream closed.
   const auto* const dial = event.kind == Event::Kind::join_failed ? streams_->dial_failure(event.endpoint) : nullptr;
-  if (dial == nullptr || !dial->is_tls) return on_event_(event, Clock::wall_now());
+  if (dial == nullptr || !dial->is_tls) return on_event_(report, Clock::wall_now());
   Event explained = event;
   explained.reason = kTlsFailure + dial->message;
   on_event_(explained, Clock::wall_now());

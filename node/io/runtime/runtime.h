@@ -71,8 +71,8 @@ inline constexpr const char* kTlsFailure = "TLS handshake failed: ";
 
 class Runtime final : public Driver {
  public:
-  using EventSink = std::function<void(const Event& event, WallTime at)>;  // called on the loop's thread
-  using NoteSink = std::function<void(const std::string& line)>;           // operator-facing notes (rate-limited)
+  using EventSink = std::function<void(const Report& event, WallTime at)>;  // called on the loop's thread
+  using NoteSink = std::function<void(const std::string& line)>;            // operator-facing notes (rate-limited)
 
   // Problems that an operator must fix while the node tries again: a file that cannot be written (rate-limited).
   using ErrorSink = std::function<void(const std::string& line)>;
@@ -138,7 +138,7 @@ class Runtime final : public Driver {
   void hold_back(const Output& output);
   void carry_out_one(const Transmit& transmit);
   void carry_out_one(const StreamRequest& request);
-  void carry_out_one(const Event& event);
+  void carry_out_one(const Report& report);
   void carry_out_one(const OperationNews& news) { tell_caller(news); }
   void carry_out_one(const Persist& persist);
   void on_queued_write(Persist::What what, const Fallible<void>& result);

@@ -22,8 +22,8 @@ SigningKey identity(unsigned char seed = 1) {
   return SigningKey::generate(rng);
 }
 
-Event event(std::uint64_t sequence, const char* topic = "deploy") {
-  Event out = user_news(topic, std::to_string(sequence).c_str());
+Delivery event(std::uint64_t sequence, const char* topic = "deploy") {
+  Delivery out = user_news(topic, std::to_string(sequence).c_str());
   out.sequence = Sequence{sequence};
   out.ttl = 60s;
   return out;
@@ -69,7 +69,7 @@ struct Process {
     runner.replace(std::move(handlers));
     runner.resume(journal, journal->load(note).value(), nullptr);
   }
-  void offer(const Event& news) { REQUIRE(runner.offer(occasion_of(news, std::nullopt))); }
+  void offer(const Delivery& news) { REQUIRE(runner.offer(occasion_of(news, std::nullopt))); }
   void wait_for_runs(std::uint64_t runs) const {
     const auto until = std::chrono::steady_clock::now() + 30s;
     while (runner.counters().runs < runs && std::chrono::steady_clock::now() < until) std::this_thread::yield();
@@ -90,10 +90,10 @@ struct JournalNode {
     return out;
   }
   // Every run hangs, and is killed before this function returns. So the first event of each handler has started.
-  void stop_with(const std::vector<Handler>& handlers, const std::vector<Event>& events) const {
+  void stop_with(const std::vector<Handler>& handlers, const std::vector<Delivery>& events) const {
     for (const char* name : {"hang-a", "hang-b"}) test::spill(folder / name, "");
     Process process(file, handlers);
-    for (const Event& news : events) process.offer(news);
+    for (const Delivery& news : events) process.offer(news);
     process.wait_for_runs(handlers.size());
     process.runner.finish(Duration{});
     CHECK(process.runner.counters().events_dropped == 0);
@@ -106,7 +106,7 @@ struct JournalNode {
 
 TEST_CASE("journal: unfinished runs return in order, with all that a handler sees") {
   Disk disk;
-  Event signed_by_two = event(2);
+  Delivery signed_by_two = event(2);
   signed_by_two.needs_quorum = true;
   signed_by_two.signers = {"n1", std::string(64, 'x')};
   const auto first = disk.journal.add({1}, event(1));
@@ -117,7 +117,7 @@ TEST_CASE("journal: unfinished runs return in order, with all that a handler see
   const Opened next(disk.crash());
   CHECK(next.note.empty());
   REQUIRE(next.payloads() == PayloadList{"2", "3"});
-  const Event& loaded = next.stored.runs.begin()->second.event;
+  const Delivery& loaded = next.stored.runs.begin()->second.event;
   CHECK(loaded.needs_quorum);
   CHECK(occasion_of(loaded, std::nullopt).environment == occasion_of(signed_by_two, std::nullopt).environment);
   CHECK(next.stored.handlers.at(1).key == HandlerKey{7, 8});
@@ -162,7 +162,7 @@ TEST_CASE("journal: a damaged file, or that of another node, is set aside") {
 
 TEST_CASE("journal: events that the core delivers again after a crash are recognized") {
   Disk disk;
-  Event agreed = event(3);
+  Delivery agreed = event(3);
   agreed.needs_quorum = true;
   const auto done = disk.journal.add({1}, event(1));
   disk.journal.add({1}, event(2));
@@ -172,7 +172,7 @@ TEST_CASE("journal: events that the core delivers again after a crash are recogn
   const Opened next(disk.crash());
   CHECK(next.journal.is_repeat(event(1)));
   CHECK(next.journal.is_repeat(event(2)));
-  Event same_content = event(2);
+  Delivery same_content = event(2);
   same_content.sequence = Sequence{9};
   CHECK_FALSE(next.journal.is_repeat(same_content));
   agreed.id[0] = std::byte{9};  // another signer
@@ -185,7 +185,7 @@ TEST_CASE("journal: events that the core delivers again after a crash are recogn
 TEST_CASE("journal: the file stays small, and is deleted with its last run") {
   Disk disk;
   const auto kept = disk.journal.add({1}, event(0));
-  Event large = event(1);
+  Delivery large = event(1);
   large.payload.resize(limits::kEventPayload);
   for (int i = 0; i < 1000; ++i) disk.journal.remove(disk.journal.add({1}, large).value());
   CHECK(fs::file_size(disk.crash()) < 2 * EventJournal::kObsoleteBytesLeast);
@@ -266,7 +266,7 @@ TEST_CASE("journal: it follows a reload, and holds neither queries nor member ev
   {
     Process process(node.file, {hang("*", "1000")});
     for (std::uint64_t i = 1; i <= 2; ++i) process.offer(event(i));
-    Event query = event(3);
+    Delivery query = event(3);
     query.kind = Event::Kind::query;
     process.offer(query);
     process.offer(member_news(Event::Kind::member_alive, "n5"));
@@ -333,12 +333,12 @@ TEST_CASE("journal: a large payload is written once, stays in place for small ev
 TEST_CASE("journal: large quorum events of one name are told apart, and a message is no event's repeat") {
   Disk disk;
   const auto agreed = [](char letter) {
-    Event out = large_news("file", std::string(600, letter));
+    Delivery out = large_news("file", std::string(600, letter));
     out.needs_quorum = true;
     out.ttl = 60s;
     return out;
   };
-  Event message = event(1);
+  Delivery message = event(1);
   message.kind = kMessageNotice;
   disk.journal.add({1}, agreed('a'));
   disk.journal.add({1}, message);
@@ -350,7 +350,7 @@ TEST_CASE("journal: large quorum events of one name are told apart, and a messag
 
 TEST_CASE("journal: messages and large payloads wait across a stop") {
   const JournalNode node;
-  const auto message = [](Event out) {
+  const auto message = [](Delivery out) {
     out.kind = kMessageNotice;
     return out;
   };
@@ -367,7 +367,7 @@ TEST_CASE("journal: messages and large payloads wait across a stop") {
 
 TEST_CASE("a stored event keeps its zone, its pool and its gateway") {
   Disk disk;
-  Event forwarded = event(1);
+  Delivery forwarded = event(1);
   forwarded.zone = "eu";
   forwarded.origin_pool = "dc2";
   forwarded.gateway = "g1";
@@ -382,7 +382,7 @@ TEST_CASE("a stored event keeps its zone, its pool and its gateway") {
 
 TEST_CASE("a stored run keeps the credentials that signed it") {
   Disk disk;
-  Event news = event(1);
+  Delivery news = event(1);
   const PublicKey key = identity().public_key();
   const Signatures signatures{{{news.id, key, Serial{7}, {std::byte{3}}},
                                {NodeId{}, key, Serial{1}, {std::byte{3}}, Admitted{key, {}, 9}}},

@@ -35,7 +35,7 @@ struct Lab {
   }};
 
   explicit Lab(std::vector<Handler> handlers) { runner.replace(std::move(handlers)); }
-  bool offer(const Event& event, const char* member = nullptr) {
+  bool offer(const Report& event, const char* member = nullptr) {
     const auto about = member != nullptr ? std::optional(HandlerMember{member, "192.0.2.1"}) : std::nullopt;
     return runner.offer(occasion_of(event, about));
   }
@@ -126,7 +126,7 @@ TEST_CASE("a flood of events into a program that hangs: the caller never waits, 
   lab.offer(user_news("deploy", "v1"));
   while (lab.runner.counters().runs == 0) std::this_thread::yield();
   for (std::size_t i = 0; i < HandlerRunner::kWaitingBeforeQuery; ++i) lab.offer(user_news("deploy", "v1"));
-  Event query = user_news("load", "");
+  Delivery query = user_news("load", "");
   query.kind = Event::Kind::query;
   CHECK_FALSE(lab.offer(query));
   for (std::size_t i = 0; i < HandlerRunner::kWaiting; ++i) lab.offer(user_news("deploy", "v1"));
@@ -192,7 +192,7 @@ TEST_CASE("an edited handler takes over what waits, and never runs beside the pr
 TEST_CASE("what is killed at the end or never run is reported, and who asked gets an answer") {
   Lab lab({shell("user", "sleep 1000"), shell("query", "sleep 1000")});
   for (int i = 0; i < 3; ++i) lab.offer(user_news("deploy", ""));
-  Event query = user_news("load", "");
+  Delivery query = user_news("load", "");
   query.kind = Event::Kind::query;
   for (int i = 0; i < 2; ++i) lab.offer(query);
   while (lab.runner.counters().runs < 2) std::this_thread::yield();
@@ -245,7 +245,7 @@ TEST_CASE("a query that several handlers want has one answer") {
     std::vector<Handler> handlers;
     for (const char* program : row.programs) handlers.push_back(shell("query", program));
     Lab lab(handlers);
-    Event query = user_news("load", "");
+    Delivery query = user_news("load", "");
     query.kind = Event::Kind::query;
     lab.offer(query);
     lab.runner.finish(kHandlerWait);
@@ -296,7 +296,7 @@ TEST_CASE("a large payload is the exact input, and a program need not read it") 
 
 TEST_CASE("large payloads wait within a budget, which their handlers share and give back") {
   Lab lab({shell("user", "sleep 1000"), shell("user:file", "sleep 1000")});
-  const Event large = large_news("file", std::string(limits::kLargePayload, 'x'));
+  const Delivery large = large_news("file", std::string(limits::kLargePayload, 'x'));
   for (int i = 0; i < 4; ++i) CHECK(lab.offer(large));
   CHECK_FALSE(lab.offer(large_news("file", std::string(513, 'x'))));
   CHECK(lab.runner.counters().events_dropped == 2);
@@ -308,7 +308,7 @@ TEST_CASE("large payloads wait within a budget, which their handlers share and g
 
 TEST_CASE("a sender gets half of the payload budget that the others leave free") {
   Lab lab({shell("user", "sleep 1000")});
-  Event large = large_news("file", std::string(limits::kLargePayload, 'x'));
+  Delivery large = large_news("file", std::string(limits::kLargePayload, 'x'));
   for (const int share : {4, 2, 1, 0}) {
     large.id[0] = static_cast<std::byte>(share);
     int taken = 0;
@@ -319,7 +319,7 @@ TEST_CASE("a sender gets half of the payload budget that the others leave free")
 
 TEST_CASE("runs for state are never dropped, and take no room from events") {
   Lab lab({{{parse_trigger("state").value(), parse_trigger("user").value()}, {"/bin/sleep", "1000"}, 1h}});
-  const Event owner = member_news(kStateNotice, "n2");
+  const Delivery owner{member_news(kStateNotice, "n2")};
   const Payload value = make_payload(std::string(PayloadBudget::kBytesMost / 1024, 'x'));
   for (std::size_t i = 0; i < HandlerRunner::kWaiting + 2; ++i) {
     lab.offer(state_key_event(owner, {std::to_string(i), value}));
@@ -337,11 +337,11 @@ TEST_CASE("a deletion cancels a waiting run only if the handler has not seen the
     lane.add({state_key_event({}, {"key", nullptr}), nullptr});
   };
   lane.add({state_key_event({}, {"key", make_payload(std::string("1"))}), nullptr});
-  CHECK(lane.take().event.large);
+  CHECK(lane.take().event.large());
   inherit_lanes(lanes, {shell("state:k", "true")});
   set_and_delete();
   REQUIRE(lane.queue.size() == 1);
-  CHECK_FALSE(lane.take().event.large);
+  CHECK_FALSE(lane.take().event.large());
   set_and_delete();
   CHECK(lane.queue.empty());
   CHECK(lane.topic_runs.empty());
@@ -354,7 +354,7 @@ TEST_CASE("a slow state handler skips values and ends with the newest, also afte
                            "echo $QUORUMOR_FROM $QUORUMOR_STATE_CHANGE $QUORUMOR_STATE_KEY $(cat) >> log";
   Lab lab({shell("state", line)});
   const auto change = [&lab](std::uint8_t member, const char* key, const char* value) {
-    const Event event = member_news(kStateNotice, member == 1 ? "n1" : "n2", member);
+    const Delivery event{member_news(kStateNotice, member == 1 ? "n1" : "n2", member)};
     return lab.offer(state_key_event(event, {key, value != nullptr ? make_payload(std::string(value)) : nullptr}));
   };
   change(1, "a/first", "0");

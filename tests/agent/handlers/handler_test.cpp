@@ -63,14 +63,14 @@ TEST_CASE("Serf's words and our own start a handler") {
     const auto trigger = parse_trigger(row.word);
     REQUIRE(trigger.has_value());
     CHECK(trigger.value().text() == row.word);
-    Event event = user_news("deploy", "");
+    Delivery event = user_news("deploy", "");
     event.kind = row.kind;
     CHECK(trigger.value().matches(event) == row.starts);
   }
 }
 
 TEST_CASE("a handler can want events that no member causes alone") {
-  Event event = user_news("deploy", "");
+  Delivery event = user_news("deploy", "");
   const Trigger any = parse_trigger("quorum").value(), deploy = parse_trigger("quorum:deploy").value();
   CHECK_FALSE(any.matches(event));
   CHECK_FALSE(deploy.matches(event));
@@ -100,7 +100,7 @@ TEST_CASE("every trigger against every kind of notice") {
 
   const auto matched = [](const std::string& word, bool needs_quorum, Vocabulary vocabulary = Vocabulary::both) {
     const Trigger trigger = parse_trigger(word).value();
-    Event event = user_news("deploy", "");
+    Delivery event = user_news("deploy", "");
     event.needs_quorum = needs_quorum;
     Kinds out;
     for (int kind = 0; kind <= static_cast<int>(Kind::query); ++kind) {

@@ -59,7 +59,7 @@ TEST_CASE("a roster change absorbs the last notice about its member, if Serf's w
                                   notice(Kind::member_suspect, "b")},
                                  {{Kind::member_left, {"a", "192.0.2.1"}}, {Kind::member_alive, {"b", "192.0.2.2"}}});
   std::vector<std::pair<Kind, Vocabulary>> got;
-  for (const Occasion& one : merged) got.emplace_back(one.event.kind, one.vocabulary);
+  for (const Occasion& one : merged) got.emplace_back(one.event->kind, one.vocabulary);
   CHECK(got == decltype(got){{Kind::member_alive, Vocabulary::own},
                              {Kind::member_suspect, Vocabulary::own},
                              {Kind::member_evicted, Vocabulary::both},

@@ -26,7 +26,7 @@ TEST_CASE("a user event: name, time and sender in the environment, the payload w
     CHECK(has(o, variable));
   }
   CHECK(o.input == "v1\n");
-  Event agreed = user_news("deploy", "v1");
+  Delivery agreed = user_news("deploy", "v1");
   agreed.signers = {"n1", "n3"};
   CHECK(has(occasion_of(agreed, std::nullopt), "QUORUMOR_SIGNERS=n1,n3"));
   CHECK_FALSE(o.is_about_member);
@@ -35,7 +35,7 @@ TEST_CASE("a user event: name, time and sender in the environment, the payload w
 }
 
 TEST_CASE("a query: the same under Serf's names for queries") {
-  Event query = user_news("uptime", "short");
+  Delivery query = user_news("uptime", "short");
   query.kind = Event::Kind::query;
   const Occasion o = occasion_of(query, std::nullopt);
   for (const char* variable :
@@ -67,7 +67,7 @@ TEST_CASE("an event about a member: Serf's word, and a line with tabs") {
 }
 
 TEST_CASE("a message: its name and sender in the environment, and exactly its payload as input") {
-  Event message = user_news("job", "v1");
+  Delivery message = user_news("job", "v1");
   message.kind = kMessageNotice;
   const Occasion o = occasion_of(message, std::nullopt);
   for (const char* variable : {"SERF_EVENT=message", "QUORUMOR_MESSAGE=job", "QUORUMOR_FROM=n2",

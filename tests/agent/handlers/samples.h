@@ -12,16 +12,16 @@ inline Event member_news(Event::Kind kind, const char* name, std::uint8_t id = 1
   return out;
 }
 
-inline Event user_news(const char* topic, const char* payload) {
-  Event out = member_news(Event::Kind::user_event, "n2");
+inline Delivery user_news(const char* topic, const char* payload) {
+  Delivery out{member_news(Event::Kind::user_event, "n2")};
   out.topic = topic;
   out.payload = to_vector(as_bytes(std::string_view(payload)));
   out.sent_at = WallTime{std::chrono::milliseconds{1234}};
   return out;
 }
 
-inline Event large_news(const char* topic, std::string payload) {
-  Event out = user_news(topic, "");
+inline Delivery large_news(const char* topic, std::string payload) {
+  Delivery out = user_news(topic, "");
   out.large = make_payload(std::move(payload));
   out.manifest = {static_cast<std::uint32_t>(out.large->size()), hash("sample", {bytes_of(out.large).first(64)})};
   return out;

@@ -130,7 +130,7 @@ int run(char** words) {
   options.join = {words[3]};
   const auto say = [](const std::string& line) { std::fprintf(stderr, "%s\n", line.c_str()); };
   auto started = Runtime::start(
-      loop, options, [](const Event&, WallTime) {}, say);
+      loop, options, [](const Report&, WallTime) {}, say);
   if (!started) return say(started.error().message), 1;
   Runtime& runtime = *started.value();
   const Member* victim = nullptr;

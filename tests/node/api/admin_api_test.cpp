@@ -216,7 +216,7 @@ TEST_CASE("join, sync, force-leave and forget act on the node") {
   const std::string order = signed_order(c.n1, SignDomain::force_leave, encode_force_leave(gone));
   CHECK(c.n1.ask("POST", "/v1/revoke", order).status == 409);
   CHECK(c.n1.ask("POST", "/v1/force-leave", order).status == 202);
-  CHECK(c.n1.wait_for(Event::Kind::member_left).name == "n2");
+  CHECK(c.n1.wait_for(Event::Kind::member_left)->name == "n2");
   CHECK(c.n1.ask("POST", "/v1/forget?name=n2").status == 200);
   CHECK(c.n1.ask("GET", "/v1/why?name=n2").status == 404);
 }
@@ -229,7 +229,7 @@ TEST_CASE("an event is sent, and a refusal is 400 for a bad event and 409 for th
   CHECK(early.body == error_json(to_string(BroadcastError::no_ring)));
   CHECK(c.n1.ask("POST", "/v1/event", R"({"name":"quorumor.x"})").status == 400);
   CHECK(c.n1.ask("POST", "/v1/event", event).status == 202);
-  const Event sent = c.n1.wait_for(Event::Kind::user_event);
+  const Delivery sent = c.n1.wait_for(Event::Kind::user_event).delivery();
   CHECK(sent.topic == "deploy");
   CHECK(as_text(sent.payload) == "v1");
   CHECK(sent.ttl == 50s);
@@ -244,7 +244,7 @@ TEST_CASE("a query is sent as the command line writes it, and its stream ends wi
   Question question{
       0, "uptime", to_vector(as_bytes("short")), 25s, {{"n1", "n2"}, {{"role", {"a \"b\"", "db"}}}, false}};
   const AdminAnswer out = node.ask("POST", "/v1/query", api::json_text(api::SendQuery::of(question)));
-  const Event asked = node.wait_for(Event::Kind::query);
+  const Delivery asked = node.wait_for(Event::Kind::query).delivery();
   CHECK(asked.topic == question.name);
   CHECK(asked.ttl == question.timeout);
   CHECK(!asked.wants_acks);
@@ -302,7 +302,7 @@ TEST_CASE("the order of a standby authority counts only with its endorsement") {
   CHECK(c.n1.ask("POST", "/v1/revoke", signed_order(c.n1, SignDomain::revocation, content, standby)).status == 409);
   CHECK(c.n1.ask("POST", "/v1/revoke", signed_order(c.n1, SignDomain::revocation, content, standby, {endorsement}))
             .status == 202);
-  CHECK(c.n1.wait_for(Event::Kind::member_evicted).name == "n2");
+  CHECK(c.n1.wait_for(Event::Kind::member_evicted)->name == "n2");
 }
 
 TEST_CASE("a feature order is refused while the members' versions are unknown, unless it is forced") {

@@ -24,10 +24,11 @@ struct AdminNode {
     options.parameters.min_interval_s = 1;
     options.parameters.features = 0;
     if (seed != nullptr) options.join = {seed->address()};
-    const auto on_event = [this](const Event& event, WallTime at) {
+    const auto on_event = [this](const Report& event, WallTime at) {
       static_cast<void>(admin->on_event(event, at));
       events.push_back(event);
-      if (event.kind == Event::Kind::query) runtime->answer(event, AnswerStatus::answered, event.payload);
+      if (event->kind == Event::Kind::query)
+        runtime->answer(event.delivery(), AnswerStatus::answered, event.delivery().payload);
     };
     auto started =
         Runtime::start(loop, options, on_event, {}, [this](const std::string& line) { errors.push_back(line); });
@@ -49,9 +50,9 @@ struct AdminNode {
 
   std::string address() const { return runtime->listening().at(0).to_string(); }
   // Runs the loop until this node has reported such an event.
-  Event wait_for(Event::Kind kind) {
+  Report wait_for(Event::Kind kind) {
     const auto find = [&] {
-      return std::find_if(events.begin(), events.end(), [kind](const Event& e) { return e.kind == kind; });
+      return std::find_if(events.begin(), events.end(), [kind](const Report& e) { return e->kind == kind; });
     };
     REQUIRE(test::run_until(loop, [&] { return find() != events.end(); }));
     return *find();
@@ -59,7 +60,7 @@ struct AdminNode {
 
   test::TemporaryFolder folder;
   boost::asio::io_context& loop;
-  std::vector<Event> events;
+  std::vector<Report> events;
   std::vector<std::string> errors;
   int leaves = 0;
   std::unique_ptr<Runtime> runtime;

@@ -102,7 +102,7 @@ TEST_CASE("a watcher gets the current keys, and then the changes that it has sel
   Client client(world);
   client.send(get("/v1/state?watch=true"));
   REQUIRE(client.wait_for("current"));
-  Event change = some_event();
+  Delivery change{some_event()};
   change.kind = kStateNotice;
   change.detail = StateChangeList{{"a/new", make_payload(std::string("\xff"))}, {"a/old", nullptr}, {"b", one}};
   watch.add_changes(change, *world.handler.queue);
@@ -129,7 +129,7 @@ TEST_CASE("a watcher that does not read is cut off, however large the state was 
   const ListState watch{.watch = true};
   const Payload large = make_payload(std::string(ListState::kBacklog * 2 / 3, '\0'));
   const auto lines = watch.open({{.values = {{"a", large}, {"b", large}}}});
-  Event change = some_event();
+  Delivery change{some_event()};
   change.kind = kStateNotice;
   change.detail = StateChangeList{{"a", large}};
   watch.add_changes(change, *lines);

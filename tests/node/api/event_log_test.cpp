@@ -70,7 +70,7 @@ TEST_CASE("an event about an address") {
 }
 
 TEST_CASE("an application's event has its payload in JSON, and not in the log") {
-  Event event = member_event(Event::Kind::user_event);
+  Delivery event{member_event(Event::Kind::user_event)};
   event.topic = "deploy";
   event.payload = to_vector(as_bytes("secret"));
   event.sequence = Sequence{9};
@@ -110,7 +110,6 @@ TEST_CASE("every kind has the name that the API promises, and one sentence") {
        "cannot reach none:0 (why); trying again. Check the address, whether an agent runs there, and whether its "
        "port is open for TCP and UDP"},
       {Kind::refuted, "refuted", LogLevel::warning, "this node was suspected and answered with incarnation 2 (why)"},
-      {Kind::user_event, "user_event", LogLevel::info, "event  of member n3 (0 bytes)"},
       {Kind::renewed, "renewed", LogLevel::info,
        "another member passed on a newer credential of this node, which is in force now (why)"},
       {Kind::left, "leave_done", LogLevel::info, "left the cluster (why)"},
@@ -122,6 +121,9 @@ TEST_CASE("every kind has the name that the API promises, and one sentence") {
     CHECK(out.level == c.level);
     CHECK(out.text == c.sentence);
   }
+  const Sentence user = describe(Delivery{member_event(Kind::user_event)}, kSelf);
+  CHECK(user.level == LogLevel::info);
+  CHECK(user.text == "event  of member n3 (0 bytes)");
   CHECK(std::string(event_name(Kind::join_refused)) == "join_refused");
   CHECK(describe(member_event(Kind::member_alive, kKnownClaim), kSelf).text ==
         "member n3 is known from before, not heard yet");
@@ -254,7 +256,7 @@ TEST_CASE("where a reader goes on") {
 }
 
 TEST_CASE("a large payload appears as its size and root, and a change of state as its first keys") {
-  Event event = member_event(kMessageNotice);
+  Delivery event{member_event(kMessageNotice)};
   event.topic = "model";
   event.large = make_payload(std::string(100'000, 'x'));
   event.manifest.root.fill(std::byte{0xab});
@@ -269,7 +271,7 @@ TEST_CASE("a large payload appears as its size and root, and a change of state a
   CHECK(user.at("root") == root.c_str());
   CHECK(describe(event, {}).text == "message model from member n3 (100000 bytes, root " + root + ")");
 
-  event = member_event(kStateNotice);
+  event = Delivery{member_event(kStateNotice)};
   auto& changes = event.detail.emplace<StateChangeList>();
   for (char key = 'a'; key <= 'j'; ++key) {
     changes.push_back({{key}, key == 'b' ? nullptr : make_payload(std::string("secret"))});

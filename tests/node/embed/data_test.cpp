@@ -35,11 +35,11 @@ class Inbox {
   std::deque<T> items_;
 };
 
-struct Delivery {
+struct Arrival {
   UserEvent event;
   Payload payload;
 };
-auto into(Inbox<Delivery>& inbox) {
+auto into(Inbox<Arrival>& inbox) {
   return [&inbox](const UserEvent& event, const Payload& payload) { inbox.add({event, payload}); };
 }
 
@@ -67,7 +67,7 @@ Payload sample(std::size_t size) {
 }  // namespace
 
 TEST_CASE("on_payload gets events of every size, and on_event only those that it was promised") {
-  Inbox<Delivery> all;
+  Inbox<Arrival> all;
   Inbox<UserEvent> small;
   NodePair pair({.on_payload = into(all)}, {.on_event = [&small](const UserEvent& event) { small.add(event); }});
   const Payload large = sample(100'000);
@@ -76,17 +76,17 @@ TEST_CASE("on_payload gets events of every size, and on_event only those that it
   REQUIRE(pair.e.log_b.wait_for("note"));
 
   pair.b->broadcast("other", *sample(513));
-  const Delivery other = all.next();
+  const Arrival other = all.next();
   CHECK(other.event.member == "n2");
   CHECK(*other.payload == *sample(513));
   pair.b->propose_shared("agreed", sample(70'000));
-  const Delivery agreed = all.next();
-  CHECK(agreed.event.signers == std::vector<std::string>{"n2"});
+  const Arrival agreed = all.next();
+  CHECK(agreed.delivery.signers == std::vector<std::string>{"n2"});
   CHECK(*agreed.payload == *sample(70'000));
 
   pair.b->broadcast("small", *sample(512));
-  const Delivery last = all.next();
-  CHECK(last.event.payload.empty());
+  const Arrival last = all.next();
+  CHECK(last.delivery.payload.empty());
   CHECK(*last.payload == *sample(512));
   CHECK(small.next().name == "small");
   pair.b->broadcast_shared("empty", nullptr);
@@ -97,13 +97,13 @@ TEST_CASE("on_payload gets events of every size, and on_event only those that it
 }
 
 TEST_CASE("a message reaches one member, and its sender learns the result") {
-  Inbox<Delivery> messages;
+  Inbox<Arrival> messages;
   Inbox<std::optional<std::string>> results;
   const SendDone done = [&results](const auto& failure) { results.add(failure); };
   NodePair pair({}, {.on_message = into(messages)});
   for (const std::size_t size : {0U, 5U, 100'000U}) {
     pair.a->send("n2", "job", *sample(size));
-    const Delivery got = messages.next();
+    const Arrival got = messages.next();
     CHECK(got.event.name == "job");
     CHECK(got.event.member == "n1");
     CHECK(*got.payload == *sample(size));
@@ -130,7 +130,7 @@ TEST_CASE("a message reaches one member, and its sender learns the result") {
 }
 
 TEST_CASE("a callback can send a message but cannot wait, and closing a node ends a wait") {
-  Inbox<Delivery> echoes;
+  Inbox<Arrival> echoes;
   Inbox<bool> blocked;
   std::promise<void> release;
   std::atomic<Node*> server = nullptr;

@@ -38,7 +38,7 @@ TEST_CASE("two nodes send bulk data and small messages to each other at once, wh
     options.bootstrap = node == 0;
     if (node == 1) options.join = {nodes[0]->listening().at(0).to_string()};
     auto started = Runtime::start(
-        loop, options, [](const Event&, WallTime) {}, [](const std::string&) {});
+        loop, options, [](const Report&, WallTime) {}, [](const std::string&) {});
     REQUIRE_MESSAGE(started.has_value(), message_of(started));
     nodes[node] = std::move(started).value();
     for (ChannelId id = 201; id <= 203; ++id) services.emplace_back(const_cast<NodeCore&>(nodes[node]->core()), id);

@@ -28,16 +28,16 @@ RuntimeOptions runtime_options_for(const std::filesystem::path& directory) {
 }
 
 struct TestNode {
-  std::vector<Event> events;
+  std::vector<Report> events;
   std::vector<std::string> notes;
   std::vector<std::string> errors;
-  std::function<void(const Event&)> react;
+  std::function<void(const Report&)> react;
   std::unique_ptr<Runtime> runtime;
 
   Fallible<void> start(asio::io_context& loop, const RuntimeOptions& options) {
     auto started = Runtime::start(
         loop, options,
-        [this](const Event& event, WallTime) {
+        [this](const Report& event, WallTime) {
           events.push_back(event);
           if (react) react(event);
         },
@@ -48,7 +48,7 @@ struct TestNode {
     return success();
   }
   bool heard(Event::Kind kind) const {
-    return std::any_of(events.begin(), events.end(), [kind](const Event& e) { return e.kind == kind; });
+    return std::any_of(events.begin(), events.end(), [kind](const Report& e) { return e->kind == kind; });
   }
   std::size_t alive() const { return runtime->core().stats().by_state[static_cast<std::size_t>(MemberState::alive)]; }
   std::string address() const { return runtime->listening().at(0).to_string(); }
@@ -157,21 +157,21 @@ TEST_CASE("sinks may join, leave and close") {
   Cluster c;
   c.start_first();
   SUBCASE("leave, from within what the core just said") {
-    c.b.react = [&](const Event& e) {
-      if (e.kind == Event::Kind::joined) c.b.runtime->leave();
+    c.b.react = [&](const Report& e) {
+      if (e->kind == Event::Kind::joined) c.b.runtime->leave();
     };
     c.start_second();
     CHECK(run_until(c.loop, [&] { return c.b.heard(Event::Kind::left); }));
   }
   SUBCASE("leave, alone") {
-    c.a.react = [&](const Event& e) {
-      if (e.kind == Event::Kind::joined) c.a.runtime->leave();
+    c.a.react = [&](const Report& e) {
+      if (e->kind == Event::Kind::joined) c.a.runtime->leave();
     };
     CHECK(run_until(c.loop, [&] { return c.a.heard(Event::Kind::left); }));
   }
   SUBCASE("close") {
-    c.a.react = [&](const Event& e) {
-      if (e.kind == Event::Kind::member_alive || e.kind == Event::Kind::member_updated) c.a.runtime->close();
+    c.a.react = [&](const Report& e) {
+      if (e->kind == Event::Kind::member_alive || e->kind == Event::Kind::member_updated) c.a.runtime->close();
     };
     c.start_second();
     REQUIRE(run_until(c.loop, [&] { return is_free(c.a.runtime->listening().at(0)); }));
@@ -181,8 +181,8 @@ TEST_CASE("sinks may join, leave and close") {
   }
   SUBCASE("join") {
     c.second.join = {"127.0.0.1:1"};
-    c.b.react = [&](const Event& e) {
-      if (e.kind == Event::Kind::join_failed) c.b.runtime->join({c.a.address()});
+    c.b.react = [&](const Report& e) {
+      if (e->kind == Event::Kind::join_failed) c.b.runtime->join({c.a.address()});
     };
     REQUIRE(c.b.start(c.loop, c.second).has_value());
     c.meet();

@@ -77,8 +77,8 @@ struct AccessLab {
   // The senders of the delivered events that a queue would keep now. `is_stored`: as release 0.5 stored them.
   Names kept(bool is_stored = false) const {
     Names out;
-    for (Event& event : heard(kRuled)) {
-      if (is_stored) event.detail.reset();
+    for (Delivery& event : heard(kRuled)) {
+      if (is_stored) event.detail = std::monostate{};
       access().rights.infer_signatures(event);
       if (access().review(event)) out.push_back(event.name);
     }
@@ -92,10 +92,10 @@ struct AccessLab {
     world.run_for(5s);
   }
 
-  std::vector<Event> heard(Index node, Event::Kind kind = Event::Kind::user_event) const {
-    std::vector<Event> out;
+  std::vector<Delivery> heard(Index node, Event::Kind kind = Event::Kind::user_event) const {
+    std::vector<Delivery> out;
     for (const sim::Recorded& r : world.events()) {
-      if (r.node == node && r.event.kind == kind) out.push_back(r.event);
+      if (r.node == node && r.event.kind == kind) out.push_back(r.delivery);
     }
     return out;
   }
@@ -111,10 +111,10 @@ struct AccessLab {
     const auto note = [&told](const std::string& line, bool is_set) {
       is_set ? void(told.insert(line)) : void(told.erase(line));
     };
-    for (const Event& event : heard(kRuled, kStateNotice)) {
+    for (const Delivery& event : heard(kRuled, kStateNotice)) {
       for (const StateChange& c : event.details<StateChangeList>()) note(event.name + " " + c.key, c.value != nullptr);
     }
-    for (const Event& event : heard(kRuled, kChecksNotice))
+    for (const Delivery& event : heard(kRuled, kChecksNotice))
       note(event.name + " check", !event.details<CheckResults>().empty());
     CHECK(read == told);
     return read;
@@ -177,7 +177,7 @@ TEST_CASE("access: two signers deliver once, across restarts of the receiver") {
     CHECK(lab.heard(AccessLab::kRuled).empty());
     lab.send(AccessLab::kOps2, "deploy", payload);
     REQUIRE(lab.heard(AccessLab::kRuled).size() == 1);
-    const Event deploy = lab.heard(AccessLab::kRuled).front();
+    const Delivery deploy = lab.heard(AccessLab::kRuled).front();
     CHECK(deploy.signers == AccessLab::Names{"ops-1", "ops-2"});
     CHECK(as_text(deploy.data()) == payload);
     lab.send(AccessLab::kOps3, "deploy", payload);
@@ -343,7 +343,7 @@ TEST_CASE("rights: a signer that was not drawn neither ends nor saves a queued q
   for (const auto evicted : {AccessLab::kRunner, AccessLab::kOps1}) {
     AccessLab lab({});
     for (const auto from : {AccessLab::kOps1, AccessLab::kOps2}) lab.send(from, "agreed", "", true);
-    Event event = lab.heard(AccessLab::kRuled).at(0);
+    Delivery event = lab.heard(AccessLab::kRuled).at(0);
     Signatory undrawn = lab.access().find_signatory(lab.world.id(AccessLab::kRunner)).value();
     undrawn.under.is_counted = false;
     lab.access().add_signers(event, {undrawn});

@@ -25,7 +25,7 @@ std::string large_text(std::size_t size) {
 
 std::size_t count_with(const sim::World& world, const std::string& payload) {
   return static_cast<std::size_t>(std::ranges::count_if(world.events(), [&](const auto& r) {
-    return r.event.kind == Event::Kind::user_event && as_text(r.event.data()) == payload;
+    return r.event.kind == Event::Kind::user_event && as_text(r.delivery.data()) == payload;
   }));
 }
 
@@ -72,7 +72,7 @@ TEST_CASE("large event: each member gets it once and in order, a late joiner too
   CHECK(count_with(lab.world, text) == 8);
   std::vector<std::size_t> sizes;
   for (const auto& r : lab.world.events()) {
-    if (r.node == 4 && r.event.kind == Event::Kind::user_event) sizes.push_back(r.event.data().size());
+    if (r.node == 4 && r.event.kind == Event::Kind::user_event) sizes.push_back(r.delivery.data().size());
   }
   CHECK(sizes == std::vector<std::size_t>{text.size(), 1});
 

@@ -46,7 +46,7 @@ struct GateLab {
   }
   std::size_t heard(std::size_t node, const std::string& name) const {
     return static_cast<std::size_t>(std::count_if(world.events().begin(), world.events().end(), [&](const auto& r) {
-      return r.node == node && r.event.topic == name && r.event.kind != Event::Kind::undeliverable;
+      return r.node == node && r.delivery.topic == name && r.event.kind != Event::Kind::undeliverable;
     }));
   }
 
@@ -121,7 +121,7 @@ TEST_CASE("event gate: the process that outbids its clone tells every member onc
   world.run_for(60s);
   std::multimap<std::size_t, std::string> reports;
   for (const sim::Recorded& r : world.events()) {
-    if (r.event.kind == Event::Kind::member_cloned) reports.emplace(r.node, r.event.name + r.event.topic);
+    if (r.event.kind == Event::Kind::member_cloned) reports.emplace(r.node, r.event.name + r.delivery.topic);
   }
   CHECK(reports == decltype(reports){{0, "n2"}, {1, "n2"}, {3, "n2"}, {twin, "n2"}});
   CHECK(world.count(Event::Kind::user_event) == 0);

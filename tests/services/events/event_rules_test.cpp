@@ -21,7 +21,7 @@ TEST_CASE("a name is refused, needs a quorum, or is believed of anybody") {
   for (const Case& c : kCases) {
     CAPTURE(c.name);
     CHECK(rules.rule_of(c.name) == c.rule);
-    Event event;
+    Delivery event;
     event.kind = Event::Kind::user_event;
     event.topic = c.name;
     CHECK(rules.admits(event) == (c.rule == Rule::any_member));

@@ -16,7 +16,7 @@ std::vector<std::uint64_t> told_of(const sim::World& world, std::size_t node, st
   std::vector<std::uint64_t> out;
   for (const auto& r : world.events()) {
     const bool is_event = r.node == node && r.event.kind == Event::Kind::user_event;
-    if (is_event && r.event.id == world.id(origin)) out.push_back(r.event.sequence.value);
+    if (is_event && r.event.id == world.id(origin)) out.push_back(r.delivery.sequence.value);
   }
   return out;
 }

@@ -25,7 +25,7 @@ struct OnceLab {
     world.run_for(12s);
     world.set_recording(false);
     world.set_listener([this](const sim::Recorded& r) {
-      if (r.event.kind == Event::Kind::user_event) got[r.node].emplace_back(as_text(r.event.payload));
+      if (r.event.kind == Event::Kind::user_event) got[r.node].emplace_back(as_text(r.delivery.payload));
     });
     world.set_reachable([this](std::size_t a, std::size_t b) { return a == b || (a != cut_off && b != cut_off); });
   }

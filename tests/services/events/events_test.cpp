@@ -13,7 +13,7 @@ namespace {
 
 std::size_t told(const sim::World& world, std::size_t node, std::string_view topic) {
   return static_cast<std::size_t>(std::count_if(world.events().begin(), world.events().end(), [&](const auto& r) {
-    return r.node == node && r.event.kind == Event::Kind::user_event && r.event.topic == topic;
+    return r.node == node && r.event.kind == Event::Kind::user_event && r.delivery.topic == topic;
   }));
 }
 
@@ -44,9 +44,9 @@ TEST_CASE("an event reaches all of 20, also under a loss of one in five, and non
         CHECK(r.event.id == world.id(7));
         CHECK(r.event.name == "n7");
         CHECK(r.event.generation == world.core(7).stats().generation);
-        CHECK(r.event.sequence == Sequence{1});
-        CHECK(as_text(r.event.payload) == payload);
-        CHECK(r.event.ttl == 60s);
+        CHECK(r.delivery.sequence == Sequence{1});
+        CHECK(as_text(r.delivery.payload) == payload);
+        CHECK(r.delivery.ttl == 60s);
       }
     }
   }
@@ -206,7 +206,7 @@ TEST_CASE("what cannot be sent is an error that says why, and nothing happens") 
   CHECK(world.broadcast(0, "x", "x") == BroadcastError::ending);
   CHECK(world.events().size() > before);
   for (const auto& r : world.events()) {
-    if (r.event.kind == Event::Kind::user_event) CHECK(r.event.topic == "fast");
+    if (r.event.kind == Event::Kind::user_event) CHECK(r.delivery.topic == "fast");
   }
 }
 

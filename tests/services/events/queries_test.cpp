@@ -19,7 +19,8 @@ struct QueryLab {
   std::optional<QueryNews> end;
   Instant ended_at{};
   std::size_t told = 0;
-  std::function<void(sim::World::Index node, const Event& query)> respond = [this](auto node, const Event& query) {
+  std::function<void(sim::World::Index node, const Delivery& query)> respond = [this](auto node,
+                                                                                      const Delivery& query) {
     act(node, query, AnswerStatus::answered, "I am n" + std::to_string(node));
   };
 
@@ -29,7 +30,7 @@ struct QueryLab {
       if (r.event.kind != Event::Kind::query) return;
       ++told;
       // Not within the call that tells it, as the driver would not either.
-      world.call_at(world.now(), [this, node = r.node, query = r.event] { respond(node, query); });
+      world.call_at(world.now(), [this, node = r.node, query = r.delivery] { respond(node, query); });
     });
     for (std::size_t i = 0; i < nodes; ++i) {
       world.add_meddler(i, [this](NodeCore&, std::span<const Output> outputs) {
@@ -49,7 +50,7 @@ struct QueryLab {
       answers.push_back(news);
     }
   }
-  void act(sim::World::Index node, const Event& query, AnswerStatus status, std::string_view payload = {}) {
+  void act(sim::World::Index node, const Delivery& query, AnswerStatus status, std::string_view payload = {}) {
     world.act(node, [&](NodeCore& core) {
       return core.call(world.now(), AnswerQuery{query, status, as_bytes(payload)});
     });
@@ -157,7 +158,7 @@ TEST_CASE("a query: who has said nothing is told again, and does not wait for go
 
 TEST_CASE("a query: who does not answer in time is named, also while its handler works") {
   QueryLab lab(5, 5);
-  lab.respond = [&lab](auto node, const Event& query) {
+  lab.respond = [&lab](auto node, const Delivery& query) {
     if (node == 2) return;
     const auto status = node == 4 ? AnswerStatus::working : AnswerStatus::received;
     lab.act(node, query, status);
@@ -203,8 +204,8 @@ TEST_CASE("a query goes to the members that it names, and to those with its tags
 
 TEST_CASE("a query: an answer that was not asked for, a second one, and a late one are dropped and counted") {
   QueryLab lab(7, 4);
-  Event query;
-  lab.respond = [&](auto node, const Event& q) {
+  Delivery query;
+  lab.respond = [&](auto node, const Delivery& q) {
     query = q;
     if (node == 1) lab.act(1, q, AnswerStatus::answered, "first");
   };
@@ -232,7 +233,7 @@ TEST_CASE("a query: an answer that was not asked for, a second one, and a late o
 
 TEST_CASE("a query: its sizes and numbers are bounded") {
   QueryLab lab(8, 3);
-  lab.respond = [](auto, const Event&) {};
+  lab.respond = [](auto, const Delivery&) {};
   Question q = question();
   q.payload.resize(limits::kEventPayload - 2);
   CHECK(lab.ask(0, q) == BroadcastError::too_large);  // three bytes for nobody in particular
@@ -241,13 +242,13 @@ TEST_CASE("a query: its sizes and numbers are bounded") {
   CHECK(lab.ask(0, q) == BroadcastError::too_many);
   // A liar that asks without end takes no place from others' answers.
   auto& queries = CoreAccess::impl(lab.world.core(1)).queries;
-  Event of_liar;
+  Delivery of_liar;
   of_liar.id = lab.world.id(2);
   of_liar.generation = lab.world.core(2).stats().generation;
   of_liar.sent_at = CoreAccess::impl(lab.world.core(1)).state.wall_now();
   of_liar.ttl = 60s;
   of_liar.wants_acks = true;
-  Event honest = of_liar;
+  Delivery honest = of_liar;
   honest.id = lab.world.id(0);
   honest.generation = lab.world.core(0).stats().generation;
   lab.act(1, honest, AnswerStatus::received);
@@ -273,7 +274,7 @@ TEST_CASE("a query of a liar that claims another's address brings that address a
   const auto answers_out = [&state] {
     return state.counters.messages_out[static_cast<std::size_t>(MessageKind::answer)];
   };
-  Event query;
+  Delivery query;
   query.id = lab.world.id(2);
   query.generation = lab.world.core(2).stats().generation;
   query.ttl = 60s;
@@ -318,7 +319,7 @@ TEST_CASE("a query: a long answer is marked as truncated, and text is cut betwee
   const std::string said[] = {fits + "x", fits, fits + "x", text + "\u20ac", binary + "\x80"};
   const std::string got[] = {fits, fits, fits, text, binary};
   QueryLab lab(32, std::size(said));
-  lab.respond = [&](auto node, const Event& query) { lab.act(node, query, AnswerStatus::answered, said[node]); };
+  lab.respond = [&](auto node, const Delivery& query) { lab.act(node, query, AnswerStatus::answered, said[node]); };
   Question question;
   question.name = "list";
   REQUIRE_FALSE(lab.ask(0, question));
@@ -340,7 +341,7 @@ TEST_CASE("a query: an asker that begins new generations gets each answer once")
     CAPTURE(is_question_late);
     QueryLab lab(5, 6);
     sim::World& world = lab.world;
-    lab.respond = [&](auto node, const Event& query) {
+    lab.respond = [&](auto node, const Delivery& query) {
       world.call_at(world.now() + 3s, [&lab, node, query] { lab.act(node, query, AnswerStatus::answered, "late"); });
     };
     world.set_loss(is_question_late ? 1'000'000 : 0);
@@ -362,8 +363,8 @@ TEST_CASE("a query: an asker that begins new generations gets each answer once")
 TEST_CASE("a query: a restarted asker gets no answer that was meant for its earlier process") {
   QueryLab lab(5, 3);
   sim::World& world = lab.world;
-  std::vector<Event> queries;
-  lab.respond = [&](auto node, const Event& query) {
+  std::vector<Delivery> queries;
+  lab.respond = [&](auto node, const Delivery& query) {
     if (node == 1) queries.push_back(query);
   };
   Question slow = question();

@@ -28,7 +28,7 @@ struct QuorumLab {
   }
   std::size_t told(std::string_view name) const {
     return static_cast<std::size_t>(std::count_if(world.events().begin(), world.events().end(), [&](const auto& r) {
-      return r.event.kind == Event::Kind::user_event && r.event.topic == name;
+      return r.event.kind == Event::Kind::user_event && r.delivery.topic == name;
     }));
   }
   std::size_t needed() { return world.peek(0).stats().quorum.threshold; }
@@ -56,9 +56,9 @@ TEST_CASE("quorum event: everybody gets it once, when enough members have signed
   CHECK(lab.told("deploy") == 12);
   for (const auto& r : lab.world.events()) {
     if (r.event.kind != Event::Kind::user_event) continue;
-    CHECK(r.event.signers.size() >= 2);
-    CHECK(std::is_sorted(r.event.signers.begin(), r.event.signers.end()));
-    CHECK(as_text(r.event.payload) == "v2");
+    CHECK(r.delivery.signers.size() >= 2);
+    CHECK(std::is_sorted(r.delivery.signers.begin(), r.delivery.signers.end()));
+    CHECK(as_text(r.delivery.payload) == "v2");
   }
   lab.world.run_for(70s);
   CHECK(lab.world.count(Event::Kind::undeliverable) == 0);
@@ -155,8 +155,8 @@ TEST_CASE("quorum event: in a large cluster those count that are drawn, however 
   CHECK(lab.told("deploy") == 40);
   for (const auto& r : lab.world.events()) {
     if (r.event.kind != Event::Kind::user_event) continue;
-    CHECK(r.event.signers.size() < 32);
-    CHECK(signatures_of(r.event)->needed <= lab.needed());  // a queued run does not depend on the other signers
+    CHECK(r.delivery.signers.size() < 32);
+    CHECK(signatures_of(r.delivery)->needed <= lab.needed());  // a queued run does not depend on the other signers
   }
 }
 
@@ -208,7 +208,7 @@ TEST_CASE("quorum event: an eclipsed newcomer waits until it has heard enough me
   const auto at_late = [&](Event::Kind kind) {
     std::string out;
     for (const auto& r : lab.world.events()) {
-      if (r.node == late && r.event.kind == kind) out += r.event.topic + r.event.reason;
+      if (r.node == late && r.event.kind == kind) out += r.delivery.topic + r.event.reason;
     }
     return out;
   };

@@ -27,7 +27,7 @@ AskedQuery ask(PoolLab& lab, Site::Index asker, const Question& question, const 
       world->call_at(world->now(), [=] {
         const Bytes said = is_far ? as_bytes(answer) : Bytes{};
         world->act(r.node, [&](NodeCore& core) {
-          return core.call(world->now(), AnswerQuery{r.event, AnswerStatus::answered, said});
+          return core.call(world->now(), AnswerQuery{r.delivery, AnswerStatus::answered, said});
         });
       });
     });
@@ -66,7 +66,7 @@ std::string outline(const std::vector<std::string>& payloads) {
 
 std::string outline_heard(const LabPool& pool, Site::Index node) {
   std::vector<std::string> payloads;
-  for (const Event& event : pool.heard(node)) payloads.emplace_back(as_text(event.data()));
+  for (const Delivery& event : pool.heard(node)) payloads.emplace_back(as_text(event.data()));
   return outline(payloads);
 }
 
@@ -82,7 +82,7 @@ TEST_CASE("named events reach each member of each pool once, in order and with t
   CHECK(lab.a.all_heard(4));
   CHECK(lab.wan.heard(2).size() == 3);
   REQUIRE(lab.b.all_heard(3));
-  const std::vector<Event> heard = lab.b.heard(2);
+  const std::vector<Delivery> heard = lab.b.heard(2);
   for (std::size_t i = 0; i < payloads.size(); ++i) {
     CHECK(as_text(heard[i].data()) == payloads[i]);
     CHECK(heard[i].id == lab.a.world.id(3));
@@ -164,7 +164,7 @@ TEST_CASE("above the gateway's event rate, events wait and origins take turns") 
   REQUIRE_FALSE(lab.a.world.broadcast(3, "deploy", "quiet"));
   lab.run(12s);
   REQUIRE(lab.b.all_heard(91));
-  const std::vector<Event> heard = lab.b.heard(3);
+  const std::vector<Delivery> heard = lab.b.heard(3);
   CHECK(std::ranges::find(heard, "n3", &Event::name) - heard.begin() < 70);
 }
 
@@ -376,7 +376,7 @@ TEST_CASE("rights: a queued event of another pool ends with its sender's revocat
   REQUIRE_FALSE(sim::revoke(lab.a.world, 3, 0));
   lab.run(8s);
   REQUIRE(lab.b.heard(2).size() == 2);
-  for (Event& event : lab.b.heard(2)) {
+  for (Delivery& event : lab.b.heard(2)) {
     CHECK(lab.b.world.peek(2).services().get<Access>().review(event) == (event.id == lab.a.world.id(2)));
   }
 }

@@ -32,10 +32,10 @@ struct LabPool : Site {
     world.restart(node);
     with(node, [&](Federation& federation) { federation.accept(accepted); });
   }
-  std::vector<Event> heard(Index node, Event::Kind kind = Event::Kind::user_event) const {
-    std::vector<Event> out;
+  std::vector<Delivery> heard(Index node, Event::Kind kind = Event::Kind::user_event) const {
+    std::vector<Delivery> out;
     for (const sim::Recorded& r : world.events()) {
-      if (r.node == node && r.event.kind == kind) out.push_back(r.event);
+      if (r.node == node && r.event.kind == kind) out.push_back(r.delivery);
     }
     return out;
   }

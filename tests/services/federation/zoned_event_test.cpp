@@ -35,10 +35,10 @@ struct ZonedEventLab : Site {
     std::multiset<Index> out;
     for (const sim::Recorded& r : world.events()) {
       if (r.event.kind != kind) continue;
-      CHECK(r.event.topic == "deploy");
-      CHECK(r.event.zone == "west");
-      CHECK(equal(r.event.data(), bytes_of(payload)));
-      CHECK((r.event.large != nullptr) == (payload->size() > limits::kEventPayload));
+      CHECK(r.delivery.topic == "deploy");
+      CHECK(r.delivery.zone == "west");
+      CHECK(equal(r.delivery.data(), bytes_of(payload)));
+      CHECK((r.delivery.large != nullptr) == (payload->size() > limits::kEventPayload));
       out.insert(r.node);
     }
     world.clear_events();

@@ -70,7 +70,7 @@ struct Halves {
     world.run_for(10s);
     std::size_t told = 0;
     for (const auto& r : world.events()) {
-      told += r.event.kind == Event::Kind::user_event && r.event.topic == "both" ? 1 : 0;
+      told += r.event.kind == Event::Kind::user_event && r.delivery.topic == "both" ? 1 : 0;
     }
     CHECK(told == kAll);
   }

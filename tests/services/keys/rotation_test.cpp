@@ -121,7 +121,7 @@ void ten_rotations(std::uint64_t seed, std::size_t n, std::uint32_t loss, bool r
   lab.world.set_loss(loss);
   std::map<std::string, std::set<std::size_t>> told;
   lab.world.set_listener([&](const sim::Recorded& r) {
-    if (r.event.kind == Event::Kind::user_event) told[r.event.topic].insert(r.node);
+    if (r.event.kind == Event::Kind::user_event) told[r.delivery.topic].insert(r.node);
   });
   std::set<std::size_t> restarted;
   std::vector<std::pair<std::string, std::size_t>> said;  // and by whom

@@ -25,7 +25,7 @@ struct AnswerLab : PayloadLab {
       world.call_at(world.now(), [this, size, r] {
         const Payload answer = answer_of(r.node, size);
         world.act(r.node, [&](NodeCore& core) {
-          return core.call(world.now(), AnswerQuery{r.event, AnswerStatus::answered, bytes_of(answer)});
+          return core.call(world.now(), AnswerQuery{r.delivery, AnswerStatus::answered, bytes_of(answer)});
         });
         after_answer(r.node);
       });

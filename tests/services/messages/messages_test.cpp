@@ -51,7 +51,7 @@ struct MessageLab : PayloadLab {
   std::multiset<std::string> inbox(Index node) const {
     std::multiset<std::string> all;
     for (const sim::Recorded& r : world.events()) {
-      if (r.node == node && r.event.kind == kMessageNotice) all.emplace(as_text(r.event.data()));
+      if (r.node == node && r.event.kind == kMessageNotice) all.emplace(as_text(r.delivery.data()));
     }
     return all;
   }
@@ -85,7 +85,7 @@ TEST_CASE("a message of each size reaches one member, or this node itself") {
       REQUIRE(lab.post(0, size == 0 ? to_hex(lab.world.id(to)) : "n" + std::to_string(to), payload) == "");
       REQUIRE(lab.ends(MessageEnding::delivered, 1s));
       REQUIRE(lab.world.events().size() == 1);
-      const Event& event = lab.world.events().front().event;
+      const Delivery& event = lab.world.events().front().delivery;
       CHECK(lab.inbox(to).count(*payload) == 1);
       CHECK(event.name == "n0");
       CHECK(event.topic == "note");

@@ -29,7 +29,7 @@ struct SizeLab : PayloadLab {
   std::vector<std::string> delivered(Index node) const {
     std::vector<std::string> names;
     for (const sim::Recorded& r : world.events()) {
-      if (r.node == node && r.event.kind == Event::Kind::user_event) names.push_back(r.event.topic);
+      if (r.node == node && r.event.kind == Event::Kind::user_event) names.push_back(r.delivery.topic);
     }
     return names;
   }

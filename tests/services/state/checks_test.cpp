@@ -23,7 +23,7 @@ struct CheckLab : StateLab {
     std::vector<CheckResults> out;
     for (const sim::Recorded& r : world.events()) {
       if (r.node != reader || r.event.kind != kChecksNotice || r.event.id != world.id(owner)) continue;
-      out.push_back(r.event.details<CheckResults>());
+      out.push_back(r.delivery.details<CheckResults>());
     }
     return out;
   }
@@ -164,7 +164,7 @@ TEST_CASE("the results under a name are those of its holder") {
   REQUIRE(static_cast<bool>(lab.parts(0).table.find(lab.world.id(1))->superseded));
   CheckResults last;
   for (const sim::Recorded& r : lab.world.events()) {
-    if (r.node == 0 && r.event.kind == kChecksNotice && r.event.name == "n1") last = r.event.details<CheckResults>();
+    if (r.node == 0 && r.event.kind == kChecksNotice && r.event.name == "n1") last = r.delivery.details<CheckResults>();
   }
   CHECK(last == of_heir);
 }

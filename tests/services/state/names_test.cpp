@@ -78,7 +78,7 @@ struct NameLab : test::StateLab {
     for (const sim::Recorded& r : world.events()) {
       if (r.node != reader || r.event.name != "web") continue;
       if (r.event.kind != kStateNotice) continue;
-      for (const StateChange& change : r.event.details<StateChangeList>())
+      for (const StateChange& change : r.delivery.details<StateChangeList>())
         out.push_back(change.value ? *change.value : "-");
     }
     return out;

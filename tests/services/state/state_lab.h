@@ -80,7 +80,7 @@ struct StateLab {
     Values values;
     for (const sim::Recorded& r : world.events()) {
       if (r.node != reader || r.event.kind != kStateNotice || r.event.id != world.id(owner)) continue;
-      for (const StateChange& c : r.event.details<StateChangeList>())
+      for (const StateChange& c : r.delivery.details<StateChangeList>())
         c.value ? void(values[c.key] = *c.value) : void(values.erase(c.key));
     }
     return values;

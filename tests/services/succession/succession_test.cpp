@@ -54,7 +54,7 @@ TEST_CASE("succession: a planned one reports no loss, delivers every accepted ev
   CHECK(lab.losses() == 0);
   std::map<std::size_t, std::multiset<std::string>> delivered;
   for (const sim::Recorded& r : lab.world.events()) {
-    if (r.event.kind == Event::Kind::user_event) delivered[r.node].insert(r.event.topic);
+    if (r.event.kind == Event::Kind::user_event) delivered[r.node].insert(r.delivery.topic);
     if (r.event.kind == kViewNotice) CHECK(r.event.name == "n0");
   }
   for (const std::size_t i : lab.members) CHECK(std::ranges::equal(delivered[i], accepted));
@@ -273,7 +273,7 @@ TEST_CASE("succession: a waiting event is delivered only if the order lists its 
   world.run_for(10s);
   std::vector<std::string> delivered;
   for (const sim::Recorded& r : world.events()) {
-    if (r.node == 1 && r.event.kind == Event::Kind::user_event) delivered.push_back(r.event.topic);
+    if (r.node == 1 && r.event.kind == Event::Kind::user_event) delivered.push_back(r.delivery.topic);
   }
   CHECK(delivered == std::vector<std::string>{"listed"});
 }

@@ -57,7 +57,7 @@ struct TheftLab : test::SuccessionLab {
 
   std::size_t deliveries(Index reader, const std::string& name) const {
     return static_cast<std::size_t>(std::ranges::count_if(world.events(), [&](const sim::Recorded& r) {
-      return r.node == reader && r.event.kind == Event::Kind::user_event && r.event.topic == name;
+      return r.node == reader && r.event.kind == Event::Kind::user_event && r.delivery.topic == name;
     }));
   }
 

@@ -27,7 +27,7 @@ void DetectorLab::take(std::span<const Output> outputs) {
   std::vector<Heard> fresh;
   Message message;
   for (const Output& o : outputs) {
-    if (const auto* e = std::get_if<Event>(&o)) events.push_back(*e);
+    if (const auto* e = notice_in(o)) events.push_back(*e);
     if (const auto* r = std::get_if<StreamRequest>(&o); r != nullptr && r->action == StreamRequest::Action::dial) {
       dials.push_back(*r);
     }

@@ -61,7 +61,7 @@ struct EventLab {
   }
   void hear(std::span<const Output> outputs) {
     for (const Output& o : outputs) {
-      const auto* e = std::get_if<Event>(&o);
+      const auto* e = delivery_in(o);
       if (e != nullptr && e->kind == Event::Kind::user_event) heard.push_back({e->topic, e->sequence});
     }
   }

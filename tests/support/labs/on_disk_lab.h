@@ -15,7 +15,7 @@ inline std::string words(std::span<const Output> outputs) {
     out += out.empty() ? "" : " ";
     if (std::holds_alternative<Transmit>(output)) out += "datagram";
     if (std::holds_alternative<StreamRequest>(output)) out += "stream";
-    if (std::holds_alternative<Event>(output)) out += "event";
+    if (std::holds_alternative<Report>(output)) out += "event";
     if (const auto* persist = std::get_if<Persist>(&output)) {
       out += (persist->before_sending ? kUrgent : kQueued)[static_cast<std::size_t>(persist->what)];
     }

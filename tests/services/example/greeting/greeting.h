@@ -25,14 +25,16 @@ struct Greet {
 inline constexpr Event::Kind kGreetedNotice{200};
 
 inline const ServiceInterface& greeting_interface() {
-  static const ServiceInterface offered{
-      .routes = {route_of<Greet>()},
-      .notices = {{.kind = kGreetedNotice,
-                   .name = "greeted",
-                   .text = "A member has greeted this node.",
-                   .level = LogLevel::info,
-                   .sentence = [](const Event& event) { return member_text(event) + " greets this node"; },
-                   .fill_input = add_sender}}};
+  static const ServiceInterface offered{.routes = {route_of<Greet>()},
+                                        .notices = {{.kind = kGreetedNotice,
+                                                     .name = "greeted",
+                                                     .text = "A member has greeted this node.",
+                                                     .level = LogLevel::info,
+                                                     .sentence =
+                                                         [](const Report& report) {
+                                                           return member_text(report.delivery()) + " greets this node";
+                                                         },
+                                                     .fill_input = add_sender}}};
   return offered;
 }
 
@@ -63,12 +65,12 @@ class Greeting final : public Service {
   MessageResult on_message(Member& sender, const Endpoint& /*from*/, const Message& message) override {
     if (message.kind == kGreeting) {
       ++received_;
-      Event notice;
-      notice.kind = kGreetedNotice;
-      notice.id = sender.id();
-      notice.name = reported_name(sender);
-      notice.payload = to_vector(message.payload.first(std::min(message.payload.size(), limits::kEventPayload)));
-      s_.out.push(std::move(notice));
+      Delivery delivery;
+      delivery.kind = kGreetedNotice;
+      delivery.id = sender.id();
+      delivery.name = reported_name(sender);
+      delivery.payload = to_vector(message.payload.first(std::min(message.payload.size(), limits::kEventPayload)));
+      s_.out.push(std::move(delivery));
       send(sender, kAnswer, {});
     } else if (open_ && open_->member == sender.id()) {
       const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(s_.now - open_->sent_at);
