@@ -12,6 +12,7 @@ namespace quorumor {
 namespace {
 
 constexpr std::string_view kAccountHeader = "quorumor-admissions-1";
+// Indexed by AccountLine::Mark.
 constexpr std::array<std::string_view, 11> kAccountMarks = {"",          "@answers",   "@issued", "@repeat",
                                                             "@self",     "@current",   "@book",   "@holder",
                                                             "@namesake", "@keymaster", "@direct"};
@@ -40,11 +41,12 @@ std::optional<Account> parse_account(std::string_view text) {
   while (!text.empty()) {
     const std::string_view line = next_line();
     if (line.empty()) continue;
-    const std::size_t last = line.rfind(' ') + 1;
-    auto record = from_hex(line.substr(last));
+    const std::size_t hex_start = line.rfind(' ') + 1;  // 0 if the line is a single word
+    auto record = from_hex(line.substr(hex_start));
     if (!record || !is_signed_record(*record)) return std::nullopt;
-    const std::string_view word = trim(line.substr(0, last).substr(std::min(line.find('@'), last)));
-    const auto* const mark = std::find(kAccountMarks.begin(), kAccountMarks.end(), word);
+    // The mark runs from the '@' to the last word. Without an '@' it is empty, which means Mark::member.
+    const std::string_view mark_text = trim(line.substr(0, hex_start).substr(std::min(line.find('@'), hex_start)));
+    const auto* const mark = std::find(kAccountMarks.begin(), kAccountMarks.end(), mark_text);
     if (mark == kAccountMarks.end()) continue;
     out.push_back({static_cast<AccountLine::Mark>(mark - kAccountMarks.begin()), std::move(*record)});
   }

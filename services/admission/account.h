@@ -1,7 +1,8 @@
-// What a node knows of admissions, and its text form: the output of `quorumor admissions`.
+// An *account* lists the admissions and members that a node knows. `quorumor admissions` prints it, and the offline
+// authority reads it (`--from`) to learn whom the keymasters have admitted. admissions.h defines the other terms.
 //
 // The first line is "quorumor-admissions-1". Each further line is `[NAME] [@MARK] HEX`, with a signed record or a file
-// as the last word. Release 16136ea5 reads only that word, and skips those that are not credentials.
+// as the last word. Release 0.3 reads only that word, and skips those that are not credentials.
 //
 //   no mark    the credential of a listed or forgotten member
 //   @answers   the same, and the member answers this node
@@ -44,6 +45,7 @@ struct AccountLine {
   ByteVector record;  // longer than a signature
   friend bool operator==(const AccountLine&, const AccountLine&) = default;
 
+  // True for the first three marks, whose record is a credential that a keymaster has signed.
   bool is_admission() const noexcept { return mark <= Mark::issued; }
 };
 using Account = std::vector<AccountLine>;

@@ -39,7 +39,7 @@ AdmissionBook::Uses::const_iterator AdmissionBook::first_to_expire() const noexc
 }
 
 bool AdmissionBook::has_room(const Grant& grant, WallTime now) const noexcept {
-  return uses_.size() < kInvitationsMost || uses_.contains(invitation_id(grant.invitation)) ||
+  return uses_.size() < kInvitationsMax || uses_.contains(invitation_id(grant.invitation)) ||
          first_to_expire()->second.expires + kClockTolerance < now;
 }
 
@@ -47,9 +47,9 @@ const AdmissionBook::Recent& AdmissionBook::add(const Application& application, 
                                                 std::uint16_t number, WallTime now) {
   const Grant& grant = application.grant;
   const NodeId invitation = invitation_id(grant.invitation);
-  if (uses_.size() == kInvitationsMost && !uses_.contains(invitation)) uses_.erase(first_to_expire());
+  if (uses_.size() == kInvitationsMax && !uses_.contains(invitation)) uses_.erase(first_to_expire());
   uses_[invitation] = {static_cast<std::uint16_t>(number + 1), grant.expires};
-  if (recent_.size() == kRecentMost) recent_.pop_front();
+  if (recent_.size() == kRecentMax) recent_.pop_front();
   recent_.push_back({digest, name_digest(application.name), invited_id(grant.invitation, number), number,
                      wall_from_seconds(unix_seconds(now))});
   return recent_.back();
@@ -91,9 +91,10 @@ ByteVector AdmissionBook::encode(const ClusterId& cluster) const {
 
 std::optional<AdmissionBook> AdmissionBook::decode(const ClusterId& cluster, Bytes bytes) {
   ContainerReader r(bytes, kBookDomain);
-  const ClusterId of = r.array<32>();
+  const ClusterId stored_cluster = r.array<32>();
   const std::size_t invitations = r.u32();
-  if (r.magic() != kAdmissionBookMagic || of != cluster || invitations > kInvitationsMost) return std::nullopt;
+  if (r.magic() != kAdmissionBookMagic || stored_cluster != cluster || invitations > kInvitationsMax)
+    return std::nullopt;
   AdmissionBook out;
   for (std::size_t i = 0; i < invitations; ++i) {
     Use& use = out.uses_[r.array<16>()];
@@ -101,7 +102,7 @@ std::optional<AdmissionBook> AdmissionBook::decode(const ClusterId& cluster, Byt
     if (!read_book_time(r, use.expires)) return std::nullopt;
   }
   const std::size_t recent = r.u32();
-  if (recent > kRecentMost) return std::nullopt;
+  if (recent > kRecentMax) return std::nullopt;
   for (std::size_t i = 0; i < recent; ++i) {
     Recent& entry = out.recent_.emplace_back(Recent{r.array<32>(), r.array<16>(), r.array<16>(), r.u16(), {}});
     if (!read_book_time(r, entry.at)) return std::nullopt;

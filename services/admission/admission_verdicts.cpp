@@ -16,13 +16,15 @@ namespace {
 
 constexpr RumorKind kAdmissionRumors[] = {kClosureRumor, kRepeatRumor, kLatestAdmissionRumor};
 
+// The key in the gossip queue. announcement_key only serves to make a key from a digest.
 RumorKey closure_key(const Rumor& closure) noexcept {
   RumorKey key = announcement_key(hash("quorumor closure", {closure.content()}));
   key.kind = kClosureRumor;
   return key;
 }
 
-// A node without a key does not know the features yet, and gets the verdicts before the keys.
+// True only if the cluster is known to lack protocol 3. A node without a cluster key does not know the features yet,
+// and a sync brings the verdicts before the keys.
 bool lacks_protocol_3(const Needs<ReadsRing, ReadsVerdicts>& own) noexcept {
   return own.ring.newest_with_key() != nullptr && !has_all(cluster_features(own), kProtocol3);
 }
@@ -48,7 +50,8 @@ AdmissionVerdicts::AdmissionVerdicts(const ServiceHost& host)
   revocations_.extend(*this);
 }
 
-// A liar may have sent latest admissions before the first key, and older releases cannot read a file that has one.
+// Drops all latest admissions once the cluster turns out to lack protocol 3. A liar may have sent some before this node
+// had a key, and older releases cannot read a file that has one.
 void AdmissionVerdicts::on_ring() {
   if (!lacks_protocol_3(s_)) return;
   const std::size_t before = s_.verdicts.size();
@@ -57,9 +60,9 @@ void AdmissionVerdicts::on_ring() {
 }
 
 IntakeResult AdmissionVerdicts::take(const Rumor& rumor) {
-  if (rumor.kind == kRepeatRumor) return repeat(rumor);
-  if (rumor.kind == kLatestAdmissionRumor) return latest_admission(rumor);
-  return rumor.kind == kClosureRumor ? closure(rumor) : IntakeResult::refused;
+  if (rumor.kind == kRepeatRumor) return take_repeat(rumor);
+  if (rumor.kind == kLatestAdmissionRumor) return take_latest_admission(rumor);
+  return rumor.kind == kClosureRumor ? take_closure(rumor) : IntakeResult::refused;
 }
 
 std::optional<Result<RumorKey, VerdictError>> AdmissionVerdicts::key_of_order(Bytes record) const {
@@ -71,6 +74,8 @@ std::optional<Result<RumorKey, VerdictError>> AdmissionVerdicts::key_of_order(By
   return closure_key({kClosureRumor, record, {}});
 }
 
+// Tells the verdicts which admission an invited member uses, and marks its credential while a repeat of its id is
+// unsettled. Held credentials are immutable, so the mark needs a copy.
 void AdmissionVerdicts::bind(Member& member) {
   if (!member.credential->credential.is_invited) return;
   const Credential credential = member.credential->whole();
@@ -88,14 +93,15 @@ std::optional<IntakeResult> AdmissionVerdicts::screen(const Proof& proof) const 
   return is_against_twin(proof) ? std::optional(IntakeResult::refused) : std::nullopt;
 }
 
-// A record from the disk may come before the order that has switched its feature on.
-bool AdmissionVerdicts::lacks(Features feature) const noexcept {
+// True if records that need this feature must be refused. Records from the disk never are, because they may be restored
+// before the order that has switched their feature on.
+bool AdmissionVerdicts::cluster_lacks(Features feature) const noexcept {
   return !revocations_.is_restoring() && (feature == kProtocol2 ? admits_protocol_1(s_) : lacks_protocol_3(s_));
 }
 
-IntakeResult AdmissionVerdicts::closure(const Rumor& rumor) {
+IntakeResult AdmissionVerdicts::take_closure(const Rumor& rumor) {
   const auto decoded = decode_closure(rumor.content());
-  if (!decoded || lacks(kProtocol2)) return IntakeResult::refused;
+  if (!decoded || cluster_lacks(kProtocol2)) return IntakeResult::refused;
   const IntakeResult result = revocations_.admit(s_.verdicts.judge(decoded.value()), rumor);
   if (result != IntakeResult::accepted) return result;
   s_.verdicts.add(decoded.value(), to_vector(rumor.record));
@@ -109,9 +115,9 @@ IntakeResult AdmissionVerdicts::closure(const Rumor& rumor) {
   return IntakeResult::accepted;
 }
 
-IntakeResult AdmissionVerdicts::repeat(const Rumor& rumor) {
+IntakeResult AdmissionVerdicts::take_repeat(const Rumor& rumor) {
   const auto decoded = decode_repeat(rumor.record);
-  if (!decoded || lacks(kProtocol3)) return IntakeResult::refused;
+  if (!decoded || cluster_lacks(kProtocol3)) return IntakeResult::refused;
   const Admitted& admitted = decoded->front().admitted;
   const bool was_open = s_.verdicts.repeat_under(grant_of(decoded->front().record)).empty() &&
                         s_.verdicts.closure_over(admitted.invitation, admitted.number).record.empty();
@@ -127,7 +133,9 @@ IntakeResult AdmissionVerdicts::repeat(const Rumor& rumor) {
   revocations_.spread({kRepeatRumor, {}, id}, rumor);
   Member* const member = s_.table.find(id);
   if (member != nullptr) revocations_.bind(*member);
-  // A joiner is told of repeats that were settled long ago, and a liar can repeat every number of its share.
+  // Only the first repeat of an open grant raises the alarm, because a liar can repeat every number of its share. A
+  // node that is still joining stays quiet unless it is concerned itself, because it also hears of repeats that were
+  // settled long ago.
   const Member* const keymaster = find_keymaster(s_.table, admitted.keymaster);
   if (member == s_.self || (was_open && (s_.joined || keymaster == s_.self))) {
     Event alarm;
@@ -138,9 +146,9 @@ IntakeResult AdmissionVerdicts::repeat(const Rumor& rumor) {
   return IntakeResult::accepted;
 }
 
-IntakeResult AdmissionVerdicts::latest_admission(const Rumor& rumor) {
+IntakeResult AdmissionVerdicts::take_latest_admission(const Rumor& rumor) {
   const auto decoded = decode_admission_record(rumor.record);
-  if (!decoded || lacks(kProtocol3)) return IntakeResult::refused;
+  if (!decoded || cluster_lacks(kProtocol3)) return IntakeResult::refused;
   const WallTime expired = s_.wall_now() - kClockTolerance;
   const Verdicts::Fit fit = s_.verdicts.judge_latest(decoded->admitted);
   if (fit == Verdicts::Fit::known || decoded->credential.not_after < expired) return IntakeResult::known;
@@ -157,9 +165,11 @@ IntakeResult AdmissionVerdicts::latest_admission(const Rumor& rumor) {
   return IntakeResult::accepted;
 }
 
-// Any member can make such a proof from a repeat. Members may hold one from before protocol 3: once the authority has
-// revoked its keymaster, the others take it too, so that their digests agree. A node that has not joined may
-// not know of protocol 3 yet. It gets a valid proof again with a later sync, unless the proof evicts the node itself.
+// True if the proof accuses a keymaster of a repeated number, and must be ignored. With protocol 3 that only raises an
+// alarm, although any member can make such a proof from a repeat.
+//  * A proof against a revoked keymaster is taken. Members may hold it from before protocol 3, and digests must agree.
+//  * A node that has not joined may not know of protocol 3 yet, so it ignores the proof. A later sync brings a valid
+//    one again. That would not happen if the proof evicts the node itself, so it takes such a proof.
 bool AdmissionVerdicts::is_replaced_by_alarm(const Proof& proof) const {
   if (proof.kind != RumorKind::credential) return false;
   const auto accused = accused_by(proof);
@@ -167,8 +177,8 @@ bool AdmissionVerdicts::is_replaced_by_alarm(const Proof& proof) const {
   return has_all(cluster_features(s_), kProtocol3) || (accused->id != s_.id() && !(s_.joined && lacks_protocol_3(s_)));
 }
 
-// A keymaster that lies can sign a second key for an invited member's id. What that key signs proves nothing against
-// the member.
+// A *twin* is a second key that a keymaster has signed for an invited member's id. What the twin signs proves nothing
+// against the member.
 bool AdmissionVerdicts::is_against_twin(const Proof& proof) const {
   const auto accused = decode_credential(content_of(proof.credential));
   if (!accused || !accused.value().admitted) return false;

@@ -1,9 +1,10 @@
-// Applies the verdicts on admissions (docs/protocol/invitations.md). They are held, stored and spread like revocations
-// (services/revocation/revocations.h).
+// Applies the three kinds of verdict on admissions (admissions.h defines the terms). They are held, stored and spread
+// like revocations (services/revocation/revocations.h), which call this service through `FurtherVerdicts`.
 //
 //  * A closure (wire/closure.h) evicts the invited members that it covers and does not list.
-//  * A repeat (wire/admission_records.h) raises an alarm. It replaces the proof against a keymaster that has signed one
-//    number twice.
+//  * A repeat (wire/admission_records.h) shows that a keymaster has signed one number twice. It raises an alarm and
+//    closes that grant. It replaces the proof that would evict the keymaster, because a restore from a backup can cause
+//    it too.
 //  * A latest admission tells every member how many numbers a keymaster has issued under a grant.
 //
 // Closures need protocol 2, and the other two need protocol 3.
@@ -38,10 +39,10 @@ class AdmissionVerdicts final : public Service, private FurtherVerdicts {
   void bind(Member& member) override;
   std::optional<IntakeResult> screen(const Proof& proof) const override;
 
-  IntakeResult closure(const Rumor& rumor);
-  IntakeResult repeat(const Rumor& rumor);
-  IntakeResult latest_admission(const Rumor& rumor);
-  bool lacks(Features feature) const noexcept;
+  IntakeResult take_closure(const Rumor& rumor);
+  IntakeResult take_repeat(const Rumor& rumor);
+  IntakeResult take_latest_admission(const Rumor& rumor);
+  bool cluster_lacks(Features feature) const noexcept;
   bool is_replaced_by_alarm(const Proof& proof) const;
   bool is_against_twin(const Proof& proof) const;
 

@@ -21,7 +21,7 @@ bool is_sound_book(const ClusterId& cluster, Bytes content) {
   return AdmissionBook::decode(cluster, content).has_value();
 }
 
-// Empty if the outcome is no refusal, or passes by itself.
+// Empty if the outcome is no refusal, or is a temporary one that a retry overcomes.
 std::string_view refusal_reason(const Application& application, Outcome outcome) noexcept {
   switch (outcome) {
     case Outcome::used_up: return "this share of it is used up; the node tries any other keymaster's";
@@ -65,7 +65,8 @@ void Admissions::on_start() {
   admitter_.on_start();
 }
 
-// An admission that is announced before its number is on disk could be repeated after a crash.
+// Admissions are announced only once their numbers are on disk. Otherwise this node could issue an announced number
+// again after a crash.
 void Admissions::on_written(bool on_disk) {
   for (const ByteVector& credential : admitter_.on_written(on_disk)) {
     if (announces_) announce(credential);
@@ -89,7 +90,7 @@ void Admissions::notify(Event::Kind kind, const std::string& name, std::string s
   s_.out.push(std::move(notice));
 }
 
-// Anybody can make up an invitation, so all of those share one limit.
+// Anybody can make up invitations, so all applications with bad signatures share one rate limit for notices.
 void Admissions::notify_if_refused(const Application& application, Outcome outcome) {
   const std::string reason(refusal_reason(application, outcome));
   if (reason.empty()) return;
@@ -130,7 +131,7 @@ std::optional<Decision> Admissions::serve(Connection& connection, const Applicat
   }
   if (auto early = admitter_.early_decision(application, digest)) return early;
   GrantUse& use = use_of(application.grant);
-  if (!use.used.take(s_.now, use.used_up.empty() ? kOfGrant : kOfSpentGrant)) {
+  if (!use.rate_limit.take(s_.now, use.used_up.empty() ? kGrantRate : kUsedUpGrantRate)) {
     return Decision{use.used_up.empty() ? Outcome::busy : Outcome::used_up, digest, use.used_up};
   }
   const Member* const keymaster = find_keymaster(s_.table, application.grant.keymaster);
@@ -138,24 +139,26 @@ std::optional<Decision> Admissions::serve(Connection& connection, const Applicat
   if (keymaster == nullptr || !keymaster->is_live() || keymaster->is_failed()) {
     return Decision{Outcome::no_keymaster, digest};
   }
-  forward(
-      waiting_[connection.id] = {&connection, to_vector(record), digest, application.grant, keymaster->id(), {}, 0});
+  Waiting& waiting = waiting_[connection.id];
+  waiting = {&connection, to_vector(record), digest, application.grant, keymaster->id(), {}, 0};
+  forward(waiting);
   return std::nullopt;
 }
 
 Admissions::GrantUse& Admissions::use_of(const Grant& grant) {
   const std::pair key(grant.invitation, grant.keymaster);
-  if (grants_.size() >= kGrantsMost && !grants_.contains(key)) {
-    grants_.erase(std::min_element(grants_.begin(), grants_.end(),
-                                   [](const auto& a, const auto& b) { return a.second.last < b.second.last; }));
+  if (grants_.size() >= kTrackedGrantsMax && !grants_.contains(key)) {
+    grants_.erase(std::min_element(grants_.begin(), grants_.end(), [](const auto& a, const auto& b) {
+      return a.second.last_used_at < b.second.last_used_at;
+    }));
   }
   GrantUse& use = grants_[key];
-  use.last = s_.now;
+  use.last_used_at = s_.now;
   return use;
 }
 
 void Admissions::forward(Waiting& waiting) {
-  waiting.repeat_at = s_.now + kRepeatAfter;
+  waiting.resend_at = s_.now + kResendAfter;
   ++waiting.sends;
   Member* const keymaster = s_.table.find(waiting.keymaster);
   if (keymaster == nullptr) return;
@@ -175,8 +178,9 @@ MessageResult Admissions::on_message(Member& sender, const Endpoint& /*from*/, c
                                              : on_decision(sender, message.payload);
 }
 
+// The keymaster's side: another member has forwarded this application.
 MessageResult Admissions::on_application(Member& sender, Bytes record) {
-  if (!forwarded_.own(sender).take(s_.now, kOfMember)) return MessageResult::over_limit;
+  if (!forwarded_.own(sender).take(s_.now, kForwarderRate)) return MessageResult::over_limit;
   const auto application = decode_application(record);
   const HeldCredential::Parsed& own = s_.self->credential->credential;
   if (!application || !own.is_keymaster || application->grant.keymaster != own.identity ||
@@ -198,7 +202,7 @@ MessageResult Admissions::on_decision(const Member& sender, Bytes payload) {
   const auto found = std::find_if(waiting_.begin(), waiting_.end(), [&](const auto& entry) {
     return entry.second.digest == decision->application && entry.second.keymaster == sender.id();
   });
-  if (found == waiting_.end()) return MessageResult::taken;  // the answer to a repeat
+  if (found == waiting_.end()) return MessageResult::taken;  // a second answer to a resent application
   const Grant& grant = found->second.grant;
   if (decision->outcome == Outcome::used_up && use_of(grant).used_up.empty() &&
       proves_used_up(s_.cluster, grant, decision->record)) {
@@ -211,14 +215,14 @@ MessageResult Admissions::on_decision(const Member& sender, Bytes payload) {
 void Admissions::on_timer() {
   for (auto at = waiting_.begin(); at != waiting_.end();) {
     Waiting& waiting = (at++)->second;  // an answer erases it
-    if (s_.now < waiting.repeat_at) continue;
-    waiting.sends < kSendsMost ? forward(waiting) : answer(*waiting.connection, {Outcome::no_answer, waiting.digest});
+    if (s_.now < waiting.resend_at) continue;
+    waiting.sends < kSendsMax ? forward(waiting) : answer(*waiting.connection, {Outcome::no_answer, waiting.digest});
   }
 }
 
 std::optional<Instant> Admissions::next_deadline() const {
   std::optional<Instant> next;
-  for (const auto& [id, waiting] : waiting_) keep_earlier(next, waiting.repeat_at);
+  for (const auto& [id, waiting] : waiting_) keep_earlier(next, waiting.resend_at);
   return next;
 }
 

@@ -1,5 +1,20 @@
-// Serves the holders of invitations (docs/protocol/invitations.md). Any member takes an application on a TLS stream,
-// checks it, and forwards it to the keymaster that its grant names. A keymaster decides (admitter.h).
+// Admits new nodes while the authority is offline (docs/protocol/invitations.md). Start reading this folder here. Any
+// member takes an application on a TLS stream, checks it, and forwards it to the keymaster that its grant names. That
+// keymaster decides.
+//
+// Terms:
+//  * An *invitation* is a key pair with a limited number of uses. Its *token* gives a new node the private key.
+//  * A *grant*, signed by the authority, gives one keymaster its *share*: a range of the invitation's use numbers.
+//  * An *application* is a new node's name, public key and one grant, signed with the invitation's key. It arrives as a
+//    *petition*: a first frame that has records in place of a hello.
+//  * An *admission* is the credential that the keymaster signs. Its number determines the new member's id.
+//  * A *closure* is the authority's order that ends a range of numbers. A *repeat* is two admissions of one number.
+//
+// Files:
+//  * applicant.h is the new node's side, and token/invitation_token.h has its token.
+//  * admitter.h is the keymaster's side, and decision.h has its answer. It stores admission_book.h and issued.h.
+//  * admission_verdicts.h applies closures, repeats and latest admissions at every member.
+//  * account.h, open_invitations.h, shared_keys.h and operations.h report to the operator.
 //
 // With protocol 3 a keymaster announces its latest admission under each grant. It issues numbers in order, so every
 // member then knows how many there are.
@@ -27,14 +42,14 @@ namespace quorumor {
 
 class Admissions final : public Service, private ConnectionUser {
  public:
-  static constexpr Rate kOfGrant{30, 1s, 120};
+  static constexpr Rate kGrantRate{30, 1s, 120};  // applications under one grant
   // Once a grant is used up, a node whose answer was lost may still need its keymaster.
-  static constexpr Rate kOfSpentGrant{2, 1s, 16};
-  static constexpr Rate kOfMember{100, 1s, 300};  // applications that one member forwards to this node
+  static constexpr Rate kUsedUpGrantRate{2, 1s, 16};
+  static constexpr Rate kForwarderRate{100, 1s, 300};  // applications that one member forwards to this node
   static constexpr RateLimiter::Rule kRefusalNotices{5, 1min, 16, true};  // for each invitation and outcome
-  static constexpr std::size_t kGrantsMost = 256;
-  static constexpr Duration kRepeatAfter = 500ms;
-  static constexpr unsigned kSendsMost = 6;
+  static constexpr std::size_t kTrackedGrantsMax = 256;
+  static constexpr Duration kResendAfter = 500ms;
+  static constexpr unsigned kSendsMax = 6;  // of one application to its keymaster
 
   static constexpr ServiceCounter kCounters[] = {
       {"applications_received", "Applications that holders of an invitation sent to this node."},
@@ -50,7 +65,8 @@ class Admissions final : public Service, private ConnectionUser {
   std::vector<OpenInvitation> open_invitations() const { return find_open_invitations(s_); }
   std::vector<InvitationStock> invitation_stocks() const { return find_invitation_stocks(s_); }
   const Needs& state() const noexcept { return s_; }
-  bool is_silent() const noexcept { return s_.silent; }  // then its account may be out of date
+  // True if this node has stopped sending, because it is revoked or has a clone. Its account may then be out of date.
+  bool is_silent() const noexcept { return s_.silent; }
 
   void on_start() override;
   void on_term(const Succession& /*succession*/) override {
@@ -64,19 +80,20 @@ class Admissions final : public Service, private ConnectionUser {
   std::optional<Instant> next_deadline() const override;
 
  private:
+  // An application that was forwarded to its keymaster. The applicant's connection stays open for the decision.
   struct Waiting {
     Connection* connection = nullptr;
     ByteVector record;
     Digest digest{};
     Grant grant;
     NodeId keymaster{};
-    Instant repeat_at;
+    Instant resend_at;
     unsigned sends = 0;
   };
   struct GrantUse {
-    Gcra used;
-    Instant last;
-    ByteVector used_up;  // the keymaster's signature, once it has said so
+    Gcra rate_limit;
+    Instant last_used_at;
+    ByteVector used_up;  // the keymaster's signature that the grant is used up; empty until it has said so
   };
 
   bool on_petition(Connection& connection, std::span<const Rumor> records) override;
@@ -90,12 +107,14 @@ class Admissions final : public Service, private ConnectionUser {
   void on_drained(Connection& /*connection*/) override {}
   using Service::on_frame;
 
+  // Offers the credential as its grant's latest admission. The verdicts keep and spread only the highest number.
   void announce(Bytes credential);
   void notify(Event::Kind kind, const std::string& name, std::string sentence);
   // For the decisions that this node has made itself.
   void notify_if_refused(const Application& application, Outcome outcome);
   // Empty if the application now waits for a keymaster.
   std::optional<Decision> serve(Connection& connection, const Application& application, Bytes record);
+  // Finds or adds the grant's entry. A full map drops the least recently used one.
   GrantUse& use_of(const Grant& grant);
   void forward(Waiting& waiting);
   void answer(Connection& connection, const Decision& decision);
@@ -109,10 +128,11 @@ class Admissions final : public Service, private ConnectionUser {
   Issued& issued_;
   AdmissionVerdicts& verdicts_;
   RateLimiter refusals_{kRefusalNotices};
-  bool announces_ = false;
-  std::map<StreamId, Waiting> waiting_;                         // at most streams_max
-  std::map<std::pair<PublicKey, PublicKey>, GrantUse> grants_;  // by invitation and keymaster; at most kGrantsMost
-  PerMember<Gcra> forwarded_{s_.table};
+  bool announces_ = false;               // this node is a keymaster, and the cluster has protocol 3
+  std::map<StreamId, Waiting> waiting_;  // at most streams_max
+  std::map<std::pair<PublicKey, PublicKey>, GrantUse>
+      grants_;                           // by invitation and keymaster; at most kTrackedGrantsMax
+  PerMember<Gcra> forwarded_{s_.table};  // the state of kForwarderRate
 };
 
 }  // namespace quorumor

@@ -15,14 +15,15 @@ std::optional<Decision> Admitter::early_decision(const Application& application,
   if (!closed_by.empty()) return Decision{Outcome::closed, digest, to_vector(closed_by)};
   if (s_.wall_now() > grant.expires) return Decision{Outcome::expired, digest};
   if (!matches_pattern(grant.pattern, application.name)) return Decision{Outcome::name_not_allowed, digest};
-  // The seeds may be the very nodes that wait for admission.
+  // This node does not wait for its own join forever, because its seeds may be the very nodes that wait for admission.
   const bool has_waited = s_.now >= admits_from_ && s_.ring.newest_with_key() != nullptr;
   if (!s_.joined && !has_waited) return Decision{Outcome::busy, digest};
   if (admits_protocol_1(s_)) return Decision{Outcome::needs_protocol_2, digest};
   return std::nullopt;
 }
 
-// The book may come from a backup, so the admissions and members that this node knows count too.
+// Returns the number after the highest one that is known to be used, which is `grant.end` if none is left. The book may
+// come from a backup, so the admissions and members that this node knows count too.
 std::uint16_t Admitter::free_number(const Grant& grant) const {
   std::uint16_t next = book_.next_number(grant);
   if (const auto latest = decode_admission_record(s_.verdicts.latest_of(grant.invitation, grant.keymaster))) {
@@ -94,9 +95,10 @@ Decision Admitter::decide(const Application& application, Bytes record) {
     ++admitted_;
   }
   if (!file_.is_on_disk()) file_.write(book_.encode(s_.cluster), true);
+  // An application that is sent again is signed with its stored number and time, so it gets the same credential.
   ByteVector credential = sign_admission(s_.identity, s_.cluster, record, entry->number, entry->at);
   if (is_new) {
-    if (unwritten_.size() == AdmissionBook::kRecentMost) unwritten_.erase(unwritten_.begin());
+    if (unwritten_.size() == AdmissionBook::kRecentMax) unwritten_.erase(unwritten_.begin());
     unwritten_.push_back(credential);
   }
   return {Outcome::admitted, digest, std::move(credential)};

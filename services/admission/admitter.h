@@ -1,5 +1,7 @@
-// A keymaster's decision on an application. The number of an admission is on disk before the admission leaves: a second
-// admission under one number would close this node's share, or without protocol 3 convict this node.
+// A keymaster's decision on an application (admissions.h defines the terms).
+//
+// The number of an admission is on disk before the admission is sent. A second admission under one number would close
+// this keymaster's share, or without protocol 3 get it evicted.
 #pragma once
 
 #include "membership/parts/durable_file.h"
@@ -24,7 +26,7 @@ class Admitter {
   using Needs = quorumor::Needs<ReadsClock, ReadsCluster, ReadsIdentity, ReadsRing, ReadsTable, ReadsFloors,
                                 ReadsVerdicts, ReadsJoined, UsesOutputs>;
 
-  // `file`: empty, or a sound book.
+  // Requires: `file` is empty, or a book that decodes. `admitted` is the counter of new admissions.
   Admitter(const Needs& needs, Persist::What file_slot, Bytes file, const Issued& issued, std::uint64_t& admitted)
       : s_(needs),
         file_(needs, file_slot),
@@ -58,7 +60,8 @@ class Admitter {
   AdmissionBook book_;
   const Issued& issued_;
   std::uint64_t& admitted_;
-  std::vector<ByteVector> unwritten_;  // at most AdmissionBook::kRecentMost
+  std::vector<ByteVector>
+      unwritten_;  // credentials whose numbers are not on disk yet; at most AdmissionBook::kRecentMax
   Instant admits_from_ = Instant::max();
 };
 

@@ -11,10 +11,10 @@ namespace quorumor {
 
 // The name picks the first keymaster: that spreads the load, and two nodes of one name meet at the same keymaster.
 Applicant::Applicant(const InvitationToken& token, const PublicKey& identity, std::string name)
-    : token_(token), identity_(identity), name_(std::move(name)), open_(token.grants) {
+    : token_(token), identity_(identity), name_(std::move(name)), open_grants_(token.grants) {
   const Digest draw = hash("quorumor first grant", {as_bytes(name_)});
-  const auto first = static_cast<std::ptrdiff_t>(load_le<std::uint32_t>(draw.data()) % open_.size());
-  std::rotate(open_.begin(), open_.begin() + first, open_.end());
+  const auto first = static_cast<std::ptrdiff_t>(load_le<std::uint32_t>(draw.data()) % open_grants_.size());
+  std::rotate(open_grants_.begin(), open_grants_.begin() + first, open_grants_.end());
 }
 
 ByteVector Applicant::on_connected(const ByteArray<32>& exporter) {
@@ -23,8 +23,8 @@ ByteVector Applicant::on_connected(const ByteArray<32>& exporter) {
   is_answered_ = false;
   outcome_.reset();
   refusal_.reset();
-  const ByteVector application = sign_application(token_.key, token_.cluster(), open_.front(), identity_, name_);
-  digest_ = application_digest(application);
+  const ByteVector application = sign_application(token_.key, token_.cluster(), open_grants_.front(), identity_, name_);
+  application_digest_ = application_digest(application);
   StreamMessage message;
   message.kind = StreamKind::rumors;
   for (const ByteVector& record : token_.endorsements) {
@@ -47,11 +47,11 @@ void Applicant::on_data(Bytes data) {
   StreamMessage message;
   if (!plain || !decode_stream_message(*plain, message) || message.rumors.size() != 1) return;
   const auto decision = decode_decision(message.rumors.front().record);
-  if (decision && decision->application == digest_) on_decision(*decision);
+  if (decision && decision->application == application_digest_) on_decision(*decision);
 }
 
 void Applicant::on_decision(const Decision& decision) {
-  const Grant grant = decode_grant(open_.front()).value_or(Grant{});
+  const Grant grant = decode_grant(open_grants_.front()).value_or(Grant{});
   const Outcome outcome = decision.outcome;
   if (outcome == Outcome::admitted && !take_credential(decision.record)) return;
   if (outcome == Outcome::used_up && !proves_used_up(token_.cluster(), grant, decision.record)) return;
@@ -59,12 +59,12 @@ void Applicant::on_decision(const Decision& decision) {
   outcome_ = outcome;
   if (outcome == Outcome::not_signed) members_term_ = decode_term_record(decision.record).value_or(Term{}).number;
   has_met_closure_ = has_met_closure_ || outcome == Outcome::closed;
-  silences_ = outcome == Outcome::no_answer ? silences_ + 1 : 0;
+  unanswered_ = outcome == Outcome::no_answer ? unanswered_ + 1 : 0;
   if (outcome == Outcome::used_up || outcome == Outcome::closed) {
-    open_.erase(open_.begin());
-  } else if (outcome == Outcome::no_keymaster || silences_ == kSilencesMost) {
-    std::rotate(open_.begin(), open_.begin() + 1, open_.end());
-    silences_ = 0;
+    open_grants_.erase(open_grants_.begin());
+  } else if (outcome == Outcome::no_keymaster || unanswered_ == kUnansweredMax) {
+    std::rotate(open_grants_.begin(), open_grants_.begin() + 1, open_grants_.end());
+    unanswered_ = 0;
   }
 }
 

@@ -9,7 +9,7 @@
 namespace quorumor {
 namespace {
 
-constexpr std::size_t kDecisionHead = 1 + sizeof(Digest) + 2;
+constexpr std::size_t kDecisionHead = 1 + sizeof(Digest) + 2;  // outcome, digest and the record's length
 constexpr std::size_t kDecisionRecordMax = std::max(kClosureContentMax + limits::kSignature, kRepeatRecordMax);
 static_assert(kTermRecordMax <= kDecisionRecordMax);
 static_assert(is_record_size(kDecisionRecord, kDecisionHead + kDecisionRecordMax));

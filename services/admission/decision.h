@@ -2,7 +2,8 @@
 //
 //   outcome u8 | application digest 32 | record bytes16 | zero padding to at least 65 bytes
 //
-// Three outcomes end an application. Each has a signed record, so that no member or stranger in between can fake it.
+// Three outcomes are final for a grant: `admitted`, `used_up` and `closed`. Each has a signed record, so that no member
+// or stranger in between can fake it.
 #pragma once
 
 #include "crypto/identity/invitation.h"
@@ -13,7 +14,7 @@
 
 namespace quorumor {
 
-// The kinds on a petition's stream, and between members.
+// Records travel on the applicant's stream. Messages travel between the member that it has dialled and the keymaster.
 inline constexpr RumorKind kApplicationRecord{73}, kDecisionRecord{74};
 inline constexpr MessageKind kApplicationMessage{73}, kDecisionMessage{74};
 
@@ -28,7 +29,7 @@ enum class Outcome : std::uint8_t {  // wire values
   no_answer,     // from that keymaster, which may have admitted the node
   needs_protocol_2,
   not_signed,  // by this cluster's authority and the invitation's key; the record is the member's term record, or empty
-  busy
+  busy         // a temporary condition; the applicant tries again
 };
 
 struct Decision {
@@ -39,7 +40,8 @@ struct Decision {
 };
 
 inline Digest application_digest(Bytes record) noexcept { return hash("quorumor application", {record}); }
-// It does not name the applicant, so a member can repeat it to others.
+// What a keymaster signs when its share is used up. It does not name the applicant, so a member can show the same
+// signature to later applicants.
 Digest used_up_statement(const Grant& grant) noexcept;
 // True if the grant's keymaster has signed that statement.
 bool proves_used_up(const ClusterId& cluster, const Grant& grant, Bytes signature) noexcept;

@@ -55,9 +55,9 @@ ByteVector Issued::encode(const ClusterId& cluster, const std::vector<AdmissionR
 
 std::optional<std::vector<AdmissionRecord>> Issued::decode(const ClusterId& cluster, Bytes bytes) {
   ContainerReader r(bytes, kIssuedDomain);
-  const ClusterId of = r.array<32>();
+  const ClusterId stored_cluster = r.array<32>();
   const std::size_t count = r.u32();
-  if (r.magic() != kIssuedMagic || of != cluster || count > kRecordsMax) return std::nullopt;
+  if (r.magic() != kIssuedMagic || stored_cluster != cluster || count > kRecordsMax) return std::nullopt;
   std::vector<AdmissionRecord> out;
   for (std::size_t i = 0; i < count; ++i) {
     auto admission = decode_admission_record(r.bytes16());

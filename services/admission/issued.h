@@ -19,7 +19,8 @@ namespace quorumor {
 class Issued final : public Service {
  public:
   static constexpr std::size_t kRecordsMax = 4096;  // beyond that the oldest is dropped
-  static constexpr std::size_t kJoinedMax = 256;
+  static constexpr std::size_t kJoinedMax =
+      256;  // a joined node's record stays only while it is among this many newest
   static constexpr std::size_t kBytesMax = kContainerOverhead + 32 + 4 + kRecordsMax * (2 + kAdmissionRecordMax);
   static const ServiceDeclaration kDeclaration;
 

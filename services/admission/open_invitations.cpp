@@ -10,14 +10,18 @@
 namespace quorumor {
 namespace {
 
+constexpr auto kListedAfterExpiry = 24h;
+constexpr auto kInvitationWarningMax = 7 * 24h;  // before the expiry
+
 struct KnownGrant {
   Grant grant;
-  std::uint16_t next = 0;  // number
+  std::uint16_t next = 0;  // one above the highest number that is known to be used
   WallTime first_used = WallTime::max();
 };
 using KnownGrants = std::map<std::pair<PublicKey, std::uint16_t>, KnownGrant>;  // by invitation and first number
 
-// Those of invitations that are not closed, and had not expired at `valid_at`.
+// Collects the grants from all admissions that this node holds. Skips invitations that are closed, or had expired at
+// `valid_at`.
 KnownGrants find_known_grants(const OpenInvitationNeeds& node, WallTime valid_at) {
   KnownGrants grants;
   const auto learn = [&](Bytes credential) {
@@ -43,28 +47,29 @@ KnownGrants find_known_grants(const OpenInvitationNeeds& node, WallTime valid_at
 
 std::vector<InvitationStock> find_invitation_stocks(const OpenInvitationNeeds& node) {
   std::vector<InvitationStock> out;
-  for (const auto& [key, known] : find_known_grants(node, node.wall_now() - 24h)) {
+  for (const auto& [key, known] : find_known_grants(node, node.wall_now() - kListedAfterExpiry)) {
     const Grant& grant = known.grant;
     if (out.empty() || out.back().grant.invitation != grant.invitation) out.push_back({grant});
     InvitationStock& stock = out.back();
     const auto last = static_cast<std::uint16_t>(grant.end - 1);
     const bool is_closed = !node.verdicts.closure_over(grant.invitation, last).record.empty() ||
                            !node.verdicts.repeat_under(grant).empty();
-    // Shares have no gaps, so the numbers before this one belong to keymasters that have admitted nobody.
+    // Shares have no gaps. So the numbers between the previous known share and this one belong to keymasters that have
+    // admitted nobody, and are all left.
     stock.uses_left += grant.first - std::min<std::size_t>(stock.uses, grant.first);
     if (!is_closed && known.next < grant.end) stock.uses_left += std::size_t{grant.end} - known.next;
     stock.uses = grant.end;
     stock.is_nearly_used_up = stock.uses_left * 5 <= stock.uses;
     const auto left = grant.expires - node.wall_now();
-    if (left <= 7 * 24h && left <= (grant.expires - known.first_used) / 5) stock.is_expiring = true;
+    if (left <= kInvitationWarningMax && left <= (grant.expires - known.first_used) / 5) stock.is_expiring = true;
   }
-  const auto sound = std::stable_partition(out.begin(), out.end(), std::mem_fn(&InvitationStock::is_ending));
+  const auto first_lasting = std::stable_partition(out.begin(), out.end(), std::mem_fn(&InvitationStock::is_ending));
   const auto is_replaced = [&](const InvitationStock& one) {
-    return std::any_of(sound, out.end(), [&one](const InvitationStock& other) {
+    return std::any_of(first_lasting, out.end(), [&one](const InvitationStock& other) {
       return other.grant.pattern == one.grant.pattern && other.grant.zone == one.grant.zone;
     });
   };
-  out.erase(std::remove_if(out.begin(), sound, is_replaced), sound);
+  out.erase(std::remove_if(out.begin(), first_lasting, is_replaced), first_lasting);
   return out;
 }
 

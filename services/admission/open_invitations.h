@@ -11,15 +11,16 @@ namespace quorumor {
 
 struct OpenInvitation {
   Grant grant{};                  // one of its grants
-  std::vector<NodeId> members{};  // listed ones that it has admitted
-  std::vector<NodeId> evicted{};  // listed or not
+  std::vector<NodeId> members{};  // the members in the table that it has admitted
+  std::vector<NodeId> evicted{};  // the evicted ids that it has admitted, including forgotten ones
 };
 
 using OpenInvitationNeeds = Needs<ReadsClock, ReadsTable, ReadsFloors, ReadsVerdicts>;
 // Costs one hash for each use of these invitations.
 std::vector<OpenInvitation> find_open_invitations(const OpenInvitationNeeds& node);
 
-// What is left of an invitation. It has no uses of keymasters after the last one that has admitted a node.
+// How many uses and how much time an invitation has left. The counts end with the last share from which this node knows
+// an admission, because it cannot know of later shares.
 struct InvitationStock {
   Grant grant{};  // one of its grants
   std::size_t uses = 0, uses_left = 0;
@@ -28,8 +29,8 @@ struct InvitationStock {
 
   bool is_ending() const noexcept { return is_nearly_used_up || is_expiring; }
 };
-// The ending invitations come first. One is left out a day after its expiry, or as soon as a sound invitation for the
-// same pattern and zone is in use.
+// Returns the ending invitations first. An invitation is left out a day after its expiry. An ending one is also left
+// out as soon as another one for the same pattern and zone is in use and not ending.
 std::vector<InvitationStock> find_invitation_stocks(const OpenInvitationNeeds& node);
 
 }  // namespace quorumor

@@ -19,12 +19,13 @@ QUORUMOR_JSON_OBJECT(KeyHolder, (api::Text, name), (api::Text, id), (bool, evict
 QUORUMOR_JSON_OBJECT(SharedKeysSection, (api::Count, count), (api::Count, member_count),
                      (api::vector<KeyHolder>, members));
 
+// A member that has shown, by signing a claim, that it has its credential's private key.
 struct ProvenHolder {
   Shared<HeldCredential> held;
   bool is_evicted = false;
 };
 
-// Sorted by key. Of one key, evicted members come last. They count also after this node has forgotten them.
+// Sorted by key, and within one key with evicted members last. Those count even after this node has forgotten them.
 std::vector<ProvenHolder> proven_key_holders(const Needs<ReadsTable, ReadsFloors, ReadsVerdicts>& node) {
   std::vector<ProvenHolder> out;
   for (const Member* const member : node.table.all()) {
@@ -48,6 +49,7 @@ boost::json::value shared_keys_section(const Services& services) {
   SharedKeysSection out{};
   std::span<const ProvenHolder> worst;
   std::ptrdiff_t unevicted_max = 0;
+  // Each pass handles the holders of one key, from `first` to `end`.
   for (auto first = all.begin(), end = first; first != all.end(); first = end) {
     const HeldCredential::Parsed& held = first->held->credential;
     const auto has_key = [&](const ProvenHolder& other) { return other.held->credential.identity == held.identity; };

@@ -21,15 +21,16 @@ inline constexpr std::size_t kInvitationTokenMax = 1 + 32 + 1 + kNameMax + kEndo
                                                    kGrantsMax * (2 + kGrantRecordMax) + 2 + kIntroducersRecordMax;
 
 struct InvitationToken {
-  PublicKey authority{};  // the root
-  std::string label;
-  std::vector<ByteVector> endorsements;
-  SigningKey key;
-  std::vector<ByteVector> grants;  // records, one for each keymaster; 1 to kGrantsMax
-  ByteVector introducers;          // a record for the invitation's id
+  PublicKey authority{};                 // the founding key
+  std::string label;                     // the cluster's name
+  std::vector<ByteVector> endorsements;  // the records that lead from the founding key to the grants' signer
+  SigningKey key;                        // the invitation's private key, which signs applications
+  std::vector<ByteVector> grants;        // records, one for each keymaster; 1 to kGrantsMax
+  ByteVector introducers;                // a signed list of the addresses at which to apply
 
   ClusterId cluster() const noexcept { return make_cluster_id(authority, label); }
   Authorities authorities() const;
+  // The verified content of `introducers`. It has no addresses if the signature is wrong.
   Introducers told() const { return verify_introducers(authorities(), invitation_id(key.public_key()), introducers); }
 };
 
