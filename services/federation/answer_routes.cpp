@@ -7,12 +7,12 @@ namespace quorumor {
 namespace {
 
 constexpr std::size_t kReplyOverhead = 128;  // bytes of bookkeeping
-constexpr Duration kSendAgain = 200ms;
+constexpr Duration kReplyRetryPause = 200ms;
 
 }  // namespace
 
 AnswerRoutes::Route& AnswerRoutes::open(const Digest& query, Instant until, const NodeId& from) {
-  if (routes_.size() == kRoutesMost && !routes_.contains(query)) {
+  if (routes_.size() == kRoutesMax && !routes_.contains(query)) {
     const auto oldest = std::ranges::min_element(routes_, {}, [](const auto& entry) { return entry.second.since; });
     bytes_ -= oldest->second.bytes;
     routes_.erase(oldest);
@@ -21,7 +21,7 @@ AnswerRoutes::Route& AnswerRoutes::open(const Digest& query, Instant until, cons
   keep_earlier(due_, route.until);
   if (from == s_.id()) {
     route.ends_here = true;
-  } else if (route.hops.size() < kHopsMost && std::ranges::count(route.hops, from, &Route::Hop::member) == 0) {
+  } else if (route.hops.size() < kHopsMax && std::ranges::count(route.hops, from, &Route::Hop::member) == 0) {
     route.hops.push_back({from});
     flush(route);
   }
@@ -34,7 +34,7 @@ AnswerRoutes::Route* AnswerRoutes::find(const Digest& query) noexcept {
 }
 
 bool AnswerRoutes::charge(Route& route, std::size_t bytes) noexcept {
-  while (bytes > kBytesMost - bytes_) {
+  while (bytes > kBytesMax - bytes_) {
     const auto largest = std::ranges::max_element(routes_, {}, [](const auto& entry) { return entry.second.bytes; });
     if (largest->second.bytes <= route.bytes) return false;
     bytes_ -= largest->second.bytes;
@@ -63,7 +63,7 @@ void AnswerRoutes::flush(Route& route) {
   for (Route::Hop& hop : route.hops) {
     const auto send_next = [&] { return messages_.send_forwarded_answer(hop.member, route.replies[hop.sent], left); };
     while (hop.sent < route.replies.size() && send_next()) ++hop.sent;
-    if (hop.sent < route.replies.size()) keep_earlier(due_, s_.now + kSendAgain);
+    if (hop.sent < route.replies.size()) keep_earlier(due_, s_.now + kReplyRetryPause);
   }
 }
 
@@ -72,7 +72,7 @@ void AnswerRoutes::on_restart(const NodeId& member) {
     for (Route::Hop& hop : route.hops) {
       if (member != hop.member && member != s_.id()) continue;
       hop.sent = 0;
-      keep_earlier(due_, s_.now + kSendAgain);
+      keep_earlier(due_, s_.now + kReplyRetryPause);
     }
   }
 }

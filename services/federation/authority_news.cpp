@@ -1,4 +1,5 @@
-// Revocations and changes of term, of this pool and of accepted ones.
+// The part of `Federation` that handles revocations and changes of term, of this pool and of accepted ones. A node
+// *follows* another pool's orders if it believes the new authority that they name (trusted_pools.h).
 #include "services/federation/federation.h"
 #include "services/federation/operations.h"
 #include "services/succession/terms.h"
@@ -8,6 +9,7 @@ namespace {
 
 constexpr Duration kPoolAlarmPause = 10min;
 
+// The value of AuthorityVersion::authority.
 PublicKey later_authority(const Authorities& held) noexcept {
   return held.term().number > 1 ? held.term().authority : PublicKey{};
 }
@@ -16,6 +18,7 @@ PublicKey later_authority(const Authorities& held) noexcept {
 
 // --- accepted pools ---
 
+// Tells the access rules a pool's authority, when its term was ordered, and up to which serial `id` is revoked there.
 std::optional<ForeignOrders::About> Federation::orders_about(std::string_view pool, const NodeId& id) const {
   for (const auto& entry : pools_.all()) {
     const TrustedPools::Pool& one = entry.second;
@@ -49,7 +52,7 @@ void Federation::on_revocations(const Delivery& event) {
   }
 }
 
-// The line has no fingerprint to copy, because a thief may have made the orders.
+// The alarm shows no fingerprint, because the operator might pin it, and a thief may have made the orders.
 void Federation::on_unfollowed(PoolTag pool, std::uint32_t term, const std::string& gateway) {
   Unfollowed& stated = unfollowed_[pool];
   stated.term = term;
@@ -76,7 +79,7 @@ std::vector<SiteView> Federation::sites() const {
 void Federation::on_term(const Succession& /*succession*/) {
   pools_.on_own_term(s_.authorities);
   sites_.clear();
-  agreed_.clear();
+  quorum_exports_.clear();
   backlog_.clear();
   begin_catch_up();
 }
@@ -101,6 +104,7 @@ std::map<PoolTag, AuthorityVersion> Federation::revocation_versions() const {
 Envelope Federation::revocations_of(PoolTag pool) const {
   if (pool != tag()) return TrustedPools::revocations_of(*pools_.find(pool));
   Envelope out{.pool = pool, .endorsements = s_.authorities.endorsements()};
+  // The verdicts list their revocations first. They are taken from the last one backwards.
   for (std::size_t i = s_.verdicts.revocations(); i > 0 && out.records.size() < Envelope::kRecordsMax; --i) {
     out.records.push_back({{}, to_vector(s_.verdicts.at(i - 1).record)});
   }

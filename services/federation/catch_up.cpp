@@ -1,4 +1,6 @@
-// Events that an earlier process of this node has delivered, and that this one holds again.
+// The part of `Federation` that catches up after a start or a change of term. Events that this node has delivered
+// before are not delivered again, but it cannot know whether it has forwarded them. So those in the event store enter a
+// *backlog*, and are exported again as soon as their payloads are complete.
 #include "services/federation/federation.h"
 #include "services/payloads/content.h"
 
@@ -19,7 +21,7 @@ void Federation::on_held_again(const EventHeader& event) {
   if (!has_synced_) hold_until_ = s_.now + kCatchUpMax;
 }
 
-// The store is restored, and may have synced, before a gateway begins.
+// Scans the store, because it is restored, and may have synced, before this node begins to act as a gateway.
 void Federation::begin_catch_up() {
   if (events_.deliveries.origins() == 0) return;
   hold_until_ = s_.now + kCatchUpMax;
@@ -43,25 +45,25 @@ void Federation::catch_up() {
   if (backlog_.empty() || s_.now < backlog_at_) return;
   std::size_t taken = 0;
   for (auto at = backlog_.begin(); at != backlog_.end() && taken < kBacklogStepMax;) {
-    const Again again = take_again(*at);
-    if (again == Again::lost && at->origin != s_.id() && wake_) note_lost();
-    taken += again == Again::done ? 1 : 0;
-    at = again == Again::waits ? std::next(at) : backlog_.erase(at);
+    const BacklogResult result = take_from_backlog(*at);
+    if (result == BacklogResult::lost && at->origin != s_.id() && wake_) note_lost();
+    taken += result == BacklogResult::done ? 1 : 0;
+    at = result == BacklogResult::waits ? std::next(at) : backlog_.erase(at);
   }
-  backlog_at_ = s_.now + (taken == kBacklogStepMax ? Duration{10ms}
-                          : is_catching_up()       ? Duration{200ms}
-                                                   : Duration{2s});
+  constexpr Duration kBetweenSteps = 10ms, kWhileExportsWait = 200ms, kInBackground = 2s;
+  const Duration poll_interval = is_catching_up() ? kWhileExportsWait : kInBackground;
+  backlog_at_ = s_.now + (taken == kBacklogStepMax ? kBetweenSteps : poll_interval);
   if (backlog_.empty() && !exports_.empty()) wake_();
 }
 
-Federation::Again Federation::take_again(const EventKey& key) {
+Federation::BacklogResult Federation::take_from_backlog(const EventKey& key) {
   const EventStore::Held* const held = events_.store.find(key);
-  if (held == nullptr) return Again::lost;
+  if (held == nullptr) return BacklogResult::lost;
   // A succession has undone the origin's renewal. Other pools refuse the event until the new authority repeats it.
   const Bytes credential = events_.store.credential_for(key.origin, *held);
-  if (decode_credential(content_of(credential)).value().serial < held->serial) return Again::waits;
+  if (decode_credential(content_of(credential)).value().serial < held->serial) return BacklogResult::waits;
   Delivery delivery = events_.store.delivery_of(key);
-  if (!events_.large.complete(delivery) || !complete_carrier(delivery)) return Again::waits;
+  if (!events_.large.complete(delivery) || !complete_carrier(delivery)) return BacklogResult::waits;
   if (delivery.topic == kCarrierName) {
     export_carried(delivery);
   } else if (delivery.topic == kRevokedName) {
@@ -71,9 +73,10 @@ Federation::Again Federation::take_again(const EventKey& key) {
   } else {
     on_local_event(delivery, {&key, 1});
   }
-  return Again::done;
+  return BacklogResult::done;
 }
 
+// Exports the event inside a carrier, for the next pool on its way. Queries are not repeated.
 void Federation::export_carried(const Delivery& carrier) {
   auto envelope = decode_envelope(carrier.payload);
   if (!envelope) return;

@@ -10,6 +10,7 @@ namespace {
 
 constexpr std::uint8_t kEnvelopeVersion = 1, kReportTag = 0x81, kReplyTag = 0x82;
 
+// Runs `write` on a buffer that it must fill exactly. The callers' sums follow the layouts in envelope.h.
 template <class Write>
 ByteVector encoded(std::size_t size, const Write& write) {
   ByteVector bytes(size);

@@ -1,5 +1,5 @@
-// The formats that gateways carry between pools (docs/protocol/federation.md). Each has exactly one encoding. Nothing
-// here checks a signature.
+// The formats that gateways carry between pools (federation.h defines the terms). Each has exactly one encoding.
+// Nothing here checks a signature.
 //
 //   Envelope  version u8 = 1 | pool u64 | via u64 | count u8 | {endorsement bytes8} ...
 //             | count u16 | {credential bytes16 | record bytes16} ... | payload size u32 | payload
@@ -16,10 +16,11 @@
 
 namespace quorumor {
 
-// Selects a pool. Signatures cover the whole ClusterId.
+// The first 8 bytes of a pool's ClusterId. A tag only selects a pool: signatures cover the whole id.
 using PoolTag = std::uint64_t;
 inline PoolTag pool_tag(const ClusterId& cluster) noexcept { return load_le<std::uint64_t>(cluster.data()); }
 
+// Signed records of one pool, with all that another pool needs to verify them.
 struct Envelope {
   static constexpr std::size_t kRecordsMax = 4096;
   struct Signed {
@@ -27,14 +28,15 @@ struct Envelope {
     ByteVector record{};      // content || signature
     friend bool operator==(const Signed&, const Signed&) = default;
   };
-  PoolTag pool = 0;  // of the signers
-  PoolTag via = 0;   // where the gateway took it from; only the gateway's word
-  std::vector<ByteVector> endorsements{};
-  std::vector<Signed> records{};  // at least one
+  PoolTag pool = 0;                        // of the signers
+  PoolTag via = 0;                         // the pool that the gateway took it from; not verified
+  std::vector<ByteVector> endorsements{};  // of the pool's standby authorities
+  std::vector<Signed> records{};           // at least one
   ByteVector payload{};
   friend bool operator==(const Envelope&, const Envelope&) = default;
 };
 
+// A gateway's periodic announcement in one of its pools.
 struct Bulletin {
   static constexpr std::size_t kPatternsMax = 256, kReportsMax = 256;
   static constexpr std::size_t kBytesMax = 512 * 1024;
@@ -42,11 +44,13 @@ struct Bulletin {
   std::vector<Envelope> reports{};
 };
 
+// The numbers of a pool's members, as one gateway counts them.
 struct SiteReport {
   WallTime at{};
   std::uint32_t live = 0, failed = 0;
 };
 
+// The signed part of a reply. The answer or roster itself is the envelope's payload.
 struct QueryReply {
   Digest query{};
   std::optional<AnswerStatus> status{};  // empty: a roster, whose payload is {name str8} ...

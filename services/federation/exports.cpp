@@ -1,4 +1,5 @@
-// What a gateway takes from a pool and brings into it.
+// The part of `Federation` that serves a gateway (forwarder.h). It collects this pool's events as exports, and sends
+// other pools' exports and the gateway's bulletins in this pool.
 #include "membership/parts/cluster_features.h"
 #include "services/federation/federation.h"
 
@@ -12,8 +13,9 @@ namespace {
 
 constexpr std::chrono::milliseconds kBulletinTtl = std::chrono::minutes{3};
 
-// Covers the counts, but not their times and signatures.
-Digest material_digest(const Bulletin& bulletin, std::uint64_t restarts) {
+// Changes when a bulletin is worth sending early: when a count or a reporter has changed, or a member has restarted. It
+// leaves out the reports' times and signatures, which always change.
+Digest bulletin_change_digest(const Bulletin& bulletin, std::uint64_t restarts) {
   Digest out{};
   store_le(out.data(), restarts);
   for (const Envelope& envelope : bulletin.reports) {
@@ -24,13 +26,14 @@ Digest material_digest(const Bulletin& bulletin, std::uint64_t restarts) {
   return out;
 }
 
+// Equal for all statements of one quorum event. It is only used within this pool, so the pool's tag is left 0.
 Digest content_of_statement(const EventStore::Held& statement) {
-  return agreed_digest(0, decode_event(statement.rumor().content()).value());
+  return quorum_content_digest(0, decode_event(statement.rumor().content()).value());
 }
 
-static_assert(Federation::kSignersMost * (4 + kCredentialContentMax + kEventContentMax + 2 * limits::kSignature) +
+static_assert(Federation::kSignersMax * (4 + kCredentialContentMax + kEventContentMax + 2 * limits::kSignature) +
                       1024 <=
-                  Federation::kCarrierMost,
+                  Federation::kCarrierBytesMax,
               "the largest quorum fits in a carrier");
 
 }  // namespace
@@ -41,6 +44,8 @@ void Federation::begin_exports(std::vector<std::string> names, std::function<voi
   begin_catch_up();
 }
 
+// While this node catches up, events stay behind so that they do not overtake the backlog. Queries and replies go at
+// once.
 std::vector<Export> Federation::take_exports() {
   if (is_catching_up()) {
     const auto is_event = [](const Export& item) { return item.kind == Export::Kind::event; };
@@ -62,7 +67,7 @@ void Federation::note_lost() noexcept {
 
 void Federation::add_export(Export item) {
   if (!wake_) return;
-  if (item.bytes() > kExportBytesMost - export_bytes_) return note_lost();
+  if (item.bytes() > kExportBytesMax - export_bytes_) return note_lost();
   export_bytes_ += item.bytes();
   exports_.push_back(std::move(item));
   if (exports_.size() == 1 || is_catching_up()) wake_();
@@ -82,10 +87,11 @@ void Federation::on_local_event(const Delivery& event, std::span<const EventKey>
   const EventStore::Held* const held = events_.store.find(key);
   if (held == nullptr) return note_lost();
   if (event.needs_quorum) {
-    Agreed agreed{.large = event.large};
-    for (const EventKey& statement : statements) add_statement(agreed, statement);
-    export_agreed(agreed);
-    if (agreed_.size() < kAgreedMost) agreed_[content_of_statement(*held)] = std::move(agreed);
+    QuorumExport quorum_export{.large = event.large};
+    for (const EventKey& statement : statements) add_statement(quorum_export, statement);
+    export_quorum_event(quorum_export);
+    if (quorum_exports_.size() < kQuorumExportsMax)
+      quorum_exports_[content_of_statement(*held)] = std::move(quorum_export);
     return;
   }
   if (event.kind == Delivery::Kind::query) {
@@ -98,57 +104,57 @@ void Federation::on_local_event(const Delivery& event, std::span<const EventKey>
   export_event(std::move(envelope), event.large);
 }
 
-// True if its signer is new. Of one signer's statements, the one that lasts longest stays.
-bool Federation::add_statement(Agreed& agreed, const EventKey& statement) {
+// Returns true if the statement's signer is new. Of one signer's statements, the one that lasts longest stays.
+bool Federation::add_statement(QuorumExport& quorum_export, const EventKey& statement) {
   const EventStore::Held* const held = events_.store.find(statement);
-  if (held == nullptr || agreed.statements.size() == kSignersMost) return false;
-  agreed.until = std::max(agreed.until, held->until);
-  const auto [entry, is_new] = agreed.statements.try_emplace(statement.origin, statement);
+  if (held == nullptr || quorum_export.statements.size() == kSignersMax) return false;
+  quorum_export.until = std::max(quorum_export.until, held->until);
+  const auto [entry, is_new] = quorum_export.statements.try_emplace(statement.origin, statement);
   const EventStore::Held* const before = events_.store.find(entry->second);
   if (before == nullptr || before->ends < held->ends) entry->second = statement;
   return is_new;
 }
 
 void Federation::on_late_statement(const EventKey& statement) {
-  if (agreed_.empty()) return;
-  const auto found = agreed_.find(content_of_statement(*events_.store.find(statement)));
-  if (found != agreed_.end() && add_statement(found->second, statement)) found->second.has_news = true;
+  if (quorum_exports_.empty()) return;
+  const auto found = quorum_exports_.find(content_of_statement(*events_.store.find(statement)));
+  if (found != quorum_exports_.end() && add_statement(found->second, statement)) found->second.has_new_signer = true;
 }
 
-void Federation::export_agreed(Agreed& agreed) {
-  agreed.has_news = false;
+void Federation::export_quorum_event(QuorumExport& quorum_export) {
+  quorum_export.has_new_signer = false;
   Envelope envelope{tag(), tag(), s_.authorities.endorsements()};
-  for (const auto& [signer, key] : agreed.statements) {
+  for (const auto& [signer, key] : quorum_export.statements) {
     if (const EventStore::Held* const held = events_.store.find(key)) add_record(envelope, key, *held);
   }
-  if (!envelope.records.empty()) export_event(std::move(envelope), agreed.large);
+  if (!envelope.records.empty()) export_event(std::move(envelope), quorum_export.large);
 }
 
-// The statements of a quorum event return one by one, and are exported together at the next look.
+// Takes a statement from the backlog. Those of one quorum event come one by one, and on_timer exports them together.
 void Federation::export_statement(const EventKey& statement, const Payload& large) {
   const EventStore::Held& held = *events_.store.find(statement);
   if (!events_.quorum.has_delivered(held)) return;
   const Digest content = content_of_statement(held);
-  if (agreed_.size() >= kAgreedMost && !agreed_.contains(content)) return note_lost();
-  Agreed& agreed = agreed_[content];
-  agreed.large = large;
-  if (add_statement(agreed, statement)) agreed.has_news = true;
+  if (quorum_exports_.size() >= kQuorumExportsMax && !quorum_exports_.contains(content)) return note_lost();
+  QuorumExport& quorum_export = quorum_exports_[content];
+  quorum_export.large = large;
+  if (add_statement(quorum_export, statement)) quorum_export.has_new_signer = true;
 }
 
 void Federation::on_timer() {
   routes_.on_timer();
   catch_up();
-  if (agreed_.empty() || s_.now < agreed_at_) return;
-  agreed_at_ = s_.now + kLateSignersEvery;
-  std::erase_if(agreed_, [this](const auto& entry) { return entry.second.until <= s_.now; });
-  for (auto& [content, agreed] : agreed_) {
-    if (agreed.has_news) export_agreed(agreed);
+  if (quorum_exports_.empty() || s_.now < late_signers_at_) return;
+  late_signers_at_ = s_.now + kLateSignersEvery;
+  std::erase_if(quorum_exports_, [this](const auto& entry) { return entry.second.until <= s_.now; });
+  for (auto& [content, quorum_export] : quorum_exports_) {
+    if (quorum_export.has_new_signer) export_quorum_event(quorum_export);
   }
 }
 
 std::optional<Instant> Federation::next_deadline() const {
   std::optional<Instant> next = routes_.next_deadline();
-  if (!agreed_.empty()) keep_earlier(next, agreed_at_);
+  if (!quorum_exports_.empty()) keep_earlier(next, late_signers_at_);
   if (!backlog_.empty()) keep_earlier(next, backlog_at_);
   return next;
 }
@@ -167,12 +173,12 @@ void Federation::export_event(Envelope envelope, const Payload& large) {
   if (first.policy == EventPolicy::question) item.kind = Export::Kind::query;
   item.id = query_digest(envelope.pool, key_in_store(first));
   if (first.policy == EventPolicy::corroborated) {
-    // Sets of statements that are equally large for equally long count as copies. Otherwise a liar could have each
-    // subset forwarded.
-    ByteArray<16> worth{};
-    store_le(worth.data(), static_cast<std::uint64_t>(unix_millis(first_end)));
-    store_le(worth.data() + 8, std::uint64_t{envelope.records.size()});
-    item.id = hash("quorumor forwarded quorum", {agreed_digest(envelope.pool, first), worth});
+    // Two sets of statements count as copies if they have the same size and the same first expiry. Otherwise a liar
+    // could have each subset forwarded.
+    ByteArray<16> expiry_and_size{};
+    store_le(expiry_and_size.data(), static_cast<std::uint64_t>(unix_millis(first_end)));
+    store_le(expiry_and_size.data() + 8, std::uint64_t{envelope.records.size()});
+    item.id = hash("quorumor forwarded quorum", {quorum_content_digest(envelope.pool, first), expiry_and_size});
   }
   // Under a new term's credentials, an event is no copy of the one that receivers now refuse.
   const Authorities& signers = pools_.find(envelope.pool)->authorities;
@@ -196,6 +202,7 @@ std::optional<BroadcastError> Federation::carry(const Export& item) {
     return payloads_.has_room(payload->size()) &&
            payloads_.publish(payload, {s_.id(), std::nullopt, s_.now + ttl + Events::kSkew});
   };
+  // The earlier process's carrier is still live, so only its payloads need a source again.
   if (item.kind == Export::Kind::event && has_carried(envelope)) {
     const bool is_inline = envelope.size() <= limits::kEventPayload;
     const bool has_room =
@@ -203,6 +210,7 @@ std::optional<BroadcastError> Federation::carry(const Export& item) {
     return has_room ? std::nullopt : std::optional(BroadcastError::payloads_full);
   }
   if (const auto error = check(envelope.size(), ttl)) return error;
+  // The second check is needed because the attached payload may have taken the room for the envelope.
   if (item.attached && (!offer(item.attached) || check(envelope.size(), ttl))) return BroadcastError::payloads_full;
   // This node need not accept the origin's pool here, so it may ignore its own carrier.
   if (item.kind == Export::Kind::query) routes_.open(item.id, instant_of(item.ends + Events::kSkew), s_.id());
@@ -222,7 +230,7 @@ std::optional<Envelope> Federation::own_report() const {
 }
 
 void Federation::announce(const Bulletin& bulletin) {
-  const Digest digest = material_digest(bulletin, restarts_);
+  const Digest digest = bulletin_change_digest(bulletin, restarts_);
   if (digest == announced_ && s_.now < announce_at_) return;
   // Bulletins use at most a quarter of this node's event rate, unless they would expire.
   const Duration pause = 4 * budgets::own_events(s_.quotas.crowd()).time_of(1);

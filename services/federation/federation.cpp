@@ -6,7 +6,8 @@
 namespace quorumor {
 namespace {
 
-// The key is part of it, so that a thief's events do not block those under the owner's next key.
+// The id under which a foreign signer's events are recorded as delivered. It covers the signer's key, so that events
+// under a stolen key do not block those under the owner's next key.
 NodeId delivery_id(PoolTag pool, const Credential& signer) noexcept {
   const Digest digest = hash("quorumor forwarded origin", {query_digest(pool, {signer.id, {}}), signer.identity});
   NodeId out{};
@@ -23,6 +24,8 @@ Signatory foreign_signatory(const ForwardedEvent::Statement& statement, const Tr
   return out;
 }
 
+// Builds the delivery for the application. Its sender is the earliest signer that the access rules allow, or the
+// earliest of all if they allow none.
 Delivery delivery_of(const ForwardedEvent& forwarded, const Envelope& envelope, const Payload& large,
                      const TrustedPools::Pool& pool, const Access& access) {
   const auto& first = *std::ranges::min_element(forwarded.statements, {}, [&](const auto& s) {
@@ -89,11 +92,12 @@ void Federation::on_restart(const Member& member) {
   routes_.on_restart(member.id());
 }
 
-// Afterwards a carrier's `payload` is the envelope, and its `large` is the payload of the event inside. Fetching before
-// the signature check is harmless: any member can have a payload of its own fetched.
+// Returns false while the large payload of the event inside a carrier is still being fetched. Afterwards the carrier's
+// `payload` is the envelope, and its `large` is that payload. Fetching before the signature check is harmless: any
+// member can have a payload of its own fetched.
 bool Federation::complete_carrier(Delivery& delivery) {
   if (delivery.kind != Delivery::Kind::user_event || delivery.topic != kCarrierName) return true;
-  const auto envelope = delivery.data().size() <= kCarrierMost ? decode_envelope(delivery.data()) : std::nullopt;
+  const auto envelope = delivery.data().size() <= kCarrierBytesMax ? decode_envelope(delivery.data()) : std::nullopt;
   if (envelope && delivery.large) delivery.payload = to_vector(delivery.data());
   delivery.large = nullptr;
   if (!envelope || pools_.find(envelope->pool) == nullptr) return true;
@@ -127,7 +131,7 @@ void Federation::on_carrier(const Delivery& carrier) {
   }
   const EventHeader& header = opened.value().header();
   const bool is_query = header.policy == EventPolicy::question;
-  // Each copy counts here, so that a lying gateway gains nothing by being first.
+  // Each copy of a query adds its gateway to the route, so that a lying gateway gains nothing by being first.
   if (is_query) {
     const Digest query = query_digest(envelope->pool, key_in_store(header));
     routes_.open(query, instant_of(header.at + header.ttl + Events::kSkew), carrier.id);
@@ -138,7 +142,8 @@ void Federation::on_carrier(const Delivery& carrier) {
   Delivery event =
       delivery_of(opened.value(), *envelope, carrier.large, *pools_.find(envelope->pool), events_.gate.access);
   event.gateway = carrier.name;
-  // Another gateway may still bring the credential that signed, so such a refusal is not recorded.
+  // The access rules may refuse the event only because the envelope has a newer credential, whose roles do not count.
+  // Another gateway may still bring the credential that signed, so such a refusal is not recorded as a delivery.
   const auto lacks_credential = [](const auto& statement) { return statement.signer.serial != statement.event.serial; };
   const bool may_improve = !is_query && std::ranges::any_of(opened.value().statements, lacks_credential);
   if (may_improve && !events_.gate.access.admits(event)) return;
@@ -152,7 +157,7 @@ void Federation::on_carrier(const Delivery& carrier) {
 // one absorbs statements as in quorum_events.h.
 bool Federation::is_undelivered(PoolTag pool, const ForwardedEvent& forwarded) const {
   const bool is_quorum = forwarded.header().policy == EventPolicy::corroborated;
-  const Digest content = agreed_digest(pool, forwarded.header());
+  const Digest content = quorum_content_digest(pool, forwarded.header());
   const auto is_new = [&](const ForwardedEvent::Statement& statement) {
     if (events_.deliveries.has(delivery_id(pool, statement.signer), key_in_store(statement.event).at)) return false;
     return !is_quorum || !events_.quorum.is_absorbed(content, statement.event.at);
@@ -168,7 +173,7 @@ void Federation::record_delivery(PoolTag pool, const ForwardedEvent& forwarded) 
     ends = std::max(ends, statement.event.at + statement.event.ttl);
   }
   if (forwarded.header().policy == EventPolicy::corroborated)
-    events_.quorum.note_delivered(agreed_digest(pool, forwarded.header()), ends);
+    events_.quorum.note_delivered(quorum_content_digest(pool, forwarded.header()), ends);
 }
 
 SiteReport Federation::count_members() const {

@@ -1,7 +1,18 @@
-// Events and queries that gateways forward between pools (docs/protocol/federation.md).
+// Federation forwards events and queries between clusters (docs/protocol/federation.md). Start reading this folder
+// here.
 //
-// A gateway puts the origin's signed record and credential into an envelope, and sends that as an event of its own: the
-// carrier. So the tree, repair, rate limits and large payloads work as for any event, and any member may be a gateway.
+// Terms:
+//  * A *pool*, or *site*, is one cluster. A node *accepts* the pools whose authorities its configuration names.
+//  * A *gateway* is an agent that is a member of several pools, with one core and one `Federation` in each.
+//  * An *export* is an event, query or reply that a gateway may take from one pool to its others.
+//  * A *statement* is one signer's record of an event. A quorum event has several.
+//  * A *reply* is a member's answer to a query, or a *roster*: a gateway's list of the members that are asked.
+//  * A *report* has a pool's member counts. A *bulletin* is the event in which a gateway publishes reports.
+//  * *Orders* are those of a pool's root, which replace its authority (services/succession/terms.h).
+//
+// A gateway puts the origin's signed record and credential into an *envelope*, and sends that as an event of its own:
+// the *carrier*. So the tree, repair, rate limits and large payloads work as for any event, and any member may be a
+// gateway.
 //
 // Rules:
 // * Each member verifies each envelope against the pools that it accepts (forwarded_event.h).
@@ -22,6 +33,8 @@
 //
 // federation.cpp receives events, replies.cpp handles answers, exports.cpp serves a gateway (forwarder.h),
 // catch_up.cpp takes up the events of an earlier process, and authority_news.cpp handles revocations and terms.
+// envelope.h has the formats, trusted_pools.h verifies signers, and site_table.h holds the bulletins. foreign_pool.h
+// and forward_rule.h are the configuration. site_view.h and operations.h serve `quorumor sites`.
 #pragma once
 
 #include "services/events/forwarding.h"
@@ -42,19 +55,21 @@ struct Export {
   std::string name{};
   NodeId origin{};
   EventPosition at{};
-  Envelope envelope{};  // empty for a reply
-  Payload attached{};   // a large event's payload, or the encoded reply
-  WallTime ends{};
+  Envelope envelope{};     // empty for a reply
+  Payload attached{};      // a large event's payload, or the encoded reply
+  WallTime ends{};         // when its TTL is over
   std::uint32_t term = 1;  // of the envelope's credentials
 
+  // An estimate of its memory: 512 bytes for itself and for each record, and the attached payload.
   std::size_t bytes() const noexcept { return 512 * (envelope.records.size() + 1) + bytes_of(attached).size(); }
 };
 
-// What a node can tell other pools about one pool's authority.
+// Summarizes what a node knows about one pool's authority. A gateway sends that pool's revocations and orders again
+// when this changes.
 struct AuthorityVersion {
   std::uint32_t term = 1;         // that this node believes
   std::uint32_t orders = 1;       // the newest term of the orders that it can show
-  std::uint64_t revocations = 0;  // changes with them
+  std::uint64_t revocations = 0;  // changes whenever the pool's revocations do
   PublicKey authority{};          // zero in term 1. A pinned root can replace a term under the same number.
   friend bool operator==(const AuthorityVersion&, const AuthorityVersion&) = default;
 };
@@ -62,13 +77,15 @@ struct AuthorityVersion {
 class Federation final : public Service, private Forwarding, private ForeignOrders {
  public:
   static const ServiceDeclaration kDeclaration;
-  static constexpr std::size_t kAnswerMost = std::size_t{1} << 20;  // bytes; a longer answer is cut as in a datagram
-  static constexpr std::size_t kCarrierMost = 128 * 1024;           // bytes of an envelope
-  static constexpr std::size_t kSignersMost = 128, kAgreedMost = 256;
+  static constexpr std::size_t kAnswerBytesMax = std::size_t{1}
+                                                 << 20;        // bytes; a longer answer is cut as in a datagram
+  static constexpr std::size_t kCarrierBytesMax = 128 * 1024;  // bytes of an envelope
+  static constexpr std::size_t kSignersMax = 128;              // statements of one quorum event
+  static constexpr std::size_t kQuorumExportsMax = 256;        // quorum events that are watched for late signers
   static constexpr Duration kLateSignersEvery = 2s;
   static constexpr Duration kCatchUpMax = 5s;
   static constexpr std::size_t kBacklogStepMax = 256;  // events in one call, because each may cost a signature check
-  static constexpr std::size_t kExportBytesMost = std::size_t{128} << 20;
+  static constexpr std::size_t kExportBytesMax = std::size_t{128} << 20;
   static constexpr Duration kBulletinEvery = 60s, kRevocationsEvery = 30min;
   static constexpr ServiceCounter kCounters[] = {
       {"forwarded_sent", "Events and queries that this gateway has brought into this pool."},
@@ -125,20 +142,21 @@ class Federation final : public Service, private Forwarding, private ForeignOrde
                       ReadsRing, ReadsVerdicts, ReadsQuotas, ReadsJoined, ReadsAblation, UsesOutputs, UsesServices>;
 
   // A quorum event of this pool that a gateway has exported.
-  struct Agreed {
-    std::map<NodeId, EventKey> statements{};  // at most kSignersMost
+  struct QuorumExport {
+    std::map<NodeId, EventKey> statements{};  // at most kSignersMax
     Payload large{};
     Instant until{};
-    bool has_news = false;
+    bool has_new_signer = false;  // it has gained a signer since its last export
   };
 
   // A later term of an accepted pool, for which this node lacks the root.
   struct Unfollowed {
     std::uint32_t term = 0;
-    Instant until{}, alarm_at{};
+    Instant until{}, alarm_at{};  // how long `sites` shows it; the earliest time for the next alarm
   };
 
-  enum class Again : std::uint8_t { done, waits, lost };
+  // An event of the backlog was handled, still waits for a payload or a credential, or has left the store.
+  enum class BacklogResult : std::uint8_t { done, waits, lost };
 
   // federation.cpp
   bool complete_carrier(Delivery& delivery) override;
@@ -163,14 +181,15 @@ class Federation final : public Service, private Forwarding, private ForeignOrde
   // exports.cpp
   void on_local_event(const Delivery& event, std::span<const EventKey> statements) override;
   void on_late_statement(const EventKey& statement) override;
-  bool add_statement(Agreed& agreed, const EventKey& statement);
-  void export_agreed(Agreed& agreed);
+  bool add_statement(QuorumExport& quorum_export, const EventKey& statement);
+  void export_quorum_event(QuorumExport& quorum_export);
   void export_statement(const EventKey& statement, const Payload& large);
   void add_record(Envelope& envelope, const EventKey& key, const EventStore::Held& held) const;
   void export_event(Envelope envelope, const Payload& large);
   void add_export(Export item);
   void note_lost() noexcept;
   Envelope sign(Bytes content) const;
+  // Why this node cannot broadcast an event of this size and TTL now; empty if it can.
   std::optional<BroadcastError> check(std::size_t size, std::chrono::milliseconds ttl) const;
 
   // catch_up.cpp
@@ -178,7 +197,7 @@ class Federation final : public Service, private Forwarding, private ForeignOrde
   void begin_catch_up();
   bool is_catching_up() const noexcept;
   void catch_up();
-  Again take_again(const EventKey& key);
+  BacklogResult take_from_backlog(const EventKey& key);
   void export_carried(const Delivery& carrier);
   bool has_carried(const ByteVector& envelope) const;
 
@@ -196,18 +215,18 @@ class Federation final : public Service, private Forwarding, private ForeignOrde
   std::function<void()> wake_;  // empty unless this node is a gateway
   std::vector<std::string> exported_names_;
   std::vector<Export> exports_;
-  std::map<Digest, Agreed> agreed_;  // by content; at most kAgreedMost
-  Instant agreed_at_;                // of the next look at them
-  std::size_t export_bytes_ = 0;     // at most kExportBytesMost
-  std::uint64_t restarts_ = 0;       // of members; each has lost the bulletins
-  Digest announced_{};
+  std::map<Digest, QuorumExport> quorum_exports_;  // by content; at most kQuorumExportsMax
+  Instant late_signers_at_;                        // when they are next checked for late signers
+  std::size_t export_bytes_ = 0;                   // at most kExportBytesMax
+  std::uint64_t restarts_ = 0;  // counts members' restarts, because a restarted member needs the bulletin again
+  Digest announced_{};          // bulletin_change_digest of the last bulletin sent
   Instant announce_at_;
   Gcra bulletin_pace_;
 
   std::set<EventKey> backlog_;  // held again, and not yet complete; at most the store's capacity
   std::set<Digest> carried_;    // payload digests of this node's carriers that the store had when exports began
   Instant backlog_at_;          // of the next look at the backlog
-  Instant hold_until_;
+  Instant hold_until_;          // new events wait for the backlog until then at most
   bool has_synced_ = false, has_loss_ = false;
 };
 

@@ -15,7 +15,7 @@ Digest query_digest(PoolTag pool, const EventKey& key) noexcept {
   return hash("quorumor forwarded query", {numbers, key.origin});
 }
 
-Digest agreed_digest(PoolTag pool, const EventHeader& event) noexcept {
+Digest quorum_content_digest(PoolTag pool, const EventHeader& event) noexcept {
   ByteArray<9> head{};
   Writer out(head);
   out.u64(pool);
@@ -24,7 +24,7 @@ Digest agreed_digest(PoolTag pool, const EventHeader& event) noexcept {
 }
 
 Result<ForwardedEvent, EnvelopeFault> open_envelope(TrustedPools& pools, Envelope& envelope, WallTime now,
-                                                    bool believes) {
+                                                    bool skips_signatures) {
   const TrustedPools::Pool* const pool = pools.find(envelope.pool);
   if (pool == nullptr) return EnvelopeFault::unaccepted;
   if (envelope.pool == pools.own() || envelope.payload.size() > limits::kEventPayload) return EnvelopeFault::invalid;
@@ -42,12 +42,13 @@ Result<ForwardedEvent, EnvelopeFault> open_envelope(TrustedPools& pools, Envelop
     const bool is_quorum = event.policy == EventPolicy::corroborated;
     if (is_quorum) needed = pool->given.liars + 1;
     if (is_quorum ? envelope.records.size() < needed : envelope.records.size() > 1) return EnvelopeFault::invalid;
+    // Strictly ascending origins rule out a signer that is counted twice.
     if (last && (event.origin <= last->origin || event.name != last->name || event.is_large != last->is_large)) {
       return EnvelopeFault::invalid;
     }
     last = event;
     if (event.at > now + EventStore::kSkew || now > event.at + event.ttl + EventStore::kSkew) continue;
-    auto signer = pools.verify(envelope, each, now, believes);
+    auto signer = pools.verify(envelope, each, now, skips_signatures);
     if (!signer || signer->id != event.origin || signer->serial < event.serial) return EnvelopeFault::invalid;
     out.statements.push_back({event, std::move(*signer)});
     verified.push_back(each);

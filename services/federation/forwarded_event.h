@@ -1,4 +1,5 @@
-// Checks that an envelope holds an event, a query or a quorum event that its signers have sent.
+// Verifies the event, query or quorum event in an envelope. A *statement* is one signer's record of the event, and B is
+// the number of liars that this node assumes in the other pool (ForeignPool::liars).
 //
 // * A statement counts only within its own TTL, so a gateway cannot prolong it. Other statements are skipped, so a
 //   signer cannot spoil a quorum with a short TTL.
@@ -25,13 +26,14 @@ struct ForwardedEvent {
 
 enum class EnvelopeFault : std::uint8_t { unaccepted, expired, invalid };
 
-// Removes the skipped statements from the envelope. `believes` skips the signatures, for an ablation.
+// Removes the skipped statements from the envelope. Only the simulator sets `skips_signatures`, to measure what the
+// check prevents.
 Result<ForwardedEvent, EnvelopeFault> open_envelope(TrustedPools& pools, Envelope& envelope, WallTime now,
-                                                    bool believes = false);
+                                                    bool skips_signatures = false);
 
-// Names a query in all pools.
+// Identifies a query or an event across all pools, by its pool, origin and position.
 Digest query_digest(PoolTag pool, const EventKey& key) noexcept;
-// Names the name and payload of a quorum event.
-Digest agreed_digest(PoolTag pool, const EventHeader& event) noexcept;
+// Identifies a quorum event by its pool, name and payload, whoever has signed it.
+Digest quorum_content_digest(PoolTag pool, const EventHeader& event) noexcept;
 
 }  // namespace quorumor

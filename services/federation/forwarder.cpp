@@ -89,7 +89,7 @@ void Forwarder::route(std::size_t from, const Export& item) {
     copy.envelope.via = sides_[from].tag;
     enqueue(to, std::move(copy));
   }
-  for (; seen_order_.size() > kRememberedMost; seen_order_.pop_front()) seen_.erase(seen_order_.front());
+  for (; seen_order_.size() > kRememberedMax; seen_order_.pop_front()) seen_.erase(seen_order_.front());
 }
 
 void Forwarder::enqueue(Side& to, Export item) {
@@ -97,7 +97,7 @@ void Forwarder::enqueue(Side& to, Export item) {
   queue.bytes += item.bytes();
   to.bytes += item.bytes();
   queue.items.push_back(std::move(item));
-  while (to.bytes > kQueuedBytesMost) {
+  while (to.bytes > kQueuedBytesMax) {
     pop(to, std::ranges::max_element(to.queues, {}, [](const auto& entry) { return entry.second.bytes; })->first);
     to.call([](Federation& pool) { pool.note_dropped(); });
     note_("events were not forwarded to the pool " + to.name +
@@ -125,23 +125,26 @@ bool Forwarder::may_overtake(const Side& to, Queue& queue, WallTime now) {
   return true;
 }
 
-// Ends when each origin in turn has been refused.
+// A gateway that joins in a later term learns of its orders afterwards. Without them the pool would refuse the event.
+bool Forwarder::knows_term(const Side& to, const Export& item) {
+  const auto followed = to.versions.find(item.envelope.pool);
+  const std::uint32_t term = followed != to.versions.end() ? followed->second.term : 1;
+  return item.term <= term || std::ranges::any_of(to.revocations, [&item](const auto& entry) {
+           return entry.first.second == item.envelope.pool && entry.second.version.orders >= item.term;
+         });
+}
+
+// Sends queued items round robin, one for each origin. Ends when the queues are empty, or no origin has made progress
+// for a whole round.
 void Forwarder::drain(Side& to, Federation& pool, WallTime now) {
-  // A gateway that joins in a later term learns of its orders afterwards. Without them the pool would refuse the event.
-  const auto knows_term = [&to](const Export& item) {
-    const auto followed = to.versions.find(item.envelope.pool);
-    const std::uint32_t term = followed != to.versions.end() ? followed->second.term : 1;
-    return item.term <= term || std::ranges::any_of(to.revocations, [&item](const auto& entry) {
-             return entry.first.second == item.envelope.pool && entry.second.version.orders >= item.term;
-           });
-  };
+  // The items at the front of a queue that this call skips, because they are too large for the free payload memory.
   struct Overtaken {
     std::size_t count = 0;                                       // of the queue's first items
     std::size_t size = std::numeric_limits<std::size_t>::max();  // of the smallest that lacked room
   };
   std::map<NodeId, Overtaken> overtaken;
   const auto size_of = [](const Export& item) { return item.bytes() + item.envelope.payload.size(); };
-  NodeId cursor = to.served;
+  NodeId cursor = to.last_served;
   for (std::size_t refused = 0; refused < to.queues.size();) {
     auto next = to.queues.upper_bound(cursor);
     if (next == to.queues.end()) next = to.queues.begin();
@@ -155,14 +158,15 @@ void Forwarder::drain(Side& to, Federation& pool, WallTime now) {
     }
     const Export& item = queue.items[skipped.count];
     if (item.term < term_of(item.envelope.pool)) {
-      // The origin's gateways export it again if its signer is still a member.
+      // An item of an earlier term is dropped. The origin's gateways export it again if its signer is still a member.
     } else if (now > item.ends + Events::kSkew) {
       pool.note_dropped();
       note_("events expired before this gateway could send them in the pool " + to.name +
-            (knows_term(item) ? "; check that it has joined, and its event rate and payload_memory there"
-                              : ", because it could not send the root's order first; give it the order with `quorumor "
-                                "apply FILE`, and check that it has joined that pool with protocol-2"));
-    } else if (!knows_term(item)) {
+            (knows_term(to, item)
+                 ? "; check that it has joined, and its event rate and payload_memory there"
+                 : ", because it could not send the root's order first; give it the order with `quorumor "
+                   "apply FILE`, and check that it has joined that pool with protocol-2"));
+    } else if (!knows_term(to, item)) {
       ++refused;
       continue;
     } else if (const auto error = pool.carry(item)) {
@@ -176,7 +180,7 @@ void Forwarder::drain(Side& to, Federation& pool, WallTime now) {
       }
       continue;
     } else {
-      to.served = cursor;
+      to.last_served = cursor;
     }
     pop(to, cursor, skipped.count);
     refused = 0;
@@ -184,7 +188,7 @@ void Forwarder::drain(Side& to, Federation& pool, WallTime now) {
 }
 
 void Forwarder::announce(WallTime now) {
-  // First, because a report of a new term needs the orders.
+  // Revocations go first, because they bring the orders that are needed to verify a report of a new term.
   for (const Rule& rule : rules_) send_revocations(rule.from, sides_[rule.to], now);
   for (std::size_t to = 0; to < sides_.size(); ++to) {
     const Bulletin bulletin = bulletin_for(to);
@@ -192,6 +196,8 @@ void Forwarder::announce(WallTime now) {
   }
 }
 
+// Collects this gateway's own reports, and those that it holds in the pools from which a rule leads to `to`. No report
+// returns to the pool that it came from.
 Bulletin Forwarder::bulletin_for(std::size_t to) {
   Bulletin out;
   std::set<std::size_t> sources{to};
@@ -215,7 +221,7 @@ Bulletin Forwarder::bulletin_for(std::size_t to) {
   for (auto& [signer, report] : reports) {
     if (out.reports.size() < Bulletin::kReportsMax) out.reports.push_back(std::move(report));
   }
-  // Release 16136ea5 stops at the first report of a later term.
+  // Reports of later terms go last, because release 0.3 stops reading at the first one.
   std::stable_partition(out.reports.begin(), out.reports.end(),
                         [this](const Envelope& report) { return term_of(report.pool) == 1; });
   return out;
@@ -233,8 +239,8 @@ std::uint32_t Forwarder::term_of(PoolTag pool) const noexcept {
 bool Forwarder::owes_orders(const Rule& rule) const {
   const Side& to = sides_[rule.to];
   return std::ranges::any_of(sides_[rule.from].versions, [&](const auto& entry) {
-    const auto told = to.revocations.find({rule.from, entry.first});
-    const AuthorityVersion sent = told != to.revocations.end() ? told->second.version : AuthorityVersion{};
+    const auto last_sent = to.revocations.find({rule.from, entry.first});
+    const AuthorityVersion sent = last_sent != to.revocations.end() ? last_sent->second.version : AuthorityVersion{};
     return entry.first != to.tag && (entry.second.orders != sent.orders || entry.second.term != sent.term ||
                                      entry.second.authority != sent.authority);
   });
@@ -245,12 +251,14 @@ void Forwarder::send_revocations(std::size_t from, Side& to, WallTime now) {
   sides_[from].call([&](Federation& pool) { versions = pool.revocation_versions(); });
   for (const auto& entry : versions) {
     if (entry.first == to.tag) continue;
-    Told& told = to.revocations[{from, entry.first}];
-    if (told.version == entry.second && now >= told.at && now - told.at < Federation::kRevocationsEvery) continue;
+    LastSent& last_sent = to.revocations[{from, entry.first}];
+    if (last_sent.version == entry.second && now >= last_sent.at && now - last_sent.at < Federation::kRevocationsEvery)
+      continue;
     std::optional<Envelope> revocations;
     sides_[from].call([&](Federation& pool) { revocations = pool.revocations_of(entry.first); });
     to.call([&](Federation& pool) {
-      if (revocations && !pool.send_revocations(*revocations)) told = {entry.second, now};
+      // `send_revocations` returns an error, or nothing on success.
+      if (revocations && !pool.send_revocations(*revocations)) last_sent = {entry.second, now};
     });
   }
 }

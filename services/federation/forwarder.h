@@ -1,5 +1,5 @@
-// A gateway's decisions: which export of one pool goes into which other pool. It does no I/O, so the agent
-// (node/io/gateway) and simulated pools run the same code.
+// A gateway's decisions: which export of one pool goes into which other pool (federation.h defines the terms). It does
+// no I/O, so the agent (node/io/gateway) and simulated pools run the same code.
 //
 // Rules:
 // * A gateway sends each event into each pool at most once, so no set of rules makes a loop. It sends nothing back to
@@ -24,8 +24,8 @@ namespace quorumor {
 
 class Forwarder {
  public:
-  static constexpr std::size_t kRememberedMost = 65'536;                  // events; the oldest is forgotten
-  static constexpr std::size_t kQueuedBytesMost = std::size_t{64} << 20;  // for each pool
+  static constexpr std::size_t kRememberedMax = 65'536;                  // events; the oldest is forgotten
+  static constexpr std::size_t kQueuedBytesMax = std::size_t{64} << 20;  // for each pool
   static constexpr Duration kRoomPatience = EventSequencer::kPatience;
 
   struct Pool {
@@ -33,7 +33,7 @@ class Forwarder {
     // Runs the function within a call of the pool's core; does nothing if the node has ended.
     std::function<void(FunctionRef<void(Federation&)>)> call{};
   };
-  using Note = std::function<void(const std::string& line)>;
+  using Note = std::function<void(const std::string& line)>;  // writes a line to the log
 
   // `wake` is called inside a core, and must plan a call of `forward`. Requires: each rule names two of the pools.
   Forwarder(std::vector<Pool> pools, const std::vector<ForwardRule>& rules, const std::function<void()>& wake,
@@ -48,7 +48,7 @@ class Forwarder {
 
  private:
   struct Rule {
-    std::size_t from = 0, to = 0;
+    std::size_t from = 0, to = 0;  // indexes into sides_
     std::vector<std::string> events{}, queries{};
   };
   struct Queue {
@@ -56,18 +56,21 @@ class Forwarder {
     std::size_t bytes = 0;
     std::optional<WallTime> lacks_room_since{};  // of the first item
   };
-  struct Told {
+  // What this gateway has last sent of one pool's revocations and orders, and when.
+  struct LastSent {
     AuthorityVersion version{};
     WallTime at{};
   };
+  // One of the gateway's pools, with all that waits to go into it.
   struct Side : Pool {
     PoolTag tag = 0;
     std::map<NodeId, Queue> queues{};  // into this pool, by origin; none is empty
     std::size_t bytes = 0;
-    NodeId served{};                                                // the origin that had the last turn
-    std::map<std::pair<std::size_t, PoolTag>, Told> revocations{};  // by source and pool
-    std::map<PoolTag, AuthorityVersion> versions{};                 // of this side, at the last `forward`
+    NodeId last_served{};                                               // the origin that had the last turn
+    std::map<std::pair<std::size_t, PoolTag>, LastSent> revocations{};  // by source side and revoking pool
+    std::map<PoolTag, AuthorityVersion> versions{};                     // of this side, at the last `forward`
   };
+  // The sides that an event has come from, to which replies return, and the sides that it was queued for.
   struct Seen {
     std::set<std::size_t> sources{}, targets{};
   };
@@ -78,7 +81,11 @@ class Forwarder {
   static void pop(Side& side, NodeId origin, std::size_t index = 0);
   bool may_overtake(const Side& to, Queue& queue, WallTime now);
   Bulletin bulletin_for(std::size_t to);
+  // True if the target pool follows the term of the item's credentials, or has been sent the orders for it.
+  static bool knows_term(const Side& to, const Export& item);
+  // The latest term of the pool that any side believes.
   std::uint32_t term_of(PoolTag pool) const noexcept;
+  // True if the rule's source side knows orders that have not been sent to its target.
   bool owes_orders(const Rule& rule) const;
   void send_revocations(std::size_t from, Side& to, WallTime now);
 

@@ -1,4 +1,5 @@
-// The answers to forwarded queries, and the rosters of those that are asked.
+// The part of `Federation` that handles replies to forwarded queries. A reply is a member's answer, or a gateway's
+// *roster*: the names of the members that are asked in its pool, which tells the asker whom to wait for.
 #include "services/federation/federation.h"
 
 #include <algorithm>
@@ -9,23 +10,26 @@ namespace {
 struct OpenedReply {
   Envelope envelope{};
   QueryReply reply{};
-  Digest key{};  // a signer has one answer and one roster
+  Digest key{};  // detects copies: each signer may send one answer and one roster
 };
 
 // Checks no signature.
 std::optional<OpenedReply> decode_reply(Bytes message) {
-  if (message.size() > 2 * Federation::kAnswerMost) return std::nullopt;
+  if (message.size() > 2 * Federation::kAnswerBytesMax) return std::nullopt;
   auto envelope = decode_envelope(message);
   if (!envelope || envelope->records.size() != 1 || envelope->records.front().credential.empty()) return std::nullopt;
   const auto reply = decode_query_reply(content_of(envelope->records.front().record));
   const auto signer = decode_credential(content_of(envelope->records.front().credential));
-  if (!reply || !signer || envelope->payload.size() > Federation::kAnswerMost) return std::nullopt;
+  if (!reply || !signer || envelope->payload.size() > Federation::kAnswerBytesMax) return std::nullopt;
+  // query_digest only serves as a hash here, of the pool, the signer and the kind of reply.
   const Digest key = query_digest(envelope->pool, {signer.value().id, {{}, Sequence{reply->status ? 1U : 0U}}});
   return OpenedReply{std::move(*envelope), *reply, key};
 }
 
 }  // namespace
 
+// This node asks a query. If a gateway forwards it, the result names the other pools' gateways, whose rosters the query
+// waits for.
 ForeignAnswers Federation::on_ask(const Question& question, Sequence sequence) {
   const bool stays = !question.of.zone.empty() || is_own_name(question.name) || pools_.all().size() == 1;
   if (stays || !sites_.is_forwarded(question.name)) return {};
@@ -39,7 +43,7 @@ ForeignAnswers Federation::on_ask(const Question& question, Sequence sequence) {
 }
 
 void Federation::answer_foreign(const Delivery& query, AnswerStatus status, Bytes payload) {
-  const bool is_truncated = payload.size() > kAnswerMost;
+  const bool is_truncated = payload.size() > kAnswerBytesMax;
   for (const auto& [pool_of_asker, pool] : pools_.all()) {
     if (pool.given.name != query.origin_pool) continue;
     const Digest digest = query_digest(pool_of_asker, {query.id, {query.generation, query.sequence}});
@@ -55,7 +59,7 @@ void Federation::send_roster(const Digest& query, Bytes question) {
   for (const Member* const member : s_.table.all()) {
     if (!member->counts() || !is_asked(opened->of, *member)) continue;
     size += 1 + member->credential->credential.name.size();
-    if (size <= kAnswerMost) names.emplace_back(member->credential->credential.name);
+    if (size <= kAnswerBytesMax) names.emplace_back(member->credential->credential.name);
   }
   send_reply({query}, encode_roster(names));
 }
@@ -76,6 +80,8 @@ void Federation::carry_back(const Payload& reply) {
   if (route->ends_here) on_answer_message(reply);
 }
 
+// Verifies a reply whose route ends at this node. The asker passes it to its query, and a gateway exports it towards
+// the asker's pool.
 void Federation::on_answer_message(const Payload& message) {
   const auto opened = decode_reply(bytes_of(message));
   if (!opened) return void(++counters_["forwarded_refused"]);

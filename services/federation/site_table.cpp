@@ -8,7 +8,7 @@
 
 namespace quorumor {
 
-bool SiteTable::counts(const NodeId& gateway, const Held& held) const {
+bool SiteTable::is_current(const NodeId& gateway, const Held& held) const {
   const Member* const member = s_.table.find(gateway);
   return s_.now < held.until && member != nullptr && member->is_live() && !member->is_failed();
 }
@@ -19,10 +19,10 @@ bool SiteTable::take(const Delivery& event) {
   std::erase_if(bulletins_, [this](const auto& entry) { return entry.second.until <= s_.now; });
   const std::pair position(event.generation, event.sequence);
   const auto known = bulletins_.find(event.id);
-  if (known != bulletins_.end() ? position < known->second.position : bulletins_.size() == kGatewaysMost) return true;
+  if (known != bulletins_.end() ? position < known->second.position : bulletins_.size() == kGatewaysMax) return true;
   const WallTime now = s_.wall_now();
   Held& held = bulletins_[event.id];
-  held = {position, s_.now + std::min<Duration>(event.sent_at + event.ttl - now, kReportLife),
+  held = {position, s_.now + std::min<Duration>(event.sent_at + event.ttl - now, kReportLifetime),
           std::move(bulletin->queries)};
   std::set<std::pair<PoolTag, NodeId>> signers;
   std::set<PoolTag> refused;
@@ -31,13 +31,16 @@ bool SiteTable::take(const Delivery& event) {
     const auto report = decode_site_report(content_of(envelope.records.front().record));
     if (!report) return false;
     if (report->at > now + EventStore::kSkew) continue;
-    if (!pools_.verify(envelope, envelope.records.front(), now, true)) continue;  // revoked or expired since
+    // The first call skips the signatures. A signer that has been revoked or has expired is no fault of the gateway,
+    // unlike a bad signature.
+    if (!pools_.verify(envelope, envelope.records.front(), now, true)) continue;
     const auto signer = pools_.verify(envelope, envelope.records.front(), now);
     if (!signer) {
       refused.insert(envelope.pool);
       continue;
     }
     if (!signers.emplace(envelope.pool, signer->id).second) return false;
+    // Reports about this pool are never relayed, so a gateway may only bring its own.
     if (envelope.pool == pools_.own() && signer->id != event.id) return false;
     held.reports.push_back({std::move(envelope), signer->id, signer->name, *report});
   }
@@ -53,9 +56,9 @@ void SiteTable::forget_reports(PoolTag pool) {
 SiteTable::Reports SiteTable::reports(std::optional<PoolTag> not_via) const {
   Reports out;
   for (const auto& [gateway, held] : bulletins_) {
-    if (!counts(gateway, held)) continue;
+    if (!is_current(gateway, held)) continue;
     for (const Report& report : held.reports) {
-      if (report.envelope.via == not_via || report.counts.at + kReportLife < s_.wall_now()) continue;
+      if (report.envelope.via == not_via || report.counts.at + kReportLifetime < s_.wall_now()) continue;
       const Report*& newest = out[{report.envelope.pool, report.signer}];
       if (newest == nullptr || newest->counts.at < report.counts.at) newest = &report;
     }
@@ -81,7 +84,7 @@ std::vector<SiteView> SiteTable::views() const {
 
 bool SiteTable::is_forwarded(std::string_view query) const {
   return std::ranges::any_of(bulletins_, [&](const auto& entry) {
-    return counts(entry.first, entry.second) && matches_any_pattern(entry.second.queries, query);
+    return is_current(entry.first, entry.second) && matches_any_pattern(entry.second.queries, query);
   });
 }
 

@@ -1,14 +1,15 @@
-// Holds the latest bulletin of each gateway of this pool, and so the reports about all sites.
+// Holds the latest bulletin of each gateway of this pool, and so the reports about all sites. A *report* has a pool's
+// member counts. A *bulletin* has the reports that a gateway knows, and the patterns of the queries that it forwards.
 //
 // * A bulletin counts while its gateway is live and its TTL lasts. So the reports of a crashed gateway, and those that
 //   only it had relayed, disappear as fast as the failure detector works.
-// * A report is signed by a member of its pool and counts for kReportLife. A relay can drop it, but not change it.
+// * A report is signed by a member of its pool and counts for kReportLifetime. A relay can drop it, but not change it.
 // * A bulletin is read up to its first repeated report. After a report with a wrong signature, only that pool's others
 //   are skipped, because the pool may have a new authority. Reports of pools that are not accepted, and of revoked or
 //   expired signers, are skipped.
 //
 // Any member can send a bulletin. It can then report wrong counts for its own pool, which shows as a disagreement.
-// Bound: kGatewaysMost bulletins; a further one is ignored until one has ended.
+// Bound: kGatewaysMax bulletins; a further one is ignored until one has ended.
 #pragma once
 
 #include "membership/parts/needs.h"
@@ -19,8 +20,8 @@ namespace quorumor {
 
 class SiteTable {
  public:
-  static constexpr std::size_t kGatewaysMost = 256;
-  static constexpr std::chrono::minutes kReportLife{10};
+  static constexpr std::size_t kGatewaysMax = 256;
+  static constexpr std::chrono::minutes kReportLifetime{10};
 
   struct Report {
     Envelope envelope{};
@@ -41,16 +42,17 @@ class SiteTable {
   Reports reports(std::optional<PoolTag> not_via = std::nullopt) const;
   // The own pool first, then each accepted pool by name.
   std::vector<SiteView> views() const;
+  // True if a live gateway forwards queries of this name out of this pool.
   bool is_forwarded(std::string_view query) const;
 
  private:
   struct Held {
-    std::pair<Generation, Sequence> position{};
+    std::pair<Generation, Sequence> position{};  // of the bulletin's event, so that an older one cannot replace it
     Instant until{};
     std::vector<std::string> queries{};
     std::vector<Report> reports{};
   };
-  bool counts(const NodeId& gateway, const Held& held) const;
+  bool is_current(const NodeId& gateway, const Held& held) const;
 
   Needs s_;
   TrustedPools& pools_;

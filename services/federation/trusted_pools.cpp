@@ -11,7 +11,8 @@ namespace {
 
 constexpr std::string_view kFileDomain = "quorumor foreign revocations";
 
-// A root that has handed over to another one does not come back by an old setting.
+// Enters the pool's newest term. Once the pinned root has signed in the chain, the term's own root counts, so an old
+// setting cannot bring back a root that has handed over.
 void follow_orders(TrustedPools::Pool& pool, SuccessionHead head) {
   const bool has_handed_over = pool.given.root && has_signed_in(head, *pool.given.root);
   pool.authorities = head.authorities();
@@ -65,7 +66,8 @@ ByteVector TrustedPools::file() const {
     const bool follows = tag != own() && pool.term() > 1;
     if (pool.revoked.empty() && !follows) continue;
     Envelope stored = revocations_of(pool);
-    if (!follows) stored.payload.clear();  // the next start follows the orders in the file
+    // The next start follows any orders in the file, so those that are only kept for others are left out.
+    if (!follows) stored.payload.clear();
     parts.push_back(encode_envelope(stored));
   }
   for (const Envelope& envelope : unaccepted_) parts.push_back(encode_envelope(envelope));
@@ -106,7 +108,7 @@ const TrustedPools::Pool* TrustedPools::find(PoolTag tag) const noexcept {
   return found != pools_.end() ? &found->second : nullptr;
 }
 
-TrustedPools::Pool* TrustedPools::open(const Envelope& envelope) {
+TrustedPools::Pool* TrustedPools::learn_endorsements(const Envelope& envelope) {
   const auto found = pools_.find(envelope.pool);
   if (found == pools_.end()) return nullptr;
   for (const ByteVector& endorsement : envelope.endorsements) found->second.authorities.endorse(endorsement);
@@ -114,8 +116,8 @@ TrustedPools::Pool* TrustedPools::open(const Envelope& envelope) {
 }
 
 std::optional<Credential> TrustedPools::verify(const Envelope& envelope, const Envelope::Signed& signed_record,
-                                               WallTime now, bool believes) {
-  const Pool* const pool = open(envelope);
+                                               WallTime now, bool skips_signatures) {
+  const Pool* const pool = learn_endorsements(envelope);
   if (pool == nullptr || signed_record.credential.empty()) return std::nullopt;
   const Bytes content = content_of(signed_record.credential);
   const auto decoded = decode_credential(content);
@@ -123,7 +125,7 @@ std::optional<Credential> TrustedPools::verify(const Envelope& envelope, const E
   const Credential& signer = decoded.value();
   const auto revoked = pool->revoked.find(signer.id);
   if (revoked != pool->revoked.end() && signer.serial <= revoked->second.through) return std::nullopt;
-  if (believes) return signer;
+  if (skips_signatures) return signer;
   if (!verify_credential(pool->authorities, signer, content, signature_of(signed_record.credential)))
     return std::nullopt;
   const Bytes record = signed_record.record;
@@ -150,7 +152,8 @@ TrustedPools::OrderNews TrustedPools::take_orders(const Envelope& envelope) {
     return {Kind::followed, term};
   }
   if (term <= pool.term()) return {};
-  // A root that has signed or been named by a followed order is no mistake in the configuration.
+  // Another root suggests a wrong setting only while the pin still applies. Once this node knows the root from a
+  // followed order, it means a forgery.
   const bool may_be_misconfigured = verdict == HeadVerdict::other_root && pool.authorities.pinned_root();
   if (verdict != HeadVerdict::no_root && !may_be_misconfigured) return {Kind::refused};
   keep_for_others(pool, std::move(*head));
@@ -158,7 +161,7 @@ TrustedPools::OrderNews TrustedPools::take_orders(const Envelope& envelope) {
 }
 
 bool TrustedPools::take_revocations(const Envelope& envelope) {
-  Pool* const pool = envelope.pool != own() ? open(envelope) : nullptr;
+  Pool* const pool = envelope.pool != own() ? learn_endorsements(envelope) : nullptr;
   if (pool == nullptr) return false;
   const std::uint64_t before = pool->version;
   const auto age = [](const auto& entry) { return std::pair(entry.second.at, entry.first); };

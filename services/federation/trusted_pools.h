@@ -24,26 +24,30 @@ void attach_orders(Envelope& revocations, const SuccessionHead& head);
 
 class TrustedPools {
  public:
+  // The file has the accepted pools, and as many that are no longer accepted. 1024 bytes cover an envelope's header and
+  // endorsements.
   static constexpr std::size_t kFileBytesMax =
       2 * kForeignPoolsMax *
       (1024 + kSuccessionHeadMax + Envelope::kRecordsMax * (4 + kRevocationContentMax + limits::kSignature));
 
   struct Revoked {
-    Serial through{};
+    Serial through{};  // credentials up to this serial are revoked
     WallTime at{};
     ByteVector record{};
   };
   struct Pool {
-    ForeignPool given;
+    ForeignPool given;  // from the configuration
     Authorities authorities;
     std::map<NodeId, Revoked> revoked{};
     std::uint64_t version = 0;  // grows with each change of `revoked` or `orders`
-    // Those that this node follows. In term 1, those of a root that only the authority has named: a gateway passes them
-    // on to members that may trust that root.
+    // The orders that this node follows. In term 1 it follows none, and these are orders of a root that only the
+    // authority has named: a gateway passes them on to members that may trust that root.
     std::optional<SuccessionHead> orders{};
 
     std::uint32_t term() const noexcept { return authorities.term().number; }
   };
+  // `followed`: this node now believes the new authority. `unfollowed`: it lacks the root to verify the orders.
+  // `refused`: they are malformed or forged.
   struct OrderNews {
     enum class Kind : std::uint8_t { none, followed, unfollowed, refused } kind = Kind::none;
     std::uint32_t term = 0;  // the newest of the orders; anybody can state an unfollowed one
@@ -63,9 +67,9 @@ class TrustedPools {
   PoolTag own() const noexcept { return pool_tag(cluster_); }
 
   // The signer of one of the envelope's records. Empty unless the pool is known, the credential is genuine, valid at
-  // `now` and not revoked, and its key has signed the record. `believes` skips both signatures, for an ablation.
+  // `now` and not revoked, and its key has signed the record. `skips_signatures` leaves out both signature checks.
   std::optional<Credential> verify(const Envelope& envelope, const Envelope::Signed& signed_record, WallTime now,
-                                   bool believes = false);
+                                   bool skips_signatures = false);
 
   // Call it before `take_revocations`, which needs the authority that the orders name.
   OrderNews take_orders(const Envelope& envelope);
@@ -75,7 +79,8 @@ class TrustedPools {
   static Envelope revocations_of(const Pool& pool);
 
  private:
-  Pool* open(const Envelope& envelope);
+  // Takes the envelope's genuine endorsements, and returns its pool; nullptr if that pool is unknown.
+  Pool* learn_endorsements(const Envelope& envelope);
 
   ClusterId cluster_;
   std::map<PoolTag, Pool> pools_;
