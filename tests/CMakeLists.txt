@@ -55,8 +55,8 @@ endforeach()
 quorumor_unit_test(cli cli/*.cpp)
 quorumor_test_program(node LINKS quorumor_test_labs quorumor_embed quorumor_cli)
 
-quorumor_unit_test(sim sim/faults_test.cpp sim/formed_test.cpp sim/liar_test.cpp sim/network_model_test.cpp
-  sim/trace_test.cpp sim/world_test.cpp)
+quorumor_unit_test(sim sim/clock_test.cpp sim/faults_test.cpp sim/formed_test.cpp sim/liar_test.cpp
+  sim/network_model_test.cpp sim/trace_test.cpp sim/world_test.cpp)
 quorumor_unit_test(sim_nat sim/nat_test.cpp)
 quorumor_unit_test(sim_falls sim/falls_test.cpp)
 quorumor_unit_test(sim_rounds sim/rounds_test.cpp)

@@ -64,7 +64,7 @@ class AddressNamer final : public Scheme {
 
  private:
   static void claim(World& world, Index liar, const Endpoint& address) {
-    world.act(liar, [&](NodeCore& core) { return core.set_addresses(world.now(), std::array{address}); });
+    world.act(liar, [&](NodeCore& core) { return core.set_addresses(world.now_of(liar), std::array{address}); });
   }
 
   void begin() override {

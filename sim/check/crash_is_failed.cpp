@@ -73,7 +73,8 @@ class CrashIsFailed final : public Checker {
       Owed owed{m->core->core.at.generation, now, is_starved};
       const auto held = before.owed.find(subject);
       if (ran_on && held != before.owed.end() && held->second.generation == owed.generation) {
-        owed.since = std::max({held->second.since, *stage.cast[subject].stopped_at, state.contacts[*m].last_heard});
+        owed.since = std::max({held->second.since, *stage.cast[subject].stopped_at,
+                               stage.world.clock(index).world_time_of(state.contacts[*m].last_heard)});
         owed.is_starved = is_starved || held->second.is_starved;
       }
       const int limit = periods() + (owed.is_starved ? 120 : 0);

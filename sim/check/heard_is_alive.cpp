@@ -114,11 +114,12 @@ class HeardIsAlive final : public Checker {
   static bool is_owed(const Stage& stage, World::Index reader, World::Index subject, const Member& member) {
     if (stage.world.has_paths()) return false;
     const NodeParts& own = look_into(stage.world, subject);
-    const Instant last_heard = look_into(stage.world, reader).contacts[member].last_heard;
+    const Instant last_heard =
+        stage.world.clock(reader).world_time_of(look_into(stage.world, reader).contacts[member].last_heard);
     const bool heard = stage.world.now() - last_heard <= 2 * turn(stage) &&
                        last_heard >= stage.cast[subject].started_at.value_or(Instant{});
     return heard && is_passable(stage, reader, subject) && share_an_epoch(look_into(stage.world, reader), own) &&
-           CoreAccess::impl(stage.world.peek(subject)).intake.way_back().next_move() <= stage.world.now();
+           CoreAccess::impl(stage.world.peek(subject)).intake.way_back().next_move() <= stage.world.now_of(subject);
   }
 
   static Duration limit(const Stage& stage) {

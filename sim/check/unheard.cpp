@@ -51,7 +51,7 @@ class Unheard final : public Checker {
     if (!stage.cast.is_reader(reader) || !stage.world.is_running(reader)) return;
     const NodeParts& state = look_into(stage.world, reader);
     const bool asked = state.joined && !state.leaving && !state.silent && state.policy->probes_itself();
-    const Instant now = stage.world.now();
+    const Instant now = stage.world.now_of(reader);  // all times here are on the reader's clock
     for (const Member* m : state.table.all()) {
       const auto subject = stage.world.find(m->id());
       if (!subject || m == state.self) continue;

@@ -21,7 +21,7 @@ class WithinLimits final : public Checker {
       return;
     for (World::Index reader = 0; reader < stage.cast.size(); ++reader) {
       if (!stage.world.is_running(reader)) continue;
-      stage.world.peek(reader).for_each_peer(stage.world.now(),
+      stage.world.peek(reader).for_each_peer(stage.world.now_of(reader),
                                              [&](const PeerView& peer) { check(stage, reader, peer); });
     }
   }

@@ -66,7 +66,7 @@ class Costs final : public Measure {
     double out = 0;
     for (World::Index i = 0; i < stage.cast.size(); ++i) {
       if (!stage.cast.is_honest(i) || !stage.world.is_running(i)) continue;
-      stage.world.peek(i).for_each_peer(stage.world.now(), [&](const PeerView& peer) {
+      stage.world.peek(i).for_each_peer(stage.world.now_of(i), [&](const PeerView& peer) {
         const auto index = stage.world.find(peer.id);
         if (!index || !stage.cast.is_honest(*index)) return;
         for (const ChannelUse& use : peer.channels) out += use.refused;

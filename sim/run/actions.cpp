@@ -266,8 +266,9 @@ void Run::on_epochs(const Action& action) {
         return std::span<const Output>();
       };
       if (newest == nullptr) return refused(KeysError::no_ring);
-      const auto done = action.what == What::rotate ? core.call(world_.now(), Rotate{})
-                                                    : core.call(world_.now(), Retire{Epoch{newest->epoch().value - 1}});
+      const auto done = action.what == What::rotate
+                            ? core.call(world_.now_of(i), Rotate{})
+                            : core.call(world_.now_of(i), Retire{Epoch{newest->epoch().value - 1}});
       if (!done) return refused(done.error());
       note(to_string(action.what), i);
       return done.value();

@@ -30,8 +30,8 @@ void Applications::send_event(Index from, const TestData& data, std::chrono::mil
   const NodeParts& state = look_into(world_, from);
   const SentEvent event{from, state.generation, state.next_event, ttl, data.size, zone};
   world_.act(from, [&](NodeCore& core) {
-    const auto sent = core.call(world_.now(), BroadcastEvent{data.name(), make_payload(data.bytes()), ttl,
-                                                             EventPolicy::origin_signed, zone});
+    const auto sent = core.call(world_.now_of(from), BroadcastEvent{data.name(), make_payload(data.bytes()), ttl,
+                                                                    EventPolicy::origin_signed, zone});
     if (sent) audience_.tell_event(event);
     return outputs_or_none(sent);
   });
@@ -45,7 +45,7 @@ void Applications::send_message(Index from, Index to, std::size_t size, std::opt
         std::min<std::chrono::milliseconds>(std::chrono::ceil<std::chrono::milliseconds>(*timeout), 1h);
   }
   world_.act(from, [&](NodeCore& core) {
-    const auto sent = core.call(world_.now(), message, data.serial);
+    const auto sent = core.call(world_.now_of(from), message, data.serial);
     if (sent) audience_.tell_message({from, to, data.serial, message.timeout()});
     return outputs_or_none(sent);
   });
@@ -54,7 +54,8 @@ void Applications::send_message(Index from, Index to, std::size_t size, std::opt
 void Applications::change_state(Index owner, std::string key, std::optional<std::size_t> size) {
   StateChange change{std::move(key)};
   if (size) change.value = make_payload(new_data(*size).bytes());
-  world_.act(owner, [&](NodeCore& core) { return outputs_or_none(core.call(world_.now(), ChangeState{{change}})); });
+  world_.act(owner,
+             [&](NodeCore& core) { return outputs_or_none(core.call(world_.now_of(owner), ChangeState{{change}})); });
 }
 
 void Applications::ask(Index from, std::size_t answer_size, std::chrono::milliseconds timeout,
@@ -74,7 +75,7 @@ void Applications::ask(Index from, std::size_t answer_size, std::chrono::millise
   question.of.zone = zone;
   question.wants_large_answers = true;
   world_.act(from, [&](NodeCore& core) {
-    const auto asked = core.call(world_.now(), AskQuery{question});
+    const auto asked = core.call(world_.now_of(from), AskQuery{question});
     if (asked) audience_.tell_query({from, question.ticket, timeout, answer_size, zone});
     return outputs_or_none(asked);
   });
@@ -82,7 +83,7 @@ void Applications::ask(Index from, std::size_t answer_size, std::chrono::millise
 
 void Applications::set_tags(Index member, std::size_t size) {
   const auto metadata = encode_tags({{"serial", std::to_string(++serial_)}, {"text", std::string(size, 'x')}});
-  if (metadata && world_.core(member).set_metadata(world_.now(), *metadata)) tags_[member] = *metadata;
+  if (metadata && world_.core(member).set_metadata(world_.now_of(member), *metadata)) tags_[member] = *metadata;
 }
 
 // Like an agent, the member says `working` first. A core takes no call while its outputs are carried out.
@@ -94,7 +95,7 @@ void Applications::on_event(const Stage&, const Recorded& r) {
       if (world_.boot(r.node) != boot || world_.is_paused(r.node)) return;
       const std::string bytes = status == AnswerStatus::answered ? query->answer_of(r.node) : std::string();
       world_.act(r.node, [&](NodeCore& core) {
-        return core.call(world_.now(), AnswerQuery{r.delivery, status, as_bytes(bytes)});
+        return core.call(world_.now_of(r.node), AnswerQuery{r.delivery, status, as_bytes(bytes)});
       });
     });
   };

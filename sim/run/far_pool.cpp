@@ -17,7 +17,7 @@ constexpr Duration kPoolStep = Duration{1s} / kPoolStepsPerSecond;
 Forwarder::Pool side_of(std::string name, World& world, World::Index node) {
   return {std::move(name), [&world, node](FunctionRef<void(Federation&)> step) {
             if (!world.is_running(node)) return;
-            world.act(node, [&](NodeCore& core) { return core.call(world.now(), GatewayStep{step}); });
+            world.act(node, [&](NodeCore& core) { return core.call(world.now_of(node), GatewayStep{step}); });
           }};
 }
 
@@ -71,6 +71,7 @@ void FarPool::start_gateway(Index machine) {
     gateway.far_node = far_.add(std::move(spec));
     cast_.make_gateway(machine);
   }
+  far_.set_clock_drift(home_.clock_drift());
   far_.restart(gateway.far_node);
   gateway.forwarder.emplace(
       std::vector{side_of("home", home_, machine), side_of("far", far_, gateway.far_node)},

@@ -96,7 +96,7 @@ void GuardedTraffic::end_ignoring() {
   if (was->withheld.empty() || world.boot(was->member) != was->boot) return;
   world.act(was->member, [&](NodeCore& core) {
     if (world.credential(was->member).credential.serial == was->serial) return std::span<const Output>(was->withheld);
-    return core.on_written(world.now(), Persist::What::credential, false);
+    return core.on_written(world.now_of(was->member), Persist::What::credential, false);
   });
 }
 
@@ -111,7 +111,7 @@ void GuardedTraffic::plan_step() {
 template <class... Arguments>
 void GuardedTraffic::call(Index member, const Arguments&... arguments) {
   stage_.world.act(member, [&](NodeCore& core) {
-    const auto done = core.call(stage_.world.now(), arguments...);
+    const auto done = core.call(stage_.world.now_of(member), arguments...);
     return done ? done.value() : std::span<const Output>();
   });
 }
@@ -147,7 +147,7 @@ void GuardedTraffic::send_event(Index from, const std::string& name) {
   const NodeParts& state = look_into(stage_.world, from);
   const SentEvent event{from, state.generation, state.next_event, kGuardedTtl, name.size(), {}, name};
   stage_.world.act(from, [&](NodeCore& core) {
-    const auto sent = core.call(stage_.world.now(),
+    const auto sent = core.call(stage_.world.now_of(from),
                                 BroadcastEvent{name, make_payload(name), kGuardedTtl, EventPolicy::origin_signed, {}});
     if (sent) audience_.tell_event(event);
     return sent ? sent.value() : std::span<const Output>();
@@ -168,7 +168,7 @@ void GuardedTraffic::change_role(Index member, Draws& draw) {
   const SignedCredential issued = issue_credential(world.authority(), world.cluster(), next);
   const ByteVector record = join_record(issued.content, issued.signature);
   const std::vector<Bytes> records{record};
-  world.act(*by, [&](NodeCore& core) { return core.call(world.now(), TakeRenewals{records}); });
+  world.act(*by, [&](NodeCore& core) { return core.call(world.now_of(*by), TakeRenewals{records}); });
 }
 
 std::optional<GuardedTraffic::Index> GuardedTraffic::draw_member(Draws& draw) {

@@ -54,7 +54,7 @@ void LeaseJobs::ask_for_lost_role(Index voter) {
   const ByteVector payload = encode_lease_message({LeaseMessage::Kind::ask, 0, view->digest, view->lease, among});
   world.act(*leader, [&](NodeCore& core) {
     auto& impl = CoreAccess::impl(core);
-    impl.begin(world.now());
+    impl.begin(world.now_of(*leader));
     if (Member* const to = impl.state.table.find(world.id(voter)); to != nullptr && !impl.state.silent) {
       Message& message = impl.sender.blank(kLeaseMessage);
       message.payload = payload;
@@ -77,7 +77,7 @@ void LeaseJobs::step(Index member) {
     job.ask_at = world.now() + std::chrono::milliseconds{lease.value().lease_ms / 5};
     const AskLease ask{scope_.role, scope_.zone, kJobName};
     const Ticket ticket = job.ticket;
-    bring(world, member, [&](NodeCore& core) { return core.call(world.now(), ask, ticket); });
+    bring(world, member, [&](NodeCore& core) { return core.call(world.now_of(member), ask, ticket); });
     return;
   }
   if (!job.is_running) return;
@@ -87,7 +87,7 @@ void LeaseJobs::step(Index member) {
   job = {};
   if (checker_ != nullptr) checker_->on_stopped(stage_, member);
   bring(world, member, [&](NodeCore& core) {
-    return core.call(world.now(), ReleaseLease{scope_.role, scope_.zone, kJobName});
+    return core.call(world.now_of(member), ReleaseLease{scope_.role, scope_.zone, kJobName});
   });
 }
 

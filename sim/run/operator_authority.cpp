@@ -3,6 +3,7 @@
 #include "node/core/services.h"
 #include "services/admission/operations.h"
 #include "services/renewal/commands.h"
+#include "services/views/operations.h"
 #include "services/views/views.h"
 #include "sim/cast/inspect.h"
 #include "sim/run/operator.h"
@@ -186,7 +187,7 @@ bool Operator::learn_admissions(const Invitation& invitation, Index from) {
   std::string listed;
   for (const Index i : asked) {
     const auto answer = ListAdmissions{}.run(world_.peek(i).services());
-    bring(world_, i, [&](NodeCore& core) { return core.call(world_.now(), ListAdmissions{}); });
+    bring(world_, i, [&](NodeCore& core) { return core.call(world_.now_of(i), ListAdmissions{}); });
     if (answer) listed += answer.value().answer;
   }
   std::map<std::uint16_t, bool> is_known;  // by number
@@ -237,7 +238,7 @@ Operator::Machines Operator::publish_renewals(Index by) {
   }
   const std::vector<Bytes> credentials(records.begin(), records.end());
   run_.note("renew", by);
-  world_.act(by, [&](NodeCore& core) { return core.call(world_.now(), TakeRenewals{credentials}); });
+  world_.act(by, [&](NodeCore& core) { return core.call(world_.now_of(by), TakeRenewals{credentials}); });
   return running;
 }
 

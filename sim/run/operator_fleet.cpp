@@ -143,7 +143,7 @@ void Operator::retire(Index voter) {
   const Instant began = world_.now();
   const std::uint64_t boot = world_.boot(voter);
   run_.note("retire-voter", voter);
-  if (bring(world_, voter, [this](NodeCore& core) { return core.call(world_.now(), RetireVote{}); })) {
+  if (bring(world_, voter, [&](NodeCore& core) { return core.call(world_.now_of(voter), RetireVote{}); })) {
     return run_.note(std::string(is_calm_since(began) ? kOverdue : "gave up on ") + "`leave --retire`", voter);
   }
   const bool is_over = expect("the retirement", {voter}, [&](Index i) {

@@ -43,6 +43,7 @@ Run::Run(const Scenario& scenario, std::uint64_t seed, const RunOptions& options
                        [this](Index i) { return issued_[i] = Serial{newest_serial_of(i).value + 1}; }) {
   if (options_.cpu_seconds) cpu_begin_ = options_.cpu_seconds();
   world_.set_recording(false);
+  world_.set_clock_drift(scenario_.cluster.clock_drift_ppm);
   world_.set_edit_options([this](Index i, CoreOptions& core_options) { edit_options(i, core_options); });
   world_.set_on_fall([this](Index i) { on_fallen(i); });
   if (options_.figures) measures_ = measures(stage_);

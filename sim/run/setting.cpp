@@ -314,7 +314,7 @@ void Run::prove_rotation() {
     if (!wait_for_the_interval(core)) return;
     note("announce", i);
     world_.act(i, [&](NodeCore& node) -> std::span<const Output> {
-      const auto done = node.call(world_.now(), Rotate{});
+      const auto done = node.call(world_.now_of(i), Rotate{});
       return done ? done.value() : std::span<const Output>();
     });
     note("announced", i);

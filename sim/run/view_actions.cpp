@@ -21,7 +21,9 @@ void Run::enable_features(Index by, Features features) {
   const ByteVector content = encode_feature_order({features, world_.wall_of(0)});
   const ByteVector order =
       join_record(content, world_.authority().sign(SignDomain::features, world_.cluster(), content));
-  bring(world_, by, [&](NodeCore& core) { return core.call(world_.now(), PublishOrder{RumorKind::features, order}); });
+  bring(world_, by, [&](NodeCore& core) {
+    return core.call(world_.now_of(by), PublishOrder{RumorKind::features, order});
+  });
 }
 
 // The operator lists the members that run, and cannot know which of them lie.
@@ -42,7 +44,7 @@ void Run::order_views(const std::vector<Index>& told) {
     note("order-views", i);
     enable_features(i, kViews);
     world_.act(i, [&](NodeCore& core) {
-      const auto taken = core.call(world_.now(), TakeViewOrder{make_payload(Bytes(order))});
+      const auto taken = core.call(world_.now_of(i), TakeViewOrder{make_payload(Bytes(order))});
       return taken ? taken.value() : std::span<const Output>();
     });
   }

@@ -74,7 +74,7 @@ void Applications::draw_state_changes(Index member) {
     // The results of health checks share the heads and deltas of the keys. A node without protocol-3 holds them back.
     const SetChecks checks{left % 9 == 0 ? CheckResults{} : CheckResults{{"c", left % 2 == 0}}};
     world_.act(member, [&](NodeCore& core) {
-      const auto done = core.call(world_.now(), checks);
+      const auto done = core.call(world_.now_of(member), checks);
       return done ? done.value() : std::span<const Output>{};
     });
   }

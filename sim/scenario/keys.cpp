@@ -1,6 +1,7 @@
 #include "sim/scenario/keys.h"
 
 #include "sim/scenario/words.h"
+#include "sim/world/process_clock.h"
 
 #include <algorithm>
 #include <array>
@@ -256,6 +257,10 @@ constexpr ScenarioKey kCluster[] = {
     {"cluster", "reserved_kinds", "true or false",
      "Whether members add rumors, messages, stream frames and record fields of reserved kinds, which others must skip.",
      [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.reserved_kinds); }},
+    {"cluster", "clock_drift", "a share",
+     "Gives each process its own monotonic clock, with a new origin at each start. It is fast or slow by up to this "
+     "share, at most 9%. Without this key, all processes share one exact clock.",
+     [](Scenario& s, unsigned, V v) { return read_rate(v, kDriftPpmMax, s.cluster.clock_drift_ppm.emplace()); }},
     {"cluster", "beta", "a share", "The share of lying members that the quorum is computed for; at most 33.3333%.",
      [](Scenario& s, unsigned, V v) { return read_rate(v, 333'333, s.cluster.parameters.beta_ppm); }},
     {"cluster", "path_attacker", "true or false",

@@ -101,6 +101,7 @@ struct ClusterPart {
   bool hybrid_tls = false;       // all machines have a hybrid key exchange
   bool reserved_kinds = false;   // members add reserved kinds to some messages, which the others must skip
   std::size_t links_active = 0;  // how many peers' keys each holds at once; 0: as many as there are
+  std::optional<std::uint32_t> clock_drift_ppm{};     // see World::set_clock_drift
   std::optional<Ending> endings = Ending::container;  // of crashes and leaves; empty: each draws one
   Duration t_fail = std::chrono::seconds(5);          // heartbeat
   Duration t_cleanup = std::chrono::seconds(10);

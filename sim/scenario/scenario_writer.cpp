@@ -87,6 +87,7 @@ void write_cluster(TomlLines& out, const Scenario& scenario) {
   out.put_changed("voters", cluster.voters);
   out.put_changed("hybrid_tls", cluster.hybrid_tls);
   out.put_changed("reserved_kinds", cluster.reserved_kinds);
+  out.put_share("clock_drift", cluster.clock_drift_ppm);
   out.put_changed("links_active", cluster.links_active);
   out.put_changed("access_rules", scenario.has_rules);
   out.put("crashes", cluster.endings ? kEndings[static_cast<std::size_t>(*cluster.endings)] : kEndings.back());

@@ -46,14 +46,14 @@ std::optional<VerdictError> revoke(World& world, World::Index subject, World::In
                                    std::optional<Serial> serial) {
   const ByteVector record = sign_revocation(world, subject, std::move(reason), serial);
   return bring(world, by, [&](NodeCore& core) {
-    return core.call(world.now(), PublishOrder{RumorKind::revocation, record});
+    return core.call(world.now_of(by), PublishOrder{RumorKind::revocation, record});
   });
 }
 
 std::optional<VerdictError> force_leave(World& world, World::Index subject, World::Index by) {
   const ByteVector record = sign_force_leave(world, subject, by);
   return bring(world, by, [&](NodeCore& core) {
-    return core.call(world.now(), PublishOrder{RumorKind::force_leave, record});
+    return core.call(world.now_of(by), PublishOrder{RumorKind::force_leave, record});
   });
 }
 
@@ -68,7 +68,7 @@ void hand_out(World& world, World::Index to, const SignedCredential& credential)
   const ByteVector record = join_record(credential.content, credential.signature);
   world.act(to, [&](NodeCore& core) {
     auto& impl = CoreAccess::impl(core);
-    impl.begin(world.now());
+    impl.begin(world.now_of(to));
     impl.intake.take({RumorKind::credential, record, {}});
     return impl.end();
   });
@@ -79,7 +79,8 @@ void install(World& world, World::Index subject, const SignedCredential& credent
   if (world.credential(subject).credential.serial >= credential.credential.serial) return;
   world.set_credential(subject, credential);
   if (world.is_running(subject)) {
-    bring(world, subject, [&](NodeCore& core) { return core.call(world.now(), RenewCredential{credential}); });
+    bring(world, subject,
+          [&](NodeCore& core) { return core.call(world.now_of(subject), RenewCredential{credential}); });
   }
 }
 
@@ -88,8 +89,9 @@ void reissue(World& world, World::Index subject) { world.set_credential(subject,
 std::optional<RenewError> renew(World& world, World::Index subject) {
   reissue(world, subject);
   if (!world.is_running(subject)) return std::nullopt;
-  return bring(world, subject,
-               [&](NodeCore& core) { return core.call(world.now(), RenewCredential{world.credential(subject)}); });
+  return bring(world, subject, [&](NodeCore& core) {
+    return core.call(world.now_of(subject), RenewCredential{world.credential(subject)});
+  });
 }
 
 }  // namespace quorumor::sim

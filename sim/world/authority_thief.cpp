@@ -86,7 +86,8 @@ void AuthorityThief::send_to_all(RumorKind kind, const ByteVector& record) {
 }
 
 bool AuthorityThief::rotate() {
-  if (bring(world_, machines_.front(), [this](NodeCore& core) { return core.call(world_.now(), Rotate{}); }))
+  if (bring(world_, machines_.front(),
+            [this](NodeCore& core) { return core.call(world_.now_of(machines_.front()), Rotate{}); }))
     return false;
   ++acts_;
   return true;
@@ -95,7 +96,7 @@ bool AuthorityThief::rotate() {
 std::uint32_t AuthorityThief::begin_highest_era() {
   const ByteVector views = sign(SignDomain::features, encode_feature_order({kViews, world_.wall_of(0)}));
   bring(world_, machines_.front(), [&](NodeCore& core) {
-    return core.call(world_.now(), PublishOrder{RumorKind::features, views});
+    return core.call(world_.now_of(machines_.front()), PublishOrder{RumorKind::features, views});
   });
   std::vector<ViewMember> members;
   members.reserve(machines_.size());
@@ -103,7 +104,9 @@ std::uint32_t AuthorityThief::begin_highest_era() {
   for (const std::uint32_t era : {kEraMax, first_era_of(term_ + 1), first_era_of(term_ + 1) - 1}) {
     const ViewOrder order = sign_view_order(authority_, world_.cluster(), first_view(era, 0, {}, members));
     const TakeViewOrder command{make_payload(Bytes(encode_view_order(order)))};
-    if (bring(world_, machines_.front(), [&](NodeCore& core) { return core.call(world_.now(), command); })) continue;
+    if (bring(world_, machines_.front(),
+              [&](NodeCore& core) { return core.call(world_.now_of(machines_.front()), command); }))
+      continue;
     ++acts_;
     return era;
   }

@@ -13,6 +13,7 @@
 namespace quorumor::sim {
 
 bool World::is_blocked(Index index) const { return nodes_[index]->blocked; }
+std::optional<Instant> World::overflowed_at(Index index) const { return nodes_[index]->overflowed_at; }
 
 void World::set_block(Index index, bool blocked) {
   Node& node = *nodes_[index];
@@ -32,6 +33,7 @@ void World::send(Index index, const Output& output) {
   }
   if (datagram != nullptr && ++node.outbox_datagrams > kSocketBuffer) {
     ++socket_overflows_;
+    node.overflowed_at = now_;
     return;
   }
   const Bytes bytes = datagram != nullptr ? datagram->datagram : std::get<StreamRequest>(output).bytes;

@@ -57,6 +57,10 @@ void implant(Impl& reader, const std::vector<Impl*>& members, const Everybody& e
     Member* const member = s.table.adopt(*everybody.table.all()[i]);
     QUORUMOR_ASSERT(member != nullptr);
     s.contacts.share(*member, everybody.contacts[i]);
+    if (members[i]->state.now != s.now) {  // the shared entries have the times of another clock
+      s.contacts.share(*member, contact_with(*member, s.now, *s.ring.newest_with_key()));
+      member->state_since = s.now;
+    }
     s.policy->on_state(member->id(), member->state);
     reader.transitions.standing().adopt(*member);
     UsesSyncs(s).note_synced(member->id());
@@ -97,7 +101,7 @@ World::Index start_formed(World& world, std::size_t n, const Config& config, std
     for (const World::Index seed : seeds) endpoints.push_back(world.endpoint(seed));
     world.set_seeds(i, std::move(seeds));
     Impl& reader = *members[i - first];
-    reader.begin(world.now());
+    reader.begin(world.now_of(i));
     implant(reader, members, everybody);
     reader.joiner.add_seeds(endpoints, false);
     world.core(i);                                      // was touched: its views

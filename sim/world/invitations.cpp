@@ -46,7 +46,7 @@ std::optional<VerdictError> close_invitation(World& world, World::Index by, cons
   const ByteVector record = join_record(content, world.authority().sign(SignDomain::closure, world.cluster(), content));
   std::optional<VerdictError> error;
   world.act(by, [&](NodeCore& core) {
-    const auto outputs = core.call(world.now(), PublishOrder{RumorKind::revocation, record});
+    const auto outputs = core.call(world.now_of(by), PublishOrder{RumorKind::revocation, record});
     if (!outputs) error = outputs.error();
     return outputs ? outputs.value() : std::span<const Output>();
   });

@@ -109,18 +109,26 @@ void World::set_wall_offset_now(Index index, Duration offset) {
   Node& node = *nodes_[index];
   look_at_clock(index);
   node.wall_offset = offset;
-  if (node.core) node.core->set_wall_clock(now_, wall(node));
+  if (node.core) node.core->set_wall_clock(now_of(index), wall(node));
   look_at_clock(index);
 }
 
-// The daemon's driver looks before each call into the core. Simulated clocks do not drift, so it is enough to look at
-// a start, around a step, and at the end of a pause.
+const ProcessClock& World::clock(Index node) const { return nodes_[node]->clock; }
+
+// A core derives its wall clock from its monotonic clock, so the drift must be taken out before each call.
+void World::correct_wall_clock(Index index) {
+  const Node& node = *nodes_[index];
+  if (node.core && node.clock.drifts()) node.core->set_wall_clock(now_of(index), wall(node));
+}
+
+// The daemon's driver looks before each call into the core. Linux slews both clocks together, so drift causes no
+// resume. The watch therefore gets world time, and only at a start, around a step, and at the end of a pause.
 void World::look_at_clock(Index index) {
   Node& node = *nodes_[index];
   if (!node.core || node.paused || node.fallen || !node.resumes.look(now_, wall(node))) return;
   ByteArray<32> entropy;
   rng_.fill(entropy);
-  carry_out(index, node.core->resume(now_, wall(node), entropy));
+  carry_out(index, node.core->resume(now_of(index), wall(node), entropy));
 }
 
 }  // namespace quorumor::sim

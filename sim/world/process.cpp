@@ -53,7 +53,7 @@ class SparingPolicy final : public Policy {
 void with_core(World& world, World::Index liar, const std::function<void(CoreAccess::Impl&)>& what) {
   world.act(liar, [&](NodeCore& core) {
     auto& impl = CoreAccess::impl(core);
-    impl.begin(world.now());
+    impl.begin(world.now_of(liar));
     what(impl);
     return impl.end();
   });

@@ -154,7 +154,8 @@ void World::tell_addresses(Index index) {
   if (node.paused || !std::exchange(node.owes_addresses, false)) return;
   if (!node.core || node.fallen || !node.spec.advertise.empty()) return;
   const std::vector<Endpoint> endpoints{node.endpoint};
-  carry_out(index, node.core->set_addresses(now_, endpoints));
+  correct_wall_clock(index);
+  carry_out(index, node.core->set_addresses(now_of(index), endpoints));
 }
 
 // --- datagrams and dials -------------------------------------------------------------------------------------------

@@ -85,7 +85,7 @@ void World::take_turn() {
     happen(slot);
     settle_falls();
   }
-  if (node.core && node.core->next_deadline().value_or(Instant::max()) <= now_) fire_timer(index);
+  if (node.core && node.core->next_deadline().value_or(Instant::max()) <= now_of(index)) fire_timer(index);
   host_.running = kNobody;
 
   const Duration cost = kCosts.turn + (node.core ? std::max(work_of(*node.core), before) - before : Duration::zero());

@@ -92,7 +92,7 @@ RootKeys next_root_keys(const World& world) { return root_keys(present_root_labe
 std::optional<Failure> name_root(World& world, World::Index by, const RootKeys& keys) {
   ByteVector record = sign_term(world.authority_of(1), world.cluster(), first_term(world, keys.root));
   const NameRoot command{{to_hex(record)}};
-  auto failure = bring(world, by, [&](NodeCore& core) { return core.call(world.now(), command); });
+  auto failure = bring(world, by, [&](NodeCore& core) { return core.call(world.now_of(by), command); });
   if (!failure && world.term() == 1) world.set_chain({std::move(record)});
   return failure;
 }
@@ -152,7 +152,7 @@ bool begin_term(World& world, const RootKeys& keys, const TermPlan& plan) {
 
 std::optional<Failure> give_order(World& world, World::Index to, const Succession& order) {
   const Succeed command{make_payload(order.file())};
-  return bring(world, to, [&](NodeCore& core) { return core.call(world.now(), command); });
+  return bring(world, to, [&](NodeCore& core) { return core.call(world.now_of(to), command); });
 }
 
 void place_order(World& world, World::Index at, const Succession& order) {

@@ -43,7 +43,8 @@ WallTime World::wall(const Node& node) const {
 WallTime World::wall_of(Index node) const { return wall(*nodes_[node]); }
 
 void World::join(Index node, const std::vector<Endpoint>& endpoints) {
-  carry_out(node, nodes_[node]->core->call(now_, AddSeeds{endpoints}));
+  correct_wall_clock(node);
+  carry_out(node, nodes_[node]->core->call(now_of(node), AddSeeds{endpoints}));
 }
 
 void World::read_disk(const Node& node, CoreOptions& options) const {
@@ -104,7 +105,8 @@ void World::start(Index index, bool bootstrap) {
   const auto config = ValidatedConfig::validate(settings);
   QUORUMOR_ASSERT(config.has_value());
   const bool fresh = !options.ring.has_value();
-  node.core = std::make_unique<NodeCore>(std::move(options), config.value(), now_, wall(node));
+  node.clock = clock_drift_ppm_ ? ProcessClock::draw(now_, *clock_drift_ppm_, rng_) : ProcessClock{};
+  node.core = std::make_unique<NodeCore>(std::move(options), config.value(), now_of(index), wall(node));
   CoreAccess::impl(*node.core).writes_snapshots = keep_snapshots_;
   node.sent = {};
   node.resumes = {};
@@ -113,8 +115,8 @@ void World::start(Index index, bool bootstrap) {
   for (const Member* m : CoreAccess::impl(*node.core).state.table.all()) {  // those that its snapshot says are gone
     if (m->state != MemberState::unknown && m->id() != node.core->id()) views_.set(index, m->id(), m->state);
   }
-  carry_out(index, node.core->start(now_));
-  if (bootstrap && fresh) carry_out(index, node.core->bootstrap(now_, parameters_));
+  carry_out(index, node.core->start(now_of(index)));
+  if (bootstrap && fresh) carry_out(index, node.core->bootstrap(now_of(index), parameters_));
 }
 
 Ending World::ending_of(Index index) const { return nodes_[index]->ending; }
@@ -149,12 +151,15 @@ void World::wipe_disk(Index index) { nodes_[index]->disk.wipe(); }
 std::optional<BroadcastError> World::broadcast(Index node, std::string_view name, std::string_view payload,
                                                std::chrono::milliseconds ttl, bool needs_quorum) {
   const EventPolicy policy = needs_quorum ? EventPolicy::corroborated : EventPolicy::origin_signed;
-  const auto sent = core(node).call(now_, BroadcastEvent{name, make_payload(as_bytes(payload)), ttl, policy});
+  const auto sent = core(node).call(now_of(node), BroadcastEvent{name, make_payload(as_bytes(payload)), ttl, policy});
   if (sent) carry_out(node, sent.value());
   return sent ? std::nullopt : std::optional{sent.error()};
 }
 
-void World::leave(Index index) { carry_out(index, nodes_[index]->core->leave(now_)); }
+void World::leave(Index index) {
+  correct_wall_clock(index);
+  carry_out(index, nodes_[index]->core->leave(now_of(index)));
+}
 bool World::is_running(Index index) const { return nodes_[index]->core != nullptr; }
 bool World::is_paused(Index index) const { return nodes_[index]->paused; }
 std::uint64_t World::boot(Index index) const { return nodes_[index]->boot; }
@@ -169,10 +174,12 @@ NodeCore& World::core(Index index) {
     node.touched = true;
     touched_.push_back(index);
   }
+  correct_wall_clock(index);
   return *node.core;
 }
 
 void World::act(Index node, const std::function<std::span<const Output>(NodeCore&)>& what) {
+  correct_wall_clock(node);
   carry_out(node, what(*nodes_[node]->core));
 }
 
@@ -224,7 +231,7 @@ void World::carry_out(Index index, std::span<const Output> outputs) {
     }
   }
   if (falls) return fall(index);
-  for (const auto& [what, done] : written) carry_out(index, node.core->on_written(now_, what, done));
+  for (const auto& [what, done] : written) carry_out(index, node.core->on_written(now_of(index), what, done));
   if (!node.fallen) note_deadline(index);
 }
 
@@ -270,10 +277,12 @@ void World::happen(Slot slot) {
   if (node.paused || node.blocked || must_await_turn(h.node)) {
     if (!h.is_stream && ++node.held_datagrams > kSocketBuffer) {
       ++socket_overflows_;
+      node.overflowed_at = now_;
       return free_.push_back(slot);
     }
     return node.held.push_back(slot);
   }
+  correct_wall_clock(h.node);
   // The slot is free again only after the call: what the call sends must not land in the bytes that it reads.
   if (h.is_stream) {
     StreamEvent event;
@@ -284,13 +293,13 @@ void World::happen(Slot slot) {
     event.refused = h.is_refusal;
     event.is_hybrid = h.is_hybrid;
     if (stream_tap_) stream_tap_(h.node, event);
-    carry_out(h.node, node.core->on_stream(now_, h.stream, event));
+    carry_out(h.node, node.core->on_stream(now_of(h.node), h.stream, event));
   } else if (h.is_refusal) {
-    carry_out(h.node, node.core->on_refused(now_, h.from, h.data, h.is_by_router));
+    carry_out(h.node, node.core->on_refused(now_of(h.node), h.from, h.data, h.is_by_router));
   } else {
     handed_from_ = h.from;
     if (delivery_) delivery_(h.sender, h.node, h.data);
-    carry_out(h.node, node.core->on_datagram(now_, h.from, h.data));
+    carry_out(h.node, node.core->on_datagram(now_of(h.node), h.from, h.data));
     if (delivered_) delivered_(h.sender, h.node, h.data);
   }
   free_.push_back(slot);
@@ -299,7 +308,8 @@ void World::happen(Slot slot) {
 void World::note_deadline(Index index) {
   Node& node = *nodes_[index];
   if (node.paused) return;
-  const auto deadline = node.core->next_deadline();
+  auto deadline = node.core->next_deadline();
+  if (deadline) deadline = node.clock.world_time_of(*deadline);
   if (deadline == node.due) return;
   node.due = deadline;
   if (deadline) deadlines_.push({*deadline, index});
@@ -344,11 +354,12 @@ void World::step_timers() {
 
 void World::fire_timer(Index index) {
   Node& node = *nodes_[index];
-  if (node.core && !node.paused) carry_out(index, node.core->on_timer(now_));
+  correct_wall_clock(index);
+  if (node.core && !node.paused) carry_out(index, node.core->on_timer(now_of(index)));
   if (node.core && !node.paused && !node.fallen && node.core->needs_entropy()) {
     ByteArray<32> entropy;
     rng_.fill(entropy);
-    carry_out(index, node.core->renew_session_key(now_, entropy));
+    carry_out(index, node.core->renew_session_key(now_of(index), entropy));
   }
   settle_falls();
 }

@@ -19,6 +19,7 @@
 #include "sim/net/network_model.h"
 #include "sim/net/router.h"
 #include "sim/world/node_spec.h"
+#include "sim/world/process_clock.h"
 #include "sim/world/views.h"
 
 #include <deque>
@@ -250,7 +251,13 @@ class World {
   Index stream_peer(Index node, StreamId stream) const;
 
   // --- time ---
-  Instant now() const noexcept { return now_; }
+  Instant now() const noexcept { return now_; }  // world time (process_clock.h)
+  // Each process that starts later gets a monotonic clock with its own origin, and a drift of at most this much.
+  // Empty: their clocks show world time. Wall clocks do not drift.
+  void set_clock_drift(std::optional<std::uint32_t> ppm) { clock_drift_ppm_ = ppm; }
+  std::optional<std::uint32_t> clock_drift() const noexcept { return clock_drift_ppm_; }
+  const ProcessClock& clock(Index node) const;                               // of the machine's latest process
+  Instant now_of(Index node) const { return clock(node).reading_at(now_); }  // for each call into its core
   WallTime wall_of(Index node) const;
   void run_for(Duration duration);
   // Until `done` holds (checked after every event) or `limit` has passed; returns whether `done` holds.
@@ -273,6 +280,7 @@ class World {
   std::uint64_t trace_hash() const noexcept { return trace_; }
   std::uint64_t datagrams() const noexcept { return datagrams_; }
   std::uint64_t socket_overflows() const noexcept { return socket_overflows_; }
+  std::optional<Instant> overflowed_at(Index node) const;          // when its socket last lost a datagram
   std::uint64_t oversized() const noexcept { return oversized_; }  // sent, longer than limits::kDatagram
 
  private:
@@ -329,6 +337,7 @@ class World {
   void send(Index node, const Output& output);
   void let_go(Index node);
   void look_at_clock(Index node);
+  void correct_wall_clock(Index node);
   void read_disk(const Node& node, CoreOptions& options) const;
   std::optional<std::size_t> falls_after(Node& node, std::span<const Output> outputs);
   void fall(Index node);
@@ -355,6 +364,7 @@ class World {
   ClusterId cluster_{};
   ClusterParameters parameters_;
   Instant now_;
+  std::optional<std::uint32_t> clock_drift_ppm_;
   std::vector<std::unique_ptr<Node>> nodes_;
   boost::unordered_flat_map<Endpoint, Index, std::hash<Endpoint>> by_endpoint_;  // never iterated
   std::vector<std::unique_ptr<Site>> sites_;                                     // by RouterId

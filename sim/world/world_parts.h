@@ -53,12 +53,14 @@ struct World::Node {
   bool refuses() const noexcept { return !core && ending == Ending::process; }
   bool fallen = false;         // it has ended in the middle of a call, and is about to be crashed
   bool touched = false;        // by a test: its deadline and views are to be read again
-  std::optional<Instant> due;  // its core's next deadline, as it stands in the heap
+  std::optional<Instant> due;  // its core's next deadline in world time, as it stands in the heap
+  ProcessClock clock;
   Duration wall_offset{};
   ResumeWatch resumes;
   std::vector<Slot> held;       // arrived while it was stopped or blocked
   std::vector<Waiting> outbox;  // sent while it was blocked
   std::size_t held_datagrams = 0, outbox_datagrams = 0;
+  std::optional<Instant> overflowed_at;
   std::function<bool(const Sent&)> censor;
   std::map<std::uint64_t, Meddler> meddlers;
   Sent sent{};  // as of the last call, for the censor
