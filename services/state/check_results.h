@@ -10,9 +10,10 @@
 
 namespace quorumor {
 
-// The protocol fixes these limits. The largest results still fit into the datagram of their head.
+// The protocol fixes these limits, so that the largest results fit into one datagram with the signed head of the state.
 inline constexpr std::size_t kChecksMax = 16;
 inline constexpr std::size_t kCheckNameMax = 32;  // characters
+// Each result is encoded as `name length u8 | name | passing u8`, ascending by name.
 inline constexpr std::size_t kCheckResultsSizeMax = kChecksMax * (1 + kCheckNameMax + 1);
 
 inline constexpr const char* kCheckNameRule = "1 to 32 characters of a-z, 0-9, '.', '_' and '-'";

@@ -1,15 +1,17 @@
-// Anti-entropy for the states of members that have left or are long dead, for as long as this node lists them.
+// Anti-entropy for the states of *departed* members: those that have left or are long dead, but are still in this
+// node's member table. member_state.h defines the other terms.
 //
 // Nodes list different departed members: a joiner lists none, and each node forgets them by its own clock. So their
-// states are not in the buckets of a summary, where they would differ for hours. A summary ends with one digest of
-// them.
+// states are not in the buckets of a summary, where they would differ for hours. A summary ends with one digest of them
+// instead. Two digests may differ for good, so this node remembers which difference it has already asked about.
 //
-//  * A member whose digest differs becomes a candidate. At the rate kAsks, this node asks a random candidate for the
+//  * A member whose digest differs becomes a candidate. At the rate kRequestRate, this node asks a random candidate for
+//  the
 //    newer states of the departed members that it lists.
 //  * A member that has answered twice is asked again only when one of the two digests changes, or when it returns. One
 //    answer is not enough, because the member's rate limit may have emptied it.
 //  * A state may be of a later process than the claim that this node holds. Syncs omit departed members, so the node
-//    asks for that claim at the end of the answer. The new claim changes the comparison.
+//    asks for that claim at the end of the answer. The new claim counts as a new difference.
 //  * A release without protocol 3 sends no digest, and counts as differing.
 //
 // Bound: a member is one candidate, and causes one pass over the member table for each summary that is read.
@@ -25,19 +27,20 @@ namespace quorumor {
 
 class DepartedStates {
  public:
-  static constexpr Rate kAsks{1, 60s, 4};
-  static constexpr Duration kSettle = 250ms;
+  static constexpr Rate kRequestRate{1, 60s, 4};
+  static constexpr Duration kRequestDelay = 250ms;  // before each request, so that several candidates can gather
 
   DepartedStates(const ServiceHost& host, const StateStore& store, StateRequests& requests)
       : s_(host), counters_(host.own_counters), sender_(host.sender), store_(store), requests_(requests) {}
 
-  // 0 if this node holds no such state.
+  // The sum of the hashes of the departed members' heads; 0 if this node holds none.
   std::uint64_t digest() const noexcept;
   void on_digest(const Member& sender, std::uint64_t theirs);
   // An answer had a state of this member that needs a newer claim.
-  void on_orphan(const NodeId& owner);
+  void on_missing_claim(const NodeId& owner);
   // `is_complete`: the answer has ended with `done`.
   void on_answer_end(const Member& peer, bool is_complete);
+  // The member has restarted or recovered, so its earlier answers no longer count.
   void on_returned(const Member& member);
   void on_erase(const NodeId& member) { candidates_.erase(member); }
 
@@ -46,13 +49,18 @@ class DepartedStates {
 
  private:
   using Needs = quorumor::Needs<ReadsClock, ReadsSelf, UsesTable, ReadsJoined, UsesSecretRng>;
-  // These are comparisons: hashes of the two digests, and of the departed members that this node lists.
+  // Identifies one difference with a peer: a hash of both digests, and of the departed members that this node lists.
+  using DifferenceHash = std::uint64_t;
+  static constexpr DifferenceHash kNoDifference = 0;
   struct Peer {
-    std::uint64_t asked = 0, answered = 0, settled = 0;
+    DifferenceHash in_request = kNoDifference;     // the open request is about this difference
+    DifferenceHash last_answered = kNoDifference;  // the last complete answer was about this one
+    DifferenceHash exhausted = kNoDifference;  // the answer before that was about this one; it causes no more requests
   };
 
   bool is_departed(const Member& member) const noexcept;
-  bool ask(const Member& peer, std::uint64_t comparison);
+  std::uint64_t hash_of_departed_members() const noexcept;
+  bool ask(const Member& peer, DifferenceHash difference);
 
   Needs s_;
   StateCounters counters_;
@@ -60,10 +68,10 @@ class DepartedStates {
   const StateStore& store_;
   StateRequests& requests_;
   PerMember<Peer> peers_{s_.table};
-  std::map<NodeId, std::uint64_t> candidates_;  // with the comparison
-  decltype(Message::wants) missing_claims_;
-  Gcra asks_;
-  Instant settled_at_;
+  std::map<NodeId, DifferenceHash> candidates_;
+  decltype(Message::wants) missing_claims_;  // to be asked for when the answer ends
+  Gcra request_limit_;
+  Instant request_at_;
 };
 
 }  // namespace quorumor

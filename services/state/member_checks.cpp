@@ -6,14 +6,16 @@
 namespace quorumor {
 namespace {
 
-// As for the members' field `usable`, accusations alone do not count: an unreachable member that answers is up.
+// Accusations alone do not count: a member in the state `unreachable` that answers this node is up. The field `usable`
+// of the member list follows the same rule.
 bool has_failed_or_gone(const Member& member) noexcept {
   return member.is_failed() || !(member.is_live() || member.state == MemberState::unreachable);
 }
 
 }  // namespace
 
-CheckResults MemberChecks::signed_results(const Member& member) const {
+// The member's results before the [[allow]] rules apply. All are failing if the process that signed them has ended.
+CheckResults MemberChecks::unfiltered_results(const Member& member) const {
   const StateStore::Held* const held = store_.find(member.id());
   if (held == nullptr || member.superseded) return {};
   CheckResults results = decode_check_results(bytes_of(held->image.checks())).value_or(CheckResults{});
@@ -25,7 +27,7 @@ CheckResults MemberChecks::signed_results(const Member& member) const {
 }
 
 CheckResults MemberChecks::results(const Member& member) const {
-  CheckResults out = signed_results(member);
+  CheckResults out = unfiltered_results(member);
   if (out.empty()) return out;
   const Clearance clearance = access_.clearance_of(member);
   std::erase_if(out,
@@ -36,7 +38,7 @@ CheckResults MemberChecks::results(const Member& member) const {
 void MemberChecks::note_refusals(const Member& member) {
   if (access_.rules().empty()) return;
   const Clearance clearance = access_.clearance_of(member);
-  for (const auto& result : signed_results(member)) {
+  for (const auto& result : unfiltered_results(member)) {
     if (const auto rule = clearance.refusing(AllowKind::check, result.first)) {
       access_.note_refusal(member.id(), std::string(member.credential->credential.name),
                            {AllowKind::check, result.first, false}, *rule);
@@ -44,50 +46,52 @@ void MemberChecks::note_refusals(const Member& member) {
   }
 }
 
-void MemberChecks::touch(const NodeId& id) {
+void MemberChecks::mark_dirty(const NodeId& id) {
   const StateStore::Held* const held = store_.find(id);
-  if ((held != nullptr && held->image.checks()) || reported_.contains(id)) touched_.insert(id);
+  if ((held != nullptr && held->image.checks()) || reported_.contains(id)) dirty_.insert(id);
 }
 
 void MemberChecks::on_timer() {
   std::erase_if(unmet_, [this](const NodeId& id) {
     const Member* const member = s_.table.find(id);
     if (member != nullptr && !member->met) return false;
-    touch(id);
+    mark_dirty(id);
     return true;
   });
 }
 
 void MemberChecks::on_call_end() {
-  if (touched_.empty()) return;
-  for (const NodeId& id : std::exchange(touched_, {})) {
+  if (dirty_.empty()) return;
+  for (const NodeId& id : std::exchange(dirty_, {})) {
     const Member* const member = s_.table.find(id);
     if (member == nullptr) continue;
-    CheckResults now = results(*member);
-    if (!member->met && std::ranges::any_of(now, [](const auto& result) { return result.second; })) {
+    CheckResults current = results(*member);
+    if (!member->met && std::ranges::any_of(current, [](const auto& result) { return result.second; })) {
       unmet_.insert(id);
     } else {
-      report(*member, std::move(now));
+      report_if_changed(*member, std::move(current));
     }
   }
 }
 
-void MemberChecks::report(const Member& member, CheckResults now) {
+// Pushes a notice if the results differ from those that were last reported.
+void MemberChecks::report_if_changed(const Member& member, CheckResults current) {
   const auto before = reported_.find(member.id());
-  if (before == reported_.end() ? now.empty() : before->second == now) return;
+  if (before == reported_.end() ? current.empty() : before->second == current) return;
   const std::string name(member.credential->credential.name);
-  if (!now.empty()) return output(member, name, std::move(now));
+  if (!current.empty()) return push_notice(member, name, std::move(current));
+  // The member's results have ended. Applications go by names, so those of a namesake must not end with them.
   for (const Member* const other : s_.table.namesakes(member)) {
-    CheckResults kept =
+    CheckResults namesake_results =
         other != &member && reported_.contains(other->id()) ? reported_.at(other->id()) : CheckResults{};
-    if (kept.empty()) continue;
-    output(member, to_hex(member.id()), {});
-    return output(*other, name, std::move(kept));
+    if (namesake_results.empty()) continue;
+    push_notice(member, to_hex(member.id()), {});
+    return push_notice(*other, name, std::move(namesake_results));
   }
-  output(member, name, {});
+  push_notice(member, name, {});
 }
 
-void MemberChecks::output(const Member& member, std::string name, CheckResults results) {
+void MemberChecks::push_notice(const Member& member, std::string name, CheckResults results) {
   Delivery event;
   event.kind = kChecksNotice;
   event.senders.push_back(access_.principal_of(member));

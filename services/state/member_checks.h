@@ -1,4 +1,5 @@
-// Decides which results of members' health checks this node shows, and reports their changes.
+// Decides which results of members' health checks this node shows, and reports their changes to applications in
+// notices. This process has *met* a member once it has heard the member, or has seen its claim change (`Member::met`).
 //
 //  * The results travel with the member's state (state_image.h). This node's own results are those of its last head, so
 //    all members see the same sequence, at the same limited rate.
@@ -27,24 +28,25 @@ class MemberChecks {
 
   CheckResults results(const Member& member) const;
   // The member or its state may have changed. The notice follows at the end of the call.
-  void touch(const NodeId& id);
-  void note_refusals(const Member& member);  // its results have changed
-  void on_erase(const Member& member) { report(member, {}); }
+  void mark_dirty(const NodeId& id);
+  // Tells the access service of each check that an [[allow]] rule refuses. Call it when the member's results change.
+  void note_refusals(const Member& member);
+  void on_erase(const Member& member) { report_if_changed(member, {}); }
   // No hook tells of a first meeting, so the timer looks for it.
   void on_timer();
   void on_call_end();
 
  private:
-  CheckResults signed_results(const Member& member) const;
-  void report(const Member& member, CheckResults now);
-  void output(const Member& member, std::string name, CheckResults results);
+  CheckResults unfiltered_results(const Member& member) const;
+  void report_if_changed(const Member& member, CheckResults current);
+  void push_notice(const Member& member, std::string name, CheckResults results);
 
   Needs<ReadsTable, UsesOutputs> s_;
   const StateStore& store_;
   Access& access_;
-  std::map<NodeId, CheckResults> reported_;  // none is empty
-  std::set<NodeId> touched_;
-  std::set<NodeId> unmet_;  // their notices wait
+  std::map<NodeId, CheckResults> reported_;  // the results in each member's last notice, unless they were empty
+  std::set<NodeId> dirty_;                   // members to examine at the end of this call
+  std::set<NodeId> unmet_;                   // members whose notice waits until this node has met them
 };
 
 }  // namespace quorumor

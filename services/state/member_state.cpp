@@ -48,12 +48,13 @@ Fallible<void> MemberStates::change(std::span<const StateChange> changes, Ticket
   }
   BOOST_OUTCOME_TRYV(own_.change(changes));
   if (ticket != kNoTicket) open_changes_.push_back({ticket, own_.accepted().last()});
-  end_changes();  // the change may need no write
+  answer_finished_changes();  // the change may need no write
   return success();
 }
 
-// A failed write takes back every change that is not on disk.
-void MemberStates::end_changes() {
+// Answers the callers whose change is on disk, or was taken back. A failed write takes back every change that is not on
+// disk.
+void MemberStates::answer_finished_changes() {
   std::erase_if(open_changes_, [this](const OpenChange& change) {
     if (change.version <= own_.image().last()) {
       s_.out.push(OperationNews{change.ticket, NoResult{}});
@@ -72,6 +73,7 @@ Fallible<void> MemberStates::check(std::span<const StateChange> changes) const {
   return success();
 }
 
+// `member` is an id in hex, a name, or empty for all members. Only keys that begin with `prefix` are listed.
 std::vector<StateView> MemberStates::views(std::string_view member, std::string_view prefix) const {
   std::vector<StateView> views;
   const auto id = array_from_hex<sizeof(NodeId)>(member);
@@ -127,29 +129,30 @@ void MemberStates::on_start() {
 void MemberStates::on_written(bool on_disk) {
   own_.on_written(on_disk);
   publish();
-  end_changes();
+  answer_finished_changes();
 }
 
 void MemberStates::publish() {
   if (!own_.sign_if_due()) return;
   spread(s_.id(), nullptr);
-  checks_.touch(s_.id());
+  checks_.mark_dirty(s_.id());
 }
 
 void MemberStates::on_call_end() {
-  if (const Access::Version version = access_.version(); version != reviewed_) {
-    reviewed_ = version;
-    for (const Member* const member : s_.table.all()) review(*member);
+  if (const Access::Version version = access_.version(); version != reviewed_access_) {
+    reviewed_access_ = version;
+    for (const Member* const member : s_.table.all()) review_access(*member);
   }
   checks_.on_call_end();
 }
 
-void MemberStates::review(const Member& owner) {
-  checks_.touch(owner.id());
+// Reports the keys and checks that the [[allow]] rules have begun or ceased to refuse for this owner.
+void MemberStates::review_access(const Member& owner) {
+  checks_.mark_dirty(owner.id());
   if (&owner == s_.self) {
-    store_.review(owner, own_.version(), own_.image());
+    store_.review_access(owner, own_.version(), own_.image());
   } else if (const StateStore::Held* const held = store_.find(owner.id())) {
-    store_.review(owner, held->head.version, held->image);
+    store_.review_access(owner, held->head.version, held->image);
   }
 }
 
@@ -163,7 +166,8 @@ void MemberStates::on_leave_step(LeaveStep step) {
 
 // --- heads ---
 
-// The delta is made from the verified copy, so no byte of a forwarder travels on.
+// Passes the owner's held head on along the broadcast tree, at most once. Returns true if it did. The delta is made
+// from the verified copy, so no byte of a forwarder travels on.
 bool MemberStates::spread(const NodeId& owner, const NodeId* from) {
   const StateStore::Held* const held = store_.mark_spread(owner);
   if (held == nullptr) return false;
@@ -185,32 +189,35 @@ IntakeResult MemberStates::on_rumor(RumorOffer& offer) {
     return is_held && spread(head->owner, offer.sender) ? IntakeResult::accepted : screened;
   }
   const Member& owner = *s_.table.find(head->owner);
-  pulls_.check(owner);
+  pulls_.drop_if_invalid(owner);
   const StatePulls::Pull* const pull = pulls_.find(head->owner);
   const bool is_wanted = pull != nullptr && pull->wanted.rank == rank;
+  // The head is verified already, and this copy has no delta either. Its sender is one more source for the pull.
   if (is_wanted && rumor.payload.empty()) {
     pulls_.want(pull->wanted, offer.sender, true);
     return IntakeResult::known;
   }
+  // The rate limit is only tested here. It is charged after the signature check.
   if (!is_wanted && !s_.quotas.admits(s_.now, owner, budget_, 1, false)) return IntakeResult::known;
   SignedHead verified;
   const IntakeResult result = store_.verify(*head, rumor.record, verified);
-  return result == IntakeResult::accepted ? take_rumor(verified, rumor.payload, offer.sender) : result;
+  return result == IntakeResult::accepted ? on_verified_rumor(verified, rumor.payload, offer.sender) : result;
 }
 
-// A head is charged once: when it is applied, or when it becomes the wanted one.
-IntakeResult MemberStates::take_rumor(const SignedHead& head, Bytes delta, const NodeId* from) {
+// Applies a verified head, or pulls its state if the delta does not lead there. The owner's rate limit is charged once
+// for a head: when it is applied, or when it becomes the target of the pull.
+IntakeResult MemberStates::on_verified_rumor(const SignedHead& head, Bytes delta, const NodeId* from) {
   const NodeId& owner = head.head.owner;
   if (owner == s_.id()) {
     own_.on_own_head();
     return IntakeResult::known;
   }
   const StatePulls::Pull* const pull = pulls_.find(owner);
-  const bool is_paid = pull != nullptr && pull->wanted.rank == head.rank;
+  const bool is_charged = pull != nullptr && pull->wanted.rank == head.rank;
   const bool is_newest = pull == nullptr || pull->wanted.rank < head.rank;
   const bool is_applied = apply(head, delta, from != nullptr ? *from : owner) == StateStore::Applied::yes;
   if (!is_applied) pulls_.want(head, from, true);
-  if (!is_paid && (is_applied || is_newest)) s_.quotas.take(s_.now, *s_.table.find(owner), budget_);
+  if (!is_charged && (is_applied || is_newest)) s_.quotas.take(s_.now, *s_.table.find(owner), budget_);
   return is_applied || is_newest ? IntakeResult::accepted : IntakeResult::known;
 }
 
@@ -222,15 +229,21 @@ StateStore::Applied MemberStates::apply(const SignedHead& head, Bytes delta, std
   const StateStore::Applied applied = store_.apply(head, delta, changed_bytes);
   if (applied != StateStore::Applied::yes) return applied;
   pulls_.on_applied(head.head.owner);
-  checks_.touch(head.head.owner);
+  checks_.mark_dirty(head.head.owner);
   const Member& owner = *s_.table.find(head.head.owner);
   if (!equal(bytes_of(checks_before), bytes_of(store_.find(owner.id())->image.checks()))) checks_.note_refusals(owner);
   if (!rumor_from) return applied;
+  charge_for_size(owner, changed_bytes);
+  spread(head.head.owner, &*rumor_from);
+  return applied;
+}
+
+// `on_verified_rumor` charges the first unit of a head. The rest of its cost is known only once the delta is applied,
+// and is charged as far as the owner's rate limit has room.
+void MemberStates::charge_for_size(const Member& owner, std::size_t changed_bytes) {
   for (std::uint32_t paid = 1; paid < budgets::state_head_cost(changed_bytes); ++paid) {
     if (s_.quotas.allows(s_.now, owner, budget_)) s_.quotas.take(s_.now, owner, budget_);
   }
-  spread(head.head.owner, &*rumor_from);
-  return applied;
 }
 
 // --- the stream channel ---
@@ -245,18 +258,19 @@ Reading MemberStates::on_channel_message(const Member& peer, Bytes bytes) {
     return Reading::taken;
   }
   const StateRequests::Step step = requests_.on_answer(peer.id(), *message);
-  if (step.kind == StateRequests::Step::Kind::state) take_answer(peer, step);
+  if (step.kind == StateRequests::Step::Kind::state) on_answered_state(peer, step);
   if (step.kind == StateRequests::Step::Kind::end) end_answer(peer.id(), message->type == StateMessage::Type::done);
   return Reading::taken;
 }
 
-void MemberStates::take_answer(const Member& peer, const StateRequests::Step& step) {
+// Verifies and applies one state from the answer to a request. If its delta is unusable, the state is pulled.
+void MemberStates::on_answered_state(const Member& peer, const StateRequests::Step& step) {
   const NodeId source = peer.id();
   const NodeId& owner = step.head.owner;
   if (owner == s_.id()) handover_.on_held(peer, rank_of(step.head));
   WantItem missing;
   const IntakeResult screened = store_.screen(step.head, rank_of(step.head), missing);
-  if (screened == IntakeResult::orphaned && missing.kind == RumorKind::core) departed_.on_orphan(owner);
+  if (screened == IntakeResult::orphaned && missing.kind == RumorKind::core) departed_.on_missing_claim(owner);
   if (screened != IntakeResult::accepted) return;
   SignedHead head;
   const IntakeResult result = store_.verify(step.head, step.record, head);
@@ -302,16 +316,18 @@ void MemberStates::on_probe_acked(const Member& member, Epoch /*under*/) {
 
 // --- members ---
 
-void MemberStates::check_owner(const Member& owner) {
+// The owner's credential, claim or standing has changed. If that makes its head invalid, the state is dropped, and is
+// no longer pulled or forwarded.
+void MemberStates::revalidate(const Member& owner) {
   const bool was_held = store_.find(owner.id()) != nullptr;
-  store_.check(owner);
-  review(owner);
-  pulls_.check(owner);
+  store_.drop_if_invalid(owner);
+  review_access(owner);
+  pulls_.drop_if_invalid(owner);
   if (was_held && store_.find(owner.id()) == nullptr) broadcast_.withdraw(owner.id(), kStateRumor);
 }
 
 void MemberStates::on_member(const Member& member) {
-  check_owner(member);
+  revalidate(member);
   if (!member.is_live() || member.is_failed()) handover_.on_lost(member);
   if (member.state != MemberState::alive || member.is_failed()) return;
   repair_.on_returned(member);
@@ -319,13 +335,13 @@ void MemberStates::on_member(const Member& member) {
 }
 
 void MemberStates::on_restart(const Member& member) {
-  checks_.touch(member.id());
+  checks_.mark_dirty(member.id());
   handover_.on_lost(member);
   repair_.on_returned(member);
   departed_.on_returned(member);
 }
 
-void MemberStates::on_credential(Member& member, bool /*is_restored*/) { check_owner(member); }
+void MemberStates::on_credential(Member& member, bool /*is_restored*/) { revalidate(member); }
 
 void MemberStates::on_erase(const Member& member) {
   store_.drop(member);
@@ -341,7 +357,7 @@ void MemberStates::on_name(const Member& member) {
   } else if (const StateStore::Held* const held = store_.find(member.id())) {
     store_.report_name(member, held->head.version, held->image);
   }
-  review(member);
+  review_access(member);
 }
 
 void MemberStates::on_effect(const Effect& effect) {
@@ -349,9 +365,9 @@ void MemberStates::on_effect(const Effect& effect) {
   if (const auto* const ended = std::get_if<StreamEnded>(&effect)) {
     if (ended->succeeded && ended->purpose != StreamPurpose::probe) repair_.send_summary(ended->peer);
   } else if (const auto* const record = std::get_if<RecordHeld>(&effect)) {
-    if (const Member* const member = s_.table.find(record->id)) check_owner(*member);
+    if (const Member* const member = s_.table.find(record->id)) revalidate(*member);
   } else if (std::holds_alternative<RevocationHeld>(effect)) {
-    for (const Member* const member : s_.table.all()) check_owner(*member);
+    for (const Member* const member : s_.table.all()) revalidate(*member);
   }
 }
 

@@ -1,5 +1,19 @@
 // Member state: keys and values that only their member writes, copied to all members (docs/protocol/state.md).
 //
+// Terms:
+//   owner    the member that writes a state
+//   image    one version of a state, with all its entries
+//   head     the owner's signed statement of an image's version, size and hash (the *root*)
+//   rank     the order of one owner's heads; a node keeps the highest
+//   delta    the entries that have changed since some version
+//   pull     a request for the delta of a known head
+//   summary  short hashes of all heads that a node holds, one for each *bucket* of owners
+//   report   to tell this node's applications of a change, in a notice
+//
+// This is the file to start with: MemberStates passes each hook to the parts named below. The data types are in
+// state_image.h, state_change.h and check_results.h, the formats in state_wire.h, and the limits in state_limits.h.
+// state_requests.h and state_server.h are the two ends of a request. operations.h has what applications can ask.
+//
 // The owner signs a head, which commits to all its entries (own_state.h). The head travels along the broadcast tree,
 // with its delta if that fits. A node applies and forwards a head only after its copy matches the signed root
 // (state_store.h). Without a usable delta it pulls one (state_pulls.h). Anti-entropy brings the rest (state_repair.h,
@@ -30,16 +44,16 @@ class MemberStates final : public Service {
 
   explicit MemberStates(const ServiceHost& host);
 
-  static constexpr std::size_t kOpenChangesMax = 1024;  // with a ticket
+  static constexpr std::size_t kOpenChangesMax = 1024;  // changes whose callers wait for the disk
 
   // See ChangeState and ReadStates in operations.h.
   Fallible<void> change(std::span<const StateChange> changes, Ticket ticket = kNoTicket);
-  Fallible<void> check(std::span<const StateChange> changes) const;
+  Fallible<void> check(std::span<const StateChange> changes) const;  // a dry run of `change`
   std::vector<StateView> views(std::string_view member, std::string_view prefix) const;
   // See SetChecks and ReadChecks.
   Fallible<void> set_checks(const CheckResults& results);
   CheckResults checks(const NodeId& member) const;
-  std::size_t keys() const noexcept;  // of all members
+  std::size_t keys() const noexcept;  // the number of keys in all members' states
   const OwnState& own() const noexcept { return own_; }
   const StateStore& store() const noexcept { return store_; }
 
@@ -68,18 +82,19 @@ class MemberStates final : public Service {
   void on_written(bool on_disk) override;
 
  private:
-  IntakeResult take_rumor(const SignedHead& head, Bytes delta, const NodeId* from);
-  void take_answer(const Member& peer, const StateRequests::Step& step);
+  IntakeResult on_verified_rumor(const SignedHead& head, Bytes delta, const NodeId* from);
+  void on_answered_state(const Member& peer, const StateRequests::Step& step);
   StateStore::Applied apply(const SignedHead& head, Bytes delta, std::optional<NodeId> rumor_from);
   bool spread(const NodeId& owner, const NodeId* from);
+  void charge_for_size(const Member& owner, std::size_t changed_bytes);
   void publish();
-  void end_changes();
-  void check_owner(const Member& owner);
-  void review(const Member& owner);
+  void answer_finished_changes();
+  void revalidate(const Member& owner);
+  void review_access(const Member& owner);
   void end_answer(const NodeId& peer, bool is_complete = false);
 
   Needs<ReadsClock, ReadsSelf, ReadsTable, ReadsLeaving, UsesQuotas, UsesOutputs> s_;
-  Channel budget_;
+  Channel budget_;  // the rate limit for each owner's heads
   Broadcast& broadcast_;
   const Access& access_;
   StateStore store_;
@@ -96,8 +111,8 @@ class MemberStates final : public Service {
     std::uint64_t version;  // of the image that has the change
   };
   std::vector<OpenChange> open_changes_;  // they wait for the disk
-  Access::Version reviewed_{};
-  bool has_started_ = false;  // this node's own keys have been reported
+  Access::Version reviewed_access_{};     // the version of the access rules that the reported keys reflect
+  bool has_started_ = false;              // this node's own keys have been reported
 };
 
 }  // namespace quorumor

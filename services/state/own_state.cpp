@@ -43,7 +43,7 @@ Fallible<StateImage> OwnState::plan(std::span<const StateChange> changes) const 
 
 Fallible<void> OwnState::change(std::span<const StateChange> changes) {
   BOOST_OUTCOME_TRY(StateImage next, plan(changes));
-  if (next.last() == accepted().last()) return success();
+  if (next.last() == accepted().last()) return success();  // no value differs
   if (writing_) {
     waiting_ = std::move(next);
   } else {
@@ -60,6 +60,7 @@ void OwnState::write(StateImage image) {
 void OwnState::on_written(bool on_disk) {
   std::optional<StateImage> written = std::exchange(writing_, std::nullopt);
   std::optional<StateImage> next = std::exchange(waiting_, std::nullopt);
+  // The versions are equal if this write only restored the old image after a failure.
   if (written && written->last() != image_.last()) {
     // A failed write may have replaced the file all the same, so the old image is written again. If that fails too, the
     // driver repeats it until the disk works.
@@ -67,7 +68,7 @@ void OwnState::on_written(bool on_disk) {
     store_.report(*s_.self, written->last(), image_.changes_to(*written));
     image_ = std::move(*written);
     has_state_ = true;
-    cost_ = budgets::state_head_cost(image_.delta_size(store_.holding(s_.id()).after));
+    next_head_cost_ = budgets::state_head_cost(image_.delta_size(store_.holding(s_.id()).after));
   }
   if (next) write(std::move(*next));
 }
@@ -96,7 +97,7 @@ std::optional<Instant> OwnState::next_deadline() const {
   const Due what = due();
   if (what == Due::nothing) return std::nullopt;
   if (s_.leaving) return s_.now;
-  const Instant ready = heads_.ready_at(rate(), cost_);
+  const Instant ready = heads_.ready_at(rate(), next_head_cost_);
   return what == Due::checks ? std::max(ready, check_heads_.ready_at(check_rate())) : ready;
 }
 
@@ -104,8 +105,13 @@ bool OwnState::sign_if_due() {
   const Due what = due();
   if (what == Due::nothing) return false;
   const bool is_held_back = what == Due::checks && !check_heads_.allows(s_.now, check_rate());
-  if ((is_held_back || !heads_.take(s_.now, rate(), cost_)) && !s_.leaving) return false;
+  if ((is_held_back || !heads_.take(s_.now, rate(), next_head_cost_)) && !s_.leaving) return false;
   if (what == Due::checks) check_heads_.take(s_.now, check_rate());
+  sign_head();
+  return true;
+}
+
+void OwnState::sign_head() {
   has_state_ = true;
   StateImage image = image_.with_checks(checks_to_publish());
   const StateStore::Held* const held = store_.find(s_.id());
@@ -117,13 +123,13 @@ bool OwnState::sign_if_due() {
   head.at = std::clamp(s_.wall_now(), WallTime{}, kRecordTimeMax);
   head.size = static_cast<std::uint32_t>(image_.size());
   head.root = image.root();
-  // After a restart, members may hold the state already. If it is too large for a datagram, assume that they do.
+  // The first head of a process carries the whole state if that fits a datagram. Otherwise its delta is empty, because
+  // members may hold the state from before the restart.
   const std::uint64_t first_start = image.delta_size(0) <= kStateInlineMax ? 0 : image_.last();
   store_.put_own({head, rank_of(head), sign_state_head(s_.identity, s_.cluster, head), s_.identity.public_key()},
                  std::move(image), held != nullptr ? held->image.last() : first_start);
-  cost_ = 1;
+  next_head_cost_ = 1;
   ++counters_["state_heads_signed"];
-  return true;
 }
 
 }  // namespace quorumor

@@ -1,4 +1,4 @@
-// This node's own state: changes it, stores it, and signs its heads.
+// This node's own state: changes it, stores it, and signs its heads. member_state.h defines the terms.
 //
 //  * A change takes effect when it is on disk. If the write fails, nothing has changed and nothing is signed.
 //  * The driver writes in the background, one image at a time. Changes during a write share the next write. They build
@@ -23,9 +23,11 @@ class OwnState {
 
   OwnState(const ServiceHost& host, StateStore& store);
 
+  // The image that is on disk.
   const StateImage& image() const noexcept { return image_; }
-  // With the changes that still wait for the disk.
+  // The image with all accepted changes, including those that still wait for the disk.
   const StateImage& accepted() const noexcept { return waiting_ ? *waiting_ : writing_ ? *writing_ : image_; }
+  // The highest version in use. A head that changes no key takes a version too, so this may exceed the image's.
   std::uint64_t version() const noexcept { return std::max(image_.last(), store_.rank(s_.id()).version); }
 
   // The image after the changes, or why they are refused.
@@ -39,7 +41,7 @@ class OwnState {
   bool has_checks() const noexcept { return checks_ != nullptr; }
 
   bool needs_head() const noexcept { return due() != Due::nothing; }
-  // Signs a head and puts it into the store, if one is due.
+  // Signs a head and puts it into the store, if one is needed and the rate limits allow it. Returns true if it did.
   bool sign_if_due();
   std::optional<Instant> next_deadline() const;
 
@@ -48,11 +50,13 @@ class OwnState {
       quorumor::Needs<ReadsClock, ReadsConfig, ReadsCluster, ReadsIdentity, ReadsGeneration, ReadsSelf, ReadsRing,
                       ReadsVerdicts, ReadsLive, ReadsJoined, ReadsLeaving, ReadsSilent, UsesOutputs>;
 
+  // What the next head would publish: only new results of checks, or a new image, generation or serial.
   enum class Due : std::uint8_t { nothing, checks, state };
 
   Due due() const noexcept;
   Payload checks_to_publish() const noexcept;
   void write(StateImage image);
+  void sign_head();
   Rate check_rate() const noexcept { return budgets::own_check_heads({1s, s_.live}); }
   Rate rate() const noexcept { return budgets::own_state_heads({1s, s_.live}); }
 
@@ -64,9 +68,9 @@ class OwnState {
   StateImage image_;                   // as on disk
   std::optional<StateImage> writing_;  // while its write has no result
   std::optional<StateImage> waiting_;  // for the end of that write
-  bool has_state_ = false;
-  std::uint32_t cost_ = 1;  // of the next head
-  Payload checks_;          // encoded
+  bool has_state_ = false;             // a node that has never had a state or checks signs no head
+  std::uint32_t next_head_cost_ = 1;   // in units of the rate limit (budgets::state_head_cost)
+  Payload checks_;                     // the newest results of the health checks, encoded; null if there are none
   Gcra heads_, check_heads_;
 };
 

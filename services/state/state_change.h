@@ -1,4 +1,4 @@
-// Member state as applications see it: its changes, and the notice that reports them.
+// Member state (member_state.h) as applications see it: its changes, and the notices that report them.
 #pragma once
 
 #include "membership/parts/output.h"

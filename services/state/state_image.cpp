@@ -40,12 +40,12 @@ bool is_state_key(std::string_view key) noexcept {
 }
 
 Digest StateImage::root() const {
-  ByteVector listed(8 + (entries_.size() + (checks_ ? 1 : 0)) * sizeof(Digest));
-  Writer writer(listed);
+  ByteVector hash_input(8 + (entries_.size() + (checks_ ? 1 : 0)) * sizeof(Digest));
+  Writer writer(hash_input);
   writer.u64(floor_);
   if (checks_) writer.raw(checks_->digest);
   for (const auto& entry : entries_) writer.raw(entry->digest);
-  return hash("quorumor state root", {listed});
+  return hash("quorumor state root", {hash_input});
 }
 
 Payload StateImage::find(std::string_view key) const {
@@ -69,6 +69,7 @@ StateImage::Entries StateImage::merged(const Entries& newer) const {
   return all;
 }
 
+// Builds an image from sorted entries, without the tombstones up to version `floor`.
 StateImage StateImage::make(Entries entries, std::uint64_t floor) {
   std::erase_if(entries, [floor](const auto& entry) { return !entry->value && entry->version <= floor; });
   StateImage image;
@@ -91,6 +92,7 @@ StateImage StateImage::changed(std::span<const StateChange> changes, std::uint64
     if (!is_same_value(find(key), value)) newer.push_back(make_entry(key, ++version, value));
   }
   Entries all = merged(newer);
+  // The floor rises until only the newest kStateTombstonesMax tombstones are above it.
   std::vector<std::uint64_t> deleted_at;
   for (const auto& entry : all) {
     if (!entry->value) deleted_at.push_back(entry->version);
@@ -101,16 +103,19 @@ StateImage StateImage::changed(std::span<const StateChange> changes, std::uint64
 
 std::vector<StateChange> StateImage::changes_to(const StateImage& next) const {
   std::vector<StateChange> changes;
-  auto old = entries_.begin();
-  auto now = next.entries_.begin();
-  while (old != entries_.end() || now != next.entries_.end()) {
-    const int order = old == entries_.end() ? 1 : now == next.entries_.end() ? -1 : (*old)->key.compare((*now)->key);
+  auto old_entry = entries_.begin();
+  auto new_entry = next.entries_.begin();
+  while (old_entry != entries_.end() || new_entry != next.entries_.end()) {
+    // Both lists are sorted. The next key is only in this image (order < 0), only in `next` (> 0), or in both (0).
+    const int order = old_entry == entries_.end()        ? 1
+                      : new_entry == next.entries_.end() ? -1
+                                                         : (*old_entry)->key.compare((*new_entry)->key);
     const Payload none;
-    const Payload& before = order <= 0 ? (*old)->value : none;
-    const Payload& after = order >= 0 ? (*now)->value : none;
-    if (!is_same_value(before, after)) changes.push_back({(order <= 0 ? *old : *now)->key, after});
-    if (order <= 0) ++old;
-    if (order >= 0) ++now;
+    const Payload& before = order <= 0 ? (*old_entry)->value : none;
+    const Payload& after = order >= 0 ? (*new_entry)->value : none;
+    if (!is_same_value(before, after)) changes.push_back({(order <= 0 ? *old_entry : *new_entry)->key, after});
+    if (order <= 0) ++old_entry;
+    if (order >= 0) ++new_entry;
   }
   return changes;
 }
@@ -160,6 +165,7 @@ std::optional<StateImage> StateImage::patched(Bytes delta) const {
     const std::string_view key = as_text(reader.bytes8());
     const std::uint32_t size = reader.u32();
     const Bytes value = reader.raw(size == kTombstoneSize ? 0 : size);
+    // Only the first entry may be the results of the health checks, which have the empty key and no version.
     const bool is_first = newer.empty() && !checks;
     if (is_first && key.empty() && version == 0 && size <= kCheckResultsSizeMax && !reader.failed()) {
       checks = make_entry({}, 0, make_payload(value));

@@ -1,4 +1,5 @@
-// One version of a member's keys and values, and the delta between two versions (docs/protocol/state.md).
+// An *image* is one version of a member's keys and values. A *delta* has the entries that have changed since an earlier
+// version, its *start*. The *root* is the hash of an image, which the owner signs (docs/protocol/state.md).
 //
 // Each entry has the version that last changed it, and a deleted key stays as a tombstone. So any holder of an image
 // can produce the delta for any older version, back to `floor`. The root commits to all of it. Pure; entries are shared
@@ -25,14 +26,15 @@ inline constexpr std::size_t kStateKeysMax = 1024;                  // without t
 inline constexpr std::size_t kStateTombstonesMax = 128;             // the oldest are dropped
 inline constexpr std::size_t kStateSizeMax = std::size_t{1} << 20;  // bytes of keys and values
 
-inline constexpr std::size_t kStateDeltaOverhead = 8 + 8;
-inline constexpr std::size_t kStateEntryOverhead = 8 + 1 + 4;
+inline constexpr std::size_t kStateDeltaOverhead = 8 + 8;      // start, floor
+inline constexpr std::size_t kStateEntryOverhead = 8 + 1 + 4;  // version, key length, value length
 
 // The longest delta of a state with `size` bytes of keys and values.
 constexpr std::size_t state_delta_max(std::size_t size) noexcept {
   return kStateDeltaOverhead + size + kStateKeysMax * kStateEntryOverhead +
          kStateTombstonesMax * (kStateEntryOverhead + kStateKeyMax) + kStateEntryOverhead + kCheckResultsSizeMax;
 }
+// The 128 bytes leave room for the file's magic, cluster id and checksum.
 inline constexpr std::size_t kStateFileMax = state_delta_max(kStateSizeMax) + 128;
 
 // 1 to kStateKeyMax bytes of UTF-8 without spaces and control characters.
@@ -42,7 +44,7 @@ struct StateEntry {
   std::string key{};
   std::uint64_t version = 0;
   Payload value{};  // null: a tombstone
-  Digest digest{};
+  Digest digest{};  // the hash of the fields above, kept so that a new root hashes no value again
 };
 
 class StateImage {

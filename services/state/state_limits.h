@@ -1,4 +1,6 @@
-// The setting, rate limits and counters of member state.
+// The setting, rate limits and counters of member state (member_state.h defines the terms). A Rate is {count, period,
+// burst}. `c.over(1, 16'384)` is the number of live members, up to 16,384. So each period below grows with the cluster,
+// and all owners together stay within `count` heads a second.
 #pragma once
 
 #include "membership/parts/service.h"
@@ -31,7 +33,7 @@ constexpr Rate own_state_heads(const Crowd& c) {
 constexpr Rate own_check_heads(const Crowd& c) {
   return {30, Duration{1s} * std::max<std::int64_t>(30, c.over(1, 16'384)), 8};
 }
-// A head counts once, and once more for each 16 KiB that it changes.
+// A head counts once, and once more for each 16 KiB that it changes. A cost above the burst could never be paid.
 constexpr std::uint32_t state_head_cost(std::size_t changed_bytes) noexcept {
   return static_cast<std::uint32_t>(std::min<std::size_t>(1 + (changed_bytes >> 14), own_state_heads({}).burst()));
 }

@@ -1,8 +1,8 @@
-// Fetches the states of verified heads that came without a usable delta.
+// Fetches the states of verified heads that came without a usable delta (member_state.h defines the terms). A pull asks
+// one member at a time, its *source*. A *forwarder* is a member that has sent the head to this node.
 //
-//  * The sources are, in this order: the members that brought the head, its owner, and random members. Each gets a
-//    fixed time, which depends on the state's size and not on its progress. So liars can delay a state, not withhold
-//    it.
+//  * The sources are, in this order: the forwarders, the owner, and random members. Each gets a fixed time, which
+//    depends on the state's size and not on its progress. So liars can delay a state, but cannot withhold it.
 //  * If a pulled delta misses the root, this node may have another history than the source. It asks for all entries.
 //  * After kSourcesMax sources the pull ends. Anti-entropy starts it again if any member has the state.
 //
@@ -16,22 +16,24 @@ namespace quorumor {
 
 class StatePulls {
  public:
-  static constexpr std::size_t kBringersMax = 3;
+  static constexpr std::size_t kForwardersMax = 3;
   static constexpr unsigned kSourcesMax = 8;
   static constexpr Duration kRandomPause = 250ms;  // before a random member is asked, which may not have the state yet
-  static constexpr std::size_t kBytesPerPeriod = 128 * 1024;  // a source gets one more probe period for so many
+  // Each such part of a state adds a probe period to a timeout.
+  static constexpr std::size_t kBytesPerPeriod = 128 * 1024;
 
   struct Pull {
-    SignedHead wanted{};
-    std::optional<NodeId> rumor_from{};                                // the first member that brought it as a rumor
-    boost::container::static_vector<NodeId, kBringersMax> bringers{};  // each is one source
-    std::size_t bringers_asked = 0;
+    SignedHead wanted{};                 // the owner's highest head that this node has seen
+    std::optional<NodeId> rumor_from{};  // the first member that sent the head as a rumor, if any
+    boost::container::static_vector<NodeId, kForwardersMax> forwarders{};
+    std::size_t forwarders_asked = 0;
     bool has_asked_owner = false;
-    unsigned sources = 0;
+    unsigned sources_tried = 0;
     std::optional<NodeId> source{};
-    std::optional<StateRank> asked{};  // the wanted rank when the request went to `source`
-    bool wants_all = false, asks_again = false;
-    Instant due{};  // when the next source is chosen
+    std::optional<StateRank> requested_rank{};  // the wanted rank when the request went to `source`; empty until then
+    bool needs_all_entries = false;             // a delta has missed the root, so the next request is for all entries
+    bool keeps_source = false;                  // `source` gets another request when its answer ends
+    Instant due{};                              // when the next source is chosen
   };
 
   StatePulls(const ServiceHost& host, const StateStore& store, StateRequests& requests)
@@ -40,11 +42,13 @@ class StatePulls {
   const Pull* find(const NodeId& owner) const noexcept;
   // Starts a pull or updates it. Requires: the head ranks above the held one.
   void want(const SignedHead& head, const NodeId* from, bool is_rumor);
+  // A delta from `source` did not lead to the signed root.
   void on_mismatch(const NodeId& owner, const NodeId& source);
+  // The store has taken a head of this owner, though perhaps an older one than the pull wants.
   void on_applied(const NodeId& owner);
   void on_answer_end(const NodeId& peer);
-  // Ends the pull if its head no longer counts.
-  void check(const Member& owner);
+  // Ends the pull if its head is no longer valid (StateStore::is_valid).
+  void drop_if_invalid(const Member& owner);
   void drop(const NodeId& owner) { pulls_.erase(owner); }
 
   void on_timer();

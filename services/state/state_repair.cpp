@@ -28,23 +28,23 @@ void StateRepair::send_summary(const NodeId& to) {
 }
 
 void StateRepair::on_returned(const Member& member) {
-  if (!store_.all().empty()) peers_.own(member).awaits_greeting = true;
+  if (!store_.all().empty()) peers_.own(member).awaits_summary = true;
 }
 
 void StateRepair::on_frame(Member& sender) {
-  if (!peers_[sender].awaits_greeting || !greetings_.take(s_.now, kGreetings)) return;
-  peers_.own(sender).awaits_greeting = false;
+  if (!peers_[sender].awaits_summary || !catch_up_limit_.take(s_.now, kCatchUpRate)) return;
+  peers_.own(sender).awaits_summary = false;
   send_summary(sender.id());
 }
 
 void StateRepair::on_probe_acked(const Member& member) {
-  if (!store_.all().empty() && ++probes_ % kProbesPerSummary == 0) send_summary(member.id());
+  if (!store_.all().empty() && ++acked_probes_ % kProbesPerSummary == 0) send_summary(member.id());
 }
 
 MessageResult StateRepair::on_summary(const Member& sender, Bytes payload) {
   const auto theirs = decode_state_summary(payload);
   if (!theirs) return MessageResult::unexpected;
-  if (!peers_.own(sender).summaries.take(s_.now, kSummaries)) return MessageResult::taken;
+  if (!peers_.own(sender).summary_limit.take(s_.now, kSummaryRate)) return MessageResult::taken;
   const StateSummary own = summary(theirs->salt);
   departed_.on_digest(sender, theirs->departed);
   const std::size_t own_bucket = StateBuckets::of(s_.id());
@@ -57,19 +57,21 @@ MessageResult StateRepair::on_summary(const Member& sender, Bytes payload) {
     backoff_.shrink();
     return MessageResult::taken;
   }
-  if (candidates_.empty()) settled_at_ = s_.now + kSettle;
+  if (candidates_.empty()) request_at_ = s_.now + kRequestDelay;
   candidates_.insert_or_assign(sender.id(), Candidate{wanted, s_.now});
   return MessageResult::taken;
 }
 
 // --- reconciliation ---
 
-StateBuckets::Set StateRepair::worth_asking(const Candidate& candidate) const noexcept {
+// The candidate's buckets without those that have just changed here, which a rumor on its way probably explains. After
+// a long time without a request all buckets count, so that one that changes all the time is repaired too.
+StateBuckets::Set StateRepair::buckets_to_request(const Candidate& candidate) const noexcept {
   if (!asked_at_ || s_.now >= *asked_at_ + kPauseMax) return candidate.buckets;
   StateBuckets::Set buckets = candidate.buckets;
   for (std::size_t i = 0; i < StateBuckets::kCount; ++i) {
     const auto changed_at = store_.changed_at(i);
-    if (changed_at && *changed_at + kBusy > candidate.heard_at) buckets[i] = false;
+    if (changed_at && *changed_at + kRecentChange > candidate.heard_at) buckets[i] = false;
   }
   return buckets;
 }
@@ -91,7 +93,7 @@ void StateRepair::on_applied_from(const NodeId& peer) {
 }
 
 void StateRepair::on_answer_end(const NodeId& peer) {
-  if (partner_ == peer) end_turn();
+  if (partner_ == peer) end_reconciliation();
 }
 
 bool StateRepair::may_find_own_head() const noexcept {
@@ -100,7 +102,7 @@ bool StateRepair::may_find_own_head() const noexcept {
   return partner_ || std::ranges::any_of(candidates_, has_own_bucket);
 }
 
-void StateRepair::end_turn() {
+void StateRepair::end_reconciliation() {
   has_reconciled_ = true;
   partner_.reset();
   paused_until_ = has_brought_news_ ? s_.now : s_.now + backoff_.next({kPauseMin, kPauseMax});
@@ -110,26 +112,26 @@ void StateRepair::end_turn() {
 std::optional<Instant> StateRepair::next_deadline() const noexcept {
   if (partner_) return paused_until_;
   if (candidates_.empty() || !s_.joined) return std::nullopt;
-  return std::max(paused_until_, settled_at_);
+  return std::max(paused_until_, request_at_);
 }
 
 void StateRepair::on_timer() {
   const auto due = next_deadline();
   if (!due || s_.now < *due) return;
-  if (partner_) return end_turn();
-  std::erase_if(candidates_, [this](const auto& entry) { return worth_asking(entry.second).none(); });
+  if (partner_) return end_reconciliation();
+  std::erase_if(candidates_, [this](const auto& entry) { return buckets_to_request(entry.second).none(); });
   if (candidates_.empty()) return;
-  const auto place = static_cast<std::ptrdiff_t>(s_.secret_rng.below(candidates_.size()));
-  const auto drawn = candidates_.extract(std::next(candidates_.begin(), place));
-  if (!ask(*s_.table.find(drawn.key()), worth_asking(drawn.mapped()))) {
-    paused_until_ = s_.now + kSettle;
+  const auto index = static_cast<std::ptrdiff_t>(s_.secret_rng.below(candidates_.size()));
+  const auto drawn = candidates_.extract(std::next(candidates_.begin(), index));
+  if (!ask(*s_.table.find(drawn.key()), buckets_to_request(drawn.mapped()))) {
+    paused_until_ = s_.now + kRequestDelay;
     return;
   }
   ++counters_["state_reconciliations"];
   partner_ = drawn.key();
   has_brought_news_ = false;
   asked_at_ = s_.now;
-  paused_until_ = s_.now + kTurn;
+  paused_until_ = s_.now + kAnswerTimeout;
 }
 
 }  // namespace quorumor

@@ -1,8 +1,8 @@
 // Answers other members' requests for states. Each state is encoded when its turn comes, so it is one consistent
 // version however often its owner changes it during the transfer.
 //
-// Bound: one request and one encoded state for each channel connection; kBytes for each member. Above that limit the
-// answer ends early, and the member asks elsewhere.
+// Bound: one request and one encoded state for each channel connection; kServeRate for each member. Above that limit
+// the answer ends early, and the member asks elsewhere.
 #pragma once
 
 #include "services/state/state_store.h"
@@ -13,8 +13,10 @@ namespace quorumor {
 
 class StateServer {
  public:
-  static constexpr Rate kBytes{2048, 1s, 16 * 1024};  // in KiB
+  static constexpr Rate kServeRate{2048, 1s, 16 * 1024};  // in KiB: 2 MiB a second, with a burst of 16 MiB
+  // Reading a request is work too, so it counts as this many KiB, and more for each bucket and holding that it names.
   static constexpr std::uint32_t kRequestCost = 4, kBucketCost = 8;
+  static constexpr std::size_t kHoldingsPerKib = 8;
 
   StateServer(const ServiceHost& host, const StateStore& store) : s_(host), store_(store) {}
 
@@ -26,11 +28,11 @@ class StateServer {
 
  private:
   struct Answer {
-    std::deque<StateHolding> planned{};  // ascending by owner
-    std::size_t size_max = 0;
-    ByteVector record{};  // of the state that is being sent; empty between two states
+    std::deque<StateHolding> planned{};  // the owners still to be served, ascending, with what the peer holds
+    std::size_t size_max = 0;            // of a larger state, the peer wants only the head
+    ByteVector record{};                 // the signed head of the state that is being sent; empty between two states
     ByteVector delta{};
-    std::size_t sent = 0;
+    std::size_t sent_bytes = 0;  // how much of `delta` the channel has taken
   };
 
   std::deque<StateHolding> plan(const StateRequest& request) const;
@@ -39,7 +41,7 @@ class StateServer {
   Needs<ReadsClock, ReadsTable, UsesServices> s_;
   const StateStore& store_;
   std::map<NodeId, Answer> answers_;
-  PerMember<Gcra> spent_{s_.table};
+  PerMember<Gcra> serve_limits_{s_.table};
 };
 
 }  // namespace quorumor

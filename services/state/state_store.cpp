@@ -8,7 +8,7 @@
 namespace quorumor {
 namespace {
 
-bool has_same_numbers(const StateRank& a, const StateRank& b) noexcept {
+bool has_same_generation_and_version(const StateRank& a, const StateRank& b) noexcept {
   return a.generation == b.generation && a.version == b.version;
 }
 
@@ -56,9 +56,11 @@ IntakeResult StateStore::screen(const StateHead& head, const StateRank& rank, Wa
   if (!owner->core || owner->core->core.at.generation < head.generation) {
     return owner == s_.self ? IntakeResult::known : orphan(RumorKind::core);
   }
-  check(*owner);
+  drop_if_invalid(*owner);
   const StateRank held = this->rank(head.owner);
-  const bool is_rival = has_same_numbers(rank, held);
+  // A second head for the same version is verified even if it ranks lower, so that the conflict is counted. Only an
+  // experiment switches that off (membership/parts/ablation.h).
+  const bool is_rival = has_same_generation_and_version(rank, held);
   if (rank == held || (is_rival ? s_.without.state_tie_break : rank < held)) return IntakeResult::known;
   return IntakeResult::accepted;
 }
@@ -69,14 +71,14 @@ IntakeResult StateStore::verify(const StateHead& head, Bytes record, SignedHead&
   if (checked != IntakeResult::accepted) return checked;
   out = {head, rank_of(head), to_vector(record), signer.credential.identity};
   const StateRank held = rank(head.owner);
-  if (has_same_numbers(out.rank, held)) ++s_.counters.conflicts;
+  if (has_same_generation_and_version(out.rank, held)) ++s_.counters.conflicts;
   return out.rank > held ? IntakeResult::accepted : IntakeResult::known;
 }
 
 StateStore::Applied StateStore::apply(const SignedHead& offered, Bytes delta, std::size_t& changed_bytes) {
-  static const StateImage kNothing;
+  static const StateImage kEmptyImage;
   const Held* const held = find(offered.head.owner);
-  const StateImage& before = held != nullptr ? held->image : kNothing;
+  const StateImage& before = held != nullptr ? held->image : kEmptyImage;
   Held next{offered};
   next.is_too_large = offered.head.size > state_max(s_.config);
   if (next.is_too_large) {
@@ -119,15 +121,15 @@ const StateStore::Held* StateStore::mark_spread(const NodeId& owner) {
   return &found->second;
 }
 
-bool StateStore::counts(const Member& owner, const SignedHead& head) const noexcept {
+bool StateStore::is_valid(const Member& owner, const SignedHead& head) const noexcept {
   return owner.state != MemberState::evicted && owner.credential->credential.identity == head.signer &&
          !s_.verdicts.is_evicted(owner.id(), head.signer, head.head.serial) && owner.core &&
          head.head.generation <= owner.core->core.at.generation;
 }
 
-void StateStore::check(const Member& owner) {
+void StateStore::drop_if_invalid(const Member& owner) {
   const Held* const held = find(owner.id());
-  if (held != nullptr && &owner != s_.self && !counts(owner, *held)) drop(owner);
+  if (held != nullptr && &owner != s_.self && !is_valid(owner, *held)) drop(owner);
 }
 
 void StateStore::drop(const Member& owner) {
@@ -135,7 +137,7 @@ void StateStore::drop(const Member& owner) {
   if (!gone) return;
   changed_at_[StateBuckets::of(owner.id())] = s_.now;
   report(owner, gone.mapped().head.version, gone.mapped().image.changes_to({}));
-  reported_under_.erase(owner.id());
+  clearances_.erase(owner.id());
 }
 
 void StateStore::report(const Member& owner, std::uint64_t version, std::vector<StateChange> changes) {
@@ -153,37 +155,38 @@ void StateStore::report_under_name(const Member& owner, std::uint64_t version, s
   for (const Member* const other : s_.table.namesakes(owner)) {
     const Held* const held = other != &owner && !other->superseded ? find(other->id()) : nullptr;
     if (held == nullptr) continue;
-    std::vector<StateChange> kept, deleted, rest;
+    std::vector<StateChange> namesake_values, deleted, rest;
     const std::vector<StateChange> values = StateImage{}.changes_to(held->image);
     for (StateChange& change : changes) {
       const auto value = std::ranges::lower_bound(values, change.key, {}, &StateChange::key);
-      const bool stays = !change.value && value != values.end() && value->key == change.key;
-      if (stays) kept.push_back(*value);
-      (stays ? deleted : rest).push_back(std::move(change));
+      const bool namesake_has_key = !change.value && value != values.end() && value->key == change.key;
+      if (namesake_has_key) namesake_values.push_back(*value);
+      (namesake_has_key ? deleted : rest).push_back(std::move(change));
     }
     changes = std::move(rest);
-    output(owner, to_hex(owner.id()), version, std::move(deleted));
-    output(*other, name, held->head.version, std::move(kept));
+    report_allowed(owner, to_hex(owner.id()), version, std::move(deleted));
+    report_allowed(*other, name, held->head.version, std::move(namesake_values));
   }
-  output(owner, name, version, std::move(changes));
+  report_allowed(owner, name, version, std::move(changes));
 }
 
-void StateStore::output(const Member& owner, std::string name, std::uint64_t version,
-                        std::vector<StateChange> changes) {
+// Reports the changes that the [[allow]] rules let through, and tells the access service of the refused values.
+void StateStore::report_allowed(const Member& owner, std::string name, std::uint64_t version,
+                                std::vector<StateChange> changes) {
   if (changes.empty()) return;
-  auto known = reported_under_.find(owner.id());
-  if (known == reported_under_.end()) known = reported_under_.emplace(owner.id(), access_.clearance_of(owner)).first;
+  auto known = clearances_.find(owner.id());
+  if (known == clearances_.end()) known = clearances_.emplace(owner.id(), access_.clearance_of(owner)).first;
   std::erase_if(changes, [&](const StateChange& change) {
     const auto rule = known->second.refusing(AllowKind::state, change.key);
     if (rule && change.value) access_.note_refusal(owner.id(), name, {AllowKind::state, change.key}, *rule);
     return rule.has_value();
   });
-  push(owner, std::move(name), version, std::move(changes));
+  push_notice(owner, std::move(name), version, std::move(changes));
 }
 
-void StateStore::review(const Member& owner, std::uint64_t version, const StateImage& image) {
-  const auto known = reported_under_.find(owner.id());
-  if (known == reported_under_.end()) return;
+void StateStore::review_access(const Member& owner, std::uint64_t version, const StateImage& image) {
+  const auto known = clearances_.find(owner.id());
+  if (known == clearances_.end()) return;
   const Clearance before = std::exchange(known->second, access_.clearance_of(owner));
   if (before == known->second || owner.superseded) return;
   std::vector<StateChange> changes;
@@ -193,11 +196,11 @@ void StateStore::review(const Member& owner, std::uint64_t version, const StateI
     if (is_refused) change.value = nullptr;
     changes.push_back(std::move(change));
   }
-  push(owner, std::string(owner.credential->credential.name), version, std::move(changes));
+  push_notice(owner, std::string(owner.credential->credential.name), version, std::move(changes));
 }
 
-void StateStore::push(const Member& owner, std::string name, std::uint64_t version,
-                      std::vector<StateChange> changes) const {
+void StateStore::push_notice(const Member& owner, std::string name, std::uint64_t version,
+                             std::vector<StateChange> changes) const {
   if (changes.empty()) return;
   Delivery event;
   event.senders.push_back(access_.principal_of(owner));

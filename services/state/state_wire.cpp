@@ -77,7 +77,7 @@ StateRank rank_of(const StateHead& head) {
   return {head.generation, head.version, load_le<std::uint64_t>(tag.data()), load_le<std::uint64_t>(tag.data() + 8)};
 }
 
-// The tag covers the whole head, so it is enough to hash that.
+// The tag covers the whole head, so it is enough to hash that. A sum does not depend on the order of the heads.
 void StateSummary::add(const NodeId& owner, const StateRank& rank) noexcept {
   ByteArray<16> key{}, tag{};
   store_le(key.data(), salt);
@@ -109,6 +109,7 @@ std::optional<StateSummary> decode_state_summary(Bytes bytes) noexcept {
 
 ByteVector encode_state_message(const StateMessage& message) {
   const std::size_t holdings = message.request.holdings.size() * StateHolding::kEncodedSize;
+  // This is enough for any type: the type byte, at most two 32-bit fields, and the variable parts.
   ByteVector out(1 + 4 + 4 + holdings + message.record.size() + message.part.size());
   Writer writer(out);
   writer.u8(static_cast<std::uint8_t>(message.type));
@@ -126,22 +127,22 @@ std::optional<StateMessage> decode_state_message(Bytes bytes) {
   Reader reader(bytes);
   StateMessage message;
   message.type = static_cast<StateMessage::Type>(reader.u8());
-  bool is_sound = false;
+  bool is_valid = false;
   switch (message.type) {
-    case StateMessage::Type::request: is_sound = read_state_request(reader, message.request); break;
+    case StateMessage::Type::request: is_valid = read_state_request(reader, message.request); break;
     case StateMessage::Type::begin:
       message.record = reader.raw(StateHead::kRecordSize);
       message.delta_size = reader.u32();
       message.part = reader.raw(reader.left());
-      is_sound = message.part.size() <= message.delta_size && message.delta_size <= state_delta_max(kStateSizeMax);
+      is_valid = message.part.size() <= message.delta_size && message.delta_size <= state_delta_max(kStateSizeMax);
       break;
     case StateMessage::Type::more:
       message.part = reader.raw(reader.left());
-      is_sound = !message.part.empty();
+      is_valid = !message.part.empty();
       break;
-    case StateMessage::Type::done: is_sound = true; break;
+    case StateMessage::Type::done: is_valid = true; break;
   }
-  if (!is_sound || !reader.finish()) return std::nullopt;
+  if (!is_valid || !reader.finish()) return std::nullopt;
   return message;
 }
 

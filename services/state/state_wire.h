@@ -1,5 +1,6 @@
 // The formats of member state: the signed head, the summary for anti-entropy, and the messages of the stream channel.
-// docs/protocol/state.md has the layouts. Decoders check sizes and ranges, but no signature.
+// member_state.h defines the terms, and docs/protocol/state.md has the layouts. Decoders check sizes and ranges, but no
+// signature.
 #pragma once
 
 #include "base/strong.h"
@@ -19,22 +20,24 @@ inline constexpr ChannelId kStateStream = 82;
 // The longest delta in a rumor. With its head it fits a datagram that a relay carries.
 inline constexpr std::size_t kStateInlineMax = 720;
 
+// What an owner signs for each version of its state. Its *content* is the fields below, in this order, and its *record*
+// is the content with the signature.
 struct StateHead {
   static constexpr std::size_t kContentSize = 16 + 8 + 8 + 8 + 8 + 4 + 32;
   static constexpr std::size_t kRecordSize = kContentSize + sizeof(Signature);
 
   NodeId owner{};
-  Serial serial{};
+  Serial serial{};  // of the credential whose key signs
   Generation generation{};
   std::uint64_t version = 0;
-  WallTime at{};
+  WallTime at{};           // when the head was signed, by the owner's clock
   std::uint32_t size = 0;  // StateImage::size
   Digest root{};           // StateImage::root
 };
 
 ByteVector encode_state_head(const StateHead& head);
 std::optional<StateHead> decode_state_head(Bytes content) noexcept;
-// content || signature
+// Returns the record.
 ByteVector sign_state_head(const SigningKey& key, const ClusterId& cluster, const StateHead& head);
 
 // Orders the heads of one owner; the greater one wins. The tag decides between two heads with the same numbers.
@@ -48,6 +51,7 @@ StateRank rank_of(const StateHead& head);
 
 // --- anti-entropy ---
 
+// Owners fall into 32 buckets by the low bits of their id's first byte. Each bucket has a 16-bit hash.
 using StateBuckets = Buckets<32, BucketBits::low, std::uint16_t>;
 
 // Short hashes of the heads that a node holds. Each summary has a new salt, so a collision does not last.
