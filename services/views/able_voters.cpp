@@ -5,8 +5,8 @@
 
 namespace quorumor {
 
-// The delay keeps a liar from switching the quorum off and on with every note.
-void AbleVoters::end_failure(Answer& answer) const {
+// Good news clears a failure only after a delay, so that a liar cannot switch the quorum off and on with every ping.
+void AbleVoters::clear_old_failure(Answer& answer) const {
   if (answer.failing_at && s_.now >= *answer.failing_at + kAnswerPeriods * s_.config.probe_interval) {
     answer.failing_at.reset();
   }
@@ -16,7 +16,7 @@ bool AbleVoters::on_note(const Member& member, bool is_disk_failing) {
   if (!is_disk_failing && !answers_.contains(member.id())) return false;
   Answer& answer = answers_[member.id()];
   const bool was_failing = answer.failing_at.has_value();
-  end_failure(answer);
+  clear_old_failure(answer);
   if (is_disk_failing) answer.failing_at = s_.now;
   return answer.failing_at.has_value() != was_failing;
 }
@@ -24,15 +24,16 @@ bool AbleVoters::on_note(const Member& member, bool is_disk_failing) {
 void AbleVoters::on_reply(const Member& member, bool is_able) {
   Answer& answer = answers_[member.id()];
   if (is_able) {
-    end_failure(answer);
+    clear_old_failure(answer);
     answer = {.able_at = s_.now, .failing_at = answer.failing_at};
     return;
   }
   answer.able_at.reset();
   if (!answer.refusing_since) answer.refusing_since = s_.now;
-  answer.refuses = s_.now >= *answer.refusing_since + kAnswerPeriods * s_.config.probe_interval;
+  answer.has_refused_long = s_.now >= *answer.refusing_since + kAnswerPeriods * s_.config.probe_interval;
 }
 
+// A yes counts for one decision only. A no stays, as long as its member is a voter.
 void AbleVoters::on_view() {
   to_ask_.clear();
   ask_at_ = {};
@@ -51,10 +52,10 @@ void AbleVoters::on_period(bool is_stalled) {
 bool AbleVoters::is_unable(const NodeId& id) const {
   if (id == s_.id()) return !is_self_able_;
   const auto found = answers_.find(id);
-  return found != answers_.end() && (found->second.failing_at || found->second.refuses);
+  return found != answers_.end() && (found->second.failing_at || found->second.has_refused_long);
 }
 
-bool AbleVoters::is_fresh(const NodeId& id, Duration age) const {
+bool AbleVoters::has_said_yes_within(const NodeId& id, Duration age) const {
   const auto found = answers_.find(id);
   return found != answers_.end() && found->second.able_at && s_.now < *found->second.able_at + age;
 }
@@ -64,7 +65,7 @@ bool AbleVoters::has_answered(const NodeId& id) const {
   if (id == s_.id()) return !s_.leaving;
   const Member* const member = s_.table.find(id);
   if (member == nullptr || member->state == MemberState::left || member->state == MemberState::evicted) return false;
-  return is_fresh(id, kAnswerPeriods * s_.config.probe_interval);
+  return has_said_yes_within(id, kAnswerPeriods * s_.config.probe_interval);
 }
 
 bool AbleVoters::has_quorum(const AgreedView& next) {
@@ -82,7 +83,7 @@ bool AbleVoters::has_quorum(const AgreedView& next) {
   const auto answered = [this](const ViewVoter& voter) { return has_answered(voter.id); };
   if (static_cast<std::size_t>(std::ranges::count_if(next.voters, answered)) >= next.quorum()) return true;
   for (const ViewVoter& voter : next.voters) {
-    if (voter.id != s_.id() && !is_fresh(voter.id, s_.config.probe_interval)) to_ask_.insert(voter.id);
+    if (voter.id != s_.id() && !has_said_yes_within(voter.id, s_.config.probe_interval)) to_ask_.insert(voter.id);
   }
   return false;
 }
@@ -92,7 +93,8 @@ std::optional<Instant> AbleVoters::advance() {
   if (s_.now < ask_at_) return ask_at_;
   ask_at_ = s_.now + view_timeout(s_.config);
   for (const NodeId& id : std::exchange(to_ask_, {})) {
-    if (is_unable(id) || !is_fresh(id, s_.config.probe_interval)) outbox_.send(id, ViewMessage::Check{kUnaskedTicket});
+    if (is_unable(id) || !has_said_yes_within(id, s_.config.probe_interval))
+      outbox_.send(id, ViewMessage::Check{kStatusTicket});
   }
   return std::nullopt;
 }

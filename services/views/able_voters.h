@@ -1,4 +1,5 @@
-// Which voters are able to vote, by their own word.
+// Tracks which voters are able to vote, by their own word (views.h defines the terms). A member says *yes* or *no* in
+// its reply to a check: yes if it has a recent view on a working disk. Its pings and acks also tell of a failing disk.
 //
 // A voter that answers probes may still be of no use: its disk is full, or it lacks the view. And the detector needs
 // seconds to notice a crash, while a leave is decided at once. So a change of the voters needs fresh answers from a
@@ -25,7 +26,7 @@ class AbleVoters {
       : s_(host), view_(view), outbox_(outbox) {}
 
   void set_own(bool is_able) noexcept { is_self_able_ = is_able; }
-  // Returns true if is_unable has changed.
+  // Takes what a ping or an ack says of its sender's disk. Returns true if is_unable has changed.
   bool on_note(const Member& member, bool is_disk_failing);
   void on_reply(const Member& member, bool is_able);
   void on_erase(const Member& member) { answers_.erase(member.id()); }
@@ -36,26 +37,28 @@ class AbleVoters {
   bool is_unable(const NodeId& id) const;
   // The member has said yes lately, and is not leaving.
   bool has_answered(const NodeId& id) const;
-  // True if `next` has the present voters, or a quorum of its voters has answered. Asks them at the next `advance`.
+  // True if `next` has the present voters, or a quorum of its voters has said yes. Otherwise the next `advance` asks
+  // them.
   bool has_quorum(const AgreedView& next);
   // Sends the checks that are due, and returns the time of the next.
   std::optional<Instant> advance();
 
  private:
   struct Answer {
-    std::optional<Instant> able_at{}, refusing_since{};
-    std::optional<Instant> failing_at{};  // when it last said that its disk fails, or that it leaves
-    bool refuses = false;                 // for kAnswerPeriods
+    std::optional<Instant> able_at{};         // its last yes, unless a no has followed
+    std::optional<Instant> refusing_since{};  // its first no since the last yes
+    std::optional<Instant> failing_at{};      // when it last said that its disk fails, or that it leaves
+    bool has_refused_long = false;            // it has said no for kAnswerPeriods
   };
-  void end_failure(Answer& answer) const;
-  bool is_fresh(const NodeId& id, Duration age) const;
+  void clear_old_failure(Answer& answer) const;
+  bool has_said_yes_within(const NodeId& id, Duration age) const;
 
   Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsTable, ReadsLeaving> s_;
   const ViewPtr& view_;
   ViewOutbox& outbox_;
   std::map<NodeId, Answer> answers_;
   std::set<NodeId> to_ask_;
-  Instant ask_at_;
+  Instant ask_at_;  // the earliest time for the next checks
   bool is_self_able_ = true;
 };
 

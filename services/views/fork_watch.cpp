@@ -8,6 +8,7 @@
 
 namespace quorumor {
 
+// True if the announcement continues the key chain that this node was on. Requires: `tip_` is set.
 bool ForkWatch::descends_from_tip(const Announcement& announcement) const {
   for (const Announcement* link = &announcement; link != nullptr; link = s_.ring.predecessor_of(*link)) {
     if (link->epoch <= tip_->epoch) return EntryName{link->epoch, commitment_prefix(link->commitment)} == *tip_;
@@ -19,6 +20,7 @@ void ForkWatch::on_ring() {
   const Keyring::Entry* const newest = s_.ring.newest_with_key();
   if (newest == nullptr) return;
   if (tip_ && log_.view() && !descends_from_tip(newest->announcement.announcement)) {
+    // With both first epochs in the ring, `has_lost_first_epoch` decides, and no witnesses are needed.
     const bool has_both_first_epochs = tip_->epoch == Epoch{1} && s_.ring.find_readable(*tip_) != nullptr &&
                                        s_.ring.find(Epoch{1}) != nullptr && newest->epoch() == Epoch{1};
     if (!has_both_first_epochs) keys_moved_at_ = s_.now;
@@ -39,15 +41,17 @@ void ForkWatch::on_period() {
   std::erase_if(others_, [oldest](const auto& entry) { return entry.second.shown_at < oldest; });
 }
 
-// Views keep the seed of the first epoch until their voters are drawn.
+// True if the ring prefers another first epoch than the one that began this node's views. View 1.1 has the seed of its
+// bootstrap's epoch. A later view may have a later epoch's seed, so it shows a loss only if the ring still has a first
+// epoch with its seed.
 bool ForkWatch::has_lost_first_epoch() const {
-  const Keyring::Entry* const origin = s_.ring.find(Epoch{1});
+  const Keyring::Entry* const preferred = s_.ring.find(Epoch{1});
   const AgreedView& first = *log_.chain().first;
-  if (origin == nullptr || origin->seed == first.seed) return false;
-  const auto is_own_origin = [&first](const Keyring::Entry& entry) {
+  if (preferred == nullptr || preferred->seed == first.seed) return false;
+  const auto is_own_first_epoch = [&first](const Keyring::Entry& entry) {
     return entry.epoch() == Epoch{1} && entry.seed == first.seed;
   };
-  return first.number.count == 1 || std::ranges::any_of(s_.ring.entries(), is_own_origin);
+  return first.number.count == 1 || std::ranges::any_of(s_.ring.entries(), is_own_first_epoch);
 }
 
 bool ForkWatch::has_lost() const {

@@ -1,4 +1,5 @@
-// Notices that other members hold different views under the same numbers, as they do after two bootstraps.
+// Notices a *fork*: other members hold different views under the same numbers, as they do after two nodes were
+// bootstrapped. Each bootstrap also begins a key chain with a first epoch, and only one of these chains survives.
 //
 // Both sides raise an alarm. The side whose keys lost is *orphaned*: it stops until the authority begins a new era. It
 // does not take the other side's views, because a keymaster could then replace all views by signing a first epoch.
@@ -19,7 +20,7 @@ namespace quorumor {
 
 class ForkWatch {
  public:
-  static constexpr int kKeptPeriods = 60;  // after a member last showed another view
+  static constexpr int kKeptPeriods = 60;  // probe periods for which a sign of a fork counts
 
   // `log` must outlive this object.
   ForkWatch(const ServiceHost& host, const ViewLog& log) : s_(host), log_(log) {}
@@ -33,8 +34,8 @@ class ForkWatch {
 
   bool is_other_side(const NodeId& id) const { return others_.contains(id); }
   bool has_fork() const noexcept { return !others_.empty(); }
-  bool has_lost() const;
-  std::string alarm() const;  // requires: has_fork()
+  bool has_lost() const;      // this node's side must become orphaned
+  std::string alarm() const;  // the text for the operator; requires: has_fork()
 
  private:
   struct Other {
@@ -46,10 +47,10 @@ class ForkWatch {
 
   Needs<ReadsClock, ReadsConfig, ReadsRing, ReadsTable, ReadsLive, UsesOutputs> s_;
   const ViewLog& log_;
-  std::map<NodeId, Other> others_;
-  std::optional<EntryName> tip_;  // the newest epoch with a key, at the last call of on_ring
-  std::optional<Instant> keys_moved_at_;
-  Instant quiet_until_;  // limits the rate of alarms
+  std::map<NodeId, Other> others_;        // the members on the other side of the fork
+  std::optional<EntryName> tip_;          // the newest epoch with a key, at the last call of on_ring
+  std::optional<Instant> keys_moved_at_;  // when the keyring last switched to another key chain
+  Instant quiet_until_;                   // limits the rate of alarms
 };
 
 }  // namespace quorumor

@@ -7,6 +7,7 @@ namespace {
 
 constexpr unsigned kPenaltyDoublingsMax = 6;
 
+// 8 MiB for parcels that list all members, and 2 MiB for those that hold one change.
 constexpr std::size_t parcel_bytes_max(Parcel::Kind kind) noexcept {
   return std::size_t{kind == Parcel::Kind::view || kind == Parcel::Kind::order ? 8U : 2U} << 20;
 }
@@ -40,12 +41,13 @@ std::optional<ParcelFetcher::Fetched> ParcelFetcher::on_part(const NodeId& from,
       std::ranges::find_if(fetches_, [&](const Fetch& f) { return f.from == from && f.ticket == part.ticket; });
   if (fetch == fetches_.end()) return std::nullopt;
   if (fetch->total == 0) fetch->total = part.total;
+  // A member that changes the size or exceeds the limit is treated like one that lacks the parcel.
   const bool is_lacking =
       part.total == 0 || part.total != fetch->total || part.total > parcel_bytes_max(fetch->parcel.kind);
   if (!is_lacking) {
     if (part.offset < fetch->bytes.size() || part.offset >= fetch->window_end) return std::nullopt;
-    fetch->ahead.try_emplace(part.offset, to_vector(part.bytes));
-    while (auto next = fetch->ahead.extract(fetch->bytes.size())) {
+    fetch->early_parts.try_emplace(part.offset, to_vector(part.bytes));
+    while (auto next = fetch->early_parts.extract(fetch->bytes.size())) {
       fetch->bytes.insert(fetch->bytes.end(), next.mapped().begin(), next.mapped().end());
       fetch->tries = 0;
     }
@@ -69,6 +71,7 @@ void ParcelFetcher::ask(Fetch& fetch) {
 
 // Requires: a fetch of this kind runs.
 void ParcelFetcher::drop_slowest(Parcel::Kind kind) {
+  // Fetches of this kind sort first, and among them the one with the fewest bytes a second.
   const auto slowest = std::ranges::min_element(fetches_, {}, [&](const Fetch& fetch) {
     const auto milliseconds = static_cast<std::size_t>((s_.now - fetch.began_at) / 1ms) + 1;
     return std::pair(fetch.parcel.kind != kind, fetch.bytes.size() * 1000 / milliseconds);
@@ -77,38 +80,39 @@ void ParcelFetcher::drop_slowest(Parcel::Kind kind) {
   fetches_.erase(slowest);
 }
 
-// Returns when to try again, if an offer has to wait.
+// Starts a fetch of this kind, unless one began within the last timeout. Returns when to try again.
 std::optional<Instant> ParcelFetcher::start_next(Parcel::Kind kind) {
   std::map<NodeId, Parcel>& offers = offers_[kind];
-  std::vector<NodeId> busy;
+  std::vector<NodeId> busy_sources;
   Instant free_at = s_.now;
   for (const Fetch& fetch : fetches_) {
     if (fetch.parcel.kind != kind) continue;
-    busy.push_back(fetch.from);
+    busy_sources.push_back(fetch.from);
     free_at = std::max(free_at, fetch.began_at + view_timeout(s_.config));
   }
   if (offers.empty()) return std::nullopt;
   if (free_at > s_.now) return free_at;
+  // Among the members without a running fetch, take one without a penalty, or else the one whose penalty ends first.
   auto best = offers.end();
   Instant best_at;
   for (auto offer = offers.begin(); offer != offers.end(); ++offer) {
     const auto penalty = penalties_.find(offer->first);
     const Instant at = penalty != penalties_.end() ? penalty->second.until : Instant::min();
-    if (std::ranges::count(busy, offer->first) != 0 || (best != offers.end() && at >= best_at)) continue;
+    if (std::ranges::count(busy_sources, offer->first) != 0 || (best != offers.end() && at >= best_at)) continue;
     best = offer;
     best_at = at;
   }
   if (best == offers.end()) return std::nullopt;
   if (best_at > s_.now) return best_at;
-  if (busy.size() >= kRunningMax) drop_slowest(kind);
-  ask(fetches_.emplace_back(Fetch{best->first, best->second, ++tickets_, s_.now}));
+  if (busy_sources.size() >= kRunningMax) drop_slowest(kind);
+  ask(fetches_.emplace_back(Fetch{best->first, best->second, ++last_ticket_, s_.now}));
   offers.erase(best);
   return s_.now + view_timeout(s_.config);
 }
 
 std::optional<Instant> ParcelFetcher::advance() {
   for (auto fetch = fetches_.begin(); fetch != fetches_.end();) {
-    if (s_.now >= fetch->ask_at && fetch->tries >= kTries) {
+    if (s_.now >= fetch->ask_at && fetch->tries >= kTriesMax) {
       report(fetch->from, false);
       fetch = fetches_.erase(fetch);
       continue;
@@ -125,7 +129,7 @@ std::optional<Instant> ParcelFetcher::advance() {
 void ParcelServer::serve(const Member& member, const ViewMessage::Request& request, Bytes parcel) {
   if (request.offset >= parcel.size()) return outbox_.send(member.id(), ViewMessage::Part{request.ticket});
   const std::size_t end = std::min(parcel.size(), request.offset + kParcelWindow * kViewPartBytes);
-  for (std::size_t at = request.offset; at < end && served_.own(member).take(s_.now, kParts); at += kViewPartBytes) {
+  for (std::size_t at = request.offset; at < end && served_.own(member).take(s_.now, kPartRate); at += kViewPartBytes) {
     outbox_.send(member.id(), ViewMessage::Part{request.ticket, static_cast<std::uint32_t>(at),
                                                 static_cast<std::uint32_t>(parcel.size()),
                                                 parcel.subspan(at, std::min(kViewPartBytes, end - at))});

@@ -1,4 +1,5 @@
-// What the service of agreed views does with the messages and notes of other members.
+// What the service of agreed views does with the messages and notes of other members. views.h defines the terms.
+// Throughout, `held` is the number of the view that the sender says it holds.
 #include "services/views/view_roles.h"
 #include "services/views/views.h"
 
@@ -16,8 +17,9 @@ void Views::fill_notes(const Member& /*to*/, MessageKind kind, Notes& notes) {
   notes.add(NoteTag::view_state, encode_view_state_note(state));
 }
 
-// Compares the start of a digest with this node's own view of that number.
-bool Views::is_on_other_side(const Member& sender, const ViewNumber& held, Bytes digest_start) {
+// Compares the start of the sender's digest with this node's own view of that number, and tells the fork watch. Returns
+// true if the sender is on the other side of a fork. If this node lacks that view, the last finding stands.
+bool Views::check_for_fork(const Member& sender, const ViewNumber& held, Bytes digest_start) {
   const Digest* const own = log_.digest_of(held);
   if (own == nullptr) return forks_.is_other_side(sender.id());
   if (equal(Bytes(*own).first(digest_start.size()), digest_start)) {
@@ -31,7 +33,7 @@ bool Views::is_on_other_side(const Member& sender, const ViewNumber& held, Bytes
 void Views::on_other_view(const Member& sender, bool is_orphaned) {
   forks_.on_other_view(sender, is_orphaned);
   evidence_.on_other_side(sender);
-  check_origin();
+  orphan_if_fork_lost();
   has_news_ = true;
 }
 
@@ -42,9 +44,9 @@ void Views::on_frame(Member& sender, const std::optional<Endpoint>& /*from*/, co
   if (const auto state = decode_view_state_note(message.notes.find(NoteTag::view_state)); state && view()) {
     if (able_.on_note(sender, state->is_disk_failing)) on_member(sender);
     if (state->is_orphaned && view()->number.era == 1 && !log_.is_orphaned()) return on_other_view(sender, true);
-    is_on_other_side(sender, *held, state->digest);
+    check_for_fork(sender, *held, state->digest);
   }
-  on_stated(sender, *held);
+  on_view_stated(sender, *held);
   if (message.kind != MessageKind::ping || log_.is_orphaned()) return;
   // The budget of pings bounds these notices.
   if (view() && *held < view()->number && s_.quotas.allows(s_.now, sender, Channel::pings)) {
@@ -53,14 +55,18 @@ void Views::on_frame(Member& sender, const std::optional<Endpoint>& /*from*/, co
   }
 }
 
-void Views::on_stated(const Member& sender, const ViewNumber& held) {
-  // An order is adopted only while it is current. Later, its signers may have been discarded.
-  if (order_.view && held == order_.view->number && order_.view->lists(s_.id())) adopt_order(ViewOrder(order_), true);
+// Every message and ping ends up here. The sender's view number may make it ready to enter the view, confirm this
+// node's view, or show that this node must fetch the next step or an order.
+void Views::on_view_stated(const Member& sender, const ViewNumber& held) {
+  // A node without a view adopts an order only while a member still holds the order's view. Later, the disks of its
+  // voters may have been discarded, and could sign another history.
+  if (pending_order_.view && held == pending_order_.view->number && pending_order_.view->lists(s_.id()))
+    adopt_order(ViewOrder(pending_order_), true);
   const ViewNumber own = view() ? view()->number : ViewNumber{};
   if (held.era == own.era && (log_.is_orphaned() || forks_.is_other_side(sender.id()))) return;
-  if (view() && evidence_.on_stated(sender, held)) on_member(sender);
+  if (view() && evidence_.on_view_stated(sender, held)) on_member(sender);
   if (confirmers_ && held > own) confirmers_->erase(sender.id());
-  // A former voter answers a poll without its view, which may be newer.
+  // "No view" confirms nothing: a former voter answers a poll like that, although its view may be newer.
   const bool confirms = confirmers_ && held != ViewNumber{} && held <= own && view()->voter_index(sender.id());
   if (confirms && confirmers_->insert(sender.id()).second) has_news_ = true;
   if (held <= own) return;
@@ -78,17 +84,18 @@ MessageResult Views::on_message(Member& sender, const Endpoint& /*from*/, const 
   const auto decoded = decode_view_message(message.payload);
   if (!decoded || decoded->kind() != message.kind) return MessageResult::unexpected;
   has_news_ = true;
-  const bool is_sound = dispatch(sender, *decoded);
-  on_stated(sender, decoded->held);
-  if (!is_sound) {
+  const bool is_genuine = dispatch(sender, *decoded);
+  on_view_stated(sender, decoded->held);
+  if (!is_genuine) {
     ++counters_["view_forgeries"];
     return MessageResult::unexpected;
   }
-  // Parts need a proven address.
+  // Parts are much larger than their request, so they go only to an address that has passed a challenge.
   const bool needs_proof = !s_.contacts[sender].proven && std::holds_alternative<ViewMessage::Request>(decoded->body);
   return needs_proof ? MessageResult::prove_sender : MessageResult::taken;
 }
 
+// Returns false if the message is forged. `on_ballot` and `on_part` do the same.
 bool Views::dispatch(const Member& sender, const ViewMessage& message) {
   const ViewMessage::Body& body = message.body;
   if (const auto* const part = std::get_if<ViewMessage::Part>(&body)) return on_part(sender, message.held, *part);
@@ -121,12 +128,12 @@ void Views::on_reply(const Member& sender, const ViewNumber& held, const ViewMes
   poll_.on_reply(sender, held, reply);
   if (!view() || reply.ticket == kPollTicket) return;
   evidence_.on_reply(sender, reply.ticket);
-  const bool is_current = !is_on_other_side(sender, held, reply.digest) && held.era == view()->number.era &&
+  const bool is_current = !check_for_fork(sender, held, reply.digest) && held.era == view()->number.era &&
                           held.count + kViewsBehindMax >= view()->number.count;
   able_.on_reply(sender, is_current && reply.is_on_disk);
   leave_.on_reply(sender, held, reply);
   planner_.on_evidence();
-  if (view()->voter_index(sender.id())) is_touch_stale_ = true;
+  if (view()->voter_index(sender.id())) must_recount_voters_ = true;
 }
 
 // A proposal, a vote, or the news of a backing.
@@ -165,10 +172,12 @@ bool Views::on_part(const Member& sender, const ViewNumber& held, const ViewMess
   const auto fetched = fetcher_.on_part(sender.id(), part);
   if (!fetched || !needs(fetched->parcel)) return true;
   const Parcel::Kind kind = fetched->parcel.kind;
-  const Taking taking = fetched->bytes.empty() ? Taking::unproven : take(sender, held, fetched->parcel, fetched->bytes);
-  fetcher_.report(sender.id(), taking == Taking::taken);
-  if (taking == Taking::unproven && (kind == Parcel::Kind::step || kind == Parcel::Kind::order)) poll_.ask();
-  return taking != Taking::forged;
+  const ParcelResult result =
+      fetched->bytes.empty() ? ParcelResult::unproven : take(sender, held, fetched->parcel, fetched->bytes);
+  fetcher_.report(sender.id(), result == ParcelResult::taken);
+  // This node may be too far behind for steps, so it asks the members for their present view.
+  if (result == ParcelResult::unproven && (kind == Parcel::Kind::step || kind == Parcel::Kind::order)) poll_.ask();
+  return result != ParcelResult::forged;
 }
 
 bool Views::needs(const Parcel& parcel) const {
@@ -176,15 +185,18 @@ bool Views::needs(const Parcel& parcel) const {
     case Parcel::Kind::step: return view() && !log_.is_orphaned() && parcel.number == view()->number.next();
     case Parcel::Kind::view: return !view() || (view()->number < parcel.number && !log_.is_orphaned());
     case Parcel::Kind::order:
-      return (view() ? view()->number.era : order_.view ? order_.view->number.era : 0) < parcel.number.era;
+      return (view()                ? view()->number.era
+              : pending_order_.view ? pending_order_.view->number.era
+                                    : 0) < parcel.number.era;
     case Parcel::Kind::change:
     case Parcel::Kind::backing: break;
   }
   return voter_ && voter_->needs(parcel);
 }
 
-// The disks of former voters could sign another history. So a step needs more signers than may lie among the members
-// that still have the role. A fellow voter also counts those that run, because this step may be what takes their role.
+// The discarded disks of former named voters could sign another history. So more than f signers of a step must still
+// have the role. If this node votes itself, it also counts live signers without the role, because this very step may be
+// the one that ends their vote.
 bool Views::has_known_signers(const ViewStep& step) const {
   if (view()->voting != Voting::named) return true;
   const auto has_role = [this](const VoterSignature& precommit) {
@@ -198,47 +210,55 @@ bool Views::has_known_signers(const ViewStep& step) const {
   return static_cast<std::size_t>(std::ranges::count_if(step.precommits, has_role)) > view()->tolerated;
 }
 
-// Requires: needs(parcel). `held`: the view that the sender states.
-Views::Taking Views::take(const Member& sender, const ViewNumber& held, const Parcel& parcel, Bytes bytes) {
+Views::ParcelResult Views::take_fetched_step(const Member& sender, const ViewNumber& held, const Parcel& parcel,
+                                             Bytes bytes) {
+  auto step = decode_view_step(bytes);
+  ViewPtr next = step ? follow_step(*view(), *step, s_.cluster) : nullptr;
+  if (step && !next) on_other_view(sender, false);  // the step may be valid on the other side of a fork
+  if (!next) return ParcelResult::forged;
+  if (!has_known_signers(*step)) return ParcelResult::unproven;
+  const bool is_current = held.era == parcel.number.era && held.count <= parcel.number.count + kViewsBehindMax;
+  adopt_step(std::move(*step), std::move(next), is_current);
+  return ParcelResult::taken;
+}
+
+// A whole view has no certificate. It is trusted because the poll has found enough witnesses for its digest.
+Views::ParcelResult Views::take_fetched_view(const Parcel& parcel, Bytes bytes) {
+  const ViewPtr before = view();
+  ViewPtr witnessed = view_digest(bytes) == parcel.digest ? decode_view(bytes) : nullptr;
+  if (!witnessed || witnessed->number != parcel.number) return ParcelResult::forged;
+  if (!is_era_of_term(parcel.number.era, s_.authorities)) return ParcelResult::forged;
+  if (witnessed->voting != poll_.voting()) return ParcelResult::unproven;  // the poll asked the wrong witnesses
+  // A view with few holders may be a liar's. If it listed this newcomer, the newcomer would become a witness for it.
+  if (!before && poll_.had_few_holders() && witnessed->lists(s_.id())) return ParcelResult::unproven;
+  log_.begin(std::move(witnessed));
+  on_adopted(before, false);
+  return ParcelResult::taken;
+}
+
+Views::ParcelResult Views::take_fetched_order(const ViewNumber& held, const Parcel& parcel, Bytes bytes) {
+  auto order = open_view_order(bytes, s_.authorities);
+  if (!order || order->view->number != parcel.number) return ParcelResult::forged;
+  // A node with a view must end its era at once. Others look for the present view first.
+  if (view()) {
+    adopt_order(*order, held == parcel.number);
+  } else {
+    pending_order_ = std::move(*order);
+    poll_.on_adopted();
+  }
+  return ParcelResult::taken;
+}
+
+// Verifies a fetched parcel and acts on it. Requires: needs(parcel).
+Views::ParcelResult Views::take(const Member& sender, const ViewNumber& held, const Parcel& parcel, Bytes bytes) {
   switch (parcel.kind) {
-    case Parcel::Kind::step: {
-      auto step = decode_view_step(bytes);
-      ViewPtr next = step ? follow_step(*view(), *step, s_.cluster) : nullptr;
-      if (step && !next) on_other_view(sender, false);
-      if (!next) return Taking::forged;
-      if (!has_known_signers(*step)) return Taking::unproven;
-      const bool is_current = held.era == parcel.number.era && held.count <= parcel.number.count + kViewsBehindMax;
-      adopt_step(std::move(*step), std::move(next), is_current);
-      return Taking::taken;
-    }
-    case Parcel::Kind::view: {
-      const ViewPtr before = view();
-      ViewPtr confirmed = view_digest(bytes) == parcel.digest ? decode_view(bytes) : nullptr;
-      if (!confirmed || confirmed->number != parcel.number) return Taking::forged;
-      if (!is_era_of_term(parcel.number.era, s_.authorities)) return Taking::forged;
-      if (confirmed->voting != poll_.voting()) return Taking::unproven;  // the poll asked the wrong witnesses
-      // A newcomer that a liar's view lists would be a witness for it.
-      if (!before && poll_.had_few_holders() && confirmed->lists(s_.id())) return Taking::unproven;
-      log_.begin(std::move(confirmed));
-      on_adopted(before, false);
-      return Taking::taken;
-    }
-    case Parcel::Kind::order: {
-      auto order = open_view_order(bytes, s_.authorities);
-      if (!order || order->view->number != parcel.number) return Taking::forged;
-      // A node with a view must end its era at once. Others look for the present view first.
-      if (view()) {
-        adopt_order(*order, held == parcel.number);
-      } else {
-        order_ = std::move(*order);
-        poll_.on_adopted();
-      }
-      return Taking::taken;
-    }
+    case Parcel::Kind::step: return take_fetched_step(sender, held, parcel, bytes);
+    case Parcel::Kind::view: return take_fetched_view(parcel, bytes);
+    case Parcel::Kind::order: return take_fetched_order(held, parcel, bytes);
     case Parcel::Kind::change:
     case Parcel::Kind::backing: break;
   }
-  return voter_->take(parcel, bytes) ? Taking::taken : Taking::forged;
+  return voter_->take(parcel, bytes) ? ParcelResult::taken : ParcelResult::forged;
 }
 
 }  // namespace quorumor

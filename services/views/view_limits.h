@@ -16,7 +16,8 @@ inline Duration view_quarantine(const Config& config) noexcept { return Duration
 // A voter sends three messages in a round, and a member that catches up one for each view.
 inline constexpr Rate kViewsRate{100, 1s, 200};
 
-// Covers a round trip and a disk write: 250 ms with the preset `lan`.
+// The unit of this service's timeouts and repetitions. It covers a round trip and a disk write: 250 ms with the preset
+// `lan`.
 inline Duration view_timeout(const Config& config) noexcept { return config.probe_timeout / 2; }
 
 // A member that is at most this many views behind counts as current.

@@ -34,6 +34,7 @@ std::optional<ViewLog> ViewLog::decode(const ClusterId& cluster, Bytes file) {
   log.chain_.order = chain->order;
   log.order_ = to_vector(order);
   log.is_orphaned_ = in.magic() == kOrphanedLogMagic;
+  // The file has only the first view, so the steps are replayed. They were verified before they were stored.
   for (ViewStep& step : chain->steps) {
     const auto change = decode_view_change(step.change);
     ViewPtr next = change ? apply_change(*log.view_, *change) : nullptr;
@@ -59,8 +60,8 @@ void ViewLog::begin(ViewPtr view) {
   digests_ = {view->digest};
   is_orphaned_ = false;
   before_ = nullptr;
-  next_first_ = view_ = std::move(view);
-  bytes_since_ = 0;
+  checkpoint_ = view_ = std::move(view);
+  bytes_since_checkpoint_ = 0;
 }
 
 void ViewLog::begin(const ViewOrder& order) {
@@ -70,17 +71,23 @@ void ViewLog::begin(const ViewOrder& order) {
 }
 
 void ViewLog::append(ViewStep step, ViewPtr next) {
-  bytes_since_ += view_step_size(step);
+  bytes_since_checkpoint_ += view_step_size(step);
   chain_.steps.push_back(std::move(step));
   digests_.push_back(next->digest);
   before_ = std::exchange(view_, std::move(next));
-  if (view_->number.count - next_first_->number.count < kStepsKept && bytes_since_ < kBytesKept) return;
-  const auto dropped = static_cast<std::ptrdiff_t>(next_first_->number.count - chain_.first->number.count);
+  if (view_->number.count - checkpoint_->number.count >= kStepsKept || bytes_since_checkpoint_ >= kBytesKept) {
+    cut_at_checkpoint();
+  }
+}
+
+// Drops the steps that led to the checkpoint, which becomes the chain's first view.
+void ViewLog::cut_at_checkpoint() {
+  const auto dropped = static_cast<std::ptrdiff_t>(checkpoint_->number.count - chain_.first->number.count);
   chain_.steps.erase(chain_.steps.begin(), chain_.steps.begin() + dropped);
   digests_.erase(digests_.begin(), digests_.begin() + dropped);
-  if (dropped > 0) chain_.order.reset();
-  chain_.first = std::exchange(next_first_, view_);
-  bytes_since_ = 0;
+  if (dropped > 0) chain_.order.reset();  // the authority's signature covers only the era's first view
+  chain_.first = std::exchange(checkpoint_, view_);
+  bytes_since_checkpoint_ = 0;
 }
 
 }  // namespace quorumor

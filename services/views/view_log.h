@@ -38,12 +38,16 @@ class ViewLog {
   void append(ViewStep step, ViewPtr next);
 
  private:
+  void cut_at_checkpoint();
+
   ViewChain chain_;
   ByteVector order_;
   ViewPtr view_, before_;
-  ViewPtr next_first_;           // the chain will begin here once enough steps follow
-  std::vector<Digest> digests_;  // of the chain's views
-  std::size_t bytes_since_ = 0;
+  // A chain needs its first view whole, so it can only be cut at a view that was kept for that. Once enough steps
+  // follow this one, the chain is cut here, and the present view becomes the next checkpoint.
+  ViewPtr checkpoint_;
+  std::vector<Digest> digests_;             // of the chain's views
+  std::size_t bytes_since_checkpoint_ = 0;  // the size of the steps after the checkpoint
   bool is_orphaned_ = false;
 };
 

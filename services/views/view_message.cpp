@@ -57,6 +57,7 @@ struct BodyWriter {
   }
 };
 
+// `type` is the body's index in ViewMessage::Body, plus one. Braced initializers read their fields from left to right.
 std::optional<ViewMessage::Body> read_body(std::uint8_t type, Reader& in) noexcept {
   switch (type) {
     case 1: return ViewMessage::Notice{};
@@ -88,6 +89,7 @@ std::optional<ViewMessage::Body> read_body(std::uint8_t type, Reader& in) noexce
     }
     case 8: {
       const ViewMessage::Part part{in.u32(), in.u32(), in.u32(), in.raw(in.left())};
+      // A total of 0, with offset 0 and no bytes, says that the sender lacks the parcel.
       if (part.offset % kViewPartBytes != 0 || part.offset >= std::max(part.total, 1U)) return std::nullopt;
       if (part.bytes.size() != std::min<std::size_t>(kViewPartBytes, part.total - part.offset)) return std::nullopt;
       return part;

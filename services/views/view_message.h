@@ -1,4 +1,5 @@
-// The datagrams of agreed views (docs/protocol/views.md). Each states the view that its sender holds.
+// The datagrams of agreed views (docs/protocol/views.md; views.h defines the terms). Each states the view that its
+// sender holds. A *ticket* is a number that an answer repeats from its question.
 //
 //   type u8 | era u32 | count u32 | body          era 0: the sender has no view
 //
@@ -25,8 +26,9 @@ inline constexpr MessageKind kViewMessage{68}, kViewPartMessage{69};
 inline constexpr std::size_t kViewPartBytes = 896;  // fits a relayed datagram
 inline constexpr std::size_t kViewInlineMax = 768;  // of a change inside a proposal
 
-// Tickets of checks. Those that collect evidence count from 1.
-inline constexpr std::uint32_t kPollTicket = 0, kLeaveTicket = 0xffff'fffe, kUnaskedTicket = 0xffff'ffff;
+// Reserved tickets tell the purpose of a check: a poll (view_poll.h), the sender's leave (view_leave.h), or only to
+// learn the member's view and whether it can vote. Checks that collect evidence (view_evidence.h) count from 1.
+inline constexpr std::uint32_t kPollTicket = 0, kLeaveTicket = 0xffff'fffe, kStatusTicket = 0xffff'ffff;
 
 // Names something that may be too large for a datagram. Fields that the kind does not use are zero.
 struct Parcel {
@@ -45,14 +47,14 @@ struct Parcel {
 };
 
 struct ViewMessage {
-  struct Notice {};
-  struct Check {  // asks for a Reply
+  struct Notice {};  // only states the sender's view, so that a member that is behind catches up
+  struct Check {     // asks for a Reply
     std::uint32_t ticket = 0;
   };
   struct Reply {
     std::uint32_t ticket = 0;
     Digest digest{};          // of the view held
-    bool is_on_disk = false;  // and the sender can write its votes
+    bool is_on_disk = false;  // the sender has stored that view, and can write its votes
   };
   // Proposals and votes are the sender's own, for the view after `held`.
   struct Proposal {
@@ -68,11 +70,11 @@ struct ViewMessage {
     Digest value{};  // zero for nil
     Signature signature{};
   };
-  struct Backed {  // the sender has this backing
+  struct Backed {  // the sender has a quorum of prevotes for this value, as a parcel of the kind `backing`
     std::uint32_t round = 0;
     Digest value{};
   };
-  struct Request {
+  struct Request {  // asks for a window of parts from `offset` on (parcels.h)
     std::uint32_t ticket = 0;
     std::uint32_t offset = 0;
     Parcel parcel{};
@@ -85,7 +87,7 @@ struct ViewMessage {
   };
   using Body = std::variant<Notice, Check, Reply, Proposal, Vote, Backed, Request, Part>;  // in the order of the types
 
-  ViewNumber held{};
+  ViewNumber held{};  // the sender's view
   Body body{};
 
   MessageKind kind() const noexcept { return std::holds_alternative<Part>(body) ? kViewPartMessage : kViewMessage; }

@@ -1,4 +1,5 @@
-// The JSON objects of agreed views.
+// The JSON objects of agreed views. views.h defines the terms. `token` is always the view's fencing token, and `self`
+// says that the member is the answering node.
 #pragma once
 
 #include "services/operations/fields.h"
@@ -15,6 +16,7 @@ QUORUMOR_JSON_OBJECT(NamedVoter, (Text, name), (Text, id), (bool, reachable));
 // GET /v1/view. `members` is sorted by rank. It and `leader` follow the selection; `size` counts all members.
 // `reason` says why this node is not in touch with a quorum. `voting` is "everybody" or "named". `named_voters` also
 // has those that are no members now; it is empty in a watch.
+// `liars` are assumed among all members that may vote, and `tolerated` (f) among the voters that are drawn from them.
 QUORUMOR_JSON_OBJECT(WholeView, (Text, view), (std::uint64_t, token), (std::uint32_t, era), (std::uint32_t, count),
                      (Text, digest), (optional<Text>, leader), (Count, size), (Count, voters), (Count, quorum),
                      (Count, tolerated), (Count, liars), (Text, beta), (bool, in_touch), (optional<Text>, reason),

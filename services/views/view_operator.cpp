@@ -1,4 +1,4 @@
-// What operators ask of the service of agreed views, and what it tells them.
+// What operators ask of the service of agreed views, and what it tells them. views.h defines the terms.
 #include "base/text.h"
 #include "crypto/identity/evidence_chain.h"
 #include "membership/parts/cluster_features.h"
@@ -20,8 +20,8 @@ ViewStatus Views::status() const {
   out.is_member = view()->find(out.self) != nullptr;
   out.is_voter = view()->voter_index(out.self).has_value();
   out.voters_reachable = voters_reachable();
-  out.told = told_;
-  out.is_confirmed = told_ != nullptr;
+  out.told = reported_view_;
+  out.is_confirmed = reported_view_ != nullptr;
   out.in_touch = is_confirmed() && out.voters_reachable >= view()->quorum();
   return out;
 }
@@ -42,17 +42,17 @@ std::string Views::name_of(const ViewVoter& voter) const {
   return member != nullptr ? std::string(member->credential->credential.name) : to_hex(voter.id);
 }
 
-// The first few, by name.
+// The names of the first few voters that cannot be reached or cannot vote, for a message.
 std::string Views::missing_voters() const {
-  constexpr std::size_t kNamed = 5;
+  constexpr std::size_t kNamesMax = 5;
   std::vector<std::string> names;
   for (const ViewVoter& voter : view()->voters) {
     if (is_reachable(voter)) continue;
     names.push_back(name_of(voter) + (evidence_.is_reachable(voter) ? " [runs, but cannot vote]" : ""));
   }
   std::ranges::sort(names);
-  if (names.size() > kNamed) names[kNamed] = "...";
-  names.resize(std::min(names.size(), kNamed + 1));
+  if (names.size() > kNamesMax) names[kNamesMax] = "...";
+  names.resize(std::min(names.size(), kNamesMax + 1));
   return comma_list(names);
 }
 
@@ -91,7 +91,7 @@ std::string Views::trouble() const {
                            : "";
 }
 
-// Where everybody votes, a leave gives up the vote anyway.
+// True if this node can go for good without leaving a vote behind. Where everybody votes, a leave ends the vote anyway.
 bool Views::is_relieved() const { return !view() || view()->voting != Voting::named || leave_.is_relieved(); }
 
 Fallible<void> Views::retire(bool is_forced, Ticket ticket) {
@@ -100,11 +100,13 @@ Fallible<void> Views::retire(bool is_forced, Ticket ticket) {
   return success();
 }
 
+// Runs at the end of the call. The answer says whether the retirement is complete; if not, the caller asks again.
 void Views::answer_retirement() {
   if (retirement_ == kNoTicket) return;
   s_.out.push(OperationNews{std::exchange(retirement_, kNoTicket), api::VoteRetirement{is_relieved()}});
 }
 
+// Begins a named voter's retirement. Unless forced, it refuses if the present or the remaining voters lack a quorum.
 Fallible<void> Views::give_up_vote(bool is_forced) {
   if (s_.silent || s_.leaving) return fail("this node is about to end; start it again, and then retire it");
   if (!view()) return is_on() && !is_forced ? Fallible<void>(fail(trouble() + ", or give --force")) : success();
@@ -129,6 +131,7 @@ Fallible<void> Views::give_up_vote(bool is_forced) {
   return success();
 }
 
+// The log, with what a reader outside the cluster needs: this node's confirmation, and the signers' credentials.
 ByteVector Views::export_chain() const {
   if (!view()) return {};
   ViewChain chain = log_.chain();
@@ -174,7 +177,8 @@ Fallible<void> Views::take_order(Bytes encoded) {
     return fail("this order begins era " + std::to_string(era) + ", and this node already holds view " +
                 to_string(view()->number) + "; " + kRestartViews);
   }
-  notify_some();
+  // The operator has repeated the order of the present era, perhaps because some members have missed it.
+  notify_random_members();
   if (file_.is_failing()) return fail("the order is not on disk; free some space, and give the order again");
   return success();
 }

@@ -1,4 +1,6 @@
-// Finds a view to start from, for a node that has none or is too far behind for certificates.
+// Finds a view to start from, for a node that has none or is too far behind for certificates. The *poll* asks batches
+// of members which view they hold. B is the number of members that may lie, and the *founder* is the member that
+// bootstrapped the cluster. views.h defines the other terms.
 //
 // A witness is a member that its own view lists. With named voters it also needs the role. A view counts once more than
 // B witnesses say that they hold it, because one of them is honest. With named voters, B follows from the number of
@@ -31,51 +33,55 @@ class ViewPoll {
   // `view` must outlive this object, and so must `ordered`: the first view of an era that this node has not entered.
   ViewPoll(const ServiceHost& host, const ViewPtr& view, const ViewPtr& ordered, ViewOutbox& outbox,
            ParcelFetcher& fetcher)
-      : s_(host), view_(view), ordered_(ordered), outbox_(outbox), fetcher_(fetcher) {}
+      : s_(host), view_(view), ordered_view_(ordered), outbox_(outbox), fetcher_(fetcher) {}
 
   // Asks one more batch of members, as soon as the pause allows.
-  void ask() noexcept { is_wanted_ = true; }
+  void ask() noexcept { wants_batch_ = true; }
   void on_reply(const Member& member, const ViewNumber& held, const ViewMessage::Reply& reply);
-  void on_member() noexcept { batches_ = std::min(batches_, 1U); }  // other answers are possible now
+  // A member has changed, so other answers are possible now. The pause between batches becomes short again.
+  void on_member() noexcept { batches_ = std::min(batches_, 1U); }
   void on_erase(const Member& member) { answers_.erase(member.id()); }
+  // This node has a new view or order, so the answers so far are obsolete.
   void on_adopted();
-  // Offers each confirmed view to the fetcher. Returns the time of the next batch.
+  // Once a view has enough witnesses, has the fetcher get it from them. Returns the time of the next batch.
   // `in_touch`: with a quorum of this node's own view.
   std::optional<Instant> advance(bool in_touch);
-  bool had_few_holders() const noexcept { return had_few_holders_; }  // the view that was offered last
+  // True if the view that was found last rests only on one of the two rules for few holders.
+  bool had_few_holders() const noexcept { return had_few_holders_; }
+  // True if a witness has named a newer view than this node's.
   bool has_newer_answer() const;
-  // Of the newest era that this node knows of.
+  // Who votes in the newest era that this node knows of.
   Voting voting() const noexcept;
 
  private:
   struct Answer {
-    ViewNumber number{};
+    ViewNumber number{};  // era 0: the member is a witness of no view
     Digest digest{};
     auto operator<=>(const Answer&) const = default;
   };
   std::uint32_t beta_ppm() const noexcept;
   bool may_witness(const Member& member) const;
   bool must_answer(const Member& member) const;
-  std::size_t liars_feared() const;
+  std::size_t liars_assumed() const;
   bool is_founder(const Member& member) const;
   bool have_all_answered() const;
-  bool has_own_voters(const Answer& answer) const;
+  bool is_held_by_own_voters(const Answer& answer) const;
   std::size_t unanswered_voters() const;
-  std::optional<Answer> confirmed(bool in_touch);
+  std::optional<Answer> find_witnessed_view(bool in_touch);
   void ask_batch();
 
   Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsRing, ReadsVerdicts, ReadsTable, ReadsContacts, UsesPolicy, ReadsLive,
         UsesPublicRng>
       s_;
   const ViewPtr& view_;
-  const ViewPtr& ordered_;
+  const ViewPtr& ordered_view_;
   ViewOutbox& outbox_;
   ParcelFetcher& fetcher_;
   std::map<NodeId, Answer> answers_;  // each member's latest
-  bool is_wanted_ = false, had_few_holders_ = false;
+  bool wants_batch_ = false, had_few_holders_ = false;
   unsigned batches_ = 0;
   Instant asked_at_;
-  std::optional<Instant> count_at_;
+  std::optional<Instant> count_at_;  // when the answers are counted; set while a batch is open
 };
 
 }  // namespace quorumor

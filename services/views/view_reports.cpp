@@ -50,19 +50,19 @@ CheckResult check_views(const boost::json::value& section) {
   const auto views = api::from_json<api::AgreedViews>(section);
   if (!views.view || !views.in_touch || views.reason)
     return {"views", false, views.reason.value_or("this node has no view")};
-  const std::string said = "view " + *views.view + ", led by " + views.leader.value_or("?") + "; " +
-                           std::to_string(views.voters_reachable) + " of " + std::to_string(views.voters) +
-                           (views.voters == 1 ? " voter" : " voters") + " reachable, " + std::to_string(views.quorum) +
-                           " needed";
+  const std::string summary = "view " + *views.view + ", led by " + views.leader.value_or("?") + "; " +
+                              std::to_string(views.voters_reachable) + " of " + std::to_string(views.voters) +
+                              (views.voters == 1 ? " voter" : " voters") + " reachable, " +
+                              std::to_string(views.quorum) + " needed";
   // A member that joins or returns waits for its view for a while, which is no fault.
   if (!views.member) {
     return CheckResult::warning(
-        "views", said + "; this node is not in it yet: a member that returns first waits for view_quarantine");
+        "views", summary + "; this node is not in it yet: a member that returns first waits for view_quarantine");
   }
   if (views.voters_reachable == views.quorum && views.voters > 1) {
-    return CheckResult::warning("views", said + "; one more failure stops them");
+    return CheckResult::warning("views", summary + "; one more failure stops them");
   }
-  return {"views", true, said};
+  return {"views", true, summary};
 }
 
 Fallible<void> check_in_view(const Services& services) {
@@ -89,9 +89,9 @@ std::vector<Gauge> view_gauges(const Services& services) {
 
 // --- notices ---
 
-// No member counts as added to a first view.
+// Summarizes a kViewNotice. If it names no view before, no member counts as added.
 api::ViewNews view_news_of(const Report& event) {
-  constexpr std::size_t kNamed = 16;  // of each list; the ring of events keeps thousands of lines
+  constexpr std::size_t kNamesMax = 16;  // in each list, because the event log keeps thousands of notices
   const AgreedView& view = *event.notice().details<NewView>().view;
   const AgreedView* const before = event.notice().details<NewView>().before.get();
   const ViewMember& leader = *leader_of(view);
@@ -108,7 +108,7 @@ api::ViewNews view_news_of(const Report& event) {
       if (other.find(member.id) == nullptr) names.push_back(member.name);
     }
     std::ranges::sort(names);
-    const std::size_t named = std::min(names.size(), std::size_t{kNamed});
+    const std::size_t named = std::min(names.size(), std::size_t{kNamesMax});
     out.more += names.size() - named;
     names.resize(named);
     return names;
@@ -126,7 +126,8 @@ std::string view_news_text(const api::ViewNews& news) {
   return news.more == 0 ? out : out + "; " + std::to_string(news.more) + " more";
 }
 
-// A leader that was removed and has returned has a new rank, and begins a new term.
+// Decides whether the `leader` handlers run. A leader that was removed and has returned has a new rank, and counts as
+// new.
 bool has_new_leader(const Report& event, std::string_view /*topic*/) {
   const auto& news = event.notice().details<NewView>();
   if (!news.before || news.before->number.era != news.view->number.era) return true;
@@ -134,8 +135,8 @@ bool has_new_leader(const Report& event, std::string_view /*topic*/) {
   return now->id != before->id || now->rank != before->rank;
 }
 
-// Standard input has a line for each member, oldest first, with name, id, zone and roles ("a,b").
-void add_view(const Report& event, const HandlerInput& out) {
+// A handler's standard input has a line for each member, oldest first, with name, id, zone and roles ("a,b").
+void fill_view_handler_input(const Report& event, const HandlerInput& out) {
   const auto& news = event.notice().details<NewView>();
   const AgreedView& view = *news.view;
   const ViewMember& leader = *leader_of(view);
@@ -173,7 +174,7 @@ NoticeType view_notice() {
           .line = line,
           .triggers = {{"leader", has_new_leader}, {"view"}},
           .backlog = Backlog::newest_few,  // a view may take megabytes, and only the newest is in force
-          .fill_input = add_view};
+          .fill_input = fill_view_handler_input};
 }
 
 }  // namespace

@@ -1,4 +1,5 @@
-// Who may vote, who proposes the next view, and who tells whom of it.
+// Which members may vote, which voter proposes in a round, and which members spread the news of a decided view. views.h
+// defines the terms.
 #pragma once
 
 #include "membership/parts/needs.h"
@@ -10,6 +11,7 @@ namespace quorumor {
 inline bool has_retired(const Member& member) noexcept { return member.body && member.body->fields().is_retired; }
 // The member has the role of a named voter, and nothing that this node knows has ended its vote.
 bool holds_vote(const Member& member);
+// True if this role gives its member a vote.
 inline bool is_named_vote(std::string_view role, Voting voting) noexcept {
   return voting == Voting::named && role == kVoterRole;
 }
@@ -20,8 +22,8 @@ bool is_lingering(const Needs<ReadsClock, ReadsConfig, ReadsContacts>& node, con
 // the view's number, so no proposer can choose the next one by the change that it proposes.
 std::vector<std::uint32_t> proposer_order(const AgreedView& view);
 
-// The members that `teller` notifies when it gets `after`. Each member of either view has two tellers. These are voters
-// of `before`, unless a voter would have to serve more than 16 members.
-std::vector<NodeId> members_to_notify(const AgreedView& before, const AgreedView& after, const NodeId& teller);
+// The members that `notifier` notifies when it gets `after`. Each member of either view has two notifiers. These are
+// voters of `before`, unless a voter would have to serve more than 16 members.
+std::vector<NodeId> members_to_notify(const AgreedView& before, const AgreedView& after, const NodeId& notifier);
 
 }  // namespace quorumor

@@ -24,10 +24,10 @@ constexpr StoredFile kVotesFile{"votes", kVoteFileBytesMax, [](const ClusterId& 
                                 }};
 
 constexpr int kScanPeriods = 30;         // between comparisons of the whole table with the view
-constexpr std::size_t kOrderFanout = 6;  // an order may name members that are gone, so it spreads at random
-constexpr int kHealPeriods = 3;          // after a partition, until checks have shown who answers again
+constexpr std::size_t kOrderFanout = 6;  // random members that are told of an order, whose own members may be gone
+constexpr int kHealPeriods = 3;          // no proposal for so long after an outage, until checks show who answers
 constexpr int kReadyPeriodsMax = 30;     // for which `wait` and /readyz wait for the view
-constexpr int kLeasePeriods = 5;         // of the first era's lease, where periods are long
+constexpr int kLeasePeriods = 5;         // the length of the first era's lease, if that is above the default
 
 }  // namespace
 
@@ -58,11 +58,11 @@ Views::Views(const ServiceHost& host)
       evidence_(host, log_.view(), outbox_),
       able_(host, log_.view(), outbox_),
       planner_(host, log_.view(), evidence_, able_),
-      poll_(host, log_.view(), order_.view, outbox_, fetcher_),
+      poll_(host, log_.view(), pending_order_.view, outbox_, fetcher_),
       forks_(host, log_),
       leave_(host, log_.view(), outbox_) {}
 
-bool Views::is_on() const noexcept { return view() || order_.view || has_all(cluster_features(s_), kViews); }
+bool Views::is_on() const noexcept { return view() || pending_order_.view || has_all(cluster_features(s_), kViews); }
 
 // --- hooks ---
 
@@ -70,7 +70,8 @@ void Views::on_start() {
   is_started_ = true;
   // A bootstrap ended before its epoch was on disk, so no other node has seen this view.
   if (view() && view()->number == ViewNumber{1, 1} && s_.ring.newest() == nullptr) log_ = ViewLog(s_.cluster);
-  // The file keeps the views of a former term until this one has a view. A view may reach the disk before the feature.
+  // After a succession, the file keeps the former term's views until the new term has one, so they are dropped here. A
+  // valid order also shows that this term has views, because it may reach the disk before the feature does.
   if (s_.authorities.term().number > 1 && view()) {
     const bool has_views = has_all(cluster_features(s_), kViews) || open_view_order(log_.order(), s_.authorities);
     if (!has_views || !is_era_of_term(view()->number.era, s_.authorities)) drop_views();
@@ -78,7 +79,7 @@ void Views::on_start() {
   has_news_ = is_on();
   forks_.on_ring();
   if (!view()) return;
-  check_origin();
+  orphan_if_fork_lost();
   begin_voting();
   begin_confirmation();
   report(nullptr);
@@ -90,10 +91,11 @@ void Views::drop_views() {
   out_of_touch_since_.reset();
   forks_.on_era();
   log_ = ViewLog(s_.cluster);
-  order_ = {};
+  pending_order_ = {};
   votes_.restored.reset();
 }
 
+// A new authority ends all views and votes of the former one. Its succession may bring the first view of a new era.
 void Views::on_term(const Succession& succession) {
   if (view()) votes_.file.write(encode_vote_file(s_.cluster, {}), true);
   drop_views();
@@ -110,21 +112,26 @@ void Views::recover_first_view(const Succession& succession) {
   if (view() && !is_era_of_term(view()->number.era, s_.authorities)) on_term(succession);
 }
 
-void Views::check_origin() {
+// After two bootstraps, the side whose keys have lost stops voting until the next era (fork_watch.h).
+void Views::orphan_if_fork_lost() {
   if (log_.is_orphaned() || !forks_.has_lost()) return;
   log_.orphan();
   file_.mark_changed();
   voter_.reset();
-  is_touch_stale_ = true;
+  must_recount_voters_ = true;
 }
 
-// Only the process that has signed the first epoch begins era 1. The view goes to disk together with that epoch.
 void Views::on_ring() {
   if (!is_started_ || !is_on()) return;
   has_news_ = true;
   planner_.on_evidence();
   forks_.on_ring();
-  check_origin();
+  orphan_if_fork_lost();
+  begin_first_era_if_founder();
+}
+
+// Only the process that has signed the first epoch begins era 1. The view goes to disk together with that epoch.
+void Views::begin_first_era_if_founder() {
   const Keyring::Entry* const epoch = s_.ring.newest_with_key();
   if (view() || epoch == nullptr || epoch->epoch() != Epoch{1} || s_.authorities.term().number != 1) return;
   const Announcement& first = epoch->announcement.announcement;
@@ -145,10 +152,10 @@ void Views::on_member(const Member& member) {
   if (!is_started_) return;
   poll_.on_member();
   if (!view()) return;
-  evidence_.attend(member);
+  evidence_.track(member);
   planner_.on_evidence();
   has_news_ = true;
-  if (view()->voter_index(member.id())) is_touch_stale_ = true;
+  if (view()->voter_index(member.id())) must_recount_voters_ = true;
 }
 
 void Views::on_credential(Member& member, bool /*is_restored*/) { on_member(member); }
@@ -195,13 +202,13 @@ void Views::on_call_end() {
 void Views::advance() {
   due_.reset();
   if (is_on()) {
-    if (s_.now >= period_at_) on_period();
-    due_ = period_at_;
+    if (s_.now >= next_period_at_) on_period();
+    due_ = next_period_at_;
   }
   if (view()) {
-    if (able_.is_unable(s_.id()) != is_disk_failing()) is_touch_stale_ = true;
+    if (able_.is_unable(s_.id()) != is_disk_failing()) must_recount_voters_ = true;
     able_.set_own(!is_disk_failing());
-    if (is_touch_stale_) watch_quorum();
+    if (must_recount_voters_) update_in_touch();
     if (leave_.is_going() && !leave_.has_begun()) on_member(*s_.self);
     keep_earlier(due_, leave_.advance(situation()));
     advance_voter();
@@ -213,9 +220,10 @@ void Views::advance() {
   if (view() && file_.is_due()) file_.write(log_.encode(), std::exchange(is_write_urgent_, false));
   advance_readiness();
   if (!view() && is_on() && s_.joined) poll_.ask();
-  // An only voter whose votes are ahead of its view was restored from a backup. No voter of that view can witness.
-  const bool is_set_back = view() && !voter_ && view()->voters.size() == 1 && view()->voter_index(s_.id());
-  if (is_on()) keep_earlier(due_, poll_.advance(view() && !out_of_touch_since_ && !is_set_back));
+  // A sole voter that does not vote was restored from a backup: its votes are ahead of its view. The poll must then not
+  // demand a witness among that view's voters, because there is no other.
+  const bool is_restored_sole_voter = view() && !voter_ && view()->voters.size() == 1 && view()->voter_index(s_.id());
+  if (is_on()) keep_earlier(due_, poll_.advance(view() && !out_of_touch_since_ && !is_restored_sole_voter));
   fetcher_.drop_if([this](const Parcel& parcel) { return !needs(parcel); });
   keep_earlier(due_, fetcher_.advance());
   outbox_.flush();
@@ -226,26 +234,29 @@ void Views::advance() {
 }
 
 void Views::on_period() {
-  period_at_ = s_.now + s_.config.probe_interval;
+  next_period_at_ = s_.now + s_.config.probe_interval;
   if (!view()) return;
-  if (voter_ && (s_.now >= scan_at_ || scanned_ != s_.table.size())) {
-    scan_at_ = s_.now + kScanPeriods * s_.config.probe_interval;
-    scanned_ = s_.table.size();
-    evidence_.attend_all();
+  if (voter_ && (s_.now >= next_scan_at_ || scanned_size_ != s_.table.size())) {
+    next_scan_at_ = s_.now + kScanPeriods * s_.config.probe_interval;
+    scanned_size_ = s_.table.size();
+    evidence_.track_all();
   }
-  watch_quorum();
+  update_in_touch();
   ask_to_confirm();
   forks_.on_period();
   const bool is_deciding = situation().is_deciding;
-  able_.on_period(std::exchange(was_deciding_, is_deciding) && is_deciding);
+  const bool is_stalled = std::exchange(was_deciding_, is_deciding) && is_deciding;
+  able_.on_period(is_stalled);
   evidence_.on_period(voter_ != nullptr, !out_of_touch_since_);
   planner_.on_evidence();
 }
 
-void Views::watch_quorum() {
-  is_touch_stale_ = false;
+// Finds out whether this node is in touch with a quorum, and raises an alarm if it has not been for a suspicion window.
+void Views::update_in_touch() {
+  must_recount_voters_ = false;
   if (voters_reachable() >= view()->quorum()) {
     if (has_alarmed_) planner_.hold_until(s_.now + kHealPeriods * s_.config.probe_interval);
+    // The others may have decided views while this node was cut off.
     if (out_of_touch_since_) is_confirmed() ? begin_confirmation() : ask_to_confirm();
     out_of_touch_since_.reset();
     has_alarmed_ = false;
@@ -260,13 +271,13 @@ void Views::watch_quorum() {
 
 void Views::begin_confirmation() {
   confirmers_.emplace();
-  // A first view that needs no other voter is reported once.
-  if (!told_ && has_confirmers_enough()) confirmers_.reset();
+  // If this node alone is a quorum, its first view is confirmed at once, and so is not reported twice.
+  if (!reported_view_ && has_enough_confirmers()) confirmers_.reset();
   ask_to_confirm();
 }
 
 // A node whose votes are ahead of its view does not vote, and does not confirm that view either.
-bool Views::has_confirmers_enough() const {
+bool Views::has_enough_confirmers() const {
   return !log_.is_orphaned() && confirmers_->size() + (voter_ ? 1 : 0) >= view()->quorum();
 }
 
@@ -274,20 +285,22 @@ void Views::ask_to_confirm() {
   if (is_confirmed() || log_.is_orphaned()) return;
   for (const ViewVoter& voter : view()->voters) {
     if (voter.id == s_.id() || confirmers_->contains(voter.id) || !evidence_.is_reachable(voter)) continue;
-    outbox_.send(voter.id, ViewMessage::Check{kUnaskedTicket});
+    outbox_.send(voter.id, ViewMessage::Check{kStatusTicket});
   }
 }
 
-// Without a view before, the `leader` handlers run although the leader may be the same.
 void Views::advance_confirmation() {
-  if (is_confirmed() || out_of_touch_since_ || !has_confirmers_enough()) return;
+  if (is_confirmed() || out_of_touch_since_ || !has_enough_confirmers()) return;
   confirmers_.reset();
-  report(told_ && leader_of(*told_)->id != leader_of(*view())->id ? ViewPtr(told_) : nullptr);
+  // If the leader is the same, the notice names no view before. So the `leader` handlers run after every outage.
+  report(reported_view_ && leader_of(*reported_view_)->id != leader_of(*view())->id ? ViewPtr(reported_view_)
+                                                                                    : nullptr);
 }
 
+// Adopting a view replaces `voter_` with the one for the next decision, which then advances too.
 void Views::advance_voter() {
   while (voter_) {
-    if (is_touch_stale_) watch_quorum();
+    if (must_recount_voters_) update_in_touch();
     keep_earlier(due_, planner_.advance());
     auto decided = voter_->advance(file_.is_on_disk(), !out_of_touch_since_);
     if (!decided) return keep_earlier(due_, voter_->next_deadline());
@@ -327,10 +340,10 @@ void Views::adopt_order(const ViewOrder& order, bool is_current) {
   const ViewPtr before = view();
   log_.begin(order);
   on_adopted(before, is_current);
-  notify_some();
+  notify_random_members();
 }
 
-void Views::notify_some() {
+void Views::notify_random_members() {
   const auto fits = [this](const Member& member) { return is_peer(s_, member); };
   for (const Member* const member : s_.sampler.draw(s_.table.all(), kOrderFanout, fits)) {
     outbox_.send(member->id(), ViewMessage::Notice{});
@@ -341,8 +354,8 @@ void Views::notify_some() {
 void Views::on_adopted(const ViewPtr& before, bool is_current) {
   ++counters_["views_adopted"];
   file_.mark_changed();
-  if (order_.view && order_.view->number.era == view()->number.era) log_.keep_order(order_);
-  if (order_.view && order_.view->number.era <= view()->number.era) order_ = {};
+  if (pending_order_.view && pending_order_.view->number.era == view()->number.era) log_.keep_order(pending_order_);
+  if (pending_order_.view && pending_order_.view->number.era <= view()->number.era) pending_order_ = {};
   if (before && before->number.era != view()->number.era) forks_.on_era();
   poll_.on_adopted();
   able_.on_view();
@@ -353,14 +366,15 @@ void Views::on_adopted(const ViewPtr& before, bool is_current) {
   if (is_confirmed() && (!before || !is_current)) begin_confirmation();
   report(before);
   // Voters add a member once it holds a view.
-  const bool has_begun = !log_.before() && !s_.leaving;
-  if (has_begun && view()->find(s_.id()) == nullptr) outbox_.send_to_voters(ViewMessage::Notice{});
+  const bool is_newcomer = !log_.before() && !s_.leaving;
+  if (is_newcomer && view()->find(s_.id()) == nullptr) outbox_.send_to_voters(ViewMessage::Notice{});
 }
 
+// Sets up this node's part in the next decision if it is a voter, with any votes that it cast before a restart.
 void Views::begin_voting() {
   voter_.reset();
   planner_.on_view();
-  has_news_ = is_touch_stale_ = true;
+  has_news_ = must_recount_voters_ = true;
   const auto index = view()->voter_index(s_.id());
   if (!index || log_.is_orphaned() || view()->voters[*index].identity != s_.identity.public_key()) return;
   VoteFile stored;
@@ -370,7 +384,7 @@ void Views::begin_voting() {
     if (votes_.restored->view == view()->digest) stored = std::move(*votes_.restored);
     votes_.restored.reset();
   }
-  evidence_.attend_all();
+  evidence_.track_all();
   const ViewVoting::Parts parts{s_, counters_, evidence_, planner_, outbox_, fetcher_, votes_.file};
   voter_ = std::make_unique<ViewVoting>(parts, view(), *index, std::move(stored));
 }
@@ -384,7 +398,7 @@ void Views::report(const ViewPtr& before) {
   event.reason = "view " + to_string(view()->number);
   event.detail = NewView{view(), before, leader.id == s_.id()};
   event.is_unconfirmed = !is_confirmed();
-  if (is_confirmed()) told_ = view();
+  if (is_confirmed()) reported_view_ = view();
   s_.out.push(std::move(event));
 }
 

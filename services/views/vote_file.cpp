@@ -7,7 +7,7 @@ namespace quorumor {
 namespace {
 
 constexpr std::string_view kVoteFileDomain = "quorumor vote file";
-constexpr std::size_t kVoteFileFixedMax = 512;
+constexpr std::size_t kVoteFileFixedMax = 512;  // room for everything but the proposed change and the backing
 
 void write_backed(Writer& out, const std::optional<agreement::Backed>& backed) noexcept {
   out.u8(backed ? 1 : 0);
@@ -21,6 +21,7 @@ std::optional<agreement::Backed> read_backed(Reader& in) noexcept {
   return agreement::Backed{in.u32(), in.array<32>()};
 }
 
+// A vote has the same layout as a backed value. Its phase follows from its place, and Agreement fills in the voter.
 void write_vote(Writer& out, const std::optional<agreement::Vote>& vote) noexcept {
   write_backed(out,
                vote ? std::optional(agreement::Backed{vote->round, vote->value.value_or(Digest{})}) : std::nullopt);

@@ -1,8 +1,11 @@
 // The file `votes`: what a voter must remember of the decision in progress, so that it never contradicts itself.
 //
 //   "QVOTE1" | cluster 32 | era u32 | count u32 | view 32 | round u32
-//   | proposal? {round u32 | valid round u32 | value 32} | prevote? | precommit? | locked? | valid? {round u32 | value
-//   32} | proposed length u32 | change | backing? step | checksum 32          x?: present u8, then x if that is 1
+//   | proposal? {round u32 | valid round u32 | value 32}
+//   | prevote? | precommit? | locked? | valid?      each {round u32 | value 32}
+//   | proposed length u32 | change | backing? step | checksum 32
+//
+// "x?" is a byte that says whether x is present, and then x if it is. agreement/agreement.h explains the fields.
 #pragma once
 
 #include "services/views/agreement/agreement.h"
@@ -24,7 +27,7 @@ ByteVector encode_vote_file(const ClusterId& cluster, const VoteFile& file);
 // Empty if the file is damaged or of another cluster.
 std::optional<VoteFile> decode_vote_file(const ClusterId& cluster, Bytes content);
 
-// Signed statements write nil as zero.
+// Signed statements and this file write nil, the vote for no value, as a digest of zeros.
 inline std::optional<Digest> value_or_nil(const Digest& value) noexcept {
   return value == Digest{} ? std::nullopt : std::optional(value);
 }

@@ -1,10 +1,11 @@
-// This node's part in the decision of one view: gives the agreement (agreement/agreement.h) signatures, a disk and a
-// network.
+// This node's part in the decision of one view: gives the agreement (agreement/agreement.h, here the *machine*)
+// signatures, a disk and a network. The machine knows a change only by its hash, the *value*. A *backing* is a change
+// with a quorum of signed prevotes. views.h defines the other terms.
 //
 //  * Nothing that this voter has signed leaves the node before the state that it follows from is on disk: no vote, no
 //    proposal, no backing and no certificate.
 //  * The file holds one decision. So it is written only once the view of that decision is on disk.
-//  * A member's vote counts only in its own frame. Signatures are for the quorums that voters show each other.
+//  * A single vote counts only if its voter sent it. Votes are signed so that whole quorums can be passed on.
 //  * A proposal's valid round is not believed. The voter fetches the backing, and then knows the value as valid itself.
 //  * A voter that contradicts itself raises an alarm. It may have been restored from a backup, so it is not evicted.
 #pragma once
@@ -58,10 +59,15 @@ class ViewVoting final : private agreement::Host {
   const AgreedView* precommitted() const;
 
  private:
+  // The change behind a value.
   struct Content {
     ByteVector bytes{};
     std::optional<ViewChange> change{};  // empty if it does not fit the view
-    ViewPtr next{};                      // that it leads to
+    ViewPtr next{};                      // the view that the change leads to
+  };
+  struct ServedBacking {
+    agreement::Backed backed{};
+    ByteVector encoded{};
   };
   struct SignedVote {
     agreement::Vote vote{};
@@ -76,33 +82,34 @@ class ViewVoting final : private agreement::Host {
   agreement::Judgement judge(const Digest& value) override { return judgement_of(value); }
 
   agreement::Judgement judgement_of(const Digest& value) const;
-  Digest keep_content(Bytes bytes);
+  Digest store_content(Bytes bytes);
   bool take_backing(const Parcel& parcel, Bytes bytes);
   void raise_alarm(const Member& sender, agreement::Round round);
   const Signature& sign(const agreement::Vote& vote);
-  ViewStep collect(const agreement::Backed& backed, agreement::Phase phase) const;
-  void keep(agreement::Actions actions);
+  ViewStep collect_quorum(const agreement::Backed& backed, agreement::Phase phase) const;
+  void queue_actions(agreement::Actions actions);
+  void count_failed_proposals();
   void forget_unneeded();
   void write();
-  void release();
+  void send_queued();
   std::optional<Decided> decided();
 
-  Parts p_;
+  Parts parts_;
   ViewPtr view_;
   agreement::Voter self_;
   std::vector<std::uint32_t> proposers_;
   agreement::Agreement machine_;
-  std::map<Digest, Content> contents_;                             // those that the machine needs
-  std::map<agreement::Round, Digest> proposals_;                   // of the current and the next round
-  std::vector<std::vector<SignedVote>> signed_;                    // by voter: the votes that the machine holds
-  std::optional<ViewStep> backing_;                                // of state().valid
-  std::optional<agreement::Backed> backed_;                        // what backing_ proves
-  std::optional<std::pair<agreement::Backed, ByteVector>> shown_;  // the latest backing on disk
-  agreement::Actions unsent_;                                      // waits for the disk
-  std::optional<ViewStep> certificate_;                            // of the decision; the change may be missing
-  std::set<NodeId> contradicted_;
-  unsigned refused_ = 0;
-  agreement::Round refused_in_ = 0;  // the round of this voter's last refused proposal
+  std::map<Digest, Content> contents_;                 // those that the machine needs
+  std::map<agreement::Round, Digest> proposals_;       // of the current and the next round
+  std::vector<std::vector<SignedVote>> signed_votes_;  // by voter: the votes that the machine holds
+  std::optional<ViewStep> backing_;                    // of state().valid
+  std::optional<agreement::Backed> backed_;            // what backing_ proves
+  std::optional<ServedBacking> served_;                // the latest backing on disk; only that may be sent
+  agreement::Actions unsent_;                          // waits for the disk
+  std::optional<ViewStep> certificate_;                // of the decision; the change may be missing
+  std::set<NodeId> contradicted_;                      // the voters about which an alarm was raised
+  unsigned failed_proposals_ = 0;                      // proposals of any voter that failed since this one was idle
+  agreement::Round last_refused_round_ = 0;            // the round of this voter's last refused proposal
   bool in_touch_ = false;
 };
 

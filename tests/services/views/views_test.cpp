@@ -339,7 +339,7 @@ TEST_CASE("views: a leaver keeps its vote if another voter has crashed since its
   lab.world.run_for(3s);
   const ViewPtr view = lab.view(0);
   for (const ViewsLab::Index to : {0U, 2U})
-    lab.deliver(1, to, {view->number, ViewMessage::Reply{kUnaskedTicket, view->digest, true}});
+    lab.deliver(1, to, {view->number, ViewMessage::Reply{kStatusTicket, view->digest, true}});
   lab.world.crash(1);
   lab.world.run_for(1ms);
   lab.world.leave(0);
@@ -354,7 +354,7 @@ TEST_CASE("views: a reply that a newcomer's leave has overtaken does not make it
   REQUIRE(lab.world.run_until([&] { return !lab.views(0).wanted().added.empty(); }, 10s));
   lab.world.crash(newcomer);
   lab.deliver(newcomer, 0, {view->number, ViewMessage::Check{kLeaveTicket}});
-  lab.deliver(newcomer, 0, {view->number, ViewMessage::Reply{kUnaskedTicket, view->digest, true}});
+  lab.deliver(newcomer, 0, {view->number, ViewMessage::Reply{kStatusTicket, view->digest, true}});
   lab.world.run_for(5s);
   CHECK(!lab.has(0, newcomer));
 }
@@ -363,7 +363,7 @@ TEST_CASE("views: the replies to the backlog of a pause stay within the asker's 
   ViewsLab lab(3);
   lab.world.set_pause(1, true);
   for (std::uint32_t i = 0; i < kViewsRate.burst() + 20; ++i) {
-    lab.say(0, 1, ViewMessage::Check{kUnaskedTicket});
+    lab.say(0, 1, ViewMessage::Check{kStatusTicket});
     lab.world.run_for(15ms);
   }
   lab.world.set_pause(1, false);
