@@ -72,6 +72,15 @@ def check_purity(path, lines):
             complain(path, number, "entropy outside crypto/primitives/drbg.cpp")
 
 
+def check_magics(path, lines):
+    """Tests and fuzz targets spell magics out, so that they notice when one changes."""
+    if path.split("/")[0] not in LAYERS or path == "base/magics.h":
+        return
+    for number, line in enumerate(lines, 1):
+        if re.search(r'"Q[A-Z]{4}[A-Z0-9+]?"|ContainerWriter \w+\(\w+, "', line.split("//")[0]):
+            complain(path, number, "a file's magic: define it in base/magics.h")
+
+
 def check_sizes(path, lines):
     opened = None
     for number, line in enumerate(lines, 1):
@@ -130,6 +139,7 @@ def main():
         lines = text.split("\n")[:-1]
         check_includes(path, lines)
         check_purity(path, lines)
+        check_magics(path, lines)
         check_sleeps(path, lines)
         if not path.startswith("tests/") or path.startswith("tests/support/"):
             check_sizes(path, lines)

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/codec.h"
+#include "base/magics.h"
 #include "base/names.h"
 #include "crypto/primitives/hash.h"
 #include "services/access/allow_rules.h"
@@ -13,7 +14,6 @@
 namespace quorumor {
 namespace {
 
-constexpr std::string_view kMagic = "QPEND1";
 constexpr std::size_t kFixedFieldsMost = 128;  // bytes of a record, without its names and payload
 
 enum class Record : std::uint8_t {
@@ -203,11 +203,11 @@ bool read_record(Reader& r, PendingFile& out) {
 // Removes the first frame from `file` and returns its records.
 std::optional<ByteVector> open_frame(const AeadKey& key, Bytes& file) {
   Reader r(file);
-  const Bytes magic = r.raw(kMagic.size());
+  const Bytes magic = r.raw(kPendingMagic.size());
   const std::uint32_t length = r.u32();
   const Nonce192 nonce = r.array<sizeof(Nonce192)>();
   const Bytes sealed = r.raw(length);
-  if (r.failed() || !equal(magic, as_bytes(kMagic)) || sealed.size() <= kAeadTag) return std::nullopt;
+  if (r.failed() || !equal(magic, as_bytes(kPendingMagic)) || sealed.size() <= kAeadTag) return std::nullopt;
   ByteVector records(sealed.size() - kAeadTag);
   if (!xaead_open(records, sealed, magic, nonce, key.bytes())) return std::nullopt;
   file = file.last(r.left());
@@ -298,10 +298,10 @@ ByteVector seal_pending_frame(const AeadKey& key, Bytes records, Rng& rng) {
   Nonce192 nonce;
   rng.fill(nonce);
   Writer w(out);
-  w.raw(as_bytes(kMagic));
+  w.raw(as_bytes(kPendingMagic));
   w.u32(static_cast<std::uint32_t>(length));
   w.raw(nonce);
-  xaead_seal(MutableBytes(out).last(length), records, as_bytes(kMagic), nonce, key.bytes());
+  xaead_seal(MutableBytes(out).last(length), records, as_bytes(kPendingMagic), nonce, key.bytes());
   return out;
 }
 
