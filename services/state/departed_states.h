@@ -6,8 +6,7 @@
 // instead. Two digests may differ for good, so this node remembers which difference it has already asked about.
 //
 //  * A member whose digest differs becomes a candidate. At the rate kRequestRate, this node asks a random candidate for
-//  the
-//    newer states of the departed members that it lists.
+//    the newer states of the departed members that it lists.
 //  * A member that has answered twice is asked again only when one of the two digests changes, or when it returns. One
 //    answer is not enough, because the member's rate limit may have emptied it.
 //  * A state may be of a later process than the claim that this node holds. Syncs omit departed members, so the node

@@ -9,7 +9,7 @@
 //  * A bucket that has just changed here probably differs because a rumor is on its way. Such buckets are asked for
 //    once in kPauseMax.
 //  * One reconciliation runs at a time, for kAnswerTimeout at most. If it brings nothing, the pause before the next one
-//  doubles.
+//    doubles.
 //
 // Bound: a member causes one pass over the held heads at the rate kSummaryRate, and is one candidate.
 #pragma once
@@ -91,7 +91,7 @@ class StateRepair {
   std::optional<NodeId> partner_;  // of the running reconciliation
   bool has_brought_news_ = false, has_reconciled_ = false;
   Backoff backoff_;
-  Instant paused_until_;             // with a partner: the end of its turn
+  Instant paused_until_;             // while there is a partner: when its answer times out
   Instant request_at_;               // kRequestDelay after the oldest candidate appeared
   std::optional<Instant> asked_at_;  // when the last reconciliation began
 };

@@ -118,7 +118,7 @@ std::optional<ViewPoll::Answer> ViewPoll::find_witnessed_view(bool in_touch) {
   const std::size_t possible_dissenters = voting() == Voting::named ? with_view - count + unanswered_voters() : 0;
   had_few_holders_ = count <= std::max(liars_assumed(), possible_dissenters);
   if (!had_few_holders_ || (holders.size() == 1 && have_all_answered())) return best;
-  // The founder's view needs a majority of the answers, this node included, that does not contradict it.
+  // The founder's view needs a majority of the answers, this node included, that name it or no view.
   for (const auto& [id, answer] : answers_) {
     if (answer.number.era != 1 || !is_founder(*s_.table.find(id))) continue;
     const std::size_t support = holders[answer] + without_view;
