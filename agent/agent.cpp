@@ -413,8 +413,8 @@ void Agent::trim_after(Duration pause) {
 }  // namespace
 
 int exit_code_of(const Failure& failure) noexcept {
-  if (failure.revoked) return kExitRevoked;
-  return failure.usage ? 2 : kExitFailed;
+  if (failure.code == ErrorCode::revoked) return kExitRevoked;
+  return failure.is_usage() ? 2 : kExitFailed;
 }
 
 int run_agent(const AgentOptions& options) {

@@ -114,7 +114,9 @@ Fallible<void> PoolNode::wait_for_admission(const EnrolmentOptions& invited) {
 
 AdminAnswer PoolNode::answer(const AdminRequest& request) {
   if (admin_) return admin_->answer(request);
-  if (!enrolment_) return admin_error(503, std::string(api::kNotAdmitted) + ", and its agent is stopping");
+  if (!enrolment_) {
+    return admin_error(503, fail(ErrorCode::closed, std::string(api::kNotAdmitted) + ", and its agent is stopping"));
+  }
   api::WaitingStatus status;
   status.cluster = to_hex(enrolment_->cluster());
   status.label = enrolment_->label();

@@ -1,8 +1,9 @@
-// An error caused by an operator or the operating system, as one line for people: what is wrong, and what to do about
-// it. Peers never cause a Failure.
+// An error caused by an operator or the operating system. It has a code for programs, and one line for people: what is
+// wrong, and what to do about it. Peers never cause a Failure.
 #pragma once
 
 #include "base/result.h"
+#include "quorumor/error_code.h"
 
 #include <string>
 #include <utility>
@@ -10,17 +11,20 @@
 namespace quorumor {
 
 struct Failure {
-  std::string message;   // one line, no trailing full stop or newline; names the file or address
-  bool usage = false;    // the caller asked for something impossible (exit 2) rather than something failed (exit 1)
-  bool revoked = false;  // the authority has revoked this node: no start will succeed until it issues a new credential
-  bool is_not_found = false;  // what the caller has named does not exist (HTTP 404)
+  std::string message;  // one line, no trailing full stop or newline; names the file or address
+  ErrorCode code = ErrorCode::failed;
+  std::string library_message{};  // for a program that embeds a node (wording.h); empty: the same as `message`
+
+  // True if the caller asked for something impossible (exit code 2), and false if something failed (exit code 1).
+  bool is_usage() const noexcept { return code == ErrorCode::invalid; }
 };
 
 template <class T>
 using Fallible = Result<T, Failure>;
 
-inline Failure fail(std::string message) { return Failure{std::move(message), false}; }
-inline Failure misuse(std::string message) { return Failure{std::move(message), true}; }
-inline Failure not_found(std::string message) { return Failure{.message = std::move(message), .is_not_found = true}; }
+inline Failure fail(ErrorCode code, std::string message) { return Failure{std::move(message), code}; }
+inline Failure fail(std::string message) { return fail(ErrorCode::failed, std::move(message)); }
+inline Failure misuse(std::string message) { return fail(ErrorCode::invalid, std::move(message)); }
+inline Failure not_found(std::string message) { return fail(ErrorCode::not_found, std::move(message)); }
 
 }  // namespace quorumor

@@ -116,7 +116,7 @@ Fallible<SigningKey> open_key(Bytes stored, KeyRole role, const Passphrase& pass
   BOOST_OUTCOME_TRY(const std::string uri, key_uri_of(stored, file));
   if (!uri.empty()) {
     auto key = open_token_key(uri, passphrase);
-    if (!key && key.error().usage) return fail(file.string() + ": " + key.error().message);
+    if (!key && key.error().is_usage()) return fail(file.string() + ": " + key.error().message);
     return key;
   }
   if (!is_passphrase_box(stored)) {

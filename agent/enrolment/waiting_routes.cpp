@@ -17,7 +17,8 @@ AdminAnswer answer_while_waiting(const AdminRequest& request, const WaitingNode&
     node.leave();
     return {202, R"({"accepted":true})"};
   }
-  return admin_error(503, api::not_admitted_line(node.status.admission.value_or(api::Application{}).reason));
+  return admin_error(503, fail(ErrorCode::not_joined,
+                               api::not_admitted_line(node.status.admission.value_or(api::Application{}).reason)));
 }
 
 }  // namespace quorumor

@@ -13,7 +13,7 @@ namespace quorumor {
 
 int report(const Failure& failure) {
   std::fprintf(stderr, "quorumor: %s\n", valid_utf8(one_line(complete_suggestions(failure.message))).c_str());
-  return failure.usage ? 2 : 1;
+  return failure.is_usage() ? 2 : 1;
 }
 
 void warn(const std::string& message) {

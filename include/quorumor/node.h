@@ -23,8 +23,10 @@
 // calls exec or exits. A child may start its own node only if no node was running at the fork. Close every node before
 // the process exits.
 //
-// This header includes only the standard library.
+// This header includes only the standard library and quorumor/error_code.h.
 #pragma once
+
+#include "quorumor/error_code.h"
 
 #include <chrono>
 #include <cstddef>
@@ -44,6 +46,9 @@ namespace quorumor {
 class Error : public std::runtime_error {
  public:
   using std::runtime_error::runtime_error;
+
+  // The kind of this error. Catch by reference, because a copy as a plain Error has the code `failed`.
+  ErrorCode code() const noexcept;
 };
 
 // The Error for an argument or an option that can never work, so a retry is useless.

@@ -3,6 +3,7 @@
 
 #include <optional>
 #include <string>
+#include "base/failure.h"
 #include "membership/table/precedence.h"
 
 namespace quorumor {
@@ -17,6 +18,9 @@ struct NotForgotten {
   bool is_voter = false;
 };
 std::string to_string(const NotForgotten& why);  // a sentence for a person
+inline Failure to_failure(const NotForgotten& why) {
+  return fail(why.state == MemberState::unknown ? ErrorCode::not_found : ErrorCode::failed, to_string(why));
+}
 
 // Removes from this node's list the members of this name, or the member of this id, that are neither alive nor suspect.
 // They return if they speak again (membership/table/floors.h). Other members keep theirs.

@@ -22,11 +22,26 @@ const ServiceRoute* find_route(std::string_view method, std::string_view target)
   return found != routes.end() ? &*found : nullptr;
 }
 
-AdminAnswer to_answer(const OperationInfo& info, const Fallible<RouteAnswer>& given) {
-  if (!given) {
-    const Failure& failure = given.error();
-    return admin_error(failure.usage ? 400 : failure.is_not_found ? 404 : info.failure_status, failure.message);
+unsigned http_status_of(const Failure& failure, const OperationInfo& info) {
+  if (failure.is_usage()) return 400;
+  return failure.code == ErrorCode::not_found ? info.not_found_status : info.failure_status;
+}
+
+ErrorCode usual_code_of(unsigned status) {
+  switch (status) {
+    case 400:
+    case 405:
+    case 413:
+    case 431: return ErrorCode::invalid;
+    case 403: return ErrorCode::refused;
+    case 404: return ErrorCode::not_found;
+    case 503: return ErrorCode::busy;
+    default: return ErrorCode::failed;
   }
+}
+
+AdminAnswer to_answer(const OperationInfo& info, const Fallible<RouteAnswer>& given) {
+  if (!given) return admin_error(http_status_of(given.error(), info), given.error());
   const RouteAnswer& answer = given.value();
   if (answer.raw) return {.content_type = "application/octet-stream", .raw = answer.raw};
   if (answer.ring != nullptr) return {.follow = answer.follow, .lines = answer.ring};
@@ -51,7 +66,7 @@ AdminAnswer serve_request(const OperationInfo& info, const ServiceRoute::Serve& 
 }  // namespace
 
 Fallible<Explanation> NodeContext::explain(const std::string& member) const {
-  if (const auto found = find_member_id(core, member); !found) return not_found(found.error().message);
+  BOOST_OUTCOME_TRYV(find_member_id(core, member));
   return *core.explain(runtime.now(), member);
 }
 
@@ -72,7 +87,13 @@ std::span<const ServiceRoute> all_routes() {
   return all;
 }
 
-AdminAnswer admin_error(unsigned status, std::string_view message) { return {status, error_json(message)}; }
+AdminAnswer admin_error(unsigned status, std::string_view message) {
+  return admin_error(status, fail(usual_code_of(status), std::string(message)));
+}
+
+AdminAnswer admin_error(unsigned status, const Failure& failure) {
+  return {status, api::json_text(api::Error{failure.message, to_string(failure.code)})};
+}
 
 bool takes_raw_body(std::string_view method, std::string_view target) {
   const ServiceRoute* const route = find_route(method, target);

@@ -5,7 +5,7 @@
 // fuzzed without a node.
 #pragma once
 
-#include "base/result.h"
+#include "base/failure.h"
 #include "node/api/log_ring.h"
 #include "services/operations/line_queue.h"
 
@@ -32,7 +32,8 @@ struct AdminAnswer {
   bool is_deferred = false;               // the request waits: send nothing yet
   bool ends_by_itself = false;  // with is_deferred: the wait has its own timeout, so HttpLimits::disk does not apply
 };
-AdminAnswer admin_error(unsigned status, std::string_view message);
+AdminAnswer admin_error(unsigned status, const Failure& failure);
+AdminAnswer admin_error(unsigned status, std::string_view message);  // the code follows from the status
 
 // How a request arrived. Anybody may connect to the port of --http, so only the table's probes exist there.
 enum class Entrance { admin_socket, http_port };

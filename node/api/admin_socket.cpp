@@ -1,5 +1,7 @@
 #include "node/api/admin_socket.h"
 
+#include "base/wording.h"
+
 #include <sys/un.h>
 
 namespace quorumor {
@@ -17,7 +19,8 @@ Fallible<std::filesystem::path> admin_socket_path(const std::filesystem::path& n
   }
   if (size <= kSocketPathMax) return path;
   return fail(path.string() + ": the path of a Unix socket has at most " + std::to_string(kSocketPathMax) +
-              " characters, this one has " + std::to_string(size) + "; use a shorter --dir");
+              " characters, this one has " + std::to_string(size) + "; use a shorter " +
+              Wording("--dir", "NodeOptions::directory"));
 }
 
 }  // namespace quorumor

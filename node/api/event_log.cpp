@@ -252,8 +252,8 @@ Sentence describe_own_kind(const Event& event, const Subject& self) {
     case Event::Kind::renewed:
       return {LogLevel::info, "another member passed on a newer credential of this node, which is in force now" + why};
     case Event::Kind::address_conflict:
-      return {LogLevel::warning, member + " does not answer at the address that it claims" + why +
-                                     "; correct --advertise of one of the two"};
+      return {LogLevel::warning, member + " does not answer at the address that it claims" + why + "; correct " +
+                                     node_option("advertise").in(self.front_end) + " of one of the two"};
     case Event::Kind::foreign_chain:
       return {LogLevel::warning, "keys of this cluster that do not meet this node's own" + why + ", at " + member +
                                      "; `quorumor keys list --dir " + shell_word(self.directory) +

@@ -1,6 +1,7 @@
 // How a node reports changes: a ring of JSON lines for readers of /v1/events, and one sentence per change for a log.
 #pragma once
 
+#include "base/wording.h"
 #include "node/api/json/objects.h"
 #include "node/api/log_ring.h"
 #include "node/io/runtime/event_name.h"
@@ -32,6 +33,7 @@ struct Subject {
   std::string directory;  // NODEDIR
   std::string name;       // this node's name
   bool has_shared_secret = false;
+  FrontEnd front_end = FrontEnd::agent;
 };
 // For people: what happened, why, and what to do about it, if anything.
 Sentence describe(const Report& event, const Subject& self);

@@ -30,7 +30,8 @@ Fallible<void> check_members_support(const NodeCore& core, Bytes order) {
   if (added == 0) return success();
   if (stats.joined && !is_protocol(added) && !has_all(stats.features, kProtocol2)) return success();  // refused too
   if (!stats.joined)
-    return fail("this node has not joined, so it cannot check the members' versions; use another node");
+    return fail(ErrorCode::not_joined,
+                "this node has not joined, so it cannot check the members' versions; use another node");
 
   std::vector<std::string> too_old;
   core.for_each_member([&](const MemberView& member) {
@@ -42,8 +43,9 @@ Fallible<void> check_members_support(const NodeCore& core, Bytes order) {
   });
   if (too_old.empty()) return success();
   const std::string target = has_all(added, kPostQuantum) ? " to this release and OpenSSL 3.5 or later" : "";
-  return fail("too old for " + listed(feature_names(added)) + ": " + listed(std::move(too_old)) +
-              "; upgrade these members" + target + " first, or give --force to cut them off");
+  return fail(ErrorCode::unsupported, "too old for " + listed(feature_names(added)) + ": " +
+                                          listed(std::move(too_old)) + "; upgrade these members" + target +
+                                          " first, or give --force to cut them off");
 }
 
 }  // namespace quorumor

@@ -285,7 +285,7 @@ void HttpServer::Session::defer(bool ends_by_itself) {
     if (error || self->closed_ || self->deadline_.expiry() > asio::steady_timer::clock_type::now()) return;
     self->deferred_ = false;
     const char* const text = "the disk has not finished the write, which goes on in the background; check the disk";
-    self->respond(admin_error(503, text), false);
+    self->respond(admin_error(503, fail(ErrorCode::disk, text)), false);
   });
 }
 

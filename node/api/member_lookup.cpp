@@ -11,13 +11,13 @@ Fallible<NodeId> find_member_id(const NodeCore& core, const std::string& member)
     if (!m.superseded && m.name == member) namesakes.push_back(m.id);
   });
   if (namesakes.size() > 1) {
-    return fail(std::to_string(namesakes.size()) + " live members are called " + member + "; give an id, such as " +
-                to_hex(namesakes[0]) + " or " + to_hex(namesakes[1]));
+    return not_found(std::to_string(namesakes.size()) + " live members are called " + member +
+                     "; give an id, such as " + to_hex(namesakes[0]) + " or " + to_hex(namesakes[1]));
   }
   if (const auto e = core.explain({}, member)) return e->id;
   std::vector<std::string> names;
   core.for_each_member([&names](const MemberView& m) { names.emplace_back(m.name); });
-  return fail(no_such_member(member, names));
+  return not_found(no_such_member(member, names));
 }
 
 }  // namespace quorumor

@@ -76,7 +76,8 @@ struct StartSync {
       .text =
           "Starts a sync with the member `?name=NAME`. No body. The answer has the `stream` number of its entry in "
           "`/v1/syncs`.",
-      .status = 202};
+      .status = 202,
+      .not_found_status = 409};
 
   Fallible<void> validate() { return read_member_name("name", name); }
   Fallible<SyncBegun> serve(const NodeContext& c) const {
@@ -93,7 +94,8 @@ struct Forget {
       .method = "POST",
       .path = "/v1/forget",
       .has_query = true,
-      .text = "Removes the member `?name=NAME` from this node's list, unless it is alive. No body."};
+      .text = "Removes the member `?name=NAME` from this node's list, unless it is alive. No body.",
+      .not_found_status = 409};
 
   Fallible<void> validate() { return read_member_name("name", name); }
   Fallible<void> serve(const NodeContext& c) const {
@@ -174,7 +176,8 @@ void EditTags::serve(const NodeContext& c, const Respond& respond) const {
   for (const std::string& key : delete_.value_or(Texts{})) changes[key] = std::nullopt;
   for (const auto& [key, value] : set.value_or(TextMap{})) {
     if (is_tag_key(key) && tag_needs_protocol_2(key) && !has_all(c.core.stats().features, kProtocol2)) {
-      return respond(fail("tag " + key + ": a key with ':' needs protocol-2; rename it, or " + kEnableProtocol2));
+      return respond(fail(ErrorCode::unsupported,
+                          "tag " + key + ": a key with ':' needs protocol-2; rename it, or " + kEnableProtocol2));
     }
     changes[key] = value;
   }

@@ -368,8 +368,9 @@ struct Readiness {
 
   static Fallible<RouteAnswer> probe(const RuntimeAdmin& admin) {
     const auto& is_leaving = admin.program().is_leaving;
-    if (is_leaving && is_leaving()) return fail("this node is leaving the cluster");
-    if (!admin.view().stats.joined) return fail("this node has not joined; `quorumor status` says why");
+    if (is_leaving && is_leaving()) return fail(ErrorCode::closed, "this node is leaving the cluster");
+    if (!admin.view().stats.joined)
+      return fail(ErrorCode::not_joined, "this node has not joined; `quorumor status` says why");
     BOOST_OUTCOME_TRYV(admin.check_services_ready());
     return Liveness::probe(admin);
   }

@@ -3,15 +3,15 @@
 // The scope belongs to the thread instead of being an argument, so every waiting call has it without a second form.
 #pragma once
 
-#include "quorumor/node.h"
+#include "node/embed/errors.h"
 
 #include <stop_token>
 
 namespace quorumor {
 
-class Cancelled : public Error {
+class Cancelled : public ErrorWithCode {
  public:
-  Cancelled() : Error("the call was cancelled") {}
+  Cancelled() : ErrorWithCode(ErrorCode::cancelled, "the call was cancelled") {}
 };
 
 // Construct and destroy it on one thread.

@@ -2,9 +2,9 @@
 
 #include "base/duration_text.h"
 #include "base/text.h"
+#include "base/wording.h"
 #include "node/api/member_lookup.h"
 #include "node/embed/held_leases.h"
-#include "node/embed/library_words.h"
 #include "node/embed/mailbox.h"
 #include "node/embed/node_addresses.h"
 #include "node/embed/told.h"
@@ -27,15 +27,6 @@ namespace quorumor {
 
 namespace {
 
-[[noreturn]] void throw_failure(const Failure& failure) {
-  if (failure.usage) throw UsageError(failure.message);
-  if (failure.message == to_string(BroadcastError::no_ring) ||
-      failure.message == to_string(BroadcastError::not_joined)) {
-    throw Error(std::string(to_string(BroadcastError::not_joined)) + "; call wait_joined first");
-  }
-  throw Error(failure.message);
-}
-
 Fallible<void> ending_of(const OperationNews& news) {
   if (news.failure) return *news.failure;
   return success();
@@ -52,10 +43,6 @@ Request for_holder(const AmongOptions& among, const std::string& holder) {
 
 }  // namespace
 
-void require(const Fallible<void>& result) {
-  if (!result) throw_failure({in_library_words(result.error().message), result.error().usage});
-}
-
 class Facade final : public Node {
  public:
   explicit Facade(std::shared_ptr<Host> host) : host_(std::move(host)), driver_(host_->driver()) {}
@@ -67,7 +54,7 @@ class Facade final : public Node {
     std::vector<HostPort> named;
     const auto seeds = complete_seeds(endpoints);
     const Fallible<void> sorted = seeds ? sort_seeds(seeds.value(), numeric, named) : seeds.error();
-    if (!sorted) require(misuse(sorted.error().message + "; nothing was joined"));
+    if (!sorted) require(misuse(Wording(sorted.error()) + "; nothing was joined"));
     driver_.post([&driver = driver_, all = seeds.value()] { driver.join(all); });
   }
 
@@ -130,7 +117,8 @@ class Facade final : public Node {
     submit([&] { return driver_.begin(std::move(change), sink_into(outcome)); });
     if (!outcome->is_known) host_->wait(kDiskWait, [&] { return outcome->is_known.load(); });
     if (!outcome->is_known) {
-      throw Error("the disk has not finished the write, which goes on in the background; check the disk");
+      throw ErrorWithCode(ErrorCode::disk,
+                          "the disk has not finished the write, which goes on in the background; check the disk");
     }
     if (!outcome->result) throw Error(outcome->result.error().message);
   }
@@ -141,7 +129,8 @@ class Facade final : public Node {
     for (const StateView& view : ask([&] { return driver_.core().read(ReadStates{member, key}); })) {
       const auto found = view.values.find(key);
       if (found == view.values.end()) continue;
-      if (out) throw Error("several members are called " + member + "; give the member's id");
+      if (out)
+        throw ErrorWithCode(ErrorCode::not_found, "several members are called " + member + "; give the member's id");
       out = as_text(bytes_of(found->second));
     }
     return out;
@@ -183,7 +172,9 @@ class Facade final : public Node {
     if (!host_->is_in_callback()) return require(ask([this] { return driver_.renew(); }));
     driver_.post([&host = *host_] {
       if (host.driver().is_closed()) return;
-      if (const auto renewed = host.driver().renew(); !renewed) host.say("error", renewed.error().message);
+      if (const auto renewed = host.driver().renew(); !renewed) {
+        host.say("error", Wording(renewed.error()).in(FrontEnd::library));
+      }
     });
   }
 
@@ -302,11 +293,11 @@ class Facade final : public Node {
     refuse_in_callback("the join; wait");
     const Duration limit = to_wait(timeout), began = host_->boot_time();
     const auto has_joined = [&] {
-      if (driver_.is_closed()) throw Error("this node has ended");
+      if (driver_.is_closed()) throw ErrorWithCode(ErrorCode::closed, "this node has ended");
       if (driver_.core().stats().joined && keys_of(driver_.core()).epoch > 0) return true;
       if (host_->boot_time() - began < limit) return false;
-      throw Error("not joined within " + to_text(limit) + " (" + one_line(host_->join_problem_) +
-                  "); check NodeOptions::join");
+      throw ErrorWithCode(ErrorCode::timed_out, "not joined within " + to_text(limit) + " (" +
+                                                    one_line(host_->join_problem_) + "); check NodeOptions::join");
     };
     while (!ask(has_joined)) host_->wait(kJoinedPause, [] { return false; });
   }
@@ -343,10 +334,12 @@ class Facade final : public Node {
     for (;; left -= kHoldersPause) {
       const KeysInfo now = keys();
       if (now.epoch >= epoch && now.holders >= now.alive) return;
-      if (ask([this] { return driver_.is_closed(); })) throw Error("this node was closed during the rotation");
+      if (ask([this] { return driver_.is_closed(); }))
+        throw ErrorWithCode(ErrorCode::closed, "this node was closed during the rotation");
       if (left <= 0s) {
-        throw Error("epoch " + std::to_string(epoch) + " has not reached " + comma_list(now.laggards) +
-                    " in time; it keeps spreading, and the older keys stay valid");
+        throw ErrorWithCode(ErrorCode::timed_out, "epoch " + std::to_string(epoch) + " has not reached " +
+                                                      comma_list(now.laggards) +
+                                                      " in time; it keeps spreading, and the older keys stay valid");
       }
       host_->wait(kHoldersPause, [] { return false; });
     }
@@ -396,7 +389,7 @@ class Facade final : public Node {
   NodeId id_of(const std::string& member) const {
     if (member.empty()) return driver_.core().id();
     const auto found = find_member_id(driver_.core(), member);
-    if (!found) throw Error(found.error().message);
+    if (!found) throw_failure(found.error());
     return found.value();
   }
 
@@ -407,7 +400,7 @@ class Facade final : public Node {
   // The sink never runs for a closed node, where `run` may hold a lock that `wake` takes.
   void start_message(DirectMessage message, const Driver::Sink& sink) const {
     submit([&]() -> Fallible<void> {
-      if (driver_.is_closed()) return fail("this node has ended");
+      if (driver_.is_closed()) return fail(ErrorCode::closed, "this node has ended");
       if (const auto begun = driver_.begin(std::move(message), sink); !begun) sink({.failure = begun.error()});
       return success();
     });

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "base/rate_limiter.h"
+#include "node/embed/errors.h"
 #include "node/io/runtime/driver.h"
 #include "quorumor/node.h"
 
@@ -37,7 +38,9 @@ class Host : public std::enable_shared_from_this<Host> {
   virtual void close() = 0;
   virtual Duration boot_time() const = 0;  // a monotonic clock that counts suspended time; on any thread
   virtual void check_process() const {}    // throws Error in a child of fork()
-  virtual Fallible<void> check_rotation() const { return fail("a simulated node does not rotate keys"); }
+  virtual Fallible<void> check_rotation() const {
+    return fail(ErrorCode::unsupported, "a simulated node does not rotate keys");
+  }
   virtual void log(const Notice& /*about_process*/) {}
 
   // Passes an event of the core to the program, and answers it if it is a query.
@@ -72,8 +75,5 @@ class Host : public std::enable_shared_from_this<Host> {
 
 // The node shares its host, because a callback may destroy the node while the host still runs.
 std::unique_ptr<Node> make_node(std::shared_ptr<Host> host);
-
-// Throws the failure as an Error or a UsageError that names options instead of flags (library_words.h).
-void require(const Fallible<void>& result);
 
 }  // namespace quorumor

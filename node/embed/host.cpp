@@ -1,6 +1,5 @@
 // Passes the core's events to the program's callbacks, and the program's answers back (facade.h).
 #include "node/embed/facade.h"
-#include "node/embed/library_words.h"
 #include "node/embed/told.h"
 #include "node/embed/told_views.h"
 #include "node/io/runtime/event_name.h"
@@ -53,7 +52,7 @@ void Host::say(const char* kind, const std::string& line) {
   Notice out;
   out.at = std::chrono::system_clock::time_point{driver().wall_now().time_since_epoch()};
   out.kind = kind;
-  out.reason = in_library_words(line);
+  out.reason = line;
   log(out);
   notice(out);
 }

@@ -32,7 +32,8 @@ Fallible<void> obtain_credential(const EnrolmentOptions& invited, Duration timeo
   const std::stop_callback on_cancel(token, [&loop] { loop.stop(); });
   loop.run_for(timeout);
   if (!is_over && token.stop_requested()) throw Cancelled();
-  if (!is_over) return fail("not admitted within " + to_text(timeout) + ": " + one_line(enrolment->reason()));
+  if (!is_over)
+    return fail(ErrorCode::timed_out, "not admitted within " + to_text(timeout) + ": " + one_line(enrolment->reason()));
   BOOST_OUTCOME_TRY(const std::optional<Bundle> bundle, std::move(result));
   if (bundle) {
     BOOST_OUTCOME_TRYV(reservation.directory().install_bundle(*bundle));

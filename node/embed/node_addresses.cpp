@@ -18,10 +18,10 @@ Fallible<void> apply_addresses(const NodeOptions& options, RuntimeOptions& out) 
   out.bind = options.bind;
   if (out.bind.empty()) out.bind = {"0.0.0.0", "[::]"};
   for (std::string& text : out.bind) {
-    BOOST_OUTCOME_TRY(text, complete_option(text, "--bind", PortZero::allowed));
+    BOOST_OUTCOME_TRY(text, complete_option(text, "NodeOptions::bind", PortZero::allowed));
   }
   if (options.advertise) {
-    BOOST_OUTCOME_TRY(out.advertise, complete_option(*options.advertise, "--advertise", PortZero::allowed));
+    BOOST_OUTCOME_TRY(out.advertise, complete_option(*options.advertise, "NodeOptions::advertise", PortZero::allowed));
   }
   BOOST_OUTCOME_TRY(out.join, complete_seeds(options.join));
   return success();
@@ -29,7 +29,7 @@ Fallible<void> apply_addresses(const NodeOptions& options, RuntimeOptions& out) 
 
 Fallible<std::vector<std::string>> complete_seeds(std::vector<std::string> seeds) {
   for (std::string& text : seeds) {
-    BOOST_OUTCOME_TRY(text, complete_option(text, "--join", PortZero::refused));
+    BOOST_OUTCOME_TRY(text, complete_option(text, "NodeOptions::join", PortZero::refused));
   }
   return seeds;
 }

@@ -3,7 +3,6 @@
 #include "base/text.h"
 #include "base/utf8.h"
 #include "node/api/event_log.h"
-#include "node/embed/library_words.h"
 
 namespace quorumor {
 namespace {
@@ -22,7 +21,7 @@ LogEntry::Level to_entry_level(LogLevel level) noexcept {
 
 void NodeLog::on_event(const Report& event, WallTime at, const Credential& own, Instant now) {
   using Kind = Event::Kind;
-  Sentence sentence = describe(event, {directory_, own.name, own.has_role(kSharedSecretRole)});
+  Sentence sentence = describe(event, {directory_, own.name, own.has_role(kSharedSecretRole), FrontEnd::library});
   const bool is_about_seed =
       event->kind == Kind::join_refused || event->kind == Kind::seed_refused || event->kind == Kind::join_failed;
   if (is_about_seed && !seeds_.is_news(event.notice(), at, sentence.text)) sentence.level = LogLevel::debug;
@@ -37,7 +36,7 @@ void NodeLog::write(LogEntry entry, Instant now) {
            std::to_string(window.suppressed) + " more lines of the kind " + window.key + " were left out"});
   }
   if (entry.level < least_ || !limiter_.admit(entry.kind, now)) return;
-  entry.message = valid_utf8(one_line(in_library_words(std::move(entry.message))));
+  entry.message = valid_utf8(one_line(entry.message));
   sink_(entry);
 }
 

@@ -74,6 +74,7 @@ std::vector<ForeignPool> to_foreign_pools(const std::vector<AcceptedPool>& accep
 
 RuntimeOptions to_runtime_options(const NodeOptions& options) {
   RuntimeOptions out;
+  out.front_end = FrontEnd::library;
   out.directory = options.directory;
   out.passphrase.file = options.passphrase_file;
   out.events = {options.quorum_events, options.refused_events};

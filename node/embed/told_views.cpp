@@ -1,6 +1,5 @@
 #include "node/embed/told_views.h"
 
-#include "node/embed/library_words.h"
 #include "services/views/chain/ownership.h"
 
 #include <algorithm>
@@ -46,7 +45,7 @@ QuorumInfo to_quorum(const ViewStatus& status) {
           .voters = status.view ? status.view->voters.size() : 0,
           .voters_reachable = status.voters_reachable,
           .voters_needed = status.view ? status.view->quorum() : 0,
-          .reason = in_library_words(status.reason)};
+          .reason = status.reason};
 }
 
 LeaseInfo to_lease(const AskLease::Result& result, Duration asked_at) {
@@ -55,7 +54,7 @@ LeaseInfo to_lease(const AskLease::Result& result, Duration asked_at) {
           .token = result.token,
           .leader = result.leader,
           .wait = std::chrono::milliseconds(result.wait_ms),
-          .reason = in_library_words(result.reason.value_or(""))};
+          .reason = result.reason.value_or("")};
 }
 
 }  // namespace quorumor

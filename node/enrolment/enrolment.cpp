@@ -1,6 +1,7 @@
 #include "node/enrolment/enrolment.h"
 
 #include "base/duration_text.h"
+#include "base/wording.h"
 #include "node/enrolment/application_stream.h"
 #include "node/io/clock.h"
 #include "node/io/store/state_directory.h"
@@ -24,8 +25,8 @@ constexpr const char* kAskAgain =
 Fallible<InvitationToken> read_invitation(const std::string& place) {
   // Messages about a file would put the secret into the log.
   if (place.size() > 200 && place.find(std::string(kInvitationPrefix) + "-") != std::string::npos) {
-    return misuse(
-        "--invitation takes a file, not the invitation's line; write the line to a file, or give '-' and pipe it");
+    return misuse(node_option("invitation") +
+                  " takes a file, not the invitation's line; write the line to a file, or give '-' and pipe it");
   }
   BOOST_OUTCOME_TRY(const auto bytes,
                     read_token_line(kInvitationPrefix, place, kInvitationTokenMax, Privacy::provided));
@@ -38,11 +39,11 @@ Fallible<void> check_invited_name(const Grant& grant, const std::string& name, b
   const std::string whose = (is_given ? "the name '" : "the host name '") + name + "'";
   if (!is_valid_member_name(name) || name.size() > longest_name(grant)) {
     return misuse("name not allowed: " + whose + " is not 1 to " + std::to_string(longest_name(grant)) +
-                  " characters of a-z, 0-9, '.', '_' and '-'; give another with --name");
+                  " characters of a-z, 0-9, '.', '_' and '-'; give another with " + node_option("name"));
   }
   if (matches_pattern(grant.pattern, name)) return success();
   return misuse("name not allowed: the invitation admits '" + grant.pattern + "', and " + whose +
-                " does not match; give another with --name");
+                " does not match; give another with " + node_option("name"));
 }
 
 // The node cannot verify the member's term, so it keeps waiting, and takes a new invitation from its file.
@@ -138,7 +139,8 @@ Enrolment::~Enrolment() = default;
 Fallible<std::unique_ptr<Enrolment>> Enrolment::make(boost::asio::io_context& loop, EnrolmentOptions options,
                                                      const std::vector<std::string>& join, Hooks hooks) {
   if (options.bootstrap) {
-    return misuse("--invitation joins a running cluster, and --bootstrap starts a new one; leave one out");
+    return misuse(node_option("invitation") + " joins a running cluster, and " + node_option("bootstrap") +
+                  " starts a new one; leave one out");
   }
   std::string name = options.name.empty() ? own_host_name() : member_name_from(options.name);
   BOOST_OUTCOME_TRY(InvitationToken token, read_invitation_for(options, name));

@@ -1,5 +1,6 @@
 #include "node/io/address_problem.h"
 
+#include "base/wording.h"
 #include "node/io/asio_endpoint.h"
 #include "node/io/store/host_port.h"
 
@@ -70,7 +71,7 @@ Found find_in_advertise(const std::vector<std::string>& bind, const std::string&
 }  // namespace
 
 Failure AddressProblem::to_failure() const {
-  return misuse("--" + std::string(option) + (text.empty() ? "" : " '" + text + "'") + ": " + message);
+  return misuse(node_option(option) + (text.empty() ? "" : " '" + text + "'") + ": " + message);
 }
 
 Found find_address_problem(const std::vector<std::string>& bind, const std::optional<std::string>& advertise,

@@ -76,7 +76,7 @@ std::vector<Gauge> invitation_gauges(const Services& services) {
 
 Fallible<ListAdmissions::Result> ListAdmissions::run(const Services& services) const {
   const Admissions& admissions = services.get<Admissions>();
-  if (admissions.is_silent()) return fail("this node is leaving, or its credential no longer holds");
+  if (admissions.is_silent()) return fail(ErrorCode::closed, "this node is leaving, or its credential no longer holds");
   if (!argument.empty()) return misuse("admissions takes no argument");
   return Result{encode_account(admissions.account())};
 }

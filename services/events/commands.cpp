@@ -1,5 +1,6 @@
 #include "services/events/commands.h"
 
+#include "base/wording.h"
 #include "services/events/queries.h"
 
 namespace quorumor {
@@ -19,5 +20,27 @@ std::optional<BroadcastError> AskQuery::apply(const Services& services) const {
 }
 
 void AnswerQuery::apply(const Services& services) const { services.get<Queries>().answer(query, status, payload); }
+
+Failure to_failure(BroadcastError error) {
+  const std::string text = to_string(error);
+  switch (error) {
+    case BroadcastError::no_ring:
+    case BroadcastError::not_joined:
+      return fail(ErrorCode::not_joined,
+                  Wording(text, "this node has not joined a cluster yet; call wait_joined first"));
+    case BroadcastError::bad_name:
+    case BroadcastError::too_large:
+    case BroadcastError::bad_ttl:
+    case BroadcastError::needs_protocol_2: return fail(ErrorCode::invalid, text);
+    case BroadcastError::ending: return fail(ErrorCode::closed, text);
+    case BroadcastError::no_quorum: return fail(ErrorCode::unavailable, text);
+    case BroadcastError::too_many:
+    case BroadcastError::too_fast:
+    case BroadcastError::store_full:
+    case BroadcastError::payloads_full: return fail(ErrorCode::busy, text);
+    case BroadcastError::bad_zone: break;
+  }
+  return fail(text);
+}
 
 }  // namespace quorumor

@@ -35,4 +35,6 @@ struct AnswerQuery {
   void apply(const Services& services) const;
 };
 
+Failure to_failure(BroadcastError error);
+
 }  // namespace quorumor

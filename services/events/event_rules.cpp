@@ -66,8 +66,8 @@ Fallible<void> check_own_event(const EventRules& rules, std::string_view name, E
   if (policy == EventPolicy::question && name == kRoundTripQuery) return success();
   BOOST_OUTCOME_TRYV(check_application_name(name));
   if (policy != EventPolicy::origin_signed || rules.rule_of(name) != EventRules::Rule::quorum) return success();
-  return fail("the configuration of this node believes '" + std::string(name) +
-              "' only of a quorum; sign it with `quorumor event NAME --quorum`");
+  return fail(ErrorCode::refused, "the configuration of this node believes '" + std::string(name) +
+                                      "' only of a quorum; sign it with `quorumor event NAME --quorum`");
 }
 
 }  // namespace quorumor

@@ -68,4 +68,18 @@ const char* to_string(NoSync why) noexcept {
   return "?";
 }
 
+Failure to_failure(NoSync error) {
+  const std::string text = to_string(error);
+  switch (error) {
+    case NoSync::ending: return fail(ErrorCode::closed, text);
+    case NoSync::not_joined: return fail(ErrorCode::not_joined, text);
+    case NoSync::unknown: return fail(ErrorCode::not_found, text);
+    case NoSync::evicted:
+    case NoSync::no_address: return fail(ErrorCode::unavailable, text);
+    case NoSync::busy: return fail(ErrorCode::busy, text);
+    case NoSync::itself: break;
+  }
+  return fail(text);
+}
+
 }  // namespace quorumor

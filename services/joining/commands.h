@@ -47,4 +47,6 @@ struct ReadReachedSeeds {
   static std::vector<std::pair<Endpoint, std::string_view>> read(const Services& services);
 };
 
+Failure to_failure(NoSync error);
+
 }  // namespace quorumor

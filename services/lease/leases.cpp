@@ -143,10 +143,14 @@ void Leases::add_own_scopes() {
 
 Fallible<api::Lease> Leases::status(const Among& among) const {
   // This is normal at a first start, so it gets no advice to restart the views.
-  if (!view_ && views_.is_on()) return fail("this node has no view yet; if that lasts, see `quorumor status`");
-  if (!view_ || views_.is_orphaned()) return fail(views_.trouble());
+  if (!view_ && views_.is_on())
+    return fail(ErrorCode::unavailable, "this node has no view yet; if that lasts, see `quorumor status`");
+  if (!view_ || views_.is_orphaned()) {
+    return fail(views_.is_on() ? ErrorCode::unavailable : ErrorCode::unsupported, views_.trouble());
+  }
   if (!has_all(cluster_features(s_), kProtocol3)) {
     return fail(
+        ErrorCode::unsupported,
         "the lease needs protocol-3; switch it on with `quorumor authority enable protocol-3 --authority DIR --out "
         "FILE`");
   }
@@ -211,7 +215,7 @@ Fallible<void> Leases::ask(const Among& among, std::string holder, Ticket ticket
     return success();
   }
   if (scope->requests.size() >= kRequestsMax)
-    return fail("too many requests for the lease are open; try again shortly");
+    return fail(ErrorCode::busy, "too many requests for the lease are open; try again shortly");
   scope->requests.push_back({ticket, std::move(holder), s_.now});
   needs_advance_ = true;
   return success();

@@ -13,7 +13,7 @@ namespace quorumor {
 inline constexpr Event::Kind kMessageNotice{kFirstNoticeKind};
 
 // Sends a message to one member's application. The operation succeeds when the member has acknowledged the message.
-// An error with `usage` means that no node could send it.
+// The code `invalid` means that no node could send it.
 //
 //  * `member`: its name, or its id in hex
 //  * `name`: as an event's name

@@ -3,6 +3,7 @@
 #include "membership/parts/cluster_features.h"
 #include "membership/parts/names.h"
 #include "membership/parts/paths.h"
+#include "services/events/commands.h"
 #include "services/events/forwarding.h"
 #include "services/messages/messages.h"
 #include "services/payloads/content.h"
@@ -37,8 +38,8 @@ Fallible<void> check_direct_message(const DirectMessage& message) {
 
 Fallible<void> Messages::send(const DirectMessage& message, Ticket ticket) {
   BOOST_OUTCOME_TRYV(check_direct_message(message));
-  if (s_.leaving || s_.silent) return fail(to_string(BroadcastError::ending));
-  if (!s_.joined) return fail(to_string(BroadcastError::not_joined));
+  if (s_.leaving || s_.silent) return to_failure(BroadcastError::ending);
+  if (!s_.joined) return to_failure(BroadcastError::not_joined);
   BOOST_OUTCOME_TRY(Member* const to, find_receiver(message.member));
   const Caller caller{ticket, message.member};
   if (to != s_.self) return open_message(*to, message, caller);
@@ -62,24 +63,30 @@ bool Messages::send_forwarded_answer(const NodeId& to, const Payload& payload, s
 
 Fallible<Member*> Messages::find_receiver(const std::string& name) {
   const Member* const meant = find_by_name_or_id(s_, name);
-  if (meant == nullptr) return fail("there is no member '" + name + "'; see `quorumor members`");
+  if (meant == nullptr) return not_found("there is no member '" + name + "'; see `quorumor members`");
   if (name != to_hex(meant->id()) && shares_name(s_, *meant)) {
-    return fail("several members are named '" + name + "'; give the id of one, from `quorumor members --detailed`");
+    return not_found("several members are named '" + name +
+                     "'; give the id of one, from `quorumor members --detailed`");
   }
   Member* const found = s_.table.find(meant->id());
   if (found == s_.self) return found;
-  if (admits_protocol_1(s_)) return fail(std::string("messages need protocol-2; ") + kEnableProtocol2);
-  if (has_ended(*found)) return fail(name + " is not running as a member; see `quorumor why " + name + "`");
-  if (is_old(*found)) return fail(name + " speaks only protocol 1, which has no messages; upgrade it");
+  if (admits_protocol_1(s_))
+    return fail(ErrorCode::unsupported, std::string("messages need protocol-2; ") + kEnableProtocol2);
+  if (has_ended(*found))
+    return fail(ErrorCode::unavailable, name + " is not running as a member; see `quorumor why " + name + "`");
+  if (is_old(*found))
+    return fail(ErrorCode::unsupported, name + " speaks only protocol 1, which has no messages; upgrade it");
   return found;
 }
 
 Fallible<void> Messages::open_message(Member& to, const DirectMessage& message, std::optional<Caller> caller) {
   if (outboxes_[to].used.all()) {
-    return fail(std::to_string(kSlots) + " messages to " + message.member + " are open; wait until some have ended");
+    return fail(ErrorCode::busy,
+                std::to_string(kSlots) + " messages to " + message.member + " are open; wait until some have ended");
   }
   if (open_.size() == kOpenMost) {
-    return fail(std::to_string(kOpenMost) + " messages of this node are open; wait until some have ended");
+    return fail(ErrorCode::busy,
+                std::to_string(kOpenMost) + " messages of this node are open; wait until some have ended");
   }
   Open open{std::move(caller), to.id(), to.core->core.at.generation};
   Letter letter{.receiver = open.generation, .name = message.name};
@@ -87,7 +94,7 @@ Fallible<void> Messages::open_message(Member& to, const DirectMessage& message, 
     letter.payload = bytes_of(message.payload);
   } else {
     open.manifest = payloads_.publish(message.payload, {s_.id(), to.id(), Instant::max()});
-    if (!open.manifest) return fail(to_string(BroadcastError::payloads_full));
+    if (!open.manifest) return to_failure(BroadcastError::payloads_full);
     letter.type = Letter::Type::large;
     letter.manifest = *open.manifest;
   }
@@ -200,18 +207,23 @@ Messages::OpenMap::iterator Messages::finish(OpenMap::iterator message, Ending r
 void Messages::report(const Caller& caller, Ending result) {
   if (result == Ending::delivered) return s_.out.push(OperationNews{caller.ticket, NoResult{}});
   ++counters_["direct_messages_failed"];
+  ErrorCode code = ErrorCode::interrupted;
   std::string why = " has stopped or restarted before it acknowledged the message, and may or may not have got it";
-  if (result == Ending::refused) why = " refuses this message; see its [[allow]] rules and [events] settings";
+  if (result == Ending::refused) {
+    code = ErrorCode::refused;
+    why = " refuses this message; see its [[allow]] rules and [events] settings";
+  }
   if (result == Ending::outlived) {
     why =
         " did not acknowledge the message before this node began a new generation or term, and may or may not have got "
         "it";
   }
   if (result == Ending::timed_out) {
+    code = ErrorCode::timed_out;
     why = " has not acknowledged the message in time, and may or may not have it; check with `quorumor why " +
           caller.member + " --dir NODEDIR`, or allow more time";
   }
-  s_.out.push(OperationNews{.ticket = caller.ticket, .failure = fail(caller.member + why)});
+  s_.out.push(OperationNews{.ticket = caller.ticket, .failure = fail(code, caller.member + why)});
 }
 
 }  // namespace quorumor

@@ -21,7 +21,7 @@ struct RouteAnswer {
   const LineRing* ring = nullptr;  // the notices or the log, from the line `follow` on
   std::uint64_t follow = 0;
 };
-// A failure becomes the status 400 with `usage`, 404 with `not_found`, and otherwise OperationInfo::failure_status.
+// A usage failure becomes the status 400. OperationInfo has the statuses of other failures.
 using Respond = std::function<void(const Fallible<RouteAnswer>&)>;
 
 // The running node, for one request.

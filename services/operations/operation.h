@@ -45,6 +45,7 @@ struct OperationInfo {
   std::string_view help{};     // of the subcommand
   unsigned status = 200;       // of a success
   unsigned failure_status = 409;
+  unsigned not_found_status = 404;  // of a failure with the code `not_found`
   std::string_view content_type = "application/json";
   Wait wait = Wait::nothing;
   std::string_view form{};  // replaces the errors about a body's keys and types

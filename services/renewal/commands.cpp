@@ -16,4 +16,8 @@ EarliestExpiry ReadEarliestExpiry::read(const Services& services) {
   return {std::string(first.credential->credential.name), courier.expiry_of(first)};
 }
 
+Failure to_failure(RenewError error) {
+  return fail(error == RenewError::ending ? ErrorCode::closed : ErrorCode::failed, to_string(error));
+}
+
 }  // namespace quorumor

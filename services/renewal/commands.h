@@ -31,4 +31,6 @@ struct ReadEarliestExpiry {
   static EarliestExpiry read(const Services& services);
 };
 
+Failure to_failure(RenewError error);
+
 }  // namespace quorumor

@@ -24,4 +24,6 @@ struct Endorse {
   std::optional<VerdictError> apply(const Services& services) const;
 };
 
+Failure to_failure(VerdictError error);
+
 }  // namespace quorumor

@@ -44,7 +44,8 @@ MemberStates::MemberStates(const ServiceHost& host)
 
 Fallible<void> MemberStates::change(std::span<const StateChange> changes, Ticket ticket) {
   if (ticket != kNoTicket && open_changes_.size() >= kOpenChangesMax) {
-    return fail("earlier changes of the state still wait for the disk; check the disk, then try again");
+    return fail(ErrorCode::busy,
+                "earlier changes of the state still wait for the disk; check the disk, then try again");
   }
   BOOST_OUTCOME_TRYV(own_.change(changes));
   if (ticket != kNoTicket) open_changes_.push_back({ticket, own_.accepted().last()});
@@ -59,8 +60,9 @@ void MemberStates::answer_finished_changes() {
     if (change.version <= own_.image().last()) {
       s_.out.push(OperationNews{change.ticket, NoResult{}});
     } else if (change.version > own_.accepted().last()) {
-      s_.out.push(
-          OperationNews{.ticket = change.ticket, .failure = fail("the state was not changed"), .blames_disk = true});
+      s_.out.push(OperationNews{.ticket = change.ticket,
+                                .failure = fail(ErrorCode::disk, "the state was not changed"),
+                                .blames_disk = true});
     } else {
       return false;
     }

@@ -34,9 +34,10 @@ Fallible<StateImage> OwnState::plan(std::span<const StateChange> changes) const 
   StateImage next = before.changed(changes, std::max(before.last(), version()));
   if (next.size() > allowed) return too_large(next.size());
   if (next.keys() > kStateKeysMax) return misuse("a member's state has at most 1024 keys; delete some first");
-  if (s_.leaving || s_.silent) return fail("this node is about to end");
+  if (s_.leaving || s_.silent) return fail(ErrorCode::closed, "this node is about to end");
   if (admits_protocol_1(s_)) {
-    return fail("member state needs protocol-2; switch it on with `quorumor authority enable protocol-2`");
+    return fail(ErrorCode::unsupported,
+                "member state needs protocol-2; switch it on with `quorumor authority enable protocol-2`");
   }
   return next;
 }

@@ -91,7 +91,8 @@ Fallible<void> Terms::name_root(std::span<const ByteVector> chain) {
   const auto record = std::ranges::find_if(chain, is_term_record);
   const auto named = record != chain.end() ? decode_term_record(*record) : std::nullopt;
   if (!named) return misuse("this is not an order that names a root");
-  if (s_.silent || s_.leaving) return fail("this node is about to end; give the order to another member");
+  if (s_.silent || s_.leaving)
+    return fail(ErrorCode::closed, "this node is about to end; give the order to another member");
   const auto held = s_.authorities.trusted_root();
   if (held && *held != named->root.fingerprint()) {
     return fail("this node has the root " + to_hex(*held) + " already; only that root can name another, by `quorumor " +
@@ -103,6 +104,7 @@ Fallible<void> Terms::name_root(std::span<const ByteVector> chain) {
   }
   if (!has_all(cluster_features(s_), kProtocol3)) {
     return fail(
+        ErrorCode::unsupported,
         "a root needs protocol-3; switch it on with `quorumor authority enable protocol-3 --authority DIR --out "
         "FILE`");
   }
@@ -207,19 +209,21 @@ Fallible<void> Terms::check_can_enter(const Succession& succession) const {
     return fail("the new authority has not signed this node's credential for " + term + "; have it admit this node");
   }
   if (!has_all(s_.software.features(), succession.term().features)) {
-    return fail(term + " needs a feature that this node lacks; upgrade this node");
+    return fail(ErrorCode::unsupported, term + " needs a feature that this node lacks; upgrade this node");
   }
   return success();
 }
 
 Fallible<void> Terms::take(SuccessionPtr succession) {
-  if (next_) return fail("this node is entering term " + std::to_string(next_->term().number) + "; try again");
+  if (next_)
+    return fail(ErrorCode::busy, "this node is entering term " + std::to_string(next_->term().number) + "; try again");
   const bool is_present = succession->term() == s_.authorities.term();
   if (is_present && present_) return success();
   if (!is_present) {
     BOOST_OUTCOME_TRYV(check_can_enter(*succession));
     BOOST_OUTCOME_TRYV(check_keymaster_remains(*succession, s_.services.get<Bans>().bans_for(*succession)));
-    if (s_.leaving || (s_.silent && !is_waiting_)) return fail("this node is about to end; start it again");
+    if (s_.leaving || (s_.silent && !is_waiting_))
+      return fail(ErrorCode::closed, "this node is about to end; start it again");
   }
   s_.out.push(Persist{slot_, true, to_vector(succession->file())});
   (is_present ? present_ : next_) = std::move(succession);

@@ -25,7 +25,7 @@ Fallible<ServiceRoute::Serve> parse_retirement(const RequestText& text) {
 
 Fallible<ViewStatus> status_with_view(const Services& services) {
   ViewStatus status = services.get<Views>().status();
-  if (!status.view) return fail(status.reason);
+  if (!status.view) return fail(status.is_on ? ErrorCode::unavailable : ErrorCode::unsupported, status.reason);
   return status;
 }
 

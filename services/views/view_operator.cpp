@@ -108,7 +108,8 @@ void Views::answer_retirement() {
 
 // Begins a named voter's retirement. Unless forced, it refuses if the present or the remaining voters lack a quorum.
 Fallible<void> Views::give_up_vote(bool is_forced) {
-  if (s_.silent || s_.leaving) return fail("this node is about to end; start it again, and then retire it");
+  if (s_.silent || s_.leaving)
+    return fail(ErrorCode::closed, "this node is about to end; start it again, and then retire it");
   if (!view()) return is_on() && !is_forced ? Fallible<void>(fail(trouble() + ", or give --force")) : success();
   if (view()->voting != Voting::named || leave_.is_going()) return success();
   if (!is_forced && view()->voter_index(s_.id())) {
@@ -154,17 +155,21 @@ ByteVector Views::export_chain() const {
 Fallible<void> Views::take_order(Bytes encoded) {
   const auto order = open_view_order(encoded, s_.authorities);
   if (!order) return fail("this is not an order for views that this cluster's authority has signed");
-  if (s_.silent || s_.leaving) return fail("this node is about to end; give the order to another member");
-  if (!s_.joined) return fail("this node has not joined a cluster yet; give the order to a member");
+  if (s_.silent || s_.leaving)
+    return fail(ErrorCode::closed, "this node is about to end; give the order to another member");
+  if (!s_.joined)
+    return fail(ErrorCode::not_joined, "this node has not joined a cluster yet; give the order to a member");
   if (!has_all(cluster_features(s_), kProtocol2)) {
     return fail(
+        ErrorCode::unsupported,
         "agreed views need protocol-2; switch it on with `quorumor authority enable protocol-2 --authority DIR --out "
         "FILE`");
   }
   if (order->view->needs_protocol_3() && !has_all(cluster_features(s_), kProtocol3)) {
-    return fail(
-        std::string(order->view->voting == Voting::named ? "named voters need" : "this length of the lease needs") +
-        " protocol-3; pass the whole order to `quorumor apply FILE --dir NODEDIR`");
+    return fail(ErrorCode::unsupported,
+                std::string(order->view->voting == Voting::named ? "named voters need"
+                                                                 : "this length of the lease needs") +
+                    " protocol-3; pass the whole order to `quorumor apply FILE --dir NODEDIR`");
   }
   has_news_ = true;
   const std::uint32_t era = order->view->number.era;
@@ -179,7 +184,8 @@ Fallible<void> Views::take_order(Bytes encoded) {
   }
   // The operator has repeated the order of the present era, perhaps because some members have missed it.
   notify_random_members();
-  if (file_.is_failing()) return fail("the order is not on disk; free some space, and give the order again");
+  if (file_.is_failing())
+    return fail(ErrorCode::disk, "the order is not on disk; free some space, and give the order again");
   return success();
 }
 

@@ -66,7 +66,8 @@ CheckResult check_views(const boost::json::value& section) {
 }
 
 Fallible<void> check_in_view(const Services& services) {
-  if (!ReadViewStatus{}.read(services).is_ready) return fail("this node is not in the agreed view yet");
+  if (!ReadViewStatus{}.read(services).is_ready)
+    return fail(ErrorCode::unavailable, "this node is not in the agreed view yet");
   return success();
 }
 

@@ -25,7 +25,7 @@ bool write(const std::string& path, const std::string& content) {
 
 int sim_report(const Failure& failure) {
   std::fprintf(stderr, "quorumor-sim: %s\n", failure.message.c_str());
-  return failure.usage ? 2 : 1;
+  return failure.is_usage() ? 2 : 1;
 }
 
 void add_output_options(CLI::App* command, Output& output) {

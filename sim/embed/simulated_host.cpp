@@ -1,6 +1,7 @@
 #include "sim/embed/simulated_host.h"
 
 #include "node/io/runtime/boot.h"
+#include "services/renewal/commands.h"
 #include "sim/world/authority.h"
 
 namespace quorumor::fuzz {
@@ -61,7 +62,7 @@ Fallible<void> SimulatedHost::configure_tags(const Tags& configured) {
 // As if the operator had just installed a newer credential.
 Fallible<void> SimulatedHost::renew() {
   const auto error = closed_ ? RenewError::ending : sim::renew(world_, index_);
-  if (error) return fail(to_string(*error));
+  if (error) return to_failure(*error);
   return success();
 }
 

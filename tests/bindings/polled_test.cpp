@@ -92,7 +92,7 @@ TEST_CASE("settings replace the preset's values") {
   CHECK(config.probe_interval == 1500ms);
   CHECK(config.members_max == 1000);
   CHECK_FALSE(config.stream_probe);
-  CHECK(apply_settings({{"members_max", "18446744073709551615"}}, config).error().usage);
+  CHECK(apply_settings({{"members_max", "18446744073709551615"}}, config).error().is_usage());
 }
 
 TEST_CASE("the log filters by level, limits each kind, and keeps text on one line") {

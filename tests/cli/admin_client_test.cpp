@@ -68,7 +68,7 @@ struct Empty {
 std::string refusal_of(const fs::path& directory) {
   const auto out = ask_agent(directory, "GET", "/v1/status");
   REQUIRE(!out);
-  CHECK(!out.error().usage);
+  CHECK(!out.error().is_usage());
   CHECK(out.error().message.find('\n') == std::string::npos);
   return out.error().message;
 }

@@ -154,7 +154,7 @@ TEST_CASE("expiry, also in the past") {
     Authority a;
     Admission admission = make_admission(1, "n1");
     admission.not_after = wall_from_seconds(bad);
-    CHECK(a.plan(admission).error().usage);
+    CHECK(a.plan(admission).error().is_usage());
   }
   Authority a;
   check_message(message_of(a.plan(make_admission(1, "n1"), -5)), {"clock"});
@@ -167,13 +167,13 @@ TEST_CASE("names, zones and roles that are none") {
        {std::string(""), std::string("N1"), std::string("a b"), std::string("a/b"), long_name}) {
     CAPTURE(bad);
     Authority a;
-    CHECK(a.plan(make_admission(1, bad == long_name ? std::string(254, 'a') : bad)).error().usage);
+    CHECK(a.plan(make_admission(1, bad == long_name ? std::string(254, 'a') : bad)).error().is_usage());
     Admission zone = make_admission(1, "n1");
     zone.zone = bad;
     CHECK(a.plan(zone).has_value() == bad.empty());
     Admission role = make_admission(1, "n1");
     role.roles = {{bad}};
-    CHECK(a.plan(role).error().usage);
+    CHECK(a.plan(role).error().is_usage());
   }
   Authority a;
   CHECK(a.plan(make_admission(1, std::string(253, 'a'))).has_value());
@@ -181,7 +181,7 @@ TEST_CASE("names, zones and roles that are none") {
   roles.roles = {{"a", "b", "c", "d"}};
   CHECK(a.plan(roles).has_value());
   roles.roles = {{"a", "b", "c", "d", "e"}};
-  CHECK(a.plan(roles).error().usage);
+  CHECK(a.plan(roles).error().is_usage());
   roles.roles = {{"a", "a"}};
   check_message(message_of(a.plan(roles)), {"twice"});
 }

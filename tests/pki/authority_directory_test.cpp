@@ -47,7 +47,7 @@ TEST_CASE("create: private files, the same key afterwards, never over another") 
 TEST_CASE("create: labels that are none, a folder that is open") {
   Fixture f;
   for (const char* label : {"", "A", "a b", "a\n"}) {
-    CHECK(AuthorityDirectory::create(f.folder / "x", label, std::nullopt, f.rng).error().usage);
+    CHECK(AuthorityDirectory::create(f.folder / "x", label, std::nullopt, f.rng).error().is_usage());
   }
   CHECK(!fs::exists(f.folder / "x"));
   fs::create_directory(f.folder / "open");
@@ -169,7 +169,7 @@ TEST_CASE("the same key under another label") {
   const auto wrong = AuthorityDirectory::create_from(f.folder / "s3", "l2", sealed, phrase("wrong"), f.rng);
   check_message(message_of(wrong), {"does not open"});
   CHECK(!fs::exists(f.folder / "s3"));
-  CHECK(AuthorityDirectory::create_from(f.folder / "s4", "prod/dc1", sealed, std::nullopt, f.rng).error().usage);
+  CHECK(AuthorityDirectory::create_from(f.folder / "s4", "prod/dc1", sealed, std::nullopt, f.rng).error().is_usage());
 }
 
 TEST_CASE("backup and restore: everything comes back, damage does not") {

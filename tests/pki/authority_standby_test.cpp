@@ -93,7 +93,7 @@ TEST_CASE("a standby founds no cluster, is made over nothing, and a chain has an
   AuthorityDirectory last = f.endorse(root, "s1");
   const auto misused = AuthorityDirectory::create_from(f.folder / "x", "other", last, std::nullopt, f.rng);
   check_message(message_of(misused), {"is a standby", "cannot start a cluster"});
-  CHECK(misused.error().usage);
+  CHECK(misused.error().is_usage());
   const auto over = root.endorse(last.path(), root.key(std::nullopt).value(), std::nullopt, f.now, f.rng);
   check_message(message_of(over), {"already holds"});
   for (const char* name : {"s2", "s3", "s4"}) last = f.endorse(last, name);

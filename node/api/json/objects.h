@@ -26,8 +26,8 @@ optional<Integer> to_us(optional<Time> time) {
   return time ? optional(to_us(*time)) : std::nullopt;
 }
 
-// The body of a failed request, and the last line of a stream that ends early.
-QUORUMOR_JSON_OBJECT(Error, (optional<Text>, error));
+// The body of a failed request, and the last line of a stream that ends early. Only the former has `code`.
+QUORUMOR_JSON_OBJECT(Error, (optional<Text>, error), (Omittable<Text>, code));
 
 // --- GET /v1/status ---
 

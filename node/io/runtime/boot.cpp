@@ -1,5 +1,6 @@
 #include "node/io/runtime/boot.h"
 
+#include "base/wording.h"
 #include "crypto/primitives/drbg.h"
 #include "node/core/services.h"
 #include "node/io/address_problem.h"
@@ -31,12 +32,6 @@ Fallible<Bundle> load_bundle(const StateDirectory& directory) {
               path + "` prints the token), then quorumor node install --dir " + path + " FILE");
 }
 
-Failure revoked(std::string message) {
-  Failure out = fail(std::move(message));
-  out.revoked = true;
-  return out;
-}
-
 // An evicted node would only fall silent again, at every start. After a revocation a credential of a higher serial goes
 // on; after a proof, only one for another key. A node that an order of the root may bring back starts, and asks for
 // one.
@@ -51,7 +46,8 @@ Fallible<void> check_not_evicted(const RuntimeOptions& options, const CoreOption
     return success();
   }
   for (const VerdictRecord& held : core.verdicts) {
-    if (const auto found = own_eviction(authorities, held, core.credential.credential)) return revoked(*found);
+    if (const auto found = own_eviction(authorities, held, core.credential.credential))
+      return fail(ErrorCode::revoked, *found);
   }
   return success();
 }
@@ -60,10 +56,11 @@ Fallible<void> check_not_evicted(const RuntimeOptions& options, const CoreOption
 Fallible<bool> check_bootstrap(const RuntimeOptions& options, const std::vector<std::string>& joins_by,
                                const Boot& boot, bool had_members, WallTime wall, std::vector<std::string>& notes) {
   const std::string directory = options.directory.string();
+  const auto add_note = [&](const Wording& line) { notes.push_back(line.in(options.front_end)); };
   if (boot.core.ring && boot.core.ring->newest() != nullptr) {
     if (options.bootstrap) {
-      notes.push_back("--bootstrap has no effect: " + directory +
-                      " already holds a ring, so this node goes on with it");
+      add_note(node_option("bootstrap") + " has no effect: " + directory +
+               " already holds a ring, so this node goes on with it");
     }
     return false;
   }
@@ -72,27 +69,31 @@ Fallible<bool> check_bootstrap(const RuntimeOptions& options, const std::vector<
   if (has_succeeded && (!joins_by.empty() || may_exist(options.directory / Terms::kFile.name))) {
     return false;
   }
-  if (has_succeeded) return misuse("this node has not been in its cluster yet; give --join HOST:PORT of a member");
+  if (has_succeeded)
+    return misuse("this node has not been in its cluster yet; give " + address_option("join") + " of a member");
   if (!options.bootstrap) {
     // Members that remember this node may still find it.
     const auto is_own = [&](const std::string& text) {
       return text == options.advertise || std::count(options.bind.begin(), options.bind.end(), text) > 0;
     };
     if (!joins_by.empty() && std::all_of(joins_by.begin(), joins_by.end(), is_own)) {
-      notes.push_back("--join names this node alone, which cannot let itself in; give --join HOST:PORT of another " +
-                      std::string{"member, or --bootstrap to start a new cluster"});
+      add_note(node_option("join") + " names this node alone, which cannot let itself in; give " +
+               address_option("join") + " of another member, or " + node_option("bootstrap") +
+               " to start a new cluster");
     }
     if (!joins_by.empty()) return false;
-    return misuse("this node has not been in a cluster yet; give --join HOST:PORT of a member, or --bootstrap to " +
-                  std::string{"start a new cluster"});
+    return misuse("this node has not been in a cluster yet; give " + address_option("join") + " of a member, or " +
+                  node_option("bootstrap") + " to start a new cluster");
   }
   if (had_members) {
-    return misuse("--bootstrap refused: " + directory + " remembers members of a cluster but has lost its ring; " +
-                  "join them again with --join HOST:PORT (if that cluster is gone for good, remove " +
+    return misuse(node_option("bootstrap") + " refused: " + directory +
+                  " remembers members of a cluster but has lost its ring; " + "join them again with " +
+                  address_option("join") + " (if that cluster is gone for good, remove " +
                   (options.directory / "members").string() + " first)");
   }
   if (!boot.core.credential.credential.has_role(kKeymasterRole)) {
-    return misuse("--bootstrap refused: the credential of this node lacks the role " + std::string{kKeymasterRole} +
+    return misuse(node_option("bootstrap") + " refused: the credential of this node lacks the role " +
+                  std::string{kKeymasterRole} +
                   "; bootstrap a node that has it, or have the authority admit this one with --role " +
                   std::string{kKeymasterRole});
   }
@@ -102,10 +103,11 @@ Fallible<bool> check_bootstrap(const RuntimeOptions& options, const std::vector<
         "init --voters`, or have the authority admit it with --role keymaster --role voter");
   }
   if (!boot.core.credential.credential.draws) {
-    return fail("--bootstrap refused: " + keymaster_without_draws(boot.core.credential.credential.name));
+    return fail(node_option("bootstrap") +
+                " refused: " + keymaster_without_draws(boot.core.credential.credential.name));
   }
   if (!DrawChain(boot.core.identity).link(boot.core.credential.credential.draws, wall)) {
-    return fail(std::string{"--bootstrap refused: "} + to_string(KeysError::no_link));
+    return fail(node_option("bootstrap") + " refused: " + to_string(KeysError::no_link));
   }
   return true;
 }
@@ -217,10 +219,12 @@ std::vector<std::string> usable_introducers(const Introducers& told, std::vector
 Fallible<void> sort_seeds(const std::vector<std::string>& texts, std::vector<Endpoint>& numeric,
                           std::vector<HostPort>& named) {
   if (texts.size() > kSeedsMax) {
-    return misuse("too many --join; at most " + std::to_string(kSeedsMax) + " are used");
+    return misuse("too many " + node_option("join") + "; at most " + std::to_string(kSeedsMax) + " are used");
   }
   for (const std::string& text : texts) {
-    BOOST_OUTCOME_TRY(HostPort name, parse_seed(text, "--join"));
+    auto parsed = parse_seed(text, "");
+    if (!parsed) return fail(parsed.error().code, node_option("join") + parsed.error().message);
+    HostPort name = std::move(parsed).value();
     if (!is_numeric(name)) {
       named.push_back(std::move(name));
       continue;

@@ -18,11 +18,11 @@ Failure to_failure(BroadcastError error, std::string_view name, std::size_t payl
     return fail("'" + std::string(name) + "': a name with capitals or ':' needs protocol-2; rename it, or " +
                 kEnableProtocol2);
   }
-  std::string text = to_string(error);
-  const bool is_about_size = error == BroadcastError::too_large || error == BroadcastError::needs_protocol_2;
-  if (is_about_size) text += "; this one has " + std::to_string(payload);
-  const bool usage = is_about_size || error == BroadcastError::bad_name || error == BroadcastError::bad_ttl;
-  return {std::move(text), usage};
+  Failure out = quorumor::to_failure(error);
+  if (error == BroadcastError::too_large || error == BroadcastError::needs_protocol_2) {
+    out.message += "; this one has " + std::to_string(payload);
+  }
+  return out;
 }
 
 }  // namespace
@@ -62,7 +62,7 @@ void Driver::answer(const Delivery& query, AnswerStatus status, Bytes payload) {
 }
 
 Fallible<void> Driver::begin(AnyOperation operation, Sink sink) {
-  if (closed_) return fail("this node has ended");
+  if (closed_) return fail(ErrorCode::closed, "this node has ended");
   if (in_sink_) {
     BOOST_OUTCOME_TRYV(operation.check(core().services()));
   }
@@ -113,7 +113,7 @@ void Driver::run_as_sink(FunctionRef<void()> work) {
 
 Fallible<void> Driver::ask(Question question, QuerySink sink) {
   BOOST_OUTCOME_TRYV(check_own_event(core().services().get<Events>().gate.rules, question.name, EventPolicy::question));
-  if (closed_) return fail("this node has ended");
+  if (closed_) return fail(ErrorCode::closed, "this node has ended");
   question.ticket = next_ticket_++;
   pending_[question.ticket].sink = [sink = std::move(sink)](const OperationNews& news) {
     if (const auto* const of_query = std::any_cast<QueryNews>(&news.result)) sink(*of_query);

@@ -49,7 +49,7 @@ class Driver {
   // which says what holds then. Do not call from a sink.
   template <class Command>
   Fallible<void> command(const char* without_disk, const Command& given) {
-    if (closed_) return fail("this node has ended");
+    if (closed_) return fail(ErrorCode::closed, "this node has ended");
     if (const auto error = attempt(given)) return fail(to_string(*error));
     if (write_failure_) return fail(std::string(without_disk) + ": " + write_failure_->message);
     return success();

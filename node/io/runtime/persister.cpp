@@ -108,7 +108,7 @@ void Persister::queue(Persist::What what, Bytes bytes) {
 void Persister::when_written(Persist::What what, Done done) {
   const auto kind = static_cast<std::size_t>(what);
   Slot& slot = slots_[kind];
-  if (closed_) return done(fail("this node has ended"));
+  if (closed_) return done(fail(ErrorCode::closed, "this node has ended"));
   if (slot.order == 0) return done(success());
   if (slot.waiters.size() >= kWaitersMost) return done(fail("earlier writes still wait for the disk"));
   slot.waiters.push_back({slot.order, std::move(done)});

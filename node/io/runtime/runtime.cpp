@@ -57,8 +57,10 @@ Fallible<void> check_supported(std::string_view needed_by, Features features) {
   }
   if (names.empty() && has_all(process_features(has_hybrid_tls()), features)) return success();
   if (names.empty())
-    return fail(std::string(needed_by) + " needs the feature post-quantum, but " + missing_hybrid_text());
-  return fail(std::string(needed_by) + " needs a feature that this release lacks (" + names + "); upgrade this node");
+    return fail(ErrorCode::unsupported,
+                std::string(needed_by) + " needs the feature post-quantum, but " + missing_hybrid_text());
+  return fail(ErrorCode::unsupported,
+              std::string(needed_by) + " needs a feature that this release lacks (" + names + "); upgrade this node");
 }
 
 // --- starting ---
@@ -82,6 +84,7 @@ Fallible<void> Runtime::open(const RuntimeOptions& options, Boot& booted) {
   std::vector<Endpoint> bound(bindings.size());
   std::ranges::transform(bindings, bound.begin(), &Binding::at);
   watches_refusals_ = fails_early(*booted.config);
+  front_end_ = options.front_end;
   has_fixed_advertise_ = options.advertise.has_value();
   route_targets_ = booted.core.seeds;
   BOOST_OUTCOME_TRY(advertised_, choose_advertised(options.advertise, bound, route_targets_));
@@ -144,7 +147,8 @@ Fallible<void> Runtime::start_core(const RuntimeOptions& options, Boot& booted) 
     call([&](NodeCore& core, Instant now) { return core.bootstrap(now, options.parameters); });
   }
   // The only key there is of a cluster that nobody is in yet: without it on disk there is no cluster.
-  if (booted.bootstrap && write_failure_) return fail("no cluster was started: " + write_failure_->message);
+  if (booted.bootstrap && write_failure_)
+    return fail(ErrorCode::disk, "no cluster was started: " + write_failure_->message);
   if (const auto taken = take_renewals(); !taken) note(taken.error().message);
   for (const HostPort& name : booted.named_seeds) resolver_->add(name);
   for (const std::string& line : booted.notes) note(line);
@@ -376,7 +380,7 @@ void Runtime::join(std::vector<std::string> endpoints) {
   std::vector<Endpoint> numeric;
   std::vector<HostPort> named;
   for (const std::string& text : endpoints) {  // one at a time: a bad one keeps no good one out
-    if (const auto sorted = sort_seeds({text}, numeric, named); !sorted) note(sorted.error().message);
+    if (const auto sorted = sort_seeds({text}, numeric, named); !sorted) note(Wording(sorted.error()).in(front_end_));
   }
   if (!numeric.empty()) call(AddSeeds{numeric});
   for (const HostPort& name : named) resolver_->add(name);

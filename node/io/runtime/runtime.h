@@ -6,6 +6,7 @@
 #pragma once
 
 #include "base/rate_limiter.h"
+#include "base/wording.h"
 #include "node/core/resume_watch.h"
 #include "node/io/clock.h"
 #include "node/io/dns/name_lookup.h"
@@ -57,6 +58,7 @@ struct RuntimeOptions {
   // From a Reservation: the start takes this lock, and does not read the passphrase again, which a pipe gives only
   // once.
   std::shared_ptr<HeldDirectory> held{};
+  FrontEnd front_end = FrontEnd::agent;  // decides whether notes name flags or NodeOptions
 };
 
 // Fails unless this release and its OpenSSL support all these features. `needed_by` is the subject of the message.
@@ -174,6 +176,7 @@ class Runtime final : public Driver {
   UdpSockets sockets_;
   std::vector<Endpoint> listening_;
   std::vector<Endpoint> advertised_;
+  FrontEnd front_end_ = FrontEnd::agent;
   bool has_fixed_advertise_ = false;
   bool watches_refusals_ = false;
   std::vector<Endpoint> route_targets_;                      // the numeric seeds; their routes choose the address

@@ -5,7 +5,7 @@
 namespace quorumor {
 
 void TagWriter::change(TagChanges changes, Done done) {
-  if (closed_) return done(fail("this node has ended"));
+  if (closed_) return done(fail(ErrorCode::closed, "this node has ended"));
   if (waiting_.size() + writing_.size() >= kWaitingMost) {
     return done(fail("earlier changes of tags still wait for the disk; check the disk, then try again"));
   }
@@ -26,7 +26,8 @@ Fallible<void> TagWriter::configure(const Tags& configured) {
 
 void TagWriter::close() {
   closed_ = true;
-  for (const Command& command : std::exchange(waiting_, {})) command.done(fail("this node has ended"));
+  for (const Command& command : std::exchange(waiting_, {}))
+    command.done(fail(ErrorCode::closed, "this node has ended"));
 }
 
 void TagWriter::write_next() {

@@ -2,6 +2,7 @@
 
 #include "base/codec.h"
 #include "base/magics.h"
+#include "base/wording.h"
 #include "crypto/primitives/container.h"
 #include "node/io/store/first_release.h"
 #include "pki/files/sealed_file.h"
@@ -26,24 +27,25 @@ Failure damaged_identity(const fs::path& file) {
 }
 
 Failure damaged_ring(const fs::path& file) {
-  return fail(file.string() +
-              " is damaged; restore it from a backup, or move it away and start with --join: the"
-              " cluster gives its keys again to a member with a valid credential");
+  return fail(file.string() + " is damaged; restore it from a backup, or move it away and start with " +
+              node_option("join") + ": the cluster gives its keys again to a member with a valid credential");
 }
 
 Failure old_ring(const fs::path& file) {
-  return fail(file.string() +
-              " was written by an older version (its layout is no longer read); move it away and start with --join: "
-              "the cluster gives its keys again to a member with a valid credential. If every node's ring is that old, "
-              "start a new cluster with --bootstrap");
+  return fail(
+      file.string() + " was written by an older version (its layout is no longer read); move it away and start with " +
+      node_option("join") +
+      ": the cluster gives its keys again to a member with a valid credential. If every node's ring is that old, "
+      "start a new cluster with " +
+      node_option("bootstrap"));
 }
 
 Failure no_memory() { return fail("not enough memory to use the passphrase (64 MiB); free some and try again"); }
 
 Failure needs_passphrase(const fs::path& file) {
-  return fail(file.string() +
-              " is sealed with a passphrase; give --passphrase-file FILE or, in a systemd unit, "
-              "--passphrase-credential NAME");
+  return fail(file.string() + " is sealed with a passphrase; give " +
+              Wording("--passphrase-file FILE or, in a systemd unit, --passphrase-credential NAME",
+                      "NodeOptions::passphrase_file"));
 }
 
 Failure wrong_passphrase(const fs::path& file) {
@@ -86,9 +88,10 @@ Fallible<WipedBytes> SecretFiles::identity_file() const {
   const fs::path directory = identity_path().parent_path();
   const auto traces = {"request", "credential", "ring", "generation", "members"};
   if (std::ranges::none_of(traces, [&](const char* name) { return may_exist(directory / name); })) {
-    return fail(directory.string() +
-                " holds no node yet; start it with --invitation FILE, or run `quorumor node init --dir " +
-                shell_word(directory) + "`");
+    return fail(directory.string() + " holds no node yet; " +
+                Wording("start it with --invitation FILE",
+                        "set NodeOptions::invitation, use NodeOptions::test_cluster instead") +
+                ", or run `quorumor node init --dir " + shell_word(directory) + "`");
   }
   return fail(identity_path().string() +
               " is missing; restore it from a backup, or make a new node with"
@@ -167,7 +170,8 @@ Fallible<WipedBytes> SecretFiles::open_ring(const fs::path& path, Bytes stored) 
   if (!key_->has_salt_of(sealed->box)) {
     return fail(path.string() +
                 " was not sealed together with the identity beside it; restore both files from the same backup, or "
-                "move the ring away and start with --join");
+                "move the ring away and start with " +
+                node_option("join"));
   }
   auto opened = open_sealed_file(kSealedRing, *sealed, *key_);
   if (!opened) return wrong_passphrase(path);

@@ -1,5 +1,6 @@
 #include "node/io/store/state_directory.h"
 
+#include "base/wording.h"
 #include "crypto/identity/request.h"
 #include "membership/parts/service.h"
 #include "membership/state/renewal_file.h"
@@ -245,7 +246,8 @@ Fallible<std::vector<VerdictRecord>> StateDirectory::verdicts(const ClusterId& c
   return fail(
       file.string() +
       " is damaged, and without it this node would let revoked members in; restore it from a backup, or move it away "
-      "and start with --join of a member that you trust: this node learns the revocations again from that member");
+      "and start with " +
+      node_option("join") + " of a member that you trust: this node learns the revocations again from that member");
 }
 
 Fallible<ByteVector> StateDirectory::service_file(const ClusterId& cluster, const StoredFile& declared) const {

@@ -1,5 +1,6 @@
 #include "node/io/udp/binding.h"
 
+#include "base/wording.h"
 #include "node/io/asio_endpoint.h"
 #include "node/io/close_on_exec.h"
 #include "node/io/store/host_port.h"
@@ -54,7 +55,7 @@ bool is_broadcast(asio::io_context& loop, const Endpoint& at) {
 Fallible<void> check_bindable(asio::io_context& loop, const std::string& text, Endpoint at) {
   at.port = 1;  // port 0 asks for a free one
   if (is_wildcard(at) || (!at.is_unusable() && !is_broadcast(loop, at))) return success();
-  return misuse("--bind '" + text +
+  return misuse(node_option("bind") + " '" + text +
                 "': a multicast, broadcast or reserved address is nobody's own; bind a unicast "
                 "address of this machine, or 0.0.0.0 or [::]");
 }
@@ -123,9 +124,8 @@ Fallible<std::vector<Endpoint>> find_advertised(const std::vector<Endpoint>& bou
     out.push_back(*own);
   }
   if (out.empty())
-    return fail(
-        "this machine has no address that other members could reach; give --advertise HOST:PORT, or --bind 127.0.0.1 "
-        "for a trial");
+    return fail("this machine has no address that other members could reach; give " + address_option("advertise") +
+                ", or " + node_option("bind") + " 127.0.0.1 for a trial");
   // The first address decides whether this is a loopback cluster, so it is of the IP version that leads to the seeds.
   if (!seeds.empty() && std::ranges::any_of(bound, is_wildcard)) {
     std::stable_partition(out.begin(), out.end(),
@@ -135,7 +135,7 @@ Fallible<std::vector<Endpoint>> find_advertised(const std::vector<Endpoint>& bou
 }
 
 Fallible<std::vector<Binding>> bind_all(asio::io_context& loop, const std::vector<std::string>& bind) {
-  if (bind.empty()) return misuse("no address to listen on; give --bind HOST:PORT");
+  if (bind.empty()) return misuse("no address to listen on; give " + address_option("bind"));
   std::vector<Binding> out;
   for (const std::string& text : bind) {
     BOOST_OUTCOME_TRY(const HostPort name, parse_host_port(text, "--bind"));
@@ -143,7 +143,8 @@ Fallible<std::vector<Binding>> bind_all(asio::io_context& loop, const std::vecto
     for (const Endpoint& at : endpoints) {
       if (!out.empty() && is_wildcard(at) && at.family == Endpoint::Family::v6 && !has_ipv6(loop)) continue;
       if (out.size() == kBindingsMax) {
-        return misuse("too many addresses to listen on; at most " + std::to_string(kBindingsMax) + " --bind");
+        return misuse("too many addresses to listen on; at most " + std::to_string(kBindingsMax) + " " +
+                      node_option("bind"));
       }
       BOOST_OUTCOME_TRYV(check_bindable(loop, text, at));
       BOOST_OUTCOME_TRY(Binding made, bind_endpoint(loop, at));
@@ -166,7 +167,7 @@ Fallible<std::vector<Endpoint>> choose_advertised(const std::optional<std::strin
   const auto is_shared = [](const Endpoint& e) { return !e.is_loopback(); };
   const bool is_for_others = std::any_of(bound.begin(), bound.end(), is_shared);
   if (!is_numeric(name) && name.host != "localhost" && is_for_others && found.front().is_loopback()) {
-    return misuse("--advertise '" + *advertise + "' resolves to " + found.front().to_string() +
+    return misuse(node_option("advertise") + " '" + *advertise + "' resolves to " + found.front().to_string() +
                   ", where only this machine can reach this node (see /etc/hosts); give the address itself");
   }
   for (const Endpoint& one : found) {
@@ -179,8 +180,9 @@ Fallible<std::vector<Endpoint>> choose_advertised(const std::optional<std::strin
     if (!told.is_unusable()) out.push_back(told);
   }
   if (out.empty()) {
-    return misuse("--advertise " + *advertise + " is not an address that others can reach this node at; it must be " +
-                  "a unicast address of the same IP version as --bind");
+    return misuse(node_option("advertise") + " " + *advertise +
+                  " is not an address that others can reach this node at; it must be " +
+                  "a unicast address of the same IP version as " + node_option("bind"));
   }
   return out;
 }

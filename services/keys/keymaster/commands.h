@@ -42,4 +42,6 @@ struct ReadLaggards {
   Laggards read(const Services& services) const;
 };
 
+Failure to_failure(KeysError error);
+
 }  // namespace quorumor

@@ -41,7 +41,7 @@ TEST_CASE("an address gets the default port, and nothing else changes") {
     const auto out = complete_address(c.given, "--join");
     CHECK(out.has_value() == (c.expected != nullptr));
     if (out && c.expected != nullptr) CHECK(out.value() == c.expected);
-    if (!out) CHECK(out.error().usage);
+    if (!out) CHECK(out.error().is_usage());
     if (!out) CHECK(out.error().message.find("--join") != std::string::npos);
   }
 }

@@ -20,7 +20,7 @@ TEST_CASE("beta is exact") {
     const auto out = parse_beta(c.text);
     CHECK(out.has_value() == (c.ppm >= 0));
     if (out) CHECK(out.value() == static_cast<std::uint32_t>(c.ppm));
-    if (!out) CHECK(out.error().usage);
+    if (!out) CHECK(out.error().is_usage());
   }
 }
 
@@ -55,7 +55,7 @@ TEST_CASE("epsilon is a power of ten, exactly") {
     const auto out = parse_epsilon(c.text);
     CHECK(out.has_value() == (c.exponent > 0));
     if (out) CHECK(out.value() == c.exponent);
-    if (!out) CHECK(out.error().usage);
+    if (!out) CHECK(out.error().is_usage());
   }
 }
 

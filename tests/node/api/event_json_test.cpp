@@ -47,7 +47,7 @@ TEST_CASE("what is wrong with an order is said in one line") {
     CAPTURE(c.body);
     const auto out = parse_valid<api::SendJsonEvent>({.body = c.body});
     REQUIRE(!out.has_value());
-    CHECK(out.error().usage);
+    CHECK(out.error().is_usage());
     CHECK(out.error().message.find(c.needle) != std::string::npos);
     CHECK(out.error().message.find('\n') == std::string::npos);
   }

@@ -111,7 +111,7 @@ TEST_CASE("what a rotation changes, as configuration files write it") {
     CAPTURE(wrong);
     const auto refused = parse_valid<api::RotateKeys>({.body = wrong});
     REQUIRE(!refused.has_value());
-    CHECK(refused.error().usage);
+    CHECK(refused.error().is_usage());
   }
 }
 

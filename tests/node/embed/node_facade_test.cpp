@@ -1,6 +1,5 @@
 #include "embedded.h"
 
-#include "node/embed/library_words.h"
 #include "node/io/runtime/event_name.h"
 #include "services/admission/operations.h"
 #include "services/federation/operations.h"
@@ -299,8 +298,6 @@ TEST_CASE("what a program reads names the fields that it sets, not the flags of 
       CHECK(what.find(flag) == std::string::npos);
     }
   }
-  CHECK(in_library_words("`quorumor node seal --dir D --passphrase-file FILE`") ==
-        "`quorumor node seal --dir D --passphrase-file FILE`");  // a command stays one
 }
 
 TEST_CASE("the header names every kind of notice, and none that does not exist") {

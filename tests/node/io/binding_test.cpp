@@ -50,7 +50,7 @@ TEST_CASE("a port in use is one line that names it and says what to do") {
   const std::string port = port_text(first.value()[0].at);
   const auto second = bind_all(loop, {"127.0.0.1:" + port});
   check_message(message_of(second), {"UDP 127.0.0.1:" + port, "in use", "another port"});
-  CHECK_FALSE(second.error().usage);
+  CHECK_FALSE(second.error().is_usage());
 }
 
 TEST_CASE("a restart does not wait for old connections") {
@@ -104,7 +104,7 @@ TEST_CASE("addresses that cannot be bound") {
     boost::asio::io_context loop{1};
     const auto made = bind_all(loop, {c.bind});
     check_message(message_of(made), c.parts);
-    CHECK(made.error().usage == c.usage);
+    CHECK(made.error().is_usage() == c.usage);
   }
   boost::asio::io_context loop{1};
   CHECK(message_of(bind_all(loop, {})).find("--bind") != std::string::npos);
@@ -138,7 +138,7 @@ TEST_CASE("what is advertised") {
     const auto chosen = choose_advertised(c.advertise, c.bound);
     if (c.told.empty()) {
       check_message(message_of(chosen), {"--advertise"});
-      CHECK(chosen.error().usage);
+      CHECK(chosen.error().is_usage());
       continue;
     }
     REQUIRE_MESSAGE(chosen.has_value(), message_of(chosen));

@@ -105,7 +105,7 @@ TEST_CASE("the rules of --bootstrap and --join") {
     if (!c.starts) {
       check_message(message_of(booted), {c.says.begin()[0]});
       for (const std::string& part : c.says) CHECK(test::contains(message_of(booted), part));
-      CHECK(booted.error().usage);
+      CHECK(booted.error().is_usage());
       continue;
     }
     REQUIRE_MESSAGE(booted.has_value(), message_of(booted));
@@ -168,7 +168,7 @@ TEST_CASE("a node that knows that it is revoked does not start, until it has a c
   options.join = {"127.0.0.1:7000"};
   store(test::test_authority(), 1);
   check_message(message_of(boot(options, kNow)), {"has revoked", "'n1' (stolen)", "quorumor authority admit"});
-  CHECK(boot(options, kNow).error().revoked);
+  CHECK(boot(options, kNow).error().code == ErrorCode::revoked);
   store(directory.identity().value(), 1);  // not the authority's: nothing
   CHECK(boot(options, kNow).has_value());
 
@@ -215,13 +215,13 @@ TEST_CASE("a node whose key a proof convicts does not start, whatever its serial
   prove_against(bundle, directory.identity().value());
   check_message(message_of(boot(options, kNow)), {"identity key of this node, 'n1'", "proven to have signed",
                                                   "quorumor node init", "--name n1 --replace"});
-  CHECK(boot(options, kNow).error().revoked);
+  CHECK(boot(options, kNow).error().code == ErrorCode::revoked);
   Bundle renewed = bundle;
   Credential next = bundle.credential.credential;
   next.serial = Serial{2};
   renewed.credential = issue_credential(test::test_authority(), bundle.cluster(), next);
   REQUIRE(directory.install_bundle(renewed).has_value());
-  CHECK(boot(options, kNow).error().revoked);  // a spare serial is no pardon
+  CHECK(boot(options, kNow).error().code == ErrorCode::revoked);  // a spare serial is no pardon
 
   prove_against(bundle, test::test_authority());  // nobody's: this key signed neither story
   CHECK(boot(options, kNow).has_value());
@@ -296,7 +296,7 @@ TEST_CASE("bad settings and seeds name themselves") {
     options.join.assign(65, "127.0.0.1:7000");
     check_message(message_of(boot(options, kNow)), {"at most 64"});
   }
-  CHECK(boot(options, kNow).error().usage);
+  CHECK(boot(options, kNow).error().is_usage());
 }
 
 TEST_CASE("an introducer that is no address is named, and the node starts with the others") {

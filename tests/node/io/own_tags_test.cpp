@@ -41,10 +41,10 @@ TEST_CASE("changes win over the configuration, and outlast a restart and a new c
 TEST_CASE("what cannot be a tag changes nothing") {
   const test::TemporaryFolder place;
   OwnTags tags = loaded(place.path(), {{"role", "web"}});
-  CHECK(tags.change({{"a b", "x"}}).error().usage);
-  CHECK(tags.change({{"a", "x\ny"}}).error().usage);
+  CHECK(tags.change({{"a b", "x"}}).error().is_usage());
+  CHECK(tags.change({{"a", "x\ny"}}).error().is_usage());
   CHECK(tags.change({{"a", std::string(600, 'x')}}).error().message.find("512 bytes") != std::string::npos);
-  CHECK(tags.configure({{"a", std::string(600, 'x')}}).error().usage);
+  CHECK(tags.configure({{"a", std::string(600, 'x')}}).error().is_usage());
   CHECK(tags.in_force() == Tags{{"role", "web"}});
   REQUIRE(tags.store());
   CHECK(loaded(place.path(), {}).in_force().empty());
@@ -60,7 +60,7 @@ TEST_CASE("configured tags that no longer fit beside those of commands are left 
   CHECK(again.in_force() == Tags{{"note", std::string(400, 'x')}, {"role", "web"}});
   test::check_message(again.problem(), {"big are left out", (place.path() / "tags").string(), "tags --delete"});
   // What no command has caused, whoever wrote the configuration must mend.
-  CHECK(OwnTags::load(place.path(), {{"role", std::string(600, 'x')}}).error().usage);
+  CHECK(OwnTags::load(place.path(), {{"role", std::string(600, 'x')}}).error().is_usage());
 }
 
 TEST_CASE("a damaged file is an error that says what to do") {

@@ -104,7 +104,7 @@ TEST_CASE("event gate: only names with the reserved prefix are kept from applica
     CAPTURE(name);
     const bool is_reserved = std::string_view(name).starts_with("quorumor.");
     const auto checked = check_application_name(name);
-    CHECK((!checked && checked.error().usage) == is_reserved);
+    CHECK((!checked && checked.error().is_usage()) == is_reserved);
     REQUIRE(!lab.world.broadcast(0, name, ""));
     lab.world.run_for(2s);
     CHECK(lab.heard(1, name) == (is_reserved ? 0 : 1));

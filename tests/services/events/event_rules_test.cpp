@@ -41,7 +41,7 @@ TEST_CASE("a pattern that matches no name is a mistake") {
     CAPTURE(bad);
     const auto checked = check_event_pattern(bad);
     REQUIRE(!checked.has_value());
-    CHECK(checked.error().usage);
+    CHECK(checked.error().is_usage());
   }
   CHECK(!check_event_rules({std::vector<std::string>(EventRules::kMost + 1, "a"), {}}).has_value());
 }

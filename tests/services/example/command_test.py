@@ -60,9 +60,9 @@ class ServiceCommand(unittest.TestCase):
     def test_a_wrong_request_gets_one_line(self):
         self.greet("n1", "n2")
         unknown = "unknown key in the body; known are member, words"
-        self.assertEqual(self.post('{"name": "n2"}'), (400, {"error": unknown}))
-        self.assertEqual(self.post('{"member": 2}'), (400, {"error": '"member" must be a string'}))
-        self.assertEqual(self.post(""), (400, {"error": "no other member has that name"}))
+        self.assertEqual(self.post('{"name": "n2"}'), (400, {"error": unknown, "code": "invalid"}))
+        self.assertEqual(self.post('{"member": 2}'), (400, {"error": '"member" must be a string', "code": "invalid"}))
+        self.assertEqual(self.post(""), (400, {"error": "no other member has that name", "code": "invalid"}))
         refused = self.place.call("greet", "nobody", "--dir", self.place.path("n1"))
         self.assertEqual(refused.returncode, 2)
         self.assertIn("no other member has that name", refused.stderr)
