@@ -10,6 +10,7 @@
 #include "node/io/address_problem.h"
 #include "quorumor/version.h"
 #include "services/access/access.h"
+#include "services/events/operations.h"
 #include "services/state/operations.h"
 
 #include <boost/asio/post.hpp>
@@ -164,7 +165,7 @@ Fallible<void> PoolNode::start(const RuntimeOptions& options) {
   const auto on_report = [this](const HandlerReport& report) { on_handler(report); };
   const auto on_answer = [this](const Delivery& query, AnswerStatus status, Bytes payload) {
     if (serf_) return serf_->on_handler_answer(query, status, payload);
-    runtime_->answer(query, status, payload);
+    runtime_->begin_if_open(SendAnswer{query, status, make_payload(payload)});
   };
   handlers_ =
       std::make_unique<Handlers>(loop_, *runtime_, settings_.dir, settings_.handlers, on_report, on_answer, name());

@@ -7,10 +7,10 @@
 #include "base/typed_text.h"
 #include "defense/sampling/groups.h"
 #include "node/api/address.h"
-#include "node/api/cluster_options.h"
 #include "node/api/http_port.h"
 #include "node/core/services.h"
 #include "services/events/event_rules.h"
+#include "services/keys/cluster_options.h"
 #include "services/succession/order/root_text.h"
 
 #include <array>

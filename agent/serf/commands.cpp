@@ -4,6 +4,7 @@
 #include "node/api/operations.h"
 #include "services/coordinates/operations.h"
 #include "services/events/event_rules.h"
+#include "services/events/operations.h"
 
 #include <boost/json/parse.hpp>
 
@@ -57,9 +58,9 @@ void Commands::run(const Client& client, const Request& request) {
 
 MemberList Commands::members() const { return list_members(runtime_.core(), admin_.program().is_leaving()); }
 
-void Commands::post_and_reply(const Client& client, const std::string& target, const std::string& body) {
+void Commands::post_and_reply(const Client& client, const HttpRequest& request) {
   const auto reply = [client](const AdminAnswer& answer) { client->reply(error_of(answer)); };
-  const AdminAnswer answer = admin_.answer({"POST", target, body, reply});
+  const AdminAnswer answer = admin_.call(request, reply);
   if (!answer.is_deferred) reply(answer);
 }
 
@@ -67,17 +68,16 @@ void Commands::run(const Client& client, std::uint64_t /*seq*/, const Decided& d
   client->reply(decided.error);
 }
 
-// A valid name needs no escapes in a URL.
 void Commands::run(const Client& client, std::uint64_t /*seq*/, const SendEvent& event) {
-  post_and_reply(client, "/v1/event/raw?name=" + event.name, event.payload);
+  post_and_reply(client, request_of(SendUserEvent{.name = event.name, .payload = make_payload(event.payload)}));
 }
 
 void Commands::run(const Client& client, std::uint64_t /*seq*/, const ChangeTags& tags) {
-  post_and_reply(client, "/v1/tags", api::json_text(api::EditTags::of(tags.changes)));
+  post_and_reply(client, request_of(api::EditTags::of(tags.changes)));
 }
 
 void Commands::run(const Client& client, std::uint64_t /*seq*/, const Leave& /*leave*/) {
-  const std::string error = error_of(admin_.answer({"POST", "/v1/leave", ""}));
+  const std::string error = error_of(admin_.call(request_of(api::LeaveCluster{})));
   if (!error.empty()) return client->reply(error);
   leaving_.push_back(client);
 }
@@ -87,8 +87,7 @@ void Commands::run(const Client& client, std::uint64_t /*seq*/, const Join& join
   if (join.addresses.empty()) return client->reply("", join_reply(0));
   for (auto first = join.addresses.begin(), last = first; first != join.addresses.end(); first = last) {
     std::ranges::advance(last, std::ptrdiff_t{kJoinEndpointsMax}, join.addresses.end());
-    const std::string body = api::json_text(api::JoinSeeds{std::vector(first, last)});
-    const std::string error = error_of(admin_.answer({"POST", "/v1/join", body}));
+    const std::string error = error_of(admin_.call(request_of(api::JoinSeeds{std::vector(first, last)})));
     if (!error.empty()) return client->reply(error, join_reply(0));
   }
   joining_.push_back({client, join.addresses, began, runtime_.now() + kJoinPatience});
@@ -139,7 +138,7 @@ void Commands::run(const Client& client, std::uint64_t /*seq*/, const Respond& r
   client->reply(error_of(streams_.respond(client, respond.id, respond.payload)));
 }
 
-// The route for queries streams only to the admin socket, so this calls the runtime as that route does.
+// The route for queries streams only to the admin socket, so this begins the operation itself.
 void Commands::run(const Client& client, std::uint64_t seq, const Ask& ask) {
   if (asking_.size() == kAskedMax) return client->reply("too many queries are under way; try again when one has ended");
   const MemberList all = members();
@@ -148,20 +147,22 @@ void Commands::run(const Client& client, std::uint64_t seq, const Ask& ask) {
   const auto usual = std::chrono::ceil<std::chrono::milliseconds>(gossip_interval_ * 16 * digits);
   // Every node answers the round trip query itself, so a ping runs no handler, as in Serf.
   const bool is_ping = ask.name == kPingQuery;
-  Question question{.name = is_ping ? std::string(kRoundTripQuery) : ask.name,
-                    .payload = is_ping ? ByteVector{} : to_vector(as_bytes(ask.payload)),
-                    .timeout = ask.timeout > 0ms ? ask.timeout : usual,
-                    .of = select_members(all, ask.names, ask.tags),
-                    .wants_large_answers = true};
+  const Question question{.name = is_ping ? std::string(kRoundTripQuery) : ask.name,
+                          .payload = is_ping ? ByteVector{} : to_vector(as_bytes(ask.payload)),
+                          .timeout = ask.timeout > 0ms ? ask.timeout : usual,
+                          .of = select_members(all, ask.names, ask.tags),
+                          .wants_large_answers = true};
   const auto asking = std::make_shared<Asking>(Asking{client, seq, ask.wants_acks, runtime_.now() + question.timeout});
-  const auto sink = [asking](const QueryNews& news) { on_query_news(*asking, news); };
-  const Fallible<void> asked = runtime_.ask(std::move(question), sink);
+  const auto sink = [asking](const OperationNews& news) {
+    if (const auto* const result = std::any_cast<QueryNews>(&news.result)) on_query_news(*asking, *result);
+  };
+  const Fallible<void> asked = runtime_.begin(SendQuery::of(question), sink);
   if (!std::exchange(asking->has_replied, true)) client->reply(error_of(asked));
   if (asked) asking_.push_back(asking);
 }
 
 void Commands::on_query_news(Asking& asking, const QueryNews& news) {
-  if (!std::exchange(asking.has_replied, true)) asking.client->reply("");  // this node answers before `ask` returns
+  if (!std::exchange(asking.has_replied, true)) asking.client->reply("");  // this node answers within `begin`
   asking.is_over = news.is_over;
   if (news.is_over) return;
   const std::string from = news.pool.empty() ? news.member : news.pool + "/" + news.member;

@@ -54,7 +54,7 @@ class Commands {
   void run(const Client& client, std::uint64_t seq, const GetStats& stats);
   void run(const Client& client, std::uint64_t seq, const GetCoordinate& wanted);
 
-  void post_and_reply(const Client& client, const std::string& target, const std::string& body);
+  void post_and_reply(const Client& client, const HttpRequest& request);
   bool reply_if_settled(const Joining& joining, const std::vector<SeedStatus>& seeds) const;
   static void on_query_news(Asking& asking, const QueryNews& news);
   MemberList members() const;

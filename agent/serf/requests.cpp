@@ -3,7 +3,6 @@
 #include "base/names.h"
 #include "base/typed_text.h"
 #include "node/api/address.h"
-#include "node/api/operations.h"
 #include "node/io/address_problem.h"
 #include "services/operations/described.h"
 #include "wire/event_names.h"

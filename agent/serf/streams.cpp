@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "node/api/json/objects.h"
+#include "services/events/operations.h"
 
 #include <boost/json/parse.hpp>
 
@@ -102,13 +103,14 @@ void ClientStreams::on_event(const Report& report) {
 void ClientStreams::on_handler_answer(const Delivery& query, AnswerStatus status, Bytes payload) {
   const auto is_this = [&query](const auto& entry) { return is_same_query(entry.second.event, query); };
   const auto waiting = std::find_if(queries_.begin(), queries_.end(), is_this);
-  if (waiting == queries_.end() || status == AnswerStatus::working) return runtime_.answer(query, status, payload);
+  if (waiting == queries_.end() || status == AnswerStatus::working)
+    return runtime_.begin_if_open(SendAnswer{query, status, make_payload(payload)});
   if (waiting->second.clients.empty()) return;  // a client has responded
   waiting->second.held.emplace(status, to_vector(payload));
   if (status == AnswerStatus::answered && !payload.empty()) {
     release(waiting);
   } else {
-    runtime_.answer(query, AnswerStatus::working);
+    runtime_.begin_if_open(SendAnswer{query, AnswerStatus::working});
   }
 }
 
@@ -120,14 +122,16 @@ Fallible<void> ClientStreams::respond(const Client& client, std::uint64_t id, st
   }
   found->second.clients.clear();
   found->second.held.reset();
-  runtime_.answer(Delivery(found->second.event), AnswerStatus::answered, as_bytes(payload));
+  runtime_.begin_if_open(SendAnswer{found->second.event, AnswerStatus::answered, make_payload(as_bytes(payload))});
   return success();
 }
 
 // The answer is posted, because it could cause events while a caller iterates.
 ClientStreams::WaitingQueries::iterator ClientStreams::release(WaitingQueries::iterator query) {
   if (const auto& held = query->second.held) {
-    runtime_.run_as_sink([&] { runtime_.answer(query->second.event, held->first, held->second); });
+    runtime_.run_as_sink([&] {
+      runtime_.begin_if_open(SendAnswer{query->second.event, held->first, make_payload(held->second)});
+    });
   }
   return queries_.erase(query);
 }

@@ -6,6 +6,7 @@
 #include "cli/common/suggestions.h"
 #include "cli/common/table.h"
 #include "node/io/runtime/path_advice.h"
+#include "services/keys/keymaster/keys_json.h"
 
 #include <algorithm>
 #include <map>

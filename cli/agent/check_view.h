@@ -3,6 +3,7 @@
 
 #include "base/time.h"
 #include "node/api/json/objects.h"
+#include "services/keys/keymaster/keys_json.h"
 #include "services/operations/interface.h"
 
 #include <boost/json/object.hpp>

@@ -13,6 +13,7 @@
 #include "node/io/store/state_directory.h"
 #include "pki/files/system_rng.h"
 #include "pki/times.h"
+#include "services/keys/keymaster/operations.h"
 
 #include <boost/json/value.hpp>
 

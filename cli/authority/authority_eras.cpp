@@ -7,9 +7,10 @@
 #include "cli/common/number_option.h"
 #include "cli/common/path_option.h"
 #include "cli/common/value_options.h"
-#include "node/api/cluster_options.h"
 #include "pki/files/system_rng.h"
 #include "pki/times.h"
+#include "services/keys/cluster_options.h"
+#include "services/keys/keymaster/keys_json.h"
 #include "services/views/operations.h"
 
 #include <algorithm>

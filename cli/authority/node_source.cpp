@@ -12,6 +12,7 @@
 #include "pki/times.h"
 #include "services/admission/admission_book.h"
 #include "services/admission/issued.h"
+#include "services/keys/keymaster/keys_json.h"
 #include "services/renewal/renewals.h"
 #include "services/succession/bans.h"
 #include "services/succession/order/root_change.h"

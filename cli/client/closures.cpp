@@ -1,8 +1,8 @@
 #include "cli/client/closures.h"
 
 #include "cli/client/asking.h"
-#include "node/api/operations.h"
 #include "services/admission/operations.h"
+#include "services/revocation/operations.h"
 
 #include <algorithm>
 #include <map>
@@ -63,8 +63,7 @@ std::string closures_text(const AuthorityRecord& order) {
 
 Fallible<void> publish_closures(const std::string& dir, const AuthorityRecord& order) {
   for (const ByteVector& record : order.closures) {
-    BOOST_OUTCOME_TRYV(
-        ask_agent(dir, "POST", "/v1/revoke", api::json_text(api::OrderBody::of(record, order.endorsements))));
+    BOOST_OUTCOME_TRYV(ask_agent(dir, "POST", "/v1/revoke", api::json_text(OrderBody::of(record, order.endorsements))));
   }
   return success();
 }

@@ -2,8 +2,8 @@
 
 #include "cli/client/asking.h"
 #include "cli/common/table.h"
-#include "node/api/cluster_options.h"
 #include "pki/files/file.h"
+#include "services/keys/cluster_options.h"
 #include "services/views/chain/view.h"
 #include "services/views/operations.h"
 

@@ -5,6 +5,7 @@
 #include "cli/common/answer.h"
 #include "cli/common/table.h"
 #include "cli/common/value_options.h"
+#include "services/joining/operations.h"
 
 #include <thread>
 

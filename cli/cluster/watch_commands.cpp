@@ -10,10 +10,11 @@
 #include "cli/common/table.h"
 #include "cli/common/value_options.h"
 #include "node/api/log_ring.h"
-#include "node/api/operations.h"
 #include "pki/files/file.h"
 #include "services/coordinates/operations.h"
 #include "services/events/event_rules.h"
+#include "services/events/operations.h"
+#include "services/keys/keymaster/keys_json.h"
 #include "services/operations/url_query.h"
 #include "services/views/operations.h"
 
@@ -126,7 +127,7 @@ Fallible<int> claimed_rtt(const ReachOptions& o) {
   question.payload = to_vector(as_bytes(o.other));
   question.of.names = {o.name};
   BOOST_OUTCOME_TRY(auto client, AdminClient::connect(o.dir));
-  BOOST_OUTCOME_TRYV(client.follow("/v1/query", "POST", api::json_text(api::SendQuery::of(question))));
+  BOOST_OUTCOME_TRYV(client.follow("/v1/query", "POST", api::json_text(SendQuery::of(question))));
   for (;;) {
     BOOST_OUTCOME_TRY(const auto line, next_entry(client, "the agent of " + o.dir + " has ended"));
     if (const auto asked = api::from_json<api::QueryEnd>(line).asked) {

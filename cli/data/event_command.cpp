@@ -5,8 +5,9 @@
 #include "cli/common/number_option.h"
 #include "cli/common/table.h"
 #include "cli/data/payload_io.h"
-#include "node/api/operations.h"
+#include "services/events/operations.h"
 #include "services/operations/url_query.h"
+#include "services/payloads/operations.h"
 #include "wire/event_names.h"
 #include "wire/limits.h"
 
@@ -46,9 +47,9 @@ Fallible<std::chrono::milliseconds> read_ttl(const std::string& text) {
 }
 
 // A small event takes the route that older agents have too.
-Fallible<std::string> post_event(const std::string& dir, const api::SendRawEvent& event) {
+Fallible<std::string> post_event(const std::string& dir, const SendUserEvent& event) {
   const bool is_small = event.payload->size() <= limits::kEventPayload;
-  return send_to_agent(dir, is_small ? request_of(api::SendJsonEvent::of(event)) : request_of(event));
+  return send_to_agent(dir, is_small ? request_of(SendJsonEvent::of(event)) : request_of(event));
 }
 
 Fallible<api::HeldPayloads> ask_payloads(const std::string& dir) {
@@ -127,7 +128,7 @@ Fallible<int> send_event(const EventFlags& o) {
   BOOST_OUTCOME_TRY(const auto ttl, read_ttl(o.ttl));
   BOOST_OUTCOME_TRY(const std::string zone, o.zone ? parse_zone(*o.zone) : std::string());
   BOOST_OUTCOME_TRY(std::string payload, read_payload(o.payload));
-  api::SendRawEvent event{o.name, ttl, o.needs_quorum, {}, make_payload(std::move(payload))};
+  SendUserEvent event{o.name, ttl, o.needs_quorum, {}, make_payload(std::move(payload))};
   if (!zone.empty()) event.zone = zone;
   BOOST_OUTCOME_TRY(const std::string answer, post_event(o.dir, event));
   BOOST_OUTCOME_TRY(const auto sent, read_answer<api::EventSent>(answer));

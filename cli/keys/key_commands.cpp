@@ -11,10 +11,12 @@
 #include "cli/common/value_options.h"
 #include "cli/keys/rotation.h"
 #include "cli/node/node_commands.h"
-#include "node/api/operations.h"
 #include "pki/authority_directory.h"
 #include "pki/member_names.h"
 #include "pki/times.h"
+#include "services/keys/keymaster/operations.h"
+#include "services/operations/request_text.h"
+#include "services/revocation/operations.h"
 
 #include <algorithm>
 #include <chrono>
@@ -41,7 +43,7 @@ struct KeyOptions {
 };
 
 std::string rotate_body(const KeyOptions& o) {
-  api::RotateKeys body;
+  RotateKeys body;
   if (!o.suite.empty()) body.suite = o.suite;
   if (!o.beta.empty()) body.beta = o.beta;
   if (!o.epsilon.empty()) body.epsilon = o.epsilon;
@@ -74,7 +76,7 @@ std::string rotated_text(const RotationResult& done, bool kept) {
 // What the agent would refuse only once the minimum interval is over; after an eviction, with the member revoked and no
 // new key.
 Fallible<void> check_options(const KeyOptions& o, const api::Keys& keys) {
-  BOOST_OUTCOME_TRY(const auto wanted, parse_valid<api::RotateKeys>({.body = rotate_body(o)}));
+  BOOST_OUTCOME_TRY(const auto wanted, parse_valid<RotateKeys>({.body = rotate_body(o)}));
   if (!wanted.options.min_interval_s) return success();
   for (const api::KeyEpoch& epoch : keys.epochs) {
     if (epoch.state != "newest") continue;
@@ -134,7 +136,7 @@ Fallible<int> adopt(const KeyOptions& o) {
                   "' is not a chain's name; give the 16 hexadecimal digits that `quorumor keys list` shows");
   }
   BOOST_OUTCOME_TRY(const auto before, ask_keys(o.dir));
-  BOOST_OUTCOME_TRYV(ask_agent(o.dir, "POST", "/v1/keys/adopt", api::json_text(api::AdoptKeys{o.chain})));
+  BOOST_OUTCOME_TRYV(ask_agent(o.dir, "POST", "/v1/keys/adopt", api::json_text(AdoptKeys{o.chain})));
   const auto timeout = parse_duration(o.timeout).value_or(60s);
   for (const auto end = std::chrono::steady_clock::now() + timeout; std::chrono::steady_clock::now() < end;) {
     std::this_thread::sleep_for(std::chrono::milliseconds{200});
@@ -204,8 +206,8 @@ Fallible<int> evict(const KeyOptions& o) {
   const auto tell = [&](const AuthorityDirectory::Orders& orders) -> Fallible<Finish> {
     return Finish([&]() -> Fallible<void> {
       for (const AuthorityRecord& order : orders) {
-        const auto told = ask_agent(o.dir, "POST", "/v1/revoke",
-                                    api::json_text(api::OrderBody::of(order.rumor(), order.endorsements)));
+        const auto told =
+            ask_agent(o.dir, "POST", "/v1/revoke", api::json_text(OrderBody::of(order.rumor(), order.endorsements)));
         if (told) continue;
         // The ledger may take the decision back only if no order has left.
         if (&order == &orders.front() && !may_be_revoked(o.dir, order.id())) return told.error();

@@ -13,13 +13,13 @@
 #include "cli/keys/rotation.h"
 #include "cli/node/node_commands.h"
 #include "cli/root/root_commands.h"
-#include "node/api/operations.h"
 #include "node/io/store/state_directory.h"
 #include "pki/authority_record.h"
 #include "pki/era_order.h"
 #include "pki/files/carried.h"
 #include "pki/succession/root_order.h"
 #include "pki/succession/term_plan.h"
+#include "services/revocation/operations.h"
 #include "services/views/operations.h"
 #include "wire/verdict_kinds.h"
 
@@ -68,7 +68,7 @@ Fallible<AuthorityRecord> read_order(const OrderOptions& o, RumorKind wanted) {
 }
 
 Fallible<void> hand_in(const OrderOptions& o, const AuthorityRecord& record, const char* path) {
-  return store_at_agent(o.dir, path, api::json_text(api::OrderBody::of(record.rumor(), record.endorsements)));
+  return store_at_agent(o.dir, path, api::json_text(OrderBody::of(record.rumor(), record.endorsements)));
 }
 
 // Says who it was by name, or by id if the agent knows no such member or has ended.

@@ -4,6 +4,7 @@
 #include "cli/common/suggestions.h"
 #include "cli/common/table.h"
 #include "pki/files/file.h"
+#include "services/keys/keymaster/operations.h"
 
 #include <unistd.h>
 
@@ -149,7 +150,7 @@ void LiveText::show(const std::string& block, const std::string& line) {
 Fallible<api::Received<api::Keys>> ask_keys(const std::string& dir) { return ask_for<api::Keys>(dir, "/v1/keys"); }
 
 Fallible<void> retire_through(const std::string& dir, std::uint64_t epoch) {
-  BOOST_OUTCOME_TRYV(ask_agent(dir, "POST", "/v1/keys/retire", api::json_text(api::RetireKeys{std::to_string(epoch)})));
+  BOOST_OUTCOME_TRYV(ask_agent(dir, "POST", "/v1/keys/retire", api::json_text(RetireKeys{std::to_string(epoch)})));
   return success();
 }
 

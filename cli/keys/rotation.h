@@ -6,6 +6,7 @@
 #include "base/time.h"
 #include "crypto/identity/cluster.h"
 #include "node/api/json/objects.h"
+#include "services/keys/keymaster/keys_json.h"
 
 #include <optional>
 #include <string>

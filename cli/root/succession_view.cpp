@@ -4,7 +4,7 @@
 #include "cli/authority/authority_commands.h"
 #include "cli/client/admin_views.h"
 #include "cli/common/table.h"
-#include "node/api/cluster_options.h"
+#include "services/keys/cluster_options.h"
 #include "services/succession/order/root_change.h"
 
 #include <boost/json/value.hpp>

@@ -75,6 +75,17 @@ Fallible<RouteContext::Named> NodeContext::find_member(const std::string& member
   return Named{found.id, found.name};
 }
 
+Fallible<void> NodeContext::stream(AnyOperation operation, const std::shared_ptr<LineQueue>& lines,
+                                   LineWriter write) const {
+  return begin(std::move(operation),
+               [&server = admin, &node = runtime, weak = std::weak_ptr(lines), write](const OperationNews& news) {
+                 const auto open = weak.lock();
+                 if (!open || node.is_closed()) return;  // the server may be gone when the node closes
+                 write(news, *open);
+                 server.on_lines();
+               });
+}
+
 std::span<const ServiceRoute> all_routes() {
   static const auto& all = *new std::vector([] {
     std::vector<ServiceRoute> routes = reading_routes();

@@ -3,7 +3,6 @@
 #include "base/duration_text.h"
 #include "base/utf8.h"
 #include "node/api/json/objects.h"
-#include "node/api/operations.h"
 #include "node/core/services.h"
 #include "node/io/runtime/boot.h"
 #include "node/io/tls/hybrid.h"

@@ -12,11 +12,21 @@ class NodeContext final : public RouteContext {
 
   const Services& services() const override { return core.services(); }
   const std::string& label() const override { return runtime.label(); }
+  Instant now() const override { return runtime.now(); }
   WallTime wall_now() const override { return runtime.wall_now(); }
+  Stats stats() const override { return core.stats(); }
+  void for_each_member(const std::function<void(const MemberView&)>& visit) const override {
+    core.for_each_member(visit);
+  }
+  Fallible<void> check_features(std::string_view needed_by, Features features) const override {
+    return check_supported(needed_by, features);
+  }
   Fallible<Named> find_member(const std::string& member) const override;
   Fallible<void> begin(AnyOperation operation, Sink sink) const override {
     return runtime.begin(std::move(operation), std::move(sink));
   }
+  Fallible<void> stream(AnyOperation operation, const std::shared_ptr<LineQueue>& lines,
+                        LineWriter write) const override;
   void watch(const std::shared_ptr<LineQueue>& lines, Watcher watcher) const override {
     admin.watch(lines, std::move(watcher));
   }

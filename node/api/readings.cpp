@@ -1,10 +1,9 @@
-// The operations of the node itself that change nothing (operations.h).
+#include "node/api/readings.h"
+
 #include "node/api/node_context.h"
 #include "node/core/services.h"
 #include "node/io/runtime/member_presence.h"
 #include "services/access/access.h"
-#include "services/joining/commands.h"
-#include "services/payloads/payloads.h"
 #include "services/state/operations.h"
 
 #include <algorithm>
@@ -12,19 +11,7 @@
 namespace quorumor {
 namespace {
 
-using api::Omittable;
-
 // --- members ---
-
-struct MemberSelection {
-  bool is_usable = false;
-  std::vector<std::string> healthy{};  // these checks must be passing
-
-  bool matches(bool usable, const CheckResults& checks) const {
-    const auto is_passing = [&checks](const std::string& name) { return checks.contains(name) && checks.at(name); };
-    return (usable || !is_usable) && std::ranges::all_of(healthy, is_passing);
-  }
-};
 
 // The ids of the members that are up for the handlers, sorted.
 std::vector<NodeId> usable_members(const NodeCore& core) {
@@ -83,246 +70,13 @@ void continue_listing(Runtime& runtime, const std::shared_ptr<MemberListing>& li
   runtime.post([&runtime, listing, respond] { continue_listing(runtime, listing, respond); });
 }
 
-struct GetMembers {
-  QUORUMOR_FIELDS(GetMembers, (Omittable<api::Text>, usable), (Omittable<api::Text>, healthy));
-  MemberSelection selection{};
-  static constexpr OperationInfo kInfo{
-      .method = "GET",
-      .path = "/v1/members",
-      .text =
-          "Returns an array with one object per member, as this node sees it. `?usable=true` selects the members that "
-          "can "
-          "take work, and `?healthy=NAME,NAME` those of them whose named `checks` are all passing."};
-
-  Fallible<void> validate() {
-    selection.is_usable = usable || healthy;
-    if (usable.value_or("true") != "true") return misuse("write usable=true, or leave it out");
-    if (!healthy) return success();
-    const std::string& names = *healthy;
-    for (std::size_t from = 0, end = 0; from <= names.size(); from = end + 1) {
-      end = std::min(names.find(',', from), names.size());
-      if (selection.healthy.size() == kChecksMax ||
-          !is_check_name(selection.healthy.emplace_back(names, from, end - from))) {
-        return misuse("healthy takes up to " + std::to_string(kChecksMax) +
-                      " names of checks, separated by commas; a name has " + kCheckNameRule);
-      }
-    }
-    return success();
-  }
-  void serve(const NodeContext& c, const Respond& respond) const {
-    const auto listing = std::make_shared<MemberListing>();
-    listing->selection = selection;
-    listing->usable = usable_members(c.core);
-    c.core.for_each_member([&listing](const MemberView& member) { listing->ids.push_back(id_prefix(member.id)); });
-    continue_listing(c.runtime, listing, respond);
-  }
-};
-
-struct GetPeers {
-  static constexpr OperationInfo kInfo{
-      .method = "GET",
-      .path = "/v1/peers",
-      .text =
-          "Returns `peers`: for each member, the requests `used` and `refused` by channel, and the `share` of its rate "
-          "limit in use (0 to 1)."};
-
-  static RouteAnswer serve(const NodeContext& c) {
-    PeersJson out;
-    c.core.for_each_peer(c.runtime.now(), [&out](const PeerView& peer) { out.add(peer); });
-    return {std::move(out).finish()};
-  }
-};
-
-struct GetSyncs {
-  static constexpr OperationInfo kInfo{
-      .method = "GET",
-      .path = "/v1/syncs",
-      .text =
-          "Returns `syncs`: the latest joins and syncs, newest first, each with its `member`, `cause`, `result` and "
-          "cost."};
-
-  static RouteAnswer serve(const NodeContext& c) { return {syncs_json(c.core.read(ReadSyncs{}), c.runtime.now())}; }
-};
-
-struct GetWhy {
-  QUORUMOR_FIELDS(GetWhy, (api::Text, name));
-  static constexpr OperationInfo kInfo{
-      .method = "GET",
-      .path = "/v1/why",
-      .text = "Explains the state of the member `?name=NAME` (a name or an id). Answers 404 for an unknown member."};
-
-  Fallible<void> validate() { return read_member_name("name", name); }
-  Fallible<RouteAnswer> serve(const NodeContext& c) const {
-    BOOST_OUTCOME_TRY(const Explanation e, c.explain(name));
-    return RouteAnswer{why_json(e, c.wall_now())};
-  }
-};
-
-struct GetAudit {
-  QUORUMOR_FIELDS(GetAudit, (api::Text, name));
-  static constexpr OperationInfo kInfo{.method = "GET",
-                                       .path = "/v1/audit",
-                                       .text =
-                                           "Returns `why` as above, the `authority` key and a `certificate` (hex, or "
-                                           "null) for the member `?name=NAME`."};
-
-  Fallible<void> validate() { return read_member_name("name", name); }
-  Fallible<RouteAnswer> serve(const NodeContext& c) const {
-    BOOST_OUTCOME_TRY(const Explanation e, c.explain(name));
-    return RouteAnswer{audit_json(e, c.wall_now(), c.core.authorities().term().authority, c.core.certify(e.id))};
-  }
-};
-
-// --- this node ---
-
-struct GetStatus {
-  static constexpr OperationInfo kInfo{.method = "GET",
-                                       .path = "/v1/status",
-                                       .text = "Returns this node's state, tags, quorum, counters and problems."};
-
-  static RouteAnswer serve(const NodeContext& c) { return {status_json(c.admin.view())}; }
-};
-
-struct GetKeys {
-  static constexpr OperationInfo kInfo{
-      .method = "GET",
-      .path = "/v1/keys",
-      .text = "Returns the epochs, how many members hold each key, and the members that lag. Never returns a key."};
-
-  static RouteAnswer serve(const NodeContext& c) { return {keys_json(keys_report(c.core, c.wall_now()))}; }
-};
-
-struct GetMetrics {
-  static constexpr OperationInfo kInfo{.method = "GET",
-                                       .path = "/v1/metrics",
-                                       .text = "Returns the metrics in Prometheus's text format.",
-                                       .content_type = kMetricsContentType};
-
-  static RouteAnswer serve(const NodeContext& c) { return {metrics_text(c.admin.view(), c.admin.gauges())}; }
-};
-
-struct GetPayloads {
-  static constexpr OperationInfo kInfo{.method = "GET",
-                                       .path = "/v1/payloads",
-                                       .text =
-                                           "Returns an array of the large payloads that this node holds or fetches: "
-                                           "`root`, `size`, `member`, `own`, and "
-                                           "the bytes `held` and `uploaded`."};
-
-  static std::vector<api::HeldPayload> serve(const NodeContext& c) {
-    const auto convert = [](const PayloadView& view) {
-      return api::HeldPayload{
-          to_hex(view.manifest.root), view.manifest.size, view.member, view.is_own, view.held, view.uploaded};
-    };
-    return api::list_of(c.services().get<Payloads>().views(), convert);
-  }
-};
-
-struct GetPayload {
-  QUORUMOR_FIELDS(GetPayload, (api::Text, root));
-  Digest digest{};
-  static constexpr OperationInfo kInfo{
-      .method = "GET",
-      .path = "/v1/payload",
-      .text = "Returns the bytes of the payload `?root=HEX`. Answers 404 unless this node holds all of it."};
-
-  Fallible<void> validate() {
-    const auto given = array_from_hex<sizeof(Digest)>(root);
-    if (!given) return misuse("root must be 64 hexadecimal digits");
-    digest = *given;
-    return success();
-  }
-  Fallible<Payload> read(const Services& services) const {
-    if (Payload payload = services.get<Payloads>().find(digest)) return payload;
-    return not_found("this node does not hold all of that payload; it may have expired or been evicted");
-  }
-};
-
-struct GetCommands {
-  static constexpr OperationInfo kInfo{
-      .method = "GET",
-      .path = "/v1/commands",
-      .text = "Returns an array with the `method`, `path` and `description` of each route."};
-
-  static std::vector<api::Route> serve(const NodeContext& /*c*/) {
-    return api::list_of(all_routes(), [](const ServiceRoute& route) {
-      return api::Route{api::Text(route.info.method), api::Text(route.info.path), api::Text(route.info.text)};
-    });
-  }
-};
-
-struct GetNotices {
-  static constexpr OperationInfo kInfo{
-      .method = "GET",
-      .path = "/v1/notices",
-      .text = "Returns an array with the `name` and `description` of each notice that a service declares."};
-
-  static std::vector<api::NoticeText> serve(const NodeContext& /*c*/) {
-    return api::list_of(declared_notices(), [](const DeclaredNotice& notice) {
-      return api::NoticeText{notice.word, api::Text(notice.text)};
-    });
-  }
-};
-
-// --- streams ---
-
-// Without `since`, only new lines.
-struct RingRequest {
-  QUORUMOR_FIELDS(RingRequest, (Omittable<api::Text>, since));
-
-  std::optional<std::uint64_t> seen() const { return parse_unsigned<std::uint64_t>(since.value_or("")); }
-  Fallible<void> validate() const {
-    if (since && !seen()) return misuse("the only query is ?since=N, N the sequence number that was seen last");
-    return success();
-  }
-  RouteAnswer follow(const LineRing& lines) const {
-    const auto last = seen();
-    return {.ring = &lines, .follow = last ? lines.next_after(*last) : lines.newest() + 1};
-  }
-};
-
-struct FollowEvents : RingRequest {
-  static constexpr OperationInfo kInfo{
-      .method = "GET",
-      .path = "/v1/events",
-      .text =
-          "Streams membership changes and events, one JSON object per line. `?since=N` starts after sequence number N, "
-          "and `?since=0` with the oldest entry kept. A reader that falls behind gets a last line with `error`."};
-
-  RouteAnswer serve(const NodeContext& c) const { return follow(c.admin.events()); }
-};
-
-struct FollowLog : RingRequest {
-  static constexpr OperationInfo kInfo{
-      .method = "GET",
-      .path = "/v1/log",
-      .text =
-          "Streams the agent's log at all levels, one JSON object per line. Takes `?since=N`. An embedded node answers "
-          "409."};
-
-  Fallible<RouteAnswer> serve(const NodeContext& c) const {
-    if (c.admin.program().log == nullptr) return fail("this node runs inside a program, which has its log");
-    return follow(*c.admin.program().log);
-  }
-};
+// --- history ---
 
 std::string array_of(const LineRing& lines) {
   std::string out;
   for (std::uint64_t i = lines.oldest(); i <= lines.newest(); ++i) out += (out.empty() ? "" : ",") + lines.line(i);
   return "[" + out + "]";
 }
-
-struct GetHistory {
-  static constexpr OperationInfo kInfo{
-      .method = "GET",
-      .path = "/v1/history",
-      .text = "Returns the entries that the event and log streams still hold, as the arrays `events` and `log`."};
-
-  static RouteAnswer serve(const NodeContext& c) {
-    const LogRing* const log = c.admin.program().log;
-    return {"{\"events\":" + array_of(c.admin.events()) + ",\"log\":" + (log == nullptr ? "[]" : array_of(*log)) + "}"};
-  }
-};
 
 // --- probes ---
 
@@ -378,9 +132,103 @@ struct Readiness {
 
 }  // namespace
 
+bool MemberSelection::matches(bool usable, const CheckResults& checks) const {
+  const auto is_passing = [&checks](const std::string& name) { return checks.contains(name) && checks.at(name); };
+  return (usable || !is_usable) && std::ranges::all_of(healthy, is_passing);
+}
+
+namespace api {
+
+Fallible<void> GetMembers::validate() {
+  selection.is_usable = usable || healthy;
+  if (usable.value_or("true") != "true") return misuse("write usable=true, or leave it out");
+  if (!healthy) return success();
+  const std::string& names = *healthy;
+  for (std::size_t from = 0, end = 0; from <= names.size(); from = end + 1) {
+    end = std::min(names.find(',', from), names.size());
+    if (selection.healthy.size() == kChecksMax ||
+        !is_check_name(selection.healthy.emplace_back(names, from, end - from))) {
+      return misuse("healthy takes up to " + std::to_string(kChecksMax) +
+                    " names of checks, separated by commas; a name has " + kCheckNameRule);
+    }
+  }
+  return success();
+}
+
+void GetMembers::serve(const NodeContext& c, const Respond& respond) const {
+  const auto listing = std::make_shared<MemberListing>();
+  listing->selection = selection;
+  listing->usable = usable_members(c.core);
+  c.core.for_each_member([&listing](const MemberView& member) { listing->ids.push_back(id_prefix(member.id)); });
+  continue_listing(c.runtime, listing, respond);
+}
+
+RouteAnswer GetPeers::serve(const NodeContext& c) {
+  PeersJson out;
+  c.core.for_each_peer(c.runtime.now(), [&out](const PeerView& peer) { out.add(peer); });
+  return {std::move(out).finish()};
+}
+
+Fallible<void> GetWhy::validate() { return read_member_name("name", name); }
+
+Fallible<RouteAnswer> GetWhy::serve(const NodeContext& c) const {
+  BOOST_OUTCOME_TRY(const Explanation e, c.explain(name));
+  return RouteAnswer{why_json(e, c.wall_now())};
+}
+
+Fallible<void> GetAudit::validate() { return read_member_name("name", name); }
+
+Fallible<RouteAnswer> GetAudit::serve(const NodeContext& c) const {
+  BOOST_OUTCOME_TRY(const Explanation e, c.explain(name));
+  return RouteAnswer{audit_json(e, c.wall_now(), c.core.authorities().term().authority, c.core.certify(e.id))};
+}
+
+RouteAnswer GetStatus::serve(const NodeContext& c) { return {status_json(c.admin.view())}; }
+
+RouteAnswer GetMetrics::serve(const NodeContext& c) { return {metrics_text(c.admin.view(), c.admin.gauges())}; }
+
+std::vector<Route> GetCommands::serve(const NodeContext& /*c*/) {
+  return list_of(all_routes(), [](const ServiceRoute& route) {
+    return Route{Text(route.info.method), Text(route.info.path), Text(route.info.text)};
+  });
+}
+
+std::vector<NoticeText> GetNotices::serve(const NodeContext& /*c*/) {
+  return list_of(declared_notices(), [](const DeclaredNotice& notice) {
+    return NoticeText{notice.word, Text(notice.text)};
+  });
+}
+
+std::optional<std::uint64_t> RingRequest::seen() const { return parse_unsigned<std::uint64_t>(since.value_or("")); }
+
+Fallible<void> RingRequest::validate() const {
+  if (since && !seen()) return misuse("the only query is ?since=N, N the sequence number that was seen last");
+  return success();
+}
+
+RouteAnswer RingRequest::follow(const LineRing& lines) const {
+  const auto last = seen();
+  return {.ring = &lines, .follow = last ? lines.next_after(*last) : lines.newest() + 1};
+}
+
+RouteAnswer FollowEvents::serve(const NodeContext& c) const { return follow(c.admin.events()); }
+
+Fallible<RouteAnswer> FollowLog::serve(const NodeContext& c) const {
+  if (c.admin.program().log == nullptr) return fail("this node runs inside a program, which has its log");
+  return follow(*c.admin.program().log);
+}
+
+RouteAnswer GetHistory::serve(const NodeContext& c) {
+  const LogRing* const log = c.admin.program().log;
+  return {"{\"events\":" + array_of(c.admin.events()) + ",\"log\":" + (log == nullptr ? "[]" : array_of(*log)) + "}"};
+}
+
+}  // namespace api
+
 std::vector<ServiceRoute> reading_routes() {
-  return node_routes<GetMembers, GetStatus, GetPeers, GetSyncs, GetMetrics, FollowEvents, FollowLog, GetHistory, GetWhy,
-                     GetAudit, api::GetAccess, GetKeys, GetPayloads, GetPayload, GetCommands, GetNotices>();
+  using namespace api;
+  return node_routes<GetMembers, GetStatus, GetPeers, GetMetrics, FollowEvents, FollowLog, GetHistory, GetWhy, GetAudit,
+                     GetAccess, GetCommands, GetNotices>();
 }
 
 std::vector<ServiceRoute> probe_routes() {

@@ -4,11 +4,10 @@
 #include "node/api/json/answers.h"
 #include "node/core/services.h"
 #include "node/io/address_problem.h"
-#include "node/io/store/first_release.h"
 #include "node/io/tls/hybrid.h"
 #include "quorumor/version.h"
+#include "services/keys/keymaster/operations.h"
 #include "services/keys/keymaster/rotation_watch.h"
-#include "services/payloads/payloads.h"
 #include "services/renewal/commands.h"
 
 #include <unistd.h>
@@ -87,11 +86,7 @@ void RuntimeAdmin::watch(const std::shared_ptr<LineQueue>& lines, RouteContext::
 }
 
 std::vector<Gauge> RuntimeAdmin::gauges() const {
-  const std::vector<PayloadView> payloads = runtime_.core().services().get<Payloads>().views();
-  std::size_t held = 0;
-  for (const PayloadView& payload : payloads) held += payload.held;
-  std::vector<Gauge> out{{"payloads", "Large payloads that this node holds or fetches.", payloads.size()},
-                         {"payload_bytes", "Bytes of large payloads that this node holds.", held}};
+  std::vector<Gauge> out;
   for (const ServiceInterface* offered : declared_interfaces()) {
     if (offered->gauges != nullptr)
       std::ranges::copy(offered->gauges(runtime_.core().services()), std::back_inserter(out));

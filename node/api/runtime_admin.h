@@ -52,6 +52,10 @@ class RuntimeAdmin {
   const std::vector<std::string>& seeds() const noexcept { return join_; }  // at most kSeedsMax
 
   AdminAnswer answer(const AdminRequest& request);
+  // The same for an operation (request_of) from this process. `later` is as in AdminRequest.
+  AdminAnswer call(const HttpRequest& request, std::function<void(const AdminAnswer&)> later = {}) {
+    return answer({request.info.method, request.target, as_text(bytes_of(request.body)), std::move(later)});
+  }
   // For the handlers of routes.
   Runtime& runtime() noexcept { return runtime_; }
   const Program& program() const noexcept { return program_; }

@@ -1,8 +1,11 @@
 #include "node/core/services.h"
 
 #include "node/core/parts.h"
+#include "services/joining/operations.h"
+#include "services/keys/keymaster/operations.h"
 
 #include <algorithm>
+#include <array>
 #include <limits>
 #include <map>
 #include <string>
@@ -10,6 +13,9 @@
 
 namespace quorumor {
 namespace {
+
+// The core constructs the services of keys and joining itself (impl.h), so declared_services does not list them.
+constexpr std::array kBuiltInInterfaces{keys_interface, joining_interface};
 
 // Records the service that declares each number and name.
 class DeclaredBy {
@@ -52,6 +58,7 @@ void declare_core(DeclaredBy& by) {
 #undef QUORUMOR_DECLARE_COUNTER
   for (const ConfigKey& key : kConfigKeys) by.name("setting", key.name);
   by.budgets(budgets::kOfMembership);
+  for (const auto built_in : kBuiltInInterfaces) by.offers(built_in());
   for (std::uint8_t kind = 0; kind < kFirstNoticeKind; ++kind) {
     by.number("notice kind", kind);
     by.name("notice", event_name(Event::Kind{kind}));
@@ -150,6 +157,8 @@ std::span<const ServiceInterface* const> declared_interfaces() {
   static const auto& all = *for_ever([] {
     require_no_clash();
     std::vector<const ServiceInterface*> offered;
+    offered.reserve(kBuiltInInterfaces.size() + declared_services().size());
+    for (const auto built_in : kBuiltInInterfaces) offered.push_back(for_ever(built_in()));
     for (const ServiceDeclaration* service : declared_services()) {
       if (service->interface != nullptr) offered.push_back(for_ever(service->interface()));
     }

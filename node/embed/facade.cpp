@@ -10,10 +10,11 @@
 #include "node/embed/told.h"
 #include "node/embed/told_views.h"
 #include "node/io/runtime/boot.h"
-#include "node/io/store/first_release.h"
 #include "pki/files/carried.h"
 #include "services/coordinates/operations.h"
+#include "services/events/operations.h"
 #include "services/keys/keymaster/commands.h"
+#include "services/keys/keymaster/operations.h"
 #include "services/lease/operations.h"
 #include "services/messages/operations.h"
 #include "services/state/operations.h"
@@ -75,11 +76,11 @@ class Facade final : public Node {
   }
 
   void broadcast_shared(const std::string& name, const Payload& payload, std::chrono::milliseconds ttl) override {
-    submit([&] { return driver_.broadcast_payload(name, payload, ttl); });
+    submit(SendUserEvent{.name = name, .ttl_ms = ttl, .payload = payload});
   }
 
   void propose_shared(const std::string& name, const Payload& payload, std::chrono::milliseconds ttl) override {
-    submit([&] { return driver_.broadcast_payload(name, payload, ttl, EventPolicy::corroborated); });
+    submit(SendUserEvent{.name = name, .ttl_ms = ttl, .quorum = true, .payload = payload});
   }
 
   void broadcast_to_zone(const std::string& zone, const std::string& name, const std::string& payload,
@@ -95,9 +96,7 @@ class Facade final : public Node {
   void send(const std::string& member, const std::string& name, const std::string& payload,
             std::chrono::milliseconds timeout) override {
     refuse_in_callback("an acknowledgment; use send_async, or send");
-    const auto outcome = std::make_shared<Awaited>();
-    start_message({member, name, share(payload, "a message's"), timeout}, sink_into(outcome));
-    wait_for_end(*outcome);
+    call(DirectMessage{member, name, share(payload, "a message's"), timeout});
   }
 
   void send_async(const std::string& member, const std::string& name, const Payload& payload, const SendDone& done,
@@ -112,15 +111,15 @@ class Facade final : public Node {
 
   void change_state(const StateChanges& changes) override {
     ChangeState change{to_changes(changes)};
-    if (host_->is_in_callback()) return submit([&] { return driver_.begin(std::move(change)); });
+    if (host_->is_in_callback()) return submit(std::move(change));
     const auto outcome = std::make_shared<Awaited>();
-    submit([&] { return driver_.begin(std::move(change), sink_into(outcome)); });
+    submit(std::move(change), sink_into(outcome));
     if (!outcome->is_known) host_->wait(kDiskWait, [&] { return outcome->is_known.load(); });
     if (!outcome->is_known) {
       throw ErrorWithCode(ErrorCode::disk,
                           "the disk has not finished the write, which goes on in the background; check the disk");
     }
-    if (!outcome->result) throw Error(outcome->result.error().message);
+    wait_for_end(*outcome);
   }
 
   std::optional<std::string> state(const std::string& member, const std::string& key) const override {
@@ -146,21 +145,11 @@ class Facade final : public Node {
 
   Answers query(const std::string& name, const std::string& payload, const QueryOptions& options) override {
     refuse_in_callback("a query's answers; ask");
-    struct Collected {
-      std::vector<QueryNews> news;  // converted by the caller, so that the node's thread copies no large answer
-      std::atomic<bool> is_over = false;
-    };
-    const auto collected = std::make_shared<Collected>();
-    const auto collect = [&host = *host_, collected](const QueryNews& news) {
-      collected->news.push_back(news);
-      collected->is_over = news.is_over;
-      if (news.is_over) host.wake();
-    };
-    submit([&] { return driver_.ask(to_question(name, payload, options), collect); });
-    host_->wait(2 * kEventTtlMax, [&] { return collected->is_over.load(); });  // the core ends it at its timeout
-    if (!collected->is_over) throw Error("this node was closed before the query had ended");
+    // The caller's thread converts the results, so that the node's thread copies no large answer.
     Answers out;
-    for (QueryNews& news : collected->news) add_news(std::exchange(news, {}), out);
+    for (OperationNews& news : call_for_all(SendQuery::of(to_question(name, payload, options)))) {
+      add_news(std::any_cast<QueryNews>(std::move(news.result)), out);
+    }
     return out;
   }
 
@@ -227,10 +216,7 @@ class Facade final : public Node {
     refuse_in_callback("a lease; ask");
     const Duration asked_at = host_->boot_time();
     const auto holder = leases_.holder_for(among, asked_at);
-    const auto outcome = std::make_shared<Awaited>();
-    submit([&] { return driver_.begin(for_holder<AskLease>(among, holder->name), sink_into(outcome)); });
-    wait_for_end(*outcome);
-    LeaseInfo out = to_lease(std::any_cast<const AskLease::Result&>(outcome->value), asked_at);
+    LeaseInfo out = to_lease(call(for_holder<AskLease>(among, holder->name)), asked_at);
     if (out.held && !leases_.extend(*holder, out.until)) {
       send_release(among, holder->name);  // the first release may have overtaken the request
       return {.token = out.token, .leader = out.leader, .reason = "this program has released the lease meanwhile"};
@@ -256,19 +242,11 @@ class Facade final : public Node {
 
   std::uint64_t rotate_key(std::chrono::milliseconds timeout) override {
     refuse_in_callback("a rotation; rotate");
-    Epoch epoch;
-    submit([&]() -> Fallible<void> {
-      BOOST_OUTCOME_TRYV(host_->check_rotation());
-      BOOST_OUTCOME_TRY(epoch, driver_.rotate({}));
-      return success();
-    });
-    wait_for_holders(epoch.value, to_wait(timeout));
-    submit([&]() -> Fallible<void> {
-      const Epoch through{epoch.value - 1};
-      if (driver_.core().read(ReadKeys{}).retired_floor >= through) return success();
-      return driver_.retire(through);
-    });
-    return epoch.value;
+    require(host_->check_rotation());
+    const std::uint64_t epoch = call(RotateKeys{}).epoch.value();
+    wait_for_holders(epoch, to_wait(timeout));
+    retire_unless_retired(Epoch{epoch - 1});
+    return epoch;
   }
 
   TermInfo term() const override {
@@ -283,9 +261,7 @@ class Facade final : public Node {
     if (!Succession::decode(file.value())) {
       throw UsageError("this is no order of the root; pass the content of the file that `quorumor root sign` wrote");
     }
-    const auto outcome = std::make_shared<Awaited>();
-    submit([&] { return driver_.begin(Succeed{make_payload(Bytes(file.value()))}, sink_into(outcome)); });
-    wait_for_end(*outcome);
+    call(Succeed{make_payload(Bytes(file.value()))});
   }
 
   void wait_joined(std::chrono::milliseconds timeout) override {
@@ -345,16 +321,44 @@ class Facade final : public Node {
     }
   }
 
-  // A result that the caller's thread waits for.
+  // Reads and retires in one turn of the node's thread, because the node also retires epochs by itself.
+  void retire_unless_retired(Epoch through) const {
+    const auto outcome = std::make_shared<Awaited>();
+    const bool has_begun = ask([&] {
+      if (driver_.core().read(ReadKeys{}).retired_floor >= through) return false;
+      require(driver_.begin(RetireKeys::of(through), sink_into(outcome)));
+      return true;
+    });
+    if (has_begun) wait_for_end(*outcome);
+  }
+
+  // Begins an operation where the core runs, as Driver::begin does, and throws its error.
+  void submit(AnyOperation operation, Driver::Sink sink = {}) const {
+    require(ask([&] { return driver_.begin(std::move(operation), std::move(sink)); }));
+  }
+
+  // The same, and waits for all results of the operation. Not from a callback.
+  std::vector<OperationNews> call_for_all(AnyOperation operation) const {
+    const auto outcome = std::make_shared<Awaited>();
+    submit(std::move(operation), sink_into(outcome));
+    wait_for_end(*outcome);
+    return std::move(outcome->news);
+  }
+
+  template <class Operation>
+  typename Operation::Result call(Operation operation) const {
+    return std::any_cast<typename Operation::Result>(call_for_all(std::move(operation)).back().result);
+  }
+
+  // The results that the caller's thread waits for. It may read `news` once `is_known` is set.
   struct Awaited {
-    Fallible<void> result = success();
-    std::any value;  // OperationNews::result
+    std::vector<OperationNews> news;  // each service limits the results of its operations
     std::atomic<bool> is_known = false;
   };
   Driver::Sink sink_into(std::shared_ptr<Awaited> awaited) const {
     return [&host = *host_, awaited = std::move(awaited)](const OperationNews& news) {
-      awaited->result = ending_of(news);
-      awaited->value = news.result;
+      awaited->news.push_back(news);
+      if (!news.is_last) return;
       awaited->is_known = true;
       host.wake();
     };
@@ -362,7 +366,7 @@ class Facade final : public Node {
   // The driver ends every operation, at the latest when the node closes.
   void wait_for_end(const Awaited& outcome) const {
     while (!outcome.is_known) host_->wait(1h, [&] { return outcome.is_known.load(); });
-    if (!outcome.result) throw_failure(outcome.result.error());
+    require(ending_of(outcome.news.back()));
   }
 
   template <class Get>
@@ -372,17 +376,11 @@ class Facade final : public Node {
     return std::move(*out);
   }
 
-  // Without `require`: these messages quote the program's own names, and no flags.
-  void submit(const std::function<Fallible<void>()>& command) const {
-    if (const auto sent = ask(command); !sent) throw_failure(sent.error());
-  }
-
   // The core would take an empty zone for all zones.
   void send_to_zone(const std::string& zone, const std::string& name, const std::string& payload,
                     std::chrono::milliseconds ttl, EventPolicy policy) const {
     if (zone.empty()) throw UsageError("the zone is empty; to reach all members, send without a zone");
-    const Payload shared = share(payload, "an event's");
-    submit([&] { return driver_.broadcast_payload(name, shared, ttl, policy, zone); });
+    submit(SendUserEvent{name, ttl, policy == EventPolicy::corroborated, zone, share(payload, "an event's")});
   }
 
   // Requires: called inside `ask`.
@@ -397,13 +395,13 @@ class Facade final : public Node {
     return ask([this] { return driver_.core().read(ReadViewStatus{}); });
   }
 
-  // The sink never runs for a closed node, where `run` may hold a lock that `wake` takes.
+  // Throws only if the node is closed. The sink gets every other error.
   void start_message(DirectMessage message, const Driver::Sink& sink) const {
-    submit([&]() -> Fallible<void> {
+    require(ask([&]() -> Fallible<void> {
       if (driver_.is_closed()) return fail(ErrorCode::closed, "this node has ended");
       if (const auto begun = driver_.begin(std::move(message), sink); !begun) sink({.failure = begun.error()});
       return success();
-    });
+    }));
   }
 
   // Copies on the caller's thread, and refuses a payload that is too large before that.

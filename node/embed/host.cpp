@@ -3,6 +3,7 @@
 #include "node/embed/told.h"
 #include "node/embed/told_views.h"
 #include "node/io/runtime/event_name.h"
+#include "services/events/operations.h"
 #include "services/messages/operations.h"
 #include "services/state/state_change.h"
 #include "services/views/view_notices.h"
@@ -30,12 +31,12 @@ class Host::OpenQuery {
     if (has_ended_.exchange(true) || !host) return;
     Driver& driver = host->driver();
     driver.post([&driver, query = query_, status, bytes = make_payload(std::move(payload))] {
-      driver.answer(query, status, bytes_of(bytes));
+      driver.begin_if_open(SendAnswer{query, status, bytes});
     });
   }
   // Requires: called where the core runs, outside any sink. So it precedes a later answer, and never follows one.
   void tell_working(Driver& driver) const {
-    if (!has_ended_) driver.answer(query_, AnswerStatus::working);
+    if (!has_ended_) driver.begin_if_open(SendAnswer{query_, AnswerStatus::working});
   }
 
  private:
@@ -114,9 +115,10 @@ void Host::tell_event(const Delivery& event) {
 void Host::tell_query(const Delivery& query) {
   std::optional<std::string> said;
   const auto ask = [&] { said = callbacks_->on_query(to_user_event(query)); };
-  if (callbacks_->on_query && !guard("on_query", ask)) return driver().answer(query, AnswerStatus::failed);
-  if (!said) return driver().answer(query, AnswerStatus::received);
-  driver().answer(query, AnswerStatus::answered, as_bytes(*said));
+  if (callbacks_->on_query && !guard("on_query", ask))
+    return driver().begin_if_open(SendAnswer{query, AnswerStatus::failed});
+  if (!said) return driver().begin_if_open(SendAnswer{query, AnswerStatus::received});
+  driver().begin_if_open(SendAnswer{query, AnswerStatus::answered, make_payload(std::move(*said))});
 }
 
 void Host::tell_question(const Delivery& query) {

@@ -7,6 +7,7 @@
 #include "membership/state/signed_by.h"
 #include "services/events/budgets.h"
 #include "services/events/forwarding.h"
+#include "services/events/operations.h"
 #include "services/events/zoned_event.h"
 #include "wire/event_names.h"
 
@@ -150,7 +151,8 @@ constexpr ServiceDeclaration Events::kDeclaration{.name = "events",
                                                   .make = make_service<Events>,
                                                   .rumors = kEventRumors,
                                                   .budgets = kEventBudgets,
-                                                  .counters = kEventCounters};
+                                                  .counters = kEventCounters,
+                                                  .interface = events_interface};
 
 Events::Events(const ServiceHost& host)
     : gate(host, host.services.get<Access>()),

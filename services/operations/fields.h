@@ -8,10 +8,12 @@
 #pragma once
 
 #include "base/text.h"
+#include "base/time.h"
 
 #include <boost/preprocessor/seq/for_each.hpp>
 #include <boost/preprocessor/variadic/to_seq.hpp>
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -85,6 +87,17 @@ auto list_of(const Range& items, const Convert& convert) {
   std::vector<decltype(std::invoke(convert, *items.begin()))> out;
   for (const auto& item : items) out.push_back(std::invoke(convert, item));
   return out;
+}
+
+inline Integer to_ms(Duration time) { return std::chrono::duration_cast<std::chrono::milliseconds>(time).count(); }
+inline Integer to_us(Duration time) { return std::chrono::duration_cast<std::chrono::microseconds>(time).count(); }
+template <class Time>
+optional<Integer> to_ms(optional<Time> time) {
+  return time ? optional(to_ms(*time)) : std::nullopt;
+}
+template <class Time>
+optional<Integer> to_us(optional<Time> time) {
+  return time ? optional(to_us(*time)) : std::nullopt;
 }
 
 // An object whose keys are data, in the order given.

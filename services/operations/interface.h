@@ -6,12 +6,15 @@
 #include "services/operations/notice.h"
 #include "services/operations/operation.h"
 #include "services/operations/url_query.h"
+#include "wire/features.h"
 
 #include <memory>
 
 namespace quorumor {
 
-class LineRing;  // node/api/log_ring.h
+class LineRing;     // node/api/log_ring.h
+struct MemberView;  // membership/parts/stats.h
+struct Stats;
 
 // The answer to a request that has succeeded. One of the four forms is set.
 struct RouteAnswer {
@@ -32,15 +35,24 @@ class RouteContext {
     std::string name;
   };
   using Sink = std::function<void(const OperationNews&)>;
+  using LineWriter = void (*)(const OperationNews& news, LineQueue& lines);
   using Watcher = std::function<void(const Report& event, const Services& services, LineQueue& lines)>;
 
   virtual const Services& services() const = 0;
   virtual const std::string& label() const = 0;  // of the cluster
+  virtual Instant now() const = 0;
   virtual WallTime wall_now() const = 0;
+  virtual Stats stats() const = 0;
+  virtual void for_each_member(const std::function<void(const MemberView&)>& visit) const = 0;
+  // Fails unless this process supports all these features. `needed_by` is the subject of the message.
+  virtual Fallible<void> check_features(std::string_view needed_by, Features features) const = 0;
   // The member with this name or id; this node if `member` is empty. Fails with `not_found`.
   virtual Fallible<Named> find_member(const std::string& member) const = 0;
   // As Driver::begin.
   virtual Fallible<void> begin(AnyOperation operation, Sink sink) const = 0;
+  // The same for an operation with several results. `write` gets each, until the client has dropped the lines.
+  virtual Fallible<void> stream(AnyOperation operation, const std::shared_ptr<LineQueue>& lines,
+                                LineWriter write) const = 0;
   // Calls `watcher` with each later event, until the client has dropped the lines. No event can fall between what a
   // route has read and this call.
   virtual void watch(const std::shared_ptr<LineQueue>& lines, Watcher watcher) const = 0;

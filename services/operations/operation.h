@@ -5,8 +5,9 @@
 //   Fallible<Result> run(const Services&) const;          ends within the call (NodeCore::call)
 //   Fallible<void> begin(const Services&, Ticket) const;  the service pushes OperationNews when it ends
 //
-// An operation without a result that only this program calls is a *command*. It may hold views, because it is never
-// deferred, and its error may be any type with a to_string (NodeCore::call, Driver::command):
+// A *command* is a step that an operation or the runtime takes, and that tests may take alone. It has no result and no
+// route. It may hold views, because it is never deferred, and its error may be any type with a to_failure
+// (NodeCore::call, Driver::command):
 //
 //   std::optional<Error> apply(const Services&) const;    or void, if it cannot fail
 //
@@ -14,6 +15,12 @@
 //
 //   static constexpr OperationInfo kInfo;                 needed for a route (route_of.h) and for a client's call
 //   Fallible<void> check(const Services&) const;          the error that the call would return now
+//
+// These two are optional as well, and only a driver uses them:
+//
+//   Fallible<void> set_up(const Services&) const;         runs first, in a call of its own, so that its writes are done
+//                                                         before the operation; its changes stay after an error
+//   std::string if_dropped() const;                       begins the note if a deferred call fails and has no sink
 #pragma once
 
 #include "base/failure.h"
@@ -21,6 +28,8 @@
 
 #include <any>
 #include <functional>
+#include <optional>
+#include <string>
 #include <string_view>
 
 namespace quorumor {
@@ -51,7 +60,10 @@ struct OperationInfo {
   std::string_view form{};  // replaces the errors about a body's keys and types
   // Begins the error if a write with before_sending fails in the call, and says what holds then. Empty: no error.
   std::string_view without_disk{};
-  std::string_view if_ended = "this node has ended";  // the error if the node closes first
+  // A driver reports success only when this file is on disk. If that write fails, `without_disk` begins the error.
+  std::optional<Persist::What> awaited_file{};
+  std::string_view if_closed = "this node has ended";  // the error if the node has closed before the call
+  std::string_view if_ended = "this node has ended";   // the error if the node closes first
 };
 
 template <class Operation>
@@ -74,6 +86,13 @@ concept IsCommand = requires(const Operation& operation, const Services& service
   operation.apply(services);
 };
 
+// Takes a command as a step of an operation.
+template <IsCommand Command>
+Fallible<NoResult> apply_command(const Command& command, const Services& services) {
+  if (const auto error = command.apply(services)) return to_failure(*error);
+  return NoResult{};
+}
+
 // An operation that changes something, without its type.
 class AnyOperation {
  public:
@@ -83,7 +102,10 @@ class AnyOperation {
       : operation_(std::move(operation)),
         info_(info_of<Operation>()),
         start_(start_as<Operation>),
-        check_(check_as<Operation>) {}
+        check_(check_as<Operation>),
+        if_dropped_(if_dropped_as<Operation>) {
+    if constexpr (requires { &Operation::set_up; }) set_up_ = set_up_as<Operation>;
+  }
 
   const OperationInfo& info() const noexcept { return info_; }
   // The result, or an empty value if it comes later.
@@ -91,6 +113,10 @@ class AnyOperation {
     return start_(operation_, services, ticket);
   }
   Fallible<void> check(const Services& services) const { return check_(operation_, services); }
+  bool has_set_up() const noexcept { return set_up_ != nullptr; }
+  // Requires: has_set_up().
+  Fallible<void> set_up(const Services& services) const { return set_up_(operation_, services); }
+  std::string if_dropped() const { return if_dropped_(operation_); }
 
  private:
   template <class Operation>
@@ -110,11 +136,23 @@ class AnyOperation {
     if constexpr (requires { operation.check(services); }) return operation.check(services);
     return success();
   }
+  template <class Operation>
+  static Fallible<void> set_up_as(const std::any& held, const Services& services) {
+    return std::any_cast<const Operation&>(held).set_up(services);
+  }
+  template <class Operation>
+  static std::string if_dropped_as(const std::any& held) {
+    const auto& operation = std::any_cast<const Operation&>(held);
+    if constexpr (requires { operation.if_dropped(); }) return operation.if_dropped();
+    return "a request from a callback has failed";
+  }
 
   std::any operation_;
   OperationInfo info_;
   Fallible<std::any> (*start_)(const std::any&, const Services&, Ticket);
   Fallible<void> (*check_)(const std::any&, const Services&);
+  std::string (*if_dropped_)(const std::any&);
+  Fallible<void> (*set_up_)(const std::any&, const Services&) = nullptr;
 };
 
 }  // namespace quorumor

@@ -3,7 +3,8 @@
 //
 // The fields of a GET, and of an operation with `has_query`, are the URL's query; a field of type Payload is the body.
 // There, a Text field is required, and all others may be left out. The fields of any other request are a JSON body.
-// Such a request may also read a query, with `Fallible<void> read_query(std::string_view)`.
+// Such a request may also read a query, with `Fallible<void> read_query(std::string_view)`. It then writes that
+// query with `UrlQuery query() const`.
 #pragma once
 
 #include "services/operations/described.h"
@@ -167,6 +168,7 @@ HttpRequest request_of(const Request& request) {
     out.target += url_query_text(query);
   } else if constexpr (api::IsObject<Request>) {
     out.body = make_payload(api::json_text(request));
+    if constexpr (ReadsQuery<Request>) out.target += url_query_text(request.query());
   }
   return out;
 }

@@ -2,6 +2,7 @@
 #include "services/payloads/swarm.h"
 
 #include "membership/parts/sampler.h"
+#include "services/payloads/operations.h"
 
 namespace quorumor {
 
@@ -9,7 +10,8 @@ constexpr ServiceDeclaration Payloads::kDeclaration{.name = "payloads",
                                                     .make = make_service<PayloadSwarm>,
                                                     .stream_channel = kPayloadChannel,
                                                     .counters = PayloadSwarm::kCounters,
-                                                    .settings = PayloadSwarm::kSettings};
+                                                    .settings = PayloadSwarm::kSettings,
+                                                    .interface = payloads_interface};
 
 PayloadSwarm::PayloadSwarm(const ServiceHost& host)
     : s_(host),

@@ -6,6 +6,7 @@
 #include "membership/state/signed_by.h"
 #include "membership/table/renewal.h"
 #include "services/revocation/eviction.h"
+#include "services/revocation/operations.h"
 #include "wire/event_names.h"
 #include "wire/verdict_kinds.h"
 
@@ -34,7 +35,8 @@ constexpr ServiceDeclaration Revocations::kDeclaration{.name = "revocation",
                                                        .rumors = kVerdictRumors,
                                                        .counters = kCounters,
                                                        .file = StoredFile{"verdicts", kVerdictBytesMax, nullptr,
-                                                                          Persist::What::verdicts}};
+                                                                          Persist::What::verdicts},
+                                                       .interface = revocation_interface};
 
 void Revocations::persist(bool before_sending) {
   if (!file_.is_changed()) return;

@@ -34,6 +34,7 @@ class SimulatedHost final : public Host, public Driver {
   void perform(const Call& call) override;
   void post(std::function<void()> then) override { world_.call_at(world_.now(), std::move(then)); }
   void note(const std::string& line) override { say("note", line); }
+  void when_written(Persist::What /*file*/, Completion done) override { done(success()); }
   void join(std::vector<std::string> endpoints) override;
   Fallible<void> configure_tags(const Tags& configured) override;
   Fallible<void> renew() override;

@@ -1,5 +1,6 @@
 // What a scenario does to its cluster.
 #include "services/keys/keymaster/commands.h"
+#include "services/keys/keymaster/operations.h"
 #include "sim/run/run_parts.h"
 #include "sim/world/authority.h"
 
@@ -261,14 +262,14 @@ void Run::on_epochs(const Action& action) {
     if (!world_.is_running(i) || cast_[i].paused) continue;
     world_.act(i, [&](NodeCore& core) -> std::span<const Output> {
       const auto* newest = core.ring().newest_with_key();
-      const auto refused = [&](KeysError why) {
-        note(to_string(action.what) + std::string(" refused (") + quorumor::to_string(why) + ")", i);
+      const auto refused = [&](const Failure& why) {
+        note(to_string(action.what) + std::string(" refused (") + why.message + ")", i);
         return std::span<const Output>();
       };
-      if (newest == nullptr) return refused(KeysError::no_ring);
+      if (newest == nullptr) return refused(to_failure(KeysError::no_ring));
       const auto done = action.what == What::rotate
-                            ? core.call(world_.now_of(i), Rotate{})
-                            : core.call(world_.now_of(i), Retire{Epoch{newest->epoch().value - 1}});
+                            ? core.call(world_.now_of(i), RotateKeys{})
+                            : core.call(world_.now_of(i), RetireKeys::of(Epoch{newest->epoch().value - 1}));
       if (!done) return refused(done.error());
       note(to_string(action.what), i);
       return done.value();

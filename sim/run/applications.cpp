@@ -1,6 +1,6 @@
 #include "sim/run/applications.h"
 
-#include "services/events/commands.h"
+#include "services/events/operations.h"
 #include "services/messages/operations.h"
 #include "services/state/operations.h"
 #include "sim/cast/inspect.h"
@@ -30,8 +30,8 @@ void Applications::send_event(Index from, const TestData& data, std::chrono::mil
   const NodeParts& state = look_into(world_, from);
   const SentEvent event{from, state.generation, state.next_event, ttl, data.size, zone};
   world_.act(from, [&](NodeCore& core) {
-    const auto sent = core.call(world_.now_of(from), BroadcastEvent{data.name(), make_payload(data.bytes()), ttl,
-                                                                    EventPolicy::origin_signed, zone});
+    const auto sent =
+        core.call(world_.now_of(from), SendUserEvent{data.name(), ttl, false, zone, make_payload(data.bytes())});
     if (sent) audience_.tell_event(event);
     return outputs_or_none(sent);
   });
@@ -75,7 +75,7 @@ void Applications::ask(Index from, std::size_t answer_size, std::chrono::millise
   question.of.zone = zone;
   question.wants_large_answers = true;
   world_.act(from, [&](NodeCore& core) {
-    const auto asked = core.call(world_.now_of(from), AskQuery{question});
+    const auto asked = core.call(world_.now_of(from), SendQuery::of(question), question.ticket);
     if (asked) audience_.tell_query({from, question.ticket, timeout, answer_size, zone});
     return outputs_or_none(asked);
   });

@@ -1,6 +1,6 @@
 #include "sim/run/guarded_traffic.h"
 
-#include "services/events/commands.h"
+#include "services/events/operations.h"
 #include "services/messages/operations.h"
 #include "services/renewal/commands.h"
 #include "services/state/operations.h"
@@ -40,7 +40,7 @@ void GuardedTraffic::on_phase(const Stage& stage, Phase phase) {
 void GuardedTraffic::on_action(const Stage& stage, const std::string& what, Index node) {
   if (!is_working_ || what != "revoke" || !stage.world.is_running(node) || stage.cast[node].paused) return;
   const Sequence sequence{++CoreAccess::impl(stage.world.core(node)).state.next_event.value};
-  call(node, BroadcastEvent{"role-last", make_payload(what), kGuardedTtl, EventPolicy::origin_signed, {}});
+  call(node, SendUserEvent{.name = "role-last", .ttl_ms = kGuardedTtl, .payload = make_payload(what)});
   if (!stage.world.is_running(node)) return;
   const Rumor sent = CoreAccess::impl(stage.world.peek(node)).events.find(stage.world.id(node), sequence);
   for (Index reader = 0; !sent.record.empty() && reader < stage.cast.size(); ++reader) {
@@ -137,10 +137,9 @@ void GuardedTraffic::send_guarded(Index member, std::uint64_t kind, std::uint64_
     return call(member, DirectMessage{to_hex(to), name, make_payload(name)}, ticket);
   }
   Question question;
-  question.ticket = ticket;
   question.name = name;
   question.timeout = 10s;
-  call(member, AskQuery{question});
+  call(member, SendQuery::of(question), ticket);
 }
 
 void GuardedTraffic::send_event(Index from, const std::string& name) {
@@ -148,7 +147,7 @@ void GuardedTraffic::send_event(Index from, const std::string& name) {
   const SentEvent event{from, state.generation, state.next_event, kGuardedTtl, name.size(), {}, name};
   stage_.world.act(from, [&](NodeCore& core) {
     const auto sent = core.call(stage_.world.now_of(from),
-                                BroadcastEvent{name, make_payload(name), kGuardedTtl, EventPolicy::origin_signed, {}});
+                                SendUserEvent{.name = name, .ttl_ms = kGuardedTtl, .payload = make_payload(name)});
     if (sent) audience_.tell_event(event);
     return sent ? sent.value() : std::span<const Output>();
   });

@@ -3,6 +3,7 @@
 #include "node/core/impl.h"
 #include "services/keys/keymaster/commands.h"
 #include "services/keys/keymaster/keymaster.h"
+#include "services/keys/keymaster/operations.h"
 #include "sim/cast/guards.h"
 #include "sim/run/run_parts.h"
 #include "sim/world/authority.h"
@@ -314,7 +315,7 @@ void Run::prove_rotation() {
     if (!wait_for_the_interval(core)) return;
     note("announce", i);
     world_.act(i, [&](NodeCore& node) -> std::span<const Output> {
-      const auto done = node.call(world_.now_of(i), Rotate{});
+      const auto done = node.call(world_.now_of(i), RotateKeys{});
       return done ? done.value() : std::span<const Output>();
     });
     note("announced", i);

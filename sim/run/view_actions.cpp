@@ -1,5 +1,5 @@
 // The authority's orders for agreed views and other features.
-#include "services/revocation/commands.h"
+#include "services/revocation/operations.h"
 #include "services/views/chain/view_order.h"
 #include "services/views/operations.h"
 #include "sim/run/run_parts.h"
@@ -21,9 +21,8 @@ void Run::enable_features(Index by, Features features) {
   const ByteVector content = encode_feature_order({features, world_.wall_of(0)});
   const ByteVector order =
       join_record(content, world_.authority().sign(SignDomain::features, world_.cluster(), content));
-  bring(world_, by, [&](NodeCore& core) {
-    return core.call(world_.now_of(by), PublishOrder{RumorKind::features, order});
-  });
+  bring(world_, by,
+        [&](NodeCore& core) { return core.call(world_.now_of(by), PublishFeatures{OrderBody::of(order)}); });
 }
 
 // The operator lists the members that run, and cannot know which of them lie.

@@ -1,5 +1,6 @@
 // What `quorumor check` finds: nothing in a node that is well, and each fault by its own line.
 #include "cli/agent/check_view.h"
+#include "services/keys/keymaster/keys_json.h"
 
 #include <doctest/doctest.h>
 

@@ -47,9 +47,11 @@ class Surface(unittest.TestCase):
 
         literal = r'"([-\w]+=?)(?=")'
         layers = ("services/operations", "pki", "node", "agent", "cli")
-        words = found(literal, *(f"{layer}/**/*.cpp" for layer in layers))
+        words = found(literal, *(f"{layer}/**/*.cpp" for layer in layers), "services/**/operations.cpp",
+                      "services/keys/cluster_options.cpp", "services/keys/keymaster/keys_json.cpp")
         words |= found(r"\([\w:<>]+, (\w+?)_?\)", "node/api/json/objects.h", "services/events/event_text.h",
-                       "cli/keys/rotation.h", "node/api/operations.h")
+                       "cli/keys/rotation.h", "node/api/operations.h", "services/**/operations.h",
+                       "services/keys/keymaster/keys_json.h")
         words |= found(r'field\("(\w+)"', "wire/*.h")  # as `decode` prints records
         words |= found(r"\b(?:ONE|BY)\((\w+),", "membership/parts/counters.h", "node/io/driver_counters.h")
         words |= found(r'"(QUORUMOR_\w+=)"', "services/**/*.cpp")

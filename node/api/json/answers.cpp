@@ -1,11 +1,9 @@
-// The answers that list members, peers, syncs and the replies to a query.
+// The answers that list members and peers.
 #include "node/api/json/answers.h"
 
 #include "base/duration_text.h"
 #include "membership/table/precedence.h"
 #include "node/core/services.h"
-#include "services/operations/payload_text.h"
-#include "wire/refusal_name.h"
 
 #include <algorithm>
 
@@ -14,22 +12,6 @@ namespace {
 
 using api::only_if;
 using api::U64;
-
-const char* result_of(const SyncReport& sync) noexcept {
-  if (sync.succeeded) return "ok";
-  if (sync.refusal) return sync.refused_here ? "refused_here" : "refused";
-  return sync.peer == NodeId{} ? "no_answer" : "broken";
-}
-
-const char* status_word(AnswerStatus status) noexcept {
-  switch (status) {
-    case AnswerStatus::received: return "received";
-    case AnswerStatus::working: return "working";
-    case AnswerStatus::answered: return "answered";
-    case AnswerStatus::failed: return "failed";
-  }
-  return "?";
-}
 
 api::Omittable<api::Keyed<api::Text>> check_words(const CheckResults& checks) {
   if (checks.empty()) return std::nullopt;
@@ -101,39 +83,6 @@ std::string PeersJson::finish() && {
     return a.refused != b.refused ? a.refused > b.refused : a.share.value > b.share.value;
   });
   return api::json_text(all_);
-}
-
-std::string syncs_json(const std::deque<SyncReport>& syncs, Instant now) {
-  api::Syncs out;
-  for (auto sync = syncs.rbegin(); sync != syncs.rend(); ++sync) {
-    const bool is_met = sync->peer != NodeId{};
-    out.syncs.push_back({{.stream = U64(sync->stream),
-                          .cause = to_string(sync->cause),
-                          .member = only_if(is_met, sync->name),
-                          .id = only_if(is_met, to_hex(sync->peer)),
-                          .address = sync->endpoint.to_string(),
-                          .ago_ms = api::to_ms(now - sync->ended),
-                          .took_ms = api::to_ms(sync->ended - sync->began),
-                          .bytes_in = sync->bytes_in,
-                          .bytes_out = sync->bytes_out,
-                          .told = sync->told,
-                          .learned = sync->learned,
-                          .rounds = sync->rounds,
-                          .result = result_of(*sync)}});
-    if (sync->refusal) out.syncs.back().refusal = refusal_name(*sync->refusal);
-  }
-  return api::json_text(out);
-}
-
-void add_answer(LineQueue& lines, const QueryNews& news) {
-  if (news.is_over) {
-    lines.add(api::json_text(api::QueryEnd{news.asked, news.asked - news.missing.size(), news.missing}));
-    return lines.end();
-  }
-  const char* const encoding = payload_encoding(news.data());
-  api::QueryAnswer answer{news.member, status_word(news.status), "", encoding, news.is_truncated};
-  if (!news.pool.empty()) answer.pool = news.pool;
-  lines.add(api::json_text(answer), "payload", news.large ? news.large : make_payload(news.data()), encoding);
 }
 
 }  // namespace quorumor

@@ -11,16 +11,10 @@
 #include "node/io/driver_counters.h"
 #include "node/io/runtime/disk_trouble.h"
 #include "node/io/runtime/event_name.h"
-#include "services/events/selection.h"
-#include "services/keys/keys.h"
-#include "services/operations/line_queue.h"
 #include "services/renewal/commands.h"
 #include "services/state/check_results.h"
-#include "services/sync/session_log.h"
 #include "wire/tags.h"
 
-#include <deque>
-#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -110,28 +104,11 @@ class PeersJson {
   api::Peers all_;
 };
 
-// The newest first.
-std::string syncs_json(const std::deque<SyncReport>& syncs, Instant now);
-
 // `at`: the wall clock at explanation.at.
 std::string why_json(const Explanation& explanation, WallTime at);
 // The certificate's reader checks it with the authority's key.
 std::string audit_json(const Explanation& explanation, WallTime at, const PublicKey& authority, Bytes certificate);
 // One line that suggests the most similar existing name.
 std::string no_such_member(std::string_view name, const std::vector<std::string>& names);
-
-inline constexpr std::size_t kLaggardsTold = 16;
-struct KeysReport {
-  KeysView view;
-  Laggards laggards;                   // of the newest epoch; at most kLaggardsTold in each list
-  std::vector<std::string> expired{};  // those laggards that get no key because their credential has expired
-  std::function<std::string(const NodeId&)> name_of;  // empty: unknown
-  WallTime now;
-};
-KeysReport keys_report(const NodeCore& core, WallTime now);
-std::string keys_json(const KeysReport& report);
-
-// Adds the line for an answer to a query, or ends the queue with the query's summary.
-void add_answer(LineQueue& lines, const QueryNews& news);
 
 }  // namespace quorumor

@@ -1,4 +1,4 @@
-// The JSON objects of the admin API. The agent and the CLI both write and read them through these descriptions
+// The JSON objects of the node's own routes. The agent and the CLI both write and read them through these descriptions
 // (described.h). Released fields keep their names, types and order.
 //
 // Times are RFC 3339 with milliseconds. An optional field is null where it does not apply, or is missing from the
@@ -14,17 +14,6 @@
 #include <map>
 
 namespace quorumor::api {
-
-inline Integer to_ms(Duration time) { return std::chrono::duration_cast<std::chrono::milliseconds>(time).count(); }
-inline Integer to_us(Duration time) { return std::chrono::duration_cast<std::chrono::microseconds>(time).count(); }
-template <class Time>
-optional<Integer> to_ms(optional<Time> time) {
-  return time ? optional(to_ms(*time)) : std::nullopt;
-}
-template <class Time>
-optional<Integer> to_us(optional<Time> time) {
-  return time ? optional(to_us(*time)) : std::nullopt;
-}
 
 // The body of a failed request, and the last line of a stream that ends early. Only the former has `code`.
 QUORUMOR_JSON_OBJECT(Error, (optional<Text>, error), (Omittable<Text>, code));
@@ -105,18 +94,6 @@ QUORUMOR_JSON_OBJECT(Peer, (Text, name), (Text, id), (std::uint32_t, used), (std
                      (Hundredths, share), (Keyed<Use>, channels));
 QUORUMOR_JSON_OBJECT(Peers, (vector<Received<Peer>>, peers));
 
-// --- GET /v1/syncs and POST /v1/sync ---
-
-// `member` and `id` are null if the other end has not authenticated. `result` is "ok"; "refused" by the other end or
-// "refused_here" by this node, with the reason in `refusal`; "no_answer" if the other end has not authenticated; or
-// "broken" if the stream ended early or took too long.
-QUORUMOR_JSON_OBJECT(Sync, (U64, stream), (Text, cause), (optional<Text>, member), (optional<Text>, id),
-                     (Text, address), (Integer, ago_ms), (Integer, took_ms), (std::uint64_t, bytes_in),
-                     (std::uint64_t, bytes_out), (Count, told), (Count, learned), (Count, rounds), (Text, result),
-                     (optional<Text>, refusal));
-QUORUMOR_JSON_OBJECT(SyncBegun, (U64, stream));
-QUORUMOR_JSON_OBJECT(Syncs, (vector<Received<Sync>>, syncs));
-
 // --- GET /v1/why and /v1/audit (node/core/explanation.h) ---
 
 // Every time is given twice: `x` as wall time, to compare with other machines' logs, and `x_ms` as an age, which clock
@@ -146,23 +123,7 @@ QUORUMOR_JSON_OBJECT(Why, (Text, id), (Text, name), (bool, self), (Text, state),
                      (MayDeclare, may_declare), (optional<U64>, refutations), (Texts, missing));
 QUORUMOR_JSON_OBJECT(Audit, (Text, authority), (optional<Text>, certificate), (Why, why));
 
-// --- GET /v1/keys and POST /v1/keys/rotate; they never contain a key ---
-
-// `state` is "newest", "live", "retired", or "announced" if this node has no key for it yet.
-QUORUMOR_JSON_OBJECT(KeyEpoch, (U64, epoch), (Text, commitment), (Text, state), (Text, signed_at), (Integer, age_ms),
-                     (Text, signer), (Text, suite), (Text, beta), (Text, epsilon), (bool, defense),
-                     (bool, path_attacker), (Integer, epoch_interval_min_ms), (Count, holders), (Count, users));
-QUORUMOR_JSON_OBJECT(Retirement, (U64, through), (Text, signer), (bool, newer_key), (Count, acked), (Count, needed));
-QUORUMOR_JSON_OBJECT(ForeignChain, (Text, chain), (U64, epoch), (Texts, shown_by));
-// `laggards` state an older epoch, `unheard` have stated none to this node, and `expired` are those of both lists whose
-// credential has expired.
-QUORUMOR_JSON_OBJECT(Keys, (vector<KeyEpoch>, epochs), (Count, alive), (bool, keymaster), (U64, retired_floor),
-                     (optional<Retirement>, retirement), (Text, chain), (vector<ForeignChain>, foreign_chains),
-                     (optional<Integer>, rotates_in_ms), (Integer, rotation_allowed_in_ms), (Texts, laggards),
-                     (Texts, unheard), (Texts, expired));
-QUORUMOR_JSON_OBJECT(Rotated, (bool, accepted), (U64, epoch));
-
-// --- the lines of GET /v1/events, GET /v1/log and POST /v1/query ---
+// --- the lines of GET /v1/events and GET /v1/log ---
 
 QUORUMOR_JSON_OBJECT(Cause, (Text, kind), (Texts, accusers), (Count, needed));
 // Every key is always there, so that scripts need not ask which event has which. The fields of services follow
@@ -174,19 +135,6 @@ QUORUMOR_JSON_OBJECT(LogLine, (U64, seq), (Text, time), (Text, level), (Text, ev
                      (optional<Text>, member));
 // GET /v1/history: the lines that both streams still hold.
 QUORUMOR_JSON_OBJECT(History, (vector<boost::json::value>, events), (vector<boost::json::value>, log));
-// `status` is "received", "working", "answered" or "failed". `pool` is there if the member is in another pool.
-QUORUMOR_JSON_OBJECT(QueryAnswer, (Text, member), (Text, status), (Text, payload), (Text, payload_encoding),
-                     (bool, truncated), (Omittable<Text>, pool));
-QUORUMOR_JSON_OBJECT(QueryEnd, (optional<Count>, asked), (Count, answered), (Texts, no_answer));
-
-// --- large payloads ---
-
-// The answer to an event. Only a large payload has `size` and `root`.
-QUORUMOR_JSON_OBJECT(EventSent, (bool, accepted), (Omittable<Count>, size), (Omittable<Text>, root));
-// `held`: bytes that this node has verified. `uploaded`: bytes that at least one other member has got.
-QUORUMOR_JSON_OBJECT(HeldPayload, (Text, root), (Count, size), (Text, member), (bool, own), (Count, held),
-                     (Count, uploaded));
-using HeldPayloads = vector<Received<HeldPayload>>;
 
 // --- GET /v1/commands and /v1/notices ---
 

@@ -8,6 +8,7 @@
 #include "node/io/store/first_release.h"
 #include "node/io/store/introducer_file.h"
 #include "pki/files/system_rng.h"
+#include "services/keys/keymaster/operations.h"
 #include "services/revocation/eviction.h"
 #include "services/succession/terms.h"
 

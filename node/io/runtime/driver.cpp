@@ -1,11 +1,5 @@
 #include "node/io/runtime/driver.h"
 
-#include "node/io/store/first_release.h"
-#include "services/events/commands.h"
-#include "services/events/events.h"
-#include "services/keys/keymaster/commands.h"
-#include "wire/event_names.h"
-
 #include <memory>
 #include <string>
 #include <utility>
@@ -13,17 +7,15 @@
 namespace quorumor {
 namespace {
 
-Failure to_failure(BroadcastError error, std::string_view name, std::size_t payload) {
-  if (error == BroadcastError::bad_name && is_event_name(name)) {
-    return fail("'" + std::string(name) + "': a name with capitals or ':' needs protocol-2; rename it, or " +
-                kEnableProtocol2);
+// An operation's `set_up` as a command.
+struct SetUpOperation {
+  const AnyOperation& operation;
+
+  std::optional<Failure> apply(const Services& services) const {
+    const Fallible<void> done = operation.set_up(services);
+    return done ? std::nullopt : std::optional(done.error());
   }
-  Failure out = quorumor::to_failure(error);
-  if (error == BroadcastError::too_large || error == BroadcastError::needs_protocol_2) {
-    out.message += "; this one has " + std::to_string(payload);
-  }
-  return out;
-}
+};
 
 }  // namespace
 
@@ -32,37 +24,8 @@ void Driver::leave() {
   call([](NodeCore& core, Instant now) { return core.leave(now); });
 }
 
-Fallible<void> Driver::broadcast(std::string_view name, Bytes payload, std::chrono::milliseconds ttl,
-                                 EventPolicy policy) {
-  if (payload.size() > limits::kLargePayload) return to_failure(BroadcastError::too_large, name, payload.size());
-  return broadcast_payload(name, make_payload(payload), ttl, policy);
-}
-
-Fallible<void> Driver::broadcast_payload(std::string_view name, const Payload& payload, std::chrono::milliseconds ttl,
-                                         EventPolicy policy, std::string_view zone) {
-  const std::size_t size = bytes_of(payload).size();
-  BOOST_OUTCOME_TRYV(check_own_event(core().services().get<Events>().gate.rules, name, policy));
-  const BroadcastEvent event{name, payload, ttl, policy, zone};
-  auto error = closed_ ? BroadcastError::ending : event.check(core().services());
-  if (!error && in_sink_) {
-    post([this, name = std::string(name), payload, ttl, policy, zone = std::string(zone)] {
-      const auto sent = broadcast_payload(name, payload, ttl, policy, zone);
-      if (!sent) note("event " + name + " was not sent: " + sent.error().message);
-    });
-  } else if (!error) {
-    error = attempt(event);
-  }
-  if (error) return to_failure(*error, name, size);
-  return success();
-}
-
-void Driver::answer(const Delivery& query, AnswerStatus status, Bytes payload) {
-  if (in_sink_) return post([this, query, status, bytes = to_vector(payload)] { answer(query, status, bytes); });
-  call(AnswerQuery{query, status, payload});
-}
-
 Fallible<void> Driver::begin(AnyOperation operation, Sink sink) {
-  if (closed_) return fail(ErrorCode::closed, "this node has ended");
+  if (closed_) return fail(ErrorCode::closed, std::string(operation.info().if_closed));
   if (in_sink_) {
     BOOST_OUTCOME_TRYV(operation.check(core().services()));
   }
@@ -77,12 +40,16 @@ Fallible<void> Driver::begin(AnyOperation operation, Sink sink) {
     const Fallible<void> started = start(operation, ticket);
     if (started) return;
     if (ticket != kNoTicket) return tell_caller({.ticket = ticket, .failure = started.error()});
-    note("a request from a callback has failed: " + started.error().message);
+    note(operation.if_dropped() + ": " + started.error().message);
   });
   return success();
 }
 
 Fallible<void> Driver::start(const AnyOperation& operation, Ticket ticket) {
+  if (operation.has_set_up()) {
+    if (const auto refused = attempt(SetUpOperation{operation})) return *refused;
+    if (write_failure_ && !closed_) return disk_failure(operation.info().without_disk, write_failure_->message);
+  }
   const auto error = attempt(operation, ticket);
   if (error) return *error;
   return success();
@@ -93,15 +60,27 @@ void Driver::tell_caller(const OperationNews& news) {
   if (found == pending_.end()) return;
   const Pending pending = found->second;  // its sink may close this node
   if (news.is_last) pending_.erase(found);
-  std::string about_disk;
-  if (news.failure && news.blames_disk) about_disk = news.failure->message + ": " + disk_error_;
-  if (!news.failure && write_failure_ && !pending.info.without_disk.empty()) {
-    about_disk = std::string(pending.info.without_disk) + ": " + write_failure_->message;
+  if (news.failure || pending.info.without_disk.empty()) {
+    const bool blames_disk = news.failure && news.blames_disk;
+    return tell_after_write(pending, news, blames_disk ? Fallible<void>(fail(disk_error_)) : success());
   }
+  if (write_failure_) return tell_after_write(pending, news, *write_failure_);
+  if (!pending.info.awaited_file) return tell_after_write(pending, news, success());
+  when_written(*pending.info.awaited_file,
+               [this, pending, news](const Fallible<void>& written) { tell_after_write(pending, news, written); });
+}
+
+// A failed write turns the news into a failure with the disk's reason.
+void Driver::tell_after_write(const Pending& pending, const OperationNews& news, const Fallible<void>& written) {
   run_as_sink([&] {
-    if (about_disk.empty()) return pending.sink(news);
-    pending.sink({.ticket = news.ticket, .failure = fail(about_disk)});
+    if (written) return pending.sink(news);
+    const std::string_view outcome = news.failure ? std::string_view(news.failure->message) : pending.info.without_disk;
+    pending.sink({.ticket = news.ticket, .failure = disk_failure(outcome, written.error().message)});
   });
+}
+
+Failure Driver::disk_failure(std::string_view without_disk, const std::string& reason) {
+  return fail(ErrorCode::disk, std::string(without_disk) + ": " + reason);
 }
 
 void Driver::run_as_sink(FunctionRef<void()> work) {
@@ -111,52 +90,10 @@ void Driver::run_as_sink(FunctionRef<void()> work) {
   work();
 }
 
-Fallible<void> Driver::ask(Question question, QuerySink sink) {
-  BOOST_OUTCOME_TRYV(check_own_event(core().services().get<Events>().gate.rules, question.name, EventPolicy::question));
-  if (closed_) return fail(ErrorCode::closed, "this node has ended");
-  question.ticket = next_ticket_++;
-  pending_[question.ticket].sink = [sink = std::move(sink)](const OperationNews& news) {
-    if (const auto* const of_query = std::any_cast<QueryNews>(&news.result)) sink(*of_query);
-  };
-  const auto error = attempt(AskQuery{question});
-  if (!error) return success();
-  pending_.erase(question.ticket);
-  if (*error != BroadcastError::too_large) return to_failure(*error, question.name, question.payload.size());
-  return misuse("the payload, the names and the tags' values of a query have " + std::to_string(limits::kEventPayload) +
-                " bytes together at most");
-}
-
-Fallible<void> Driver::check_keymaster_role() const {
-  if (core().read(ReadKeysError{}) != KeysError::not_keymaster) return success();
-  const Credential own = core().credential();
-  std::string kept;  // --role replaces all roles
-  for (const std::string& role : own.roles) kept += " --role " + role;
-  return fail(
-      "this node's credential does not have the role keymaster; ask a node that has it, or renew this one with"
-      " `quorumor authority admit --renew " +
-      own.name + " --role keymaster --authority DIR --out FILE" + kept + "`");
-}
-
-Fallible<Epoch> Driver::rotate(const RotateOptions& options) {
-  BOOST_OUTCOME_TRYV(check_keymaster_role());
-  if (const auto problem = rotation_problem(core().credential())) return fail(*problem);
-  call(WriteAgain{});
-  if (write_failure_) return fail("no epoch has begun: " + write_failure_->message);
-  BOOST_OUTCOME_TRYV(command("no epoch has begun", Rotate{options}));
-  return core().stats().epoch;
-}
-
-Fallible<void> Driver::retire(Epoch through) {
-  BOOST_OUTCOME_TRYV(check_keymaster_role());
-  call(WriteAgain{});
-  if (write_failure_) return fail("no epoch retires: " + write_failure_->message);
-  return command("no epoch retires", Retire{through});
-}
-
 void Driver::mark_closed() {
   closed_ = true;
   for (const auto& [ticket, pending] : std::exchange(pending_, {})) {
-    pending.sink({.ticket = ticket, .failure = fail(std::string(pending.info.if_ended))});
+    pending.sink({.ticket = ticket, .failure = fail(ErrorCode::closed, std::string(pending.info.if_ended))});
   }
 }
 

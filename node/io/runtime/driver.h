@@ -9,8 +9,6 @@
 #include "base/function_ref.h"
 #include "node/core/core.h"
 #include "node/io/driver_counters.h"
-#include "services/events/selection.h"
-#include "services/keys/keys.h"
 #include "wire/tags.h"
 
 #include <functional>
@@ -21,37 +19,27 @@ namespace quorumor {
 
 class Driver {
  public:
-  using QuerySink = std::function<void(const QueryNews& news)>;
   using Sink = std::function<void(const OperationNews& news)>;
+  using Completion = std::function<void(const Fallible<void>& result)>;
 
   virtual ~Driver() = default;
 
-  // These functions, up to `begin`, are deferred if a sink calls them.
+  // These functions, up to `begin_if_open`, are deferred if a sink calls them.
   void leave();  // Event::left follows
-  // Sends an event to every member's application. The failure has `usage` if no node could send the event; otherwise
-  // the cause is this node's state.
-  Fallible<void> broadcast(std::string_view name, Bytes payload, std::chrono::milliseconds ttl,
-                           EventPolicy policy = EventPolicy::origin_signed);
-  // The same without a copy of a large payload. With `zone`, only the members of that zone deliver the event.
-  Fallible<void> broadcast_payload(std::string_view name, const Payload& payload, std::chrono::milliseconds ttl,
-                                   EventPolicy policy = EventPolicy::origin_signed, std::string_view zone = {});
-  // Answers a query that the event sink has received; see NodeCore. An event sink must answer every query.
-  void answer(const Delivery& query, AnswerStatus status, Bytes payload = {});
   // Carries out an operation of a service (services/operations/operation.h). On error nothing has changed, and `sink`
   // is dropped. Otherwise `sink` gets the result, perhaps before this function returns, and at the latest when this
   // node closes. It also gets the error of a deferred operation, which becomes a note if there is no sink.
   Fallible<void> begin(AnyOperation operation, Sink sink = {});
-  // Sends a query. `sink` gets every answer and the query's end, perhaps before this function returns. It is destroyed
-  // after the end, or when this node closes. Fails as `broadcast` does. Do not call from a sink.
-  Fallible<void> ask(Question question, QuerySink sink);
+  // The same for an operation that can fail only because this node has closed, which needs no reaction.
+  void begin_if_open(AnyOperation operation) { static_cast<void>(begin(std::move(operation))); }
 
   // Carries out a command (services/operations/operation.h). If a write fails, the message begins with `without_disk`,
   // which says what holds then. Do not call from a sink.
   template <class Command>
-  Fallible<void> command(const char* without_disk, const Command& given) {
+  Fallible<void> command(std::string_view without_disk, const Command& given) {
     if (closed_) return fail(ErrorCode::closed, "this node has ended");
-    if (const auto error = attempt(given)) return fail(to_string(*error));
-    if (write_failure_) return fail(std::string(without_disk) + ": " + write_failure_->message);
+    if (const auto error = attempt(given)) return to_failure(*error);
+    if (write_failure_) return disk_failure(without_disk, write_failure_->message);
     return success();
   }
   // The same for a command that cannot fail.
@@ -59,9 +47,6 @@ class Driver {
   void call(const Command& command) {
     call([&](NodeCore& core, Instant now) { return core.call(now, command); });
   }
-  // These first repeat a failed write that the announcement would wait for: the operator may just have freed the disk.
-  Fallible<Epoch> rotate(const RotateOptions& options);
-  Fallible<void> retire(Epoch through);
 
   virtual void join(std::vector<std::string> endpoints) = 0;  // HOST:PORT; an unusable address becomes a note
   // Replaces the configured tags; members get them with this node's next claim. On error nothing has changed.
@@ -86,6 +71,8 @@ class Driver {
   // Calls the core and carries out its outputs. Requires: this node is not closed, and no sink runs.
   virtual void perform(const Call& call) = 0;
   virtual void note(const std::string& line) = 0;  // for the operator
+  // Calls `done` once, when the queued writes of this file have ended, perhaps before the function returns.
+  virtual void when_written(Persist::What file, Completion done) = 0;
 
   // Every call into the core goes through here. It does nothing after `mark_closed`.
   void call(const Call& make) {
@@ -116,8 +103,9 @@ class Driver {
     Sink sink;
     OperationInfo info{};
   };
-  Fallible<void> check_keymaster_role() const;
+  static Failure disk_failure(std::string_view without_disk, const std::string& reason);
   Fallible<void> start(const AnyOperation& operation, Ticket ticket);
+  void tell_after_write(const Pending& pending, const OperationNews& news, const Fallible<void>& written);
 
   std::map<Ticket, Pending> pending_;  // each service limits the number of its open operations
   Ticket next_ticket_ = kNoTicket + 1;

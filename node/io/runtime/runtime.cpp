@@ -434,12 +434,6 @@ void Runtime::tell_tags() {
   });
 }
 
-void Runtime::when_verdicts_stored(Completion done) {
-  persister_->when_written(Persist::What::verdicts, [done = std::move(done)](const Fallible<void>& written) {
-    done(written ? written : fail(std::string(kInForce) + ": " + written.error().message));
-  });
-}
-
 void Runtime::write_before_members(std::function<Fallible<void>()> write) {
   persister_->write_before(Persist::What::members, std::move(write));
 }

@@ -2,7 +2,7 @@
 // no protocol decisions. Everything runs on the thread that runs the io_context, except blocking work (fsync of
 // snapshots, rings, verdicts, tags and state), which runs on one helper thread. A Persist with before_sending is
 // written synchronously; if the write fails, the node continues, but sends nothing more of that call. Verdicts are the
-// exception: only the answer to the command waits for them (`when_verdicts_stored`).
+// exception: only the answer to the command waits for them (OperationInfo::awaited_file).
 #pragma once
 
 #include "base/rate_limiter.h"
@@ -64,10 +64,6 @@ struct RuntimeOptions {
 // Fails unless this release and its OpenSSL support all these features. `needed_by` is the subject of the message.
 Fallible<void> check_supported(std::string_view needed_by, Features features);
 
-// The `without_disk` (Driver::command) of a record that the authority has signed.
-inline constexpr const char* kInForce =
-    "it is in force and is told to others, but a restart of this node would forget it";
-
 // The reason of a join_failed event starts with this if TCP connected and TLS failed.
 inline constexpr const char* kTlsFailure = "TLS handshake failed: ";
 
@@ -96,11 +92,8 @@ class Runtime final : public Driver {
   Fallible<void> take_renewals();
   void post(std::function<void()> then) override;
 
-  // `done` is called once, on the loop's thread, perhaps before the function returns.
-  using Completion = std::function<void(const Fallible<void>& result)>;
-  // Waits until the verdicts and endorsements in force are on disk. They stay in force if the write fails.
-  void when_verdicts_stored(Completion done);
   // Takes effect when the change is on disk. On error nothing has changed. Do not call from a sink.
+  // `done` is called once, on the loop's thread, perhaps before the function returns.
   void change_tags(const TagChanges& changes, Completion done) { tag_writer_->change(changes, std::move(done)); }
   // The `members` file records which events were delivered. A sink that queues events can store its queue first:
   // `write` is called before each write of that file, on any thread, until `close` returns. Its failure fails that
@@ -144,6 +137,7 @@ class Runtime final : public Driver {
   void carry_out_one(const OperationNews& news) { tell_caller(news); }
   void carry_out_one(const Persist& persist);
   void on_queued_write(Persist::What what, const Fallible<void>& result);
+  void when_written(Persist::What file, Completion done) override { persister_->when_written(file, std::move(done)); }
   void tell_tags();
   void note(const std::string& line) override;
   void tell_error(const std::string& line);

@@ -55,19 +55,4 @@ Result<Snapshot, SnapshotError> decode_first_snapshot(const ClusterId& cluster, 
   return out;
 }
 
-std::string keymaster_without_draws(const std::string& name) {
-  return "keymaster '" + name +
-         "' needs a new credential before it can begin an epoch: run `quorumor authority admit --authority DIR "
-         "--name " +
-         name +
-         " --request TOKEN --out FILE` with the request that `quorumor node show --json --dir NODEDIR` prints on that "
-         "node, then "
-         "`quorumor apply FILE --dir NODEDIR` there";
-}
-
-std::optional<std::string> rotation_problem(const Credential& credential) {
-  if (credential.draws || !credential.has_role(kKeymasterRole)) return std::nullopt;
-  return keymaster_without_draws(credential.name);
-}
-
 }  // namespace quorumor

@@ -10,12 +10,9 @@
 //   | BLAKE2b-256 of all before
 #pragma once
 
-#include "crypto/identity/credential.h"
 #include "membership/table/snapshot.h"
 
 #include <filesystem>
-#include <optional>
-#include <string>
 
 namespace quorumor {
 
@@ -26,11 +23,5 @@ std::filesystem::path copy_before_migration(std::filesystem::path file);
 bool is_first_snapshot(Bytes bytes) noexcept;
 // Ensures: encode_snapshot accepts the result.
 Result<Snapshot, SnapshotError> decode_first_snapshot(const ClusterId& cluster, Bytes bytes);
-
-// Keymaster credentials of that release have no draws (crypto/keys/draw_chain.h), so they cannot begin epochs. This
-// message names the command that issues one that can.
-std::string keymaster_without_draws(const std::string& name);
-// That message, if the credential is such a keymaster's.
-std::optional<std::string> rotation_problem(const Credential& credential);
 
 }  // namespace quorumor

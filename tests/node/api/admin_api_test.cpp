@@ -4,6 +4,8 @@
 #include "fake_handler.h"
 
 #include "node/api/operations.h"
+#include "services/events/operations.h"
+#include "services/revocation/operations.h"
 
 #include <doctest/doctest.h>
 
@@ -173,7 +175,7 @@ std::string signed_order(const AdminNode& node, SignDomain domain, const ByteVec
                          const SigningKey& key = test::test_authority(),
                          const std::vector<ByteVector>& endorsements = {}) {
   const ByteVector record = join_record(content, key.sign(domain, node.runtime->cluster(), content));
-  return api::json_text(api::OrderBody::of(record, endorsements));
+  return api::json_text(OrderBody::of(record, endorsements));
 }
 
 struct AdminPair {
@@ -243,7 +245,7 @@ TEST_CASE("a query is sent as the command line writes it, and its stream ends wi
   CHECK(node.runtime->tags() == Tags{{"role", "a \"b\""}});
   Question question{
       0, "uptime", to_vector(as_bytes("short")), 25s, {{"n1", "n2"}, {{"role", {"a \"b\"", "db"}}}, false}};
-  const AdminAnswer out = node.ask("POST", "/v1/query", api::json_text(api::SendQuery::of(question)));
+  const AdminAnswer out = node.ask("POST", "/v1/query", api::json_text(SendQuery::of(question)));
   const Delivery asked = node.wait_for(Event::Kind::query).delivery();
   CHECK(asked.topic == question.name);
   CHECK(asked.ttl == question.timeout);
@@ -256,7 +258,7 @@ TEST_CASE("a query is sent as the command line writes it, and its stream ends wi
         R"({"asked":1,"answered":1,"no_answer":[]})"
         "\n");
   question.of.tags = {{"role", {"db"}}};
-  CHECK(node.ask("POST", "/v1/query", api::json_text(api::SendQuery::of(question))).queue->take(1000) ==
+  CHECK(node.ask("POST", "/v1/query", api::json_text(SendQuery::of(question))).queue->take(1000) ==
         R"({"asked":0,"answered":0,"no_answer":[]})"
         "\n");
 }

@@ -3,6 +3,7 @@
 
 #include "node/api/runtime_admin.h"
 #include "node/io/helpers.h"
+#include "services/events/operations.h"
 
 #include <algorithm>
 
@@ -28,7 +29,8 @@ struct AdminNode {
       static_cast<void>(admin->on_event(event, at));
       events.push_back(event);
       if (event->kind == Event::Kind::query)
-        runtime->answer(event.delivery(), AnswerStatus::answered, event.delivery().payload);
+        runtime->begin_if_open(
+            SendAnswer{event.delivery(), AnswerStatus::answered, make_payload(event.delivery().payload)});
     };
     auto started =
         Runtime::start(loop, options, on_event, {}, [this](const std::string& line) { errors.push_back(line); });

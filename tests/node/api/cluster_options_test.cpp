@@ -1,4 +1,4 @@
-#include "node/api/cluster_options.h"
+#include "services/keys/cluster_options.h"
 
 #include <doctest/doctest.h>
 

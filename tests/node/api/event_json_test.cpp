@@ -1,4 +1,5 @@
-#include "node/api/operations.h"
+#include "services/events/operations.h"
+#include "services/operations/request_text.h"
 
 #include <doctest/doctest.h>
 
@@ -9,17 +10,17 @@ using namespace quorumor;
 TEST_CASE("an order comes back as it was given") {
   using namespace std::string_view_literals;
   for (const std::string_view payload : {"v1.2 \"x\""sv, "\0\xff"sv, ""sv}) {
-    api::SendRawEvent order;
+    SendUserEvent order;
     order.name = "deploy";
     order.payload = make_payload(std::string(payload));
     order.ttl_ms = std::chrono::milliseconds{1500};
-    const auto back = parse_valid<api::SendJsonEvent>({.body = api::json_text(api::SendJsonEvent::of(order))});
+    const auto back = parse_valid<SendJsonEvent>({.body = api::json_text(SendJsonEvent::of(order))});
     REQUIRE(back.has_value());
     CHECK(back.value().event.name == order.name);
     CHECK(*back.value().delivery.payload == *order.payload);
     CHECK(back.value().event.ttl_ms.value_or(0ms) == 1500ms);
   }
-  CHECK(parse_valid<api::SendJsonEvent>({.body = R"({"name":"e"})"}).value().event.ttl_ms == kEventTtlDefault);
+  CHECK(parse_valid<SendJsonEvent>({.body = R"({"name":"e"})"}).value().event.ttl_ms == kEventTtlDefault);
 }
 
 TEST_CASE("what is wrong with an order is said in one line") {
@@ -45,7 +46,7 @@ TEST_CASE("what is wrong with an order is said in one line") {
   };
   for (const Case& c : kCases) {
     CAPTURE(c.body);
-    const auto out = parse_valid<api::SendJsonEvent>({.body = c.body});
+    const auto out = parse_valid<SendJsonEvent>({.body = c.body});
     REQUIRE(!out.has_value());
     CHECK(out.error().is_usage());
     CHECK(out.error().message.find(c.needle) != std::string::npos);

@@ -7,6 +7,7 @@
 #include "node/api/event_log.h"
 #include "node/api/json/answers.h"
 #include "node/api/operations.h"
+#include "services/events/operations.h"
 #include "services/events/selection.h"
 
 #include <functional>

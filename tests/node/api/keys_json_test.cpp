@@ -1,5 +1,7 @@
 #include "node/api/json/answers.h"
-#include "node/api/operations.h"
+#include "services/keys/keymaster/operations.h"
+#include "services/operations/request_text.h"
+#include "services/revocation/operations.h"
 
 #include <doctest/doctest.h>
 
@@ -67,12 +69,12 @@ TEST_CASE("chains are named by 16 digits, the same when they are asked for") {
   CHECK(out.at("foreign_chains").at(0).at("chain") == "fedcba9876543210");
   CHECK(out.at("foreign_chains").at(0).at("epoch") == "6");
   CHECK(out.at("foreign_chains").at(0).at("shown_by").at(0) == "n1");
-  CHECK(parse_valid<api::AdoptKeys>({.body = R"({"chain":"fedcba9876543210"})"}).value().name == 0xfedcba9876543210);
+  CHECK(parse_valid<AdoptKeys>({.body = R"({"chain":"fedcba9876543210"})"}).value().name == 0xfedcba9876543210);
   for (const char* wrong :
        {"", "{}", R"({"chain":"fedcba987654321"})", R"({"chain":"fedcba98765432100"})",
         R"({"chain":"fedcba987654321g"})", R"({"chain":7})", R"({"chain":"fedcba9876543210","x":1})"}) {
     CAPTURE(wrong);
-    CHECK(!parse_valid<api::AdoptKeys>({.body = wrong}).has_value());
+    CHECK(!parse_valid<AdoptKeys>({.body = wrong}).has_value());
   }
 }
 
@@ -96,9 +98,9 @@ TEST_CASE("retired, announced without a key, a retirement that waits") {
 }
 
 TEST_CASE("what a rotation changes, as configuration files write it") {
-  CHECK(!parse_valid<api::RotateKeys>({.body = ""}).value().options.suite);
-  CHECK(!parse_valid<api::RotateKeys>({.body = "{}"}).value().options.beta_ppm);
-  const auto all = parse_valid<api::RotateKeys>(
+  CHECK(!parse_valid<RotateKeys>({.body = ""}).value().options.suite);
+  CHECK(!parse_valid<RotateKeys>({.body = "{}"}).value().options.beta_ppm);
+  const auto all = parse_valid<RotateKeys>(
       {.body = R"({"suite":"aes-256-gcm","beta":"0.2","epsilon":"1e-6","defense":false,"epoch_interval_min":"5s"})"});
   REQUIRE(all.has_value());
   CHECK(all.value().options.suite == Suite::aes256_gcm);
@@ -109,30 +111,27 @@ TEST_CASE("what a rotation changes, as configuration files write it") {
   for (const char* wrong : {"[]", "nothing", R"({"suite":"rot13"})", R"({"beta":0.1})", R"({"beta":"0.9"})",
                             R"({"key":"x"})", R"({"defense":"yes"})", R"({"epoch_interval_min":"0s"})"}) {
     CAPTURE(wrong);
-    const auto refused = parse_valid<api::RotateKeys>({.body = wrong});
+    const auto refused = parse_valid<RotateKeys>({.body = wrong});
     REQUIRE(!refused.has_value());
     CHECK(refused.error().is_usage());
   }
 }
 
 TEST_CASE("which epoch to retire, and which record to take") {
-  CHECK(parse_valid<api::RetireKeys>({.body = R"({"through":"18446744073709551615"})"}).value().epoch ==
+  CHECK(parse_valid<RetireKeys>({.body = R"({"through":"18446744073709551615"})"}).value().epoch ==
         Epoch{~std::uint64_t{0}});
   for (const char* wrong : {"{}", R"({"through":4})", R"({"through":"0"})", R"({"through":"4x"})", R"({"through":""})",
                             R"({"through":"18446744073709551616"})", R"({"through":"4","more":1})"}) {
     CAPTURE(wrong);
-    CHECK(!parse_valid<api::RetireKeys>({.body = wrong}).has_value());
+    CHECK(!parse_valid<RetireKeys>({.body = wrong}).has_value());
   }
   const ByteVector record(5, std::byte{0xab});
-  CHECK(parse_valid<api::PublishRevocation>({.body = api::json_text(api::OrderBody::of(record))}).value().order ==
-        record);
-  CHECK(parse_valid<api::PublishRevocation>({.body = api::json_text(api::OrderBody::of(record))})
-            .value()
-            .standbys.empty());
+  CHECK(parse_valid<PublishRevocation>({.body = api::json_text(OrderBody::of(record))}).value().order == record);
+  CHECK(parse_valid<PublishRevocation>({.body = api::json_text(OrderBody::of(record))}).value().standbys.empty());
   const std::vector<ByteVector> endorsements(kChainRecordsMax, ByteVector(3, std::byte{0xed}));
-  CHECK(parse_valid<api::PublishRevocation>({.body = api::json_text(api::OrderBody::of(record, endorsements))})
-            .value()
-            .standbys == endorsements);
+  CHECK(
+      parse_valid<PublishRevocation>({.body = api::json_text(OrderBody::of(record, endorsements))}).value().standbys ==
+      endorsements);
   for (const char* wrong :
        {"{}", R"({"record":""})", R"({"record":"abc"})", R"({"record":"zz"})", R"({"record":1})",
         R"({"record":"ab","more":1})", R"({"record":"ab","endorsements":[]})", R"({"record":"ab","endorsements":"ab"})",
@@ -140,6 +139,6 @@ TEST_CASE("which epoch to retire, and which record to take") {
         R"({"record":"ab","endorsements":[""]})", R"({"record":"ab","endorsements":["ab","ab","ab","ab","ab","ab"]})",
         R"({"endorsements":["ab"]})", R"({"record":"ab","endorsements":["ab"],"more":1})"}) {
     CAPTURE(wrong);
-    CHECK(!parse_valid<api::PublishRevocation>({.body = wrong}).has_value());
+    CHECK(!parse_valid<PublishRevocation>({.body = wrong}).has_value());
   }
 }

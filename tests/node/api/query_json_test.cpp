@@ -1,7 +1,8 @@
 #include "node/api/json/answers.h"
 
 #include "base/base64.h"
-#include "node/api/operations.h"
+#include "services/events/operations.h"
+#include "services/operations/request_text.h"
 
 #include <doctest/doctest.h>
 
@@ -78,15 +79,13 @@ TEST_CASE("answers: a reader that is too slow gets the line that has begun, and 
 }
 
 TEST_CASE("a query gets large answers only if it asks for them") {
-  CHECK_FALSE(parse_valid<api::SendQuery>({.body = R"({"name":"q"})"}).value().question.wants_large_answers);
+  CHECK_FALSE(parse_valid<SendQuery>({.body = R"({"name":"q"})"}).value().question.wants_large_answers);
   Question question;
   question.name = "q";
-  CHECK(api::json_text(api::SendQuery::of(question)).find("large") ==
+  CHECK(api::json_text(SendQuery::of(question)).find("large") ==
         std::string::npos);  // an older agent would refuse the key
   question.wants_large_answers = true;
-  CHECK(parse_valid<api::SendQuery>({.body = api::json_text(api::SendQuery::of(question))})
-            .value()
-            .question.wants_large_answers);
+  CHECK(parse_valid<SendQuery>({.body = api::json_text(SendQuery::of(question))}).value().question.wants_large_answers);
 }
 
 }  // namespace

@@ -1,4 +1,5 @@
 #include "node/api/json/answers.h"
+#include "services/joining/operations.h"
 
 #include <doctest/doctest.h>
 

@@ -1,15 +1,16 @@
 // The answers about the cluster's keys: epochs by number, which members hold them, which lag. Never a key.
+#include "services/keys/keymaster/keys_json.h"
+
 #include "base/duration_text.h"
-#include "node/api/cluster_options.h"
-#include "node/api/json/answers.h"
+#include "membership/parts/stats.h"
+#include "services/keys/cluster_options.h"
 #include "services/keys/keymaster/commands.h"
+#include "services/operations/described.h"
 
 #include <algorithm>
 
 namespace quorumor {
 namespace {
-
-using api::U64;
 
 ByteArray<8> le_bytes(std::uint64_t value) {
   ByteArray<8> out;
@@ -24,7 +25,7 @@ const char* state_of(const EpochView& e) {
 }
 
 api::KeyEpoch epoch_of(const EpochView& e, const KeysReport& report) {
-  return {.epoch = U64(e.epoch.value),
+  return {.epoch = api::U64(e.epoch.value),
           .commitment = to_hex(le_bytes(e.commitment)),
           .state = state_of(e),
           .signed_at = to_text_ms(e.signed_at),
@@ -42,24 +43,24 @@ api::KeyEpoch epoch_of(const EpochView& e, const KeysReport& report) {
 
 }  // namespace
 
-KeysReport keys_report(const NodeCore& core, WallTime now) {
+KeysReport keys_report(const RouteContext& context) {
   KeysReport out;
-  out.view = core.read(ReadKeys{});
+  out.view = ReadKeys::read(context.services());
   for (const EpochView& e : out.view.epochs) {
-    if (e.is_newest) out.laggards = core.read(ReadLaggards{e.epoch, kLaggardsTold});
+    if (e.is_newest) out.laggards = ReadLaggards{e.epoch, kLaggardsTold}.read(context.services());
   }
-  out.name_of = [&core](const NodeId& id) {
+  out.name_of = [&context](const NodeId& id) {
     std::string name;
-    core.for_each_member([&](const MemberView& m) {
+    context.for_each_member([&](const MemberView& m) {
       if (m.id == id) name = m.name;
     });
     return name;
   };
-  out.now = now;
+  out.now = context.wall_now();
   const auto holds = [](const std::vector<std::string>& names, std::string_view name) {
     return std::find(names.begin(), names.end(), name) != names.end();
   };
-  core.for_each_member([&](const MemberView& m) {
+  context.for_each_member([&](const MemberView& m) {
     const bool lags = holds(out.laggards.lacking, m.name) || holds(out.laggards.unheard, m.name);
     if (lags && out.now > m.not_after + kClockTolerance) out.expired.emplace_back(m.name);
   });
@@ -70,7 +71,7 @@ std::string keys_json(const KeysReport& report) {
   const KeysView& view = report.view;
   api::Keys out{.alive = view.alive,
                 .keymaster = view.keymaster,
-                .retired_floor = U64(view.retired_floor.value),
+                .retired_floor = api::U64(view.retired_floor.value),
                 .chain = chain_text(view.chain),
                 .rotates_in_ms = api::to_ms(view.rotates_in),
                 .rotation_allowed_in_ms = api::to_ms(view.rotation_allowed_in),
@@ -80,10 +81,11 @@ std::string keys_json(const KeysReport& report) {
   for (const EpochView& e : view.epochs) out.epochs.push_back(epoch_of(e, report));
   if (const auto& r = view.retirement) {
     out.retirement =
-        api::Retirement{U64(r->through.value), report.name_of(r->signer), r->newer_key, r->acked, r->needed};
+        api::Retirement{api::U64(r->through.value), report.name_of(r->signer), r->newer_key, r->acked, r->needed};
   }
   for (const ForeignChainView& c : view.foreign) {
-    out.foreign_chains.push_back({chain_text(c.name), U64(c.epoch.value), api::list_of(c.shown_by, report.name_of)});
+    out.foreign_chains.push_back(
+        {chain_text(c.name), api::U64(c.epoch.value), api::list_of(c.shown_by, report.name_of)});
   }
   return api::json_text(out);
 }

@@ -1,4 +1,4 @@
-#include "node/api/cluster_options.h"
+#include "services/keys/cluster_options.h"
 
 #include "base/duration_text.h"
 
@@ -10,8 +10,6 @@ namespace quorumor {
 namespace {
 
 constexpr std::uint32_t kBetaMaxPpm = 333'333;
-constexpr int kExponentMin = 2;
-constexpr int kExponentMax = 18;
 
 bool is_digits(std::string_view text) {
   return !text.empty() && text.find_first_not_of("0123456789") == std::string_view::npos;
@@ -58,7 +56,7 @@ Fallible<std::uint8_t> parse_epsilon(const std::string& text, const std::string&
     return wrong;
   }
   const int power = static_cast<int>(whole.size()) - 1 - static_cast<int>(one) + exponent;
-  if (power > -kExponentMin || power < -kExponentMax) return wrong;
+  if (power > -kEpsilonExponentMin || power < -kEpsilonExponentMax) return wrong;
   return static_cast<std::uint8_t>(-power);
 }
 

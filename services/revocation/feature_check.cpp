@@ -1,4 +1,7 @@
-#include "node/api/feature_check.h"
+#include "services/revocation/feature_check.h"
+
+#include "crypto/identity/record.h"
+#include "membership/parts/stats.h"
 
 #include <algorithm>
 
@@ -10,7 +13,7 @@ constexpr std::size_t kNamedMax = 20;  // members in one message
 // A member that this node has not heard since its start, or cannot reach, may still be running.
 bool may_be_running(MemberState state) noexcept { return state <= MemberState::unreachable; }
 
-std::string listed(std::vector<std::string> names) {
+std::string sorted_name_list(std::vector<std::string> names) {
   std::sort(names.begin(), names.end());
   std::string out;
   for (std::size_t i = 0; i < std::min(names.size(), kNamedMax); ++i) out += (i == 0 ? "" : ", ") + names[i];
@@ -20,12 +23,12 @@ std::string listed(std::vector<std::string> names) {
 
 }  // namespace
 
-Fallible<void> check_members_support(const NodeCore& core, Bytes order) {
+Fallible<void> check_members_support(const RouteContext& context, Bytes order) {
   if (!is_record_size(RumorKind::features, order.size())) return success();
   const auto decoded = decode_feature_order(content_of(order));
   // `enable` itself refuses these orders, and --force would not help.
   if (!decoded || !has_all(kSupportedFeatures, decoded.value().features)) return success();
-  const Stats stats = core.stats();
+  const Stats stats = context.stats();
   const Features added = decoded.value().features & ~stats.features;
   if (added == 0) return success();
   if (stats.joined && !is_protocol(added) && !has_all(stats.features, kProtocol2)) return success();  // refused too
@@ -34,7 +37,7 @@ Fallible<void> check_members_support(const NodeCore& core, Bytes order) {
                 "this node has not joined, so it cannot check the members' versions; use another node");
 
   std::vector<std::string> too_old;
-  core.for_each_member([&](const MemberView& member) {
+  context.for_each_member([&](const MemberView& member) {
     const bool has_claim = member.at != Coordinate{};
     if (!has_claim || !may_be_running(member.state) || has_all(member.features, added)) return;
     std::string version = member.protocol == 0 ? "version unknown" : "protocol " + std::to_string(member.protocol);
@@ -43,8 +46,8 @@ Fallible<void> check_members_support(const NodeCore& core, Bytes order) {
   });
   if (too_old.empty()) return success();
   const std::string target = has_all(added, kPostQuantum) ? " to this release and OpenSSL 3.5 or later" : "";
-  return fail(ErrorCode::unsupported, "too old for " + listed(feature_names(added)) + ": " +
-                                          listed(std::move(too_old)) + "; upgrade these members" + target +
+  return fail(ErrorCode::unsupported, "too old for " + sorted_name_list(feature_names(added)) + ": " +
+                                          sorted_name_list(std::move(too_old)) + "; upgrade these members" + target +
                                           " first, or give --force to cut them off");
 }
 

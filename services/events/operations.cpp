@@ -1,0 +1,208 @@
+#include "services/events/operations.h"
+
+#include "base/names.h"
+#include "base/typed_text.h"
+#include "membership/parts/stats.h"
+#include "services/events/commands.h"
+#include "services/events/events.h"
+#include "services/operations/route_of.h"
+#include "services/payloads/payloads.h"
+#include "wire/event_names.h"
+
+#include <set>
+
+namespace quorumor {
+namespace {
+
+// Bytes of answers that may wait for the asker: sixteen of the largest.
+constexpr std::size_t kAnswersBacklog = 16 * limits::kLargePayload;
+
+// Reads the name and returns the payload, which events and queries have in common.
+template <class Body>
+Fallible<ByteVector> read_message(const Body& body, std::string& name) {
+  name = body.name.value_or("");
+  if (name.empty()) return misuse(std::string("\"name\" is missing: the event's name, ") + kEventNameRule);
+  return decode_field("payload", body.payload.value_or(""), body.payload_encoding);
+}
+
+bool is_ttl(std::chrono::milliseconds time) { return time >= kEventTtlMin && time <= kEventTtlMax; }
+
+// The core holds equal payloads once, so it may hold an earlier copy of this one.
+std::optional<Manifest> manifest_of(const Payloads& payloads, const Payload& payload) {
+  if (payload->size() <= limits::kEventPayload) return std::nullopt;
+  for (const PayloadView& view : payloads.views()) {
+    const Payload held = view.manifest.size == payload->size() ? payloads.find(view.manifest.root) : nullptr;
+    if (held && (held == payload || *held == *payload)) return view.manifest;
+  }
+  return std::nullopt;
+}
+
+// A mistyped zone would otherwise pass for a delivered event.
+Fallible<void> check_zone_exists(const RouteContext& context, const std::string& zone) {
+  if (zone.empty()) return success();
+  std::set<std::string_view> zones;
+  context.for_each_member([&zones](const MemberView& member) { zones.insert(member.zone); });
+  if (zones.contains(zone)) return success();
+  std::string known;
+  for (const std::string_view each : zones) known += (known.empty() ? "" : ", ") + std::string(each);
+  return fail(
+      "no member is in the zone '" + zone + "'; " +
+      (known.empty() ? "no credential names a zone, see `quorumor authority admit --help`" : "use one of " + known));
+}
+
+Failure event_failure(BroadcastError error, std::string_view name, std::size_t payload) {
+  if (error == BroadcastError::bad_name && is_event_name(name)) {
+    return fail(ErrorCode::unsupported, "'" + std::string(name) +
+                                            "': a name with capitals or ':' needs protocol-2; rename it, or " +
+                                            kEnableProtocol2);
+  }
+  Failure out = to_failure(error);
+  if (error == BroadcastError::too_large || error == BroadcastError::needs_protocol_2) {
+    out.message += "; this one has " + std::to_string(payload);
+  }
+  return out;
+}
+
+// The result refers to `event`.
+BroadcastEvent to_command(const SendUserEvent& event) {
+  return {event.name, event.payload, event.ttl_ms.value_or(kEventTtlDefault),
+          event.quorum ? EventPolicy::corroborated : EventPolicy::origin_signed,
+          event.zone ? std::string_view(*event.zone) : std::string_view()};
+}
+
+const char* status_word(AnswerStatus status) noexcept {
+  switch (status) {
+    case AnswerStatus::received: return "received";
+    case AnswerStatus::working: return "working";
+    case AnswerStatus::answered: return "answered";
+    case AnswerStatus::failed: return "failed";
+  }
+  return "?";
+}
+
+void write_query_line(const OperationNews& news, LineQueue& lines) {
+  if (const auto* const result = std::any_cast<QueryNews>(&news.result)) add_answer(lines, *result);
+}
+
+}  // namespace
+
+Fallible<std::string> parse_zone(std::string_view text) {
+  std::string zone = word_from(text);
+  if (is_valid_name(zone)) return zone;
+  return misuse(
+      "a zone's name is 1 to 64 characters of a-z, 0-9, '.', '_' and '-'; `quorumor members --detailed` shows each "
+      "member's");
+}
+
+// --- events ---
+
+Fallible<void> SendUserEvent::validate() {
+  if (!is_event_name(name)) return misuse(std::string("name must be ") + kEventNameRule);
+  if (!zone) return success();
+  BOOST_OUTCOME_TRY(*zone, parse_zone(*zone));
+  return success();
+}
+
+Fallible<void> SendUserEvent::check(const Services& services) const {
+  const BroadcastEvent command = to_command(*this);
+  BOOST_OUTCOME_TRYV(check_own_event(services.get<Events>().gate.rules, name, command.policy));
+  if (const auto error = command.check(services)) return event_failure(*error, name, bytes_of(payload).size());
+  return success();
+}
+
+Fallible<NoResult> SendUserEvent::run(const Services& services) const {
+  BOOST_OUTCOME_TRYV(check(services));
+  return apply_command(to_command(*this), services);
+}
+
+Fallible<api::EventSent> SendUserEvent::serve(const RouteContext& context) const {
+  BOOST_OUTCOME_TRYV(check_zone_exists(context, zone.value_or("")));
+  BOOST_OUTCOME_TRYV(context.begin(*this, {}));
+  const auto manifest = manifest_of(context.services().get<Payloads>(), payload);
+  return manifest ? api::EventSent{true, manifest->size, to_hex(manifest->root)} : api::EventSent{true};
+}
+
+SendJsonEvent SendJsonEvent::of(const SendUserEvent& event) {
+  const auto [text, encoding] = encode_payload(bytes_of(event.payload));
+  SendJsonEvent out{event.name, text, encoding, event.ttl_ms.value_or(kEventTtlDefault).count(), {}, event.zone};
+  if (event.quorum) out.quorum = true;
+  out.event = event;
+  return out;
+}
+
+Fallible<void> SendJsonEvent::validate() {
+  BOOST_OUTCOME_TRY(const ByteVector bytes, read_message(*this, event.name));
+  event.payload = make_payload(Bytes(bytes));
+  event.ttl_ms = std::chrono::milliseconds(ttl_ms.value_or(kEventTtlDefault.count()));
+  if (!is_ttl(*event.ttl_ms)) return misuse(std::string("\"ttl_ms\" ") + kMillisecondsRule);
+  event.quorum = quorum.value_or(false);
+  if (!zone) return success();
+  BOOST_OUTCOME_TRY(event.zone.emplace(), parse_zone(*zone));
+  return success();
+}
+
+// --- queries ---
+
+SendQuery SendQuery::of(const Question& question) {
+  const auto [text, encoding] = encode_payload(question.payload);
+  SendQuery out{question.name,         text, encoding, question.timeout.count(), question.of.names, question.of.tags,
+                question.of.wants_acks};
+  if (question.wants_large_answers) out.large_answers = true;
+  if (!question.of.zone.empty()) out.zone = question.of.zone;
+  out.question = question;
+  return out;
+}
+
+Fallible<void> SendQuery::validate() {
+  question.of = {nodes.value_or(api::Texts{}), tags.value_or(api::TextsMap{}), acks.value_or(true)};
+  for (std::string& member : question.of.names) member = member_name_from(member);
+  if (timeout_ms) question.timeout = std::chrono::milliseconds(*timeout_ms);
+  if (!is_ttl(question.timeout)) return misuse(std::string("\"timeout_ms\" ") + kMillisecondsRule);
+  BOOST_OUTCOME_TRY(question.payload, read_message(*this, question.name));
+  question.wants_large_answers = large_answers.value_or(false);
+  if (!zone) return success();
+  BOOST_OUTCOME_TRY(question.of.zone, parse_zone(*zone));
+  return success();
+}
+
+Fallible<void> SendQuery::begin(const Services& services, Ticket ticket) const {
+  BOOST_OUTCOME_TRYV(check_own_event(services.get<Events>().gate.rules, question.name, EventPolicy::question));
+  Question asked = question;
+  asked.ticket = ticket;
+  const auto error = AskQuery{asked}.apply(services);
+  if (!error) return success();
+  if (*error != BroadcastError::too_large) return event_failure(*error, question.name, question.payload.size());
+  return misuse("the payload, the names and the tags' values of a query have " + std::to_string(limits::kEventPayload) +
+                " bytes together at most");
+}
+
+Fallible<RouteAnswer> SendQuery::serve(const RouteContext& context) const {
+  BOOST_OUTCOME_TRYV(check_zone_exists(context, question.of.zone));
+  const auto lines = std::make_shared<LineQueue>(kAnswersBacklog);
+  BOOST_OUTCOME_TRYV(context.stream(*this, lines, write_query_line));
+  return RouteAnswer{.lines = lines};
+}
+
+Fallible<NoResult> SendAnswer::run(const Services& services) const {
+  AnswerQuery{query, status, bytes_of(payload)}.apply(services);
+  return NoResult{};
+}
+
+void add_answer(LineQueue& lines, const QueryNews& news) {
+  if (news.is_over) {
+    lines.add(api::json_text(api::QueryEnd{news.asked, news.asked - news.missing.size(), news.missing}));
+    return lines.end();
+  }
+  const char* const encoding = payload_encoding(news.data());
+  api::QueryAnswer answer{news.member, status_word(news.status), "", encoding, news.is_truncated};
+  if (!news.pool.empty()) answer.pool = news.pool;
+  lines.add(api::json_text(answer), "payload", news.large ? news.large : make_payload(news.data()), encoding);
+}
+
+const ServiceInterface& events_interface() {
+  static const ServiceInterface offered{
+      .routes = {route_of<SendJsonEvent>(), route_of<SendUserEvent>(), route_of<SendQuery>()}};
+  return offered;
+}
+
+}  // namespace quorumor

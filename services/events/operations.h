@@ -1,0 +1,116 @@
+// The operations that send events, queries and answers.
+//
+// In a request with members after its fields, those members are the parsed form. `validate` and `of` fill them in.
+#pragma once
+
+#include "services/events/selection.h"
+#include "services/operations/described.h"
+#include "services/operations/interface.h"
+
+#include <chrono>
+
+namespace quorumor {
+namespace api {
+
+// `status` is "received", "working", "answered" or "failed". `pool` is there if the member is in another pool.
+QUORUMOR_JSON_OBJECT(QueryAnswer, (Text, member), (Text, status), (Text, payload), (Text, payload_encoding),
+                     (bool, truncated), (Omittable<Text>, pool));
+QUORUMOR_JSON_OBJECT(QueryEnd, (optional<Count>, asked), (Count, answered), (Texts, no_answer));
+
+// The answer to an event. Only a large payload has `size` and `root`.
+QUORUMOR_JSON_OBJECT(EventSent, (bool, accepted), (Omittable<Count>, size), (Omittable<Text>, root));
+
+}  // namespace api
+
+// A zone's name as typed: without surrounding blanks, and in lower case.
+Fallible<std::string> parse_zone(std::string_view text);
+
+inline constexpr std::chrono::milliseconds kEventTtlDefault{60'000};
+
+// Sends an event to every member's application, as BroadcastEvent does, unless its name is reserved or needs a quorum.
+// The code `invalid` means that no node could send it.
+struct SendUserEvent {
+  QUORUMOR_FIELDS(SendUserEvent, (api::Text, name), (api::Omittable<std::chrono::milliseconds>, ttl_ms), (bool, quorum),
+                  (api::Omittable<api::Text>, zone), (Payload, payload));
+  using Result = NoResult;
+  static constexpr OperationInfo kInfo{
+      .method = "POST",
+      .path = "/v1/event/raw",
+      .has_query = true,
+      .text =
+          "Sends the body, up to 16 MiB, as the payload of the event `?name=NAME`. Also takes `ttl_ms`, `quorum` and "
+          "`zone`.",
+      .status = 202,
+      .if_closed = "this node is about to end"};
+
+  Fallible<void> validate();
+  Fallible<void> check(const Services& services) const;
+  Fallible<Result> run(const Services& services) const;
+  std::string if_dropped() const { return "event " + name + " was not sent"; }
+  Fallible<api::EventSent> serve(const RouteContext& context) const;
+};
+
+// The same with the payload in a JSON body.
+struct SendJsonEvent {
+  QUORUMOR_FIELDS(SendJsonEvent, (api::Omittable<api::Text>, name), (api::Omittable<api::Text>, payload),
+                  (api::Omittable<api::Text>, payload_encoding), (api::Omittable<api::Integer>, ttl_ms),
+                  (api::Omittable<bool>, quorum), (api::Omittable<api::Text>, zone));
+  SendUserEvent event{};
+  static constexpr OperationInfo kInfo{
+      .method = "POST",
+      .path = "/v1/event",
+      .text =
+          R"(Sends an event. Body: `{"name": "deploy", "payload": "v2", "payload_encoding": "text", "ttl_ms": 60000, )"
+          R"("quorum": false}`. Only `name` is required. The encoding is `text` or `base64`. For a payload of more )"
+          R"(than 512 bytes, the answer has its `size` and `root`. With `zone`, only the members of that zone get )"
+          R"(the event.)",
+      .status = 202};
+
+  static SendJsonEvent of(const SendUserEvent& event);
+  Fallible<void> validate();
+  Fallible<api::EventSent> serve(const RouteContext& context) const { return event.serve(context); }
+};
+
+// Has one result for each answer, and a last one for the query's end. Fails as SendUserEvent does.
+struct SendQuery {
+  QUORUMOR_FIELDS(SendQuery, (api::Omittable<api::Text>, name), (api::Omittable<api::Text>, payload),
+                  (api::Omittable<api::Text>, payload_encoding), (api::Omittable<api::Integer>, timeout_ms),
+                  (api::Omittable<api::Texts>, nodes), (api::Omittable<api::TextsMap>, tags),
+                  (api::Omittable<bool>, acks), (api::Omittable<bool>, large_answers),
+                  (api::Omittable<api::Text>, zone));
+  Question question{};
+  using Result = QueryNews;
+  static constexpr OperationInfo kInfo{
+      .method = "POST",
+      .path = "/v1/query",
+      .text =
+          R"(Sends a query. Body: `{"name": "load", "payload": "", "payload_encoding": "text", "timeout_ms": 10000, )"
+          R"("nodes": ["n2"], "tags": {"role": ["web"]}, "acks": true, "large_answers": false}`. Only `name` is )"
+          R"(required. Streams one line per answer (`member`, `status`, `payload`, `truncated`), then a summary )"
+          R"((`asked`, `answered`, `no_answer`). Without `large_answers`, an answer is cut to 900 bytes. With it, )"
+          R"(an answer may have 16 MiB, and all large answers together 64 MiB. With `zone`, only the members of that )"
+          R"(zone are asked. An answer from another pool has `pool`.)",
+      .if_ended = "this node was closed before the query had ended"};
+
+  static SendQuery of(const Question& question);
+  Fallible<void> validate();
+  Fallible<void> begin(const Services& services, Ticket ticket) const;
+  Fallible<RouteAnswer> serve(const RouteContext& context) const;
+};
+
+// Answers a query, as AnswerQuery does. The application must answer every query that it gets.
+struct SendAnswer {
+  Delivery query;
+  AnswerStatus status = AnswerStatus::received;
+  Payload payload{};
+  using Result = NoResult;
+
+  Fallible<Result> run(const Services& services) const;
+};
+
+// Adds the line for an answer to a query, or ends the queue with the query's summary.
+void add_answer(LineQueue& lines, const QueryNews& news);
+
+const ServiceInterface& events_interface();
+
+}  // namespace quorumor

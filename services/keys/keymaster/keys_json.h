@@ -1,0 +1,41 @@
+// The JSON objects about the cluster's keys. They never contain a key.
+#pragma once
+
+#include "services/keys/keys.h"
+#include "services/operations/fields.h"
+#include "services/operations/interface.h"
+
+#include <functional>
+
+namespace quorumor {
+namespace api {
+
+// `state` is "newest", "live", "retired", or "announced" if this node has no key for it yet.
+QUORUMOR_JSON_OBJECT(KeyEpoch, (U64, epoch), (Text, commitment), (Text, state), (Text, signed_at), (Integer, age_ms),
+                     (Text, signer), (Text, suite), (Text, beta), (Text, epsilon), (bool, defense),
+                     (bool, path_attacker), (Integer, epoch_interval_min_ms), (Count, holders), (Count, users));
+QUORUMOR_JSON_OBJECT(Retirement, (U64, through), (Text, signer), (bool, newer_key), (Count, acked), (Count, needed));
+QUORUMOR_JSON_OBJECT(ForeignChain, (Text, chain), (U64, epoch), (Texts, shown_by));
+// `laggards` state an older epoch, `unheard` have stated none to this node, and `expired` are those of both lists whose
+// credential has expired.
+QUORUMOR_JSON_OBJECT(Keys, (vector<KeyEpoch>, epochs), (Count, alive), (bool, keymaster), (U64, retired_floor),
+                     (optional<Retirement>, retirement), (Text, chain), (vector<ForeignChain>, foreign_chains),
+                     (optional<Integer>, rotates_in_ms), (Integer, rotation_allowed_in_ms), (Texts, laggards),
+                     (Texts, unheard), (Texts, expired));
+QUORUMOR_JSON_OBJECT(Rotated, (bool, accepted), (U64, epoch));
+
+}  // namespace api
+
+inline constexpr std::size_t kLaggardsTold = 16;
+struct KeysReport {
+  KeysView view;
+  Laggards laggards;                   // of the newest epoch; at most kLaggardsTold in each list
+  std::vector<std::string> expired{};  // those laggards that get no key because their credential has expired
+  std::function<std::string(const NodeId&)> name_of;  // empty: unknown
+  WallTime now;
+};
+// The result refers to `context`.
+KeysReport keys_report(const RouteContext& context);
+std::string keys_json(const KeysReport& report);
+
+}  // namespace quorumor
