@@ -18,6 +18,7 @@ PURE = ("base", "crypto", "wire", "membership", "defense", "services", "node/cor
 IMPURE = re.compile(r"(steady_clock|system_clock|high_resolution_clock)\b|random_device|std::rand\b|gettimeofday|"
                     r"clock_gettime|boost/asio|<fstream>|<thread>|std::uniform_|std::shuffle")
 IMPURE_ROOMS = ("sim/cli/",)  # files, processes, a progress bar: around the world, not in it
+CLI_FILE_WITH_PATHS = "cli/dashboard/gate.cpp"  # it forwards the paths that a browser asks for
 problems = []
 modules_used = collections.defaultdict(set)
 
@@ -114,6 +115,14 @@ def check_sleeps(path, lines):
             complain(path, number, "a sleep in a test outside tests/e2e: use virtual time")
 
 
+def check_api_paths(path, lines):
+    if not path.startswith("cli/") or path == CLI_FILE_WITH_PATHS:
+        return
+    for number, line in enumerate(lines, 1):
+        if "/v1/" in line:
+            complain(path, number, "a literal path of the API: pass the operation to call_agent or request_of")
+
+
 def check_planted():
     """Planted bugs are patches of this tree: one that does not apply plants nothing (scripts/planted, scripts/fuzz-trial)."""
     for path in sorted(path for path in files() if path.startswith("tests/planted/")):
@@ -141,6 +150,7 @@ def main():
         check_purity(path, lines)
         check_magics(path, lines)
         check_sleeps(path, lines)
+        check_api_paths(path, lines)
         if not path.startswith("tests/") or path.startswith("tests/support/"):
             check_sizes(path, lines)
         if path.endswith(".h") and "#pragma once" not in text:

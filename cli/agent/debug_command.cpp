@@ -3,8 +3,10 @@
 #include "cli/client/admin_client.h"
 #include "cli/client/asking.h"
 #include "cli/common/answer.h"
+#include "node/api/readings.h"
 #include "pki/files/file.h"
 #include "quorumor/version.h"
+#include "services/keys/keymaster/operations.h"
 
 #include <boost/json/serialize.hpp>
 
@@ -55,8 +57,8 @@ class DebugBundle {
     ++files_;
     return write_file_atomically(out_ / name, as_bytes(content), Privacy::secret);
   }
-  Fallible<std::string> save(const std::string& name, const std::string& target) {
-    BOOST_OUTCOME_TRY(auto body, ask_agent(dir_, "GET", target));
+  Fallible<std::string> save(const std::string& name, const HttpRequest& request) {
+    BOOST_OUTCOME_TRY(auto body, send_to_agent(dir_, request));
     BOOST_OUTCOME_TRYV(write(name, body));
     return body;
   }
@@ -74,7 +76,7 @@ Fallible<void> explain_members(DebugBundle& bundle, const std::string& members) 
   for (const api::Member& member : all) {
     if (member.state == "alive" || explained == kExplained) continue;
     ++explained;
-    BOOST_OUTCOME_TRYV(bundle.save("why-" + member.name + ".json", "/v1/why?name=" + member.id));
+    BOOST_OUTCOME_TRYV(bundle.save("why-" + member.name + ".json", request_of(api::GetWhy{member.id})));
   }
   return success();
 }
@@ -84,13 +86,13 @@ Fallible<int> write_bundle(const BundleOptions& o) {
   BOOST_OUTCOME_TRYV(ask_status(o.dir));  // before anything is made
   BOOST_OUTCOME_TRYV(make_private_directory(o.out));
   DebugBundle bundle(o.dir, o.out);
-  BOOST_OUTCOME_TRYV(bundle.save("status.json", "/v1/status"));
-  BOOST_OUTCOME_TRY(const std::string members, bundle.save("members.json", "/v1/members"));
-  BOOST_OUTCOME_TRYV(bundle.save("peers.json", "/v1/peers"));
-  BOOST_OUTCOME_TRYV(bundle.save("keys.json", "/v1/keys"));
-  BOOST_OUTCOME_TRYV(bundle.save("metrics.txt", "/v1/metrics"));
+  BOOST_OUTCOME_TRYV(bundle.save("status.json", request_of(api::GetStatus{})));
+  BOOST_OUTCOME_TRY(const std::string members, bundle.save("members.json", request_of(api::GetMembers{})));
+  BOOST_OUTCOME_TRYV(bundle.save("peers.json", request_of(api::GetPeers{})));
+  BOOST_OUTCOME_TRYV(bundle.save("keys.json", request_of(GetKeys{})));
+  BOOST_OUTCOME_TRYV(bundle.save("metrics.txt", request_of(api::GetMetrics{})));
   BOOST_OUTCOME_TRYV(explain_members(bundle, members));
-  BOOST_OUTCOME_TRY(const auto history, ask_for<api::History>(o.dir, "/v1/history"));
+  BOOST_OUTCOME_TRY(const auto history, ask_for(o.dir, api::GetHistory{}));
   BOOST_OUTCOME_TRYV(bundle.write("events.ndjson", lines_without_payloads(history.events)));
   BOOST_OUTCOME_TRYV(bundle.write("log.ndjson", lines_without_payloads(history.log)));
   BOOST_OUTCOME_TRYV(bundle.write("machine.txt", machine_text()));

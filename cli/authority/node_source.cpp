@@ -13,6 +13,7 @@
 #include "services/admission/admission_book.h"
 #include "services/admission/issued.h"
 #include "services/keys/keymaster/keys_json.h"
+#include "services/keys/keymaster/operations.h"
 #include "services/renewal/renewals.h"
 #include "services/succession/bans.h"
 #include "services/succession/order/root_change.h"
@@ -83,8 +84,7 @@ Fallible<void> add_agent_parts(const std::string& dir, NodeExport& out) {
   answers["status"] = fields_of(status.source, {"cluster", "joined", "protocol", api::kViewsSection});
   answers["members"] = std::move(listed);
   if (const auto view = call_agent(dir, GetView{})) answers["view"] = api::to_json(view.value());
-  if (const auto keys = ask_for<api::Keys>(dir, "/v1/keys"))
-    answers["keys"] = fields_of(keys.value().source, {"epochs"});
+  if (const auto keys = ask_for(dir, GetKeys{})) answers["keys"] = fields_of(keys.value().source, {"epochs"});
   out.parts["agent"] = to_vector(as_bytes(boost::json::serialize(answers)));
   return success();
 }

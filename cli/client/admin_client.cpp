@@ -196,20 +196,12 @@ Fallible<std::string> ask_agent(const std::filesystem::path& node_directory, std
   return client.request(method, target, body);
 }
 
-Fallible<void> store_at_agent(const std::filesystem::path& node_directory, const std::string& target,
-                              std::string_view body) {
-  BOOST_OUTCOME_TRY(auto client, AdminClient::connect(node_directory));
-  client.set_patience(kDiskPatience);
-  BOOST_OUTCOME_TRYV(client.request("POST", target, body));
-  return success();
-}
-
 Fallible<std::string> send_to_agent(const std::filesystem::path& node_directory, const HttpRequest& request) {
   BOOST_OUTCOME_TRY(auto client, AdminClient::connect(node_directory));
   const bool waits_for_members = request.info.wait == OperationInfo::Wait::members;
   if (waits_for_members) client.wait_while_alive();
   if (request.info.wait == OperationInfo::Wait::disk) client.set_patience(kDiskPatience);
-  auto answer = client.request(request.info.method, request.target, as_text(bytes_of(request.body)));
+  auto answer = client.request(request);
   if (answer || !waits_for_members) return answer;
   Failure failure = answer.error();  // the agent has tried, so this is no refusal
   if (failure.message.starts_with(kAgentRefused)) failure.message.erase(0, kAgentRefused.size());

@@ -22,6 +22,13 @@ class AdminClient {
   Fallible<std::string> request(std::string_view method, const std::string& target, std::string_view body = {});
   // Opens a stream of lines; read them with next_line.
   Fallible<void> follow(const std::string& target, std::string_view method = "GET", std::string_view body = {});
+  // The same two for the request of an operation (request_of).
+  Fallible<std::string> request(const HttpRequest& given) {
+    return request(given.info.method, given.target, as_text(bytes_of(given.body)));
+  }
+  Fallible<void> follow(const HttpRequest& given) {
+    return follow(given.target, given.info.method, as_text(bytes_of(given.body)));
+  }
   // Waits for the next line (without limit, or for `patience` at most if it is not zero). Empty: the agent ended the
   // stream.
   Fallible<std::optional<std::string>> next_line(std::chrono::seconds patience = std::chrono::seconds{0});
@@ -49,11 +56,8 @@ class AdminClient {
 // One request on its own connection.
 Fallible<std::string> ask_agent(const std::filesystem::path& node_directory, std::string_view method,
                                 const std::string& target, std::string_view body = {});
-// A POST that the agent answers when its disk has written the change. It waits for over a minute, so ask for the status
-// first: that finds a stopped agent sooner.
-Fallible<void> store_at_agent(const std::filesystem::path& node_directory, const std::string& target,
-                              std::string_view body);
-// Sends the request of an operation (services/operations/request_text.h), and waits as long as its info says.
+// Sends the request of an operation (services/operations/request_text.h), and waits as long as its info says. It waits
+// over a minute for the disk, so ask for the status before such a request: that finds a stopped agent sooner.
 Fallible<std::string> send_to_agent(const std::filesystem::path& node_directory, const HttpRequest& request);
 
 }  // namespace quorumor

@@ -2,6 +2,7 @@
 
 #include "base/names.h"
 #include "cli/client/waiting_agent.h"
+#include "node/api/readings.h"
 #include "pki/files/file.h"
 
 #include <cerrno>
@@ -19,10 +20,7 @@ Fallible<int> print_all(const std::string& text) {
   return 0;
 }
 
-Fallible<api::Members> ask_members(const std::string& dir) {
-  BOOST_OUTCOME_TRY(const std::string answer, ask_agent(dir, "GET", "/v1/members"));
-  return read_answer<api::Members>(answer);
-}
+Fallible<api::Members> ask_members(const std::string& dir) { return call_agent(dir, api::GetMembers{}); }
 
 Fallible<boost::json::value> next_entry(AdminClient& client, const std::string& ended) {
   BOOST_OUTCOME_TRY(const auto line, client.next_line());
@@ -44,13 +42,11 @@ Fallible<api::Received<api::Status>> ask_status(const std::string& dir) {
   return status;
 }
 
-Fallible<api::Received<api::Status>> ask_any_status(const std::string& dir) {
-  return ask_for<api::Status>(dir, "/v1/status");
-}
+Fallible<api::Received<api::Status>> ask_any_status(const std::string& dir) { return ask_for(dir, api::GetStatus{}); }
 
 Fallible<api::Received<api::Why>> ask_why(const std::string& dir, const std::string& member) {
   BOOST_OUTCOME_TRYV(check_member_name(member));
-  return ask_for<api::Why>(dir, "/v1/why?name=" + member);
+  return ask_for(dir, api::GetWhy{member});
 }
 
 Fallible<int> exit_if_joined(const std::string& dir, const api::Status& status) {

@@ -25,14 +25,7 @@ Fallible<T> read_answer(std::string_view answer) {
   return fail("the agent's answer is not the expected JSON; use the same version of quorumor as the agent");
 }
 
-template <class T>
-Fallible<api::Received<T>> ask_for(const std::string& dir, const std::string& target, std::string_view method = "GET",
-                                   std::string_view body = {}) {
-  BOOST_OUTCOME_TRY(const std::string answer, ask_agent(dir, method, target, body));
-  return read_answer<api::Received<T>>(answer);
-}
-
-// Carries out an operation of a service at the agent.
+// Carries out an operation at the agent.
 template <class Operation>
 Fallible<typename Operation::Result> call_agent(const std::string& dir, const Operation& operation) {
   using Value = typename Operation::Result;
@@ -44,6 +37,13 @@ Fallible<typename Operation::Result> call_agent(const std::string& dir, const Op
   } else {
     return read_answer<Value>(answer);
   }
+}
+
+// The same, and keeps the agent's JSON for --json.
+template <class Operation>
+Fallible<api::Received<typename Operation::Result>> ask_for(const std::string& dir, const Operation& operation) {
+  BOOST_OUTCOME_TRY(const std::string answer, send_to_agent(dir, request_of(operation)));
+  return read_answer<api::Received<typename Operation::Result>>(answer);
 }
 
 Fallible<api::Members> ask_members(const std::string& dir);

@@ -63,7 +63,7 @@ std::string closures_text(const AuthorityRecord& order) {
 
 Fallible<void> publish_closures(const std::string& dir, const AuthorityRecord& order) {
   for (const ByteVector& record : order.closures) {
-    BOOST_OUTCOME_TRYV(ask_agent(dir, "POST", "/v1/revoke", api::json_text(OrderBody::of(record, order.endorsements))));
+    BOOST_OUTCOME_TRYV(call_agent(dir, PublishRevocation{OrderBody::of(record, order.endorsements)}));
   }
   return success();
 }

@@ -2,6 +2,8 @@
 
 #include "cli/client/asking.h"
 #include "cli/common/table.h"
+#include "node/api/operations.h"
+#include "node/api/readings.h"
 
 #include <chrono>
 #include <utility>
@@ -38,8 +40,8 @@ Fallible<bool> stop_if_waiting(const std::string& dir) {
   BOOST_OUTCOME_TRY(const auto status, ask_any_status(dir));
   if (!waiting_status(status)) return false;
   BOOST_OUTCOME_TRY(auto client, AdminClient::connect(dir));
-  BOOST_OUTCOME_TRYV(client.follow("/v1/log"));
-  BOOST_OUTCOME_TRYV(ask_agent(dir, "POST", "/v1/leave"));
+  BOOST_OUTCOME_TRYV(client.follow(request_of(api::FollowLog{})));
+  BOOST_OUTCOME_TRYV(call_agent(dir, api::LeaveCluster{}));
   for (;;) {
     BOOST_OUTCOME_TRY(const auto line, client.next_line(kStopPatience));
     if (!line) return true;

@@ -9,6 +9,7 @@
 
 #include "base/names.h"
 #include "cli/common/value_options.h"
+#include "node/api/readings.h"
 
 #include <memory>
 
@@ -44,7 +45,7 @@ std::string evidence_text(const AuditOptions& o, const std::string& authority, B
 
 Fallible<int> audit(const AuditOptions& o) {
   if (!is_valid_member_name(o.name)) return misuse("'" + o.name + "' is not a member's name or id");
-  BOOST_OUTCOME_TRY(auto told, ask_for<api::Audit>(o.dir, "/v1/audit?name=" + o.name));
+  BOOST_OUTCOME_TRY(auto told, ask_for(o.dir, api::GetAudit{o.name}));
   const api::Why& why = told.why;
   const std::string authority = text(told.authority);
   const auto key = array_from_hex<32>(authority);

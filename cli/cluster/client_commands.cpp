@@ -14,6 +14,8 @@
 #include "base/typed_text.h"
 #include "cli/common/value_options.h"
 #include "membership/parts/output.h"
+#include "node/api/operations.h"
+#include "node/api/readings.h"
 
 #include <cstdio>
 #include <memory>
@@ -57,7 +59,7 @@ Fallible<int> peers(const ClientOptions& o) {
     id = text(member.id);
   }
   const auto ask = [&]() -> Fallible<api::Received<api::Peers>> {
-    BOOST_OUTCOME_TRY(auto all, ask_for<api::Peers>(o.dir, "/v1/peers"));
+    BOOST_OUTCOME_TRY(auto all, ask_for(o.dir, api::GetPeers{}));
     if (!o.is_named || keep_peer(all, id)) return all;
     return fail(o.name + " has sent nothing to this node; `quorumor peers --dir " + shell_word(o.dir) +
                 "` lists the members that have");
@@ -76,14 +78,16 @@ Fallible<int> peers(const ClientOptions& o) {
 }
 
 Fallible<int> metrics(const ClientOptions& o) {
-  BOOST_OUTCOME_TRY(std::string body, ask_agent(o.dir, "GET", "/v1/metrics"));
+  BOOST_OUTCOME_TRY(std::string body, send_to_agent(o.dir, request_of(api::GetMetrics{})));
   if (body.empty() || body.back() != '\n') body += '\n';
   return print_all(body);
 }
 
 Fallible<int> events(const ClientOptions& o) {
   BOOST_OUTCOME_TRY(auto client, AdminClient::connect(o.dir));
-  BOOST_OUTCOME_TRYV(client.follow("/v1/events" + (o.since ? "?since=" + std::to_string(*o.since) : "")));
+  api::FollowEvents wanted;
+  if (o.since) wanted.since = std::to_string(*o.since);
+  BOOST_OUTCOME_TRYV(client.follow(request_of(wanted)));
   for (std::uint64_t seen = 0; o.count == 0 || seen < o.count; ++seen) {
     BOOST_OUTCOME_TRY(const auto line, client.next_line());
     if (!line) return fail("the agent of " + o.dir + " has ended");
@@ -106,8 +110,8 @@ Fallible<LeaveEnd> leave_node(const std::filesystem::path& dir, const ClientOpti
     if (!is_retired) warn("no view has taken this node's vote, so the views may stop until it returns");
   }
   BOOST_OUTCOME_TRY(auto client, AdminClient::connect(dir));
-  BOOST_OUTCOME_TRYV(client.follow("/v1/events"));
-  BOOST_OUTCOME_TRYV(ask_agent(dir, "POST", "/v1/leave"));
+  BOOST_OUTCOME_TRYV(client.follow(request_of(api::FollowEvents{})));
+  BOOST_OUTCOME_TRYV(call_agent(dir, api::LeaveCluster{}));
   for (LeaveEnd out = LeaveEnd::not_told;;) {
     BOOST_OUTCOME_TRY(const auto line, client.next_line(kLeavePatience));
     if (!line) return out;

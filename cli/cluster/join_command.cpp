@@ -76,7 +76,7 @@ Fallible<int> join(const JoinFlags& o) {
     addresses.push_back(address);
   }
   BOOST_OUTCOME_TRY(const auto before, ask_status(o.dir));
-  BOOST_OUTCOME_TRYV(ask_agent(o.dir, "POST", "/v1/join", api::json_text(api::JoinSeeds{addresses})));
+  BOOST_OUTCOME_TRYV(call_agent(o.dir, api::JoinSeeds{addresses}));
   BOOST_OUTCOME_TRY(const Seeds seeds, wait_for_seeds(o, addresses, seeds_of(before, addresses)));
   std::string shown;
   for (const api::Seed& seed : seeds) shown += seed_line(seed) + "\n";

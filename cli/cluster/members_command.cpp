@@ -101,7 +101,7 @@ struct ForgetOptions {
 
 Fallible<int> forget(const ForgetOptions& o) {
   BOOST_OUTCOME_TRYV(check_member_name(o.name));
-  BOOST_OUTCOME_TRYV(ask_agent(o.dir, "POST", "/v1/forget?name=" + o.name));
+  BOOST_OUTCOME_TRYV(call_agent(o.dir, api::Forget{o.name}));
   boost::json::object out;
   out["forgotten"] = o.name;
   return print_answer(o.json, "Forgot " + o.name + " at this node; it returns by itself if it speaks again.\n", out);
@@ -119,7 +119,7 @@ Fallible<int> tags(const TagsOptions& o) {
   }
   if (!changes.empty()) {
     BOOST_OUTCOME_TRYV(ask_status(o.dir));
-    BOOST_OUTCOME_TRYV(store_at_agent(o.dir, "/v1/tags", api::json_text(api::EditTags::of(changes))));
+    BOOST_OUTCOME_TRYV(call_agent(o.dir, api::EditTags::of(changes)));
   }
   BOOST_OUTCOME_TRY(const auto status, ask_status(o.dir));
   std::vector<Row> rows;

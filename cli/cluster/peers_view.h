@@ -1,4 +1,4 @@
-// `quorumor peers` for people: what each member uses of a node, from two answers of GET /v1/peers that were
+// `quorumor peers` for people: what each member uses of a node, from two answers of GetPeers that were
 // taken some seconds apart, so that counts become rates.
 #pragma once
 

@@ -79,7 +79,7 @@ std::string answer_line(const api::QueryAnswer& answer) {
 Fallible<AdminClient> open_query(const std::string& dir, Question question) {
   for (;; question.wants_large_answers = false) {
     BOOST_OUTCOME_TRY(auto client, AdminClient::connect(dir));
-    const auto opened = client.follow("/v1/query", "POST", api::json_text(SendQuery::of(question)));
+    const auto opened = client.follow(request_of(SendQuery::of(question)));
     if (opened) return client;
     const bool is_older = opened.error().message.find("unknown key in the body") != std::string::npos;
     if (!is_older || !question.wants_large_answers) return opened.error();

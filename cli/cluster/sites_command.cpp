@@ -43,7 +43,7 @@ std::string site_remark(const api::Site& site) {
 }
 
 Fallible<int> show_sites(const SitesFlags& o) {
-  BOOST_OUTCOME_TRY(const auto answer, ask_for<api::Sites>(o.dir, request_of(ListSites{}).target));
+  BOOST_OUTCOME_TRY(const auto answer, ask_for(o.dir, ListSites{}));
   if (o.json) return print_all(api::json_text(answer) + "\n");
   std::string out =
       render_table({"SITE", "LIVE", "FAILED", "GATEWAYS", "STATUS"}, api::list_of(answer.sites, site_row));

@@ -39,9 +39,9 @@ std::string syncs_text(const api::Syncs& all) {
 // Begins a sync, and waits for its report: the agent ends every stream within its own deadlines.
 Fallible<api::Received<api::Sync>> sync_now(const SyncOptions& o) {
   constexpr std::chrono::milliseconds kPause{50};
-  BOOST_OUTCOME_TRY(const auto begun, ask_for<api::SyncBegun>(o.dir, "/v1/sync?name=" + o.name, "POST"));
+  BOOST_OUTCOME_TRY(const auto begun, ask_for(o.dir, StartSync{o.name}));
   for (;;) {
-    BOOST_OUTCOME_TRY(const auto all, ask_for<api::Syncs>(o.dir, "/v1/syncs"));
+    BOOST_OUTCOME_TRY(const auto all, ask_for(o.dir, GetSyncs{}));
     for (const auto& sync : all.syncs) {
       if (sync.stream == begun.stream) return sync;
     }
@@ -51,7 +51,7 @@ Fallible<api::Received<api::Sync>> sync_now(const SyncOptions& o) {
 
 Fallible<int> sync(const SyncOptions& o) {
   if (o.name.empty()) {
-    BOOST_OUTCOME_TRY(const auto all, ask_for<api::Syncs>(o.dir, "/v1/syncs"));
+    BOOST_OUTCOME_TRY(const auto all, ask_for(o.dir, GetSyncs{}));
     return print_all(o.json ? api::json_text(all) + "\n" : syncs_text(all));
   }
   BOOST_OUTCOME_TRYV(check_member_name(o.name));

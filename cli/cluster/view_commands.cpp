@@ -26,12 +26,6 @@ struct ViewFlags {
   bool json = false, watch = false, self = false, lease = false;
 };
 
-// Keeps the agent's JSON for --json.
-template <class Operation>
-Fallible<api::Received<typename Operation::Result>> ask_about_view(const ViewFlags& o, const Operation& operation) {
-  return ask_for<typename Operation::Result>(o.dir, request_of(operation).target);
-}
-
 // The answer is still that of an agreed view, but newer views may exist.
 void warn_if_out_of_touch(const auto& answer) {
   if (!answer.in_touch) warn(printable("view " + answer.view + " may be out of date: " + text(answer.reason)));
@@ -79,7 +73,7 @@ std::string members_only_in(const api::WholeView& one, const api::WholeView& oth
 
 Fallible<int> watch_views(const ViewFlags& o) {
   BOOST_OUTCOME_TRY(auto client, AdminClient::connect(o.dir));
-  BOOST_OUTCOME_TRYV(client.follow(request_of(GetView{o.role, o.zone, true}).target));
+  BOOST_OUTCOME_TRYV(client.follow(request_of(GetView{o.role, o.zone, true})));
   api::WholeView before;
   for (std::uint64_t seen = 0; o.count == 0 || seen < o.count; ++seen) {
     BOOST_OUTCOME_TRY(const auto line, next_entry(client, "the agent of " + o.dir + " has ended"));
@@ -119,7 +113,7 @@ Fallible<int> export_view_chain(const ViewFlags& o) {
 Fallible<int> show_view(const ViewFlags& o) {
   if (o.watch) return watch_views(o);
   if (!o.chain.place.empty()) return export_view_chain(o);
-  BOOST_OUTCOME_TRY(const auto view, ask_about_view(o, GetView{o.role, o.zone}));
+  BOOST_OUTCOME_TRY(const auto view, ask_for(o.dir, GetView{o.role, o.zone}));
   warn_if_out_of_touch(view);
   return print_answer(o.json, whole_view_text(view), view.source);
 }
@@ -153,7 +147,7 @@ Fallible<int> show_lease(const ViewFlags& o) {
 
 Fallible<int> show_leader(const ViewFlags& o) {
   if (o.lease) return show_lease(o);
-  BOOST_OUTCOME_TRY(const auto leader, ask_about_view(o, GetLeader{o.role, o.zone}));
+  BOOST_OUTCOME_TRY(const auto leader, ask_for(o.dir, GetLeader{o.role, o.zone}));
   warn_if_out_of_touch(leader);
   if (o.self && !leader.self && !o.json) warn("this node is not the leader");
   const int printed = print_answer(o.json, printable(leader.leader) + "\n", leader.source);
@@ -162,7 +156,7 @@ Fallible<int> show_leader(const ViewFlags& o) {
 
 Fallible<int> show_owners(const ViewFlags& o) {
   if (o.key.empty()) return misuse("KEY is empty");
-  BOOST_OUTCOME_TRY(const auto answer, ask_about_view(o, GetOwners{o.key, text(o.replicas), o.role, o.zone}));
+  BOOST_OUTCOME_TRY(const auto answer, ask_for(o.dir, GetOwners{o.key, text(o.replicas), o.role, o.zone}));
   warn_if_out_of_touch(answer);
   if (answer.owners.size() < o.replicas) {
     warn("view " + printable(answer.view) + " has only " + text(answer.owners.size()) + " of " + text(o.replicas) +

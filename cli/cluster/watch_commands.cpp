@@ -10,11 +10,13 @@
 #include "cli/common/table.h"
 #include "cli/common/value_options.h"
 #include "node/api/log_ring.h"
+#include "node/api/readings.h"
 #include "pki/files/file.h"
 #include "services/coordinates/operations.h"
 #include "services/events/event_rules.h"
 #include "services/events/operations.h"
 #include "services/keys/keymaster/keys_json.h"
+#include "services/keys/keymaster/operations.h"
 #include "services/operations/url_query.h"
 #include "services/views/operations.h"
 
@@ -89,7 +91,7 @@ Fallible<api::Members> others_of(const std::string& dir) {
 
 Fallible<int> check(const CheckOptions& o) {
   BOOST_OUTCOME_TRY(const auto status, ask_status(o.dir));
-  BOOST_OUTCOME_TRY(const auto keys, ask_for<api::Keys>(o.dir, "/v1/keys"));
+  BOOST_OUTCOME_TRY(const auto keys, ask_for(o.dir, GetKeys{}));
   CheckLimits limits = o.limits;
   if (!o.epoch_age.empty()) limits.epoch_age = parse_duration(o.epoch_age);
   std::error_code error;
@@ -127,7 +129,7 @@ Fallible<int> claimed_rtt(const ReachOptions& o) {
   question.payload = to_vector(as_bytes(o.other));
   question.of.names = {o.name};
   BOOST_OUTCOME_TRY(auto client, AdminClient::connect(o.dir));
-  BOOST_OUTCOME_TRYV(client.follow("/v1/query", "POST", api::json_text(SendQuery::of(question))));
+  BOOST_OUTCOME_TRYV(client.follow(request_of(SendQuery::of(question))));
   for (;;) {
     BOOST_OUTCOME_TRY(const auto line, next_entry(client, "the agent of " + o.dir + " has ended"));
     if (const auto asked = api::from_json<api::QueryEnd>(line).asked) {
@@ -193,7 +195,7 @@ Fallible<int> rtt(const ReachOptions& o) {
 Fallible<int> monitor(const MonitorOptions& o) {
   const LogLevel least = parse_log_level(o.level).value_or(LogLevel::info);
   BOOST_OUTCOME_TRY(auto client, AdminClient::connect(o.dir));
-  BOOST_OUTCOME_TRYV(client.follow("/v1/log"));
+  BOOST_OUTCOME_TRYV(client.follow(request_of(api::FollowLog{})));
   for (;;) {
     BOOST_OUTCOME_TRY(const auto line, next_entry(client, "the agent of " + o.dir + " has ended"));
     const auto said = api::from_json<api::LogLine>(line);

@@ -2,6 +2,7 @@
 
 #include "base/utf8.h"
 #include "cli/client/http_response.h"
+#include "node/api/readings.h"
 
 #include <boost/asio/local/stream_protocol.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -192,7 +193,9 @@ JsonAnswer AgentLink::events() {
 void AgentLink::follow_events() {
   if (follower_) follower_->cancel();
   events_.clear();
-  follower_ = std::make_shared<Exchange>(loop_, "/v1/events?since=0", [this](auto& e) { on_events(e); });
+  api::FollowEvents all;
+  all.since = "0";
+  follower_ = std::make_shared<Exchange>(loop_, request_of(all).target, [this](auto& e) { on_events(e); });
   follower_->begin(socket_);
 }
 

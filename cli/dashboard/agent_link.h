@@ -22,7 +22,7 @@ struct JsonAnswer {
 };
 JsonAnswer error_answer(unsigned status, std::string_view message);
 
-// Turns the lines of GET /v1/state into {"shows_values": ..., "keys": [{"key", "size", "value"}]}. `size` is in bytes.
+// Turns the lines of ListState into {"shows_values": ..., "keys": [{"key", "size", "value"}]}. `size` is in bytes.
 // `value` is present only with `shows_values`, and only for a short text. An error is returned unchanged.
 JsonAnswer summarize_state(const JsonAnswer& lines, bool shows_values);
 

@@ -52,11 +52,6 @@ Fallible<std::string> post_event(const std::string& dir, const SendUserEvent& ev
   return send_to_agent(dir, is_small ? request_of(SendJsonEvent::of(event)) : request_of(event));
 }
 
-Fallible<api::HeldPayloads> ask_payloads(const std::string& dir) {
-  BOOST_OUTCOME_TRY(const std::string answer, ask_agent(dir, "GET", "/v1/payloads"));
-  return read_answer<api::HeldPayloads>(answer);
-}
-
 std::string percent_of(std::size_t part, std::size_t whole) {
   return std::to_string(100 * part / std::max<std::size_t>(whole, 1)) + "%";
 }
@@ -107,7 +102,7 @@ Fallible<void> wait_for_upload(const EventFlags& o, const std::string& root) {
   std::size_t uploaded = 0;
   auto until = Steady::now() + timeout;
   for (Backoff backoff;;) {
-    BOOST_OUTCOME_TRY(const auto all, ask_payloads(o.dir));
+    BOOST_OUTCOME_TRY(const auto all, call_agent(o.dir, GetPayloads{}));
     const auto own =
         std::find_if(all.begin(), all.end(), [&](const api::HeldPayload& one) { return one.root == root; });
     if (own == all.end()) return fail("the event expired before members had fetched its payload; use a longer --ttl");
@@ -158,10 +153,10 @@ Fallible<int> send_event(const EventFlags& o) {
 Fallible<int> show_payloads(const PayloadsFlags& o) {
   if (!o.root.empty()) {
     if (o.json) return misuse("--get prints the payload itself; leave out --json");
-    BOOST_OUTCOME_TRY(const auto bytes, ask_agent(o.dir, "GET", "/v1/payload" + url_query_text({{"root", o.root}})));
+    BOOST_OUTCOME_TRY(const auto bytes, send_to_agent(o.dir, request_of(GetPayload{o.root})));
     return print_payload(bytes);
   }
-  BOOST_OUTCOME_TRY(const auto all, ask_payloads(o.dir));
+  BOOST_OUTCOME_TRY(const auto all, call_agent(o.dir, GetPayloads{}));
   if (o.json) return print_all(api::json_text(all) + "\n");
   const auto row_of = [](const api::HeldPayload& one) {
     return Row{text(one.root), text(one.member) + (one.own ? "*" : ""), format_bytes(one.size),

@@ -65,7 +65,7 @@ Fallible<AdminClient> open_state_stream(const StateFlags& o, bool is_watch) {
     BOOST_OUTCOME_TRYV(check_member_name(*o.member));
   }
   BOOST_OUTCOME_TRY(auto client, AdminClient::connect(o.dir));
-  BOOST_OUTCOME_TRYV(client.follow(request_of(ListState{o.member.value_or(""), o.prefix, is_watch}).target));
+  BOOST_OUTCOME_TRYV(client.follow(request_of(ListState{o.member.value_or(""), o.prefix, is_watch})));
   return client;
 }
 

@@ -42,7 +42,7 @@ struct KeyOptions {
   bool json = false;
 };
 
-std::string rotate_body(const KeyOptions& o) {
+RotateKeys rotate_request(const KeyOptions& o) {
   RotateKeys body;
   if (!o.suite.empty()) body.suite = o.suite;
   if (!o.beta.empty()) body.beta = o.beta;
@@ -50,13 +50,13 @@ std::string rotate_body(const KeyOptions& o) {
   if (!o.interval.empty()) body.epoch_interval_min = o.interval;
   if (!o.defense.empty()) body.defense = o.defense == "on";
   if (!o.path_attacker.empty()) body.path_attacker = o.path_attacker == "on";
-  return api::json_text(body);
+  return body;
 }
 
 RotationOrder order_of(const KeyOptions& o) {
   RotationOrder out;
   out.dir = o.dir;
-  out.body = rotate_body(o);
+  out.request = rotate_request(o);
   out.keep = o.keep;
   out.quiet = o.json;
   out.timeout = parse_duration(o.timeout).value_or(out.timeout);
@@ -76,7 +76,8 @@ std::string rotated_text(const RotationResult& done, bool kept) {
 // What the agent would refuse only once the minimum interval is over; after an eviction, with the member revoked and no
 // new key.
 Fallible<void> check_options(const KeyOptions& o, const api::Keys& keys) {
-  BOOST_OUTCOME_TRY(const auto wanted, parse_valid<RotateKeys>({.body = rotate_body(o)}));
+  RotateKeys wanted = rotate_request(o);
+  BOOST_OUTCOME_TRYV(wanted.validate());
   if (!wanted.options.min_interval_s) return success();
   for (const api::KeyEpoch& epoch : keys.epochs) {
     if (epoch.state != "newest") continue;
@@ -136,7 +137,7 @@ Fallible<int> adopt(const KeyOptions& o) {
                   "' is not a chain's name; give the 16 hexadecimal digits that `quorumor keys list` shows");
   }
   BOOST_OUTCOME_TRY(const auto before, ask_keys(o.dir));
-  BOOST_OUTCOME_TRYV(ask_agent(o.dir, "POST", "/v1/keys/adopt", api::json_text(AdoptKeys{o.chain})));
+  BOOST_OUTCOME_TRYV(call_agent(o.dir, AdoptKeys{o.chain}));
   const auto timeout = parse_duration(o.timeout).value_or(60s);
   for (const auto end = std::chrono::steady_clock::now() + timeout; std::chrono::steady_clock::now() < end;) {
     std::this_thread::sleep_for(std::chrono::milliseconds{200});
@@ -206,8 +207,7 @@ Fallible<int> evict(const KeyOptions& o) {
   const auto tell = [&](const AuthorityDirectory::Orders& orders) -> Fallible<Finish> {
     return Finish([&]() -> Fallible<void> {
       for (const AuthorityRecord& order : orders) {
-        const auto told =
-            ask_agent(o.dir, "POST", "/v1/revoke", api::json_text(OrderBody::of(order.rumor(), order.endorsements)));
+        const auto told = call_agent(o.dir, PublishRevocation{OrderBody::of(order.rumor(), order.endorsements)});
         if (told) continue;
         // The ledger may take the decision back only if no order has left.
         if (&order == &orders.front() && !may_be_revoked(o.dir, order.id())) return told.error();

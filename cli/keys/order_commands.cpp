@@ -13,6 +13,7 @@
 #include "cli/keys/rotation.h"
 #include "cli/node/node_commands.h"
 #include "cli/root/root_commands.h"
+#include "node/api/operations.h"
 #include "node/io/store/state_directory.h"
 #include "pki/authority_record.h"
 #include "pki/era_order.h"
@@ -67,9 +68,7 @@ Fallible<AuthorityRecord> read_order(const OrderOptions& o, RumorKind wanted) {
   return record;
 }
 
-Fallible<void> hand_in(const OrderOptions& o, const AuthorityRecord& record, const char* path) {
-  return store_at_agent(o.dir, path, api::json_text(OrderBody::of(record.rumor(), record.endorsements)));
-}
+OrderBody order_body_of(const AuthorityRecord& record) { return OrderBody::of(record.rumor(), record.endorsements); }
 
 // Says who it was by name, or by id if the agent knows no such member or has ended.
 Fallible<int> report(const OrderOptions& o, const AuthorityRecord& record, const std::string& done) {
@@ -110,7 +109,7 @@ Fallible<api::Texts> check_voided(const OrderOptions& o, const AuthorityRecord& 
 Fallible<int> close_invited(const OrderOptions& o) {
   BOOST_OUTCOME_TRY(const auto record, read_order(o, kClosureRumor));
   BOOST_OUTCOME_TRY(const auto voided, check_voided(o, record));
-  BOOST_OUTCOME_TRYV(hand_in(o, record, "/v1/revoke"));
+  BOOST_OUTCOME_TRYV(call_agent(o.dir, PublishRevocation{order_body_of(record)}));
   BOOST_OUTCOME_TRYV(publish_closures(o.dir, record));
   json::object out;
   out["accepted"] = true;
@@ -131,7 +130,7 @@ Fallible<int> revoke(const OrderOptions& o) {
   BOOST_OUTCOME_TRY(const auto record, read_order(o, RumorKind::revocation));
   BOOST_OUTCOME_TRYV(check_voided(o, record));
   BOOST_OUTCOME_TRYV(check_vote_ending(o, record.id(), VoteEnding::at_once));
-  BOOST_OUTCOME_TRYV(hand_in(o, record, "/v1/revoke"));
+  BOOST_OUTCOME_TRYV(call_agent(o.dir, PublishRevocation{order_body_of(record)}));
   BOOST_OUTCOME_TRYV(publish_closures(o.dir, record));
   BOOST_OUTCOME_TRYV(check_effect(o, record));
   return report(
@@ -159,7 +158,7 @@ Fallible<int> force_leave(const OrderOptions& o) {
   BOOST_OUTCOME_TRY(const auto record, read_order(o, RumorKind::force_leave));
   BOOST_OUTCOME_TRYV(check_generation(o, record));
   BOOST_OUTCOME_TRYV(check_vote_ending(o, record.id(), VoteEnding::at_once));
-  BOOST_OUTCOME_TRYV(hand_in(o, record, "/v1/force-leave"));
+  BOOST_OUTCOME_TRYV(call_agent(o.dir, PublishForceLeave{order_body_of(record)}));
   return report(o, record, "counts as left here, and every member will hear of it.\n");
 }
 
@@ -185,7 +184,7 @@ Fallible<int> enable(const OrderOptions& o) {
   BOOST_OUTCOME_TRY(auto too_old, members_without(o, features));  // first: the order makes all members sign new claims
   BOOST_OUTCOME_TRY(const auto status, ask_status(o.dir));
   const bool was_on = lists_all(status.protocol.value_or(api::Protocol{}).features, features);
-  BOOST_OUTCOME_TRYV(hand_in(o, record, o.force ? "/v1/enable?force=true" : "/v1/enable"));
+  BOOST_OUTCOME_TRYV(call_agent(o.dir, PublishFeatures{order_body_of(record), o.force}));
   json::object out;
   out["accepted"] = true;
   out["features"] = api::to_json(features);
@@ -231,7 +230,7 @@ Fallible<int> publish_era(const OrderOptions& o) {
   if (!o.force) {
     BOOST_OUTCOME_TRYV(check_quorum_lives(o, *order->first.view));
   }
-  BOOST_OUTCOME_TRYV(hand_in(o, order->features, o.force ? "/v1/enable?force=true" : "/v1/enable"));
+  BOOST_OUTCOME_TRYV(call_agent(o.dir, PublishFeatures{order_body_of(order->features), o.force}));
   BOOST_OUTCOME_TRYV(call_agent(o.dir, TakeViewOrder{make_payload(Bytes(encode_view_order(order->first)))}));
   const std::string view = to_string(order->first.view->number);
   return print_answer(o.json, "Views continue from view " + view + " here, and every member will hear of it.\n",
@@ -275,7 +274,7 @@ Fallible<int> renew(const OrderOptions& o) {
                                            : "no agent runs there now";
     return print_answer(o.json, "Installed serial " + serial + " in " + o.dir + "; " + who + ".\n", out);
   }
-  if (const auto taken = client.value().request("POST", "/v1/renew"); !taken) {
+  if (const auto taken = client.value().request(request_of(api::LoadCredential{})); !taken) {
     BOOST_OUTCOME_TRYV(take_back(o, before, serial));
     return taken.error();
   }

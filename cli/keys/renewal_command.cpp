@@ -6,6 +6,7 @@
 #include "cli/common/answer.h"
 #include "crypto/identity/record.h"
 #include "membership/state/renewal_file.h"
+#include "node/api/operations.h"
 #include "node/io/store/given_renewals.h"
 #include "pki/times.h"
 
@@ -74,7 +75,7 @@ Fallible<int> renew_members(const StateDirectory& directory, Bytes content, cons
   // An agent writes its own credential, after it has checked its revocations.
   auto client = AdminClient::connect(directory.path());
   if (client) {
-    BOOST_OUTCOME_TRYV(client.value().request("POST", "/v1/renewals"));
+    BOOST_OUTCOME_TRYV(client.value().request(request_of(api::LoadRenewals{})));
   } else if (!checked.own.empty()) {
     BOOST_OUTCOME_TRYV(directory.store_renewal(encode_renewal(checked.own, authorities.chain())));
   }

@@ -52,7 +52,7 @@ class Rotation {
   Fallible<RotationResult> run() {
     BOOST_OUTCOME_TRYV(wait_for_interval());
     begun_ = Steady::now();
-    BOOST_OUTCOME_TRY(const auto begun, ask_for<api::Rotated>(o_.dir, "/v1/keys/rotate", "POST", o_.body));
+    BOOST_OUTCOME_TRY(const auto begun, call_agent(o_.dir, o_.request));
     out_.epoch = begun.epoch;
     BOOST_OUTCOME_TRYV(wait_for_holders());
     out_.seconds = std::chrono::duration<double>(Steady::now() - begun_).count();
@@ -147,10 +147,10 @@ void LiveText::show(const std::string& block, const std::string& line) {
   static_cast<void>(std::fflush(stdout));
 }
 
-Fallible<api::Received<api::Keys>> ask_keys(const std::string& dir) { return ask_for<api::Keys>(dir, "/v1/keys"); }
+Fallible<api::Received<api::Keys>> ask_keys(const std::string& dir) { return ask_for(dir, GetKeys{}); }
 
 Fallible<void> retire_through(const std::string& dir, std::uint64_t epoch) {
-  BOOST_OUTCOME_TRYV(ask_agent(dir, "POST", "/v1/keys/retire", api::json_text(RetireKeys{std::to_string(epoch)})));
+  BOOST_OUTCOME_TRYV(call_agent(dir, RetireKeys::of(Epoch{epoch})));
   return success();
 }
 

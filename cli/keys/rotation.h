@@ -6,7 +6,7 @@
 #include "base/time.h"
 #include "crypto/identity/cluster.h"
 #include "node/api/json/objects.h"
-#include "services/keys/keymaster/keys_json.h"
+#include "services/keys/keymaster/operations.h"
 
 #include <optional>
 #include <string>
@@ -15,7 +15,7 @@ namespace quorumor {
 
 struct RotationOrder {
   std::string dir;
-  std::string body;        // of POST /v1/keys/rotate
+  RotateKeys request;
   bool keep = false;       // do not retire the older epochs
   bool quiet = false;      // show no progress, because the answer is JSON
   bool patient = false;    // wait for the cluster's minimum interval, however long, instead of failing
@@ -27,7 +27,7 @@ QUORUMOR_JSON_OBJECT(RotationResult, (api::U64, epoch), (api::Count, holders), (
 Fallible<RotationResult> run_rotation(const RotationOrder& order);
 Fallible<void> retire_through(const std::string& dir, std::uint64_t epoch);
 
-// The agent's answer to GET /v1/keys; keys_text shows it as a table with the lagging members.
+// The agent's answer to GetKeys; keys_text shows it as a table with the lagging members.
 Fallible<api::Received<api::Keys>> ask_keys(const std::string& dir);
 // The agent's entry for a member; empty if it knows no member with that id.
 Fallible<std::optional<api::Member>> find_member_of(const std::string& dir, const NodeId& id);

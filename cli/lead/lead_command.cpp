@@ -6,6 +6,7 @@
 #include "cli/cluster/scope_options.h"
 #include "cli/common/table.h"
 #include "cli/lead/lease_holder.h"
+#include "node/api/readings.h"
 #include "node/io/blocked_signals.h"
 
 #include <sys/stat.h>
@@ -121,7 +122,7 @@ class Lead {
     auto client = AdminClient::connect(dir_);
     if (!client) return success();
     client.value().set_patience(std::chrono::seconds{1});
-    const auto answer = client.value().request("GET", "/v1/commands");
+    const auto answer = client.value().request(request_of(api::GetCommands{}));
     has_admin_socket_ = answer.has_value();
     if (answer || answer.error().message.find("the read-only socket does not") == std::string::npos) return success();
     return misuse(dir_ + " has the read-only socket, which grants no lease; give the node's directory");

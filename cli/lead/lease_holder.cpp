@@ -19,7 +19,7 @@ Fallible<std::string> send_within(std::chrono::seconds patience, const std::stri
   const HttpRequest request = request_of(operation);
   BOOST_OUTCOME_TRY(auto client, AdminClient::connect(dir));
   client.set_patience(patience);
-  return client.request(request.info.method, request.target, as_text(bytes_of(request.body)));
+  return client.request(request);
 }
 
 template <class Operation>

@@ -124,7 +124,7 @@ Fallible<void> AgentReader::read_state(const std::string& key, Snapshot& out) co
   ListState request{};
   request.prefix = key;
   BOOST_OUTCOME_TRY(auto client, AdminClient::connect(directory_));
-  BOOST_OUTCOME_TRYV(client.follow(request_of(request).target));
+  BOOST_OUTCOME_TRYV(client.follow(request_of(request)));
   for (;;) {
     BOOST_OUTCOME_TRY(const auto line, client.next_line(kLinePatience));
     if (!line) return success();
