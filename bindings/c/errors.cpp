@@ -8,6 +8,17 @@ namespace quorumor::c {
 namespace {
 
 thread_local char last_error[2048];  // without a destructor, so it also works while a thread exits
+thread_local quorumor_error_code last_error_code = QUORUMOR_ERROR_NONE;
+
+quorumor_error_code usual_code_of(quorumor_status status) noexcept {
+  switch (status) {
+    case QUORUMOR_INVALID: return QUORUMOR_ERROR_INVALID;
+    case QUORUMOR_TIMEOUT: return QUORUMOR_ERROR_TIMED_OUT;
+    case QUORUMOR_CLOSED: return QUORUMOR_ERROR_CLOSED;
+    case QUORUMOR_CANCELLED: return QUORUMOR_ERROR_CANCELLED;
+    default: return QUORUMOR_ERROR_FAILED;
+  }
+}
 
 }  // namespace
 
@@ -26,6 +37,17 @@ quorumor_status report(quorumor_status status, std::string_view text) noexcept {
   append(text);
   repair_utf8({last_error, size});
   last_error[size] = '\0';
+  return restate(status);
+}
+
+quorumor_status report(quorumor_status status, const Error& error) noexcept {
+  report(status, error.what());
+  last_error_code = static_cast<quorumor_error_code>(error.code());
+  return status;
+}
+
+quorumor_status restate(quorumor_status status) noexcept {
+  last_error_code = usual_code_of(status);
   return status;
 }
 
@@ -43,6 +65,12 @@ std::string bytes_from(const void* bytes, std::size_t size, const char* name) {
 const char* quorumor_version() { return quorumor::kVersionText; }
 
 const char* quorumor_last_error() { return quorumor::c::last_error; }
+
+quorumor_error_code quorumor_last_error_code() { return quorumor::c::last_error_code; }
+
+const char* quorumor_error_code_name(quorumor_error_code code) {
+  return code == QUORUMOR_ERROR_NONE ? "none" : quorumor::to_string(static_cast<quorumor::ErrorCode>(code));
+}
 
 const char* quorumor_status_text(quorumor_status status) {
   switch (status) {

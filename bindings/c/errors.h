@@ -14,6 +14,10 @@ namespace quorumor::c {
 
 // Stores the text for quorumor_last_error, and returns `status`. It does not allocate.
 quorumor_status report(quorumor_status status, std::string_view text) noexcept;
+// The same with the error's own code, which otherwise follows from the status.
+quorumor_status report(quorumor_status status, const Error& error) noexcept;
+// Changes the status and the code of the last failure, and keeps its text.
+quorumor_status restate(quorumor_status status) noexcept;
 
 // Runs `work`, which returns nothing or a status, and turns its exception into a status.
 template <class Work>
@@ -29,6 +33,8 @@ quorumor_status guarded(const Work& work) {
     return report(QUORUMOR_INVALID, error.what());
   } catch (const Cancelled& error) {
     return report(QUORUMOR_CANCELLED, error.what());
+  } catch (const Error& error) {
+    return report(QUORUMOR_FAILED, error);
   } catch (const std::bad_alloc&) {
     return report(QUORUMOR_NO_MEMORY, "out of memory");
   } catch (const std::exception& error) {

@@ -59,7 +59,7 @@ quorumor_status with_open_node(quorumor_node* handle, const Work& work) {
   return with_node(handle, [&](Node& node) {
     if (handle->is_closed) return report(QUORUMOR_CLOSED, "this node is closed");
     const quorumor_status status = guarded([&] { return work(node); });
-    return status == QUORUMOR_FAILED && handle->is_closed ? QUORUMOR_CLOSED : status;
+    return status == QUORUMOR_FAILED && handle->is_closed ? restate(QUORUMOR_CLOSED) : status;
   });
 }
 

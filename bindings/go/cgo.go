@@ -30,6 +30,7 @@ var errCancelled = errors.New("quorumor: cancelled") // checkContext replaces it
 
 type failure struct {
 	kind error
+	code ErrorCode
 	text string
 }
 
@@ -56,7 +57,8 @@ func check(call func() C.quorumor_status) error {
 	case C.QUORUMOR_CANCELLED:
 		kind = errCancelled
 	}
-	return &failure{kind, C.GoString(C.quorumor_last_error())}
+	code := ErrorCode(C.GoString(C.quorumor_error_code_name(C.quorumor_last_error_code())))
+	return &failure{kind, code, C.GoString(C.quorumor_last_error())}
 }
 
 // checkContext runs a C function that may wait, and ends the wait when ctx is done. The call itself returns, so no
@@ -123,7 +125,7 @@ func (a *arguments) finish() error {
 
 func (a *arguments) refuse(format string, values ...any) {
 	if a.err == nil {
-		a.err = &failure{ErrInvalid, fmt.Sprintf(format, values...)}
+		a.err = &failure{ErrInvalid, CodeInvalid, fmt.Sprintf(format, values...)}
 	}
 }
 

@@ -97,6 +97,7 @@ func TestCluster(t *testing.T) {
 	equal(t, node.Close(), nil)
 	<-ended
 	equal(t, errors.Is(node.SetTags(nil), ErrClosed), true)
+	equal(t, CodeOf(node.SetTags(nil)), CodeClosed)
 	for range node.Items() {
 	}
 }
@@ -140,6 +141,7 @@ func checkData(t *testing.T, node *Node) {
 	equal(t, next(t, node, func(e *Event) bool { return e.Name == "large" }).Payload, large)
 	equal(t, errors.Is(node.Broadcast("late", nil, EventOptions{TTL: -time.Second}), ErrInvalid), true)
 
+	equal(t, CodeOf(node.Send("nobody", "job", nil, 0)), CodeNotFound)
 	equal(t, node.Send("n1", "job", nil, 0), nil)
 	equal(t, node.Send("go", "job", []byte("input"), 0), nil)
 	equal(t, next(t, node, func(m *Message) bool { return m.Member == "go" }).Payload, []byte("input"))

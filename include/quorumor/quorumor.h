@@ -17,8 +17,8 @@
 // and quorumor_close and quorumor_destroy do nothing. The child holds the node's ports and directory lock until it
 // calls exec or exits. A child may start its own node only if no node was running at the fork.
 //
-// Compatibility. Later releases only add functions, statuses, kinds of items, and fields at the end of the structs
-// that are reached through a pointer to one. Never allocate those structs yourself.
+// Compatibility. Later releases only add functions, statuses, error codes, kinds of items, and fields at the end of
+// the structs that are reached through a pointer to one. Never allocate those structs yourself.
 #pragma once
 
 #include <stdbool.h>
@@ -41,10 +41,31 @@ typedef enum quorumor_status {
   QUORUMOR_CANCELLED = 7,  // only after quorumor_scope_cancel
 } quorumor_status;
 
+// The kind of a failure, in more detail than its status. quorumor/error_code.h explains each one.
+typedef enum quorumor_error_code {
+  QUORUMOR_ERROR_NONE = 0,  // no call has failed on this thread
+  QUORUMOR_ERROR_FAILED = 1,
+  QUORUMOR_ERROR_INVALID = 2,
+  QUORUMOR_ERROR_NOT_FOUND = 3,
+  QUORUMOR_ERROR_NOT_JOINED = 4,
+  QUORUMOR_ERROR_CLOSED = 5,
+  QUORUMOR_ERROR_REVOKED = 6,
+  QUORUMOR_ERROR_REFUSED = 7,
+  QUORUMOR_ERROR_UNSUPPORTED = 8,
+  QUORUMOR_ERROR_BUSY = 9,
+  QUORUMOR_ERROR_UNAVAILABLE = 10,
+  QUORUMOR_ERROR_TIMED_OUT = 11,
+  QUORUMOR_ERROR_INTERRUPTED = 12,
+  QUORUMOR_ERROR_DISK = 13,
+  QUORUMOR_ERROR_CANCELLED = 14,
+} quorumor_error_code;
+
 const char* quorumor_version(void);  // such as "0.5.0"
 const char* quorumor_status_text(quorumor_status status);
 // One line about this thread's last failure. It is valid until the next call on this thread.
 const char* quorumor_last_error(void);
+quorumor_error_code quorumor_last_error_code(void);              // of the same failure
+const char* quorumor_error_code_name(quorumor_error_code code);  // such as "not_joined"
 // Frees a result of this library, with everything that it points to. NULL is allowed.
 void quorumor_free(const void* result);
 

@@ -228,7 +228,8 @@ def http_api(node: Path) -> str:
         "```",
         "Bodies are JSON, unless a route takes raw bytes. "
         "64-bit numbers are strings, and unknown keys in a request are errors. Success is 200, or 202 "
-        'if the work continues in the background. An error has the body `{"error": "..."}`, with the status 400 for an '
+        'if the work continues in the background. An error has the body `{"error": "...", "code": "..."}` '
+        "([error codes](errors.md)), with the status 400 for an "
         "invalid request, 404 for an unknown path or member, 409 if the node's state prevents the action, or 503 if "
         "there are too many connections.",
         "## Routes",

@@ -21,6 +21,17 @@ class Symbols(support.Case):
         self.assertEqual(set(re.findall(r"\b(quorumor_\w+)\(", header)), {name.split("@")[0] for name in stored})
         self.assertIn("[libquorumor-c.so.0]", run("readelf", "--dynamic", LIBRARY))
 
+    def test_every_language_and_the_manual_have_the_same_error_codes(self):
+        def found(pattern, file):
+            return re.findall(pattern, (SOURCE / file).read_text().lower())
+
+        codes = found(r"(\w+) = (\d+),", "include/quorumor/error_code.h")
+        self.assertEqual(found(r"quorumor_error_(\w+) = (\d+),", "include/quorumor/quorumor.h"), [("none", "0"), *codes])
+        names = [name for name, _ in codes]
+        self.assertEqual(found(r' = "(\w+)"', "bindings/python/quorumor/_error_code.py"), names)
+        self.assertEqual(found(r' = "(\w+)"', "bindings/go/error_code.go"), names)
+        self.assertEqual(found(r"\n\| `(\w+)` \|", "docs/reference/errors.md"), names)
+
 
 class Cycles(support.Case):
     def test_a_thousand_cycles_leak_nothing(self):

@@ -104,8 +104,10 @@ static void check_bad_calls(quorumor_node* node) {
   FAILS(quorumor_set_tags(node, NULL, 1), QUORUMOR_INVALID, "'tags' is NULL");
   CHECK(quorumor_send(node, "nobody", "m", NULL, 0, 1000) != QUORUMOR_OK && strstr(quorumor_last_error(), "nobody"));
   FAILS(quorumor_rotate_key(node, 1000, NULL), QUORUMOR_FAILED, "minimum interval");
+  CHECK(quorumor_last_error_code() == QUORUMOR_ERROR_BUSY);
   const quorumor_lease* lease = NULL;
   FAILS(quorumor_ask_lease(node, NULL, NULL, &lease), QUORUMOR_FAILED, "views");
+  SAME(quorumor_error_code_name(quorumor_last_error_code()), "unsupported");
   CHECK(!quorumor_holds_lease(node, NULL, NULL, 0) && !quorumor_holds_lease(NULL, NULL, NULL, 0));
   OK(quorumor_release_lease(node, NULL, NULL));
   const quorumor_term* term = NULL;
@@ -236,6 +238,7 @@ int main(int argc, char** argv) {
   drain(first);
   pthread_join(closer, NULL);
   FAILS(quorumor_broadcast(first, "late", NULL, 0, 1000, NULL), QUORUMOR_CLOSED, "closed");
+  CHECK(quorumor_last_error_code() == QUORUMOR_ERROR_CLOSED);
   quorumor_destroy(first);
   // The second node's thread ends by itself, and nothing can join it.
   while (threads_running() > threads) poll(NULL, 0, 10);

@@ -47,6 +47,19 @@ class FirstSteps(unittest.TestCase):
         self.assertEqual(os.listdir(self.folder), [])
         self.assertRaises(quorumor.ClosedError, nodes[0].wait_joined)
 
+    def test_errors_have_codes(self):
+        def code_of(call, *arguments):
+            with self.assertRaises(quorumor.Error) as raised:
+                call(*arguments)
+            return raised.exception.code
+
+        node = self.start()
+        node.wait_joined()
+        self.assertIs(code_of(node.send, "nobody", "job", b""), quorumor.ErrorCode.NOT_FOUND)
+        self.assertEqual(code_of(node.broadcast, "a\0"), "invalid")
+        node.close()
+        self.assertEqual(code_of(node.broadcast, "late"), "closed")
+
     def test_a_cluster_lasts_until_its_last_node_closes(self):
         first, second = self.start(), self.start()
         authority = first.term().authority

@@ -7,6 +7,7 @@
 AsyncNode offers the same for asyncio. Times are in seconds. Everything that other members send is untrusted input.
 """
 from ._async_node import AsyncNode
+from ._error_code import ErrorCode
 from ._library import ClosedError, Error, ForkedError, UsageError, library_version
 from ._node import Node
 from ._notice_kind import NoticeKind
@@ -15,6 +16,7 @@ from ._values import (Answer, Answers, Event, Item, Keys, Lease, Member, Message
                       State, StateUpdate, Term, View, ViewMember)
 
 __version__ = "0.5.0"
-__all__ = ["AcceptedPool", "Allow", "Answer", "Answers", "AsyncNode", "ClosedError", "Error", "Event", "ForkedError",
-           "Item", "Keys", "Lease", "Member", "Message", "Node", "Notice", "NoticeKind", "Options", "Overflow", "Query",
-           "Quorum", "State", "StateUpdate", "Term", "UsageError", "View", "ViewMember", "library_version"]
+__all__ = ["AcceptedPool", "Allow", "Answer", "Answers", "AsyncNode", "ClosedError", "Error", "ErrorCode", "Event",
+           "ForkedError", "Item", "Keys", "Lease", "Member", "Message", "Node", "Notice", "NoticeKind", "Options",
+           "Overflow", "Query", "Quorum", "State", "StateUpdate", "Term", "UsageError", "View", "ViewMember",
+           "library_version"]

@@ -1,4 +1,5 @@
 """Declares quorumor/quorumor.h for ctypes, and turns its statuses into exceptions."""
+import contextlib
 import ctypes
 import math
 import os
@@ -7,6 +8,8 @@ from ctypes import POINTER, c_bool, c_char_p, c_int, c_int64, c_size_t, c_uint32
 from pathlib import Path
 from typing import Any
 
+from ._error_code import ErrorCode
+
 TIMEOUT = 3
 NOTICE, EVENT, MESSAGE, QUERY, STATE, VIEW, LOG, OVERFLOW = (1 << bit for bit in range(8))
 
@@ -14,13 +17,19 @@ NOTICE, EVENT, MESSAGE, QUERY, STATE, VIEW, LOG, OVERFLOW = (1 << bit for bit in
 class Error(Exception):
     """An operation has failed. The message is one line that says what to do."""
 
+    code = ErrorCode.FAILED
+
 
 class UsageError(Error, ValueError):
     """An argument or an option can never work."""
 
+    code = ErrorCode.INVALID
+
 
 class ClosedError(Error):
     """The node is closed."""
+
+    code = ErrorCode.CLOSED
 
 
 class ForkedError(Error):
@@ -80,7 +89,8 @@ _WITH_STATUS = {
 _WITH_BOOL = {"holds_lease": "pssu"}
 _WITHOUT_RESULT = {"free": "p", "options_destroy": "p", "close": "p", "destroy": "p", "scope_cancel": "p",
                    "scope_end": "p"}
-_WITH_TEXT = {"version": "", "last_error": ""}
+_WITH_TEXT = {"version": "", "last_error": "", "error_code_name": "i"}
+_WITH_CODE = {"last_error_code": ""}
 
 
 def _load() -> ctypes.CDLL:
@@ -92,7 +102,7 @@ def _load() -> ctypes.CDLL:
         raise ImportError(f"{error}; install the package libquorumor-c0, which quorumor's scripts/package builds, "
                           f"or set QUORUMOR_LIBRARY to {name}") from None
     for functions, returned in ((_WITH_STATUS, c_int), (_WITH_BOOL, c_bool), (_WITHOUT_RESULT, None),
-                                (_WITH_TEXT, c_char_p)):
+                                (_WITH_TEXT, c_char_p), (_WITH_CODE, c_int)):
         for function, letters in functions.items():
             try:
                 declared = getattr(library, "quorumor_" + function)
@@ -114,8 +124,16 @@ def library_version() -> str:
 def check(status: int) -> None:
     """Call it on the thread that got the status."""
     if status != 0:
-        kinds: dict[int, type[Exception]] = {1: UsageError, 4: ClosedError, 5: ForkedError, 6: MemoryError}
-        raise kinds.get(status, Error)(decode(c.quorumor_last_error()))
+        raise _last_error(status)
+
+
+def _last_error(status: int) -> Exception:
+    kinds: dict[int, type[Exception]] = {1: UsageError, 4: ClosedError, 5: ForkedError, 6: MemoryError}
+    error = kinds.get(status, Error)(decode(c.quorumor_last_error()))
+    if isinstance(error, Error):
+        with contextlib.suppress(ValueError):  # a newer C library may have more codes
+            error.code = ErrorCode(decode(c.quorumor_error_code_name(c.quorumor_last_error_code())))
+    return error
 
 
 def decode(text: bytes) -> str:

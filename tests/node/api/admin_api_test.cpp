@@ -292,6 +292,34 @@ TEST_CASE("the log is a stream of its own, and history has both") {
   CHECK(both.at("log").as_array()[1].at("member").is_null());
 }
 
+TEST_CASE("an unknown member has one code, whatever the status of the route") {
+  AdminPair c;
+  const auto check = [&](const char* method, const char* target, unsigned status) {
+    const AdminAnswer answer = c.n1.ask(method, target);
+    CHECK(answer.status == status);
+    CHECK(answer.body.ends_with(R"("code":"not_found"})"));
+  };
+  check("GET", "/v1/why?name=nobody", 404);
+  check("POST", "/v1/sync?name=nobody", 409);
+  check("POST", "/v1/forget?name=nobody", 409);
+}
+
+TEST_CASE("an order that the disk refuses is in force, but is not confirmed") {
+  AdminPair c;
+  c.meet();
+  const std::filesystem::path file = c.n1.runtime->directory().path() / "verdicts";
+  std::filesystem::remove(file);
+  std::filesystem::create_directories(file / "in the way");
+  const ByteVector content =
+      encode_revocation({c.n2.runtime->core().id(), Serial{1}, c.n1.runtime->wall_now(), "lost"});
+  const std::string order = signed_order(c.n1, SignDomain::revocation, content);
+  test::check_message(c.n1.ask("POST", "/v1/revoke", order).body, {kInForce, file.string(), R"("code":"disk")"});
+  CHECK(c.n1.wait_for(Event::Kind::member_evicted).name == "n2");
+  std::filesystem::remove_all(file);
+  CHECK(c.n1.ask("POST", "/v1/revoke", order).status == 202);
+  CHECK(std::filesystem::is_regular_file(file));
+}
+
 TEST_CASE("the order of a standby authority counts only with its endorsement") {
   AdminPair c;
   c.meet();
@@ -328,7 +356,7 @@ TEST_CASE("a disk that refuses a keymaster's new key: no epoch begins, the node 
   std::filesystem::create_directories(ring / "in the way");
   const AdminAnswer refused = c.n1.ask("POST", "/v1/keys/rotate");
   CHECK(refused.status == 409);
-  test::check_message(refused.body, {"no epoch has begun", ring.string(), "Is a directory"});
+  test::check_message(refused.body, {"no epoch has begun", ring.string(), "Is a directory", R"("code":"disk")"});
   CHECK(c.n1.runtime->core().stats().epoch == Epoch{1});
   CHECK(c.n1.runtime->disk_trouble().failing);
   CHECK(c.n1.runtime->counters().write_failures == 1);
