@@ -2,6 +2,7 @@
 #pragma once
 
 #include "node/api/json/objects.h"
+#include "node/api/metrics.h"
 #include "services/operations/request_text.h"
 #include "services/state/check_results.h"
 

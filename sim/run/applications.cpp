@@ -95,7 +95,7 @@ void Applications::on_event(const Stage&, const Recorded& r) {
       if (world_.boot(r.node) != boot || world_.is_paused(r.node)) return;
       const std::string bytes = status == AnswerStatus::answered ? query->answer_of(r.node) : std::string();
       world_.act(r.node, [&](NodeCore& core) {
-        return core.call(world_.now_of(r.node), AnswerQuery{r.delivery, status, as_bytes(bytes)});
+        return outputs_or_none(core.call(world_.now_of(r.node), SendAnswer{r.delivery, status, make_payload(bytes)}));
       });
     });
   };

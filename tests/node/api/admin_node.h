@@ -30,7 +30,7 @@ struct AdminNode {
       events.push_back(event);
       if (event->kind == Event::Kind::query)
         runtime->begin_if_open(
-            SendAnswer{event.delivery(), AnswerStatus::answered, make_payload(event.delivery().payload)});
+            SendAnswer{event.delivery(), AnswerStatus::answered, make_payload(event.delivery().data())});
     };
     auto started =
         Runtime::start(loop, options, on_event, {}, [this](const std::string& line) { errors.push_back(line); });
