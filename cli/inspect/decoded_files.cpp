@@ -261,7 +261,7 @@ std::optional<json::object> decoded_addresses(Bytes bytes) {
   if (!addresses) return std::nullopt;
   json::object out = cluster_file_fields("addresses", bytes);
   out["members"] = json_list(*addresses, [](const auto& entry) {
-    return json::object{{"id", to_hex(entry.first)}, {"address", to_string(entry.second)}};
+    return json::object{{"id", to_hex(entry.first)}, {"address", entry.second.to_string()}};
   });
   return out;
 }

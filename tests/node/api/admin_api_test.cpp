@@ -314,7 +314,7 @@ TEST_CASE("an order that the disk refuses is in force, but is not confirmed") {
       encode_revocation({c.n2.runtime->core().id(), Serial{1}, c.n1.runtime->wall_now(), "lost"});
   const std::string order = signed_order(c.n1, SignDomain::revocation, content);
   test::check_message(c.n1.ask("POST", "/v1/revoke", order).body, {kInForce, file.string(), R"("code":"disk")"});
-  CHECK(c.n1.wait_for(Event::Kind::member_evicted).name == "n2");
+  CHECK(c.n1.wait_for(Event::Kind::member_evicted)->name == "n2");
   std::filesystem::remove_all(file);
   CHECK(c.n1.ask("POST", "/v1/revoke", order).status == 202);
   CHECK(std::filesystem::is_regular_file(file));

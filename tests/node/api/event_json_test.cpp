@@ -17,7 +17,7 @@ TEST_CASE("an order comes back as it was given") {
     const auto back = parse_valid<SendJsonEvent>({.body = api::json_text(SendJsonEvent::of(order))});
     REQUIRE(back.has_value());
     CHECK(back.value().event.name == order.name);
-    CHECK(*back.value().delivery.payload == *order.payload);
+    CHECK(*back.value().event.payload == *order.payload);
     CHECK(back.value().event.ttl_ms.value_or(0ms) == 1500ms);
   }
   CHECK(parse_valid<SendJsonEvent>({.body = R"({"name":"e"})"}).value().event.ttl_ms == kEventTtlDefault);
