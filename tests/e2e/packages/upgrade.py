@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A rolling upgrade of ten real agents from release f2065456, then the order that switches on protocol 2.
+"""A rolling upgrade of ten real agents from release 0.2, then the order that switches on protocol 2.
 
     upgrade.py OLD_QUORUMOR NEW_QUORUMOR
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A rolling upgrade from release 16136ea5 with views, state and an open invitation in use, then named voters.
+"""A rolling upgrade from release 0.3 with views, state and an open invitation in use, then named voters.
 
     upgrade_views.py OLD_QUORUMOR NEW_QUORUMOR
 
