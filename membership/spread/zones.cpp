@@ -23,11 +23,11 @@ Zones::Id zone_named(const std::vector<std::string>& names, std::string_view nam
 std::vector<std::string> large_zones(const std::map<std::string_view, std::size_t>& sizes) {
   std::vector<std::string> names;
   for (const auto& [name, size] : sizes) {
-    if (!name.empty() && size >= Zones::kLeast) names.emplace_back(name);
+    if (!name.empty() && size >= Zones::kMembersMin) names.emplace_back(name);
   }
-  if (names.size() <= Zones::kMost) return names;
+  if (names.size() <= Zones::kZonesMax) return names;
   std::ranges::stable_sort(names, std::greater{}, [&](const std::string& name) { return sizes.at(name); });
-  names.resize(Zones::kMost);
+  names.resize(Zones::kZonesMax);
   std::ranges::sort(names);
   return names;
 }
@@ -54,7 +54,7 @@ void Zones::on_credential(Member& member, bool /*is_restored*/) {
 void Zones::count_members() const {
   Layout& out = layout_;
   out.is_stale = false;
-  out.held = s_.table.size();
+  out.table_size = s_.table.size();
   if (s_.without.zone_preference) return;
   std::map<std::string_view, std::size_t> sizes;
   for (const Member* const member : s_.table.all()) {
@@ -117,12 +117,15 @@ Duration Zones::probe_timeout(const Member& member) const {
 
 // --- probes ---
 
-std::size_t Zones::visit_most() const noexcept {
+// A visit must be able to outlast the time for which digests have to differ before a sync starts.
+std::size_t Zones::visit_probes_max() const noexcept {
   if (s_.without.zone_repair) return 1;
   const Duration patience = s_.config.sync_patience * sync_scale(s_.live);
   return kVisitLeast + 1 + std::min(static_cast<std::size_t>(patience / s_.config.probe_interval), kHomeProbes);
 }
 
+// The mean number of probes between two visits. A large zone stays at home longer, so that it probes other zones no
+// more often than uniform draws would.
 std::size_t Zones::home_probes_mean() const {
   return std::max(kHomeProbes, kVisitLeast * layout().near / layout().far);
 }
@@ -134,7 +137,7 @@ std::size_t Zones::draw_home_probes() {
 // A round of this node has `near` turns. A uniform round would have `near + far`.
 bool Zones::has_turn(const Member& member) {
   if (!prefers_own() || is_near(member)) return true;
-  return size(of(member)) < kLeast && s_.secret_rng.below(layout().near + layout().far) < layout().near;
+  return size(of(member)) < kMembersMin && s_.secret_rng.below(layout().near + layout().far) < layout().near;
 }
 
 Member* Zones::next_visit(Sampler::Fits fits) {
@@ -146,14 +149,17 @@ Member* Zones::next_visit(Sampler::Fits fits) {
   if (!home_probes_left_ || *home_probes_left_ > home_probes_mean() + kHomeJitter) {
     home_probes_left_ = static_cast<std::size_t>(s_.secret_rng.below(draw_home_probes()));
   }
-  if (visit_ && (visit_->probes >= visit_most() || (visit_->probes >= kVisitLeast && visit_->agrees))) visit_.reset();
+  if (visit_ && (visit_->probes >= visit_probes_max() || (visit_->probes >= kVisitLeast && visit_->agrees)))
+    visit_.reset();
   if (!visit_ && *home_probes_left_ > 0) {
     --*home_probes_left_;
     return nullptr;
   }
   if (!visit_) home_probes_left_ = draw_home_probes();
-  const auto is_host = [&](const Member& m) { return !is_near(m) && (!visit_ || of(m) == visit_->zone) && fits(m); };
-  Member* const target = s_.sampler.draw_one(s_.table.all(), is_host);
+  const auto may_be_visited = [&](const Member& m) {
+    return !is_near(m) && (!visit_ || of(m) == visit_->zone) && fits(m);
+  };
+  Member* const target = s_.sampler.draw_one(s_.table.all(), may_be_visited);
   if (target == nullptr) {
     visit_.reset();
   } else {

@@ -2,8 +2,9 @@
 // slow and billed.
 //
 // * A member's zone is the one that an authority has signed. Nothing that a member says or measures changes it.
-// * A zone with fewer than kLeast live members is too small to watch itself. Such zones, the smallest beyond kMost, and
-//   members without a zone count as one shared zone. With only one zone, no rule here applies and nothing is drawn.
+// * A zone with fewer than kMembersMin live members is too small to watch itself. Such zones, the smallest beyond
+//   kZonesMax, and members without a zone count as one shared zone. With only one zone, no rule here applies and
+//   nothing is drawn.
 // * Probes stay in the zone for about kHomeProbes periods, and then visit another zone for kVisitLeast periods. The
 //   visit continues while digests differ or answers are missing, until a sync has had time to start. Why several probes
 //   in a row: anti-entropy acts only on a difference that lasts, and the next probe at home would hide it.
@@ -33,8 +34,8 @@ namespace quorumor {
 class Zones final : public Service {
  public:
   static const ServiceDeclaration kDeclaration;
-  static constexpr std::size_t kLeast = 4;
-  static constexpr std::size_t kMost = 32;
+  static constexpr std::size_t kMembersMin = 4;
+  static constexpr std::size_t kZonesMax = 32;
   static constexpr std::size_t kHomeProbes = 14, kVisitLeast = 2;
   static constexpr std::size_t kHomeJitter = 2;  // so that nobody can predict a visit
 
@@ -83,7 +84,7 @@ class Zones final : public Service {
     std::vector<std::size_t> sizes{0};
     Id own = kShared;
     std::size_t near = 0, far = 0;  // live members, this node included
-    std::size_t held = 0;           // members in the table
+    std::size_t table_size = 0;     // members in the table
     std::uint64_t version = 0;
     bool is_on = false;
     bool has_zones = false;  // a credential with a zone was seen
@@ -96,13 +97,13 @@ class Zones final : public Service {
   };
 
   const Layout& layout() const {
-    if (layout_.is_stale || (layout_.has_zones && layout_.held != s_.table.size())) count_members();
+    if (layout_.is_stale || (layout_.has_zones && layout_.table_size != s_.table.size())) count_members();
     return layout_;
   }
   void count_members() const;
   void note_change(const Member& member) noexcept;
-  bool prefers_own() const { return is_on() && layout().near >= kLeast; }
-  std::size_t visit_most() const noexcept;
+  bool prefers_own() const { return is_on() && layout().near >= kMembersMin; }
+  std::size_t visit_probes_max() const noexcept;
   std::size_t home_probes_mean() const;
   std::size_t draw_home_probes();
 

@@ -24,7 +24,7 @@ void Crossings::refresh(RecentRumors::Position next) {
   // The rumors that an ended link has not sent yet go to its successor.
   RecentRumors::Position unsent[kCopies];
   std::ranges::fill(unsent, next);
-  std::bitset<Zones::kMost + 1> is_linked[kCopies];
+  std::bitset<Zones::kZonesMax + 1> is_linked[kCopies];
   std::erase_if(crossings_, [&](const Crossing& crossing) {
     const Neighbour& link = crossing.link;
     const Zones::Id zone = zones_.of(*link.member);
