@@ -12,7 +12,7 @@ bool may_have_channels(const Member& member) noexcept {
          member.state != MemberState::evicted;
 }
 
-Hello channel_wishes(bool continues) {
+Hello hello_for_channels(bool continues) {
   Hello wishes;
   wishes.channels = true;
   wishes.continues = continues;
@@ -29,8 +29,8 @@ Channels::Channels(const Needs& needs, Connections& connections) : s_(needs), co
 SendResult Channels::send(const Member& to, ChannelId channel, Bytes message) {
   if (message.size() > kChannelMessageMax) return SendResult::too_large;
   if (&to == s_.self || !may_have_channels(to) || s_.silent) return SendResult::unreachable;
-  auto found = links_.find(to.id());
-  if (found == links_.end()) {
+  auto found = peers_.find(to.id());
+  if (found == peers_.end()) {
     const auto endpoint = dial_address_of(s_, to);
     if (!endpoint || !to.body) return SendResult::unreachable;
     if (!has_all(to.body->features, kProtocol2)) return SendResult::unsupported;
@@ -41,7 +41,7 @@ SendResult Channels::send(const Member& to, ChannelId channel, Bytes message) {
     Connection* const connection = may_dial ? connections_.dial(*endpoint, *this, may_tunnel) : nullptr;
     if (connection == nullptr) return SendResult::no_connection;
     connection->carries_frames = share == Share::frames;
-    found = links_.emplace(to.id(), Link{connection, share}).first;
+    found = peers_.emplace(to.id(), PeerChannels{connection, share}).first;
   }
   if (!found->second.multiplexer.send(channel, message)) return SendResult::full;
   flush(found->second);
@@ -49,83 +49,84 @@ SendResult Channels::send(const Member& to, ChannelId channel, Bytes message) {
 }
 
 const Connection* Channels::connection_to(const NodeId& peer) const {
-  const auto found = links_.find(peer);
-  return found != links_.end() ? found->second.connection : nullptr;
+  const auto found = peers_.find(peer);
+  return found != peers_.end() ? found->second.connection : nullptr;
 }
 
 bool Channels::is_reopening(const NodeId& peer) const {
-  const auto found = links_.find(peer);
-  return found != links_.end() && found->second.reopening >= Reopening::ending;
+  const auto found = peers_.find(peer);
+  return found != peers_.end() && found->second.reopening >= Reopening::ending;
 }
 
 void Channels::on_frames(const NodeId& peer) {
-  const auto found = links_.find(peer);
-  if (found == links_.end() || found->second.share == Share::frames || !make_room(Share::frames)) return;
+  const auto found = peers_.find(peer);
+  if (found == peers_.end() || found->second.share == Share::frames || !make_room(Share::frames)) return;
   found->second.share = Share::frames;
   found->second.connection->carries_frames = true;
 }
 
 void Channels::close_soon(const NodeId& peer) {
-  if (const auto found = links_.find(peer); found != links_.end()) found->second.connection->deadline = s_.now;
+  if (const auto found = peers_.find(peer); found != peers_.end()) found->second.connection->deadline = s_.now;
 }
 
 // A connection that is being reopened already gets its new keys after this call.
 void Channels::reopen_all() {
-  for (auto& [id, link] : links_) {
-    if (link.reopening == Reopening::none) link.reopening = Reopening::wanted;
+  for (auto& [id, channels] : peers_) {
+    if (channels.reopening == Reopening::none) channels.reopening = Reopening::wanted;
   }
 }
 
-void Channels::begin_ending(Link& link) const {
-  if (link.reopening >= Reopening::ending) return;
-  link.reopening = Reopening::ending;
-  link.reopen_by = s_.now + 2 * s_.config.stream_deadline;
+void Channels::begin_ending(PeerChannels& channels) const {
+  if (channels.reopening >= Reopening::ending) return;
+  channels.reopening = Reopening::ending;
+  channels.reopen_by = s_.now + 2 * s_.config.stream_deadline;
 }
 
 // The server's `end` always answers the client's. So each side has all of the other's messages before the client dials.
-void Channels::on_reopening_frame(Link& link, ChannelFrame::Type type) const {
-  begin_ending(link);
-  if (type != ChannelFrame::Type::end || std::exchange(link.has_peer_ended, true)) return;
-  if (link.connection->is_inbound()) link.reopening = Reopening::ending;
+void Channels::on_reopening_frame(PeerChannels& channels, ChannelFrame::Type type) const {
+  begin_ending(channels);
+  if (type != ChannelFrame::Type::end || std::exchange(channels.has_peer_ended, true)) return;
+  if (channels.connection->is_inbound()) channels.reopening = Reopening::ending;
 }
 
 // The server closes the previous connection when it accepts the new one. If the client did, the server would drop its
 // channels.
-void Channels::redial(const Member& peer, Link& link) {
-  Connection& previous = *link.connection;
+void Channels::redial(const Member& peer, PeerChannels& channels) {
+  Connection& previous = *channels.connection;
   const bool may_dial = dials_.own(peer).take(s_.now, kDials);
   Connection* const next =
-      may_dial ? connections_.dial(previous.endpoint, *this, link.share != Share::frames) : nullptr;
+      may_dial ? connections_.dial(previous.endpoint, *this, channels.share != Share::frames) : nullptr;
   if (next == nullptr) return;  // the next check tries again, until reopen_by
   previous.deadline = next->deadline;
   next->carries_frames = previous.carries_frames;
-  link.connection = next;
-  link.reopening = Reopening::redialled;
+  channels.connection = next;
+  channels.reopening = Reopening::redialled;
 }
 
 void Channels::resume(const NodeId& from, ChannelId channel) {
-  const auto found = links_.find(from);
-  if (found == links_.end() || !found->second.paused[channel]) return;
+  const auto found = peers_.find(from);
+  if (found == peers_.end() || !found->second.paused[channel]) return;
   found->second.paused.reset(channel);
   check_at_ = s_.now;
 }
 
-// True if the share has room for one more link. Otherwise its longest idle connection gets an early deadline, which
-// any traffic cancels. Each waiting `peer` frees a connection of its own, so that all dials find room at their next
-// try.
+// True if the share has room for one more connection. Otherwise its longest idle connection gets an early deadline,
+// which any traffic cancels. Each waiting `peer` frees a connection of its own, so that all dials find room at their
+// next try.
 bool Channels::make_room(Share share, const Member* peer) {
   const bool is_new = peer != nullptr && s_.now >= waits_until_[*peer];
   std::size_t used = 0;
   Connection* idlest = nullptr;
-  for (const auto& [id, link] : links_) {
-    if (link.share != share) continue;
+  for (const auto& [id, channels] : peers_) {
+    if (channels.share != share) continue;
     ++used;
-    Connection* const candidate = link.connection;
+    Connection* const candidate = channels.connection;
     if (is_new && candidate->deadline <= std::max(s_.now, candidate->moved_at + kIdleCrowded)) continue;
     if (candidate->is_open() && (idlest == nullptr || candidate->moved_at < idlest->moved_at)) idlest = candidate;
   }
-  const std::size_t most = s_.config.streams_max;
-  if (used < (share == Share::frames ? frame_streams_max(most) : std::max<std::size_t>(1, most / 4))) return true;
+  const std::size_t streams_max = s_.config.streams_max;
+  if (used < (share == Share::frames ? frame_streams_max(streams_max) : std::max<std::size_t>(1, streams_max / 4)))
+    return true;
   if (is_new) waits_until_.own(*peer) = s_.now + kIdleCrowded;
   if (idlest != nullptr)
     idlest->deadline = std::min(idlest->deadline, std::max(s_.now, idlest->moved_at + kIdleCrowded));
@@ -142,7 +143,7 @@ std::optional<Channels::Share> Channels::share_for_client(const Member& client, 
 bool Channels::admits(const Credential& peer, const Hello&) {
   const Member* const member = s_.table.find(peer.id);
   if (member == nullptr || !may_have_channels(*member) ||
-      (!links_.contains(peer.id) && !share_for_client(*member, true)))
+      (!peers_.contains(peer.id) && !share_for_client(*member, true)))
     return false;
   const Connection* const replaced = connection_to(peer.id);
   if (replaced == nullptr || !replaced->is_inbound()) connections_.make_room_for(peer.id);
@@ -150,10 +151,10 @@ bool Channels::admits(const Credential& peer, const Hello&) {
 }
 
 void Channels::on_connected(Connection& connection) {
-  const auto found = link_of(connection);
-  const bool continues = found != links_.end() && found->second.reopening == Reopening::redialled;
+  const auto found = find_by_connection(connection);
+  const bool continues = found != peers_.end() && found->second.reopening == Reopening::redialled;
   connection.is_lasting = continues;  // the driver learns that from a batch, and the hello may be the only one
-  connections_.append_hello(connection, channel_wishes(continues));
+  connections_.append_hello(connection, hello_for_channels(continues));
   connections_.send(connection);
 }
 
@@ -163,69 +164,69 @@ void Channels::on_open(Connection& connection, const Hello& hello) {
   if (connection.is_inbound()) return accept(connection, *peer, hello.continues);
   // A server without channels has ignored the flag, and has begun a sync.
   if (!hello.channels) return connections_.refuse(connection, Refusal::unknown_version);
-  const auto found = links_.find(connection.peer.id);
-  if (found == links_.end() || found->second.connection != &connection) {  // another member has that address
+  const auto found = peers_.find(connection.peer.id);
+  if (found == peers_.end() || found->second.connection != &connection) {  // another member has that address
     return connections_.close(connection);
   }
-  Link& link = found->second;
-  const bool is_redial = link.reopening == Reopening::redialled;
-  const bool is_lost = is_redial && !hello.continues;
-  if (is_lost) link = Link{&connection, link.share};
+  PeerChannels& channels = found->second;
+  const bool is_redial = channels.reopening == Reopening::redialled;
+  const bool loses_messages = is_redial && !hello.continues;
+  if (loses_messages) channels = PeerChannels{&connection, channels.share};
   if (is_redial) connection.deadline = s_.now + kIdle;
-  open(link, *peer);
-  if (is_lost) report_closed(found->first);
-  serve(found->first, link);
+  open(channels, *peer);
+  if (loses_messages) report_closed(found->first);
+  serve(found->first, channels);
 }
 
-void Channels::open(Link& link, const Member& peer) {
-  link.generation = peer.core->core.at.generation;
-  link.opened_at = s_.now;
-  if (link.reopening != Reopening::wanted) link.reopening = Reopening::none;
-  link.has_peer_ended = false;
-  link.connection->is_lasting = true;
-  link.connection->carries_frames = link.share == Share::frames;
+void Channels::open(PeerChannels& channels, const Member& peer) {
+  channels.generation = peer.core->core.at.generation;
+  channels.opened_at = s_.now;
+  if (channels.reopening != Reopening::wanted) channels.reopening = Reopening::none;
+  channels.has_peer_ended = false;
+  channels.connection->is_lasting = true;
+  channels.connection->carries_frames = channels.share == Share::frames;
 }
 
 // True if the peer will get this node's hello, and give up its own dial for it. The peer's hello may be delayed until
 // after its answer.
-bool Channels::is_own_dial_preferred(const NodeId& peer, const Link& link) const {
-  const Connection& own = *link.connection;
+bool Channels::is_own_dial_preferred(const NodeId& peer, const PeerChannels& channels) const {
+  const Connection& own = *channels.connection;
   if (own.is_inbound() || own.stage == Connection::Stage::dialling || peer < s_.id()) return false;
-  return !own.is_open() || s_.now < link.opened_at + s_.config.stream_deadline;
+  return !own.is_open() || s_.now < channels.opened_at + s_.config.stream_deadline;
 }
 
 void Channels::accept(Connection& connection, const Member& member, bool wants_to_continue) {
   const NodeId peer = member.id();
-  if (!links_.contains(peer)) {
+  if (!peers_.contains(peer)) {
     const auto share = share_for_client(member, connection.endpoint.is_ip());
     if (!share) return connections_.refuse(connection, Refusal::busy);
-    links_[peer].share = *share;
+    peers_[peer].share = *share;
   }
-  Link& link = links_[peer];
+  PeerChannels& channels = peers_[peer];
   // The losing dial gets no answer. A refusal could overtake this node's hello, and the peer would drop its queue.
-  if (link.connection != nullptr && is_own_dial_preferred(peer, link)) return;
-  Connection* const previous = std::exchange(link.connection, &connection);
-  const bool was_open = previous != nullptr && (previous->is_open() || link.reopening == Reopening::redialled);
-  const bool continues = wants_to_continue && link.reopening == Reopening::ended && link.has_peer_ended;
-  const bool is_lost = was_open && !continues;
+  if (channels.connection != nullptr && is_own_dial_preferred(peer, channels)) return;
+  Connection* const previous = std::exchange(channels.connection, &connection);
+  const bool was_open = previous != nullptr && (previous->is_open() || channels.reopening == Reopening::redialled);
+  const bool continues = wants_to_continue && channels.reopening == Reopening::ended && channels.has_peer_ended;
+  const bool loses_messages = was_open && !continues;
   if (previous != nullptr) connections_.close(*previous);
-  if (is_lost) link = Link{&connection, link.share};
-  open(link, member);
-  connections_.append_hello(connection, channel_wishes(continues));
-  flush(link);
-  if (is_lost) report_closed(peer);
-  serve(peer, link);
+  if (loses_messages) channels = PeerChannels{&connection, channels.share};
+  open(channels, member);
+  connections_.append_hello(connection, hello_for_channels(continues));
+  flush(channels);
+  if (loses_messages) report_closed(peer);
+  serve(peer, channels);
 }
 
 // A dial has no authenticated peer yet, so the search is by connection.
-Channels::LinkMap::iterator Channels::link_of(const Connection& connection) {
-  return std::find_if(links_.begin(), links_.end(), [&](const auto& e) { return e.second.connection == &connection; });
+Channels::PeerMap::iterator Channels::find_by_connection(const Connection& connection) {
+  return std::find_if(peers_.begin(), peers_.end(), [&](const auto& e) { return e.second.connection == &connection; });
 }
 
 void Channels::on_frame(Connection& connection, Bytes bytes) {
-  const auto found = link_of(connection);
+  const auto found = find_by_connection(connection);
   const auto frame = decode_channel_frame(bytes);
-  if (found == links_.end() || !frame) return connections_.refuse(connection, Refusal::malformed);
+  if (found == peers_.end() || !frame) return connections_.refuse(connection, Refusal::malformed);
   const ChannelFrame::Type type = frame.value().type;
   if (type == ChannelFrame::Type::end || type == ChannelFrame::Type::reopen) {
     on_reopening_frame(found->second, type);
@@ -244,7 +245,7 @@ void Channels::on_frame(Connection& connection, Bytes bytes) {
 }
 
 void Channels::on_drained(Connection& connection) {
-  if (const auto found = link_of(connection); found != links_.end()) serve(found->first, found->second);
+  if (const auto found = find_by_connection(connection); found != peers_.end()) serve(found->first, found->second);
 }
 
 void Channels::on_timer() {
@@ -252,58 +253,60 @@ void Channels::on_timer() {
   check_at_ = s_.now + kCheckInterval;
   // Few at a time, because each takes a handshake and a second connection.
   std::size_t turns = std::max<std::size_t>(1, s_.config.streams_max / 8);
-  for (auto it = links_.begin(); it != links_.end();) {
+  for (auto it = peers_.begin(); it != peers_.end();) {
     const NodeId id = it->first;
     if (turns > 0 && it->second.reopening == Reopening::wanted && it->second.connection->is_open()) {
       --turns;
       begin_ending(it->second);
     }
     serve(id, it->second);
-    it = links_.upper_bound(id);
+    it = peers_.upper_bound(id);
   }
 }
 
 // The peer, if the handshake would still accept it and it runs the same process.
-const Member* Channels::entitled_peer(const NodeId& id, const Link& link) const {
+const Member* Channels::entitled_peer(const NodeId& id, const PeerChannels& channels) const {
   const Member* const member = s_.table.find(id);
   if (s_.silent || member == nullptr || !may_have_channels(*member)) return nullptr;
-  const Connection& connection = *link.connection;
+  const Connection& connection = *channels.connection;
   if (!connection.is_open()) return member;
   const bool is_valid = !credential_refusal(s_, connection.peer) && connections_.has_features(connection);
-  return is_valid && member->core->core.at.generation == link.generation ? member : nullptr;
+  return is_valid && member->core->core.at.generation == channels.generation ? member : nullptr;
 }
 
-// Does all that is possible on a link: delivers, sends, and tells services of room. It may close the link.
-void Channels::serve(const NodeId& id, Link& link) {
-  const Member* const peer = entitled_peer(id, link);
-  const bool is_overdue = link.reopening >= Reopening::ending && s_.now >= link.reopen_by;
-  if (peer == nullptr || is_overdue) return connections_.close(*link.connection);
+// Does all that is possible for one peer: delivers, sends, and tells services of room. It may close the connection.
+void Channels::serve(const NodeId& id, PeerChannels& channels) {
+  const Member* const peer = entitled_peer(id, channels);
+  const bool is_overdue = channels.reopening >= Reopening::ending && s_.now >= channels.reopen_by;
+  if (peer == nullptr || is_overdue) return connections_.close(*channels.connection);
   for (const auto& [declaration, service] : s_.services.all()) {
     if (!declaration->stream_channel) continue;
     const ChannelId channel = *declaration->stream_channel;
-    while (const auto message = link.paused[channel] ? std::nullopt : link.multiplexer.peek(channel)) {
-      link.paused[channel] = service->on_channel_message(*peer, *message) == Reading::paused;
-      if (!link.paused[channel]) link.multiplexer.pop(channel);
+    while (const auto message = channels.paused[channel] ? std::nullopt : channels.multiplexer.peek(channel)) {
+      channels.paused[channel] = service->on_channel_message(*peer, *message) == Reading::paused;
+      if (!channels.paused[channel]) channels.multiplexer.pop(channel);
     }
   }
-  flush(link);
+  flush(channels);
   for (const auto& [declaration, service] : s_.services.all()) {
     const auto& channel = declaration->stream_channel;
-    if (channel && link.multiplexer.take_room(*channel)) service->on_channel_room(*peer);
+    if (channel && channels.multiplexer.take_room(*channel)) service->on_channel_room(*peer);
   }
-  if (link.reopening == Reopening::ended && link.has_peer_ended && !link.connection->is_inbound()) redial(*peer, link);
+  if (channels.reopening == Reopening::ended && channels.has_peer_ended && !channels.connection->is_inbound())
+    redial(*peer, channels);
 }
 
-void Channels::flush(Link& link) {
-  Connection& connection = *link.connection;
-  if (!connection.is_open() || !connection.is_lasting || connection.is_draining || link.reopening == Reopening::ended)
+void Channels::flush(PeerChannels& channels) {
+  Connection& connection = *channels.connection;
+  if (!connection.is_open() || !connection.is_lasting || connection.is_draining ||
+      channels.reopening == Reopening::ended)
     return;
-  if (link.reopening == Reopening::ending) {
-    const bool asks = connection.is_inbound() && !link.has_peer_ended;
+  if (channels.reopening == Reopening::ending) {
+    const bool asks = connection.is_inbound() && !channels.has_peer_ended;
     append_channel_frame({asks ? ChannelFrame::Type::reopen : ChannelFrame::Type::end}, connection.out);
-    link.reopening = Reopening::ended;
+    channels.reopening = Reopening::ended;
   } else {
-    link.multiplexer.fill(connection.out);
+    channels.multiplexer.fill(connection.out);
   }
   if (connection.out.empty()) return;
   connection.deadline = s_.now + kIdle;
@@ -311,10 +314,10 @@ void Channels::flush(Link& link) {
 }
 
 void Channels::on_closed(Connection& connection) {
-  const auto found = link_of(connection);
-  if (found == links_.end()) return;
+  const auto found = find_by_connection(connection);
+  if (found == peers_.end()) return;
   const NodeId peer = found->first;
-  links_.erase(found);
+  peers_.erase(found);
   report_closed(peer);
 }
 

@@ -69,20 +69,22 @@ class Channels final : private ConnectionUser {
   void reopen_all();
 
   void on_timer();
-  std::optional<Instant> next_deadline() const { return links_.empty() ? std::nullopt : std::optional(check_at_); }
-  std::size_t size() const noexcept { return links_.size(); }
+  std::optional<Instant> next_deadline() const { return peers_.empty() ? std::nullopt : std::optional(check_at_); }
+  std::size_t size() const noexcept { return peers_.size(); }
 
  private:
+  // The three separate limits on the number of connections.
   enum class Share : std::uint8_t { accepted, dialled, frames };
   // The steps of reopening, in order.
   enum class Reopening : std::uint8_t {
     none,
     wanted,    // it waits for its turn
     ending,    // the next batch is `end`, or a server's `reopen` if the client has not ended yet
-    ended,     // the link sends no messages; it waits for the peer's `end`, or for the client's new connection
-    redialled  // the link has the client's new connection, which is not open yet
+    ended,     // this side sends no messages; it waits for the peer's `end`, or for the client's new connection
+    redialled  // the client has dialled its new connection, which is not open yet
   };
-  struct Link {
+  // The channels to one peer. Their queues outlive a connection that is reopened.
+  struct PeerChannels {
     Connection* connection = nullptr;
     Share share = Share::accepted;  // it stays when the peer's connection replaces this one
     Generation generation{};        // of the peer when the connection opened
@@ -93,7 +95,7 @@ class Channels final : private ConnectionUser {
     bool has_peer_ended = false;
     Instant reopen_by{};  // from `ending` on: the connection is closed then
   };
-  using LinkMap = std::map<NodeId, Link>;
+  using PeerMap = std::map<NodeId, PeerChannels>;
 
   bool serves(const Hello& hello) const override { return hello.channels; }
   bool admits(const Credential& peer, const Hello& hello) override;
@@ -105,21 +107,21 @@ class Channels final : private ConnectionUser {
 
   bool make_room(Share share, const Member* peer = nullptr);
   std::optional<Share> share_for_client(const Member& client, bool is_tcp);
-  bool is_own_dial_preferred(const NodeId& peer, const Link& link) const;
+  bool is_own_dial_preferred(const NodeId& peer, const PeerChannels& channels) const;
   void accept(Connection& connection, const Member& member, bool wants_to_continue);
-  void begin_ending(Link& link) const;
-  void on_reopening_frame(Link& link, ChannelFrame::Type type) const;
-  void redial(const Member& peer, Link& link);
-  void open(Link& link, const Member& peer);
-  LinkMap::iterator link_of(const Connection& connection);
-  const Member* entitled_peer(const NodeId& id, const Link& link) const;
-  void serve(const NodeId& id, Link& link);
-  void flush(Link& link);
+  void begin_ending(PeerChannels& channels) const;
+  void on_reopening_frame(PeerChannels& channels, ChannelFrame::Type type) const;
+  void redial(const Member& peer, PeerChannels& channels);
+  void open(PeerChannels& channels, const Member& peer);
+  PeerMap::iterator find_by_connection(const Connection& connection);
+  const Member* entitled_peer(const NodeId& id, const PeerChannels& channels) const;
+  void serve(const NodeId& id, PeerChannels& channels);
+  void flush(PeerChannels& channels);
   void report_closed(const NodeId& peer);
 
   Needs s_;
   Connections& connections_;
-  LinkMap links_;
+  PeerMap peers_;
   PerMember<Gcra> dials_{s_.table};
   PerMember<Instant> waits_until_{s_.table};  // for the connection that its refused dial frees
   Instant check_at_;

@@ -228,7 +228,7 @@ void Connections::make_room_for(const NodeId& client) {
     ++held;
     if (oldest == nullptr && !connection->is_lasting) oldest = connection.get();
   }
-  if (held >= kOfPeerMost && oldest != nullptr) close(*oldest);
+  if (held >= kInboundPerPeerMax && oldest != nullptr) close(*oldest);
 }
 
 bool Connections::has_features(const Connection& connection) const noexcept {

@@ -57,6 +57,7 @@ struct Connection {
   Instant moved_at;  // the last bytes that came or went, or the beginning
   Instant heard_at;  // the last bytes that came
   bool is_draining = false;
+  // The TLS exporter value. Each hello signs it, which binds the hello to this connection.
   ByteArray<32> exporter{};
   StreamReader reader{limits::kStreamUnauthenticated};
   Credential peer;  // set when the connection opens
@@ -119,7 +120,7 @@ class RenewalDesk {
 
 class Connections {
  public:
-  static constexpr std::size_t kOfPeerMost = 2;  // inbound
+  static constexpr std::size_t kInboundPerPeerMax = 2;
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsCluster, ReadsAuthorities, ReadsIdentity, ReadsSelf,
                                 ReadsRing, ReadsTable, UsesFloors, ReadsVerdicts, UsesCounters, ReadsSilent,
@@ -133,12 +134,14 @@ class Connections {
   void set_tunneller(Tunneller& tunneller) noexcept { tunneller_ = &tunneller; }
   void set_renewal_desk(RenewalDesk& desk) noexcept { desk_ = &desk; }
   void set_term_exchange(ConnectionUser& user) noexcept { term_exchange_ = &user; }
-  // Lets that one user dial and accept although this node is silent.
+  // A silent node takes no part in the protocol. This lets the term exchange dial and accept all the same, so that the
+  // node can fetch the order for a new term.
   void open_while_silent(bool is_open) noexcept { is_open_while_silent_ = is_open; }
 
   // Returns nullptr at the limit, or if this node is silent. `to`: see dial_address_of.
   Connection* dial(const Endpoint& to, ConnectionUser& user, bool may_tunnel = true);
-  // For a user that admits a client: if the client has kOfPeerMost connections, closes the oldest that is not lasting.
+  // For a user that admits a client: if the client has kInboundPerPeerMax connections, closes the oldest that is not
+  // lasting.
   void make_room_for(const NodeId& client);
   // Appends this side's hello to `out`. `wishes` has the flags that say what will run on the connection.
   void append_hello(Connection& connection, const Hello& wishes);

@@ -6,6 +6,7 @@
 namespace quorumor {
 
 void Multiplexer::Frames::push(ChannelId id, Bytes message) {
+  // Popped frames are removed only when that is free or may save an allocation, so `pop` moves no bytes.
   if (size() == 0 || bytes_.size() + channel_frame_size(message.size()) > bytes_.capacity()) {
     bytes_.erase(bytes_.begin(), bytes_.begin() + static_cast<std::ptrdiff_t>(std::exchange(head_, 0)));
   }
@@ -36,15 +37,15 @@ Multiplexer::Lane* Multiplexer::next_lane() noexcept {
   Lane* next = nullptr;
   for (auto& [id, lane] : lanes_) {
     const bool can_send = lane.outbox.size() > 0 && lane.outbox.front().size() <= lane.credit;
-    if (can_send && (next == nullptr || lane.served < next->served)) next = &lane;
+    if (can_send && (next == nullptr || lane.virtual_finish < next->virtual_finish)) next = &lane;
   }
   return next;
 }
 
 void Multiplexer::fill(ByteVector& out) {
   for (auto& [id, lane] : lanes_) {
-    if (lane.owed < kCreditMin) continue;
-    const auto credit = static_cast<std::uint32_t>(std::exchange(lane.owed, 0));
+    if (lane.credit_owed < kCreditMin) continue;
+    const auto credit = static_cast<std::uint32_t>(std::exchange(lane.credit_owed, 0));
     append_channel_frame({ChannelFrame::Type::credit, id, {}, credit}, out);
   }
   for (Lane* lane = next_lane(); lane != nullptr && out.size() < kBatch; lane = next_lane()) {
@@ -52,8 +53,8 @@ void Multiplexer::fill(ByteVector& out) {
     out.insert(out.end(), frame.begin(), frame.end());
     lane->outbox.pop();
     lane->credit -= frame.size();
-    clock_ = std::max(clock_, lane->served);
-    lane->served = clock_ + frame.size();
+    virtual_now_ = std::max(virtual_now_, lane->virtual_finish);
+    lane->virtual_finish = virtual_now_ + frame.size();
   }
 }
 
@@ -64,7 +65,7 @@ bool Multiplexer::receive(const ChannelFrame& frame) {
     lane.credit += frame.credit;
     return true;
   }
-  if (lane.owed + lane.inbox.size() + channel_frame_size(frame.message.size()) > kChannelWindow) return false;
+  if (lane.credit_owed + lane.inbox.size() + channel_frame_size(frame.message.size()) > kChannelWindow) return false;
   lane.inbox.push(frame.channel, frame.message);
   return true;
 }
@@ -77,7 +78,7 @@ std::optional<Bytes> Multiplexer::peek(ChannelId id) const {
 
 void Multiplexer::pop(ChannelId id) {
   Lane& lane = lanes_.at(id);
-  lane.owed += lane.inbox.front().size();
+  lane.credit_owed += lane.inbox.front().size();
   lane.inbox.pop();
 }
 

@@ -50,17 +50,18 @@ class Multiplexer {
     ByteVector bytes_;
     std::size_t head_ = 0;
   };
+  // The state of one channel. Virtual time is counted in sent bytes.
   struct Lane {
     Frames outbox, inbox;
     std::size_t credit = kChannelWindow;  // the bytes that this side may send
-    std::size_t owed = 0;                 // the bytes that were popped and not yet returned as credit
-    std::uint64_t served = 0;             // virtual time: when the last sent message ends
+    std::size_t credit_owed = 0;          // the bytes that were popped and not yet returned as credit
+    std::uint64_t virtual_finish = 0;     // virtual time: when the last sent message ends
     bool was_full = false;
   };
   Lane* next_lane() noexcept;
 
   std::map<ChannelId, Lane> lanes_;
-  std::uint64_t clock_ = 0;  // virtual time: when the last sent message starts
+  std::uint64_t virtual_now_ = 0;  // virtual time: when the last sent message starts
 };
 
 static_assert(channel_frame_size(kChannelMessageMax) <= Multiplexer::kQueueMax / 2, "take_room promises this");

@@ -14,7 +14,7 @@ Digest hash_token(const VisitToken& token) noexcept { return hash("quorumor visi
 
 bool Visits::admits(const Credential& peer, const Hello& /*hello*/) {
   std::erase_if(visits_, [&](const Visit& visit) { return s_.now >= visit.until; });
-  return visits_.size() < kVisitorsMost || std::ranges::find(visits_, peer.id, &Visit::visitor) != visits_.end();
+  return visits_.size() < kVisitorsMax || std::ranges::find(visits_, peer.id, &Visit::visitor) != visits_.end();
 }
 
 void Visits::on_open(Connection& connection, const Hello& /*hello*/) {

@@ -15,7 +15,7 @@ namespace quorumor {
 
 class Visits final : private ConnectionUser {
  public:
-  static constexpr std::size_t kVisitorsMost = 64;
+  static constexpr std::size_t kVisitorsMax = 64;
   static constexpr Duration kLifetime = 10s;
   static constexpr Rate kEchoes{4, 1s, 32};  // for each visitor
   static_assert(kEchoes.time_of(kEchoes.burst()) <= kLifetime, "waiting for a new place must not gain echoes");
@@ -50,7 +50,7 @@ class Visits final : private ConnectionUser {
 
   Needs s_;
   Connections& connections_;
-  std::vector<Visit> visits_;  // at most kVisitorsMost
+  std::vector<Visit> visits_;  // at most kVisitorsMax
 };
 
 }  // namespace quorumor

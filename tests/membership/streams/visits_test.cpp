@@ -98,14 +98,14 @@ TEST_CASE("each visitor has its own rate limit for echoes, which a new visit doe
 }
 
 TEST_CASE("visitors over the limit are refused until a token expires") {
-  VisitLab lab(Visits::kVisitorsMost + 2);
-  for (std::size_t i = 1; i <= Visits::kVisitorsMost; ++i) REQUIRE(lab.visit(i).kind == VisitAnswer::Kind::ticket);
-  const VisitAnswer late = lab.visit(Visits::kVisitorsMost + 1);
+  VisitLab lab(Visits::kVisitorsMax + 2);
+  for (std::size_t i = 1; i <= Visits::kVisitorsMax; ++i) REQUIRE(lab.visit(i).kind == VisitAnswer::Kind::ticket);
+  const VisitAnswer late = lab.visit(Visits::kVisitorsMax + 1);
   CHECK(late.kind == VisitAnswer::Kind::refused);
   CHECK(late.refusal == Refusal::busy);
   CHECK(lab.visit(1).kind == VisitAnswer::Kind::ticket);
   lab.f.advance(Visits::kLifetime);
-  CHECK(lab.visit(Visits::kVisitorsMost + 1).kind == VisitAnswer::Kind::ticket);
+  CHECK(lab.visit(Visits::kVisitorsMax + 1).kind == VisitAnswer::Kind::ticket);
 }
 
 TEST_CASE("a visitor without the credential's key, or of another cluster, gets no ticket") {
