@@ -41,8 +41,9 @@ AllowRules read_allow_rules(const std::vector<GivenSetting>& file, Problems& pro
   for (const GivenSetting& given : file) {
     const TomlEntry& entry = given.entry;
     if (array_of(entry) != kAllowTable) continue;
-    if (entry.element > AllowRules::kMost) {
-      problems.push_back(given.at_key() + "too many rules; write " + std::to_string(AllowRules::kMost) + " at most");
+    if (entry.element > AllowRules::kRulesMax) {
+      problems.push_back(given.at_key() + "too many rules; write " + std::to_string(AllowRules::kRulesMax) +
+                         " at most");
       break;
     }
     if (tables.size() < entry.element) tables.resize(entry.element);

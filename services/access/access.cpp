@@ -90,11 +90,13 @@ void Access::add_signers(Delivery& event, std::vector<Signatory> others) const {
 bool Access::judge_senders(Delivery& event) const {
   Signatures* const signatures = signatures_of(event);
   if (signatures == nullptr) return true;
+  // The loop runs backwards because it removes senders. If the only remaining signature is void, so is the event.
   for (std::size_t i = event.senders.size(); i-- > 0;) {
     if (event.senders.size() == 1) {
       if (!rights.judge(signatures->of_senders[i], event.senders[i])) return false;
       continue;
     }
+    // Judging may clear the name, which the removal needs.
     const std::string name = event.senders[i].name;
     if (rights.judge(signatures->of_senders[i], event.senders[i])) continue;
     remove_sender(event, *signatures, static_cast<std::ptrdiff_t>(i), name);
@@ -143,14 +145,14 @@ void Access::on_erase(const Member& member) {
 
 void Access::on_effect(const Effect& effect) {
   if (std::holds_alternative<MemberEvicted>(effect) || std::holds_alternative<RevocationHeld>(effect)) note_change();
-  if (!own_ || own_->credential.serial == s_.self->credential->credential.serial) return;
-  rights.keep_former(std::exchange(own_, s_.self->credential), &*s_.self->credential);
+  if (!own_credential_ || own_credential_->credential.serial == s_.self->credential->credential.serial) return;
+  rights.keep_former(std::exchange(own_credential_, s_.self->credential), &*s_.self->credential);
   note_change();
 }
 
 void Access::on_term(const Succession& /*succession*/) {
   is_changing_term_ = false;
-  own_ = s_.self->credential;
+  own_credential_ = s_.self->credential;
   ++changes_;
   note_change();
 }
@@ -158,8 +160,8 @@ void Access::on_term(const Succession& /*succession*/) {
 void Access::on_call_end() {
   if (!wake_) return;
   const std::pair held(rights.renewals->version(), s_.verdicts.sum());
-  if (std::exchange(watched_, held) != held) note_change();
-  if (std::exchange(has_news_, false)) wake_();
+  if (std::exchange(versions_at_last_wake_, held) != held) note_change();
+  if (std::exchange(rights_may_have_changed_, false)) wake_();
 }
 
 }  // namespace quorumor

@@ -1,11 +1,26 @@
-// Holds the node's [[allow]] rules, says who a member is to them, and reports refusals. The services that give data to
-// applications ask it just before they do. They still store and forward what it refuses.
+// The access service decides which members may make this node's applications act (docs/protocol/rights.md). Start
+// reading this folder here.
+//
+// It holds the node's [[allow]] rules, says who a member is to them, and reports refusals. The services that give data
+// to applications ask it just before they do. They still store and forward what it refuses.
 //
 // Rights are judged when they are used (rights.h), also if the node has no rule. A queue outside the core asks for a
 // signal with WatchRights, and then passes its entries to `review`.
 //
 // An attacker can still: do whatever the rules allow its credential; read all events and state; cause notices about
 // itself by coming, going and changing its tags; hide other members' refusals from the log, but not from the counter.
+//
+// Vocabulary:
+//  * A *principal* is the name, zone, roles and pool that an authority has signed for a member: its *rights*.
+//  * A *signatory* is a principal together with the credential under which it has signed some data.
+//  * A *clearance* says which rules admit one member, so that its state and checks can be filtered quickly.
+//  * A *run* is an event that waits for its handler. The agent stores runs across a restart.
+//  * A rule's *target* is one entry of its `on`, and a rule's *term* is one entry of its `from`.
+//
+// Files:
+//  * allow_rules.h parses and matches the rules, and own_pool.h adapts them to one pool of a gateway.
+//  * rights.h judges what a signature is still worth, with the replaced credentials of former_credentials.h.
+//  * signatory.h has the values that travel with the data.
 #pragma once
 
 #include "base/gcra.h"
@@ -38,7 +53,7 @@ class Access final : public Service {
 
   // `wake` is called inside the core when rights may have ended, and must only plan a later call.
   void watch(std::function<void()> wake) { wake_ = std::move(wake); }
-  void note_change() noexcept { has_news_ = true; }
+  void note_change() noexcept { rights_may_have_changed_ = true; }
 
   // What all held credentials of the member share, even if it is evicted.
   Principal principal_of(const Member& member) const;
@@ -71,7 +86,7 @@ class Access final : public Service {
   void on_erase(const Member& member) override;
   void on_effect(const Effect& effect) override;
   void on_term(const Succession& succession) override;
-  void on_start() override { own_ = s_.self->credential; }
+  void on_start() override { own_credential_ = s_.self->credential; }
   void on_timer() override { rights.expire_former(); }
   void on_call_end() override;
 
@@ -82,14 +97,15 @@ class Access final : public Service {
   OwnCounters<kCounters> counters_;
   AllowRules rules_;
   std::vector<std::string> pool_names_;
-  Shared<HeldCredential> own_;  // no hook announces its replacement in advance
+  Shared<HeldCredential> own_credential_;  // no hook announces its replacement in advance
   bool is_changing_term_ = false;
   std::uint64_t changes_ = 0;
   Gcra notices_;
 
   std::function<void()> wake_;
-  bool has_news_ = false;
-  std::pair<std::uint64_t, DigestSum> watched_{};  // the renewals' version and the verdicts' sum at the last signal
+  bool rights_may_have_changed_ = false;
+  std::pair<std::uint64_t, DigestSum>
+      versions_at_last_wake_{};  // the renewals' version and the verdicts' sum at the last signal
 };
 
 struct WatchRights {

@@ -128,7 +128,8 @@ bool AllowRule::admits(const Principal& member) const noexcept {
 }
 
 Fallible<AllowRules> AllowRules::parse(std::span<const AllowText> texts) {
-  if (texts.size() > kMost) return misuse("too many [[allow]] rules; write " + std::to_string(kMost) + " at most");
+  if (texts.size() > kRulesMax)
+    return misuse("too many [[allow]] rules; write " + std::to_string(kRulesMax) + " at most");
   AllowRules out;
   std::vector<AllowRule> rules;
   for (const AllowText& text : texts) {
@@ -172,19 +173,20 @@ std::optional<std::size_t> AllowRules::refusing(const Delivery& event) const noe
   return refusing(allow_kind_of(event), event.topic, event.senders);
 }
 
-// Two targets overlap only if one covers the other.
+// Finds the fewest signers among the rules that decide some name of `wanted`. Two targets overlap only if one covers
+// the other. If no target covers all of `wanted`, some name matches no rule, and so needs only one signer.
 AllowRules::Reach AllowRules::reach(const AllowTarget& wanted, const Principal& member) const {
   Reach out;
   std::vector<const AllowTarget*> earlier;
   for (std::size_t i = 0; i < all().size(); ++i) {
     const AllowRule& rule = all()[i];
     for (const AllowTarget& target : rule.on) {
-      const bool is_last = target.covers(wanted);
+      const bool covers_all_wanted = target.covers(wanted);
       const auto hides = [&](const AllowTarget* one) { return one->covers(target); };
-      if (!is_last && (!wanted.covers(target) || std::ranges::any_of(earlier, hides))) continue;
+      if (!covers_all_wanted && (!wanted.covers(target) || std::ranges::any_of(earlier, hides))) continue;
       const std::size_t signers = rule.admits(member) ? rule.text.signers : 0;
       if (out.signers == 0 || (signers > 0 && signers < out.signers)) out = {signers, i};
-      if (is_last) return out;
+      if (covers_all_wanted) return out;
       earlier.push_back(&target);
     }
   }

@@ -34,12 +34,14 @@ struct AllowTarget {
   bool is_prefix = true;
 
   bool matches(AllowKind of, std::string_view given) const noexcept;
+  // True if this target matches every name that `other` matches.
   bool covers(const AllowTarget& other) const noexcept;
   std::string text() const;
 };
 // "*" gives one target of each kind.
 Fallible<std::vector<AllowTarget>> parse_allow_targets(std::string_view text);
 
+// One entry of a rule's `from`, such as `role:ops` or `dc1/zone:east`.
 struct AllowTerm {
   enum class Field : std::uint8_t { role, zone, name };
   Field field = Field::role;
@@ -64,7 +66,7 @@ struct AllowRule {
 
 class AllowRules {
  public:
-  static constexpr std::size_t kMost = 64;
+  static constexpr std::size_t kRulesMax = 64;
 
   // A failure names the rule by its number, from 1.
   static Fallible<AllowRules> parse(std::span<const AllowText> texts);
@@ -110,7 +112,7 @@ class Clearance {
 
  private:
   AllowRules rules_;
-  std::bitset<AllowRules::kMost> admitting_;
+  std::bitset<AllowRules::kRulesMax> admitting_;
 };
 
 }  // namespace quorumor

@@ -25,7 +25,7 @@ class FormerCredentials {
     Instant until{};
   };
 
-  // The credential may still be in force. Its time begins when it no longer is.
+  // The credential may still be in force. The time for which it is kept begins once the table no longer has it.
   void keep(Instant now, const Shared<HeldCredential>& held, const PublicKey& authority);
   std::span<const Entry> of(const NodeId& id) const noexcept;  // in the order in which they were kept
   void expire(Instant now, const MemberTable& table);

@@ -174,7 +174,7 @@ void Rights::offer_former(const HeldCredential& held, Serial serial, Bytes recor
 
 // --- runs that were stored without signatures ---
 
-// Of several members with the name, an evicted one is assumed.
+// Of several members with the name, an evicted one is assumed, so that a doubtful signature does not count.
 std::optional<NodeId> Rights::find_id(std::string_view name) const {
   std::optional<NodeId> out;
   const auto consider = [&](const NodeId& id) {

@@ -54,7 +54,8 @@ class Rights {
   Signatory signatory_of(const Member& member) const;
   // The signer of an event that names `serial`, and that the key of `held` has verified. Not judged yet.
   Signatory signatory_of(const HeldCredential& held, Serial serial) const;
-  // Gives Signatures to a run that was stored without them, from the names and the time that it has.
+  // Releases up to 0.5 stored the events that wait for a handler (runs) without Signatures. This reconstructs them from
+  // the senders' names and the time of the event.
   void infer_signatures(Delivery& event) const;
 
   // The replaced credential of this serial and key, if the present authority has signed it; otherwise nullptr.

@@ -16,7 +16,7 @@ struct Signatory {
   SignedUnder under{};
 };
 
-// nullptr for state and checks, and for the runs that release 0.5 or an earlier one has stored.
+// nullptr for state and checks, and for events that releases up to 0.5 have stored for their handlers.
 inline const Signatures* signatures_of(const Delivery& event) noexcept {
   return std::get_if<Signatures>(&event.detail);
 }

@@ -75,7 +75,7 @@ TEST_CASE("allow rules: a wrong rule is refused by its number") {
     REQUIRE(!rules.has_value());
     CHECK(rules.error().message.starts_with("[[allow]] rule 2: "));
   }
-  CHECK(!AllowRules::parse(std::vector<AllowText>(AllowRules::kMost + 1, {{"user"}, {}})).has_value());
+  CHECK(!AllowRules::parse(std::vector<AllowText>(AllowRules::kRulesMax + 1, {{"user"}, {}})).has_value());
 }
 
 TEST_CASE("allow rules: a hidden entry is named, and reaches nothing") {
