@@ -14,7 +14,7 @@ void save_channel_seeds(const PayloadContent& content) {
   const Manifest& manifest = content.manifest();
   save_one("have", {have, manifest, content.chunks(), true});
   save_one("have-too-many", {have, manifest, ChunkSet::first(4)});
-  save_one("have-largest", {have, {limits::kLargePayload}, ChunkSet::first(ChunkSet::kMost)});
+  save_one("have-largest", {have, {limits::kLargePayload}, ChunkSet::first(ChunkSet::kChunksMax)});
   save_one("request", {request, manifest});
   save_one("request-past-end", {request, manifest, {}, false, 3});
   save_one("request-empty", {request});

@@ -14,6 +14,8 @@ Duration PayloadSwarm::crossing_timeout() const {
   return kRetryLeast + kCrossingRoundTrips * zones_.longest_crossing_time();
 }
 
+// Decides which chunks this node may request from other zones, and invites a source for them. If the owner is in this
+// zone, nothing crosses until the download stalls.
 void PayloadSwarm::plan_crossing(const PayloadKey& key, Holding& holding) {
   const std::size_t chunks = chunk_count(key.manifest.size);
   holding.may_cross = ChunkSet::first(chunks);
@@ -23,21 +25,21 @@ void PayloadSwarm::plan_crossing(const PayloadKey& key, Holding& holding) {
     holding.timeouts = std::max(holding.timeouts, timeouts);
   }
   FetcherRank place;
-  const std::uint64_t own = fetcher_score(key.manifest.root, s_.id());
+  const std::uint64_t own_score = fetcher_score(key.manifest.root, s_.id());
   for (const Member* const member : s_.table.all()) {
     if (member == s_.self || !is_available(*member) || !zones_.is_near(*member)) continue;
     ++place.members;
-    if (fetcher_score(key.manifest.root, member->id()) < own) ++place.rank;
+    if (fetcher_score(key.manifest.root, member->id()) < own_score) ++place.rank;
   }
   const Member* const owner = s_.table.find(memory_.owner_of(key));
-  const bool is_far = owner != nullptr && !zones_.is_near(*owner);
+  const bool is_owner_far = owner != nullptr && !zones_.is_near(*owner);
   holding.may_cross =
-      is_far || holding.timeouts > 0 ? chunks_to_fetch_across(chunks, place, holding.timeouts) : ChunkSet{};
-  if (!is_far || (holding.may_cross - holding.content.chunks()).empty()) return;
+      is_owner_far || holding.timeouts > 0 ? chunks_to_fetch_across(chunks, place, holding.timeouts) : ChunkSet{};
+  if (!is_owner_far || (holding.may_cross - holding.content.chunks()).empty()) return;
   if (const Member* const source = source_in(zones_.of(*owner))) invite(key, holding, *source);
 }
 
-// The same member serves many payloads, because a connection costs more than a small one.
+// The same member serves many payloads, because a connection costs more than a small payload.
 const Member* PayloadSwarm::source_in(Zones::Id zone) {
   const auto fits = [&](const Member& m) { return is_available(m) && zones_.of(m) == zone; };
   const Member* source = s_.table.find(sources_[zone]);

@@ -15,10 +15,10 @@ constexpr std::size_t chunk_size(std::size_t size, std::size_t index) noexcept {
   return std::min(limits::kChunk, size - index * limits::kChunk);
 }
 
-// Every index must be less than kMost.
+// Every index must be less than kChunksMax.
 class ChunkSet {
  public:
-  static constexpr std::size_t kMost = chunk_count(limits::kLargePayload);
+  static constexpr std::size_t kChunksMax = chunk_count(limits::kLargePayload);
 
   // The chunks 0 to count - 1.
   static ChunkSet first(std::size_t count) noexcept {
@@ -27,7 +27,7 @@ class ChunkSet {
     if (count % kBits != 0) set.words_[count / kBits] = bit(count) - 1;
     return set;
   }
-  // Chunk i is bit i % 8 of byte i / 8. Requires: at most kMost / 8 bytes.
+  // Chunk i is bit i % 8 of byte i / 8. Requires: at most kChunksMax / 8 bytes.
   static ChunkSet of_bitmap(Bytes bitmap) noexcept {
     ChunkSet set;
     std::ranges::copy(bitmap, std::as_writable_bytes(std::span(set.words_)).begin());
@@ -75,7 +75,7 @@ class ChunkSet {
   }
 
  private:
-  static constexpr std::size_t kBits = 64, kWords = kMost / kBits;
+  static constexpr std::size_t kBits = 64, kWords = kChunksMax / kBits;
   static std::uint64_t bit(std::size_t index) noexcept { return std::uint64_t{1} << (index % kBits); }
   static std::size_t ones(std::uint64_t word) noexcept { return static_cast<std::size_t>(std::popcount(word)); }
 

@@ -35,6 +35,7 @@ Bytes PayloadContent::chunk(std::size_t index) const noexcept {
   return bytes_of(bytes_).subspan(index * limits::kChunk, chunk_size(manifest_.size, index));
 }
 
+// The sibling of node i is i ^ 1, and its parent is i / 2.
 ByteVector PayloadContent::proof(std::size_t index) const {
   ByteVector out;
   out.reserve(proof_size(manifest_.size));

@@ -1,19 +1,22 @@
-// Requests chunks from peers, and checks their responses. swarm.h has the rules.
+// Requests chunks from peers, and checks their responses. swarm.h has the rules. A payload is private if its key has
+// a `sender`, and public otherwise.
 #include "services/payloads/swarm.h"
 
 namespace quorumor {
 
 // --- requests ---
 
+// Fills the peer's request window. The downloads take turns, until none of them wants a chunk of this peer.
 void PayloadSwarm::request_from(const Member& member) {
   const auto found = peers_.find(member.id());
   Peer unconnected;  // the first request of a private payload dials
   Peer& peer = found != peers_.end() ? found->second : unconnected;
   const std::size_t window = is_late_[member] ? 1 : peer.window.size();
   auto next = downloads_.upper_bound(peer.asked_last);
-  for (std::size_t passed = 0; passed < downloads_.size() && !peer.is_full && peer.requests.size() < window; ++next) {
+  for (std::size_t skipped_in_a_row = 0;
+       skipped_in_a_row < downloads_.size() && !peer.is_full && peer.requests.size() < window; ++next) {
     if (next == downloads_.end()) next = downloads_.begin();
-    passed = request_one(member, peer, next->first, *next->second) ? 0 : passed + 1;
+    skipped_in_a_row = request_one(member, peer, next->first, *next->second) ? 0 : skipped_in_a_row + 1;
   }
   if (unconnected.requests.empty()) return;
   note_addresses(member, unconnected);
@@ -82,6 +85,7 @@ void PayloadSwarm::on_response(const Member& from, const PayloadMessage& message
   const bool is_chunk = message.type == PayloadMessage::Type::chunk;
   if (is_chunk) ++counters_["chunks_received"];
   Peer& peer = peers_[from.id()];
+  // A peer answers in order, so only the oldest request can match.
   if (peer.requests.empty() || peer.requests.front().key.manifest != message.manifest ||
       peer.requests.front().index != message.index) {
     if (is_chunk) ++counters_["chunks_wrong"];
@@ -95,10 +99,12 @@ void PayloadSwarm::on_response(const Member& from, const PayloadMessage& message
   if (holding == nullptr || !memory_.is_resident(request.key)) return request_from(from);
   if (has_left(s_) && !request.key.sender) return;  // this node could not hand it over
 
-  const bool is_good =
+  const bool is_valid_chunk =
       is_chunk && (s_.without.chunk_proofs || holding->content.verify(message.index, message.bytes, message.proof));
-  if (is_late_[from] == is_good) is_late_.own(from) = !is_good;
-  if (!is_good) {
+  // A peer is late until it delivers a valid chunk. The flag is written only when it changes.
+  if (is_late_[from] == is_valid_chunk) is_late_.own(from) = !is_valid_chunk;
+  if (!is_valid_chunk) {
+    // A decline withdraws the peer's offer. A wrong chunk also bans the peer for this payload.
     Partner& partner = partner_of(*holding, from.id());
     partner.offered = {};
     partner.has_spoken = false;

@@ -27,12 +27,13 @@ struct FetcherRank {
   std::size_t members = 1;  // of the zone
 };
 
+// `timeouts` is the number of timeouts that have passed without progress. A stripe is every n-th chunk, for n fetchers.
 inline ChunkSet chunks_to_fetch_across(std::size_t chunks, FetcherRank place, std::size_t timeouts) noexcept {
   const std::size_t stripes = std::min(kFetchers, place.members);
-  const auto doublings = static_cast<std::size_t>(std::bit_width(place.rank / stripes));
-  if (timeouts > 0) return doublings <= timeouts ? ChunkSet::first(chunks) : ChunkSet{};
+  const auto timeouts_needed = static_cast<std::size_t>(std::bit_width(place.rank / stripes));
+  if (timeouts > 0) return timeouts_needed <= timeouts ? ChunkSet::first(chunks) : ChunkSet{};
   ChunkSet stripe;
-  for (std::size_t index = place.rank; doublings == 0 && index < chunks; index += stripes) stripe.add(index);
+  for (std::size_t index = place.rank; timeouts_needed == 0 && index < chunks; index += stripes) stripe.add(index);
   return stripe;
 }
 

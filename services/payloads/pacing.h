@@ -35,7 +35,7 @@ class RequestWindow {
 // all peers. A slow peer gives few samples, so it cannot raise the timeout while others deliver.
 class RequestTimeout {
  public:
-  static constexpr Duration kInitial = 1s, kLeast = 100ms, kMost = 4s;
+  static constexpr Duration kInitial = 1s, kMin = 100ms, kMax = 4s;
   static constexpr int kFactor = 4;
 
   Duration get() const noexcept { return timeout_; }
@@ -44,7 +44,7 @@ class RequestTimeout {
     auto sorted = samples_;
     const std::size_t held = std::min(count_, samples_.size());
     std::sort(sorted.begin(), sorted.begin() + static_cast<std::ptrdiff_t>(held));
-    timeout_ = std::clamp(kFactor * sorted[held * 3 / 4], kLeast, kMost);
+    timeout_ = std::clamp(kFactor * sorted[held * 3 / 4], kMin, kMax);
   }
 
  private:

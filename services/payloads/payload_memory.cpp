@@ -4,7 +4,7 @@
 
 namespace quorumor {
 
-// --- bookkeeping: a claim is unlinked before it changes, and linked again afterwards ---
+// --- bookkeeping: a claim is removed from its account before it changes, and added again afterwards ---
 
 PayloadMemory::Lane PayloadMemory::lane_of(const PayloadKey& key) noexcept {
   constexpr std::size_t kSmallMax = std::size_t{64} << 10, kMediumMax = std::size_t{1} << 20;
@@ -12,20 +12,20 @@ PayloadMemory::Lane PayloadMemory::lane_of(const PayloadKey& key) noexcept {
   return key.sender ? size_class : kSizeClasses + size_class;
 }
 
-PayloadMemory::Place PayloadMemory::place_of(const PayloadKey& key, const Claim& claim) const {
+PayloadMemory::QueuePosition PayloadMemory::queue_position_of(const PayloadKey& key, const Claim& claim) const {
   return {entries_.at(key).has_source ? lane_of(key) : kWithoutSource, claim.start_at, claim.number};
 }
 
-void PayloadMemory::link(const PayloadKey& key, const NodeId& owner, const Claim& claim) {
+void PayloadMemory::add_to_account(const PayloadKey& key, const NodeId& owner, const Claim& claim) {
   Account& account = accounts_[owner];
   if (!claim.is_admitted) {
-    account.waiting[place_of(key, claim)] = key;
+    account.waiting[queue_position_of(key, claim)] = key;
     ++waiting_;
     return;
   }
   Entry& entry = entries_.at(key);
   const std::size_t cost = cost_of(key.manifest.size);
-  used_ += entry.admitted++ == 0 ? cost : kCostLeast;
+  used_ += entry.admitted++ == 0 ? cost : kCostMin;
   changes_.push_back(key);
   if (claim.is_pinned) {
     pinned_ += cost;
@@ -36,15 +36,15 @@ void PayloadMemory::link(const PayloadKey& key, const NodeId& owner, const Claim
   if (!entry.is_complete) account.downloads[claim.number] = key;
 }
 
-void PayloadMemory::unlink(const PayloadKey& key, const NodeId& owner, const Claim& claim) {
+void PayloadMemory::remove_from_account(const PayloadKey& key, const NodeId& owner, const Claim& claim) {
   Account& account = accounts_[owner];
   if (!claim.is_admitted) {
-    account.waiting.erase(place_of(key, claim));
+    account.waiting.erase(queue_position_of(key, claim));
     --waiting_;
     return;
   }
   const std::size_t cost = cost_of(key.manifest.size);
-  used_ -= --entries_.at(key).admitted == 0 ? cost : kCostLeast;
+  used_ -= --entries_.at(key).admitted == 0 ? cost : kCostMin;
   changes_.push_back(key);
   (claim.is_pinned ? pinned_ : account.used) -= cost;
   account.admitted.erase(claim.number);
@@ -54,7 +54,7 @@ void PayloadMemory::unlink(const PayloadKey& key, const NodeId& owner, const Cla
 // A new claim waits.
 PayloadMemory::Claim& PayloadMemory::add_claim(Instant now, const PayloadKey& key, const NodeId& owner) {
   const auto [at, is_new] = entries_[key].claims.try_emplace(owner, Claim{next_number_++, now, now});
-  if (is_new) link(key, owner, at->second);
+  if (is_new) add_to_account(key, owner, at->second);
   return at->second;
 }
 
@@ -62,16 +62,16 @@ void PayloadMemory::start(Instant now, const PayloadKey& key, const NodeId& owne
   Entry& entry = entries_.at(key);
   Claim& claim = entry.claims.at(owner);
   if (entry.admitted == 0) entry.idle_at = now + kStalledAfter;
-  unlink(key, owner, claim);
+  remove_from_account(key, owner, claim);
   claim.is_admitted = true;
   claim.is_pinned = claim.is_pinned || is_pinned;
-  link(key, owner, claim);
+  add_to_account(key, owner, claim);
 }
 
 void PayloadMemory::drop(const PayloadKey& key, const NodeId& owner) {
   if (!is_claimed(key, owner)) return;
   auto& claims = entries_.at(key).claims;
-  unlink(key, owner, claims.at(owner));
+  remove_from_account(key, owner, claims.at(owner));
   claims.erase(owner);
   if (!claims.empty()) return;
   changes_.push_back(key);
@@ -98,10 +98,10 @@ void PayloadMemory::want(Instant now, const PayloadKey& key, const NodeId& owner
   }
   Claim& claim = add_claim(now, key, owner);
   claim.until = std::max(claim.until, until);
-  if (waiting_ <= kWaitingMost) return;
-  const auto most = std::ranges::max_element(accounts_, {}, [](const auto& a) { return a.second.waiting.size(); });
-  const PayloadKey last = most->second.waiting.rbegin()->second;
-  drop(last, most->first);
+  if (waiting_ <= kWaitingMax) return;
+  const auto largest = std::ranges::max_element(accounts_, {}, [](const auto& a) { return a.second.waiting.size(); });
+  const PayloadKey last = largest->second.waiting.rbegin()->second;
+  drop(last, largest->first);
   ++evictions_;
 }
 
@@ -110,22 +110,22 @@ bool PayloadMemory::set_source(const PayloadKey& key, bool has_source) {
   if (found == entries_.end() || found->second.has_source == has_source) return false;
   Entry& entry = found->second;
   for (const auto& [owner, claim] : entry.claims) {
-    if (!claim.is_admitted) unlink(key, owner, claim);
+    if (!claim.is_admitted) remove_from_account(key, owner, claim);
   }
   entry.has_source = has_source;
   for (const auto& [owner, claim] : entry.claims) {
-    if (!claim.is_admitted) link(key, owner, claim);
+    if (!claim.is_admitted) add_to_account(key, owner, claim);
   }
   return true;
 }
 
 void PayloadMemory::on_arrival(Instant now, const PayloadKey& key) {
   complete(key, key.sender ? now : now + kSharedFor);
-  entries_.at(key).is_untold = true;
+  entries_.at(key).awaits_listeners = true;
 }
 
 void PayloadMemory::on_told(const PayloadKey& key) {
-  if (const auto found = entries_.find(key); found != entries_.end()) found->second.is_untold = false;
+  if (const auto found = entries_.find(key); found != entries_.end()) found->second.awaits_listeners = false;
 }
 
 // Waiting claims end, so that they do not fetch the payload again after an eviction.
@@ -136,7 +136,7 @@ void PayloadMemory::complete(const PayloadKey& key, Instant idle_at) {
   std::erase_if(entry.claims, [&](const auto& item) {
     const Claim& claim = item.second;
     accounts_[item.first].downloads.erase(claim.number);
-    if (!claim.is_admitted) unlink(key, item.first, claim);
+    if (!claim.is_admitted) remove_from_account(key, item.first, claim);
     return !claim.is_admitted;
   });
 }
@@ -166,7 +166,8 @@ void PayloadMemory::admit(Instant now) {
   for (const auto& [owner, account] : accounts_) {
     for (Lane lane = 0; lane < kLanes && !account.waiting.empty();) {
       const auto first = account.waiting.lower_bound({lane, Instant::min(), 0});
-      const bool is_due = first != account.waiting.end() && first->first < Place{lane, now + Duration{1}, 0};
+      // The lane's first claim is due if its `start_at` is not after now.
+      const bool is_due = first != account.waiting.end() && first->first < QueuePosition{lane, now + Duration{1}, 0};
       const PayloadKey key = is_due ? first->second : PayloadKey{};
       if (is_due && make_slot(now, owner, lane) && make_room(now, key, owner, false)) {
         start(now, key, owner, false);
@@ -188,12 +189,13 @@ void PayloadMemory::evict(Instant now, PayloadKey key, NodeId owner) {
   if (entry.is_complete) return drop(key, owner);
   constexpr Backoff::Range kRestartPauses = Backoff::doubling(kStalledAfter, 8);
   Claim& claim = entry.claims.at(owner);
-  unlink(key, owner, claim);
+  remove_from_account(key, owner, claim);
   claim.is_admitted = false;
   claim.start_at = now + claim.backoff.next(kRestartPauses);
-  link(key, owner, claim);
+  add_to_account(key, owner, claim);
 }
 
+// True if the lane may start another download. That may evict a stalled download of the same owner.
 bool PayloadMemory::make_slot(Instant now, const NodeId& owner, Lane lane) {
   const Claims& downloads = accounts_.at(owner).downloads;
   const auto is_stalled = [&](const auto& download) { return is_idle(now, download.second); };
@@ -203,39 +205,42 @@ bool PayloadMemory::make_slot(Instant now, const NodeId& owner, Lane lane) {
     ++running;
     bytes += download.second.manifest.size;
   }
-  if (running >= kDownloadsMost || bytes > limits::kLargePayload) return false;
-  if (downloads.size() < kIncompleteMost) return true;
+  if (running >= kDownloadsMax || bytes > limits::kLargePayload) return false;
+  if (downloads.size() < kIncompleteMax) return true;
   // Without a stalled download, the lanes bound the number.
   const auto stalled = std::ranges::find_if(downloads, is_stalled);
   if (stalled != downloads.end()) evict(now, stalled->second, owner);
   return true;
 }
 
+// Evicts payloads until the new claim fits. Returns false if the rules in the header allow no further victim.
 bool PayloadMemory::make_room(Instant now, const PayloadKey& key, const NodeId& owner, bool is_pinned) {
   const std::size_t cost = cost_of(key.manifest.size);
-  const std::size_t needed = is_resident(key) ? kCostLeast : cost;
+  const std::size_t needed = is_resident(key) ? kCostMin : cost;
   while (used_ + needed > limit_) {
-    // Otherwise a liar could fill all its lanes with downloads that never end, and so evict honest payloads.
+    // An owner with many unfinished bytes is greedy, and may not evict from members that use less. Otherwise a liar
+    // could fill all its lanes with downloads that never end, and so evict honest payloads.
     std::size_t downloading = 0;
     for (const auto& [number, download] : accounts_[owner].downloads) downloading += download.manifest.size;
-    const bool is_greedy = !is_pinned && cost > kCostLeast && downloading >= 2 * limits::kLargePayload;
+    const bool is_greedy = !is_pinned && cost > kCostMin && downloading >= 2 * limits::kLargePayload;
     const std::size_t own_use = is_pinned ? 0 : accounts_[owner].used + cost;
     const PayloadKey* victim = nullptr;
     NodeId victim_owner{};
-    std::size_t most = 0;
+    std::size_t largest = 0;
     for (const auto& [id, account] : accounts_) {
       const std::size_t use = id == owner && !is_pinned ? own_use : account.used;
-      if (use <= most || (is_greedy && use < own_use)) continue;
-      const auto may_go = [&](const auto& claim) {
-        return claim.second != key && !entries_.at(claim.second).is_untold;
+      if (use <= largest || (is_greedy && use < own_use)) continue;
+      const auto is_evictable = [&](const auto& claim) {
+        return claim.second != key && !entries_.at(claim.second).awaits_listeners;
       };
-      const auto is_unused = [&](const auto& claim) { return may_go(claim) && is_idle(now, claim.second); };
+      const auto is_unused = [&](const auto& claim) { return is_evictable(claim) && is_idle(now, claim.second); };
       auto found = std::ranges::find_if(account.admitted, is_unused);
-      if (found == account.admitted.end() && use > own_use) found = std::ranges::find_if(account.admitted, may_go);
+      if (found == account.admitted.end() && use > own_use)
+        found = std::ranges::find_if(account.admitted, is_evictable);
       if (found == account.admitted.end()) continue;
       victim = &found->second;
       victim_owner = id;
-      most = use;
+      largest = use;
     }
     if (victim == nullptr) return false;
     evict(now, *victim, victim_owner);

@@ -1,10 +1,10 @@
 // Decides which payloads a node holds, and which downloads wait. It does the accounting, and holds no payload.
 //
-// A claim is one member's lease of one payload. It is admitted or it waits. A payload is resident while it has an
-// admitted claim. Each member is charged in full for its claims, so a liar that announces another member's payload
-// cannot delay or evict it.
+// A *claim* here is one member's lease of one payload, not a membership claim. It is admitted or it waits. A payload is
+// resident while it has an admitted claim. Each member is charged in full for its claims, so a liar that announces
+// another member's payload cannot delay or evict it.
 //
-//  * A payload costs its size, and at least kCostLeast. Each further claim of it costs kCostLeast of the total.
+//  * A payload costs its size, and at least kCostMin. Each further claim of it costs kCostMin of the total.
 //  * Claims of this node's own payloads are pinned: they may use half of the memory, and are never evicted.
 //  * Eviction: the victim is the oldest complete or stalled payload of the member that uses the most memory. A running
 //    download is a victim only if its member uses more than the new payload's member will. Without a victim, the new
@@ -14,11 +14,11 @@
 //  * A download starts only once it has a source, and holds a slot only while it has one and is not stalled. So
 //    payloads that nobody holds use no memory, and delay no others.
 //  * A member's downloads wait in lanes: three sizes, each private or public. So a small payload does not wait for a
-//    large one, nor a message for an event. A lane has at most kDownloadsMost running downloads, and starts none while
+//    large one, nor a message for an event. A lane has at most kDownloadsMax running downloads, and starts none while
 //    they exceed limits::kLargePayload.
-//  * Stalled downloads keep their chunks, unless the member has kIncompleteMost downloads and another waits.
+//  * Stalled downloads keep their chunks, unless the member has kIncompleteMax downloads and another waits.
 //  * An evicted download loses its chunks and waits again, twice as long each time.
-//  * At most kWaitingMost claims wait. Beyond that, the member with the most loses its last one.
+//  * At most kWaitingMax claims wait. Beyond that, the member with the most loses its last one.
 //
 // So a member that withholds chunks or announces endless payloads uses up only its own share. Pure; not thread-safe.
 #pragma once
@@ -51,9 +51,9 @@ struct PayloadKey {
 
 class PayloadMemory {
  public:
-  static constexpr std::size_t kCostLeast = 32 * 1024;  // covers the bookkeeping, and bounds the number of claims
-  static constexpr std::size_t kDownloadsMost = 8, kIncompleteMost = 32;
-  static constexpr std::size_t kWaitingMost = 4096;
+  static constexpr std::size_t kCostMin = 32 * 1024;  // covers the bookkeeping, and bounds the number of claims
+  static constexpr std::size_t kDownloadsMax = 8, kIncompleteMax = 32;
+  static constexpr std::size_t kWaitingMax = 4096;
   static constexpr Duration kStalledAfter = 5s;  // without a new chunk
   static constexpr Duration kSharedFor = 2s;
 
@@ -102,26 +102,26 @@ class PayloadMemory {
   struct Entry {
     std::map<NodeId, Claim> claims;
     std::size_t admitted = 0;
-    Instant idle_at;  // from then on it is complete or stalled
-    bool is_complete = false, is_untold = false, has_source = true;
+    Instant idle_at;  // from then on it no longer counts as running, and is evicted first
+    bool is_complete = false, awaits_listeners = false, has_source = true;
   };
   using Claims = std::map<std::uint64_t, PayloadKey>;  // by number
   using Lane = unsigned;
   static constexpr Lane kSizeClasses = 3, kLanes = 2 * kSizeClasses, kWithoutSource = kLanes;
-  using Place = std::tuple<Lane, Instant, std::uint64_t>;  // in a lane, by start_at and number
+  using QueuePosition = std::tuple<Lane, Instant, std::uint64_t>;  // in a lane, by start_at and number
   struct Account {
     std::size_t used = 0;  // by the claims in `admitted`
     Claims admitted;       // without pinned ones
     Claims downloads;      // the admitted claims of incomplete payloads
-    std::map<Place, PayloadKey> waiting;
+    std::map<QueuePosition, PayloadKey> waiting;
   };
 
-  static std::size_t cost_of(std::size_t size) noexcept { return std::max(size, kCostLeast); }
+  static std::size_t cost_of(std::size_t size) noexcept { return std::max(size, kCostMin); }
   static Lane lane_of(const PayloadKey& key) noexcept;
-  Place place_of(const PayloadKey& key, const Claim& claim) const;
+  QueuePosition queue_position_of(const PayloadKey& key, const Claim& claim) const;
   Claim& add_claim(Instant now, const PayloadKey& key, const NodeId& owner);
-  void link(const PayloadKey& key, const NodeId& owner, const Claim& claim);
-  void unlink(const PayloadKey& key, const NodeId& owner, const Claim& claim);
+  void add_to_account(const PayloadKey& key, const NodeId& owner, const Claim& claim);
+  void remove_from_account(const PayloadKey& key, const NodeId& owner, const Claim& claim);
   void start(Instant now, const PayloadKey& key, const NodeId& owner, bool is_pinned);
   void complete(const PayloadKey& key, Instant idle_at);
   void evict(Instant now, PayloadKey key, NodeId owner);

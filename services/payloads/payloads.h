@@ -1,5 +1,18 @@
 // The payload service: holds large payloads, and fetches them from other members in verified chunks. Events, messages
-// and answers carry only a manifest. swarm.h has the rules.
+// and answers carry only a manifest. Start reading this folder here; docs/protocol/payloads.md has the protocol.
+//
+// Vocabulary:
+//  * A *manifest* is a payload's size and its *root*, the hash against which each *chunk* is verified.
+//  * All members exchange a *public* payload. A *private* one goes from its sender to one peer.
+//  * A *lease* keeps a payload for some time, and is charged to the memory share of one member, its *owner*.
+//
+// Files:
+//  * swarm.h implements this interface and has the rules. Its code is in swarm.cpp, downloads.cpp, uploads.cpp,
+//    across_zones.cpp, reconnect.cpp and handover.cpp.
+//  * content.h verifies and stores chunks, chunk_set.h is a set of them, and payload_message.h has the messages.
+//  * payload_memory.h decides which payloads are held, pacing.h how fast chunks are requested, and fetchers.h which
+//    members fetch from other zones.
+//  * payload_view.h describes a payload to operators.
 #pragma once
 
 #include "membership/parts/service.h"

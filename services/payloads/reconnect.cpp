@@ -1,4 +1,4 @@
-// Replaces connections that an address change has broken. TCP reports them only after kUnacknowledgedMost.
+// Replaces connections that an address change has broken. TCP reports them only after ten seconds.
 //
 // A connection is replaced when either end no longer has the address that it had. Neither end may know of a router's
 // new address, so a connection is also replaced when no bytes arrive for kSilenceMin while requests are open. For a

@@ -88,7 +88,7 @@ class ChunkWithholder final : public PayloadLiar {
  private:
   void look_around() override {
     if (!is_due()) return;
-    const std::size_t chunks = std::min(part().count == 0 ? kChunksDefault : part().count, ChunkSet::kMost);
+    const std::size_t chunks = std::min(part().count == 0 ? kChunksDefault : part().count, ChunkSet::kChunksMax);
     for (const Index liar : liars()) {
       if (!is_active(liar)) continue;
       std::string payload(chunks * limits::kChunk, '\0');

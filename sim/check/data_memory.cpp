@@ -63,7 +63,7 @@ void check_data_limits(const NodeParts& node, FunctionRef<void(const char*, std:
     check("grafts of one link", link.grafted.size(), Tree::kOffersMost);
   }
   check("payloads' bytes", payload_bytes(node), payload_bytes_most(node));
-  check("waiting downloads", node.services.get<PayloadSwarm>().memory().waiting(), PayloadMemory::kWaitingMost);
+  check("waiting downloads", node.services.get<PayloadSwarm>().memory().waiting(), PayloadMemory::kWaitingMax);
   check("open direct messages", node.services.get<Messages>().open(), Messages::kOpenMost);
   const auto& states = node.services.get<MemberStates>().store().all();
   check("members' states", states.size(), node.table.size());

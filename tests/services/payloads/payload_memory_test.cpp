@@ -62,11 +62,11 @@ TEST_CASE("a running download gives way only to a member that uses less") {
 
 TEST_CASE("endless announcements fill only the announcer's queue") {
   PayloadMemory memory(32 * kMiB);
-  constexpr std::uint32_t kOwnDownloads = PayloadMemory::kDownloadsMost;
+  constexpr std::uint32_t kOwnDownloads = PayloadMemory::kDownloadsMax;
   for (std::uint32_t i = 0; i <= kOwnDownloads; ++i)
     CHECK(starts(memory, key_of(i, 1000), kHonest) == (i < kOwnDownloads));
   for (std::uint32_t i = 100; i < 5000; ++i) starts(memory, key_of(i, 1000), kLiar);
-  CHECK(memory.waiting() == PayloadMemory::kWaitingMost);
+  CHECK(memory.waiting() == PayloadMemory::kWaitingMax);
   memory.on_arrival(kBegin, key_of(0, 1000));
   memory.admit(kBegin);
   CHECK(memory.is_resident(key_of(kOwnDownloads, 1000)));
@@ -81,9 +81,9 @@ TEST_CASE("a liar that announces another member's payload first does not delay i
 
 TEST_CASE("stalled downloads let their member's next ones start, and are evicted only if there are too many") {
   PayloadMemory memory(128 * kMiB);
-  for (std::uint32_t i = 0; i <= PayloadMemory::kIncompleteMost; ++i) starts(memory, key_of(i, kMiB), kHonest);
+  for (std::uint32_t i = 0; i <= PayloadMemory::kIncompleteMax; ++i) starts(memory, key_of(i, kMiB), kHonest);
   Instant now = kBegin;
-  while (!memory.is_resident(key_of(PayloadMemory::kIncompleteMost, kMiB))) {
+  while (!memory.is_resident(key_of(PayloadMemory::kIncompleteMax, kMiB))) {
     CHECK(memory.is_resident(key_of(0, kMiB)));
     REQUIRE(now < kBegin + 1min);
     memory.admit(now += PayloadMemory::kStalledAfter);
@@ -108,7 +108,7 @@ TEST_CASE("a payload that has arrived stays until its listeners have it, and its
 
 TEST_CASE("a download starts once it has a source, and gives up its slot with its source") {
   PayloadMemory memory(32 * kMiB);
-  constexpr std::uint32_t kSlots = PayloadMemory::kDownloadsMost;
+  constexpr std::uint32_t kSlots = PayloadMemory::kDownloadsMax;
   for (std::uint32_t i = 0; i < 100; ++i) memory.want(kBegin, key_of(i, 1000), kHonest, kLeaseEnd, false);
   memory.admit(kBegin);
   CHECK(memory.used() == 0);

@@ -46,7 +46,7 @@ TEST_CASE("the largest payload arrives, and is freed when its lease ends") {
   CHECK_FALSE(lab.swarm(0).has_room(1));
   REQUIRE(lab.all_get(manifest, 30s));
   CHECK(equal(bytes_of(lab.swarm(2).find(manifest.root)), bytes_of(payload)));
-  CHECK(lab.sum("chunks_received") == 2 * ChunkSet::kMost);
+  CHECK(lab.sum("chunks_received") == 2 * ChunkSet::kChunksMax);
   lab.world.run_for(121s);
   CHECK(payload.use_count() == 1);
   for (Site::Index i = 0; i < 3; ++i) {
