@@ -1,6 +1,9 @@
 // Decides first-hand that a member has failed, so that applications can stop using it. A death needs a quorum, a census
 // and syncs, any of which can be missing for an hour; this judgement needs only this node's own probes.
 //
+// A *miss* is a probe without an answer. The *sweep* probes members that are not watched yet, to find crashes that
+// nobody reports. A *recall* is a ping to a failed member.
+//
 // Rules (W is the shortest suspicion window):
 //  * A member has failed when kMisses probes of any kind got no answer over 2 W, one of them also by stream, and no
 //    frame came from the member meanwhile. If no stream is free for 6 W, the datagrams alone decide.
@@ -47,21 +50,23 @@ class FailureWatch {
 
   // A probe of the member got no answer.
   void on_missed(Member& member, const ProbeResult& result);
-  void on_cycle_answered() noexcept { cycle_credit_ = std::min(cycle_credit_ + 2, kCycleCreditMost); }
+  void on_cycle_answered() noexcept { cycle_credit_ = std::min(cycle_credit_ + 2, kCycleCreditMax); }
   // Starts probing the member, unless that is under way.
   void watch(const Member& member);
   void on_period();
   void on_erase(const Member& member) { watched_.erase(member.number); }
+  // This process was paused. Its misses may be its own fault, so every watch starts again.
   void on_gap();
 
  private:
-  static constexpr unsigned kCycleCreditMost = 8;  // periods; a few misses in a row are no stall
+  static constexpr unsigned kCycleCreditMax = 8;  // periods; a few misses in a row are no stall
   struct Watched {
     NodeId id{};
     Generation generation;
     Instant since;  // the first miss, or the start of the watch; a later frame ends the watch
     Instant probe_at;
     unsigned misses = 0;
+    // True once a probe has missed by stream too, or where no stream probe applies.
     bool by_stream = false;
   };
   Watched& entry_of(const Member& member);
@@ -80,8 +85,9 @@ class FailureWatch {
   std::map<std::uint64_t, Watched> watched_;  // by Member::number
   Instant period_at_;                         // when the last period began
   std::size_t probes_begun_ = 0;              // in this period
-  unsigned cycle_credit_ = kCycleCreditMost;  // an answered cycle probe adds two, and each period uses one
+  unsigned cycle_credit_ = kCycleCreditMax;   // an answered cycle probe adds two, and each period uses one
   std::size_t sweep_left_ = 0;
+  // Unused probes of the sweep expire at `sweep_until_`. The next wide sweep may begin at `widen_at_`.
   Instant sweep_until_, widen_at_;
   std::uint64_t recoveries_seen_ = 0;
   PerMember<Instant> recall_at_{s_.table};
