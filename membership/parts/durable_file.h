@@ -42,7 +42,8 @@ class DurableFile {
   // As `due_at`, but empty once that time has come: for a service that may postpone a due write.
   std::optional<Instant> next_deadline() const noexcept { return is_due() ? std::nullopt : due_at(); }
 
-  // May be called before the file is due. `before_sending`: see membership/parts/output.h.
+  // May be called before the file is due. With `before_sending`, the driver writes the file before it sends the outputs
+  // that follow (membership/parts/output.h).
   void write(ByteVector content, bool before_sending = false) {
     is_changed_ = false;
     is_writing_ = rules_.is_awaited;

@@ -11,17 +11,19 @@ bool reserves_name(const Member* member) noexcept {
 }
 
 // In ms since 1970. A member chooses its generation, so that of an evicted member does not count.
-std::uint64_t last_begun(const Member& member) noexcept {
+std::uint64_t admitted_or_started_ms(const Member& member) noexcept {
   const std::uint64_t issued = std::uint64_t{member.credential->credential.issued} * 1000;
   if (!member.core || member.state == MemberState::evicted) return issued;
+  // The bits of a generation above the lowest 16 are the start of the process, in ms.
   return std::max(issued, member.core->core.at.generation.value >> 16);
 }
 
-// The greatest rank holds the name.
+// The greatest rank holds the name. The fields follow the numbered rules in names.h, and the id breaks ties.
+// `is_reserved` says that a member with a role has this name.
 auto name_rank(const Member& member, bool is_reserved) noexcept {
   const HeldCredential::Parsed& credential = member.credential->credential;
   const bool answers = may_answer(member);
-  const std::uint64_t date = answers ? std::uint64_t{credential.issued} : last_begun(member);
+  const std::uint64_t date = answers ? std::uint64_t{credential.issued} : admitted_or_started_ms(member);
   return std::tuple(!(is_reserved && credential.is_invited), answers, answers && !credential.is_invited,
                     member.core.has_value(), date, member.id());
 }

@@ -7,8 +7,8 @@
 namespace quorumor {
 namespace {
 
-// Appends the listed relays that this node can send to. Each sender starts at another one, which spreads the load,
-// unless there is a temporary one.
+// Appends the listed relays that this node can send to. Each sender starts at another relay, which spreads the load. A
+// full list includes a temporary relay, and is used in its given order.
 void add_relays(const PathNeeds& own, const Member& to, std::span<const NodeId> relays, bool needs_udp, Paths& out) {
   const std::size_t first =
       relays.empty() || relays.size() == Reach::kRelaysMax ? 0 : id_prefix(own.id()) % relays.size();
@@ -34,6 +34,7 @@ bool contains(const Paths& paths, const Endpoint& path) noexcept {
 }  // namespace
 
 bool is_neighbor(const Needs<ReadsAddresses>& node, const Endpoint& address) noexcept {
+  // The prefix is in bytes: a /24 or a /48.
   const std::ptrdiff_t prefix = address.family == Endpoint::Family::v4 ? 3 : 6;
   return std::ranges::any_of(node.advertise, [&](const Endpoint& own) {
     return own.family == address.family &&

@@ -6,6 +6,8 @@
 //
 // Relays and streams need no challenge, because they cannot deliver to a stranger: a relay sends only on paths that it
 // has validated, and a stream's peer has authenticated. No function allocates.
+//
+// The *path in use* is the field `proven` of the member's contact (contacts.h).
 #pragma once
 
 #include "membership/parts/needs.h"

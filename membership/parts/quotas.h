@@ -1,4 +1,7 @@
 // Rate limits for the work that each member causes. defense/quota/member_quotas.h has the rules.
+//
+// A `Channel` here is the index of one budget (budgets.h), and is unrelated to stream channels. A *flooder* is a member
+// that has recently exceeded a budget. A *check* is the verification of one signature.
 #pragma once
 
 #include "membership/parts/budgets.h"
@@ -28,7 +31,7 @@ class Quotas {
   // True if the budget covers all signature checks of one more record from `peer`.
   virtual bool may_verify(Instant now, const Member& peer, bool is_urgent) = 0;
   virtual void note_verified(Instant now, const Member& peer, std::uint32_t checks) = 0;
-  // What the budgets depend on at present.
+  // The present figures of the cluster by which budgets are scaled (budgets.h).
   virtual Crowd crowd() const noexcept = 0;
   // True in experiments without rate limits.
   virtual bool is_lifted() const noexcept = 0;

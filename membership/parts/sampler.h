@@ -14,9 +14,10 @@ class Sampler {
   using Drawn = boost::container::static_vector<Member*, 32>;
   using Fits = FunctionRef<bool(const Member&)>;
 
-  // Once a probe period. `contacts_all`: the partial view is set aside until the next.
+  // Called once in each probe period. With `contacts_all`, this node ignores its partial view for that period, and
+  // probes and gossips to any member.
   virtual void on_period(bool contacts_all) = 0;
-  // Whether this node probes the member in turn.
+  // True if the member is part of this node's probe cycle.
   virtual bool probes(const Member& member) const noexcept = 0;
   // The list to draw gossip partners from: the partial view if `count` of its members fit, otherwise all members.
   virtual const Members& partners(std::size_t count, Fits fits) const = 0;

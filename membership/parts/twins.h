@@ -18,7 +18,8 @@ inline bool has_open_repeat(const Verdicts& verdicts, const Credential& credenti
          verdicts.closure_over(credential.admitted->invitation, credential.admitted->number).record.empty();
 }
 
-// The same, and this node did not know the id under this key.
+// True if the credential has an open repeat, and this node did not already know the id under this key. Only the
+// authority can say which twin is genuine, so until its closure a node stays with the key that it knows.
 inline bool is_disputed(const Needs<ReadsTable, ReadsFloors, ReadsVerdicts>& node, const Credential& credential) {
   if (!has_open_repeat(node.verdicts, credential)) return false;
   const Bytes known = known_credential(node, credential.id);
