@@ -5,14 +5,14 @@
 namespace quorumor {
 
 void Absences::restore(Instant now, std::size_t n, const StoredAbsences& stored) {
-  if (stored.empty() && n > 1) restored_.assign(std::min(n - 1, kMost), now + kSilent);
+  if (stored.empty() && n > 1) restored_.assign(std::min(n - 1, kMembersMax), now + kSilent);
   for (const StoredAbsence& group : stored) {
     const Instant until = now + std::min<Duration>(std::chrono::seconds{group.seconds_left}, kSilent);
     if (group.kind == Kind::silent) {
-      restored_.insert(restored_.end(), std::min<std::size_t>(group.members, kMost - restored_.size()), until);
+      restored_.insert(restored_.end(), std::min<std::size_t>(group.members, kMembersMax - restored_.size()), until);
       continue;
     }
-    for (std::size_t i = 0; i < group.members && absent_.size() < kMost; ++i) {
+    for (std::size_t i = 0; i < group.members && absent_.size() < kMembersMax; ++i) {
       NodeId placeholder{};  // real ids are random, so none of them is a small number
       store_le<std::uint64_t>(placeholder.data(), absent_.size());
       absent_[placeholder] = {until, group.kind};
@@ -26,13 +26,14 @@ void Absences::restore(Instant now, std::size_t n, const StoredAbsences& stored)
 // Absences of one kind that end within one minute are stored together, with the latest end among them.
 StoredAbsences Absences::save(Instant now, std::size_t live) const {
   if (absent_.empty() && restored_.empty()) return {};
+  // Each of the three kinds has one group for each minute.
   constexpr std::size_t kMinutes = kStoredAbsencesMax / 3;
   static_assert(kSilent < std::chrono::minutes{kMinutes});
   StoredAbsences out(kStoredAbsencesMax);
   const auto add = [&](std::size_t count, Instant until, Kind kind) {
     const auto left = std::chrono::ceil<std::chrono::seconds>(std::clamp<Duration>(until - now, 0s, kSilent));
     StoredAbsence& group = out[static_cast<std::size_t>(kind) * kMinutes + static_cast<std::size_t>(left / 1min)];
-    group.members = static_cast<std::uint16_t>(std::min(group.members + count, kMost));
+    group.members = static_cast<std::uint16_t>(std::min(group.members + count, kMembersMax));
     group.seconds_left = std::max(group.seconds_left, static_cast<std::uint16_t>(left.count()));
     group.kind = kind;
   };
@@ -49,8 +50,10 @@ Absences::Map::iterator Absences::erase(Map::iterator at) {
 }
 
 void Absences::on_gone(Instant now, const NodeId& id) {
+  // The new absence replaces any earlier one of this member.
   on_live(id, false);
-  if (absent_.size() == kMost) {
+  // A released entry is dropped first, because that does not lower n.
+  if (absent_.size() == kMembersMax) {
     const auto key = [](const Map::value_type& a) {
       return std::pair(a.second.kind != Kind::released, a.second.until);
     };

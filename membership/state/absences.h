@@ -5,11 +5,12 @@
 //  * A member that falls silent is absent for kSilent: an attacker that cuts this node off must not lower k.
 //  * A member whose process this node heard, and which then signed a leave, is absent for kLeft only. Liars can replay
 //    old leaves to a newcomer, but cannot make it hear those processes.
+//  * After kLeft such a member is *released*: it no longer counts towards n, but is remembered for kSilent.
 //  * An absence ends when the member is live again.
 //  * Absences are stored with the time they have left, and without ids. So a restart neither prolongs nor shortens the
 //    hour, and time in which this node does not run does not count.
 //
-// Bound: kMost members, and as many stored absences. Pure; time is an argument.
+// Bound: kMembersMax members, and as many stored absences. Pure; time is an argument.
 #pragma once
 
 #include "base/time.h"
@@ -25,7 +26,7 @@ class Absences {
  public:
   static constexpr Duration kSilent = 65min;  // as long as a count can stay in the peak (defense/quorum/live_peak.h)
   static constexpr Duration kLeft = 2min;     // a rolling restart changes no quorum
-  static constexpr std::size_t kMost = kSnapshotMembersMax;
+  static constexpr std::size_t kMembersMax = kSnapshotMembersMax;
 
   // After a restart every member that was live is absent until it is met. `n`: as stored; it stands in for `stored`
   // if that is empty.

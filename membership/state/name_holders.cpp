@@ -19,11 +19,11 @@ bool has_admitted_itself(const Member& member) noexcept { return member.credenti
 
 void NameHolders::before_notice(Member& member, bool says_alive) {
   const auto namesakes = s_.table.namesakes(member);
-  if (!namesakes.empty() && may_answer(choose_holder(namesakes))) settle(member, says_alive ? &member : nullptr);
+  if (!namesakes.empty() && may_answer(choose_holder(namesakes))) assign_name(member, says_alive ? &member : nullptr);
 }
 
 void NameHolders::on_change(Member& member) {
-  if (member.has_namesake || member.superseded) settle(member, nullptr);
+  if (member.has_namesake || member.superseded) assign_name(member, nullptr);
 }
 
 void NameHolders::on_credential(Member& member) {
@@ -42,7 +42,7 @@ void NameHolders::release(Member& member) {
 }
 
 void NameHolders::on_period() {
-  for (const auto& [name, namesakes] : s_.table.shared_names()) settle(*namesakes.front(), nullptr);
+  for (const auto& [name, namesakes] : s_.table.shared_names()) assign_name(*namesakes.front(), nullptr);
 }
 
 std::vector<Member*> NameHolders::former_holders(const Member& member) const {
@@ -74,9 +74,9 @@ bool NameHolders::is_undecided(std::span<Member* const> namesakes, const Member&
   return waits && rivals > 1;
 }
 
-void NameHolders::settle(Member& member, const Member* has_notice) {
+void NameHolders::assign_name(Member& member, const Member* already_announced) {
   const auto namesakes = s_.table.namesakes(member);
-  if (namesakes.empty()) return set_superseded(member, false, has_notice);
+  if (namesakes.empty()) return set_superseded(member, false, already_announced);
   const Member& best = choose_holder(namesakes);
   const bool undecided = is_undecided(namesakes, best);
   const auto holds = [&](const Member& m) {
@@ -85,22 +85,22 @@ void NameHolders::settle(Member& member, const Member* has_notice) {
     return &m == &best || (answers && has_admitted_itself(m) && has_admitted_itself(best));
   };
   for (Member* const m : namesakes) {
-    if (!holds(*m)) set_superseded(*m, true, has_notice);
+    if (!holds(*m)) set_superseded(*m, true, already_announced);
     if (m->superseded && m->state == MemberState::dead && best.omitted && !m->omitted) {
       s_.table.set_omitted(*m, true);
       s_.snapshot_dirty = true;
     }
   }
   for (Member* const m : namesakes) {
-    if (holds(*m)) set_superseded(*m, false, has_notice);
+    if (holds(*m)) set_superseded(*m, false, already_announced);
   }
 }
 
-void NameHolders::set_superseded(Member& member, bool superseded, const Member* has_notice) {
+void NameHolders::set_superseded(Member& member, bool superseded, const Member* already_announced) {
   if (member.superseded == superseded) return;
   member.superseded = superseded;
   const bool is_up = member.state == MemberState::alive && may_answer(member) && &member != s_.self;
-  if (!superseded && is_up && &member != has_notice) s_.event(Event::Kind::member_alive, member, kGainedName);
+  if (!superseded && is_up && &member != already_announced) s_.event(Event::Kind::member_alive, member, kGainedName);
   s_.services.tell(&Service::on_name, member);
 }
 

@@ -34,16 +34,19 @@ class NameHolders {
   void on_credential(Member& member);
   // The member is about to leave the table, and the services have dropped its data.
   void release(Member& member);
-  // Not every input of the rule has a hook, and patience ends.
+  // Decides all shared names again, because no hook reports the end of kPatience or every other input of the rule.
   void on_period();
   // The former holders that must be forgotten before this member, so that its name does not fall back to them.
   std::vector<Member*> former_holders(const Member& member) const;
 
  private:
+  // True while this node waits to learn whether a member that it has never heard still runs.
   bool is_awaited(const Member& member) const noexcept;
   bool is_undecided(std::span<Member* const> namesakes, const Member& best) const;
-  void settle(Member& member, const Member* has_notice);
-  void set_superseded(Member& member, bool superseded, const Member* has_notice);
+  // Decides which of the members with this member's name hold it. The caller reports `already_announced` as alive
+  // itself, so that member gets no second notice. It may be nullptr.
+  void assign_name(Member& member, const Member* already_announced);
+  void set_superseded(Member& member, bool superseded, const Member* already_announced);
 
   Needs s_;
 };

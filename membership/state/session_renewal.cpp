@@ -13,7 +13,7 @@ namespace {
 constexpr Duration kSpreadPerMember = 100ms;
 // With one claim for tags in 12 s (tag_pacer.h), this fills budgets::kClaims.
 constexpr Rate kRenewals{1, 60s, 3};
-// In minimum suspicion timeouts.
+// These three delays are multiples of the shortest suspicion window.
 constexpr int kSwitchAfterClaim = 3;
 constexpr int kWipeAfterClaim = 6;
 constexpr int kWipeAfterRotation = 12;
@@ -57,7 +57,8 @@ void SessionRenewal::renew(std::span<const std::byte, 32> entropy) {
   if (s_.leaving || s_.silent || s_.self->core->core.at.incarnation >= kRenewedIncarnationMax) return;
   s_.public_rng.reseed(entropy);
   s_.secret_rng.reseed(entropy);
-  // A link that is made later starts with the new key, which these members do not hold yet.
+  // Pair keys that are derived later use the new session key, which these members do not hold yet. So this node derives
+  // any missing pair keys now.
   for (const Member* const member : s_.table.all()) {
     if (member != s_.self && member->is_live()) link_to(s_, *member);
   }
@@ -66,11 +67,11 @@ void SessionRenewal::renew(std::span<const std::byte, 32> entropy) {
   ++s_.counters.session_keys_renewed;
   renewals_.take(s_.now, kRenewals);
 
-  const Duration min = transitions_.window_min();
-  switch_at_ = s_.now + kSwitchAfterClaim * min;
+  const Duration window = transitions_.window_min();
+  switch_at_ = s_.now + kSwitchAfterClaim * window;
   if (wipes_.size() == kOwnKeysMax) wipes_.erase(wipes_.begin());  // Links::renew has wiped that key
   wipes_.push_back(
-      {std::max(rotated_at_ + kWipeAfterRotation * min, s_.now + kWipeAfterClaim * min), s_.links.key_number()});
+      {std::max(rotated_at_ + kWipeAfterRotation * window, s_.now + kWipeAfterClaim * window), s_.links.key_number()});
 }
 
 void SessionRenewal::on_timer() {

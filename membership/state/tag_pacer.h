@@ -1,6 +1,8 @@
 // Decides when changed tags become a claim. Other members limit the rate of this node's claims
 // (membership/parts/budgets.h), and treat a member above the limit as a flooder.
 //
+// Two token buckets mirror the limits of the other members: kRecent for short bursts, and kSustained for the long run.
+//
 // Rules:
 // * The pacer counts every claim of this node, whatever its cause, and delays only those for new tags.
 // * A change is claimed at once if the count has room. Otherwise it waits for kSustained's period at most, and
