@@ -36,8 +36,8 @@ bool read_delivered(Reader& in, std::vector<EventSnapshot::Delivered>& out) {
 }
 
 template <class T>
-void append_up_to(std::size_t most, std::vector<T>& from, std::vector<T>& to) {
-  for (auto each = from.rbegin(); each != from.rend() && to.size() < most; ++each) to.push_back(std::move(*each));
+void append_newest_first(std::size_t size_max, std::vector<T>& from, std::vector<T>& to) {
+  for (auto each = from.rbegin(); each != from.rend() && to.size() < size_max; ++each) to.push_back(std::move(*each));
 }
 
 std::size_t encoded_size(const EventSnapshot& events) noexcept {
@@ -107,6 +107,7 @@ EventSnapshot merge_events(std::vector<EventSnapshot> pieces) {
   EventSnapshot out;
   std::set<NodeId> origins;
   std::size_t ranges = 0;
+  // The newest entries are taken first, so that a limit drops the oldest. The order is restored afterwards.
   for (auto piece = pieces.rbegin(); piece != pieces.rend(); ++piece) {
     for (auto entry = piece->delivered.rbegin(); entry != piece->delivered.rend(); ++entry) {
       if (origins.size() == EventSnapshot::kOriginsMost || !origins.insert(entry->origin).second) continue;
@@ -114,8 +115,8 @@ EventSnapshot merge_events(std::vector<EventSnapshot> pieces) {
       ranges += entry->ranges.size();
       out.delivered.push_back(std::move(*entry));
     }
-    append_up_to(EventSnapshot::kOwnMost, piece->own, out.own);
-    append_up_to(EventSnapshot::kAgreedMost, piece->agreed, out.agreed);
+    append_newest_first(EventSnapshot::kOwnMost, piece->own, out.own);
+    append_newest_first(EventSnapshot::kAgreedMost, piece->agreed, out.agreed);
   }
   std::reverse(out.delivered.begin(), out.delivered.end());
   std::reverse(out.own.begin(), out.own.end());
@@ -127,6 +128,7 @@ std::vector<EventRange> ranges_of(const EventWindow& window, Generation generati
   const std::uint64_t newest = window.newest.value;
   const std::uint64_t oldest = newest < EventWindow::kSpan ? 0 : newest - EventWindow::kSpan + 1;
   const std::uint64_t first = std::max({window.from.value, oldest, std::uint64_t{1}});
+  // The bitmap says nothing about events before `first`. They count as delivered, so that none is repeated.
   std::vector<EventRange> out{{{}, {generation, Sequence{first - 1}}}};
   for (std::uint64_t before = first - 1; before < newest; ++before) {
     const std::uint64_t sequence = before + 1;
