@@ -11,7 +11,8 @@
 
 namespace quorumor {
 
-// The values of an array follow each other under one name, and differ in `word`.
+// One value of a counter. A counter with a Prometheus label has several consecutive values under one name: `label` is
+// the label's name, and `word` is its value.
 struct CounterValue {
   std::string_view name, help;
   std::uint64_t value = 0;

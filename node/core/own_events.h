@@ -6,6 +6,9 @@
 // * kRoundTripQuery is answered from this node's probes. Every member may ask, so an answer holds nothing secret. It is
 //   this node's word, which the asker cannot check.
 // * Any other query that the application does not get is answered with `received`.
+//
+// A *clone* is a second process that runs with this node's identity. To *outbid* it is to make a claim that ranks
+// higher.
 #pragma once
 
 #include "membership/detect/probes.h"

@@ -23,21 +23,21 @@ class ResumeWatch {
 
   // Call before each use of the core. True if this process must not go on as it was.
   bool look(Instant now, WallTime wall) noexcept {
-    const Duration apart = wall.time_since_epoch() - now.time_since_epoch();
-    if (!since_) begin(now, apart);
-    const Duration moved = apart - apart_;
+    const Duration offset = wall.time_since_epoch() - now.time_since_epoch();
+    if (!span_start_) begin_span(now, offset);
+    const Duration moved = offset - offset_at_start_;
     const bool has_moved = moved >= kMoved || moved <= -kMoved;
-    if (has_moved || now >= *since_ + kSpan) begin(now, apart);
+    if (has_moved || now >= *span_start_ + kSpan) begin_span(now, offset);
     return has_moved;
   }
 
  private:
-  void begin(Instant now, Duration apart) noexcept {
-    since_ = now;
-    apart_ = apart;
+  void begin_span(Instant now, Duration offset) noexcept {
+    span_start_ = now;
+    offset_at_start_ = offset;
   }
-  std::optional<Instant> since_;
-  Duration apart_{};  // the two clocks, then
+  std::optional<Instant> span_start_;
+  Duration offset_at_start_{};  // the wall clock minus the monotonic clock
 };
 
 }  // namespace quorumor

@@ -2,6 +2,7 @@
 //
 // The rule is that nothing which an earlier term signed counts. So this file keeps what the order lists, and drops the
 // rest: it has no list of things that a thief may have done. The exception is the bans of a planned order.
+// services/succession/terms.h defines *order*, *listed* and *thief*.
 #include "node/core/impl.h"
 
 #include "membership/parts/cluster_features.h"
@@ -17,7 +18,7 @@ namespace {
 
 // False if the former term has evicted the member, or has made it use a serial that is not below the new one. A listed
 // member then comes back with its next claim, like a newcomer.
-bool is_untouched(const Member& member, const Succession::Listed& listed) noexcept {
+bool may_keep_claim(const Member& member, const Succession::Listed& listed) noexcept {
   if (!member.core || member.state == MemberState::evicted) return false;
   const bool is_out = is_revoked(member) || speaks_revoked(member) || is_force_left(member);
   return !is_out && std::max(member.core->core.at.serial, member.evidence().evicted_through()) < listed.serial;
@@ -53,6 +54,8 @@ void add_floor_below(Floors& floors, const Succession::Listed& listed, const Mem
 
 }  // namespace
 
+// True if this node cannot take part in its present term: it already holds the next order, or a verdict has stopped it.
+// A thief may have signed that verdict, so a node that knows a root asks whether a later term exists.
 bool NodeCore::Impl::must_ask_for_term() const {
   const Credential held = state.self->credential->whole();
   const bool lacks_feature = !has_all(state.software.features(), state.verdicts.features());
@@ -78,6 +81,8 @@ void NodeCore::Impl::stop_asking_for_term() {
   start();
 }
 
+// Gives the members that stay their new credentials, and erases all others. The loop runs over a copy of the list,
+// because erasing changes it.
 void NodeCore::Impl::keep_listed_members(const Succession& succession) {
   const std::string reason =
       "its credential has ended at the start of term " + std::to_string(succession.term().number);
@@ -85,7 +90,7 @@ void NodeCore::Impl::keep_listed_members(const Succession& succession) {
     if (member == state.self) continue;
     const auto* const listed = succession.find(member->id(), member->credential->credential.identity);
     const bool is_banned = listed != nullptr && state.verdicts.is_evicted(listed->id, listed->serial);
-    if (is_banned || (listed != nullptr && is_untouched(*member, *listed))) {
+    if (is_banned || (listed != nullptr && may_keep_claim(*member, *listed))) {
       if (member->renewal() != nullptr) member->dossier.own().renewal.reset();
       member->credential = credential_of(*listed);
       state.contacts.on_restart(*member);
@@ -137,6 +142,7 @@ void NodeCore::Impl::enter_term(const Succession& succession) {
   state.synced_with.clear();
   keep_listed_members(succession);
   state.self->credential = credential_of(*succession.find(state.id(), state.identity.public_key()));
+  // The queued rumors, the epoch keys and all that this node knows about key chains belong to the former term.
   state.queue.keep_at_most(0);
 
   state.ring.give_way_to(Keyring(state.authorities.term_id()));
@@ -153,6 +159,7 @@ void NodeCore::Impl::enter_term(const Succession& succession) {
   });
   state.effects.post(RecordHeld{RumorKind::credential, state.id()});
 
+  // The stored member list has the former credentials, so it is rewritten whole, and at once.
   writer.floors.clear();
   writer.whole_bytes = 0;
   state.snapshot_dirty = true;
@@ -183,7 +190,8 @@ void NodeCore::Impl::on_term_epoch_written(bool on_disk) {
   joiner.set_joined("began the first epoch of term " + std::to_string(state.authorities.term().number));
 }
 
-// For a node that stopped after it had written its new credential, and before it had written its members.
+// Converts a snapshot of the former term to the present one. A node finds such a snapshot if it stopped after it had
+// written its new credential, and before it had written its members.
 void NodeCore::Impl::carry_over(Snapshot& snapshot) {
   if (state.authorities.term().number == 1) return;
   const auto is_former_self = [this](const SnapshotRecord& record) {
