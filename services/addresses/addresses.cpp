@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::string_view kAddressesDomain = "quorumor addresses";
 constexpr Rate kAddressPings{100, 1s, 128}, kAddressDials{5, 1s, 8};
-constexpr std::uint8_t kAddressTriesAwaited = 2, kAddressMissesMax = 4;
+constexpr std::uint8_t kAddressTriesWhileAsking = 2, kAddressMissesMax = 4;
 constexpr std::uint8_t kAddressTriesMax = 8;  // the pause stops doubling, at 128 probe timeouts
 
 const ServiceInterface& addresses_interface() {
@@ -51,9 +51,9 @@ std::optional<Endpoint> Addresses::answered_at(const Member& member) const {
   return at.is_ip() && (!member.body || claims(member, at)) ? std::optional(at) : std::nullopt;
 }
 
-// Those that would be better than the known one, and that one if its answer is old. A loopback or link-local address is
-// of use only if there is no other.
-Endpoints Addresses::open_addresses(const Member& member) const {
+// Returns the claimed addresses that rank above the known one, best first, and the known one too if its answer is old.
+// Loopback and link-local addresses rank last, because other machines can rarely use them.
+Endpoints Addresses::addresses_to_try(const Member& member) const {
   Endpoints out;
   const Endpoints claimed = endpoints_of(s_, member);
   for (const bool is_local : {false, true}) {
@@ -74,7 +74,7 @@ void Addresses::note_answer(const Member& member, const Endpoint& at) {
 
 void Addresses::on_frame(Member& sender, const std::optional<Endpoint>& /*from*/, const Message& message) {
   if (message.kind != MessageKind::ack) return;
-  for (const Endpoint& address : open_addresses(sender)) {
+  for (const Endpoint& address : addresses_to_try(sender)) {
     if (s_.services.probes().proves(sender, address, message.sequence)) return note_answer(sender, address);
   }
 }
@@ -82,10 +82,11 @@ void Addresses::on_frame(Member& sender, const std::optional<Endpoint>& /*from*/
 void Addresses::on_effect(const Effect& effect) {
   const auto* const answered = std::get_if<DialAnswered>(&effect);
   const Member* const member = answered != nullptr ? s_.table.find(answered->member) : nullptr;
-  if (member != nullptr && std::ranges::count(open_addresses(*member), answered->at) != 0)
+  if (member != nullptr && std::ranges::count(addresses_to_try(*member), answered->at) != 0)
     note_answer(*member, answered->at);
 }
 
+// A new process may answer where the former did not, so the back-off starts again.
 void Addresses::on_restart(const Member& member) {
   if (known_[member].tries > 0)
     known_.own(member) = {.at = known_[member].at, .fresh_until = known_[member].fresh_until};
@@ -101,17 +102,18 @@ void Addresses::try_addresses(Member& member, const Endpoints& addresses) {
   if (!pings_.take(s_.now, kAddressPings, count)) return;
   const Duration timeout = s_.services.get<Zones>().probe_timeout(member);
   Known& known = known_.own(member);
-  const bool has_missed = known.tried_at != Instant{} && s_.contacts[member].last_heard > known.tried_at;
+  // Silence counts against an address only if the member was heard elsewhere, so a crashed member keeps its address.
+  const bool has_missed = known.rechecked_at != Instant{} && s_.contacts[member].last_heard > known.rechecked_at;
   if (has_missed && ++known.misses == kAddressMissesMax) {
     known = {};
     return file_.mark_changed();
   }
-  known.tried_at = {};
+  known.rechecked_at = {};
   for (const Endpoint& address : addresses) {
     s_.services.probes().ping(member, Sender::bare(address));
     const bool has_dialled =
         dials && dials_.take(s_.now, kAddressDials) && s_.services.probes().dial(address, 4 * timeout);
-    if (address == known.at && (has_dialled || (!dials && is_plainly_reached(s_, member)))) known.tried_at = s_.now;
+    if (address == known.at && (has_dialled || (!dials && is_plainly_reached(s_, member)))) known.rechecked_at = s_.now;
   }
   known.due = s_.now + Backoff::after(known.tries).pause(Backoff::doubling(timeout, kAddressTriesMax - 1));
   if (known.tries + 1 < kAddressTriesMax) ++known.tries;
@@ -123,15 +125,15 @@ api::AnsweredAddresses Addresses::ask() {
   for (Member* const member : s_.table.all()) {
     if (member == s_.self || member->state == MemberState::unknown) continue;
     const bool may_answer = s_.joined && member->is_live() && !member->is_failed();
-    const Endpoints open = may_answer ? open_addresses(*member) : Endpoints();
-    if (!open.empty() && s_.now >= known_[*member].due) try_addresses(*member, open);
+    const Endpoints to_try = may_answer ? addresses_to_try(*member) : Endpoints();
+    if (!to_try.empty() && s_.now >= known_[*member].due) try_addresses(*member, to_try);
     const Known& known = known_[*member];
     const bool is_awaited =
-        known.tries < kAddressTriesAwaited || (known.tries == kAddressTriesAwaited && s_.now < known.due);
+        known.tries < kAddressTriesWhileAsking || (known.tries == kAddressTriesWhileAsking && s_.now < known.due);
     const auto at = answered_at(*member);
     out.push_back({to_hex(member->id()), std::string(member->credential->credential.name),
                    at ? std::optional(at->to_string()) : std::nullopt,
-                   !open.empty() && open.front() != at && is_awaited});
+                   !to_try.empty() && to_try.front() != at && is_awaited});
   }
   return out;
 }

@@ -1,5 +1,7 @@
-// The addresses at which members have answered this node. `render` prints only these, because a member can claim the
-// address of any machine.
+// The address service records the address at which each member has answered this node. `quorumor render` prints only
+// these, because a member can claim the address of any machine. This header and addresses.cpp are the whole service. It
+// has no messages of its own, and uses the pings of docs/protocol/probes.md. A *try* is one round of pings, and perhaps
+// dials, to a member's addresses.
 //
 //  * An answer is an ack that repeats the sequence of a ping to that address (return_path.h), or a TLS session that
 //    this node has dialled. The source of a datagram or of an inbound connection shows nothing: a router may share it.
@@ -10,7 +12,7 @@
 //
 // An attacker can still: name any address at which it gets the traffic of its gossip port, such as that of its router.
 //
-// "QADDR1" | cluster id 32 | count u32 | (member id 16 | endpoint as in a body) ... | checksum
+// The file: "QADDR1" | cluster id 32 | count u32 | (member id 16 | endpoint as in a body) ... | checksum
 #pragma once
 
 #include "base/gcra.h"
@@ -63,11 +65,11 @@ class Addresses final : public Service {
     Instant fresh_until{};
     std::uint8_t tries = 0;   // since the last answer
     std::uint8_t misses = 0;  // tries of `at` after which the member was heard, but not there
-    Instant tried_at{};       // zero unless the last try counts as one of `at`
+    Instant rechecked_at{};   // the last try, if a member at `at` could have answered it; otherwise zero
     Instant due{};            // of the next try
   };
 
-  Endpoints open_addresses(const Member& member) const;
+  Endpoints addresses_to_try(const Member& member) const;
   void note_answer(const Member& member, const Endpoint& at);
   void try_addresses(Member& member, const Endpoints& addresses);
 
