@@ -1,5 +1,20 @@
-// Connects key rotation to the messages, rumors and hooks of the membership protocol. The core constructs Epochs and
-// KeyExchange itself and runs their timers, because it cannot seal a frame without them.
+// The key service replaces the cluster's key while the cluster runs (docs/protocol/rotation.md). Start reading this
+// folder here.
+//
+// `KeyService` connects key rotation to the messages, rumors and hooks of the membership protocol. The core constructs
+// Epochs and KeyExchange itself and runs their timers, because it cannot seal a frame without them.
+//
+// Vocabulary:
+//  * An *epoch* is the lifetime of one cluster key. A *keymaster* is a member that may begin and *retire* epochs, which
+//    it does with a signed *announcement*.
+//  * Each epoch names its predecessor, so epochs form a *chain*. The *ring* holds a node's keys and announcements.
+//
+// Files:
+//  * epochs.h takes announcements, by the rules of epoch_rules.h and at the rate of epoch_pace.h.
+//  * key_exchange.h passes keys between members. retirement_probes.h tests that a key is no longer needed.
+//  * provisional.h, grafts.h and foreign_chains.h decide when a node changes to another chain.
+//  * keymaster/ decides when to rotate. own_announcements.h stores a keymaster's announcements before they take effect.
+//  * keys.h has the types of the operator's commands.
 #pragma once
 
 #include "membership/parts/service.h"
@@ -32,11 +47,11 @@ class KeyService final : public Service {
   }
   // One want of a message is answered, with all announcements from that epoch on.
   void on_want(const WantItem& item, FunctionRef<void(const Rumor&)> add) override {
-    if (!answered_.empty()) return;
-    answered_ = announcements_since(s_.ring, Epoch{item.coordinate});
-    for (const ByteVector& record : answered_) add({item.kind, record, {}});
+    if (!sent_announcements_.empty()) return;
+    sent_announcements_ = announcements_since(s_.ring, Epoch{item.coordinate});
+    for (const ByteVector& record : sent_announcements_) add({item.kind, record, {}});
   }
-  void on_call_end() override { answered_.clear(); }
+  void on_call_end() override { sent_announcements_.clear(); }
 
   MessageResult on_message(Member& sender, const Endpoint& from, const Message& message) override {
     if (message.kind == MessageKind::epoch_key) {
@@ -50,15 +65,17 @@ class KeyService final : public Service {
   void on_probe_acked(const Member& member, Epoch under) override { epochs_.on_probe_acked(member, under); }
   void on_restart(const Member& member) override { epochs_.on_restart(member); }
   void on_effect(const Effect& effect) override {
+    // An announcement may wait for a revocation or for a feature order, so both have the same hook.
     if (std::holds_alternative<RevocationHeld>(effect)) epochs_.on_revocation();
-    if (std::holds_alternative<FeatureOrdered>(effect)) epochs_.on_revocation();  // announcements wait for both
+    if (std::holds_alternative<FeatureOrdered>(effect)) epochs_.on_revocation();
   }
 
  private:
   Needs s_;
   Epochs& epochs_;
   KeyExchange& keys_;
-  std::vector<ByteVector> answered_;
+  // The rumors that answer a want point into these records, so they are kept until the call ends.
+  std::vector<ByteVector> sent_announcements_;
 };
 
 }  // namespace quorumor

@@ -8,8 +8,8 @@ namespace quorumor {
 
 void RetirementProbes::on_ring() {
   const auto pending = epochs_.retirement();
-  if (!pending || !pending->newer_key || pending->through <= through_) return;
-  through_ = pending->through;
+  if (!pending || !pending->newer_key || pending->through <= retiring_through_) return;
+  retiring_through_ = pending->through;
   probed_.clear();
   probe_at_ = s_.now;
 }
@@ -23,9 +23,9 @@ void RetirementProbes::on_timer() {
 bool RetirementProbes::probe_next() {
   const auto pending = epochs_.retirement();
   if (!pending || pending->acked >= pending->needed || !s_.joined || s_.leaving) return false;
-  if (probed_.size() == kProbesMost || probes_.running() >= Probes::kProbesMost / 2) return false;
+  if (probed_.size() == kProbesMax || probes_.running() >= Probes::kProbesMost / 2) return false;
   Member* const member = s_.sampler.draw_one(s_.table.all(), [this](const Member& m) {
-    return is_peer(s_, m) && m.state == MemberState::alive && epochs_.acked_by(m) <= through_ &&
+    return is_peer(s_, m) && m.state == MemberState::alive && epochs_.acked_by(m) <= retiring_through_ &&
            std::ranges::count(probed_, m.id()) == 0;
   });
   if (member == nullptr) return false;

@@ -5,7 +5,7 @@
 //  * Each member is probed once. One that lacks the key must not lose its budget for this node's pings.
 //  * These are check probes, which accuse nobody.
 //
-// Bound: kProbesMost probes for each retirement, `proving_pings` per second. The cycle brings any acks that are still
+// Bound: kProbesMax probes for each retirement, `proving_pings` per second. The cycle brings any acks that are still
 // missing after that.
 #pragma once
 
@@ -19,7 +19,7 @@ namespace quorumor {
 
 class RetirementProbes {
  public:
-  static constexpr std::size_t kProbesMost = 2 * Epochs::kAckersMost;
+  static constexpr std::size_t kProbesMax = 2 * Epochs::kAckersMost;
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsContacts, UsesSampler, UsesTable, ReadsJoined,
                                 ReadsLeaving>;
@@ -28,7 +28,7 @@ class RetirementProbes {
       : s_(needs), epochs_(epochs), probes_(probes) {}
 
   void on_ring();
-  void on_term() noexcept { through_ = Epoch{}; }
+  void on_term() noexcept { retiring_through_ = Epoch{}; }
   void on_timer();
   std::optional<Instant> next_deadline() const noexcept { return probe_at_; }
 
@@ -38,7 +38,7 @@ class RetirementProbes {
   Needs s_;
   const Epochs& epochs_;
   Probes& probes_;
-  Epoch through_;  // of the newest retirement for which probing has begun
+  Epoch retiring_through_;  // the highest epoch of the newest retirement for which probing has begun
   std::optional<Instant> probe_at_;
   std::vector<NodeId> probed_;
 };

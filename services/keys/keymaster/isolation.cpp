@@ -9,6 +9,7 @@ namespace {
 
 constexpr std::string_view kIsolationDomain = "quorumor isolation";
 
+// A damaged file counts as no file, so it never keeps the node from starting.
 bool is_usable_isolation_file(const ClusterId& /*cluster*/, Bytes /*content*/) { return true; }
 
 }  // namespace
