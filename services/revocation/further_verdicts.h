@@ -1,5 +1,7 @@
 // Kinds of verdicts that another service defines. They are held in Verdicts and stored in the same file as revocations,
 // so that a node never restores one without the others.
+//
+// AdmissionVerdicts (services/admission) implements this interface for the closures and repeats of invitations.
 #pragma once
 
 #include "membership/parts/authority_errors.h"
