@@ -44,7 +44,7 @@ quorumor_test_program(services LINKS quorumor_test_labs quorumor_sim FIRST ${clu
 quorumor_unit_test(node_api node/api/*.cpp)
 quorumor_unit_test(node_io node/io/*.cpp)
 quorumor_unit_test(node_io_store node/io/store/*.cpp LABELS slow)
-quorumor_unit_test(node_embed node/embed/events_test.cpp node/embed/node_facade_test.cpp)
+quorumor_unit_test(node_embed node/embed/errors_test.cpp node/embed/events_test.cpp node/embed/node_facade_test.cpp)
 quorumor_unit_test(node_embed_admin node/embed/admin_socket_test.cpp)
 quorumor_unit_test(node_embed_data node/embed/data_test.cpp)
 quorumor_unit_test(node_embed_polled bindings/polled_test.cpp)
