@@ -69,7 +69,7 @@ struct Process {
     runner.replace(std::move(handlers));
     runner.resume(journal, journal->load(note).value(), nullptr);
   }
-  void offer(const Delivery& news) { REQUIRE(runner.offer(occasion_of(news, std::nullopt))); }
+  void offer(const Report& news) { REQUIRE(runner.offer(occasion_of(news, std::nullopt))); }
   void wait_for_runs(std::uint64_t runs) const {
     const auto until = std::chrono::steady_clock::now() + 30s;
     while (runner.counters().runs < runs && std::chrono::steady_clock::now() < until) std::this_thread::yield();

@@ -81,12 +81,12 @@ TEST_CASE("on_payload gets events of every size, and on_event only those that it
   CHECK(*other.payload == *sample(513));
   pair.b->propose_shared("agreed", sample(70'000));
   const Arrival agreed = all.next();
-  CHECK(agreed.delivery.signers == std::vector<std::string>{"n2"});
+  CHECK(agreed.event.signers == std::vector<std::string>{"n2"});
   CHECK(*agreed.payload == *sample(70'000));
 
   pair.b->broadcast("small", *sample(512));
   const Arrival last = all.next();
-  CHECK(last.delivery.payload.empty());
+  CHECK(last.event.payload.empty());
   CHECK(*last.payload == *sample(512));
   CHECK(small.next().name == "small");
   pair.b->broadcast_shared("empty", nullptr);

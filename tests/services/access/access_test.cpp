@@ -134,9 +134,10 @@ TEST_CASE("access: a rule keeps an event from one node, which names the sender a
   REQUIRE(heard.size() == 1);
   CHECK(heard[0].senders == std::vector<Principal>{{"", "ops-1", "", {"ops"}}});
   CHECK(lab.heard(AccessLab::kKeymaster).size() == 2);
-  const auto refusals = lab.heard(AccessLab::kRuled, kRefusedNotice);
-  REQUIRE(refusals.size() == 1);
-  CHECK(refusals[0].reason == "[[allow]] rule 1 refuses user:deploy of runner-1");
+  REQUIRE(lab.heard(AccessLab::kRuled, kRefusedNotice).size() == 1);
+  const auto is_refusal = [](const sim::Recorded& r) { return r.event.kind == kRefusedNotice; };
+  CHECK(std::ranges::find_if(lab.world.events(), is_refusal)->event.reason ==
+        "[[allow]] rule 1 refuses user:deploy of runner-1");
 
   for (int i = 0; i < 40; ++i) REQUIRE(!lab.world.broadcast(AccessLab::kRunner, "deploy", ""));
   lab.world.run_for(4s);

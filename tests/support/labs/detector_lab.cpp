@@ -28,6 +28,7 @@ void DetectorLab::take(std::span<const Output> outputs) {
   Message message;
   for (const Output& o : outputs) {
     if (const auto* e = notice_in(o)) events.push_back(*e);
+    if (const auto* delivery = delivery_in(o)) events.push_back(Event{*delivery});  // its header
     if (const auto* r = std::get_if<StreamRequest>(&o); r != nullptr && r->action == StreamRequest::Action::dial) {
       dials.push_back(*r);
     }
