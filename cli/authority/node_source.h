@@ -16,6 +16,7 @@
 #include "pki/files/passphrase_source.h"
 #include "pki/invitations/learning.h"
 #include "pki/node_export.h"
+#include "services/keys/keymaster/keys_json.h"
 #include "services/views/view_objects.h"
 
 namespace quorumor {
