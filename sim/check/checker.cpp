@@ -92,7 +92,8 @@ bool is_dropped_with_term(const Stage& stage, const Recorded& r, World::Index su
 bool is_awaited(const Stage& stage, World::Index reader, const Member& member) {
   constexpr int kAwaitedPeriods = 30;
   const auto entered = stage.world.term_since(reader);
-  return entered && stage.world.now() < *entered + kAwaitedPeriods * stage.scenario.cluster.config.probe_interval &&
+  const Duration awaited = kAwaitedPeriods * stage.scenario.cluster.config.probe_interval;
+  return entered && stage.world.now() < *entered + stage.world.clock(reader).world_duration_of(awaited) &&
          member.has_former_claim();
 }
 

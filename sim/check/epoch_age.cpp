@@ -90,8 +90,9 @@ class EpochAge final : public Checker {
     HeldKey& key = key_of(stage, node);
     const Duration limit = 2 * state.config.rotate_interval;
     const bool is_overdue = state.now - key.since > limit || state.wall_now() - newest.signed_at > limit;
-    key.overdue_for = is_overdue ? key.overdue_for + 1s : Duration{};
-    key.able_for = is_able(stage, node, key) ? key.able_for + 1s : Duration{};
+    const Duration second = stage.world.now_of(node) - stage.world.clock(node).reading_at(stage.world.now() - 1s);
+    key.overdue_for = is_overdue ? key.overdue_for + second : Duration{};
+    key.able_for = is_able(stage, node, key) ? key.able_for + second : Duration{};
     if (!in_force(is_overdue || key.able_for > Duration::zero()) || !is_overdue) return;
 
     // Each keymaster of a better rank has 10 s first. Within a probe cycle, the node hears which key each member holds.

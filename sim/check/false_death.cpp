@@ -15,6 +15,7 @@
 // the last two shortest windows, however many members lie.
 //
 // Nothing is said of a reader or subject that was blocked in that time: its probes left, or were answered, too late.
+// Nor is a member `reachable` if the socket of either has overflowed in that time.
 //
 // A reader that holds an earlier process of the subject is right to call that one dead. Without defense nobody promises
 // this: the figures count false deaths there, and this says nothing.
@@ -157,7 +158,8 @@ class NoFalseDeath final : public Checker {
   }
 
   void judge_failure(const Stage& stage, const Recorded& r, World::Index subject) {
-    const Instant since = stage.world.now() - 2 * CoreAccess::impl(stage.world.peek(r.node)).transitions.window_min();
+    const Duration window = CoreAccess::impl(stage.world.peek(r.node)).transitions.window_min();
+    const Instant since = stage.world.now() - stage.world.clock(r.node).world_duration_of(2 * window);
     if (!is_about_running(stage, r, subject, since) || !was_reachable(stage, r.node, subject, since)) return;
     violated(stage, name_of(stage, r.node) + " reported " + name_of(stage, subject) + " as failed over a working path",
              shared_->trace.window(stage, r.node, subject));
@@ -190,14 +192,16 @@ class NoFalseDeath final : public Checker {
     const Cast::Role& role = stage.cast[subject];
     const bool ran = role.started_at.value_or(now) < since && role.resumed_at.value_or(since) <= since;
     const Member* member = state.table.find(world.id(subject));
-    if (!ran || changed_at_ > since || world.has_paths() || world.socket_overflows() > 0) return false;
+    if (!ran || changed_at_ > since || world.has_paths()) return false;
+    if (world.overflowed_at(reader) >= since || world.overflowed_at(subject) >= since) return false;
     const auto proven = member != nullptr ? state.contacts[*member].proven : std::nullopt;
     if (!proven || world.destination(reader, *proven) != subject || !is_unfiltered(world, reader, subject))
       return false;
     if (!shares_epoch(stage, reader, subject, since)) return false;
     // A restored keymaster has given the reader's id to another key, so the subject cannot open the reader's frames.
     if (is_disputed(look_into(world, subject), world.credential(reader).credential)) return false;
-    if (worst(world, reader, subject) + worst(world, subject, reader) >= config.probe_timeout) return false;
+    const Duration timeout = world.clock(reader).world_duration_of(config.probe_timeout);
+    if (worst(world, reader, subject) + worst(world, subject, reader) >= timeout) return false;
     for (Instant at = since; at < now; at += kStep) {
       if (!is_clear_both_ways(world, at, reader, subject)) return false;
     }
@@ -222,7 +226,8 @@ class NoFalseDeath final : public Checker {
 
   static Instant probed_since(const Stage& stage, World::Index reader) {
     const Config& config = look_into(stage.world, reader).config;
-    return stage.world.now() - config.probe_interval - config.probe_timeout;
+    return stage.world.now() -
+           stage.world.clock(reader).world_duration_of(config.probe_interval + config.probe_timeout);
   }
 
   static bool was_blocked(const Stage& stage, World::Index i, Instant since) {

@@ -75,10 +75,11 @@ void LeastQuorum::on_delivered(const Stage& stage, World::Index from, World::Ind
 std::size_t LeastQuorum::members(const Stage& stage, World::Index node) {
   const Instant now = stage.world.now();
   const Process& process = process_of(stage, node);
-  std::size_t before = now < process.peak_at + kPeakFor ? process.peak : 1;
+  const Duration peak_for = stage.world.clock(node).world_duration_of(kPeakFor);
+  std::size_t before = now < process.peak_at + peak_for ? process.peak : 1;
   // The census may have come after the decision, in the same call. A node may have heard its quarter long ago.
   const bool knew_census = process.census >= kQuorumMembersMin && process.census_at < now;
-  if (knew_census && now < stage.began + kPeakFor - stage.scenario.warm_up) {
+  if (knew_census && now < stage.began + peak_for - stage.scenario.warm_up) {
     before = std::max(before, (*least_census_ + 3) / 4);
   }
   const auto has_left = [now](const auto& entry) { return entry.second + kLeftFor <= now; };

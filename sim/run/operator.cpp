@@ -91,7 +91,8 @@ void Operator::on_event(const Recorded& r) {
   if (news != nullptr && (!newest_view_ || newest_view_->number < news->view->number)) newest_view_ = news->view;
   const auto since = leaving_since_.find(r.node);
   if (event.kind != Event::Kind::left || since == leaving_since_.end()) return;
-  const bool is_early = r.at < since->second + scenario_.cluster.config.leave_linger;
+  const bool is_early =
+      r.at < since->second + world_.clock(r.node).world_duration_of(scenario_.cluster.config.leave_linger - 1us);
   if (is_early && !world_.peek(r.node).read(ReadViewStatus{}).is_voter) left_without_vote_.insert(r.node);
 }
 

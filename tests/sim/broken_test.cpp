@@ -18,6 +18,23 @@ TEST_CASE("no-false-death: a reachable member that is declared dead without a pr
   CHECK(first(w, "no-false-death").trace.size() == 1);
 }
 
+TEST_CASE("no-false-death: a full socket excuses only its own member, and only at that time") {
+  Watched w(1, 6);
+  w.run(3s);
+  w.pause(2, true);
+  for (std::size_t i = 0; i <= sim::World::kSocketBuffer; ++i) w.world.inject(2, w.world.endpoint(0), ByteVector(40));
+  w.run(1ms);
+  w.pause(2, false);
+  REQUIRE(w.world.socket_overflows() > 0);
+  say(w, 2, 4, Event::Kind::member_dead, MemberState::dead);
+  CHECK(w.count("no-false-death") == 0);
+  say(w, 1, 4, Event::Kind::member_dead, MemberState::dead);
+  CHECK(w.count("no-false-death") == 1);
+  w.run(3s);
+  say(w, 2, 5, Event::Kind::member_dead, MemberState::dead);
+  CHECK(w.count("no-false-death") == 2);
+}
+
 TEST_CASE("no-false-death: what cannot be reached may be declared dead") {
   Watched w(2, 6);
   w.run(3s);
