@@ -3,6 +3,7 @@
 #include "services/lease/lease_message.h"
 #include "services/views/chain/view_order.h"
 #include "services/views/operations.h"
+#include "sim/cast/inspect.h"
 #include "sim/cast/lost_roles.h"
 #include "sim/check/parts.h"
 
@@ -49,6 +50,28 @@ void LeaseChecker::on_datagram(const Stage& stage, World::Index from, const Tran
   if (message == nullptr || message->kind != kLeaseMessage) return;
   const auto said = decode_lease_message(message->payload);
   if (said && said->kind == LeaseMessage::Kind::agree) check_role(stage, from, to, said->scope.role);
+}
+
+void LeaseChecker::on_asking(const Stage& stage, World::Index leader, const api::Lease& status) {
+  const World& world = stage.world;
+  const Instant earliest = waits_.note_request(world, leader);
+  if (!is_exclusive(stage, status.token, status.token)) return;
+  // A core states its wait as of its last call.
+  const Instant stated = look_into(world, leader).now + std::chrono::milliseconds{status.wait_ms.value_or(0)};
+  const Instant wait_ends = std::max(stated, world.now_of(leader));
+  if (wait_ends < earliest) {
+    return violated(stage,
+                    name_of(stage, leader) + " waits " + std::to_string((earliest - wait_ends) / 1ms) +
+                        " ms too little for the lease",
+                    {});
+  }
+  for (const auto& [other, held] : held_) {
+    const bool is_earlier_in_era = held.token >> 32 == status.token >> 32 && held.token < status.token;
+    if (other == leader || !is_earlier_in_era || world.clock(leader).reading_at(held.until) <= wait_ends) continue;
+    if (!is_exclusive(stage, status.token, held.token)) continue;
+    violated(stage, name_of(stage, leader) + " ends its wait before the lease of " + name_of(stage, other) + " ends",
+             {});
+  }
 }
 
 void LeaseChecker::on_held(const Stage& stage, World::Index member, std::uint64_t token, Instant until) {

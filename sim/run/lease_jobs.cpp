@@ -72,6 +72,7 @@ void LeaseJobs::step(Index member) {
   if (lease.value().leads) {
     job.stops_at.reset();
     if (world.now() < job.ask_at) return;
+    if (checker_ != nullptr) checker_->on_asking(stage_, member, lease.value());
     job.ticket = ++last_ticket_;
     job.asked_at = world.now();
     job.ask_at = world.now() + std::chrono::milliseconds{lease.value().lease_ms / 5};
@@ -103,7 +104,8 @@ void LeaseJobs::on_message_end(const Stage& stage, const OperationNews& news) {
   }
   job.is_running = true;
   const Duration length = std::chrono::milliseconds{lease->lease_ms};
-  const Duration slowness = length * 18 / 91;
+  const ProcessClock fastest({}, {}, stage.world.clock_drift().value_or(0));
+  const Duration slowness = fastest.world_duration_of(length * 109 / 91) - length;
   const Instant until = job.asked_at + length + (draw_.chance(70) ? slowness : draw_.between(Duration{}, slowness));
   if (checker_ != nullptr) checker_->on_held(stage, asker->first, lease->token, until);
 }

@@ -1,8 +1,8 @@
 // A job on every honest member that runs under the leader's lease, as with `quorumor lead`. A job outlives a crash or
 // a pause of its member until its own clock ends the lease.
 //
-// The cores share the world's clock. The jobs' clocks are up to 20 % slower, which is the worst that two clocks can
-// differ if each is slewed by 9 %.
+// The jobs' clocks are up to 20 % slower than the fastest clock that a core may have. That is the most that two clocks
+// can differ if each is slewed by 9 %.
 #pragma once
 
 #include "sim/check/leases.h"
