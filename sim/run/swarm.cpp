@@ -317,6 +317,7 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
   s.name = "swarm-" + std::to_string(seed);
   s.seed = seed;
   s.cluster.endings.reset();
+  draw_clock_drift(seed, s);
   if (options.operations) {
     draw_operations(seed, options.nodes_most, s);
     draw_outages(seed, s);
@@ -347,6 +348,7 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
     c.parameters.features = initial_features(3);
     return s;
   }
+  if (!options.views && draw_short_stalls(seed, s)) return s;
   for (std::size_t actions = draw.between(2, 10); actions > 0; --actions) s.actions.push_back(draw_action(draw, s));
   if (draw.chance(35)) draw_epochs(draw, s);
   if (draw.chance(20)) {

@@ -19,6 +19,10 @@ void draw_outages(std::uint64_t seed, Scenario& scenario);
 void draw_starvation(std::uint64_t seed, Scenario& scenario);
 // True for 5 % of the seeds, whose whole cluster starves, recovers and grows on one small host, without other faults.
 bool draw_small_host(std::uint64_t seed, Scenario& scenario);
+// Each process gets its own monotonic clock. In half of the scenarios they drift as much as the lease allows.
+void draw_clock_drift(std::uint64_t seed, Scenario& scenario);
+// True for 6 % of the small clusters, in which one member keeps stalling after a crash, without other faults.
+bool draw_short_stalls(std::uint64_t seed, Scenario& scenario);
 // Several keymasters, some of which lie.
 void draw_keymasters(std::uint64_t seed, Scenario& scenario);
 // In a tenth of the scenarios one keymaster, the only liar, begins an epoch by a draw that is not due.

@@ -72,6 +72,15 @@ class Plan {
     add(What::shrink, random_members(draw_.between(2, 6)));
   }
 
+  // The pause lets the cluster become calm before the order.
+  void succeed_calmly() {
+    if (draw_.chance(30)) add(draw_.chance(50) ? What::invite : What::grow).count = draw_.between(1, 2);
+    if (draw_.chance(20)) add(What::renew_all);
+    add(What::name_root);
+    at_ += 10 * period_;
+    add(What::succeed);
+  }
+
   // From a proposal until its use. Returns true if a member is evicted meanwhile.
   bool sign_order() {
     Action& proposal = add(What::propose);
@@ -341,6 +350,18 @@ void draw_terms(std::uint64_t seed, Scenario& s) {
   s.actions.push_back(std::move(fault));
 }
 
+// What `planned-unnoticed` is about: a planned order on a good network, and then 60 periods without a fault.
+void draw_calm_succession(Draws& draw, Scenario& s) {
+  const Config& config = s.cluster.config;
+  s.cluster.parameters.features = initial_features(3);
+  s.network = {};
+  s.network.latency = Latency{Latency::Shape::uniform, 100us, draw.between(1ms, config.probe_timeout / 5)};
+  if (draw.chance(30)) s.network.loss_ppm = static_cast<std::uint32_t>(draw.between(1'000, 20'000));
+  Plan plan(draw, s);
+  plan.succeed_calmly();
+  s.duration = plan.end() + 60 * config.probe_interval;
+}
+
 void draw_large_fleet(Draws& draw, Scenario& s) {
   ClusterPart& c = s.cluster;
   c.nodes = kDrawnVotersNodes;
@@ -361,6 +382,7 @@ void draw_operations(std::uint64_t seed, std::size_t nodes_most, Scenario& s) {
   const bool is_tenfold = draw.chance(5);
   c.nodes = is_tenfold ? draw.between(2, 3) : std::min(draw_fleet_size(draw), nodes_most);
   draw_fleet(draw, s);
+  if (!is_tenfold && Draws(seed, "swarm calm succession").chance(10)) return draw_calm_succession(draw, s);
   if (c.nodes >= 5 && draw.chance(35)) draw_fleet_liar(draw, s);
   if (c.nodes >= 4 && draw.chance(15)) {
     NatPart& nat = s.nats.emplace_back();
