@@ -57,7 +57,7 @@ void LeaseChecker::on_asking(const Stage& stage, World::Index leader, const api:
   const Instant earliest = waits_.note_request(world, leader);
   if (!is_exclusive(stage, status.token, status.token)) return;
   // A core states its wait as of its last call.
-  const Instant stated = look_into(world, leader).now + std::chrono::milliseconds{status.wait_ms.value_or(0)};
+  const Instant stated = look_into(world, leader).now + std::chrono::milliseconds{status.wait_ms};
   const Instant wait_ends = std::max(stated, world.now_of(leader));
   if (wait_ends < earliest) {
     return violated(stage,
