@@ -48,7 +48,8 @@ class QueriesAnswered final : public Checker {
 
   void on_second(const Stage& stage) override {
     for (auto& [ticket, asked] : asked_) {
-      if (!is_open(stage, asked) || stage.world.now() < asked.in_touch.since() + asked.sent.timeout + 1s) continue;
+      const Duration timeout = stage.world.clock(asked.sent.from).world_duration_of(asked.sent.timeout);
+      if (!is_open(stage, asked) || stage.world.now() < asked.in_touch.since() + timeout + 1s) continue;
       if (stage.cast[asked.sent.from].resumed_at == stage.world.now()) continue;
       if (stage.world.awaits_cpu(asked.sent.from)) continue;
       asked.has_ended = true;
