@@ -109,23 +109,6 @@ set_tests_properties(sim_siege_swim+lifeguard PROPERTIES PASS_REGULAR_EXPRESSION
 quorumor_sim_test(swarm COST 150 COMMAND ${sim} swarm --seeds 200 --fast-crypto)
 quorumor_sim_test(swarm_views COMMAND ${sim} swarm --views --nodes-most 8 --seeds 60 --fast-crypto)
 quorumor_sim_test(swarm_operations COMMAND ${sim} swarm --operations --seeds 60 --fast-crypto)
-# Gateways that join after a succession have events to forward before they have its orders.
-quorumor_sim_test(swarm_new_gateways COMMAND ${sim} swarm --operations --first-seed 521566726 --seeds 1)
-# Members keep arriving while a zone has no leader.
-quorumor_sim_test(swarm_unled_zone COMMAND ${sim} swarm --operations --first-seed 3394 --seeds 1)
-# A paused member answers its backlog of relayed pings. The only holder of a leaver's state leaves at the same moment.
-quorumor_sim_test(swarm_late_answers COMMAND ${sim} swarm --operations --first-seed 750093 --seeds 1 --fast-crypto)
-quorumor_sim_test(swarm_two_leavers COMMAND ${sim} swarm --operations --first-seed 750654 --seeds 1 --fast-crypto)
-quorumor_sim_test(swarm_missed_rotations COMMAND ${sim} swarm --operations --first-seed 1600061 --seeds 1 --fast-crypto)
-quorumor_sim_test(swarm_search_and_restart COMMAND ${sim} swarm --operations --first-seed 2000571 --seeds 1 --fast-crypto)
-quorumor_sim_test(swarm_starved_keymaster COMMAND ${sim} swarm --operations --first-seed 2000803 --seeds 1 --fast-crypto)
-quorumor_sim_test(swarm_forked_keys COMMAND ${sim} swarm --operations --first-seed 4000681 --seeds 1 --fast-crypto)
-quorumor_sim_test(swarm_dead_across_terms COMMAND ${sim} swarm --operations --first-seed 4000704 --seeds 1 --fast-crypto)
-quorumor_sim_test(swarm_vain_wants COMMAND ${sim} swarm --operations --first-seed 4001725 --seeds 1 --fast-crypto)
-quorumor_sim_test(swarm_forgotten_origin COMMAND ${sim} swarm --operations --first-seed 4001844 --seeds 1 --fast-crypto)
-quorumor_sim_test(swarm_leaving_candidate COMMAND ${sim} swarm --operations --first-seed 7000001 --seeds 1 --fast-crypto)
-quorumor_sim_test(swarm_origin_of_three_boots COMMAND ${sim} swarm --views --nodes-most 8 --first-seed 398006524 --seeds 1 --fast-crypto)
-quorumor_sim_test(swarm_leave_and_death COMMAND ${sim} swarm --operations --first-seed 2002268 --seeds 1 --fast-crypto)
 # Each of these scenarios has shown a fault. sim/regressions/NAME.toml is the test sim_regression_NAME.
 file(GLOB regressions CONFIGURE_DEPENDS sim/regressions/*.toml)
 foreach(file IN LISTS regressions)
