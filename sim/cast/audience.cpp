@@ -9,6 +9,7 @@ Audience::Audience(const Stage& stage) : stage_(stage) {
   world.set_listener([this](const Recorded& r) { each([&](Watcher& w) { w.on_event(stage_, r); }); });
   world.set_tap(
       [this](World::Index from, const Transmit& t) { each([&](Watcher& w) { w.on_datagram(stage_, from, t); }); });
+  world.set_call_tap([this](World::Index node) { each([&](Watcher& w) { w.on_call(stage_, node); }); });
   world.set_request_tap([this](World::Index from) { each([&](Watcher& w) { w.on_stream_request(stage_, from); }); });
   world.set_stream_tap([this](World::Index to, const StreamEvent& event) {
     if (event.kind == StreamEvent::Kind::data) each([&](Watcher& w) { w.on_stream_data(stage_, to, event.data); });
@@ -31,6 +32,7 @@ Audience::~Audience() {
   World& world = stage_.world;
   world.set_listener(nullptr);
   world.set_tap(nullptr);
+  world.set_call_tap(nullptr);
   world.set_request_tap(nullptr);
   world.set_stream_tap(nullptr);
   world.set_stream_sent_tap(nullptr);

@@ -35,6 +35,8 @@ struct SentMessage {
 
 // As an event's sender or reader: the ordinary member of the far pool (run/far_pool.h).
 inline constexpr World::Index kFarPool = World::kNobody;
+// The name that a gateway has in the far pool.
+inline std::string far_name_of(World::Index gateway) { return "gateway-" + std::to_string(gateway); }
 
 // An event that a core has taken.
 struct SentEvent {
@@ -72,6 +74,8 @@ class Watcher {
   virtual void on_query(const Stage&, const SentQuery&) {}        // likewise
   virtual void on_answer(const Stage&, const QueryNews&) {}       // or the query's end
   virtual void on_far_delivery(const Stage&, const Delivery&) {}  // of an event of this pool
+  // After each call into a core, before any output of that call.
+  virtual void on_call(const Stage&, World::Index) {}
   // Before and after each datagram that a running core is handed. Datagrams sent between the two calls answer it.
   // `from`: World::kNobody where no machine has the source's address.
   virtual void on_delivery(const Stage&, World::Index /*from*/, World::Index /*to*/, Bytes) {}

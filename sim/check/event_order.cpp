@@ -1,15 +1,21 @@
-// One process delivers the events of one honest origin in the order in which they were sent, whatever their size.
-// An event with several signers takes the place of the one that completes its count.
+// One process delivers the events of one honest origin in the order in which they were sent, whatever their size. When
+// an event is delivered late, the checker judges the delivery that first skipped it (event_arrivals.h).
 //
-// The manual has two exceptions. An event that is several seconds late may be overtaken; its delay counts from its
-// sending or from the reader's start, whichever is later. And an event that a starting node hears by gossip may
-// overtake the older events that its first sync brings.
-#include "membership/parts/cluster_features.h"
+// An event with several signers takes the place of the signer that it names. A quorum event must not overtake that
+// signer's earlier events either, but it is never late, because it waits for the other signers.
+//
+// A forwarded event travels in a *carrier*, which is an event of its gateway. So a reader may skip it only if it may
+// skip the carrier. A gateway keeps the order in which it got the events, unless it was interrupted and has waited.
+#include "services/federation/envelope.h"
+#include "services/payloads/payloads.h"
 #include "sim/cast/inspect.h"
+#include "sim/check/event_arrivals.h"
 #include "sim/check/parts.h"
 
 #include <algorithm>
 #include <map>
+#include <set>
+#include <tuple>
 
 namespace quorumor::sim {
 namespace {
@@ -20,58 +26,136 @@ class EventsInOrder final : public Checker {
   std::string_view promise() const noexcept override { return "events-in-order"; }
 
   void on_broadcast(const Stage& stage, const SentEvent& event) override {
-    sent_at_[{event.from, {event.generation, event.sequence}}] = stage.world.now();
+    arrivals_.note_sent(stage, event.from, {event.generation, event.sequence});
   }
 
-  void on_event(const Stage& stage, const Recorded& r) override {
-    if (r.event.kind == Event::Kind::joined) joined_at_[r.node] = r.at;
-    if (r.event.kind != Event::Kind::user_event || r.delivery.needs_quorum || !stage.cast.is_honest(r.node)) return;
-    const auto origin = stage.world.find(r.event.id);
-    if (!origin || !stage.cast.is_honest(*origin)) return;
-    const Position position{r.event.generation, r.delivery.sequence};
-    const auto sent = sent_at_.find({*origin, position});
-    if (sent == sent_at_.end()) return;
-    const Delivered now{position, sent->second};
-    Delivered& newest = newest_.try_emplace({r.node, stage.world.boot(r.node), *origin}, now).first->second;
-    const bool applies = in_force(!is_excused(stage, r.node, now, newest));
-    if (newest.position <= position) {
-      newest = now;
-    } else if (applies) {
-      violated(stage,
-               name_of(stage, r.node) + " delivers event " + std::to_string(position.second.value) + " of " +
-                   name_of(stage, *origin) + " (" + r.delivery.topic + ") after event " +
-                   std::to_string(newest.position.second.value) +
-                   (newest.position.first == position.first ? "" : " of a later process"),
-               shared_->trace.window(stage, r.node, *origin));
+  void on_call(const Stage& stage, World::Index node) override {
+    for (const EventPosition sent : arrivals_.on_call(stage, node)) {
+      if (gateways_.contains(node)) note_carrier(stage, node, sent);
     }
   }
 
- private:
-  static constexpr Duration kLateAfter = 2s;
-  static constexpr Duration kGossipTime = 5s, kGossipTimeWithoutTree = 60s;
+  void on_action(const Stage& stage, const std::string& what, World::Index node) override {
+    if (node >= stage.cast.size() || !stage.cast[node].is_gateway) return;
+    if (what == "start" || what == "crash" || what == "leave" || what == "pause" || what == "resume") {
+      gateways_[node].interruptions.insert(stage.world.now());
+    }
+  }
 
-  using Position = std::pair<Generation, Sequence>;
-  struct Delivered {
-    Position position;
-    Instant sent_at;
+  void on_event(const Stage& stage, const Recorded& r) override {
+    if (subject_of(stage, r.event)) arrivals_.note_member(stage, r.node, r.event.id);
+    if (r.event.kind != Event::Kind::user_event) return;
+    const auto origin = r.delivery.origin_pool.empty() ? stage.world.find(r.event.id) : kFarPool;
+    if (!origin) return;
+    if (*origin != kFarPool) arrivals_.note_delivered(stage, r.node, *origin, position_of(r.delivery));
+    if (const auto gateway = gateways_.find(r.node); gateway != gateways_.end()) {
+      gateway->second.turns.try_emplace({*origin, position_of(r.delivery)}, gateway->second.turns.size());
+    }
+    if (stage.cast.is_honest(r.node)) check(stage, r.node, *origin, r.delivery);
+  }
+
+  void on_far_delivery(const Stage& stage, const Delivery& event) override {
+    if (const auto origin = stage.world.find(event.id)) check(stage, kFarPool, *origin, event);
+  }
+
+ private:
+  // A delivery that may have skipped events.
+  struct Jump {
+    EventPosition from{}, to{};
+    World::Index gateway = World::kNobody;  // that has brought the event
+    EventArrivals::Moment moment{};         // for the origin, or for that gateway
+  };
+  struct Progress {
+    EventPosition newest{};
+    std::map<EventPosition, Jump> jumps{};  // by `to`
+  };
+  struct Gateway {
+    std::set<Instant> interruptions{};
+    std::map<EventPosition, EventPosition> carriers{};                      // the first one for each far event
+    std::map<std::pair<World::Index, EventPosition>, std::size_t> turns{};  // the order of its own deliveries
   };
 
-  bool is_excused(const Stage& stage, World::Index reader, const Delivered& earlier, const Delivered& later) const {
-    const Instant started_at = stage.cast[reader].started_at.value_or(Instant{});
-    if (stage.world.now() >= std::max(earlier.sent_at, started_at) + kLateAfter) return true;
-    const NodeParts& state = look_into(stage.world, reader);
-    const auto joined_at = joined_at_.find(reader);
-    const bool is_in_first_sync =
-        !state.joined || (joined_at != joined_at_.end() && earlier.sent_at <= joined_at->second);
-    const Duration gossip_time = has_all(cluster_features(state), kProtocol2) ? kGossipTime : kGossipTimeWithoutTree;
-    return is_in_first_sync && later.sent_at + gossip_time > started_at;
+  static EventPosition position_of(const Delivery& event) { return {event.generation, event.sequence}; }
+
+  void check(const Stage& stage, World::Index reader, World::Index origin, const Delivery& event) {
+    const EventPosition position = position_of(event);
+    if ((origin != kFarPool && !stage.cast.is_honest(origin)) || !arrivals_.sent_at(origin, position)) return;
+    Progress& progress = progress_[{reader, reader == kFarPool ? 0 : stage.world.boot(reader), origin}];
+    if (progress.newest < position) {
+      in_force();
+      const EventPosition from = std::exchange(progress.newest, position);
+      if (position == EventPosition{from.generation, Sequence{from.sequence.value + 1}}) return;
+      progress.jumps[position] = jump_to(stage, reader, origin, from, event);
+      return;
+    }
+    const auto found = progress.jumps.upper_bound(position);
+    if (event.needs_quorum || found == progress.jumps.end() || position <= found->second.from) return;
+    const Jump& jump = found->second;
+    if (!in_force(!is_excused(reader, origin, position, jump))) return;
+    violated(stage,
+             party_name(stage, reader) + " delivers event " + std::to_string(position.sequence.value) + " of " +
+                 party_name(stage, origin) + " (" + event.topic + ") " +
+                 std::to_string((stage.world.now() - jump.moment.at) / 1ms) + " ms after event " +
+                 std::to_string(jump.to.sequence.value) +
+                 (jump.to.generation == position.generation ? "" : " of a later process") +
+                 (jump.gateway == World::kNobody ? "" : " from the gateway " + name_of(stage, jump.gateway)) +
+                 (jump.moment.stored.contains(position) ? ", although it was stored" : ", which has not waited"),
+             shared_->trace.window(stage, reader, origin));
+  }
+
+  Jump jump_to(const Stage& stage, World::Index reader, World::Index origin, EventPosition from,
+               const Delivery& event) {
+    Jump out{from, position_of(event), World::kNobody, {stage.world.now()}};
+    if (reader != kFarPool && origin != kFarPool) {
+      out.moment = arrivals_.moment_of(stage, reader, origin, from, out.to);
+      return out;
+    }
+    for (const auto& [machine, gateway] : gateways_) {
+      const bool has_name = event.gateway == stage.world.credential(machine).credential.name ||
+                            event.gateway == to_hex(stage.world.id(machine));
+      if (reader == kFarPool ? event.gateway == far_name_of(machine) : has_name && gateway.carriers.contains(out.to)) {
+        out.gateway = machine;
+      }
+    }
+    if (reader != kFarPool && out.gateway != World::kNobody) {
+      out.moment = arrivals_.moment_of(stage, reader, out.gateway, {}, {});
+    }
+    return out;
+  }
+
+  bool is_excused(World::Index reader, World::Index origin, EventPosition late, const Jump& jump) const {
+    if (reader != kFarPool && origin != kFarPool) return arrivals_.may_skip(jump.moment, origin, late, jump.to);
+    if (jump.gateway == World::kNobody) return false;
+    const Gateway& gateway = gateways_.at(jump.gateway);
+    if (reader == kFarPool) {
+      // The gateway's own deliveries are judged like those of any member.
+      const auto earlier = gateway.turns.find({origin, late}), later = gateway.turns.find({origin, jump.to});
+      if (earlier == gateway.turns.end() || (later != gateway.turns.end() && later->second < earlier->second))
+        return true;
+    } else if (gateway.carriers.contains(late)) {
+      const EventPosition earlier = gateway.carriers.at(late), later = gateway.carriers.at(jump.to);
+      if (earlier < later) return arrivals_.may_skip(jump.moment, jump.gateway, earlier, later);
+    }
+    const Instant sent_at = arrivals_.sent_at(origin, late).value();
+    const auto interruption = gateway.interruptions.lower_bound(sent_at);
+    return interruption != gateway.interruptions.end() && *interruption + EventArrivals::kRestartWait <= jump.moment.at;
+  }
+
+  void note_carrier(const Stage& stage, World::Index gateway, EventPosition sent) {
+    const auto& core = CoreAccess::impl(stage.world.peek(gateway));
+    Delivery carrier = core.events.store.delivery_of({stage.world.id(gateway), sent});
+    if (carrier.topic != kCarrierName) return;
+    if (carrier.manifest.size > 0) carrier.large = core.state.services.get<Payloads>().find(carrier.manifest.root);
+    const auto envelope = decode_envelope(carrier.data());
+    if (!envelope) return;
+    const EventHeader event = decode_event(content_of(envelope->records.front().record)).value();
+    gateways_[gateway].carriers.try_emplace(key_in_store(event).at, sent);
   }
 
   SharedPtr shared_;
-  std::map<std::pair<World::Index, Position>, Instant> sent_at_;
-  std::map<World::Index, Instant> joined_at_;
-  std::map<std::tuple<World::Index, std::uint64_t, World::Index>, Delivered>
-      newest_;  // by reader, its boot, and origin
+  EventArrivals arrivals_;
+  std::map<World::Index, Gateway> gateways_;
+  std::map<std::tuple<World::Index, std::uint64_t, World::Index>, Progress> progress_;  // by reader, boot and origin
 };
 
 }  // namespace

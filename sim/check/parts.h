@@ -68,4 +68,9 @@ unsigned stint_of(const Stage& stage, World::Index node);
 // "n3", "n3 of n5": for sentences.
 std::string name_of(const Stage& stage, World::Index node);
 
+// Names the sender or the reader of an event.
+inline std::string party_name(const Stage& stage, World::Index node) {
+  return node == kFarPool ? "the far pool" : name_of(stage, node);
+}
+
 }  // namespace quorumor::sim

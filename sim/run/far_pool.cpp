@@ -65,7 +65,7 @@ void FarPool::start_gateway(Index machine) {
   GatewayProcess& gateway = found->second;
   if (is_new) {
     NodeSpec spec;
-    spec.name = "gateway-" + std::to_string(machine);
+    spec.name = far_name_of(machine);
     spec.config = by_command({});
     spec.seeds = {kFarMember};
     gateway.far_node = far_.add(std::move(spec));

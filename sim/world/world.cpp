@@ -200,6 +200,7 @@ void World::mix(std::uint64_t value) noexcept { trace_ = (trace_ ^ value) * 0x10
 void World::carry_out(Index index, std::span<const Output> outputs) {
   Node& node = *nodes_[index];
   if (node.fallen) return;
+  if (call_tap_) call_tap_(index);
   bool mute = false;
   if (node.censor) {
     const Sent& total = CoreAccess::impl(*node.core).state.counters.messages_out;

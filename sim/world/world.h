@@ -242,6 +242,9 @@ class World {
   // Called for each event of a stream, before the core has it.
   void set_stream_tap(std::function<void(Index to, const StreamEvent&)> tap) { stream_tap_ = std::move(tap); }
 
+  // Called after each call into a core, before its outputs are carried out.
+  void set_call_tap(std::function<void(Index)> tap) { call_tap_ = std::move(tap); }
+
   // Called for each request that a core makes of a stream.
   void set_request_tap(std::function<void(Index from)> tap) { request_tap_ = std::move(tap); }
 
@@ -385,7 +388,7 @@ class World {
   PathId next_path_ = 1;
   std::function<void(Index, const Transmit&)> tap_;
   std::function<void(Index, const StreamEvent&)> stream_tap_;
-  std::function<void(Index)> request_tap_;
+  std::function<void(Index)> call_tap_, request_tap_;
   std::function<void(Index, CoreOptions&)> edit_options_;
   Handed delivery_, delivered_, stream_sent_tap_;
   bool signed_zones_ = false, early_failure_ = false, all_hybrid_tls_ = false;
