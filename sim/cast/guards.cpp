@@ -14,6 +14,11 @@ bool passes_guard(const Credential& credential, Guard guard) {
   return credential.has_role(kOpsRole) || credential.has_role(kKeymasterRole);
 }
 
+// True if the guard refuses a member whose name another one has taken.
+bool guard_needs_name(const Credential& credential, Guard guard) {
+  return guard == Guard::pair || (guard == Guard::name && credential.zone != "z1");
+}
+
 bool has_namesake(const World& world, World::Index machine) {
   for (World::Index i = 0; i < world.size(); ++i) {
     if (i != machine && world.credential(i).credential.name == world.credential(machine).credential.name) return true;
@@ -50,9 +55,25 @@ std::optional<Permit> permit_of(const World& world, World::Index reader, World::
   const Bytes record = look_into(world, reader).services.get<Renewals>().find_newer(member->id(), held[0].serial);
   if (!record.empty()) held.push_back(decode_credential(content_of(record)).value());
   if (!std::ranges::all_of(held, [guard](const Credential& one) { return passes_guard(one, guard); })) return {};
-  const bool needs_name = guard == Guard::pair || (guard == Guard::name && held[0].zone != "z1");
-  if (needs_name && member->superseded) return std::nullopt;
+  if (guard_needs_name(held[0], guard) && member->superseded) return std::nullopt;
   return Permit{world.boot(reader), held[0].serial, std::ranges::max(held, {}, &Credential::serial).serial};
+}
+
+bool admits_unlisted(const World& world, World::Index reader, World::Index sender, Guard guard) {
+  const auto& core = CoreAccess::impl(world.peek(reader));
+  const NodeId& id = world.id(sender);
+  std::vector<Credential> held;
+  const auto add_if_newer = [&held](Bytes record) {
+    if (record.empty()) return;
+    Credential credential = decode_credential(content_of(record)).value();
+    if (held.empty() || credential.serial > held[0].serial) held.push_back(std::move(credential));
+  };
+  if (const auto* const origin = core.events.store.origin(id)) add_if_newer(origin->credential->record);
+  add_if_newer(core.state.floors.credential_of(id));
+  if (held.empty() || core.state.verdicts.is_evicted(id, held[0].identity, held.back().serial)) return false;
+  add_if_newer(core.state.services.get<Renewals>().find_newer(id, held[0].serial));
+  if (guard_needs_name(held[0], guard) && core.state.table.find_name(held[0].name) != nullptr) return false;
+  return std::ranges::all_of(held, [guard](const Credential& one) { return passes_guard(one, guard); });
 }
 
 // An event has only the roles of the credential that signs it, which a reader with a newer one may not know.

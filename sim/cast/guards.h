@@ -30,6 +30,9 @@ struct Permit {
 };
 // Empty if the reader does not run, does not list the sender, or must refuse it.
 std::optional<Permit> permit_of(const World& world, World::Index reader, World::Index sender, Guard guard);
+// For a sender that the reader does not list: true if it holds a credential of it, and all that it holds pass the
+// guard. Requires: the reader runs.
+bool admits_unlisted(const World& world, World::Index reader, World::Index sender, Guard guard);
 
 // The permits of one sender at all machines, at the moment when it sends.
 class Permits {

@@ -1,8 +1,9 @@
 // Each event is delivered exactly once, also at newcomers and restarted members. The checker knows only what nodes tell
 // their applications and what the runner did; it reads neither the event store nor the record of deliveries.
 //
-// At most once: a node repeats an event only if it crashed within kWrittenAfter of the delivery, or if its disk was
-// wiped or faulty. A quorum event may be repeated only by statements that were signed after the earlier ones ended.
+// At most once: a node repeats an event only if its disk was wiped, or if its process ended before it could record the
+// delivery. That takes kWrittenAfter with a working disk, or a leave. A quorum event may be repeated only by statements
+// that were signed after the earlier ones ended.
 // A zone's event is delivered only in that zone.
 //
 // At least once, whatever the size:
@@ -53,7 +54,7 @@ class DeliveredOnce final : public Checker {
     sent.guard = guard_of(event.name);
     sent.permits = Permits(stage, event.from, sent.guard);
     sent.term = stage.world.term_of(event.from);
-    sent.holders[event.from] = stage.world.now() + event.ttl;
+    sent.holders[event.from] = stage.world.now() + stage.world.clock(event.from).world_duration_of(event.ttl);
     const Duration transfer = transfer_time(stage, event.size);
     if (event.ttl < kExchangeTime + transfer) return void(in_force(false));
     const Instant due = stage.world.now() + std::min<Duration>(event.ttl, patience(stage) + transfer);
@@ -101,7 +102,10 @@ class DeliveredOnce final : public Checker {
   void on_action(const Stage& stage, const std::string& what, World::Index node) override {
     note_disks(stage);
     if (!sent_.empty()) leaves_.on_action(stage, what, node);
-    if (what == "left") nodes_[node].left_boots.insert(stage.world.boot(node) - 1);
+    if (what == "left") {
+      Process& process = nodes_[node][stage.world.boot(node) - 1];
+      if (process.seconds_run >= process.disk_works_from) process.written_before = process.seconds_run + 1;
+    }
     if (what == "crash") on_process_end(stage, node, false);
     if (what == "skew" || (what == "revoke" && stage.cast[node].running)) on_process_end(stage, World::kNobody, false);
   }
@@ -109,7 +113,10 @@ class DeliveredOnce final : public Checker {
   void on_second(const Stage& stage) override {
     note_disks(stage);
     for (World::Index i = 0; i < nodes_.size(); ++i) {
-      if (stage.cast.is_reader(i) && !stage.world.awaits_cpu(i)) ++nodes_[i].seconds_run[stage.world.boot(i)];
+      if (!stage.cast.is_reader(i) || stage.world.awaits_cpu(i)) continue;
+      Process& process = nodes_[i][stage.world.boot(i)];
+      if (++process.seconds_run < std::max(process.disk_works_from, kWrittenAfter)) continue;
+      process.written_before = process.seconds_run + 1 - kWrittenAfter;
     }
     check_deadlines(stage);
     if (phase_ != Phase::healed || has_given_up_) return;
@@ -128,7 +135,8 @@ class DeliveredOnce final : public Checker {
 
  private:
   static constexpr std::size_t kEventsMost = 8192;
-  static constexpr unsigned kWrittenAfter = 3;  // ticks of a second, so two whole seconds
+  static constexpr unsigned kWrittenAfter = 3;   // ticks of a second, so two whole seconds
+  static constexpr unsigned kRetriedAfter = 12;  // ticks until a failed write has been repeated
 
   using Key = std::tuple<World::Index, Generation, Sequence>;
   struct Arrival {
@@ -149,10 +157,11 @@ class DeliveredOnce final : public Checker {
     std::set<World::Index> heirs;                // the processes that stored it at that leave
     std::map<World::Index, Arrival> deliveries;  // the last at each node
   };
-  struct Node {
-    std::map<std::uint64_t, unsigned> seconds_run;  // by boot; not while paused
-    std::set<std::uint64_t> left_boots;             // the processes that ended by a leave
-    bool has_bad_disk = false;
+  // The times of a process are in seconds that it has run, without its pauses.
+  struct Process {
+    unsigned seconds_run = 0;
+    unsigned disk_works_from = 0;
+    unsigned written_before = 0;  // all earlier deliveries are on disk
   };
 
   // The longest pause between two repairs, the time until a summary covers an event, and the probes and the sync.
@@ -163,18 +172,14 @@ class DeliveredOnce final : public Checker {
   // The part of `leave_linger` that the manual grants for passing data on.
   static Duration handover_time(const Stage& stage) { return stage.scenario.cluster.config.leave_linger * 3 / 5; }
 
-  static std::string party(const Stage& stage, World::Index node) {
-    return node == kFarPool ? "the far pool" : name_of(stage, node);
-  }
-
   static std::string describe(const Stage& stage, const Key& key) {
-    return "event " + std::to_string(std::get<2>(key).value) + " of " + party(stage, std::get<0>(key));
+    return "event " + std::to_string(std::get<2>(key).value) + " of " + party_name(stage, std::get<0>(key));
   }
 
   void report(const Stage& stage, World::Index reader, const std::string& what, const Key& key) {
     const Sent& sent = sent_.at(key);
     violated(stage,
-             party(stage, reader) + " " + what + " " + describe(stage, key) + " (" + std::to_string(sent.size) +
+             party_name(stage, reader) + " " + what + " " + describe(stage, key) + " (" + std::to_string(sent.size) +
                  " bytes" + (sent.zone.empty() ? "" : " for " + sent.zone) + ", sent " +
                  std::to_string((stage.world.wall_of(0) - sent.at).count()) + " ms ago)",
              shared_->trace.window(stage, reader, std::get<0>(key)));
@@ -227,28 +232,29 @@ class DeliveredOnce final : public Checker {
   void note_disks(const Stage& stage) {
     nodes_.resize(stage.cast.size());
     for (World::Index i = 0; i < nodes_.size(); ++i) {
-      if (stage.world.disk(i).fault() != Disk::Fault::none) nodes_[i].has_bad_disk = true;
+      if (!stage.world.is_running(i)) continue;
+      const bool writes = CoreAccess::impl(stage.world.peek(i)).writes_snapshots;
+      if (writes && stage.world.disk(i).fault() == Disk::Fault::none) continue;
+      Process& process = nodes_[i][stage.world.boot(i)];
+      process.disk_works_from = process.seconds_run + 1 + kRetriedAfter;
     }
   }
 
   Arrival delivery_at(const Stage& stage, const Recorded& r) {
     nodes_.resize(stage.cast.size());
-    Node& node = nodes_[r.node];
-    if (!CoreAccess::impl(stage.world.peek(r.node)).writes_snapshots) node.has_bad_disk = true;
     Arrival out;
     out.boot = stage.world.boot(r.node);
-    out.seconds_run = node.seconds_run[out.boot];
+    out.seconds_run = nodes_[r.node][out.boot].seconds_run;
     out.wipes = stage.world.disk(r.node).wipes();
     out.ends = r.delivery.sent_at + r.delivery.ttl;
-    out.held_until = r.at + std::clamp(out.ends - stage.world.wall_of(r.node), 0ms, r.delivery.ttl);
+    const Duration left = std::clamp(out.ends - stage.world.wall_of(r.node), 0ms, r.delivery.ttl);
+    out.held_until = r.at + stage.world.clock(r.node).world_duration_of(left);
     return out;
   }
 
   bool is_on_disk(const Stage& stage, World::Index node, const Arrival& delivery) const {
-    const Node& held = nodes_[node];
-    if (held.has_bad_disk || stage.world.disk(node).wipes() != delivery.wipes) return false;
-    return held.left_boots.contains(delivery.boot) ||
-           held.seconds_run.at(delivery.boot) >= delivery.seconds_run + kWrittenAfter;
+    return stage.world.disk(node).wipes() == delivery.wipes &&
+           delivery.seconds_run < nodes_[node].at(delivery.boot).written_before;
   }
 
   void check_repeat(const Stage& stage, const Recorded& r, const Arrival& first) {
@@ -305,7 +311,7 @@ class DeliveredOnce final : public Checker {
 
   SharedPtr shared_;
   Phase phase_ = Phase::warm_up;
-  std::vector<Node> nodes_;
+  std::vector<std::map<std::uint64_t, Process>> nodes_;  // by machine and boot
   std::map<Key, Sent> sent_;
   std::multimap<Instant, std::pair<Key, InTouch>> deadlines_;
   Leaves leaves_;

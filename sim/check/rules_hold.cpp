@@ -67,11 +67,10 @@ class RulesHold final : public Checker {
     std::set<World::Index> readers;          // that have delivered it, or were reported
   };
 
-  // The credential of a sender that the reader does not list is only in the event store, and is not judged here.
   static bool is_refused(const Stage& stage, World::Index reader, World::Index sender, Guard guard) {
     if (sender == World::kNobody) return true;
     const Member* const member = held_by(stage.world, reader, stage.world.id(sender));
-    if (member == nullptr) return false;
+    if (member == nullptr) return !admits_unlisted(stage.world, reader, sender, guard);
     return (guard == Guard::pair && member->state == MemberState::evicted) ||
            !permit_of(stage.world, reader, sender, guard);
   }

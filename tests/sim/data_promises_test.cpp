@@ -5,12 +5,15 @@
 #include "sim/broken.h"
 #include "sim/cast/application.h"
 #include "sim/cast/inspect.h"
+#include "sim/check/parts.h"
 #include "sim/run/applications.h"
 #include "sim/run/runner.h"
 #include "sim/run/swarm.h"
+#include "sim/world/process.h"
 #include "sim/world/trace.h"
 #include "wire/tags.h"
 
+#include <array>
 #include <string>
 
 using namespace quorumor;
@@ -123,6 +126,40 @@ TEST_CASE("events-once: a leave just after a delivery does not excuse a repeat")
   CHECK(lab.says("events-once", "a second time"));
 }
 
+TEST_CASE("events-once: a disk fault excuses a repeat only if the delivery could not be written") {
+  for (const bool is_mended : {false, true}) {
+    DataLab lab;
+    const Delivery event = lab.announce(1, 10, 1h);
+    lab.world.set_disk_fault(1, sim::Disk::Fault::fail);
+    lab.make_up(1, event);
+    lab.run(5s);
+    lab.world.set_disk_fault(1, sim::Disk::Fault::none);
+    if (is_mended) lab.run(15s);
+    lab.crash(1);
+    lab.start(1);
+    lab.make_up(1, event);
+    CHECK(lab.count("events-once") == (is_mended ? 1 : 0));
+  }
+}
+
+TEST_CASE("rules-hold: a sender that the reader has forgotten is judged too") {
+  DataLab lab;
+  lab.scenario.has_rules = true;
+  const auto rules = sim::rules_hold_checker(std::make_shared<sim::Shared>());
+  for (const std::size_t sender : {0U, 2U}) {  // only n0 is a keymaster
+    lab.applications.send_event(sender, {1, 10}, 1h);
+    lab.run(1s);
+    lab.leave(sender);
+    sim::with_core(lab.world, 1, [&](auto& core) { core.forget(*core.state.table.find(lab.world.id(sender))); });
+    Delivery event;
+    event.kind = Event::Kind::user_event;
+    event.id = lab.world.id(sender);
+    event.topic = "role-1";
+    rules->on_event(lab.stage, {lab.world.now(), 1, event});
+    CHECK(rules->count() == (sender == 0 ? 0 : 1));
+  }
+}
+
 TEST_CASE("events-once: a running gateway must forward each event in both directions, once") {
   DataLab lab;
   lab.cast.make_gateway(1);
@@ -144,29 +181,70 @@ TEST_CASE("events-once: a running gateway must forward each event in both direct
   CHECK(lab.says("events-once", expected));
 }
 
-TEST_CASE("events-in-order: only an event that is seconds late may be overtaken") {
-  for (const std::size_t size : kBothSizes) {
-    for (const bool is_late : {false, true}) {
-      DataLab lab;
-      const Delivery earlier = lab.announce(1, size, 1h);
-      lab.make_up(1, lab.announce(2, 10, 1h));
-      lab.run(is_late ? 3s : 1s);
-      lab.make_up(1, earlier);
-      CHECK(lab.count("events-in-order") == (is_late ? 0 : 1));
-    }
+TEST_CASE("events-in-order: an event may be overtaken only by one that has waited its full time at the reader") {
+  for (const Duration waited : {Duration{}, Duration{3900ms}, Duration{4100ms}}) {
+    DataLab lab;
+    const Delivery missing = lab.announce(1, 10, 1h);
+    ++inside(lab, 0).state.next_event.value;
+    lab.run(5s);  // the missing event's age is no excuse
+    lab.applications.send_event(0, {2, 10}, 1h);
+    lab.run(waited);
+    lab.make_up(1, lab.announce(2, 10, 1h));
+    lab.make_up(1, missing);
+    CHECK(lab.count("events-in-order") == (waited < 4s ? 1 : 0));
   }
 }
 
-TEST_CASE("events-in-order: a returning member gets its backlog in order, but gossip may overtake it") {
-  for (const bool is_gossip : {false, true}) {
+TEST_CASE("events-in-order: no wait excuses a node that skips an event of its store") {
+  DataLab lab;
+  const auto deaf = lab.world.add_meddler(1, [](NodeCore&, auto) { return std::span<const Output>(); });
+  for (const std::uint64_t serial : {1U, 2U}) lab.applications.send_event(0, {serial, 10}, 1h);
+  lab.run(5s);
+  lab.world.remove_meddler(1, deaf);
+  for (const std::uint64_t sequence : {2U, 1U}) lab.make_up(1, lab.announce(sequence, 10, 1h));
+  CHECK(lab.says("events-in-order", "although it was stored"));
+}
+
+TEST_CASE("events-in-order: a returning member may skip older events only after it has caught up") {
+  for (const bool has_caught_up : {false, true}) {
     DataLab lab;
     lab.crash(1);
     const Delivery earlier = lab.announce(1, 1'000, 1h), later = lab.announce(2, 1'000, 1h);
-    lab.run(is_gossip ? 1s : 10s);
+    lab.run(1s);
     lab.start(1);
+    if (has_caught_up) lab.run(6s);
     lab.make_up(1, later);
     lab.make_up(1, earlier);
-    CHECK(lab.count("events-in-order") == (is_gossip ? 0 : 1));
+    CHECK(lab.count("events-in-order") == (has_caught_up ? 0 : 1));
+  }
+}
+
+TEST_CASE("events-in-order: a gateway keeps the order in both directions") {
+  DataLab lab;
+  lab.cast.make_gateway(1);
+  lab.audience.tell_action("start", 1);
+  lab.run(3s);
+  std::array events{lab.announce(1, 10, 1h), lab.announce(2, 10, 1h)};
+  for (const Delivery& event : events) lab.make_up(1, event);
+  std::swap(events[0], events[1]);
+  for (Delivery& event : events) {
+    event.gateway = sim::far_name_of(1);
+    lab.audience.tell_far_delivery(event);
+    lab.audience.tell_event({sim::kFarPool, event.generation, event.sequence, 1h, 10});
+    event.origin_pool = "far";
+    lab.make_up(2, event);
+  }
+  CHECK(lab.count("events-in-order") == 2);
+}
+
+TEST_CASE("events-in-order: a quorum event may be late, but must not overtake") {
+  for (const bool is_late : {false, true}) {
+    DataLab lab;
+    Delivery earlier = lab.announce(1, 10, 1h), later = lab.announce(2, 10, 1h);
+    (is_late ? earlier : later).needs_quorum = true;
+    lab.make_up(1, later);
+    lab.make_up(1, earlier);
+    CHECK(lab.count("events-in-order") == (is_late ? 0 : 1));
   }
 }
 
@@ -322,6 +400,21 @@ TEST_CASE("within-rate-limits: a refusal is reported with its channel") {
   for (int i = 0; i < 100; ++i) inside(lab, 1).state.quotas.take(lab.world.now(), held(lab, 1, 0), Channel::syncs);
   lab.run(1s);
   CHECK(lab.says("within-rate-limits", "n0 exceeds the rate limit \"syncs\" of n1"));
+}
+
+TEST_CASE("within-rate-limits: only starts in quick succession excuse refused claims") {
+  for (const Duration pause : {2s, 15s}) {
+    DataLab lab;
+    lab.scenario.workload.emplace();
+    for (int start = 0; start < 9; ++start) {
+      lab.cast.note_started(0, lab.world.now());
+      lab.audience.tell_action("start", 0);
+      lab.run(pause);
+    }
+    for (int i = 0; i < 100; ++i) inside(lab, 1).state.quotas.take(lab.world.now(), held(lab, 1, 0), Channel::claims);
+    lab.run(90s);
+    CHECK(lab.count("within-rate-limits") == (pause < 10s ? 0 : 1));
+  }
 }
 
 TEST_CASE("a workload sends every kind of data, small and large, and keeps all promises") {
