@@ -27,11 +27,15 @@ void Applications::edit_options(Index machine, CoreOptions& options) const {
 
 void Applications::send_event(Index from, const TestData& data, std::chrono::milliseconds ttl,
                               const std::string& zone) {
+  send_event(from, data.name(), data.bytes(), ttl, zone);
+}
+
+void Applications::send_event(Index from, const std::string& name, const std::string& payload,
+                              std::chrono::milliseconds ttl, const std::string& zone) {
   const NodeParts& state = look_into(world_, from);
-  const SentEvent event{from, state.generation, state.next_event, ttl, data.size, zone};
+  const SentEvent event{from, state.generation, state.next_event, ttl, payload.size(), zone};
   world_.act(from, [&](NodeCore& core) {
-    const auto sent =
-        core.call(world_.now_of(from), SendUserEvent{data.name(), ttl, false, zone, make_payload(data.bytes())});
+    const auto sent = core.call(world_.now_of(from), SendUserEvent{name, ttl, false, zone, make_payload(payload)});
     if (sent) audience_.tell_event(event);
     return outputs_or_none(sent);
   });

@@ -28,6 +28,8 @@ class Applications final : public Watcher {
 
   // Each of these requires that the sender runs, and does nothing if its core refuses.
   void send_event(Index from, const TestData& data, std::chrono::milliseconds ttl, const std::string& zone = {});
+  void send_event(Index from, const std::string& name, const std::string& payload, std::chrono::milliseconds ttl,
+                  const std::string& zone = {});
   void send_message(Index from, Index to, std::size_t size, std::optional<Duration> timeout);
   void change_state(Index owner, std::string key, std::optional<std::size_t> size);  // no size: deletes the key
   TestData new_data(std::size_t size) { return {++serial_, size}; }

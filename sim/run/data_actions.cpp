@@ -17,11 +17,11 @@ void Run::on_event_sent(const Action& action) {
   for (const Index i : pick_senders(action)) {
     note("event", i);
     if (action.size <= limits::kEventPayload) {
-      world_.broadcast(i, "sim", std::string(action.size, 'x'), ttl);
+      applications_.send_event(i, "sim", std::string(action.size, 'x'), ttl);
     } else {
       applications_.send_event(i, applications_.new_data(action.size), ttl);
     }
-    if (action.agrees) world_.broadcast(i, "agree", "", 60s, true);
+    if (action.agrees && world_.is_running(i)) world_.broadcast(i, "agree", "", 60s, true);
   }
 }
 

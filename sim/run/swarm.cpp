@@ -12,14 +12,6 @@ namespace {
 
 using What = Action::What;
 
-Picks one(std::size_t i) {
-  Picks out;
-  out.kind = Picks::Kind::listed;
-  out.ranges = {{i, i}};
-  out.text = "n" + std::to_string(i);
-  return out;
-}
-
 Action draw_action(Draws& draw, const Scenario& s) {
   constexpr What kFaults[] = {What::crash, What::crash,     What::restart, What::pause, What::pause, What::pause,
                               What::cut,   What::flip_flop, What::degrade, What::event, What::event, What::churn,
@@ -92,7 +84,7 @@ Action draw_revocation(Draws& draw, const Scenario& s) {
   Action a;
   a.what = What::revoke;
   a.at = draw.between(Duration{}, s.duration * 3 / 4);
-  a.who = one(1 + draw.below(s.cluster.nodes - 1));
+  a.who = one_member(1 + draw.below(s.cluster.nodes - 1));
   return a;
 }
 
@@ -111,9 +103,9 @@ void draw_liars(Draws& draw, Scenario& s) {
     for (std::size_t acts = draw.between(1, 2); acts > 0; --acts) {
       AdversaryPart part;
       part.behaviour = insiders[draw.below(insiders.size())]->name;
-      part.who = one(next);
+      part.who = one_member(next);
       if (draw.chance(60) || find_behaviour(part.behaviour)->needs_target)
-        part.target = one((next + 1 + draw.below(n - 1)) % n);
+        part.target = one_member((next + 1 + draw.below(n - 1)) % n);
       part.from = draw.between(Duration{}, s.duration / 2);
       part.rate = static_cast<std::uint32_t>(draw.between(1, 40));
       part.share_ppm = static_cast<std::uint32_t>(draw.between(100'000, 1'000'000));
@@ -124,7 +116,7 @@ void draw_liars(Draws& draw, Scenario& s) {
   if (draw.chance(40) && !outsiders.empty()) {
     AdversaryPart part;
     part.behaviour = outsiders[draw.below(outsiders.size())]->name;
-    part.target = one(draw.below(n));
+    part.target = one_member(draw.below(n));
     part.from = draw.between(Duration{}, s.duration / 2);
     part.rate = static_cast<std::uint32_t>(draw.between(1, 50));
     part.share_ppm = static_cast<std::uint32_t>(draw.between(10'000, 300'000));
@@ -144,7 +136,7 @@ void draw_renewals(std::uint64_t seed, Scenario& s) {
     renew.what = What::renew;
     renew.at = draw.between(Duration{}, s.duration * 3 / 4);
     const std::size_t first = draw.below(n);
-    renew.who = draw.chance(50) ? one(first) : random_members(draw.between(1, n));
+    renew.who = draw.chance(50) ? one_member(first) : random_members(draw.between(1, n));
     if (draw.chance(60)) {
       renew.peers = random_members(draw.between(1, few));
       if (draw.chance(50)) renew.lasts = draw.between(500ms, 40s);
@@ -153,7 +145,7 @@ void draw_renewals(std::uint64_t seed, Scenario& s) {
       Action cut;
       cut.what = What::cut;
       cut.at = renew.at - std::min<Duration>(renew.at, draw.between(Duration{}, 20s));
-      cut.who = one(draw.chance(50) ? first : draw.below(n));
+      cut.who = one_member(draw.chance(50) ? first : draw.below(n));
       cut.lasts = renew.at - cut.at + draw.between(1s, 20s);
       s.actions.push_back(cut);
     }
@@ -208,7 +200,7 @@ void draw_reflection(std::uint64_t seed, Scenario& s) {
   if (!draw.chance(15)) return;
   AdversaryPart part;
   part.behaviour = "path-reflector";
-  if (draw.chance(60)) part.target = one(draw.below(s.cluster.nodes));
+  if (draw.chance(60)) part.target = one_member(draw.below(s.cluster.nodes));
   part.from = draw.between(Duration{}, s.duration / 2);
   part.share_ppm = static_cast<std::uint32_t>(draw.between(5'000, 100'000));
   s.adversaries.push_back(std::move(part));
@@ -234,7 +226,7 @@ void draw_backlog(std::uint64_t seed, Scenario& s) {
   const std::size_t origin = draw.below(s.cluster.nodes);
   Action event;
   event.what = What::event;
-  event.who = one(origin);
+  event.who = one_member(origin);
   event.every = draw.between(130ms, 1s);
   event.until = draw.between(5s, s.duration);
   event.lasts = draw.between(5min, 1h);
@@ -242,7 +234,7 @@ void draw_backlog(std::uint64_t seed, Scenario& s) {
   for (std::size_t times = draw.between(1, 3); times > 0; --times) {
     Action crash;
     crash.what = What::crash;
-    crash.who = draw.chance(40) ? one(origin) : random_members(1);
+    crash.who = draw.chance(40) ? one_member(origin) : random_members(1);
     crash.at = draw.between(1s, s.duration / 2);
     crash.lasts = draw.between(100ms, s.duration / 2);
     s.actions.push_back(crash);
@@ -287,6 +279,14 @@ void draw_root_changes(std::uint64_t seed, Scenario& s) {
 
 }  // namespace
 
+Picks one_member(std::size_t member) {
+  Picks out;
+  out.kind = Picks::Kind::listed;
+  out.ranges = {{member, member}};
+  out.text = "n" + std::to_string(member);
+  return out;
+}
+
 Picks random_members(std::size_t count) {
   Picks out;
   out.kind = Picks::Kind::number;
@@ -323,6 +323,7 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
     draw_outages(seed, s);
     draw_root_changes(seed, s);
     draw_workload(seed, s);
+    draw_bursts(seed, s);
     draw_advertise(seed, s);
     draw_rules(seed, s);
     draw_starvation(seed, s);
@@ -369,6 +370,7 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
   draw_backlog(seed, s);
   draw_networks(seed, s);
   draw_application_data(seed, s);
+  draw_bursts(seed, s);
   draw_zones(seed, s);
   if (options.views) draw_views(seed, s);
   if (has_all(c.parameters.features, kProtocol2) && versions.chance(60)) c.parameters.features = initial_features(3);

@@ -8,6 +8,7 @@
 
 namespace quorumor::sim {
 
+Picks one_member(std::size_t member);
 Picks random_members(std::size_t count);
 LinkProfile draw_network(Draws& draw);
 // A whole scenario: a cluster of at most `nodes_most` members, operations, successions, and passing faults. With the
@@ -38,6 +39,9 @@ void draw_networks(std::uint64_t seed, Scenario& scenario);
 void draw_advertise(std::uint64_t seed, Scenario& scenario);
 // In half of the scenarios of protocol 2: large events, direct messages, member state, and liars that attack them.
 void draw_application_data(std::uint64_t seed, Scenario& scenario);
+// Brief events and a quorum event. In 15 % of the scenarios each, all members send a burst of events at once, and two
+// send each other a burst of messages.
+void draw_bursts(std::uint64_t seed, Scenario& scenario);
 // A workload for a scenario of operations. A few small clusters also get a cut of more than five minutes.
 void draw_workload(std::uint64_t seed, Scenario& scenario);
 // In half of the scenarios with several zones: signed zones, distances between them, a lost zone, and a zone blocker.
