@@ -16,6 +16,8 @@
 #include <map>
 #include <set>
 #include <tuple>
+#include <utility>
+#include <vector>
 
 namespace quorumor::sim {
 namespace {
@@ -30,9 +32,10 @@ class EventsInOrder final : public Checker {
   }
 
   void on_call(const Stage& stage, World::Index node) override {
-    for (const EventPosition sent : arrivals_.on_call(stage, node)) {
-      if (gateways_.contains(node)) note_carrier(stage, node, sent);
-    }
+    const std::vector<EventPosition> sent = arrivals_.on_call(stage, node);
+    if (!gateways_.contains(node)) return;
+    for (const EventPosition event : sent) note_carrier(stage, node, event);
+    if (const auto change = stage.world.term_since(node)) gateways_[node].interruptions.insert(*change);
   }
 
   void on_action(const Stage& stage, const std::string& what, World::Index node) override {
@@ -128,9 +131,10 @@ class EventsInOrder final : public Checker {
     if (jump.gateway == World::kNobody) return false;
     const Gateway& gateway = gateways_.at(jump.gateway);
     if (reader == kFarPool) {
-      // The gateway's own deliveries are judged like those of any member.
+      // The gateway's own deliveries are judged like those of any member. It also forwards events that its rules
+      // withhold, and their order there is unknown.
       const auto earlier = gateway.turns.find({origin, late}), later = gateway.turns.find({origin, jump.to});
-      if (earlier == gateway.turns.end() || (later != gateway.turns.end() && later->second < earlier->second))
+      if (earlier == gateway.turns.end() || later == gateway.turns.end() || later->second < earlier->second)
         return true;
     } else if (gateway.carriers.contains(late)) {
       const EventPosition earlier = gateway.carriers.at(late), later = gateway.carriers.at(jump.to);
