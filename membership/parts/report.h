@@ -61,7 +61,7 @@ struct ReportHeader {
     member_failed,       // the member stopped answering this node's own probes, or is dead; its state may not change
     member_recovered,    // the member was failed, and no longer is: it is neither gone nor silent
     member_cloned,       // two processes ran as the member `id`, as the one that continues reports (self_claim.h)
-    query                // of the member `id` (perhaps this node); the driver answers with NodeCore::answer
+    query                // of the member `id` (perhaps this node); the application answers with SendAnswer
   } kind = Kind::joined;
   NodeId id{};
   std::string name{};

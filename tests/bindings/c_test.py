@@ -26,7 +26,8 @@ class Symbols(support.Case):
             return re.findall(pattern, (SOURCE / file).read_text().lower())
 
         codes = found(r"(\w+) = (\d+),", "include/quorumor/error_code.h")
-        self.assertEqual(found(r"quorumor_error_(\w+) = (\d+),", "include/quorumor/quorumor.h"), [("none", "0"), *codes])
+        in_c = found(r"quorumor_error_(\w+) = (\d+),", "include/quorumor/quorumor.h")
+        self.assertEqual(in_c, [("none", "0"), *codes])
         names = [name for name, _ in codes]
         self.assertEqual(found(r' = "(\w+)"', "bindings/python/quorumor/_error_code.py"), names)
         self.assertEqual(found(r' = "(\w+)"', "bindings/go/error_code.go"), names)
