@@ -1,23 +1,23 @@
-// Delivers events to the application, those of one origin in the order in which they were sent. Gossip brings a burst
-// in any order, mostly the newest first.
+// A reordering buffer: delivers each origin's events in the order in which they were sent. It is a cursor over the
+// event store. It keeps a key and a deadline for each waiting event, and builds the delivery when the event's turn has
+// come. So the store's limits bound it, and rights are judged at that time.
 //
-// Rules:
-// * An event that was taken is delivered once all earlier events of its origin are (EventsTaken::told is the next
-//   sequence), or once it has waited long enough for them: the time that gossip has, and kPatience for the answer to a
-//   Want (event_gaps.h). A missing event delays the events behind it once. If it arrives later after all, it is
-//   delivered late; its sequence shows that.
-// * Events do not wait for what event_gaps.h treats as history. That is not always known: the first event of an origin
-//   that a joiner hears may wait in vain for earlier ones that ended long ago. A query waits half its TTL at most.
-// * While a starting node's first sync is under way, events of other members wait that long for its end, because it
-//   may bring earlier ones. Its peer may lack some. So until the syncs that follow a start are done (sync_progress.h),
-//   an event also waits that long for a predecessor that is history.
-// * An event also waits that long for earlier events that were taken and lack their payload, in any generation and
-//   also if they are history. An event that was overtaken delays only other overtaken ones.
-// * An event is recorded (deliveries.h) only when it is delivered. After a restart, a sync brings the waiting ones
-//   again.
-// * Bound: kMost events, or more at a raised event rate, and one origin's backlog more while payloads are missing. When
-//   more wait, the first event of the origin with the most waiting events is delivered out of turn: an origin that
-//   omits sequences delays and reorders only its own events.
+// Terms:
+// * An event is complete once this node has its payload. Its deadline is `wait_max` after that.
+// * An event is passed once it is delivered, or a later one has skipped it.
+// * History is what a running origin sent before this node knew that process (EventsTaken::told).
+//
+// The rule: deliver a complete event when nothing earlier of its origin is stored and not yet passed, and its
+// predecessor is passed or known to be history. At its deadline, deliver the origin's earlier complete events, skip the
+// others, and deliver this one.
+//
+// Nothing is known to be history while this node is catching up (sync_progress.h), or just after the origin has
+// restarted (restarts.h). Skipped events are delivered late, and follow the same rule among themselves. A carrier of a
+// forwarded event also waits for other pools' orders that are on their way, because they may revoke its sender.
+//
+// An event is recorded (deliveries.h) only when it is delivered. After a restart, a sync brings the waiting ones again.
+//
+// An attacker can still: delay and reorder its own events, and delay forwarded events until their deadlines.
 #pragma once
 
 #include "services/events/cosigned_events.h"
@@ -30,55 +30,68 @@ namespace quorumor {
 
 class EventSequencer {
  public:
-  static constexpr std::size_t kMost = 256;
-  static constexpr Duration kPatience = 2s;
+  static constexpr Duration kPatience = 2s;  // for the answer to a request for a missing event
+  static Duration wait_max(Duration gossip_interval) noexcept {
+    return EventGaps::kGrace * gossip_interval + kPatience;
+  }
 
-  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, UsesTable, UsesEffects, ReadsQuotas, ReadsJoined,
-                                ReadsServices>;
+  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, UsesTable, UsesEffects, ReadsServices>;
 
-  EventSequencer(const Needs& needs, Deliveries& deliveries, QuorumEvents& quorum, CosignedEvents& cosigned,
-                 EventGate& gate)
-      : s_(needs), deliveries_(deliveries), gate_(gate), quorum_(quorum), cosigned_(cosigned) {}
+  EventSequencer(const Needs& needs, EventStore& store, Deliveries& deliveries, QuorumEvents& quorum,
+                 CosignedEvents& cosigned, EventGate& gate)
+      : s_(needs), store_(store), deliveries_(deliveries), gate_(gate), quorum_(quorum), cosigned_(cosigned) {}
 
-  // False if the event is waiting already. Requires: it is verified and not delivered yet.
-  bool add(Delivery event);
-  // The event is in the store, and lacks its payload. `add` or `give_up` must follow.
-  void await(const EventKey& key);
-  // The event has ended. False if it was not awaited.
+  // These three require that the event is verified and not delivered.
+  // The event is complete. False if it was already.
+  bool add(const Delivery& event);
+  // The event lacks its payload. `add` or `give_up` must follow.
+  void await(const Delivery& event);
+  // The event has nothing to deliver. It still takes its turn, so that its successor waits for missing earlier events.
+  void add_placeholder(const EventKey& key);
+
+  // An incomplete event has ended. False if it was not awaited.
   bool give_up(const EventKey& key);
-  // The origin's waiting events are judged again at the end of this call.
-  void on_erase(const Member&) { s_.effects.post(EventsHeld{}); }
-  // Delivers the events that need not wait any longer. Called once all events of a call are added, and when a waiting
-  // time is over.
-  void tell_ready();
+  // The store is about to drop this event.
+  void on_drop(const EventKey& key);
+  // Delivers the events whose turn has come. Called once all events of a call are added.
+  void advance();
   void on_timer();
   std::optional<Instant> next_deadline() const noexcept { return due_; }
-  std::size_t size() const noexcept { return held_.size(); }
+  std::size_t size() const noexcept { return deadlines_.size(); }  // of complete events that wait
 
  private:
-  struct Held {
-    Delivery event;
-    Instant until;
-    bool was_overtaken = false;
+  struct Waiting {
+    std::optional<Instant> deadline{};  // empty while the event is incomplete
+    bool is_placeholder = false;
+    bool is_carrier = false;
+    // Delivery::large and a fetched Delivery::payload. The payload service may evict them during the wait.
+    Payload large{}, small{};
   };
-  using HeldMap = std::map<EventKey, Held>;
-  HeldMap::iterator end_of(const NodeId& origin);
-  bool is_ready(const EventKey& key, const Held& held);
-  void note_news();
-  // The state of the origin's current generation; nullptr if the event is of an earlier one.
-  EventsTaken* taken_of(const Delivery& event);
-  void tell(Delivery& event);
-  void tell_one_out_of_turn();
+  using Queue = std::map<EventKey, Waiting>;
+
+  Queue& queue_of(const EventKey& key) noexcept { return skipped_.contains(key) ? skipped_ : waiting_; }
+  void begin_wait(const EventKey& key, Waiting waiting, Duration wait);
+  Waiting remove(const EventKey& key);
+  void plan_advance();
+  EventsTaken* progress_of(const EventKey& key);
+  // True if another pool's orders may still arrive that were sent around this time.
+  bool expects_orders(WallTime sent_at) const;
+  Instant turn_at(const EventKey& key, const Waiting& waiting);
+  void pass_through(const EventKey& last);
+  void pass(const EventKey& key);
+  void deliver(const EventKey& key, const Waiting& waiting);
 
   Needs s_;
+  EventStore& store_;
   Deliveries& deliveries_;
   EventGate& gate_;
-  QuorumEvents& quorum_;  // where statements go that need others
+  QuorumEvents& quorum_;
   CosignedEvents& cosigned_;
-  HeldMap held_;
-  std::set<EventKey> awaited_, overtaken_;  // events that lack their payload; the store bounds them
-  bool has_news_ = false;                   // an event was added since the last tell_ready
-  std::optional<Instant> due_;              // when the first of them has waited for long enough
+  Queue waiting_, skipped_;
+  std::set<std::pair<Instant, EventKey>> deadlines_;
+  std::set<EventKey> incomplete_orders_;
+  bool is_advance_planned_ = false;
+  std::optional<Instant> due_;
 };
 
 }  // namespace quorumor

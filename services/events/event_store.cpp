@@ -47,7 +47,7 @@ const EventStore::Held* EventStore::find(const EventKey& key) const noexcept {
   const Origin* const of = origin(key.origin);
   if (of == nullptr) return nullptr;
   const auto found = of->events.find(key.at);
-  return found != of->events.end() && s_.now <= found->second.until ? &found->second : nullptr;
+  return found != of->events.end() && !found->second.has_ended(s_.now) ? &found->second : nullptr;
 }
 
 std::string EventStore::origin_name(const NodeId& id) const {
@@ -178,6 +178,21 @@ void EventStore::trim(const NodeId& id, std::size_t kept) {
   while (origin.events.size() > kept) erase(id, origin, origin.events.begin());
 }
 
+void EventStore::end_oldest(const NodeId& id, std::size_t kept) {
+  Origin& origin = origins_.at(id);
+  auto at = origin.events.begin();
+  for (std::size_t left = origin.events.size(); left > kept; --left) {
+    Held& held = at->second;
+    held.until = std::min(held.until, s_.now);
+    origin.first_end = std::min(origin.first_end, held.until);
+    at = held.turn == Turn::waiting ? std::next(at) : erase(id, origin, at);
+  }
+}
+
+void EventStore::set_turn(const EventKey& key, Turn turn) {
+  if (find(key) != nullptr) origins_.at(key.origin).events.at(key.at).turn = turn;
+}
+
 std::vector<NodeId> EventStore::keep_members(const Succession& succession) {
   std::vector<NodeId> others;
   for (const auto& [id, origin] : origins_) {
@@ -217,7 +232,7 @@ void EventStore::prune(const NodeId& id, Origin& origin) {
   origin.first_end = Instant::max();
   for (auto at = origin.events.begin(); at != origin.events.end();) {
     const Held& held = at->second;
-    const bool is_void = held.until < s_.now || (has_verdict && s_.verdicts.is_evicted(id, key, held.serial));
+    const bool is_void = held.has_ended(s_.now) || (has_verdict && s_.verdicts.is_evicted(id, key, held.serial));
     if (!is_void) origin.first_end = std::min(origin.first_end, held.until);
     at = is_void ? erase(id, origin, at) : std::next(at);
   }

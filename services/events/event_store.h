@@ -47,6 +47,9 @@ class EventStore {
   static constexpr std::chrono::milliseconds kSlot{4000};
   static constexpr std::size_t kSlots = 8;
 
+  // How far the sequencer has come with a complete event. The store keeps a waiting one beyond its TTL.
+  enum class Turn : std::uint8_t { none, waiting, passed };
+
   struct Held {
     ByteVector record, payload;
     Serial serial;
@@ -54,6 +57,9 @@ class EventStore {
     Instant until;
     std::uint64_t hash = 0;  // of the signed content
     EventPolicy policy = EventPolicy::origin_signed;
+    Turn turn = Turn::none;
+
+    bool has_ended(Instant now) const noexcept { return until < now && turn != Turn::waiting; }
 
     Rumor rumor() const noexcept { return {RumorKind::event, record, payload}; }
   };
@@ -99,6 +105,9 @@ class EventStore {
   void add(Origin& origin, const EventHeader& event, const Rumor& rumor);
   // Drops all but the newest `kept` events of the origin.
   void trim(const NodeId& origin, std::size_t kept);
+  // As `trim`, but waiting events stay until their turn.
+  void end_oldest(const NodeId& origin, std::size_t kept);
+  void set_turn(const EventKey& key, Turn turn);  // does nothing if the event is not held
   // After a change of term: keeps only the events of members in the table, and of all that a planned order lists,
   // under their new credentials. Returns the other origins.
   std::vector<NodeId> keep_members(const Succession& succession);

@@ -162,7 +162,7 @@ Events::Events(const ServiceHost& host)
       large(host, host.services.get<Payloads>(), store, [this](const EventKey& key) { on_payload(key); }),
       quorum(host, EventCounters(host.own_counters), host.transitions, store, deliveries, gate, large),
       cosigned(host, store, deliveries, quorum, gate),
-      order(host, deliveries, quorum, cosigned, gate),
+      order(host, store, deliveries, quorum, cosigned, gate),
       s_(host),
       budget_(host.quotas.channel_of(kEventBudgets[0])),
       counters_(host.own_counters),
@@ -170,7 +170,12 @@ Events::Events(const ServiceHost& host)
       tree_(host.services.get<Broadcast>()),
       payloads_(host.services.get<Payloads>()),
       zones_(host.services.get<Zones>()),
-      handover_(host, counters_, store) {}
+      handover_(host, counters_, store) {
+  store.on_drop([this](const EventKey& key, const EventStore::Held& held) {
+    quorum.on_drop(key, held);
+    order.on_drop(key);
+  });
+}
 
 void Events::on_want(const WantItem& item, FunctionRef<void(const Rumor&)> add) {
   add(find(item.id, Sequence{item.coordinate}));
@@ -190,10 +195,7 @@ void Events::on_term(const Succession& succession) {
   for (const NodeId& origin : store.keep_members(succession)) withdraw(origin);
 }
 
-void Events::on_erase(const Member& member) {
-  gaps.on_erase(member);
-  order.on_erase(member);
-}
+void Events::on_erase(const Member& member) { gaps.on_erase(member); }
 
 void Events::on_frame(Member& sender, const std::optional<Endpoint>& /*from*/, const Message& message) {
   gaps.on_stated(sender, message.next_event);
@@ -205,10 +207,10 @@ void Events::on_awaited_frame(const Member& sender, const Message& message) {
 }
 
 void Events::on_effect(const Effect& effect) {
-  if (std::holds_alternative<EventsHeld>(effect)) order.tell_ready();
+  if (std::holds_alternative<EventsHeld>(effect)) order.advance();
   if (const auto* const ended = std::get_if<StreamEnded>(&effect)) {
     handover_.on_stream_ended(*ended);
-    order.tell_ready();  // events may have waited for this sync
+    order.advance();  // events may have waited for this sync
   }
 }
 
@@ -337,7 +339,7 @@ bool Events::is_within_limits(const EventHeader& event, const Member* origin, bo
     s_.quotas.admits(s_.now, *origin, budget_, 1, is_by_origin);
     if (s_.quotas.floods(s_.now, *origin)) {
       withdraw(event.origin);
-      store.trim(event.origin, EventGaps::kDoubted);
+      store.end_oldest(event.origin, EventGaps::kDoubted);
     }
     return false;
   }
@@ -404,7 +406,8 @@ void Events::apply(const EventHeader& event, const Signer& signer, Member* origi
 void Events::deliver(const EventHeader& event, Member* origin) {
   if (is_current(event, origin)) gaps.on_taken(*origin, event.sequence);
   // The process that asked may have ended. Otherwise deliver_question follows.
-  if (!is_current(event, origin) && event.policy == EventPolicy::question) return;
+  if (!is_current(event, origin) && event.policy == EventPolicy::question)
+    return order.add_placeholder(key_in_store(event));
   release(store.delivery_of(key_in_store(event)));
 }
 
@@ -430,8 +433,8 @@ void Events::keep_payload(const EventKey& key) {
 // A statement counts while its payload is on its way. The quorum's delivery waits for that.
 void Events::release(Delivery delivery) {
   const bool is_statement = delivery.needs_quorum;
-  if (!gather(delivery) && !is_statement) return order.await({delivery.id, {delivery.generation, delivery.sequence}});
-  if (order.add(std::move(delivery)) && !is_statement) ++counters_["events_delivered"];
+  if (!gather(delivery) && !is_statement) return order.await(delivery);
+  if (order.add(delivery) && !is_statement) ++counters_["events_delivered"];
 }
 
 void Events::on_payload(const EventKey& key) {

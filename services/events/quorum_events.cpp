@@ -49,10 +49,10 @@ QuorumEvents::QuorumEvents(const Needs& needs, EventCounters counters, Transitio
       deliveries_(deliveries),
       gate_(gate),
       large_(large),
-      member_since_(s_.now) {
-  store_.on_drop([this](const EventKey& key, const EventStore::Held& held) {
-    if (held.policy == EventPolicy::corroborated) open_.erase({content_digest(held), key});
-  });
+      member_since_(s_.now) {}
+
+void QuorumEvents::on_drop(const EventKey& key, const EventStore::Held& held) {
+  if (held.policy == EventPolicy::corroborated) open_.erase({content_digest(held), key});
 }
 
 std::size_t QuorumEvents::bytes() const noexcept {

@@ -56,6 +56,7 @@ class QuorumEvents {
   void on_payload(const EventKey& statement);
   void on_ring();
   void on_timer();
+  void on_drop(const EventKey& key, const EventStore::Held& held);  // the store is about to drop this event
   std::optional<Instant> next_deadline() const;
 
   // The record of delivered contents, which also serves quorum events of other pools. `is_absorbed`: a statement that

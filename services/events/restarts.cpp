@@ -24,25 +24,20 @@ Sequence Restarts::last_outstanding(const Member& member) const {
   return is_all_told ? Sequence{} : Sequence{end.value - 1};
 }
 
-std::optional<Instant> Restarts::waits_until(const EventKey& key, WallTime sent_at,
-                                             const Deliveries& deliveries) const {
+Restarts::Restart Restarts::latest_of(const NodeId& id) const {
+  const Member* const member = s_.table.find(id);
+  return member != nullptr ? restarts_[*member] : Restart{};
+}
+
+std::optional<EventPosition> Restarts::predecessor_of(const EventKey& key) const {
   const auto& [generation, sequence] = key.at;
-  if (sent_at < started_on_wall_ && s_.now < started_at_ + kWait) {
-    const bool is_next =
-        sequence > Sequence{1} && deliveries.has(key.origin, {generation, Sequence{sequence.value - 1}});
-    if (!is_next) return started_at_ + kWait;
-  }
-  const Member* const origin = s_.table.find(key.origin);
-  const Restart restart = origin != nullptr ? restarts_[*origin] : Restart{};
-  if (s_.now >= restart.until) return std::nullopt;
-  EventPosition predecessor;
-  if (sequence > Sequence{1}) {
-    predecessor = {generation, Sequence{sequence.value - 1}};
-  } else if (generation > restart.last.generation) {
-    predecessor = restart.last;
-  }
-  if (predecessor.sequence == Sequence{} || deliveries.has(key.origin, predecessor)) return std::nullopt;
-  return restart.until;
+  if (sequence > Sequence{1}) return EventPosition{generation, Sequence{sequence.value - 1}};
+  const EventPosition last = latest_of(key.origin).last;
+  return generation > last.generation && last.sequence != Sequence{} ? std::optional(last) : std::nullopt;
+}
+
+Instant Restarts::history_known_at(const EventKey& key) const {
+  return predecessor_of(key) ? latest_of(key.origin).until : s_.now;
 }
 
 }  // namespace quorumor

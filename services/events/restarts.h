@@ -6,15 +6,12 @@
 // * The predecessor of the new process's first event is the former process's last event, which a leave names. After a
 //   crash it is unknown, so the first event waits until kWait is over.
 // * The first event does not wait if the former process has been gone for kWait. Its missing events are late by then.
-// * For kWait after this node's own start, each older event waits for its predecessor too. That of a first event is
-//   unknown. All peers of the first syncs may lack earlier events, and even the origin those of its former process.
 //
 // An attacker can still: delay its own events.
 #pragma once
 
 #include "membership/parts/service.h"
 #include "membership/table/per_member.h"
-#include "services/events/deliveries.h"
 #include "services/events/event_store.h"
 
 namespace quorumor {
@@ -28,19 +25,20 @@ class Restarts final : public Service {
 
   // Requires: the member still has the core of its former process.
   void on_restart(const Member& member) override;
-  // The end of the event's wait for its predecessor. Empty if it need not wait.
-  std::optional<Instant> waits_until(const EventKey& key, WallTime sent_at, const Deliveries& deliveries) const;
+  // Empty for the first event of a process, unless the former process may have events outstanding.
+  std::optional<EventPosition> predecessor_of(const EventKey& key) const;
+  // Until then, a missing predecessor of this event may still be on its way.
+  Instant history_known_at(const EventKey& key) const;
 
  private:
   struct Restart {
     Instant until;
     EventPosition last;  // of the former process; sequence 0 if no event of it is outstanding
   };
+  Restart latest_of(const NodeId& id) const;
   Sequence last_outstanding(const Member& member) const;
 
   Needs<ReadsClock, ReadsTable> s_;
-  const Instant started_at_ = s_.now;
-  const WallTime started_on_wall_ = s_.wall_now();
   PerMember<Restart> restarts_{s_.table};
 };
 

@@ -1,10 +1,15 @@
-// Tells how far this node's syncs have come, so that events can wait for earlier ones that a sync may still bring
-// (event_sequencer.h). Syncs run in a later layer, which reports to this service.
+// Tells whether this node is catching up: it has been absent, so its syncs may still bring events that are older than
+// those that it has. One sync is not enough, because that peer may lack some too.
+//
+// The state begins at a start, a change of term or a resume. It ends after syncs with three different peers, or with
+// all, or one wait after the first sync. A resumed node may need no sync, so it waits for the first one only that long.
 #pragma once
 
 #include "base/assert.h"
 #include "membership/parts/service.h"
+#include "services/events/event_sequencer.h"
 
+#include <algorithm>
 #include <cstddef>
 
 namespace quorumor {
@@ -15,23 +20,38 @@ class SyncProgress final : public Service {
 
   explicit SyncProgress(const ServiceHost& host) : s_(host) {}
 
-  // This node has dialled for a sync, or a peer has authenticated for one.
+  // Syncs run in a later layer, which reports them here. One begins when this node dials, or a peer has authenticated.
   void on_begun() noexcept { ++under_way_; }
-  // `peers`: how many members this process has synced with, up to kSyncsToDeclare.
-  void on_ended(std::size_t peers) {
+  void on_ended() {
     QUORUMOR_ASSERT(under_way_ > 0);
     --under_way_;
-    peers_ = peers;
   }
+  void on_synced(const NodeId& peer) {
+    if (!is_catching_up() || std::ranges::count(peers_, peer) > 0) return;
+    if (peers_.empty()) until_ = s_.now + EventSequencer::wait_max(s_.config.gossip_interval);
+    peers_.push_back(peer);
+    if (peers_.size() == peers_.capacity() || peers_.size() + 1 >= s_.live) skip();
+  }
+  // Ends the state. The simulator calls it for a node that starts with all that its syncs would bring.
+  void skip() noexcept { until_ = s_.now; }
+
+  void on_term(const Succession& /*succession*/) override { begin(Instant::max()); }
+  void on_gap() override { begin(std::max(until_, s_.now + EventSequencer::wait_max(s_.config.gossip_interval))); }
 
   bool is_under_way() const noexcept { return under_way_ > 0; }
-  // True until the syncs that follow a start are done (services/joining/joiner.h).
-  bool needs_more_peers() const noexcept { return peers_ < kSyncsToDeclare && peers_ + 1 < s_.live; }
+  bool is_catching_up() const noexcept { return s_.now < until_; }
+  Instant catches_up_until() const noexcept { return until_; }  // at the latest
 
  private:
-  Needs<ReadsLive> s_;
+  void begin(Instant until) {
+    peers_.clear();
+    until_ = until;
+  }
+
+  Needs<ReadsClock, ReadsConfig, ReadsLive> s_;
   std::size_t under_way_ = 0;
-  std::size_t peers_ = 0;
+  UsesSyncs::List peers_;
+  Instant until_ = Instant::max();
 };
 
 inline constexpr ServiceDeclaration SyncProgress::kDeclaration{.name = "sync-progress",

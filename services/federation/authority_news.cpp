@@ -14,6 +14,20 @@ PublicKey later_authority(const Authorities& held) noexcept {
   return held.term().number > 1 ? held.term().authority : PublicKey{};
 }
 
+// Each gateway's newest bulletin may have reports that only a new term makes valid.
+void take_bulletins_again(Events& events, SiteTable& sites) {
+  for (const auto& [id, origin] : events.store.all()) {
+    for (auto at = origin.events.rbegin(); at != origin.events.rend(); ++at) {
+      const EventHeader event = decode_event(at->second.rumor().content()).value();
+      if (event.name != kBulletinName || event.policy != EventPolicy::origin_signed) continue;
+      if (!events.deliveries.has(id, at->first) || !events.store.signatory_of({id, at->first})) continue;
+      Delivery bulletin = events.store.delivery_of({id, at->first});
+      if (events.large.complete(bulletin)) sites.take(bulletin);
+      break;
+    }
+  }
+}
+
 }  // namespace
 
 // --- accepted pools ---
@@ -50,6 +64,7 @@ void Federation::on_revocations(const Delivery& event) {
     s_.out.push(Persist{file_slot_, false, pools_.file()});
     events_.gate.access.note_change();
   }
+  if (news.kind == Kind::followed) take_bulletins_again(events_, sites_);
 }
 
 // The alarm shows no fingerprint, because the operator might pin it, and a thief may have made the orders.

@@ -110,10 +110,7 @@ bool Federation::complete_carrier(Delivery& delivery) {
 
 void Federation::on_reserved_event(const Delivery& event) {
   if (event.topic == kCarrierName) return on_carrier(event);
-  if (event.topic == kBulletinName && !sites_.take(event)) {
-    const bool is_in_turn = events_.deliveries.has(event.id, {event.generation, event.sequence});
-    if (is_in_turn) ++counters_["forwarded_refused"];
-  }
+  if (event.topic == kBulletinName && !sites_.take(event)) ++counters_["forwarded_refused"];
   if (event.topic == kRevokedName) on_revocations(event);
 }
 

@@ -389,8 +389,11 @@ void Sessions::on_closed(Connection& connection) {
   if (synced) ++s_.counters.syncs;
   if (synced) confirm_alike(session);
   // Who has no ring has seen nothing of the cluster either: another side of the story is still missing.
-  if (synced && session.peer_has_ring) s_.note_synced(session.peer());
-  if (session.purpose != Purpose::probe) s_.services.get<SyncProgress>().on_ended(s_.synced_with.size());
+  if (synced && session.peer_has_ring) {
+    s_.note_synced(session.peer());
+    s_.services.get<SyncProgress>().on_synced(session.peer());
+  }
+  if (session.purpose != Purpose::probe) s_.services.get<SyncProgress>().on_ended();
   if (!connection.is_inbound() || synced) {
     s_.effects.post(StreamEnded{connection.endpoint, session.purpose, session.succeeded, connection.refusal,
                                 session.peer(), connection.is_inbound(), connection.refused_here, session.peer_has_ring,

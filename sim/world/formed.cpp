@@ -1,6 +1,7 @@
 #include "sim/world/formed.h"
 
 #include "node/core/impl.h"
+#include "services/events/sync_progress.h"
 
 #include <type_traits>
 #include <utility>
@@ -65,6 +66,7 @@ void implant(Impl& reader, const std::vector<Impl*>& members, const Everybody& e
     reader.transitions.standing().adopt(*member);
     UsesSyncs(s).note_synced(member->id());
   }
+  s.services.get<SyncProgress>().skip();
 }
 
 }  // namespace

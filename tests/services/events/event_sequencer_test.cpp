@@ -1,6 +1,6 @@
 // In which order an application hears of events: a burst as it was sent, a gap waited for, but not for ever.
+#include "services/events/gateway_names.h"
 #include "services/events/restarts.h"
-#include "services/joining/commands.h"
 #include "support/labs/event_lab.h"
 #include "support/labs/support.h"
 
@@ -82,37 +82,60 @@ TEST_CASE("who joins late is told the live events of a burst as they were sent")
   CHECK(std::is_sorted(told.begin(), told.end()));
 }
 
-TEST_CASE("a gossiped event waits for the end of the first sync, which may bring earlier ones") {
+TEST_CASE("a node that catches up holds only events with an unknown predecessor") {
   OrderLab lab;
-  NodeCore& node = lab.f.node();
-  CoreAccess::impl(node).state.joined = false;
-  std::vector<StreamId> dials;
-  const auto note_dials = [&dials](std::span<const Output> outputs) {
-    for (const Output& output : outputs) {
-      const auto* const request = std::get_if<StreamRequest>(&output);
-      if (request != nullptr && request->action == StreamRequest::Action::dial) dials.push_back(request->id);
-    }
-  };
-  note_dials(node.call(lab.f.now(), AddSeeds{std::array{Endpoint::v6({std::byte{0xfd}}, 7947)}}));
-  note_dials(node.on_timer(lab.f.now()));
-  REQUIRE_FALSE(dials.empty());
-  CHECK(lab.say(3, lab.header(3, 2)));
+  CHECK(lab.say(4, lab.header(4, 1)));
+  lab.syncs().on_gap();
   CHECK(lab.say(3, lab.header(3, 1)));
-  CHECK(lab.heard.empty());
-  for (const StreamId dial : dials) lab.hear(node.on_stream(lab.f.now(), dial, StreamEvent{}));
+  CHECK(lab.say(4, lab.header(4, 2)));
+  CHECK(lab.sequences() == OrderLab::Numbers{1, 2});
+  lab.run(OrderLab::kWait);
+  CHECK(lab.sequences() == OrderLab::Numbers{1, 2, 1});
+}
+
+TEST_CASE("catching up ends after syncs with three different peers, or one wait after the first sync") {
+  OrderLab lab;
+  lab.syncs().on_gap();
+  lab.pass(1s);
+  for (const std::size_t peer : {1U, 2U, 2U, 1U}) lab.syncs().on_synced(lab.id(peer));
+  lab.pass(OrderLab::kWait - 1ms);
+  CHECK(lab.syncs().is_catching_up());
+  SUBCASE("a third peer") { lab.syncs().on_synced(lab.id(3)); }
+  SUBCASE("the time") { lab.pass(1ms); }
+  CHECK_FALSE(lab.syncs().is_catching_up());
+}
+
+TEST_CASE("the store keeps a waiting event beyond its TTL") {
+  OrderLab lab;
+  EventHeader ending = lab.header(3, 2);
+  ending.at -= ending.ttl + Events::kSkew;
+  CHECK(lab.say(3, ending));
+  lab.run(OrderLab::kWait + 2s);
+  CHECK(lab.sequences() == OrderLab::Numbers{2});
+  CHECK(CoreAccess::impl(lab.f.node()).event_store.size() == 0);
+}
+
+TEST_CASE("an old event of a former process waits for its predecessor") {
+  OrderLab lab;
+  const EventHeader first = lab.header(3, 1), second = lab.header(3, 2);
+  lab.move_to_generation(3, 2, 1);
+  lab.run(5s);
+  CHECK(lab.say(3, second));
+  lab.run(OrderLab::kWait - 100ms);
+  CHECK(lab.say(3, first));
   CHECK(lab.sequences() == OrderLab::Numbers{1, 2});
 }
 
-TEST_CASE("a stranger's connection is no first sync") {
+TEST_CASE("a bulletin takes effect at once, and does not hide a gap from its successor") {
   OrderLab lab;
-  NodeCore& node = lab.f.node();
-  CoreAccess::impl(node).state.joined = false;
-  StreamEvent connected;
-  connected.kind = StreamEvent::Kind::connected;
-  node.on_stream(lab.f.now(), kInboundStream | 1, connected);
-  REQUIRE(CoreAccess::impl(node).connections.size() == 1);
+  EventHeader bulletin = lab.header(3, 2);
+  bulletin.name = kBulletinName;
+  CHECK(lab.say(3, bulletin));
+  CHECK(counter_named(lab.counters(), "forwarded_refused") == 1);  // it is empty
+  CHECK(lab.say(3, lab.header(3, 3)));
   CHECK(lab.say(3, lab.header(3, 1)));
-  CHECK(lab.sequences() == OrderLab::Numbers{1});
+  CHECK(lab.sequences() == OrderLab::Numbers{1, 3});
+  CHECK(counter_named(lab.counters(), "forwarded_refused") == 1);
 }
 
 TEST_CASE("a joiner keeps the order although its seed lacks earlier events") {
@@ -130,7 +153,7 @@ TEST_CASE("a joiner keeps the order although its seed lacks earlier events") {
   CHECK(told_of(world, late, 1) == OrderLab::Numbers{1, 2, 3});
 }
 
-TEST_CASE("a joiner keeps the order although all peers of its first syncs lack earlier events") {
+TEST_CASE("a joiner keeps the order although the peers of its first two syncs lack earlier events") {
   sim::World world(54);
   form_cluster(world, 4);
   world.set_reachable([](std::size_t a, std::size_t b) { return a != 1 && b != 1; });
@@ -142,12 +165,12 @@ TEST_CASE("a joiner keeps the order although all peers of its first syncs lack e
   world.crash(1);
   REQUIRE(offer(world, 2, RumorKind::event, records[1]) == IntakeResult::accepted);
   world.run_for(30s);
-  const auto late = world.add(spec("late", {0, 2, 3}));
+  const auto late = world.add(spec("late", {0, 2}));
   world.start(late);
   const NodeParts& state = CoreAccess::impl(world.core(late)).state;
-  REQUIRE(world.run_until([&] { return state.synced_with.size() == kSyncsToDeclare; }, Restarts::kWait - 100ms));
+  REQUIRE(world.run_until([&] { return state.synced_with.size() == 2; }, 2s));
   REQUIRE(offer(world, late, RumorKind::event, records[0]) == IntakeResult::accepted);
-  world.run_for(Restarts::kWait);
+  world.run_for(OrderLab::kWait);
   CHECK(told_of(world, late, 1) == OrderLab::Numbers{1, 2});
 }
 
@@ -170,13 +193,13 @@ TEST_CASE("a joiner keeps the order although its seed lacks the events of a form
 
   const auto late = world.add(spec("late", {2}));
   world.start(late);
-  world.run_for(Restarts::kWait - 100ms);
+  REQUIRE(world.run_until([&] { return CoreAccess::impl(world.peek(late)).state.synced_with.size() == 2; }, 2s));
   REQUIRE(offer(world, late, RumorKind::event, former) == IntakeResult::accepted);
   REQUIRE(world.run_until([&] { return told_of(world, late, 1).size() == 2; }, 10s));
   CHECK(told_of(world, late, 1) == OrderLab::Numbers{2, 1});
 }
 
-TEST_CASE("a joiner waits for expired events only for two seconds") {
+TEST_CASE("a joiner waits for expired events only while it catches up") {
   sim::World world(53);
   form_cluster(world, 3);
   REQUIRE(!world.broadcast(1, "step", "", 1s));
@@ -184,9 +207,10 @@ TEST_CASE("a joiner waits for expired events only for two seconds") {
   world.run_for(30s);
   const auto late = world.add(spec("late", {2}));
   world.start(late);
-  world.run_for(Restarts::kWait - 10ms);
+  const NodeParts& state = CoreAccess::impl(world.core(late)).state;
+  REQUIRE(world.run_until([&] { return state.synced_with.size() == 2; }, 2s));
   CHECK(told_of(world, late, 1).empty());
-  world.run_for(20ms);
+  REQUIRE(world.run_until([&] { return state.synced_with.size() == 3; }, 2s));
   CHECK(told_of(world, late, 1) == OrderLab::Numbers{2});
 }
 
@@ -277,23 +301,13 @@ TEST_CASE("an event that waits when its reader crashes is news to the next proce
   CHECK(is_recorded(3, 2));
 }
 
-TEST_CASE("an origin that invents gaps fills the bound with its own events, which are then told early") {
+TEST_CASE("no event is delivered out of turn, however many wait") {
   OrderLab lab;
-  CHECK(lab.say(4, lab.header(4, 2)));
-  std::uint64_t sequence = 0;
-  const EventSequencer& order = CoreAccess::impl(lab.f.node()).order;
-  // Each waits for the one before it, which is never sent; four origins share the bound, for each has its quota.
-  for (const std::size_t origin : {1U, 2U, 3U, 5U}) {
-    sequence = 0;
-    for (int i = 0; i < 90; ++i) CHECK(lab.say(origin, lab.header(origin, sequence += 2)));
-    CHECK(order.size() <= EventSequencer::kMost);
+  for (const std::size_t origin : {2U, 3U, 4U, 5U}) {
+    for (std::uint64_t sequence = 2; sequence <= 90; ++sequence) CHECK(lab.say(origin, lab.header(origin, sequence)));
   }
-  CHECK(order.size() == EventSequencer::kMost);
-  const auto of_four = [&] {
-    return CoreAccess::impl(lab.f.node()).state.table.find(lab.id(4))->dossier->events->shown;
-  };
-  CHECK(of_four() == Sequence{3});
-  const std::size_t before = lab.heard.size();
+  CHECK(lab.heard.empty());
   CHECK(lab.say(4, lab.header(4, 1)));
-  CHECK(lab.heard.size() == before + 2);  // it was still held, and is told in its turn
+  CHECK(lab.heard.size() == 90);
+  CHECK(std::ranges::is_sorted(lab.sequences()));
 }

@@ -324,6 +324,17 @@ TEST_CASE("a newcomer has a site's reports while older events still wait") {
   CHECK(lab.count(late, "forwarded_refused") == 1);
 }
 
+TEST_CASE("a bulletin that overtakes its pool's orders is applied again after them") {
+  const RootKeys keys("root");
+  ReceiverLab lab(keys.root.fingerprint());
+  Envelope report = lab.report(0, 5);
+  report.records[0].credential = lab.admitted_by(named_key("heir")).records[0].credential;
+  lab.send(kBulletinName, encode_bulletin({{}, {report}}));
+  REQUIRE(lab.site().reports.empty());
+  lab.show(lab.orders(keys));
+  CHECK(lab.site().reports.size() == 1);
+}
+
 TEST_CASE("the report of a revoked gateway hides no later report") {
   ReceiverLab lab;
   lab.send(kRevokedName, encode_envelope(lab.far.revocation(0, lab.now())));

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "node/core/impl.h"
+#include "services/events/sync_progress.h"
 #include "support/labs/fixture.h"
 
 #include <doctest/doctest.h>
@@ -80,6 +81,7 @@ struct DetectorLab {
       if (impl.state.synced_with.size() < synced) UsesSyncs(impl.state).note_synced(id(i));
     }
     impl.joiner.set_joined("played");
+    impl.state.services.get<SyncProgress>().skip();
     pass(100ms);
     for (const StreamRequest& r : std::vector(dials)) {  // to the members that it remembers: nobody is there
       take(f.node().on_stream(f.now(), r.id, StreamEvent{}));

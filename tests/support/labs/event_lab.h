@@ -2,6 +2,7 @@
 #pragma once
 
 #include "node/core/impl.h"
+#include "services/events/sync_progress.h"
 #include "support/counter.h"
 #include "support/labs/fixture.h"
 
@@ -23,7 +24,9 @@ struct EventLab {
 
   EventLab() {
     for (std::size_t i = 1; i < 6; ++i) f.prove(i);
+    syncs().skip();
   }
+  SyncProgress& syncs() { return CoreAccess::impl(f.node()).state.services.get<SyncProgress>(); }
   const NodeId& id(std::size_t i) const { return f.person(i).credential.credential.id; }
   Counters counters() { return f.node().stats().counters; }
   WallTime wall() const { return wall_from_seconds(1'700'000'000) + std::chrono::milliseconds{passed}; }
