@@ -104,9 +104,7 @@ void ProbeCycle::ping_a_lost_one() {
 bool ProbeCycle::ask_somebody(Message& question) {
   const auto fits = [this](const Member& m) { return is_peer(s_, m); };
   Member* const whom = s_.sampler.draw_one(s_.sampler.partners(1, fits), fits);
-  constexpr std::uint32_t kCost = 3;  // leaves two thirds of the member's budget to other requests
-  if (whom == nullptr || !asked_.own(*whom).take(s_.now, budgets::wants(s_.quotas.crowd()), kCost)) return false;
-  return sender_.send(*whom, question, Sender::bare());
+  return whom != nullptr && sender_.send(*whom, question, Sender::bare(SendPriority::bulk));
 }
 
 // * Bodies that nobody has brought.

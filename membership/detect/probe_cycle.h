@@ -58,7 +58,6 @@ class ProbeCycle {
   std::deque<NodeId> to_prove_;
   Instant prove_at_;
   Instant meets_until_;
-  PerMember<Gcra> asked_{s_.table};
 };
 
 }  // namespace quorumor

@@ -153,7 +153,6 @@ void Probes::ask(Member& relay, Member& target, Flight& probe) {
   if (probe.carried == Sequence{}) probe.carried = return_path_.next(probe.target, std::nullopt);
   const Bytes ping = sender_.seal_bare(target, sender_.blank(MessageKind::ping, probe.carried), sealed_);
   if (ping.empty()) return;
-  relay_pace_.take(relay);
   Message& request = sender_.blank(MessageKind::relay, probe.carried);
   request.peer = target.id();
   request.sealed = ping;
@@ -173,7 +172,7 @@ void Probes::ask_relays(Member& target, Flight& probe, unsigned more) {
   const auto relays = s_.sampler.draw_spread(s_.table.all(), count, [&](const Member& m) {
     if (!may_relay(m, target) || (probe.kind == ProbeKind::crash && m.is_failed())) return false;
     if (std::ranges::any_of(probe.asked, [&](const Asked& a) { return a.relay == m.id(); })) return false;
-    const bool has_room = relay_pace_.allows(m);
+    const bool has_room = sender_.pacer().allows(m, MessageKind::relay);
     has_spared = has_spared || !has_room;
     return has_room;
   });
@@ -260,14 +259,14 @@ void Probes::on_nack(const Member& relay, Sequence sequence) {
 }
 
 // Lifeguard's rule: relays that say that they got no answer show that this node's own links work; those that say
-// nothing put it in doubt. Without relays the missing ack itself does.
+// nothing put it in doubt. Without relays the missing ack itself does, unless the pace has kept this node from them.
 void Probes::fail(const Flight& probe) {
   const Member* const target = s_.table.find(probe.target);
   if (target != nullptr) s_.contacts.own(*target).answers = AnswerPath::none;
   if (probe.kind != ProbeKind::cycle) return;
   ++s_.counters.probes_failed;
   if (target != nullptr) conflicts_.on_silent(*target);
-  if (probe.asked.empty()) return s_.health.blame(probe.target);
+  if (probe.asked.empty() && !probe.spared_relays) return s_.health.blame(probe.target);
   for (const Asked& a : probe.asked) {
     if (a.word == Word::none) s_.health.blame(a.relay);
   }
@@ -360,7 +359,7 @@ void Probes::probe_again(Member& target, Flight& probe) {
   if (!probe.extended) return;
   if (!probe.stream_tried) try_stream(probe);
   const auto relays = s_.sampler.draw_spread(s_.table.all(), kRelaysAgain, [&](const Member& m) {
-    return may_relay(m, target) && relay_pace_.allows(m);
+    return may_relay(m, target) && sender_.pacer().allows(m, MessageKind::relay);
   });
   for (Member* const relay : relays) ask(*relay, target, probe);
 }

@@ -21,7 +21,7 @@
 //
 // A relay brings an answer back or sends a nack: early if it does not try, and then another is asked at once; at 80 %
 // of the probe timeout if no answer came (relayer.h). Either shows that the relay, and the path to it, works.
-// This node asks a relay less often than the relay allows, so that many probes at once do not mark it as a flooder.
+// A relay for which the pace has no room (membership/spread/pacer.h) is not asked, so its silence counts for nothing.
 //
 // Any authenticated answer of the target to the probe's sequence ends the probe, over whatever path. The first timeout
 // follows from the target's measured round trips (round_trips.h), scaled by local health; the end is fixed, so that
@@ -33,7 +33,6 @@
 #pragma once
 
 #include "membership/detect/address_conflicts.h"
-#include "membership/detect/request_pace.h"
 #include "membership/detect/return_path.h"
 #include "membership/parts/service.h"
 #include "membership/parts/stream_prober.h"
@@ -58,7 +57,7 @@ class Probes {
 
   using Needs =
       quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, UsesSampler, UsesTable, UsesContacts,
-                      UsesHealth, UsesCounters, UsesLinks, UsesOutputs, UsesEffects, UsesServices, ReadsQuotas>;
+                      UsesHealth, UsesCounters, UsesLinks, UsesOutputs, UsesEffects, UsesServices>;
 
   Probes(const Needs& needs, Transitions& transitions, Sender& sender, StreamProber& streams)
       : s_(needs),
@@ -93,7 +92,6 @@ class Probes {
   void on_erase(const Member& member);
   // The process was paused: running probes prove nothing and are dropped.
   void on_gap();
-  void assume_earlier_process() noexcept { relay_pace_.assume_earlier_process(); }
   std::optional<Instant> next_deadline() const;
 
   const AddressConflicts& conflicts() const noexcept { return conflicts_; }
@@ -164,7 +162,6 @@ class Probes {
   ReturnPath return_path_;
   AddressConflicts conflicts_;
   PerMember<RoundTrips> round_trips_{s_.table};
-  RequestPace relay_pace_{s_, budgets::relays};
   std::vector<Flight> probes_;
   // One bit for each of the last 16 answered cycle probes: the first ping was answered directly. Shows whether this
   // node's own paths lose datagrams; unanswered probes do not show that and are left out.

@@ -75,19 +75,20 @@ void Watch::hint_observers(const Member& subject) {
   if (transitions_.judge(subject).condemned) return;
   s_.policy->observers_of(subject.id(), observers_);
   const auto& witnesses = subject.evidence().witnesses();
+  Sender::Options options;
+  // Repeated hints leave room for those of a new failure.
+  if (subject.state == MemberState::unreachable) options.priority = SendPriority::low;
   for (const NodeId& id : observers_) {
     const bool said =
         std::any_of(witnesses.begin(), witnesses.end(), [&](const Witness& w) { return w.accuser == id; });
     Member* observer = s_.table.find(id);
     if (said || observer == nullptr || observer->state != MemberState::alive) continue;
-    // Repeated hints leave room for those of a new failure.
-    if (subject.state == MemberState::unreachable && !hint_pace_.has_half_left(*observer)) continue;
-    if (!s_.contacts[*observer].proven || !hint_pace_.take(*observer)) continue;
+    if (!s_.contacts[*observer].proven) continue;
     Message& hint = sender_.blank(MessageKind::hint);
     hint.peer = subject.id();
     hint.generation = subject.core->core.at.generation;
     hint.incarnation = subject.core->core.at.incarnation;
-    if (sender_.send(*observer, hint, {})) ++s_.counters.hints_out;
+    if (sender_.send(*observer, hint, options)) ++s_.counters.hints_out;
   }
 }
 

@@ -51,7 +51,6 @@ class Watch {
   // A newer claim of this member was accepted.
   void on_claim(const NodeId& id);
   void on_gap();
-  void assume_earlier_process() noexcept { hint_pace_.assume_earlier_process(); }
   void on_erase(const Member& member);
   std::optional<Instant> next_deadline() const;
 
@@ -67,7 +66,6 @@ class Watch {
   void want_accusations();
 
   Needs s_;
-  RequestPace hint_pace_{s_, budgets::hints};
   Sender& sender_;
   Probes& probes_;
   ProbeCycle& probe_cycle_;

@@ -62,6 +62,10 @@ bool LateClaims::ask(Late& late) {
     return is_peer(s_, m) && &m != origin;
   });
   if (whom == nullptr) return true;
+  if (!sender_.pacer().allows(*whom, MessageKind::want)) {
+    --late.tries;
+    return true;
+  }
   Message& question = sender_.blank(MessageKind::want);
   question.wants.push_back({RumorKind::core, late.origin, 0});
   sender_.send(*whom, question, Sender::bare());

@@ -8,8 +8,8 @@ void Services::add(const ServiceDeclaration& declaration, Service& service) {
   for (const RumorKind kind : declaration.rumors) QUORUMOR_ASSERT(is_valid(kind) && owner_of(kind) == nullptr);
   for (const MessageRule& rule : declaration.messages) {
     QUORUMOR_ASSERT(receiver_of(rule.kind) == nullptr);
-    receivers_.push_back({rule.kind, std::nullopt, &service});
-    if (rule.budget != nullptr) receivers_.back().budget = quotas_->channel_of(*rule.budget);
+    receivers_.push_back({rule.kind, Channel{}, rule.budget, &service});
+    if (rule.budget != nullptr) receivers_.back().channel = quotas_->channel_of(*rule.budget);
   }
   for (const Entry& entry : entries_) {
     QUORUMOR_ASSERT(!declaration.stream_channel || declaration.stream_channel != entry.declaration->stream_channel);
@@ -46,11 +46,17 @@ const Services::Receiver* Services::receiver_of(MessageKind kind) const noexcept
   return found == receivers_.end() ? nullptr : &*found;
 }
 
+const Budget* Services::budget_of(MessageKind kind) const noexcept {
+  const Receiver* const receiver = receiver_of(kind);
+  return receiver != nullptr ? receiver->budget : nullptr;
+}
+
 std::optional<MessageResult> Services::receive(const Needs<ReadsClock, UsesQuotas>& node, Member& sender,
                                                const Endpoint& from, const Message& message) const {
   const Receiver* const receiver = receiver_of(message.kind);
   if (receiver == nullptr) return std::nullopt;
-  if (receiver->budget && !node.quotas.take(node.now, sender, *receiver->budget)) return MessageResult::over_limit;
+  if (receiver->budget != nullptr && !node.quotas.take(node.now, sender, receiver->channel))
+    return MessageResult::over_limit;
   return receiver->service->on_message(sender, from, message);
 }
 

@@ -26,7 +26,9 @@ struct ServiceInterface;  // services/operations/interface.h
 
 struct MessageRule {
   MessageKind kind;
-  const Budget* budget = nullptr;  // a declared one, charged to the sender before the service sees the message
+  // A declared one. The receiver charges it before the service sees the message, and the sender keeps within it
+  // (membership/spread/pacer.h).
+  const Budget* budget = nullptr;
 };
 
 struct ServiceCounter {
@@ -233,6 +235,8 @@ class Services {
 
   // nullptr if no service has declared the kind.
   Service* owner_of(RumorKind kind) const noexcept;
+  // nullptr if no service has declared a budget for the kind.
+  const Budget* budget_of(MessageKind kind) const noexcept;
   // Charges the budget and passes the message on. Empty if no service has declared its kind.
   std::optional<MessageResult> receive(const Needs<ReadsClock, UsesQuotas>& node, Member& sender, const Endpoint& from,
                                        const Message& message) const;
@@ -240,7 +244,8 @@ class Services {
  private:
   struct Receiver {
     MessageKind kind;
-    std::optional<Channel> budget;
+    Channel channel;  // of the budget, if there is one
+    const Budget* budget;
     Service* service;
   };
   Service& find(const ServiceDeclaration& declaration) const noexcept;

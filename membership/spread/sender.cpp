@@ -173,6 +173,7 @@ bool Sender::send(Member& to, Message& message, const Options& options) {
   if (to.state == MemberState::evicted && !options.even_evicted) return false;
   if (is_service_kind(message.kind) && !(to.body && has_all(to.body->features, kProtocol2))) return false;
   if (s_.silent || !address || entry == nullptr || !s_.out.room()) return false;
+  if (options.is_paced && pacer_.holds_back(to, message, options.priority)) return false;
   const bool is_valid = is_validated(s_, to, *address);
   const bool is_data = is_service_kind(message.kind) || message.kind == MessageKind::answer;
   if (is_data && !has_direct_path(s_, to) && (!is_valid || !has_relays(to))) keeper_->on_sent_to_hidden(to);
@@ -210,6 +211,7 @@ bool Sender::send(Member& to, Message& message, const Options& options) {
   const MutableBytes sealed = s_.links.seal(link, *entry, plain, space.subspan(used), used > 0);
   if (sealed.empty()) return false;
   if (!emit(to, *address, used + sealed.size(), is_valid && used == 0)) return false;
+  if (options.is_paced) pacer_.on_sent(to, message, options.priority);
   if (!is_service_kind(message.kind)) ++s_.counters.messages_out[static_cast<std::size_t>(message.kind)];
   if (has_relays(to)) keeper_->on_sent_to_hidden(to);
   return true;

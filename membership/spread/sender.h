@@ -7,9 +7,11 @@
 //     kUnprovenIntroduction.
 // The path (paths.h) decides how a sealed datagram leaves: whole, in parts, inside a frame to a relay, or in a stream.
 // A message that does not fit is not sent. An introduction that does not fit is left out, and the message goes alone.
+// A message that would exceed its receiver's rate limits is not sent either (pacer.h).
 #pragma once
 
 #include "membership/parts/paths.h"
+#include "membership/spread/pacer.h"
 #include "membership/spread/rumor_key.h"
 #include "wire/path_message.h"
 
@@ -22,9 +24,9 @@ class Sender {
   using Needs =
       quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, UsesPublicRng, ReadsRing, ReadsTable,
                       UsesContacts, ReadsVerdicts, UsesQueue, ReadsAblation, UsesCounters, ReadsNextEvent, ReadsSilent,
-                      ReadsLive, UsesLinks, UsesOutputs, ReadsSoftware, ReadsServices>;
+                      ReadsLive, UsesLinks, UsesOutputs, ReadsSoftware, ReadsServices, ReadsQuotas>;
 
-  explicit Sender(const Needs& needs) : s_(needs) {}
+  explicit Sender(const Needs& needs) : s_(needs), pacer_(needs) {}
 
   struct Options {
     std::optional<Endpoint> to;      // default: path_to(member)
@@ -36,12 +38,19 @@ class Sender {
     bool is_denied = false;          // state the belief Dead, on behalf of a peer that cannot tell the member
     bool is_retry = false;           // the first try got no answer, so its epoch is in doubt
     bool gossip = true;              // fill up with rumors, if the endpoint is proven
+    bool is_paced = true;            // false only for the liars of tests and of the simulator
+    SendPriority priority = SendPriority::normal;
   };
   // For a message that goes by itself, without gossip.
   static Options bare(const std::optional<Endpoint>& to = std::nullopt) noexcept {
     Options options;
     options.to = to;
     options.gossip = false;
+    return options;
+  }
+  static Options bare(SendPriority priority) noexcept {
+    Options options = bare();
+    options.priority = priority;
     return options;
   }
   // While this object lives, a frame of `whom` under `under` is being answered: even if that epoch has retired here,
@@ -82,10 +91,12 @@ class Sender {
   };
   // Must be called before a path other than UDP is used.
   void set_keeper(PathKeeper& keeper) noexcept { keeper_ = &keeper; }
+  // For a caller that chooses its receiver or its time by the pace.
+  Pacer& pacer() noexcept { return pacer_; }
   // The longest datagram that `to` may be sent at this address now.
   std::size_t most_to(const Member& to, const Endpoint& address, bool introduces) const noexcept;
   // False if nothing could be sent: no address, no epoch key, no link, too long for its address, no room in this call,
-  // or a service's kind for a member of protocol 1.
+  // held back by the pacer, or a service's kind for a member of protocol 1.
   bool send(Member& to, Message& message, const Options& options);
   // Sends a message about paths. An address that is not validated gets what `most_to` allows, or `allowance` bytes if
   // the caller has a reason of its own to trust it. Challenges and responses are never split: they test the MTU.
@@ -116,6 +127,7 @@ class Sender {
   Bytes encode(const Message& message);
 
   Needs s_;
+  Pacer pacer_;
   PathKeeper* keeper_ = nullptr;
   std::uint8_t split_number_ = 0;
   std::pair<const Member*, EntryName> answered_{};

@@ -222,9 +222,7 @@ NodeCore::NodeCore(CoreOptions options, const ValidatedConfig& config, Instant n
   i.joiner.add_seeds(seeds, false);
   i.joiner.remember_members();
   i.roll_call.begin();
-  if (!had_ring || !i.joiner.may_find_others()) return;
-  i.probes.assume_earlier_process();
-  i.watch.assume_earlier_process();
+  if (had_ring && i.joiner.may_find_others()) i.sender.pacer().assume_earlier_process();
 }
 
 NodeCore::~NodeCore() = default;

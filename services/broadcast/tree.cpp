@@ -296,7 +296,8 @@ std::size_t Tree::room_for(Neighbour& link) {
   }
   link.knocks = 0;
   const Rate pace = link_pace(s_.quotas.crowd());
-  if (s_.out.room() && link.pace.take(s_.now, pace)) return sender_.most_to(*link.member, *path, false);
+  const bool may_send = s_.out.room() && sender_.pacer().allows(*link.member, kTreeMessage, SendPriority::low);
+  if (may_send && link.pace.take(s_.now, pace)) return sender_.most_to(*link.member, *path, false);
   keep_earlier(push_at_, s_.now + pace.time_of(1));
   return 0;
 }

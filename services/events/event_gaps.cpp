@@ -156,12 +156,10 @@ Duration EventGaps::pause_after(unsigned tries) noexcept {
 Member* EventGaps::whom(const Gap& gap, Member& origin) {
   const bool has_just_spoken = s_.now - s_.contacts[origin].last_heard <= 2 * grace();
   const bool of_origin = gap.tries == 0 ? has_just_spoken : gap.tries % 2 == 1;
-  constexpr std::uint32_t kCost = 2;  // leaves half of the budget to requests for other records
-  const Rate rate = budgets::wants(s_.quotas.crowd());
-  const auto fits = [&](const Member& m) { return is_peer(s_, m) && asked_[m].allows(s_.now, rate, kCost); };
-  Member* const chosen = of_origin && fits(origin) ? &origin : s_.sampler.draw_one(s_.table.all(), fits);
-  if (chosen != nullptr) asked_.own(*chosen).take(s_.now, rate, kCost);
-  return chosen;
+  const auto fits = [this](const Member& m) {
+    return is_peer(s_, m) && sender_.pacer().allows(m, MessageKind::want, SendPriority::low);
+  };
+  return of_origin && fits(origin) ? &origin : s_.sampler.draw_one(s_.table.all(), fits);
 }
 
 // `first`, and what else of its origin is as due. A question that cannot be sent counts as well: gaps end, whatever

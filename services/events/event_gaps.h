@@ -14,7 +14,7 @@
 //   over.
 // * One Want every kWantEvery, for at most kItems events of one origin. Events that were asked for least often go
 //   first, so that those that nobody has do not delay the others.
-// * A member gets half of the Wants that its budget allows (budgets::wants). Beyond that another member is asked.
+// * These Wants have low priority (membership/spread/pacer.h). If a member's pace has no room, another one is asked.
 // * Bound: kMost gaps; of one origin the newest kOfOrigin (kStated, if only a statement of the origin, which is not
 //   signed, shows them). When full, the oldest gap of the origin with the most gaps is dropped.
 // * If an origin's events could not be obtained, only its newest kDoubted gaps are asked for during kDoubt. So it is
@@ -97,10 +97,9 @@ class EventGaps {
   const EventStore& store_;
   const Deliveries& deliveries_;
   PerMember<Instant> doubted_until_{s_.table};  // nobody had events that the origin stated
-  PerMember<Gcra> asked_{s_.table};
-  Gaps gaps_;          // by origin and sequence
-  Instant due_;        // when the first gap is due, or earlier; meaningless without gaps
-  Instant next_want_;  // the earliest time for it
+  Gaps gaps_;                                   // by origin and sequence
+  Instant due_;                                 // when the first gap is due, or earlier; meaningless without gaps
+  Instant next_want_;                           // the earliest time for it
 };
 
 static_assert(EventGaps::kItems <= limits::kWants, "they go into one Want");

@@ -294,6 +294,9 @@ void Queries::answer(const Delivery& query, AnswerStatus status, Bytes payload) 
 bool Queries::send(Sending& answer) {
   Member* const asker = s_.table.find(answer.asker);
   if (asker == nullptr || !asker->core || s_.now > answer.until) return false;
+  // Answers leave room for this node's receipts, without which the member would repeat its own answers.
+  answer.due = sender_.pacer().ready_at(*asker, MessageKind::answer, SendPriority::low);
+  if (answer.due > s_.now) return true;
   answer.due = s_.now + answer.pause;
   answer.pause = std::min(2 * answer.pause, std::max<Duration>(kAgainMost, (s_.now - answer.since) / 8));
   if (!asker->is_live()) return true;            // it may come back, and then waits for the answer still

@@ -50,7 +50,6 @@ void KeyExchange::ask(Member& whom, const std::optional<Endpoint>& endpoint, con
   if (wanted.is_post_quantum() && pause_ > kVainRequestsMax * kAskAgain) sync_over_tls(whom);
   ask_at_ = s_.now + pause_;
   pause_ = std::min(pause_ + kAskAgain, kAskAgainMost);
-  if (!pace_.take(whom)) return;
   Message& question = sender_.blank(MessageKind::epoch_key_request);
   question.epoch = wanted.epoch();
   if (sender_.send(whom, question, Sender::bare(endpoint))) ++s_.counters.keys_requested;

@@ -17,7 +17,6 @@
 //   later (holder_poll.h).
 #pragma once
 
-#include "membership/detect/request_pace.h"
 #include "membership/spread/sender.h"
 #include "membership/table/per_member.h"
 #include "services/keys/epoch_rules.h"
@@ -65,7 +64,6 @@ class KeyExchange {
 
   Needs s_;
   Sender& sender_;
-  RequestPace pace_{s_, budgets::always<budgets::kKeys>};
   Instant ask_at_;  // when the next key may be asked for
   Duration pause_ = kAskAgain;
   Instant look_at_;  // when to look for holders of missing keys

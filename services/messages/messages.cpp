@@ -13,7 +13,6 @@ namespace {
 constexpr Budget kLetterBudgets[] = {{"messages", budgets::always<Messages::kBudget>}};
 constexpr MessageRule kLetterRules[] = {{kLetterMessage, &kLetterBudgets[0]}};
 
-static_assert(2 * Messages::kPace.burst() < Messages::kBudget.burst(), "two members may both send at full pace");
 static_assert(Messages::kBudget.burst() < budgets::kFrames.burst(), "probes must still get through");
 
 }  // namespace
@@ -34,10 +33,10 @@ Messages::Messages(const ServiceHost& host)
   payloads_.listen([this](const Manifest& manifest, const Payload& payload) { on_payload(manifest, payload); });
 }
 
-bool Messages::send_letter(Member& to, Bytes letter, const std::optional<Endpoint>& at) {
+bool Messages::send_letter(Member& to, Bytes letter, const Sender::Options& options) {
   Message& message = sender_.blank(kLetterMessage);
   message.payload = letter;
-  return sender_.send(to, message, Sender::bare(at));
+  return sender_.send(to, message, options);
 }
 
 MessageResult Messages::on_message(Member& sender, const Endpoint& from, const Message& message) {
@@ -51,12 +50,20 @@ MessageResult Messages::on_message(Member& sender, const Endpoint& from, const M
   // letter gets here too, if it crosses the claim of its sender's new generation.
   if (!sender.core || letter->id.generation != sender.core->core.at.generation) return MessageResult::taken;
   Letter receipt{Letter::Type::receipt, letter->id, letter->slot};
+  const bool was_fetching = is_fetching(sender, *letter);
   if (letter->type != Letter::Type::knock) receipt.status = receive(sender, *letter);
+  // The letter that starts a download gets its receipt when the download ends.
+  if (!was_fetching && is_fetching(sender, *letter)) return MessageResult::taken;
   if (letter->type == Letter::Type::large) {
     receipt.chunks = static_cast<std::uint16_t>(payloads_.fetched(letter->manifest, sender.id()));
   }
-  send_letter(sender, encode_letter(receipt), from);
+  send_letter(sender, encode_letter(receipt), Sender::bare(from));
   return MessageResult::taken;
+}
+
+bool Messages::is_fetching(const Member& from, const Letter& letter) const {
+  const auto fetch = fetches_.find({from.id(), letter.slot});
+  return fetch != fetches_.end() && fetch->second.id == letter.id;
 }
 
 Letter::Status Messages::receive(const Member& from, const Letter& letter) {
@@ -134,7 +141,7 @@ void Messages::on_payload(const Manifest& manifest, const Payload& payload) {
     Letter receipt{Letter::Type::receipt, fetch.id, slot};
     receipt.status = deliver(*from, fetch.sender, fetch.id, fetch.name, payload, manifest);
     slots_.own(*from)[slot] = {fetch.id, receipt.status};
-    send_letter(*from, encode_letter(receipt));
+    send_letter(*from, encode_letter(receipt), Sender::bare());
     return true;
   });
 }

@@ -5,6 +5,7 @@
 //  * A payload of more than limits::kEventPayload bytes travels as a manifest, and the receiver fetches it privately.
 //    Until then its receipts count the chunks that it has, and each increase restarts the timeout of all
 //    large messages to that member, which may wait for each other.
+//  * Each datagram causes at most one receipt, so a member's receipts leave room for its own messages.
 //  * The sender of a large message also dials the receiver, if no connection exists after two repetitions.
 //  * A leaving node waits for its open messages to end, within leave_linger.
 //  * Each open message to a member has one of kSlots slots. The receiver remembers the newest message of each slot, and
@@ -19,6 +20,7 @@
 #pragma once
 
 #include "base/backoff.h"
+#include "membership/spread/sender.h"
 #include "services/events/event_gate.h"
 #include "services/messages/letter.h"
 #include "services/messages/operations.h"
@@ -39,7 +41,6 @@ class Messages final : public Service {
   static constexpr Duration kAgain = 200ms, kAgainMost = 2s;  // the pause between repetitions doubles
   static constexpr Duration kFetchFor = 10s;                  // after the last datagram of a large message
   static constexpr Duration kKeptFor = 60s;                   // a delivered large message, for clients of the API
-  static constexpr Rate kPace{40, 1s, 128};                   // datagrams to one member, without receipts
   static constexpr Rate kBudget{100, 1s, 320};                // datagrams from one member, with receipts
   static constexpr Rate kKnocks{1, 1s, 8};
 
@@ -96,7 +97,7 @@ class Messages final : public Service {
   using OpenMap = std::map<LetterId, Open>;
   struct Outbox {
     std::bitset<kSlots> used;
-    Gcra pace, knocks;
+    Gcra knocks;
   };
   struct Slot {
     LetterId id{};
@@ -121,7 +122,8 @@ class Messages final : public Service {
   void report(const Caller& caller, Ending result);
 
   // messages.cpp
-  bool send_letter(Member& to, Bytes letter, const std::optional<Endpoint>& at = std::nullopt);
+  bool send_letter(Member& to, Bytes letter, const Sender::Options& options);
+  bool is_fetching(const Member& from, const Letter& letter) const;
   Letter::Status receive(const Member& from, const Letter& letter);
   bool admits(const Member& from, std::string_view name) const;
   Letter::Status deliver(const Member& from, Signatory sender, const LetterId& id, std::string_view name,

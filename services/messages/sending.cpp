@@ -139,15 +139,14 @@ void Messages::on_term(const Succession& /*succession*/) {
 }
 
 void Messages::transmit(Member& to, const LetterId& id, Open& message) {
+  const Sender::Options options = Sender::bare(SendPriority::bulk);
+  message.due = sender_.pacer().ready_at(to, kLetterMessage, options.priority);
+  if (message.due > s_.now) return;
   const auto path = path_to(s_, to);
   const bool is_proven = path && is_validated(s_, to, *path);
   Outbox& outbox = outboxes_.own(to);
   if (!is_proven && !outbox.knocks.take(s_.now, kKnocks)) {
     message.due = s_.now + kAgain;
-    return;
-  }
-  if (!outbox.pace.take(s_.now, kPace)) {
-    message.due = outbox.pace.ready_at(kPace);
     return;
   }
   constexpr Backoff::Range kPauses{kAgain, kAgainMost};
@@ -156,12 +155,12 @@ void Messages::transmit(Member& to, const LetterId& id, Open& message) {
   if (message.manifest && pause > 2 * kAgain) payloads_.knock(*message.manifest, to);
   // Receipts report progress, so several must fit in one timeout.
   message.due = s_.now + std::min(pause, std::max(message.timeout / 4, kAgain / 4));
-  if (send_letter(to, message.letter) || is_proven) {
+  if (send_letter(to, message.letter, options) || is_proven) {
     message.backoff.grow(kPauses);
     return;
   }
   message.knocked_at = s_.now;
-  send_letter(to, encode_letter({Letter::Type::knock, id, message.slot}));
+  send_letter(to, encode_letter({Letter::Type::knock, id, message.slot}), options);
 }
 
 void Messages::on_receipt(const Member& from, const Letter& receipt) {

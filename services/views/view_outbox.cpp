@@ -4,6 +4,15 @@
 #include "services/views/view_roles.h"
 
 namespace quorumor {
+namespace {
+
+// A check without a reply counts towards its member's removal, so it must go.
+SendPriority priority_of_view_message(const ViewMessage& message) {
+  if (std::holds_alternative<ViewMessage::Check>(message.body)) return SendPriority::probe;
+  return message.kind() == kViewPartMessage ? SendPriority::low : SendPriority::normal;
+}
+
+}  // namespace
 
 void ViewOutbox::send(std::span<const NodeId> to, const ViewMessage::Body& body) {
   enqueue(to, {view_ ? view_->number : ViewNumber{}, body});
@@ -13,12 +22,7 @@ void ViewOutbox::enqueue(std::span<const NodeId> to, const ViewMessage& message)
   const auto bytes = std::make_shared<const ByteVector>(encode_view_message(message));
   for (const NodeId& id : to) {
     if (id == s_.id() || queue_.size() >= kQueuedMax || (filter_ && !filter_(id, message))) continue;
-    if (const Member* const member = message.kind() == kViewMessage ? s_.table.find(id) : nullptr) {
-      const bool is_reply = std::holds_alternative<ViewMessage::Reply>(message.body);
-      if (!sent_[*member].allows(s_.now, kViewsRate, kViewsRate.burst() / (is_reply ? 2 : 4))) continue;
-      sent_.own(*member).take(s_.now, kViewsRate);
-    }
-    queue_.push_back({id, message.kind(), bytes});
+    queue_.push_back({id, message.kind(), bytes, priority_of_view_message(message)});
   }
 }
 
@@ -30,7 +34,8 @@ void ViewOutbox::send_to_voters(const ViewMessage::Body& body) {
 }
 
 void ViewOutbox::send_unfiltered(const NodeId& to, const ViewMessage& message) {
-  queue_.push_back({to, message.kind(), std::make_shared<const ByteVector>(encode_view_message(message))});
+  queue_.push_back(
+      {to, message.kind(), std::make_shared<const ByteVector>(encode_view_message(message)), std::nullopt});
 }
 
 void ViewOutbox::flush() {
@@ -46,7 +51,8 @@ void ViewOutbox::transmit(const Queued& queued) {
   if (to == nullptr || to == s_.self) return;
   Message& message = sender_.blank(queued.kind);
   message.payload = *queued.bytes;
-  Sender::Options options = Sender::bare();
+  Sender::Options options = Sender::bare(queued.priority.value_or(SendPriority::normal));
+  options.is_paced = queued.priority.has_value();
   const Contact& contact = s_.contacts[*to];
   options.introduce = !contact.proven && (!contact.introduced_at || s_.now >= *contact.introduced_at + 10s);
   // Voters need the signed leave sooner than gossip brings it.

@@ -1,10 +1,8 @@
 // Queues the datagrams of agreed views. One vote may go to more voters than a call into the core has room for.
 // A message that cannot be sent is lost, as any datagram may be.
-//
-// A member gets at most 75 % of its burst, and replies leave a third of that to votes. Otherwise a node that answers
-// the backlog of a pause would count as a flooder.
 #pragma once
 
+#include "membership/spread/pacer.h"
 #include "services/views/view_limits.h"
 #include "services/views/view_message.h"
 
@@ -41,6 +39,7 @@ class ViewOutbox {
     NodeId to{};
     MessageKind kind{};
     std::shared_ptr<const ByteVector> bytes{};
+    std::optional<SendPriority> priority{};  // empty for a liar's message, which is not paced
   };
   void enqueue(std::span<const NodeId> to, const ViewMessage& message);
   void transmit(const Queued& queued);
@@ -52,7 +51,6 @@ class ViewOutbox {
   Filter filter_;
   boost::container::deque<Queued> queue_;
   Instant flushed_at_;
-  PerMember<Gcra> sent_{s_.table};
 };
 
 }  // namespace quorumor

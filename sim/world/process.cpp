@@ -73,6 +73,7 @@ std::size_t tell(World& world, World::Index liar, std::span<const World::Index> 
         if (!fill(impl.state, *member, message)) continue;
         Sender::Options options;
         options.gossip = false;
+        options.is_paced = false;
         told += impl.sender.send(*member, message, options) ? 1 : 0;
       }
     });

@@ -487,14 +487,3 @@ TEST_CASE("watch: a flooder's hint starts no probe of a member that nobody accus
   REQUIRE(lab.counters().hints_in == rate.burst() + 1);
   CHECK(lab.counters().verifications == 0);
 }
-
-TEST_CASE("watch: the hints of two processes of one node stay within one burst") {
-  WatchLab lab;
-  std::uint32_t sent = 0;
-  for (const bool is_second : {false, true}) {
-    RequestPace pace(lab.impl.state, budgets::hints);
-    if (is_second) pace.assume_earlier_process();
-    while (pace.take(lab.member(1))) ++sent;
-  }
-  CHECK(sent == budgets::hints({}).burst());
-}

@@ -31,16 +31,20 @@ struct ServiceLab {
     world.set_operation_listener(nullptr);
     return answer;
   }
-  void send(std::size_t from, std::size_t to, MessageKind kind, std::string_view payload) {
+  bool send(std::size_t from, std::size_t to, MessageKind kind, std::string_view payload, bool is_paced = false) {
+    Sender::Options options;
+    options.is_paced = is_paced;
+    bool is_sent = false;
     world.act(from, [&](NodeCore& core) {
       auto& impl = CoreAccess::impl(core);
       impl.begin(world.now());
       Message& message = impl.sender.blank(kind);
       message.payload = as_bytes(payload);
-      REQUIRE(impl.sender.send(*impl.state.table.find(world.id(to)), message, {}));
+      is_sent = impl.sender.send(*impl.state.table.find(world.id(to)), message, options);
       return impl.end();
     });
     world.run_for(50ms);
+    return is_sent;
   }
   std::uint64_t greetings(std::size_t node) { return counter_named(world.core(node).stats().counters, "greetings"); }
   Recorder& recorder(std::size_t node) { return CoreAccess::impl(world.core(node)).state.services.get<Recorder>(); }
@@ -98,6 +102,13 @@ TEST_CASE("services: a declared budget limits each sender") {
   lab.send(2, 1, Recorder::kMessages[0].kind, "e");
   CHECK(lab.recorder(1).payloads == std::vector<std::string>{"a", "b", "c", "e"});
   CHECK(lab.world.core(1).stats().over_budget.back() == 1);
+}
+
+TEST_CASE("services: a sender keeps within a declared budget, without code in the service") {
+  ServiceLab lab;
+  for (int i = 0; i < 5; ++i) CHECK(lab.send(0, 1, Recorder::kMessages[0].kind, "a", true) == (i < 2));
+  CHECK(lab.send(0, 2, Recorder::kMessages[0].kind, "b", true));
+  CHECK(lab.world.core(1).stats().over_budget.back() == 0);
 }
 
 TEST_CASE("services: the last service in the list gets a budget channel and a file slot of its own") {
