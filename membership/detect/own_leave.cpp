@@ -1,5 +1,6 @@
 #include "membership/detect/own_leave.h"
 
+#include "membership/parts/leave_confirmations.h"
 #include "membership/parts/sampler.h"
 
 #include <algorithm>
@@ -28,7 +29,7 @@ bool OwnLeave::is_delayed(LeaveStep step) const noexcept {
 void OwnLeave::draw_heir() {
   draw_at_ = s_.now + kHeirEvery;
   const auto fits = [this](const Member& m) {
-    return &m != s_.self && m.is_live() && !m.is_failed() && std::ranges::count(heirs_, m.id()) == 0;
+    return &m != s_.self && is_staying(&m) && std::ranges::count(heirs_, m.id()) == 0;
   };
   const Member* const drawn = s_.sampler.draw_one(s_.table.all(), fits);
   if (drawn == nullptr && heirs_.empty()) return;
@@ -63,7 +64,7 @@ void OwnLeave::on_timer() {
     self_.leave();
   }
   // A member that has failed early is still live. If all others have failed, this node may be the one that is cut off.
-  const auto is_answering = [this](const Member* m) { return m != s_.self && m->counts() && !m->is_failed(); };
+  const auto is_answering = [this](const Member* m) { return m != s_.self && is_staying(m); };
   const auto answering = static_cast<std::size_t>(std::ranges::count_if(s_.table.all(), is_answering));
   const bool is_heard = acked_.size() >= std::min({kAcksEnough, s_.live - 1, std::max<std::size_t>(answering, 1)});
   // The member that held this node's data may have left at the same moment.

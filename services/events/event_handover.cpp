@@ -8,23 +8,15 @@ namespace quorumor {
 // A summary covers the events that were sent kSkew before its slot began, by the peer's clock.
 void EventHandover::on_ack(std::uint8_t summary) {
   const bool matches = summary != 0 && store_.matches(summary);
-  confirmed_before_ = matches ? s_.wall_now() - 2 * EventStore::kSkew - EventStore::kSlot : WallTime{};
+  spread_before_ = matches ? s_.wall_now() - 2 * EventStore::kSkew - EventStore::kSlot : WallTime{};
 }
 
-bool EventHandover::stays(const NodeId& id) const noexcept {
-  const Member* const member = s_.table.find(id);
-  return member != nullptr && member != s_.self && member->is_live() && !member->is_failed();
-}
+bool EventHandover::stays(const NodeId& id) const noexcept { return id != s_.id() && is_staying(s_.table.find(id)); }
 
 void EventHandover::on_added(const EventHeader& event) {
-  confirmed_before_ = std::min(confirmed_before_, event.at);
+  spread_before_ = std::min(spread_before_, event.at);
   if (s_.leaving) heard_.insert(event.origin);
-  if (!s_.leaving || !stays(event.origin)) begin_again();
-}
-
-void EventHandover::begin_again() {
-  has_synced_ = false;
-  changed_at_ = s_.now;
+  if (!s_.leaving || !stays(event.origin)) confirmations_.on_change();
 }
 
 // A peer that has left takes no events, and says so in the sync.
@@ -33,18 +25,17 @@ void EventHandover::on_stream_ended(const StreamEnded& ended) {
   if (ended.inbound) {
     if (heard_.erase(ended.peer) == 0) return;
     inherited_.insert(ended.peer);
-    return begin_again();
+    return confirmations_.on_change();
   }
-  const bool is_complete = s_.leaving && ended.succeeded && ended.began >= changed_at_;
-  if (is_complete && stays(ended.peer) && !inherited_.contains(ended.peer)) has_synced_ = true;
+  if (ended.succeeded && !inherited_.contains(ended.peer)) confirmations_.on_confirmed(ended.peer, ended.began);
 }
 
 // Without another live member, the node's own events wait in the snapshot for the next start.
-std::size_t EventHandover::unconfirmed() const noexcept {
-  if (has_synced_ || s_.live < 2) return 0;
-  const auto is_unconfirmed = [this](const auto& entry) {
+std::size_t EventHandover::unconfirmed_since(WallTime sent) const noexcept {
+  if (confirmations_.count(s_.table) > 0 || s_.live < 2) return 0;
+  const auto is_unconfirmed = [this, sent](const auto& entry) {
     const EventStore::Held& event = entry.second;
-    return event.policy != EventPolicy::question && event.at >= confirmed_before_ && event.ends > s_.wall_now();
+    return event.policy != EventPolicy::question && event.at >= sent && event.ends > s_.wall_now();
   };
   std::size_t count = 0;
   for (const auto& [id, origin] : store_.all()) {
@@ -55,11 +46,14 @@ std::size_t EventHandover::unconfirmed() const noexcept {
 }
 
 void EventHandover::hand_over(Heirs heirs) {
-  if (!heirs.empty()) s_.effects.post(SyncWished{heirs.back()->id()});
+  if (heirs.empty()) return;
+  confirmations_.on_asked(*heirs.back(), s_.now);
+  s_.effects.post(SyncWished{heirs.back()->id()});
 }
 
+// When all members stop together, none confirms again what it already holds. That is no loss to report.
 void EventHandover::report() {
-  const std::size_t count = unconfirmed();
+  const std::size_t count = unconfirmed_since(spread_before_);
   if (count == 0) return;
   counters_["events_not_handed_over"] += count;
   s_.event(Event::Kind::undeliverable, *s_.self,

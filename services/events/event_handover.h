@@ -1,11 +1,12 @@
 // The events that a leaving node hands over (membership/detect/own_leave.h): its own, and those of origins that are
 // gone. Their first datagrams may be lost, or still wait for a link's pace, and the node may never return.
 //
-// The node syncs with the newest heir, until a sync has ended. A sync transfers all events that the peer lacks, and
-// every release has it. No sync is needed for events that the summary in the last ack has covered (event_store.h).
+// The node syncs with the newest heir, and the end of that sync is the confirmation (leave_confirmations.h). A sync
+// transfers all events that the peer lacks, and every release has it.
 // If a peer brings its events by a sync during the leave, it may be leaving too. Those are handed over again.
 #pragma once
 
+#include "membership/parts/leave_confirmations.h"
 #include "membership/parts/service.h"
 #include "services/events/counters.h"
 #include "services/events/event_store.h"
@@ -25,20 +26,19 @@ class EventHandover {
   void on_ack(std::uint8_t summary);
   void on_added(const EventHeader& event);
   void on_stream_ended(const StreamEnded& ended);
-  std::size_t unconfirmed() const noexcept;
+  std::size_t unconfirmed() const noexcept { return unconfirmed_since(WallTime::min()); }
   void hand_over(Heirs heirs);
   void report();
 
  private:
   bool stays(const NodeId& id) const noexcept;
-  void begin_again();
+  std::size_t unconfirmed_since(WallTime sent) const noexcept;
 
   Needs s_;
   EventCounters counters_;
   const EventStore& store_;
-  WallTime confirmed_before_;  // a peer holds the events that were sent earlier
-  Instant changed_at_;         // a sync that began earlier may lack an event
-  bool has_synced_ = false;
+  LeaveConfirmations confirmations_;
+  WallTime spread_before_;  // the last ack showed that its sender held the events that were sent earlier
   // Both are empty until the leave, and hold only origins of the store.
   std::set<NodeId> heard_, inherited_;  // origins of events during the leave; the second have synced with this node
 };

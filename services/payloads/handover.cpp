@@ -1,8 +1,7 @@
 // Keeps a leaving node until another member has each public payload that it holds. Payloads are not on disk, so the
 // last holder would take them along: the sender just after an event, or any member in a quick rolling restart.
 //
-// Only offers that arrive during the leave count, because a peer may have restarted or evicted the payload since an
-// earlier one.
+// A peer confirms a payload (membership/parts/leave_confirmations.h) by a `have` of all chunks that asks nothing.
 #include "services/payloads/swarm.h"
 
 #include <algorithm>
@@ -11,7 +10,7 @@
 namespace quorumor {
 
 bool PayloadSwarm::needs_handover(const PayloadKey& key, const Holding& holding) const noexcept {
-  return s_.leaving && !key.sender && !holding.is_handed_over && holding.content.is_complete();
+  return s_.leaving && !key.sender && holding.content.is_complete() && holding.confirmations.count(s_.table) == 0;
 }
 
 bool PayloadSwarm::delays_leave(LeaveStep step) const noexcept {

@@ -33,6 +33,7 @@
 // payload twice a minute with each identity; and, as an origin, keep its own share of memory and the links busy.
 #pragma once
 
+#include "membership/parts/leave_confirmations.h"
 #include "membership/spread/zones.h"
 #include "membership/streams/channels.h"
 #include "services/broadcast/broadcast.h"
@@ -131,10 +132,10 @@ class PayloadSwarm final : public Payloads {
     ChunkSet uploaded{};
     Instant progress_at{}, retry_at{}, renew_at{};
     bool is_own = false;
-    bool asks_owner = false;      // see Lease
-    bool is_handed_over = false;  // a peer has shown all chunks since the leave began
-    ChunkSet may_cross{};         // may be requested from other zones
-    std::size_t timeouts = 0;     // the longest time without progress, in crossing timeouts
+    bool asks_owner = false;  // see Lease
+    LeaveConfirmations confirmations{};
+    ChunkSet may_cross{};      // may be requested from other zones
+    std::size_t timeouts = 0;  // the longest time without progress, in crossing timeouts
 
     bool is_offered() const noexcept {
       return std::ranges::any_of(partners, [](const auto& entry) { return !entry.second.offered.empty(); });

@@ -21,6 +21,7 @@ void PayloadSwarm::tell(const PayloadKey& key, Holding& holding, const Member& m
   const bool is_complete = holding.content.is_complete();
   // A leaving holder always asks, so that no other leaving node takes this for a confirmation.
   const bool asks = (s_.leaving && is_complete) || (!partner.has_spoken && (holding.is_own || !is_complete));
+  if (s_.leaving && is_complete) holding.confirmations.on_asked(member, s_.now);
   const SendResult result = send(member, {PayloadMessage::Type::have, key.manifest, holding.content.chunks(), asks});
   if (result == SendResult::full) peers_[member.id()].untold.insert(key);
   partner.is_listening = result == SendResult::queued || result == SendResult::full;
@@ -61,7 +62,8 @@ void PayloadSwarm::on_have(const Member& from, const PayloadMessage& message) {
   const ChunkSet& held = holding->content.chunks();
   const bool has_all = message.chunks == ChunkSet::first(chunk_count(key.manifest.size));
   // A peer that has all chunks and still asks may be leaving too. It confirms nothing, and is not asked back.
-  if (s_.leaving && has_all && !message.asks) holding->is_handed_over = true;
+  if (has_all && message.asks) holding->confirmations.withdraw(from.id());
+  if (has_all && !message.asks) holding->confirmations.on_confirmed(from.id());
   const bool answers = message.asks ? !held.empty() && !(has_all && s_.leaving && holding->content.is_complete())
                                     : !partner.is_listening && !(held - message.chunks).empty();
   partner.offered = message.chunks;

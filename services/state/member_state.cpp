@@ -269,7 +269,7 @@ Reading MemberStates::on_channel_message(const Member& peer, Bytes bytes) {
 void MemberStates::on_answered_state(const Member& peer, const StateRequests::Step& step) {
   const NodeId source = peer.id();
   const NodeId& owner = step.head.owner;
-  if (owner == s_.id()) handover_.on_held(peer, rank_of(step.head));
+  if (owner == s_.id()) handover_.on_answer(peer, rank_of(step.head));
   WantItem missing;
   const IntakeResult screened = store_.screen(step.head, rank_of(step.head), missing);
   if (screened == IntakeResult::orphaned && missing.kind == RumorKind::core) departed_.on_missing_claim(owner);

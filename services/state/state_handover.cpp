@@ -9,14 +9,21 @@ namespace quorumor {
 
 void StateHandover::on_held(const Member& holder, const StateRank& rank) {
   if (peers_[holder].held_tag != rank.tag_low) peers_.own(holder).held_tag = rank.tag_low;
-  if (s_.leaving) peers_.own(holder).was_leaving = true;
+}
+
+void StateHandover::on_answer(const Member& holder, const StateRank& rank) {
+  on_held(holder, rank);
+  if (rank.tag_low == offered_tag_) confirmations_.on_confirmed(holder.id());
 }
 
 void StateHandover::on_lost(const Member& member) { on_held(member, {}); }
 
 void StateHandover::offer(const Member& peer) {
   if (store_.find(s_.id()) == nullptr) return;  // the first change is still being written
-  requests_.send(peer, {}, {StateHolding{s_.id(), {}, store_.rank(s_.id()).version}});
+  const StateRank newest = store_.rank(s_.id());
+  if (std::exchange(offered_tag_, newest.tag_low) != newest.tag_low) confirmations_.on_change();
+  const auto sent = requests_.send(peer, {}, {StateHolding{s_.id(), {}, newest.version}});
+  if (s_.leaving && sent == StateRequests::Sent::yes) confirmations_.on_asked(peer, s_.now);
 }
 
 bool StateHandover::is_offer(const Member& peer, const StateRequest& request) noexcept {
@@ -52,13 +59,10 @@ bool StateHandover::is_unconfirmed() const noexcept {
   if (own_.has_checks() && own_.accepted().last() == 0) return false;
   const bool is_unsigned = own_.needs_head() || own_.accepted().last() != own_.image().last();
   if (!is_unsigned && store_.find(s_.id()) == nullptr) return false;
-  bool has_others = false;
-  for (const Member* const member : s_.table.all()) {
-    if (member == s_.self || !member->is_live()) continue;
-    if (!is_unsigned && holds_newest(*member)) return false;
-    has_others = true;
-  }
-  return has_others;
+  const bool has_offered_newest = !is_unsigned && offered_tag_ == store_.rank(s_.id()).tag_low;
+  if (has_offered_newest && confirmations_.count(s_.table) > 0) return false;
+  const auto is_other = [this](const Member* member) { return member != s_.self && member->is_live(); };
+  return std::ranges::any_of(s_.table.all(), is_other);
 }
 
 void StateHandover::report() {

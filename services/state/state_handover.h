@@ -2,13 +2,14 @@
 //
 //  * An offer is a request for this node's own head. The answer shows whether the member holds that head, and a member
 //    that lacks it pulls it over the same connection.
-//  * A leave (membership/detect/own_leave.h) offers the state to its heirs, until the answer or the summary of one
-//    member shows that it holds the head. Earlier confirmations do not count: their member may be leaving too.
+//  * A leave (membership/detect/own_leave.h) offers the state to its heirs. An answer with the newest head is the
+//    confirmation (membership/parts/leave_confirmations.h).
 //  * A node that is leaving itself confirms nothing: it answers offers without the head, and sends no summary.
 //  * While all accepted connections are in use, perhaps by liars, no other member can dial this node. It then offers
 //    the state to each member that acks a probe.
 #pragma once
 
+#include "membership/parts/leave_confirmations.h"
 #include "services/state/own_state.h"
 #include "services/state/state_requests.h"
 
@@ -24,6 +25,8 @@ class StateHandover {
   static bool is_offer(const Member& peer, const StateRequest& request) noexcept;
   // The member has shown that it holds this head of this node.
   void on_held(const Member& holder, const StateRank& rank);
+  // The same, in an answer to a request.
+  void on_answer(const Member& holder, const StateRank& rank);
   // The member has restarted or is gone.
   void on_lost(const Member& member);
   void on_request(const Member& peer, const StateRequest& request);
@@ -39,11 +42,10 @@ class StateHandover {
   struct Peer {
     Gcra offers;
     std::uint64_t held_tag = 0;  // of this node's head
-    bool was_leaving = false;    // this node, when the member showed that
   };
 
   bool holds_newest(const Member& member) const noexcept {
-    return peers_[member].held_tag == store_.rank(s_.id()).tag_low && peers_[member].was_leaving == s_.leaving;
+    return peers_[member].held_tag == store_.rank(s_.id()).tag_low;
   }
   bool is_crowded() const;
 
@@ -53,6 +55,8 @@ class StateHandover {
   const OwnState& own_;
   StateRequests& requests_;
   PerMember<Peer> peers_{s_.table};
+  LeaveConfirmations confirmations_;
+  std::uint64_t offered_tag_ = 0;  // of the head that the confirmations are about
 };
 
 }  // namespace quorumor

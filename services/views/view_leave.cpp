@@ -5,11 +5,6 @@
 #include <algorithm>
 
 namespace quorumor {
-namespace {
-
-bool stays(const Member* member) noexcept { return member != nullptr && member->counts() && !member->is_failed(); }
-
-}  // namespace
 
 // A named voter that only leaves keeps its vote, and is done once it is out of the member list.
 bool ViewLeave::is_listed_voter() const {
@@ -17,26 +12,28 @@ bool ViewLeave::is_listed_voter() const {
 }
 
 void ViewLeave::on_view() {
-  if (!has_begun() || !is_listed_voter()) return;
-  was_voter_ = true;
-  answered_.clear();
+  if (!has_begun()) return;
+  was_voter_ = was_voter_ || is_listed_voter();
+  confirmations_.on_change();
+  ask_at_ = s_.now;
 }
 
 void ViewLeave::on_reply(const Member& sender, const ViewNumber& held, const ViewMessage::Reply& reply) {
   if (reply.ticket != kLeaveTicket || !has_begun() || is_listed_voter() || !view_->voter_index(sender.id())) return;
   // A later view may list this node, unless one has removed it already.
-  if (was_voter_ ? held >= view_->number && reply.is_on_disk : held == view_->number) answered_.insert(sender.id());
+  if (was_voter_ ? held >= view_->number && reply.is_on_disk : held == view_->number)
+    confirmations_.on_confirmed(sender.id());
 }
 
 bool ViewLeave::lacks_answers() const {
-  const auto is_staying = [this](const ViewVoter& voter) {
-    return voter.id != s_.id() && stays(s_.table.find(voter.id));
+  const auto is_other_staying = [this](const ViewVoter& voter) {
+    return voter.id != s_.id() && is_staying(s_.table.find(voter.id));
   };
-  const auto staying = static_cast<std::size_t>(std::ranges::count_if(view_->voters, is_staying));
-  if (was_voter_) return answered_.size() < std::min(staying, view_->tolerated + 1);
+  const auto staying = static_cast<std::size_t>(std::ranges::count_if(view_->voters, is_other_staying));
+  if (was_voter_) return confirmations_.count(s_.table) < std::min(staying, view_->tolerated + 1);
   const bool may_be_added =
       !view_->lists(s_.id()) && ViewMember::of(s_.self->credential->whole()).may_vote(view_->voting);
-  return may_be_added && answered_.size() < view_->quorum();
+  return may_be_added && confirmations_.count(s_.table) < view_->quorum();
 }
 
 bool ViewLeave::is_needed(const Situation& situation) const {
@@ -44,12 +41,12 @@ bool ViewLeave::is_needed(const Situation& situation) const {
   if (situation.in_touch && situation.is_deciding) return true;
   if (!is_listed_voter()) {
     // A voter whose disk fails is out of touch, but may complete the change that adds this node at any moment.
-    const auto runs = [this](const ViewVoter& voter) { return stays(s_.table.find(voter.id)); };
+    const auto runs = [this](const ViewVoter& voter) { return is_staying(s_.table.find(voter.id)); };
     const bool has_quorum = static_cast<std::size_t>(std::ranges::count_if(view_->voters, runs)) >= view_->quorum();
     return (was_voter_ || situation.in_touch || has_quorum) && lacks_answers();
   }
-  const auto is_staying = [this](const Member* member) { return member != s_.self && stays(member); };
-  return situation.in_touch && std::ranges::any_of(s_.table.all(), is_staying);
+  const auto is_other_staying = [this](const Member* member) { return member != s_.self && is_staying(member); };
+  return situation.in_touch && std::ranges::any_of(s_.table.all(), is_other_staying);
 }
 
 bool ViewLeave::is_relieved() const { return is_retiring_ && has_begun() && !is_listed_voter() && !lacks_answers(); }
@@ -77,6 +74,9 @@ std::optional<Instant> ViewLeave::advance(const Situation& situation) {
   if (s_.now >= ask_at_) {
     ask_at_ = s_.now + view_timeout(s_.config);
     outbox_.send_to_voters(ViewMessage::Check{kLeaveTicket});
+    for (const ViewVoter& voter : view_->voters) {
+      if (const Member* const member = s_.table.find(voter.id)) confirmations_.on_asked(*member, s_.now);
+    }
   }
   return ask_at_;
 }

@@ -6,12 +6,12 @@
 //  * A node that may be about to become a voter stays until a quorum has answered its leave. A voter does not answer
 //    while an undecided change adds the node, and supports no such change afterwards.
 //
+// Both count replies by the rule of membership/parts/leave_confirmations.h, for which each new view is a change.
 // Without a quorum in reach, waiting is of no use. A leave ends after `leave_linger` in any case.
 #pragma once
 
+#include "membership/parts/leave_confirmations.h"
 #include "services/views/view_outbox.h"
-
-#include <set>
 
 namespace quorumor {
 
@@ -48,7 +48,7 @@ class ViewLeave {
   ViewOutbox& outbox_;
   bool is_retiring_ = false, has_begun_ = false, was_voter_ = false;
   Instant ask_at_;
-  std::set<NodeId> answered_;  // voters that hold a view without this node
+  LeaveConfirmations confirmations_;  // of voters that hold a view without this node
 };
 
 }  // namespace quorumor
