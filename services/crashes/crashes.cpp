@@ -15,8 +15,9 @@
 namespace quorumor {
 namespace {
 
-// A node's own limit is the lower one, so that hints which the network has delayed stay within the receiver's.
-constexpr Rate kCrashHintsRate{1, 1s, 48}, kOwnCrashHintsRate{1, 2s, 32};
+constexpr Rate kCrashHintsRate{1, 1s, 48};
+// The crashes that this node tells others of. Each costs several datagrams, so a mass crash needs a limit.
+constexpr Rate kOwnCrashHintsRate{1, 2s, 32};
 constexpr Budget kCrashBudgets[] = {{"crash_hints", budgets::always<kCrashHintsRate>}};
 constexpr MessageRule kCrashMessages[] = {{kCrashHintMessage, &kCrashBudgets[0]}};
 // Anybody can forge an ICMP error, and finding its member costs a pass over the table.

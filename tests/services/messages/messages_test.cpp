@@ -118,6 +118,18 @@ TEST_CASE("each message is delivered once under loss and duplication, in both di
   for (const Site::Index i : {0U, 1U}) CHECK(dropped(lab.world.peek(i).stats(), DropReason::over_limit) == 0);
 }
 
+TEST_CASE("two members that send each other large messages stay within their rate limits, and neither starves") {
+  MessageLab lab(2);
+  for (int step = 0; step < 600; ++step) {
+    REQUIRE(lab.post(0, "n1", text(std::to_string(step) + std::string(600, 'a'))) == "");
+    REQUIRE(lab.post(1, "n0", text(std::to_string(step) + std::string(600, 'b'))) == "");
+    lab.world.run_for(15ms);
+  }
+  CHECK(lab.ends(MessageEnding::delivered, 8s));
+  CHECK(lab.sum("direct_messages_failed") == 0);
+  for (const Site::Index i : {0U, 1U}) CHECK(dropped(lab.world.peek(i).stats(), DropReason::over_limit) == 0);
+}
+
 TEST_CASE("a delayed copy is not delivered after its slot is used again") {
   MessageLab lab(2);
   Letter first{.id = {lab.state(0).generation, 1}, .receiver = lab.state(1).generation, .name = "note"};

@@ -180,6 +180,24 @@ TEST_CASE("a leaver hands over the events of an origin that is gone") {
   CHECK(lab.gets(2, 1, 1s));
 }
 
+TEST_CASE("two holders of an event that leave together hand it to the member that stays") {
+  SizeLab lab(3);
+  lab.world.set_reachable([](Site::Index from, Site::Index to) { return from != 2 && to != 2; });
+  lab.send_event(0, 10);
+  lab.send_event(1, 10);
+  lab.world.run_for(100ms);
+  lab.world.leave(0);
+  lab.world.leave(1);
+  lab.world.run_for(800ms);
+  // One may have synced with the other, which has left since.
+  for (const Site::Index i : {0U, 1U}) {
+    if (lab.member(1 - i, i).state == MemberState::left)
+      CHECK(lab.state(i).services.get<Events>().delays_leave(LeaveStep::claim));
+  }
+  lab.world.set_reachable([](Site::Index, Site::Index) { return true; });
+  CHECK(lab.gets(2, 2, 2s));
+}
+
 TEST_CASE("only a sync that began after a leaver's last event confirms it") {
   SizeLab lab(2);
   lab.world.set_pause(1, true);
