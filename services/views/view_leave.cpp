@@ -39,12 +39,8 @@ bool ViewLeave::lacks_answers() const {
 bool ViewLeave::is_needed(const Situation& situation) const {
   if (!is_going()) return false;
   if (situation.in_touch && situation.is_deciding) return true;
-  if (!is_listed_voter()) {
-    // A voter whose disk fails is out of touch, but may complete the change that adds this node at any moment.
-    const auto runs = [this](const ViewVoter& voter) { return is_staying(s_.table.find(voter.id)); };
-    const bool has_quorum = static_cast<std::size_t>(std::ranges::count_if(view_->voters, runs)) >= view_->quorum();
-    return (was_voter_ || situation.in_touch || has_quorum) && lacks_answers();
-  }
+  // Voters that are out of reach may return at any moment, and complete a change that adds this node.
+  if (!is_listed_voter()) return lacks_answers();
   const auto is_other_staying = [this](const Member* member) { return member != s_.self && is_staying(member); };
   return situation.in_touch && std::ranges::any_of(s_.table.all(), is_other_staying);
 }

@@ -7,7 +7,7 @@
 //    while an undecided change adds the node, and supports no such change afterwards.
 //
 // Both count replies by the rule of membership/parts/leave_confirmations.h, for which each new view is a change.
-// Without a quorum in reach, waiting is of no use. A leave ends after `leave_linger` in any case.
+// A voter without a quorum in reach does not wait. A leave ends after `leave_linger` in any case.
 #pragma once
 
 #include "membership/parts/leave_confirmations.h"
