@@ -6,6 +6,7 @@
 #include "cli/common/commands.h"
 #include "cli/common/table.h"
 #include "cli/common/value_options.h"
+#include "services/access/operations.h"
 
 namespace quorumor {
 namespace {
@@ -89,6 +90,17 @@ std::vector<CheckResult> advise_on_access(const api::GetAccess::Result& any_memb
                                                          open.id + " --from EXPORT`"));
   }
   return out;
+}
+
+void warn_of_own_rule(const std::string& rule, const std::string& what) {
+  warn(printable("this node's own " + rule + " refuses " + what +
+                 " from this node, and so will every member with the same "
+                 "rule; use a member that the rule allows, or change the rule"));
+}
+
+void warn_if_refused_here(const std::string& dir, const std::string& kind, const std::string& name) {
+  const auto answer = call_agent(dir, GetOwnAccess{kind, name});
+  if (answer && answer.value().refused_by) warn_of_own_rule(*answer.value().refused_by, kind + ":" + name);
 }
 
 void add_access_command(CLI::App& app, Chosen& chosen) {

@@ -1,12 +1,14 @@
 // `query`: asks members, and prints their answers as they come.
 #include "cli/client/admin_client.h"
 #include "cli/client/asking.h"
+#include "cli/cluster/access_command.h"
 #include "cli/cluster/members_view.h"
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"
 #include "cli/common/table.h"
 #include "cli/common/value_options.h"
 #include "cli/data/payload_io.h"
+#include "services/access/allow_rules.h"
 #include "services/events/operations.h"
 #include "services/federation/operations.h"
 #include "wire/event_names.h"
@@ -64,13 +66,29 @@ Fallible<Question> question_of(const QueryFlags& o) {
   return out;
 }
 
+bool is_refused_answer(const api::QueryAnswer& answer) {
+  return answer.status == "failed" && answer.payload == kRefusedAnswer;
+}
+
+struct AnswerCounts {
+  std::size_t from_handler = 0;  // also from one that failed
+  std::size_t without_handler = 0;
+  std::size_t refused = 0;
+
+  void add(const api::QueryAnswer& answer) {
+    if (answer.status == "received") ++without_handler;
+    if (answer.status == "answered" || answer.status == "failed")
+      ++(is_refused_answer(answer) ? refused : from_handler);
+  }
+};
+
 // "n2: up 3 days"; further lines of an answer are indented. Empty: there is nothing to say yet.
 std::string answer_line(const api::QueryAnswer& answer) {
   if (answer.status != "answered" && answer.status != "failed") return {};
   std::string said = (answer.payload_encoding == "base64" ? "base64:" : "") + answer.payload;
   while (!said.empty() && said.back() == '\n') said.pop_back();
   std::string out = (answer.pool ? text(*answer.pool) + "/" : "") + text(answer.member) + ": " +
-                    (answer.status == "failed" ? "its handler has failed: " : "");
+                    (answer.status == "failed" && !is_refused_answer(answer) ? "its handler has failed: " : "");
   out += printable_lines(said, "\n  ") + "\n";
   return answer.truncated ? out + "  [truncated: the answer is too long, or the rest did not arrive in time]\n" : out;
 }
@@ -86,9 +104,11 @@ Fallible<AdminClient> open_query(const std::string& dir, Question question) {
   }
 }
 
-std::string summary(const api::QueryEnd& end, std::size_t without_handler) {
-  std::string out = text(end.answered) + " of " + text(end.asked) + " answered";
-  if (without_handler > 0) out += " (" + std::to_string(without_handler) + " without a handler for it)";
+std::string summary(const api::QueryEnd& end, const AnswerCounts& counts) {
+  std::string out =
+      text(end.answered - std::min<std::size_t>(end.answered, counts.refused)) + " of " + text(end.asked) + " answered";
+  if (counts.without_handler > 0) out += " (" + text(counts.without_handler) + " without a handler for it)";
+  if (counts.refused > 0) out += "; " + text(counts.refused) + " refused";
   return out + (end.no_answer.empty() ? "" : "; no answer: " + text(end.no_answer)) + "\n";
 }
 
@@ -115,18 +135,20 @@ Failure fail_to_select(const QueryFlags& o) {
 Fallible<int> query(const QueryFlags& o) {
   BOOST_OUTCOME_TRY(const Question question, question_of(o));
   BOOST_OUTCOME_TRY(auto client, open_query(o.dir, question));
-  std::size_t without_handler = 0;
+  warn_if_refused_here(o.dir, "query", o.name);
+  AnswerCounts counts;
   for (;;) {
     BOOST_OUTCOME_TRY(const auto line, next_entry(client, "the agent of " + o.dir + " has ended before the query"));
     const auto answer = api::from_json<api::QueryAnswer>(line);
     const auto end = api::from_json<api::QueryEnd>(line);
-    without_handler += answer.status == "received" ? 1 : 0;
-    const auto shown = [&] {
-      return end.asked == 0U ? "" : end.asked ? summary(end, without_handler) : answer_line(answer);
-    };
+    counts.add(answer);
+    const auto shown = [&] { return end.asked == 0U ? "" : end.asked ? summary(end, counts) : answer_line(answer); };
     if (!print_now(o.json ? api::json_text(line) + "\n" : shown())) return 0;
     if (end.asked && !o.zone) warn_of_lost_sites(o.dir);
     if (end.asked == 0U) return fail_to_select(o);
+    if (end.asked && counts.refused > 0 && counts.from_handler == 0) {
+      return fail("[[allow]] rules refused the query, and no handler answered; ask from a member that the rules allow");
+    }
     // Without acknowledgements silence says nothing.
     if (end.asked) return end.no_answer.empty() || o.no_ack ? 0 : 1;
   }
@@ -154,6 +176,7 @@ void add_query_command(CLI::App& app, Chosen& chosen) {
   c->add_flag("--short-answers", o->short_answers, "Take only the first 900 bytes of each answer; the rest needs TCP");
   c->footer(
       "The command ends when all selected members have answered. Exit 1 if some do not.\n"
+      "Also exit 1 if rules refused the query and no handler answered. A failed handler counts as an answer.\n"
       "A member answers with a handler for `query:NAME`; without one it only acknowledges the query.\n"
       "An answer may have 16 MiB, and all large answers together 64 MiB. Others are cut to 900 bytes.\n"
       "If gateways forward the query, members of other pools answer too, as POOL/MEMBER, with at most 1 MiB each.");

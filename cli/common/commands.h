@@ -24,6 +24,7 @@ void add_agent_command(CLI::App& app, Chosen& chosen, const std::string& release
 void add_config_command(CLI::App& app, Chosen& chosen);                             // config check | show | example
 void add_member_commands(CLI::App& app, Chosen& chosen);                            // members | tags
 void add_event_command(CLI::App& app, Chosen& chosen);                              // event
+void add_signers_command(CLI::App& app, Chosen& chosen);                            // signers
 void add_payloads_command(CLI::App& app, Chosen& chosen);                           // payloads
 void add_send_command(CLI::App& app, Chosen& chosen);                               // send
 void add_state_commands(CLI::App& app, Chosen& chosen);                             // state set | get | delete | ...

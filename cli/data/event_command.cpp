@@ -1,8 +1,10 @@
 // `event` sends an event and follows the upload of a large payload. `payloads` shows the payloads of a node.
 #include "base/backoff.h"
 #include "cli/client/asking.h"
+#include "cli/cluster/access_command.h"
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"
+#include "cli/common/suggestions.h"
 #include "cli/common/table.h"
 #include "cli/data/payload_io.h"
 #include "services/events/operations.h"
@@ -118,6 +120,29 @@ Fallible<void> wait_for_upload(const EventFlags& o, const std::string& root) {
   }
 }
 
+std::string signer_count_text(const api::SignerCount& count) {
+  if (count.repeated) {
+    return "Sent: the same event already had its " + text(count.needed) +
+           " signers, so this one is not delivered again.\n"
+           "To repeat it, change the payload, or wait until the earlier events' TTL is over.\n";
+  }
+  std::string out = "Sent: the event has " + text(count.found) + " of " + text(count.needed) + " signers";
+  if (count.found >= count.needed) return out + ". Members with this node's rule now deliver it.\n";
+  return out +
+         " at this node, and waits.\nThe other signers must send exactly the same name and payload within the TTL.\n" +
+         complete_suggestions("`quorumor signers` lists the waiting events with their payloads.\n");
+}
+
+// This node knows only its own rules, and nothing about deliveries elsewhere.
+std::string sent_event_text(const SendUserEvent& event, const api::EventSent& sent) {
+  if (sent.signers) return signer_count_text(*sent.signers);
+  const std::string who = event.zone ? "members of the zone " + *event.zone : "members";
+  if (!event.quorum)
+    return "Sent: " + who + " that receive the event within its TTL deliver it, if their rules allow it.\n";
+  return "Signed: " + who +
+         " deliver the event if a quorum signs the same name and payload within the TTL, and their rules allow it.\n";
+}
+
 Fallible<int> send_event(const EventFlags& o) {
   BOOST_OUTCOME_TRYV(check_sendable_name(o.name));
   BOOST_OUTCOME_TRY(const auto ttl, read_ttl(o.ttl));
@@ -128,17 +153,10 @@ Fallible<int> send_event(const EventFlags& o) {
   BOOST_OUTCOME_TRY(const std::string answer, post_event(o.dir, event));
   BOOST_OUTCOME_TRY(const auto sent, read_answer<api::EventSent>(answer));
   boost::json::object out = api::to_object(sent);
-  const std::string who = zone.empty() ? "every member" : "every member of the zone " + zone;
+  if (sent.refused_by) warn_of_own_rule(*sent.refused_by, "user:" + o.name);
+  const std::string done = sent_event_text(event, sent);
   // Members fetch the payload of a quorum event only when it has its quorum, so that is not waited for.
-  if (o.needs_quorum) {
-    return print_answer(
-        o.json,
-        "Signed: " + who +
-            " gets the event when an event quorum has signed the same name and payload within the TTL.\n",
-        out);
-  }
-  const std::string done = "Sent: " + who + " that is reached within the TTL gets it once.\n";
-  if (!sent.root) return print_answer(o.json, done, out);
+  if (o.needs_quorum || !sent.root) return print_answer(o.json, done, out);
   BOOST_OUTCOME_TRY(const bool has_no_receiver, is_alone(o.dir, zone));
   const bool waits = !o.no_wait && !has_no_receiver;
   if (waits) {

@@ -1,6 +1,7 @@
 // `state`: changes this node's keys, and reads those of all members.
 #include "base/utf8.h"
 #include "cli/client/asking.h"
+#include "cli/cluster/access_command.h"
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"
 #include "cli/common/table.h"
@@ -39,6 +40,7 @@ Fallible<int> set_state_key(const StateFlags& o) {
   BOOST_OUTCOME_TRY(std::string value, read_payload(o.value));
   BOOST_OUTCOME_TRYV(ask_status(o.dir));
   BOOST_OUTCOME_TRYV(call_agent(o.dir, SetStateKey{o.key, make_payload(std::move(value))}));
+  warn_if_refused_here(o.dir, "state", o.key);
   return print_answer(o.json, "Set " + printable(o.key) + ".\n", {{"set", o.key}});
 }
 
@@ -46,6 +48,7 @@ Fallible<int> delete_state_key(const StateFlags& o) {
   BOOST_OUTCOME_TRYV(check_key_text(o.key));
   BOOST_OUTCOME_TRYV(ask_status(o.dir));
   BOOST_OUTCOME_TRYV(call_agent(o.dir, ChangeStateKeys{.delete_ = api::Texts{o.key}}));
+  warn_if_refused_here(o.dir, "state", o.key);
   return print_answer(o.json, "Deleted " + printable(o.key) + ".\n", {{"deleted", o.key}});
 }
 

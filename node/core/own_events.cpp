@@ -11,7 +11,7 @@ OwnEvents::OwnEvents(const Needs& needs, SelfClaim& self, Probes& probes)
     s_.services.get<Queries>().answer(query, status, as_bytes(text));
   };
   events_.gate.answer_refused = [this](const Delivery& query) {
-    s_.services.get<Queries>().answer(query, AnswerStatus::failed, as_bytes("refused by an [[allow]] rule"));
+    s_.services.get<Queries>().answer(query, AnswerStatus::failed, as_bytes(kRefusedAnswer));
   };
 }
 

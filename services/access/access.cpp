@@ -1,7 +1,8 @@
 #include "services/access/access.h"
 
+#include "services/access/operations.h"
 #include "services/access/own_pool.h"
-#include "services/operations/interface.h"
+#include "services/operations/route_of.h"
 
 #include <algorithm>
 
@@ -10,6 +11,7 @@ namespace {
 
 const ServiceInterface& access_interface() {
   static const ServiceInterface offered{
+      .routes = {route_of<GetOwnAccess>()},
       .notices = {{.kind = kRefusedNotice,
                    .name = "access_refused",
                    .text = "An `[[allow]]` rule has refused what a member sent. Comes at a limited rate."},
@@ -68,6 +70,10 @@ std::optional<Signatory> Access::find_signatory(const NodeId& id) const {
 
 Clearance Access::clearance_of(const Member& member) const {
   return rules_.empty() ? Clearance{} : Clearance(rules_, principal_of(member));
+}
+
+std::optional<std::size_t> Access::refusing_own(AllowKind kind, std::string_view name) const {
+  return clearance_of(*s_.self).refusing(kind, name);
 }
 
 bool Access::counts(const Principal& signer, std::string_view name) const noexcept {

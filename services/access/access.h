@@ -20,6 +20,7 @@
 // Files:
 //  * allow_rules.h parses and matches the rules, and own_pool.h adapts them to one pool of a gateway.
 //  * rights.h judges what a signature is still worth, with the replaced credentials of former_credentials.h.
+//  * operations.h lets a command ask whether the rules refuse what it sends.
 //  * signatory.h has the values that travel with the data.
 #pragma once
 
@@ -60,6 +61,9 @@ class Access final : public Service {
   std::optional<Principal> find_principal(const NodeId& id) const;  // of a listed member
   std::optional<Signatory> find_signatory(const NodeId& id) const;  // likewise
   Clearance clearance_of(const Member& member) const;
+
+  // The index of the rule that refuses what this node itself sends under that name, whoever else signs it.
+  std::optional<std::size_t> refusing_own(AllowKind kind, std::string_view name) const;
 
   // True if the member counts towards the rule for user events of this name, or there is no such rule.
   bool counts(const Principal& signer, std::string_view name) const noexcept;

@@ -30,6 +30,12 @@ bool is_allow_name(AllowKind kind, std::string_view name) noexcept {
 
 }  // namespace
 
+std::optional<AllowKind> parse_allow_kind(std::string_view word) noexcept {
+  const auto* const found = std::ranges::find(kAllowKindWords, word);
+  if (found == kAllowKindWords.end()) return std::nullopt;
+  return static_cast<AllowKind>(found - kAllowKindWords.begin());
+}
+
 bool AllowTarget::matches(AllowKind of, std::string_view given) const noexcept {
   if (of != kind) return false;
   if (is_prefix) given = given.substr(0, name.size());

@@ -18,6 +18,10 @@
 namespace quorumor {
 
 enum class AllowKind : std::uint8_t { user, query, message, state, check };
+std::optional<AllowKind> parse_allow_kind(std::string_view word) noexcept;
+
+// The payload of the failed answer to a query that a rule refuses. Askers of other releases compare it.
+inline constexpr std::string_view kRefusedAnswer = "refused by an [[allow]] rule";
 
 // A rule as users write it.
 struct AllowText {

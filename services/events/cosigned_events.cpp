@@ -1,23 +1,41 @@
 #include "services/events/cosigned_events.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 namespace quorumor {
+namespace {
+
+Digest cosigned_content(const EventHeader& event) {
+  return hash(event.is_large ? "quorumor cosigned manifest" : "quorumor cosigned content",
+              {event.payload_digest, as_bytes(event.name)});
+}
+
+}  // namespace
+
+std::size_t CosignedEvents::signers_needed(std::string_view topic) const noexcept {
+  const AllowRules& rules = gate_.access.rules();
+  if (!rules.has_signers() || is_own_name(topic)) return 1;
+  const auto rule = rules.find(AllowKind::user, topic);
+  return rule ? rules.all()[*rule].text.signers : 1;
+}
 
 bool CosignedEvents::needs_others(const Delivery& event) const noexcept {
-  const AllowRules& rules = gate_.access.rules();
-  if (!rules.has_signers() || event.kind != Delivery::Kind::user_event || is_own_name(event.topic)) return false;
-  const auto rule = rules.find(AllowKind::user, event.topic);
-  return rule && rules.all()[*rule].text.signers > 1 && gate_.access.counts(event.senders.front(), event.topic);
+  return event.kind == Delivery::Kind::user_event && signers_needed(event.topic) > 1 &&
+         gate_.access.counts(event.senders.front(), event.topic);
+}
+
+bool CosignedEvents::is_unused(const EventKey& key, const EventStore::Held& held) const {
+  return held.until - EventStore::kSkew > s_.now && !deliveries_.has(key.origin, key.at) &&
+         key.at.generation > s_.verdicts.copied_through(key.origin);
 }
 
 bool CosignedEvents::find_statements(const NodeId& origin, const EventHeader& like, const Digest& content,
                                      std::string_view topic, std::vector<EventKey>& out) const {
   const std::size_t before = out.size();
   for (const auto& [at, held] : store_.origin(origin)->events) {
-    if (held.policy != like.policy || held.until - EventStore::kSkew <= s_.now || deliveries_.has(origin, at)) continue;
-    if (at.generation <= s_.verdicts.copied_through(origin)) continue;
+    if (held.policy != like.policy || !is_unused({origin, at}, held)) continue;
     const EventHeader event = decode_event(held.rumor().content()).value();
     const bool is_equal =
         event.payload_digest == like.payload_digest && event.name == like.name && event.is_large == like.is_large;
@@ -33,8 +51,7 @@ void CosignedEvents::take(Delivery event) {
   const EventStore::Held* const held = store_.find(key);
   if (held == nullptr) return;
   const EventHeader like = decode_event(held->rumor().content()).value();
-  const Digest content = hash(like.is_large ? "quorumor cosigned manifest" : "quorumor cosigned content",
-                              {like.payload_digest, as_bytes(like.name)});
+  const Digest content = cosigned_content(like);
   std::vector<EventKey> statements;
   if (!find_statements(event.id, like, content, event.topic, statements)) return deliveries_.add(key.origin, key.at);
 
@@ -70,6 +87,29 @@ void CosignedEvents::report_wait(const Delivery& event, std::size_t found, std::
                   std::to_string(gate_.access.rules().all()[rule].text.signers) + " signers that " +
                   allow_rule_name(rule) + " needs";
   s_.out.push(std::move(notice));
+}
+
+std::vector<CosignedEvents::Waiting> CosignedEvents::waiting() const {
+  std::map<Digest, Waiting> by_content;
+  for (const auto& [id, origin] : store_.all()) {
+    for (const auto& [at, held] : origin.events) {
+      if (held.policy != EventPolicy::origin_signed || !is_unused({id, at}, held)) continue;
+      Delivery event = store_.delivery_of({id, at});
+      const std::size_t needed = signers_needed(event.topic);
+      const auto signer = store_.signatory_of({id, at});
+      if (needed == 1 || !signer || !gate_.access.counts(signer->rights, event.topic)) continue;
+      const Digest content = cosigned_content(decode_event(held.rumor().content()).value());
+      if (quorum_.is_absorbed(content, held.at)) continue;
+      Waiting& equal = by_content.try_emplace(content, Waiting{std::move(event), {}, needed}).first->second;
+      equal.signers.insert(signer->rights.name);
+      equal.ends = std::max(equal.ends, held.ends);
+    }
+  }
+  std::vector<Waiting> out;
+  out.reserve(by_content.size());
+  for (auto& entry : by_content) out.push_back(std::move(entry.second));
+  std::ranges::stable_sort(out, {}, [](const Waiting& one) { return one.event.sent_at; });
+  return out;
 }
 
 }  // namespace quorumor

@@ -11,6 +11,10 @@
 
 #include "services/events/quorum_events.h"
 
+#include <set>
+#include <string>
+#include <vector>
+
 namespace quorumor {
 
 class CosignedEvents {
@@ -26,7 +30,20 @@ class CosignedEvents {
   // Delivers the event if it completes its count. Requires: needs_others.
   void take(Delivery event);
 
+  // Equal events that this node has not delivered yet.
+  struct Waiting {
+    Delivery event{};                 // one of them, without a large payload
+    std::set<std::string> signers{};  // the names of the senders that count
+    std::size_t needed = 0;
+    WallTime ends{};  // when the last of them expires
+  };
+  // Oldest first. Costs one pass over the store, whose limits also bound the result.
+  std::vector<Waiting> waiting() const;
+  std::size_t signers_needed(std::string_view topic) const noexcept;
+
  private:
+  // True if the event is live, undelivered, and not from a copied identity.
+  bool is_unused(const EventKey& key, const EventStore::Held& held) const;
   // Adds the origin's live events with this content that the rule for `topic` admits, and that no delivery has used or
   // absorbed. False if it has none.
   bool find_statements(const NodeId& origin, const EventHeader& like, const Digest& content, std::string_view topic,

@@ -1,5 +1,6 @@
 #include "services/events/operations.h"
 
+#include "base/duration_text.h"
 #include "base/names.h"
 #include "base/typed_text.h"
 #include "membership/parts/stats.h"
@@ -9,6 +10,7 @@
 #include "services/payloads/payloads.h"
 #include "wire/event_names.h"
 
+#include <algorithm>
 #include <set>
 
 namespace quorumor {
@@ -70,6 +72,47 @@ BroadcastEvent to_command(const SendUserEvent& event) {
           event.zone ? std::string_view(*event.zone) : std::string_view()};
 }
 
+// Names the rule of this node that refuses its own event.
+std::optional<std::string> own_event_refusal(const EventGate& gate, std::string_view name) {
+  if (gate.rules.rule_of(name) == EventRules::Rule::refused) return "setting events.refused";
+  const auto rule = gate.access.refusing_own(AllowKind::user, name);
+  return rule ? std::optional(allow_rule_name(*rule)) : std::nullopt;
+}
+
+// `before` waited just before the event was sent. If the event has left that list, it has completed its count.
+api::SignerCount count_signers(const Services& services, const SendUserEvent& sent,
+                               const std::vector<CosignedEvents::Waiting>& before) {
+  const auto is_sent = [&](const CosignedEvents::Waiting& one) {
+    const Delivery& event = one.event;
+    if (event.topic != sent.name || event.zone != sent.zone.value_or("")) return false;
+    if (event.manifest.size == 0) return equal(event.payload, bytes_of(sent.payload));
+    const Payload large = services.get<Payloads>().find(event.manifest.root);
+    return large && equal(bytes_of(large), bytes_of(sent.payload));
+  };
+  const CosignedEvents& cosigned = services.get<Events>().cosigned;
+  const std::size_t needed = cosigned.signers_needed(sent.name);
+  const auto after = cosigned.waiting();
+  if (const auto own = std::ranges::find_if(after, is_sent); own != after.end())
+    return {own->signers.size(), needed, false};
+  return {needed, needed, std::ranges::none_of(before, is_sent)};
+}
+
+api::WaitingEvent waiting_event_json(const CosignedEvents::Waiting& waiting) {
+  const Delivery& event = waiting.event;
+  api::WaitingEvent out{event.topic, event.zone, api::Texts(waiting.signers.begin(), waiting.signers.end()),
+                        waiting.needed, to_text(waiting.ends)};
+  if (event.manifest.size > 0) {
+    out.size = event.manifest.size;
+    out.root = to_hex(event.manifest.root);
+    return out;
+  }
+  const auto [text, encoding] = encode_payload(event.payload);
+  out.size = event.payload.size();
+  out.payload = text;
+  out.payload_encoding = encoding;
+  return out;
+}
+
 const char* status_word(AnswerStatus status) noexcept {
   switch (status) {
     case AnswerStatus::received: return "received";
@@ -117,9 +160,16 @@ Fallible<NoResult> SendUserEvent::run(const Services& services) const {
 
 Fallible<api::EventSent> SendUserEvent::serve(const RouteContext& context) const {
   BOOST_OUTCOME_TRYV(check_zone_exists(context, zone.value_or("")));
+  const Events& events = context.services().get<Events>();
+  const auto refusal = own_event_refusal(events.gate, name);
+  const bool needs_signers = !refusal && !quorum && events.cosigned.signers_needed(name) > 1;
+  const auto waited = needs_signers ? events.cosigned.waiting() : std::vector<CosignedEvents::Waiting>();
   BOOST_OUTCOME_TRYV(context.begin(*this, {}));
   const auto manifest = manifest_of(context.services().get<Payloads>(), payload);
-  return manifest ? api::EventSent{true, manifest->size, to_hex(manifest->root)} : api::EventSent{true};
+  api::EventSent out = manifest ? api::EventSent{true, manifest->size, to_hex(manifest->root)} : api::EventSent{true};
+  if (refusal) out.refused_by = *refusal;
+  if (needs_signers) out.signers = count_signers(context.services(), *this, waited);
+  return out;
 }
 
 SendJsonEvent SendJsonEvent::of(const SendUserEvent& event) {
@@ -139,6 +189,19 @@ Fallible<void> SendJsonEvent::validate() {
   if (!zone) return success();
   BOOST_OUTCOME_TRY(event.zone.emplace(), parse_zone(*zone));
   return success();
+}
+
+ListWaitingEvents::Result ListWaitingEvents::read(const Services& services) const {
+  Result out;
+  for (const CosignedEvents::Waiting& waiting : services.get<Events>().cosigned.waiting()) {
+    if (name && lower_case(*name) != lower_case(waiting.event.topic)) continue;
+    if (out.events.size() < kListedMax) {
+      out.events.push_back(waiting_event_json(waiting));
+    } else {
+      ++out.omitted;
+    }
+  }
+  return out;
 }
 
 // --- queries ---
@@ -200,8 +263,8 @@ void add_answer(LineQueue& lines, const QueryNews& news) {
 }
 
 const ServiceInterface& events_interface() {
-  static const ServiceInterface offered{
-      .routes = {route_of<SendJsonEvent>(), route_of<SendUserEvent>(), route_of<SendQuery>()}};
+  static const ServiceInterface offered{.routes = {route_of<SendJsonEvent>(), route_of<SendUserEvent>(),
+                                                   route_of<ListWaitingEvents>(), route_of<SendQuery>()}};
   return offered;
 }
 

@@ -17,8 +17,17 @@ QUORUMOR_JSON_OBJECT(QueryAnswer, (Text, member), (Text, status), (Text, payload
                      (bool, truncated), (Omittable<Text>, pool));
 QUORUMOR_JSON_OBJECT(QueryEnd, (optional<Count>, asked), (Count, answered), (Texts, no_answer));
 
-// The answer to an event. Only a large payload has `size` and `root`.
-QUORUMOR_JSON_OBJECT(EventSent, (bool, accepted), (Omittable<Count>, size), (Omittable<Text>, root));
+// `repeated`: an equal event already had its signers within its TTL, so this one is not delivered.
+QUORUMOR_JSON_OBJECT(SignerCount, (Count, found), (Count, needed), (bool, repeated));
+// A large payload has `root` instead of `payload`.
+QUORUMOR_JSON_OBJECT(WaitingEvent, (Text, name), (Text, zone), (Texts, signers), (Count, needed), (Text, expires),
+                     (Count, size), (Omittable<Text>, payload), (Omittable<Text>, payload_encoding),
+                     (Omittable<Text>, root));
+
+// The answer to an event. `refused_by` and `signers` follow this node's own rules. Only a large payload has `size` and
+// `root`.
+QUORUMOR_JSON_OBJECT(EventSent, (bool, accepted), (Omittable<Count>, size), (Omittable<Text>, root),
+                     (Omittable<Text>, refused_by), (Omittable<SignerCount>, signers));
 
 }  // namespace api
 
@@ -63,12 +72,27 @@ struct SendJsonEvent {
           R"(Sends an event. Body: `{"name": "deploy", "payload": "v2", "payload_encoding": "text", "ttl_ms": 60000, )"
           R"("quorum": false}`. Only `name` is required. The encoding is `text` or `base64`. For a payload of more )"
           R"(than 512 bytes, the answer has its `size` and `root`. With `zone`, only the members of that zone get )"
-          R"(the event.)",
+          R"(the event. If this node's own rules refuse the event, the answer has `refused_by`. If they need several )"
+          R"(signers, it has `signers`, with `found`, `needed` and `repeated`.)",
       .status = 202};
 
   static SendJsonEvent of(const SendUserEvent& event);
   Fallible<void> validate();
   Fallible<api::EventSent> serve(const RouteContext& context) const { return event.serve(context); }
+};
+
+struct ListWaitingEvents {
+  static constexpr std::size_t kListedMax = 1024;
+  QUORUMOR_FIELDS(ListWaitingEvents, (api::Omittable<api::Text>, name));
+  QUORUMOR_JSON_OBJECT(Result, (std::vector<api::WaitingEvent>, events), (api::Count, omitted));
+  static constexpr OperationInfo kInfo{
+      .method = "GET",
+      .path = "/v1/signers",
+      .text =
+          "Lists the events that wait at this node for the `signers` of an `[[allow]]` rule, with their payloads. "
+          "Takes `name`. Beyond the oldest 1,024, events are only counted in `omitted`."};
+
+  Result read(const Services& services) const;
 };
 
 // Has one result for each answer, and a last one for the query's end. Fails as SendUserEvent does.
