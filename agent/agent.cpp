@@ -87,6 +87,7 @@ class Agent {
   void reload();
   void wait_for_signal();
   void note(LogLevel level, std::string_view key, const std::string& text);
+  void warn_of_rules(const AgentSettings& settings);
   void warn_of_memory();
   void arm_expiry_timer();
   void trim_after(Duration pause);
@@ -237,7 +238,7 @@ Fallible<void> Agent::start() {
   BOOST_OUTCOME_TRYV(orphans_.start());
   for (const std::string& line : misspelt_variables(process_environment())) note(LogLevel::warning, "note", line);
   for (const std::string& line : missing_root_warnings(options_.settings)) note(LogLevel::warning, "gateway", line);
-  for (const std::string& line : missing_pool_warnings(options_.settings)) note(LogLevel::warning, "gateway", line);
+  warn_of_rules(options_.settings);
   for (const auto& node : nodes_) {
     BOOST_OUTCOME_TRYV(admin_socket_path(node->directory()));  // before a cluster is started
   }
@@ -355,7 +356,7 @@ void Agent::reload() {
     return note(LogLevel::error, "reload", "the configuration is wrong; the agent keeps its settings");
   }
   log_.set_least(parse_log_level(now.value().log_level).value_or(LogLevel::info));
-  for (const std::string& line : missing_pool_warnings(now.value())) note(LogLevel::warning, "gateway", line);
+  warn_of_rules(now.value());
   const std::vector<AgentSettings> all = nodes_of(now.value());
   std::size_t kept = 0;
   for (const auto& node : nodes_) {
@@ -368,6 +369,11 @@ void Agent::reload() {
   if (kept != nodes_.size() || kept != all.size()) {
     note(LogLevel::warning, "reload", "restart the agent to add, remove or rename pools");
   }
+}
+
+void Agent::warn_of_rules(const AgentSettings& settings) {
+  for (const std::string& line : ineffective_rule_warnings(settings)) note(LogLevel::warning, "rules", line);
+  for (const std::string& line : missing_pool_warnings(settings)) note(LogLevel::warning, "gateway", line);
 }
 
 // Once: what is not locked at the start, or later, when more peers need more keys.

@@ -49,6 +49,7 @@ AllowRules read_allow_rules(const std::vector<GivenSetting>& file, Problems& pro
     if (tables.size() < entry.element) tables.resize(entry.element);
     AllowTable& table = tables[entry.element - 1];
     if (table.place.empty()) table.place = given.at_key();
+    if (table.text.origin.empty()) table.text.origin = given.file_and_line();
     if (entry.table.empty()) continue;  // an empty table
     if (const auto problem = read_allow_entry(entry, table)) {
       table.is_wrong = true;
@@ -92,8 +93,16 @@ std::vector<std::string> missing_pool_warnings(const AgentSettings& settings) {
   return out;
 }
 
-std::vector<std::string> advise_on_rules(const AgentSettings& settings) {
+std::vector<std::string> ineffective_rule_warnings(const AgentSettings& settings) {
   std::vector<std::string> out = settings.allow.hidden();
+  for (std::string& line : settings.allow.mistaken_patterns()) out.push_back(std::move(line));
+  for (const std::string& file : settings.ignored_files)
+    out.push_back(file + " is ignored, because its name does not end in .toml; rename or remove it");
+  return out;
+}
+
+std::vector<std::string> advise_on_rules(const AgentSettings& settings) {
+  std::vector<std::string> out = ineffective_rule_warnings(settings);
   for (std::string& line : missing_pool_warnings(settings)) out.push_back(std::move(line));
   for (const AllowRule& rule : settings.allow.all()) {
     for (const AllowTerm& term : rule.from) {

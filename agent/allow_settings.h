@@ -14,8 +14,9 @@ AllowRules read_allow_rules(const std::vector<GivenSetting>& file, Problems& pro
 std::string allow_rules_text(const AllowRules& rules);
 // With several pools: one line for each rule with a term that names no pool, and so admits members of all.
 std::vector<std::string> missing_pool_warnings(const AgentSettings& settings);
-// Those, and one line for each rule that an earlier one hides, for each unknown pool, and for each handler that accepts
-// names which no rule covers.
+// One line for each rule that an earlier one hides, each pattern in the wrong syntax, and each ignored file.
+std::vector<std::string> ineffective_rule_warnings(const AgentSettings& settings);
+// Both of those, and one line for each unknown pool, and for each handler that accepts names which no rule covers.
 std::vector<std::string> advise_on_rules(const AgentSettings& settings);
 
 }  // namespace quorumor

@@ -68,9 +68,7 @@ std::string what_of(const GivenSetting& given) {
   return given.at_value() + full_name(e.table, e.key);
 }
 
-std::string origin_of(const GivenSetting& given) {
-  return given.file.empty() ? what_of(given) : given.file + ":" + std::to_string(given.entry.line);
-}
+std::string origin_of(const GivenSetting& given) { return given.file.empty() ? what_of(given) : given.file_and_line(); }
 
 bool is_known_table(std::string_view table) {
   return std::find(std::begin(kTables), std::end(kTables), table) != std::end(kTables);

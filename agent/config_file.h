@@ -22,12 +22,11 @@ struct GivenSetting {
   TomlEntry entry;
   std::string variable{};  // its name (variables.h)
 
+  std::string file_and_line() const { return file + ":" + std::to_string(entry.line); }
   // The start of a message: "agent.toml:3:1: ".
   std::string at_key() const { return at(entry.key_column); }
   std::string at_value() const { return at(entry.value_column); }
-  std::string at(unsigned column) const {
-    return file + ":" + std::to_string(entry.line) + ":" + std::to_string(column) + ": ";
-  }
+  std::string at(unsigned column) const { return file_and_line() + ":" + std::to_string(column) + ": "; }
 };
 
 struct EffectiveSettings {

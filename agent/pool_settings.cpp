@@ -80,7 +80,7 @@ std::string_view array_of(const TomlEntry& entry) noexcept {
 }
 
 bool is_process_setting(std::string_view table, std::string_view key) noexcept {
-  return table.empty() && (key == "http" || key == "log" || key == "log_level" || key == "name");
+  return table.empty() && (key == "http" || key == "log" || key == "log_level" || key == "name" || key == "config_dir");
 }
 
 std::vector<PoolInput> split_pools(const std::vector<GivenSetting>& file, const std::vector<GivenSetting>& flags,

@@ -26,7 +26,8 @@ Reload compare_settings(const AgentSettings& running, const AgentSettings& now) 
   out.has_new_checks = running.health_checks != now.health_checks;
   for (const Setting& setting : all_settings()) {
     const bool is_of_cluster = setting.table() == "bootstrap";  // counts where a cluster is started, and nowhere else
-    if (is_of_cluster || setting.key() == "log_level" || setting.text(running) == setting.text(now)) continue;
+    const bool is_applied = setting.key() == "log_level" || setting.key() == "config_dir";
+    if (is_of_cluster || is_applied || setting.text(running) == setting.text(now)) continue;
     if (setting.key() == "join" && missing_in(now.join, running.join).empty()) continue;  // none was taken out
     out.deferred.emplace_back(setting.key());
   }

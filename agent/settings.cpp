@@ -39,6 +39,10 @@ constexpr Setting kAgentSettings[] = {
     {"", "dir", &AgentSettings::dir,
      "The node's directory, made by `quorumor node init` and `install`: identity, keys, admin socket. No default. A "
      "relative path starts at the agent's working directory."},
+    {"", "config_dir", &AgentSettings::config_dir,
+     "A directory, such as /etc/quorumor/agent.d, whose *.toml files add [[allow]], [[handler]] and [[health_check]] "
+     "tables. They come in the order of the files' names, and before those of this file. SIGHUP reads them again. "
+     "Only root and the agent's user may have write access. \"\" for none."},
     {"", "bind", &AgentSettings::bind,
      "HOST[:PORT] or INTERFACE[:PORT] to listen on, for UDP and TCP; one address or an array. The port is 7947 unless "
      "given. By default the node listens on all addresses."},
@@ -158,7 +162,7 @@ std::vector<Setting> make_all() {
 // An empty text is a value: none.
 bool may_be_empty(std::string_view table, std::string_view key) {
   return table == kKeys || key == kAsnDatabase || key == kHttp || key.starts_with(kSerfRpc) || key == "invitation" ||
-         key == "name" || key == "read_only_dir" || key == kRootSetting;
+         key == "name" || key == "read_only_dir" || key == "config_dir" || key == kRootSetting;
 }
 
 // The words that a setting of text is limited to; none: any text.

@@ -38,6 +38,7 @@ struct AgentSettings {
   std::string http;                                                  // [HOST]:PORT, completed; empty: no port
   std::string serf_rpc, serf_rpc_auth_file;                          // HOST:PORT, completed, and a file; empty: none
   std::string read_only_dir;                                         // empty: no read-only socket
+  std::string config_dir;                                            // empty: none (config_directory.h)
   std::string invitation, name;                                      // empty: none; the host name
   std::string root;  // a fingerprint in lower-case hex; empty: the root that the node learns
   std::string log = "text", log_level = "info";
@@ -52,6 +53,7 @@ struct AgentSettings {
   std::vector<AcceptSetting> accepted;
   AllowRules allow;                        // allow_settings.h
   std::vector<HealthCheck> health_checks;  // health_check_settings.h; only the first pool has them
+  std::vector<std::string> ignored_files;  // in config_dir
   // The complete settings of each [[pool]], with its own handlers only. With pools, the fields above are those of the
   // first pool, but have all handlers.
   std::vector<AgentSettings> pools;

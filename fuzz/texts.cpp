@@ -2,6 +2,8 @@
 // address, '4' a cluster's passphrase, '5' a DNS server's reply that names a service's addresses, '6' a node's file of
 // tags, '7' its list of pools, '8' a matrix of latencies. Nothing of them is trusted to be short, sane or UTF-8. A
 // configuration that is accepted prints as one that means the same.
+#include "agent/allow_settings.h"
+#include "agent/config_directory.h"
 #include "agent/config_text.h"
 #include "agent/federation_settings.h"
 #include "agent/handler_settings.h"
@@ -48,9 +50,24 @@ std::string settings_text(const AgentSettings& settings) {
          federation_text(settings);
 }
 
+// The text serves both as a file of config_dir and as the main file. The merge must lose no table.
+void read_as_added_file(const std::vector<GivenSetting>& file) {
+  const auto merged = merge_config_files({file}, file);
+  if (!merged) return check_problems(merged.error());
+  const auto twice = resolve_settings(merged.value(), {});
+  if (!twice) return check_problems(twice.error());
+  const auto once = resolve_settings(file, {});
+  QUORUMOR_ASSERT(once);
+  const AgentSettings &single = once.value().settings, &doubled = twice.value().settings;
+  QUORUMOR_ASSERT(doubled.handlers.size() == 2 * single.handlers.size());
+  QUORUMOR_ASSERT(doubled.allow.all().size() == 2 * single.allow.all().size());
+  QUORUMOR_ASSERT(ineffective_rule_warnings(doubled).size() >= single.allow.all().size());
+}
+
 void read_configuration(std::string_view text) {
   const auto given = configurations.note(parse_config(text, "FILE"));
   if (!given) return check_problems(given.error());
+  read_as_added_file(given.value());
   std::vector<GivenSetting> flags;
   for (const auto& [file, entry, variable] : given.value()) {
     if (find_setting(entry.table, entry.key) != nullptr)

@@ -85,7 +85,7 @@ int run(const AgentFlags& o, const std::string& release) {
              : o.config + ": dir is not set; set it there, or give --dir"});
   }
   AgentOptions options{loaded.value().settings, o.bootstrap, {}, release, o.pools};
-  if (!o.config.empty()) {
+  if (!o.config.empty() || !options.settings.config_dir.empty()) {
     options.reread = [&o]() -> Result<AgentSettings, Problems> {
       BOOST_OUTCOME_TRY(auto again, load_agent(o));
       return std::move(again.settings);

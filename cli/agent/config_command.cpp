@@ -1,4 +1,5 @@
 #include "agent/allow_settings.h"
+#include "agent/config_directory.h"
 #include "agent/config_text.h"
 #include "agent/pool_settings.h"
 #include "agent/serf_config.h"
@@ -73,7 +74,7 @@ Result<EffectiveSettings, Problems> load_settings(const std::string& file, const
   };
   if (std::any_of(given.begin(), given.end(), is_dir)) std::erase_if(overrides, is_dir);
   overrides.insert(overrides.end(), flags.begin(), flags.end());
-  return resolve_settings(given, overrides);
+  return resolve_with_directory(given, overrides);
 }
 
 int report_all(const Problems& problems) {

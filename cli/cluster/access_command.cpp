@@ -63,6 +63,7 @@ std::string access_text(const api::GetAccess::Result& access) {
     out += printable("The invitation " + open.id + " for " + open.pattern + " is open until " + open.expires) + ".\n";
   }
   out += forwarded_senders_text(access.forwarded);
+  for (const std::string& warning : access.rule_warnings) out += "Warning: " + printable(warning) + ".\n";
   for (const std::string& warning : access.warnings) out += "Warning: " + printable(warning) + ".\n";
   return out;
 }
@@ -78,6 +79,8 @@ Fallible<int> show_access(const AccessOptions& o) {
 
 std::vector<CheckResult> advise_on_access(const api::GetAccess::Result& any_member) {
   std::vector<CheckResult> out;
+  out.reserve(any_member.rule_warnings.size());
+  for (const std::string& warning : any_member.rule_warnings) out.push_back(CheckResult::warning("rules", warning));
   warn_of_open_handlers("any member", any_member.abilities, out);
   for (const api::ForwardedSender& sender : any_member.forwarded) {
     if (sender.from.ends_with("/name:*"))

@@ -129,6 +129,14 @@ void warn_of_other_names(const AllowRules& rules, const Grant& grant, const Prin
   }
 }
 
+api::Texts find_rule_warnings(const AllowRules& rules, const NodeContext& c) {
+  api::Texts names;
+  c.core.for_each_member([&names](const MemberView& member) { names.emplace_back(member.name); });
+  api::Texts out = rules.hidden();
+  for (std::string& line : rules.mistaken_patterns(names)) out.push_back(std::move(line));
+  return out;
+}
+
 }  // namespace
 
 std::vector<AllowTarget> targets_of(const HandlerTrigger& trigger) {
@@ -153,6 +161,7 @@ Fallible<api::GetAccess::Result> api::GetAccess::serve(const NodeContext& c) con
   const EventGate& gate = c.services().get<Events>().gate;
   const AllowRules& rules = gate.access.rules();
   Result out;
+  out.rule_warnings = find_rule_warnings(rules, c);
   Principal member{.name = kAnyOtherName};
   std::optional<NodeId> id;
   bool is_evicted = false;

@@ -34,13 +34,14 @@ struct GetAccess {
   QUORUMOR_FIELDS(GetAccess, (Omittable<Text>, name));
   QUORUMOR_JSON_OBJECT(Result, (optional<Text>, member), (Texts, roles), (Text, zone), (vector<Ability>, abilities),
                        (Texts, leads), (vector<InvitationLine>, invitations), (Texts, warnings),
-                       (vector<ForwardedSender>, forwarded));
+                       (vector<ForwardedSender>, forwarded), (Texts, rule_warnings));
   static constexpr OperationInfo kInfo{
       .method = "GET",
       .path = "/v1/access",
       .text =
           "Lists what the member `?name=NAME` can make this node do, and its open invitation. Without a name: what "
-          "any member can, what the members of accepted pools can, and all open invitations."};
+          "any member can, what the members of accepted pools can, and all open invitations. "
+          "`rule_warnings` names the rules that never decide, and patterns in the wrong syntax."};
 
   Fallible<void> validate() { return name ? read_member_name("name", *name) : success(); }
   Fallible<Result> serve(const NodeContext& c) const;

@@ -166,6 +166,46 @@ void overwrite(const Descriptor& file) noexcept {
   static_cast<void>(::fdatasync(file.get()));
 }
 
+Failure writable_by_others(const fs::path& path, mode_t mode) {
+  return fail("other users can write to " + path.string() + " (mode " + octal(mode) + "); run: chmod go-w " +
+              shell_word(path));
+}
+
+Fallible<void> check_protected(const fs::path& path, const struct stat& status) {
+  constexpr mode_t kOthersWrite = S_IWGRP | S_IWOTH;
+  if (status.st_uid != 0 && status.st_uid != geteuid()) {
+    return fail(path.string() + " belongs to user " + std::to_string(status.st_uid) +
+                ", who is neither root nor this user; run: chown root " + shell_word(path));
+  }
+  if ((status.st_mode & kOthersWrite) != 0) return writable_by_others(path, status.st_mode);
+  std::error_code error;
+  // The first path leads to a link, and the second to its target.
+  for (fs::path above : {fs::absolute(path, error), fs::canonical(path, error)}) {
+    if (error) return os_failure("examine", path, error.value());
+    while (above.has_relative_path()) {
+      above = above.parent_path();
+      struct stat folder {};
+      if (::stat(above.c_str(), &folder) != 0) return os_failure("examine", above, errno);
+      if ((folder.st_mode & kOthersWrite) != 0 && (folder.st_mode & S_ISVTX) == 0)
+        return writable_by_others(above, folder.st_mode);
+    }
+  }
+  return success();
+}
+
+Fallible<ByteVector> read_opened(const Descriptor& file, const fs::path& path, const struct stat& status,
+                                 std::size_t limit) {
+  ByteVector out;
+  const auto expected = static_cast<std::size_t>(status.st_size);
+  if (const int error = read_all(file.get(), expected, limit, out); error != 0) return os_failure("read", path, error);
+  // More than it was a moment ago: somebody is writing to it. More than the limit: it is not what it should
+  // be.
+  if (out.size() > std::min(expected, limit)) {
+    return fail(path.string() + " is too large (more than " + std::to_string(limit) + " bytes) or is being written");
+  }
+  return out;
+}
+
 }  // namespace
 
 fs::path folder_of(const fs::path& path) { return path.has_parent_path() ? path.parent_path() : fs::path("."); }
@@ -218,15 +258,7 @@ Fallible<std::optional<ByteVector>> read_file(const fs::path& path, std::size_t 
   struct stat status {};
   if (::fstat(file.get(), &status) != 0) return os_failure("examine", path, errno);
   if (const auto problem = check_readable(path, status, privacy)) return *problem;
-
-  ByteVector out;
-  const auto expected = static_cast<std::size_t>(status.st_size);
-  if (const int error = read_all(file.get(), expected, limit, out); error != 0) return os_failure("read", path, error);
-  // More than it was a moment ago: somebody is writing to it. More than the limit: it is not what it should
-  // be.
-  if (out.size() > std::min(expected, limit)) {
-    return fail(path.string() + " is too large (more than " + std::to_string(limit) + " bytes) or is being written");
-  }
+  BOOST_OUTCOME_TRY(ByteVector out, read_opened(file, path, status, limit));
   return std::optional<ByteVector>(std::move(out));
 }
 
@@ -234,6 +266,33 @@ Fallible<WipedBytes> read_existing_file(const std::string& path, std::size_t lim
   BOOST_OUTCOME_TRY(auto bytes, read_file(path, limit, privacy));
   if (!bytes) return fail(path + " does not exist");
   return WipedBytes(std::move(*bytes));
+}
+
+Fallible<void> check_protected_directory(const fs::path& path) {
+  struct stat status {};
+  if (::stat(path.c_str(), &status) != 0) {
+    if (errno == ENOENT) return fail(path.string() + " does not exist; run: mkdir -m 755 " + shell_word(path));
+    return os_failure("examine", path, errno);
+  }
+  if (!S_ISDIR(status.st_mode)) return fail(path.string() + " is not a directory");
+  return check_protected(path, status);
+}
+
+Fallible<ByteVector> read_protected_file(const fs::path& path, std::size_t limit) {
+  const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY));
+  if (!file.is_open()) {
+    if (errno == ENOENT)
+      return fail(path.string() + " is missing, or is a link to a missing file; restore or remove it");
+    if (errno == EACCES)
+      return fail("user " + std::to_string(geteuid()) + " cannot read " + path.string() +
+                  "; give that user read access");
+    return os_failure("read", path, errno);
+  }
+  struct stat status {};
+  if (::fstat(file.get(), &status) != 0) return os_failure("examine", path, errno);
+  if (const auto problem = check_readable(path, status, Privacy::open)) return *problem;
+  BOOST_OUTCOME_TRYV(check_protected(path, status));
+  return read_opened(file, path, status, limit);
 }
 
 bool may_exist(const fs::path& path) {

@@ -57,6 +57,11 @@ Fallible<void> append_to_file(const std::filesystem::path& path, Bytes content);
 Fallible<std::optional<ByteVector>> read_file(const std::filesystem::path& path, std::size_t limit, Privacy privacy);
 // The same, but fails if the file does not exist.
 Fallible<WipedBytes> read_existing_file(const std::string& path, std::size_t limit, Privacy privacy);
+// For configuration that anybody may read, but that only root and this user may change. Both follow links, and refuse
+// another owner, and write access of group or others. They also refuse such access to a directory above the path,
+// unless it has the sticky bit, as /tmp does.
+Fallible<void> check_protected_directory(const std::filesystem::path& path);
+Fallible<ByteVector> read_protected_file(const std::filesystem::path& path, std::size_t limit);
 // Also true for a dangling link and for a path that cannot be examined, so that a file that may exist is not
 // overwritten.
 bool may_exist(const std::filesystem::path& path);

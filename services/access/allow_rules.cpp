@@ -1,6 +1,7 @@
 #include "services/access/allow_rules.h"
 
 #include "base/names.h"
+#include "base/pattern_advice.h"
 #include "base/text.h"
 #include "base/typed_text.h"
 #include "crypto/identity/invitation.h"
@@ -26,6 +27,17 @@ bool is_allow_name(AllowKind kind, std::string_view name) noexcept {
   if (kind != AllowKind::state) return is_event_name(name);
   const auto is_plain = [](char c) { return static_cast<unsigned char>(c) > ' ' && c != '\x7f' && c != '*'; };
   return !name.empty() && name.size() <= kAllowPrefixMax && std::ranges::all_of(name, is_plain);
+}
+
+std::string placed_rule_name(const AllowRule& rule, std::size_t index) {
+  return (rule.text.origin.empty() ? "" : rule.text.origin + ": ") + allow_rule_name(index);
+}
+
+// A dot after a word is a usual separator in the names of data, as in `ops.*`.
+bool ends_with_stray_dot(std::string_view prefix) noexcept {
+  if (!prefix.ends_with('.')) return false;
+  prefix.remove_suffix(1);
+  return prefix.empty() || std::string_view("-_/:.").find(prefix.back()) != std::string_view::npos;
 }
 
 }  // namespace
@@ -213,8 +225,28 @@ std::vector<std::string> AllowRules::hidden() const {
       std::size_t last = 0;
       for (const AllowTarget& target : targets.value()) last = std::max(last, first_covering(target));
       if (last == i) continue;
-      out.push_back(allow_rule_name(i) + " never decides '" + std::string(trim(word)) + "', because rule " +
-                    std::to_string(last + 1) + " matches first; move it above that rule");
+      const std::string& earlier = all()[last].text.origin;
+      out.push_back(placed_rule_name(all()[i], i) + " never decides '" + std::string(trim(word)) + "', because rule " +
+                    std::to_string(last + 1) + (earlier.empty() ? "" : " (" + earlier + ")") +
+                    " matches first; move it above that rule");
+    }
+  }
+  return out;
+}
+
+std::vector<std::string> AllowRules::mistaken_patterns(std::span<const std::string> members) const {
+  std::vector<std::string> out;
+  for (std::size_t i = 0; i < all().size(); ++i) {
+    const AllowRule& rule = all()[i];
+    const auto add = [&](const std::string& pattern) {
+      if (const auto advice = advise_on_wildcard(pattern)) out.push_back(placed_rule_name(rule, i) + ": " + *advice);
+    };
+    for (const AllowTarget& target : rule.on) {
+      if (target.is_prefix && ends_with_stray_dot(target.name)) add(target.name + "*");
+    }
+    for (const AllowTerm& term : rule.from) {
+      const auto matches = [&term](const std::string& name) { return matches_pattern(term.value, name); };
+      if (std::ranges::none_of(members, matches)) add(term.value);
     }
   }
   return out;

@@ -27,6 +27,7 @@ inline constexpr std::string_view kRefusedAnswer = "refused by an [[allow]] rule
 struct AllowText {
   std::vector<std::string> on{}, from{};
   std::size_t signers = 1;
+  std::string origin{};  // such as "agent.toml:3", for messages; may be empty
   friend bool operator==(const AllowText&, const AllowText&) = default;
 };
 
@@ -94,6 +95,8 @@ class AllowRules {
   Reach reach(const AllowTarget& wanted, const Principal& member) const;
   // One line for each entry of an `on` that an earlier rule hides.
   std::vector<std::string> hidden() const;
+  // One line for each pattern that looks like a regular expression. One that matches a name in `members` is meant.
+  std::vector<std::string> mistaken_patterns(std::span<const std::string> members = {}) const;
 
   friend bool operator==(const AllowRules& a, const AllowRules& b) noexcept;
 
