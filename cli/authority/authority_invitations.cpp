@@ -1,4 +1,5 @@
 // `quorumor authority invite`, `invitations` and `close`.
+#include "base/pattern_advice.h"
 #include "cli/authority/authority_commands.h"
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"
@@ -68,6 +69,7 @@ Fallible<int> invite(const InviteOptions& o) {
                                   std::chrono::hours{24} * o.days, o.keymasters, told};
   BOOST_OUTCOME_TRY(const std::string id, write_invitation(authority, key, request, o.out));
   BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
+  if (const auto advice = advise_on_wildcard(request.pattern)) warn("--name " + *advice);
   warn_of_thieves(ledger, o.uses);
   const boost::json::object out{
       {"id", id}, {"name", request.pattern}, {"uses", o.uses}, {"expires", to_text(expires)}, {"invitation", o.out}};

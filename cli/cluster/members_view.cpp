@@ -1,7 +1,9 @@
 #include "cli/cluster/members_view.h"
 
+#include "base/pattern_advice.h"
 #include "cli/client/admin_views.h"
 #include "cli/cluster/paths_view.h"
+#include "cli/common/answer.h"
 #include "cli/common/table.h"
 #include "services/state/check_results.h"
 
@@ -83,7 +85,9 @@ Fallible<std::regex> parse_regex(const std::string& text, const std::string& opt
     return misuse(option + ": a regular expression has at most " + std::to_string(kLongest) + " characters");
   }
   try {
-    return std::regex(text, std::regex::ECMAScript | std::regex_constants::__polynomial);
+    std::regex out(text, std::regex::ECMAScript | std::regex_constants::__polynomial);
+    if (const auto advice = advise_on_regex(text)) warn(printable(option + " " + *advice));
+    return out;
   } catch (const std::regex_error&) {
     return misuse(option + ": '" + text +
                   "' is not a regular expression without back-references; for any text write .*");

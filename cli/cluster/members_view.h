@@ -23,6 +23,7 @@ struct MemberFilter {
 
   bool matches(const api::Member& member) const;
 };
+// Warns on standard error if the expression looks like a wildcard pattern.
 Fallible<std::regex> parse_regex(const std::string& text, const std::string& option);
 api::Members filter_members(api::Members members, const MemberFilter& filter);
 

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <map>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -20,12 +21,52 @@ std::string did_you_mean(const std::string& typed, const std::vector<std::string
   return "; `" + command + " --help` lists them";
 }
 
-// What Serf and service managers call things.
-constexpr std::pair<std::string_view, const char*> kSynonyms[] = {{"info", "status"},  {"keygen", "keys"},
-                                                                  {"list", "members"}, {"nodes", "members"},
-                                                                  {"start", "agent"},  {"run", "agent"},
-                                                                  {"stop", "leave"},   {"ping", "rtt"},
-                                                                  {"logs", "monitor"}};
+// What Serf, service managers and the manual call things.
+constexpr std::pair<std::string_view, const char*> kSynonyms[] = {{"info", "status"},
+                                                                  {"keygen", "keys"},
+                                                                  {"list", "members"},
+                                                                  {"nodes", "members"},
+                                                                  {"start", "agent"},
+                                                                  {"run", "agent"},
+                                                                  {"stop", "leave"},
+                                                                  {"ping", "rtt"},
+                                                                  {"logs", "monitor"},
+                                                                  {"log", "monitor"},
+                                                                  {"ls", "members"},
+                                                                  {"health", "check"},
+                                                                  {"ui", "dashboard"},
+                                                                  {"broadcast", "event"},
+                                                                  {"publish", "event"},
+                                                                  {"deploy", "event"},
+                                                                  {"message", "send"},
+                                                                  {"kv", "state"},
+                                                                  {"pending", "signers"},
+                                                                  {"waiting", "signers"},
+                                                                  {"rules", "access"},
+                                                                  {"allow", "access"},
+                                                                  {"lock", "lead"},
+                                                                  {"lease", "lead"},
+                                                                  {"remove", "evict"},
+                                                                  {"kick", "evict"},
+                                                                  {"ban", "evict"},
+                                                                  {"ca", "authority"},
+                                                                  {"bootstrap", "init"},
+                                                                  {"add", "authority invite"},
+                                                                  {"token", "authority invite"},
+                                                                  {"enroll", "authority invite"},
+                                                                  {"rekey", "keys rotate"},
+                                                                  {"validate", "config check"},
+                                                                  {"pardon", "authority admit --pardon"},
+                                                                  {"replace", "authority admit --replace"}};
+
+// Adds the full name of each command below `group`, by its last word: "keys rotate" for "rotate".
+void index_commands(const CLI::App& group, const std::string& prefix, std::map<std::string, std::string>& out) {
+  for (const CLI::App* sub : subcommands_of(group)) {
+    std::string& names = out[sub->get_name()];
+    names += (names.empty() ? "'" : " or '") + prefix + sub->get_name() + "'";
+    index_commands(*sub, prefix + sub->get_name() + " ", out);
+  }
+}
 
 Failure unknown_subcommand(const std::string& typed, const CLI::App& parent, const std::string& path) {
   std::vector<std::string> words;
@@ -35,6 +76,16 @@ Failure unknown_subcommand(const std::string& typed, const CLI::App& parent, con
   for (const auto& [word, ours] : kSynonyms) {
     if (is_top && typed == word) return misuse(unknown + "; did you mean '" + ours + "'?");
   }
+  const CLI::App& top = is_top ? parent : *parent.get_parent();
+  std::map<std::string, std::string> everywhere;
+  index_commands(top, is_top ? "" : top.get_name() + " ", everywhere);
+  // A word of another group goes before a similar word of this one, and a similar word of another group comes last.
+  std::vector<std::string> all_words;
+  all_words.reserve(everywhere.size());
+  for (const auto& entry : everywhere) all_words.push_back(entry.first);
+  const auto near = suggest(typed, all_words);
+  if (near && (*near == typed || !suggest(typed, words)))
+    return misuse(unknown + "; did you mean " + everywhere[*near] + "?");
   return misuse(unknown + did_you_mean(typed, words, path));
 }
 
