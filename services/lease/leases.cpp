@@ -141,6 +141,22 @@ void Leases::add_own_scopes() {
 
 // --- applications ---
 
+std::vector<api::LeasedScope> Leases::scopes_in_use() const {
+  if (!view_) return {};
+  std::set<std::pair<std::string, std::string>> used;  // role and zone
+  for (const auto& [scope, at] : agreed_at_) {
+    if (s_.now < at + view_->lease) used.insert(scope);
+  }
+  for (const Scope& scope : scopes_) {
+    if (scope.is_held(s_.now)) used.emplace(scope.among().role, scope.among().zone);
+  }
+  std::vector<api::LeasedScope> out;
+  for (const auto& [role, zone] : used) {
+    if (const ViewMember* const leader = leader_of(*view_, {role, zone})) out.push_back({role, zone, leader->name});
+  }
+  return out;
+}
+
 Fallible<api::Lease> Leases::status(const Among& among) const {
   // This is normal at a first start, so it gets no advice to restart the views.
   if (!view_ && views_.is_on())

@@ -55,6 +55,7 @@ class Leases final : public Service {
   Fallible<void> ask(const Among& among, std::string holder, Ticket ticket);
   void release(const Among& among, const std::string& holder);
   Fallible<api::Lease> status(const Among& among) const;
+  std::vector<api::LeasedScope> scopes_in_use() const;
 
   MessageResult on_message(Member& sender, const Endpoint& from, const Message& message) override;
   bool delays_leave(LeaveStep step) const noexcept override;

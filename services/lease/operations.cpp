@@ -46,7 +46,10 @@ Fallible<void> GetLease::validate() const { return check_among(*this); }
 
 Fallible<api::Lease> GetLease::read(const Services& services) const {
   BOOST_OUTCOME_TRYV(validate());
-  return services.get<Leases>().status(among_of(*this));
+  const Leases& leases = services.get<Leases>();
+  BOOST_OUTCOME_TRY(api::Lease out, leases.status(among_of(*this)));
+  if (auto scopes = leases.scopes_in_use(); !scopes.empty()) out.in_use = std::move(scopes);
+  return out;
 }
 
 const ServiceInterface& lease_interface() {

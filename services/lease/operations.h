@@ -7,10 +7,14 @@
 namespace quorumor {
 namespace api {
 
+// An empty `role` or `zone` means any.
+QUORUMOR_JSON_OBJECT(LeasedScope, (Text, role), (Text, zone), (Text, leader));
+
 // `leads`: this node leads the scope, and is not leaving. `wait_ms`: at most so long, it must still wait for an earlier
 // lease. `reason` says why the lease is not `held`.
 QUORUMOR_JSON_OBJECT(Lease, (bool, held), (bool, leads), (Text, leader), (Text, view), (std::uint64_t, token),
-                     (Integer, lease_ms), (Integer, wait_ms), (optional<Text>, reason));
+                     (Integer, lease_ms), (Integer, wait_ms), (optional<Text>, reason),
+                     (Omittable<vector<LeasedScope>>, in_use));
 
 }  // namespace api
 
@@ -55,7 +59,9 @@ struct GetLease {
       .path = "/v1/lease",
       .text =
           "Returns whether this node `leads`, and whether an application on it has `held` the lease within the last "
-          "`lease_ms`. This asks no voter, and gives no right to act. Takes `role` and `zone`."};
+          "`lease_ms`. This asks no voter, and gives no right to act. Takes `role` and `zone`. "
+          "`in_use` lists each scope, with its `leader`, whose lease this node holds or has just agreed to as a "
+          "voter."};
 
   Fallible<void> validate() const;
   Fallible<Result> read(const Services& services) const;

@@ -33,7 +33,9 @@
  * @typedef {{shows_values: boolean, keys: {key: string, size: number, value?: string}[]}} MemberState
  * @typedef {{name: string, cluster: string, own: boolean, live: ?number, failed: ?number, disagree: boolean,
  *   gateways: {name: string, live: number, failed: number}[], unfollowed_term?: ?number}} Site
- * @typedef {{leads: boolean, held: boolean, token: number | string, wait_ms: number, reason?: string}} Lease
+ * @typedef {{role: string, zone: string, leader: string}} LeasedScope
+ * @typedef {{leads: boolean, held: boolean, token: number | string, wait_ms: number, reason?: string,
+ *   in_use?: LeasedScope[]}} Lease
  * @typedef {{status: Status, members: Member[], keys: Keys, peers: Peer[], events: ClusterEvent[], sites: Site[],
  *   lease: ?Lease}} Snapshot
  */

@@ -2,7 +2,7 @@
 // The URL's fragment selects the member, so links and the Back button work.
 import {ApiError, fetchState, fetchWhy} from "./api.js";
 import {el, find, show} from "./dom.js";
-import {bytes, capitalize, count, duration} from "./format.js";
+import {bytes, capitalize, count, duration, expiryDate} from "./format.js";
 import {
   badge, checksOf, chip, facts, memberLink, moment, pathText, roundTripText, stateBadges, tagTexts, toneOf, withCode,
 } from "./parts.js";
@@ -118,6 +118,7 @@ function properties(member, why) {
     "Last heard": !member.self && (why.last_heard_ms === null ? "never" : `${duration(why.last_heard_ms)} ago`),
     "Last probe": PROBE_RESULTS.get(why.last_probe.result),
     "Roles": member.roles.join(", "),
+    "Credential expires": member.not_after && expiryDate(member.not_after),
     "Tags": tags.length > 0 && el("span", {class: "chips"}, tags.map(chip)),
     "Release": member.release && el("bdi", {}, member.release),
     "Generation": member.generation,

@@ -50,6 +50,12 @@ export function clock(date) {
   return (isToday ? "" : `${DAY.format(date)} `) + TIME.format(date);
 }
 
+/** @param {string} end RFC 3339 */
+export function expiryDate(end) {
+  const left = Date.parse(end) - Date.now();
+  return `${end.slice(0, 10)} (${left < 0 ? "expired" : `in ${duration(left)}`})`;
+}
+
 /**
  * @param {string[]} list
  * @param {number} total how many there are, if the list is incomplete

@@ -3,7 +3,7 @@ import {el, show} from "./dom.js";
 import {compareNames, count, duration, names, plural} from "./format.js";
 import {badge, chip, facts, memberLink, note, withCode} from "./parts.js";
 
-/** @import {Epoch, Lease, Peer, Snapshot} from "./api.js" */
+/** @import {Epoch, Lease, LeasedScope, Peer, Snapshot} from "./api.js" */
 
 const PEERS_SHOWN = 10;
 
@@ -22,6 +22,12 @@ function leaseText({leads, held, wait_ms: wait}) {
   return wait > 0 ? `available in ${duration(wait + 999)}` : "not held";
 }
 
+/** @param {LeasedScope} scope */
+function scopeLine({role, zone, leader}) {
+  const scope = [role && `role ${role}`, zone && `zone ${zone}`].filter(Boolean).join(" in ") || "all members";
+  return el("div", {}, el("strong", {}, leader), ` leads ${scope}`);
+}
+
 /** @param {Snapshot} snapshot */
 export function showView({status: {views}, lease}) {
   if (!views) {
@@ -37,6 +43,7 @@ export function showView({status: {views}, lease}) {
       "Quorum": views.in_touch ? badge("in touch", "good") : badge("lost", "bad"),
       "Lease": lease && leaseText(lease),
       "Fencing token": lease?.held && lease.token,
+      "Leases in use": lease && el("div", {}, lease.in_use?.map(scopeLine) ?? "none known here; voters know all"),
     }),
     !views.member && note("warn", "This node is not in the view."),
     views.reason && note("warn", withCode(views.reason)));

@@ -1,6 +1,6 @@
 // The top of the page: the cluster's state in one sentence, and this node's warnings.
 import {el, show} from "./dom.js";
-import {capitalize, count, names, plural} from "./format.js";
+import {capitalize, count, expiryDate, names, plural} from "./format.js";
 import {STATE_TONES, conditionOf, failsCheck, icon, note, toneOf, withCode} from "./parts.js";
 import {siteProblem} from "./sites.js";
 
@@ -74,12 +74,23 @@ function quorumText({joined, observers: {k, tolerated}}) {
   return `${k} observers must agree before a member is declared dead${liars}.`;
 }
 
+/** @param {Snapshot["members"][number]} member */
+function needsRenewals({state, superseded}) {
+  return state !== "left" && state !== "evicted" && !superseded;
+}
+
+/** @param {Snapshot["members"]} members */
+function firstExpiryText(members) {
+  const first = members.filter(needsRenewals).flatMap(({not_after: end}) => end ?? []).sort().at(0);
+  return first ? ` The first credential expires on ${expiryDate(first)}.` : "";
+}
+
 /**
- * Names the first to expire first. Members that left or were evicted need no renewal.
+ * Names the first to expire first.
  * @param {Snapshot["members"]} members
  */
 function expiryText(members) {
-  const soon = members.filter(({state, superseded}) => state !== "left" && state !== "evicted" && !superseded)
+  const soon = members.filter(needsRenewals)
     .map(({name, not_after: end}) => ({name, days: Math.floor((Date.parse(end ?? "") - Date.now()) / DAY_MS)}))
     .filter(({days}) => days < EXPIRY_DAYS)
     .sort((a, b) => a.days - b.days)
@@ -115,6 +126,6 @@ export function showSummary(snapshot) {
   show("identity", "Cluster ", el("strong", {}, status.label), " as seen by ", el("strong", {}, status.name));
   show("headline", icon(tone), text);
   show("summary",
-    el("p", {class: "muted"}, withCode(quorumText(status))),
+    el("p", {class: "muted"}, withCode(quorumText(status) + firstExpiryText(snapshot.members))),
     warnings(snapshot).map((warning) => el("div", {class: "notice"}, note("warn", withCode(warning)))));
 }
