@@ -81,6 +81,7 @@ void HandlerReader::add(const GivenSetting& given) {
   if (tables_.size() < entry.element) tables_.resize(entry.element);
   Table& table = tables_[entry.element - 1];
   if (table.place.empty()) table.place = given.at_key();
+  if (table.handler.origin.empty()) table.handler.origin = given.file_and_line();
   if (entry.table.empty()) return;  // an empty table
   if (const auto problem = set(table, entry)) {
     table.is_wrong = true;

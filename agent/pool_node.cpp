@@ -17,6 +17,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <utility>
 
@@ -268,8 +269,9 @@ void PoolNode::reload(const AgentSettings& now) {
   settings_.allow = now.allow;
   if (news.has_new_rules && runtime_) runtime_->call(SetAllowRules{settings_.allow});
   if (news.has_new_rules && handlers_) handlers_->drop_refused();
+  const bool have_moved = !std::ranges::equal(settings_.handlers, now.handlers, {}, &Handler::origin, &Handler::origin);
   settings_.handlers = now.handlers;
-  if (news.has_new_handlers && handlers_) handlers_->replace(settings_.handlers);
+  if ((news.has_new_handlers || have_moved) && handlers_) handlers_->replace(settings_.handlers);
   settings_.health_checks = now.health_checks;
   if (news.has_new_checks && checks_) {
     checks_->replace(settings_.health_checks);

@@ -49,10 +49,14 @@ struct Handler {
   std::vector<std::string> command;  // the program, searched in PATH, and its arguments; no shell reads them
   Duration timeout = 30s;            // then the program is killed with its process group
   std::vector<std::string> pools{};  // names, or "*" for all; empty: the agent's first pool
+  std::string origin{};              // such as "agent.toml:3", for the log; may be empty
 
   bool serves(std::string_view pool, bool is_first) const;
   bool wants(const Report& event, Vocabulary vocabulary = Vocabulary::both) const;
-  bool operator==(const Handler&) const = default;
+  // A handler stays the same when it moves to another line or file.
+  bool operator==(const Handler& other) const {
+    return on == other.on && command == other.command && timeout == other.timeout && pools == other.pools;
+  }
 };
 
 }  // namespace quorumor

@@ -14,6 +14,7 @@
 #include <algorithm>
 #include <condition_variable>
 #include <deque>
+#include <map>
 #include <mutex>
 #include <optional>
 #include <system_error>
@@ -33,6 +34,16 @@ std::string how_it_ended(const ChildProcess& process, Duration timeout, SteadyCl
   }
   const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(took);
   return (process.exit_code() == 0 ? "done" : process.ending()) + " after " + std::to_string(ms.count()) + "ms";
+}
+
+// "user:deploy from n2 (3 times), user:backup from n1".
+std::string counted_runs_text(const std::map<std::string, std::size_t>& counts) {
+  std::string out;
+  for (const auto& [run, count] : counts) {
+    if (out.size() >= HandlerRunner::kOutputKept) return out + " and others";
+    out += (out.empty() ? "" : ", ") + run + (count > 1 ? " (" + std::to_string(count) + " times)" : "");
+  }
+  return out;
 }
 
 }  // namespace
@@ -155,16 +166,16 @@ void HandlerRunner::Shared::drop(Lane& lane, const char* why) {
     if (run && std::none_of(lanes.begin(), lanes.end(), takes_it)) lost.push_back({std::move(*run)});
   }
   if (lost.empty()) return;
-  std::string names;
+  std::map<std::string, std::size_t> counts;
   for (const auto& [occasion, query] : lost) {
-    const std::string name = occasion.name() + (occasion.event.topic().empty() ? "" : ":" + occasion.event.topic());
-    if (names.size() < HandlerRunner::kOutputKept) names += (names.empty() ? "" : ", ") + name;
+    ++counts[occasion.description()];
     if (query)
       report(HandlerReport::End::failed, what_of(lane.handler, occasion) + ": not run, because " + why, &*query);
   }
   counters.events_dropped += lost.size();
   tell({HandlerReport::End::failed, name_of(lane.handler) + ": " + std::to_string(lost.size()) +
-                                        " waiting runs are dropped, because " + why + ": " + names});
+                                        " waiting runs are dropped, because " + why + ": " +
+                                        counted_runs_text(counts)});
 }
 
 // The lane that runs the next member event, if one may start. Requires: `mutex` is held.

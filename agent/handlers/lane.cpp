@@ -121,7 +121,8 @@ PendingHandlers handlers_to_store(const Lanes& lanes) {
 std::string name_of(const Handler& handler) { return "'" + program_of(handler) + "'"; }
 
 std::string what_of(const Handler& handler, const Occasion& occasion) {
-  return name_of(handler) + " for " + occasion.name();
+  return name_of(handler) + (handler.origin.empty() ? "" : " (" + handler.origin + ")") + " for " +
+         occasion.description();
 }
 
 }  // namespace quorumor

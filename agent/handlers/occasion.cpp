@@ -83,4 +83,12 @@ Occasion occasion_of(const Report& event, const std::optional<HandlerMember>& me
   return out;
 }
 
+std::string Occasion::description() const {
+  std::string out = name() + (event.topic().empty() ? "" : ":" + event.topic());
+  if (!event.is_delivery()) return out;
+  const Delivery& data = event.delivery();
+  const std::string pool = data.origin_pool.empty() ? "" : data.origin_pool + "/";
+  return out + " from " + pool + data.name;
+}
+
 }  // namespace quorumor

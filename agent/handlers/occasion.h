@@ -44,7 +44,8 @@ struct Occasion {
   bool is_about_member = false;          // it goes through the member queue (member_queue.h)
   Vocabulary vocabulary = Vocabulary::both;
 
-  std::string name() const;  // the word in SERF_EVENT
+  std::string name() const;         // the word in SERF_EVENT
+  std::string description() const;  // for the log: "user:deploy from n2"
   std::string_view standard_input() const;
 };
 
