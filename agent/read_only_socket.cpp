@@ -78,7 +78,7 @@ Fallible<gid_t> prepare_read_only_directory(const std::filesystem::path& directo
   const auto normal = [&ignored](const std::filesystem::path& path) {
     return std::filesystem::weakly_canonical(std::filesystem::absolute(path, ignored), ignored) / "";
   };
-  if (normal(directory) == normal(node_directory) || may_exist(directory / "identity")) {
+  if (normal(directory) == normal(node_directory) || holds_identity(directory)) {
     return read_only_failure(directory, "is a node's directory; give another one, such as /run/quorumor");
   }
   const bool is_there =

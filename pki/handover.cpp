@@ -2,6 +2,10 @@
 
 #include "pki/files/file.h"
 
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cerrno>
 #include <memory>
 #include <system_error>
 
@@ -22,10 +26,10 @@ class StagedFile {
   }
 
   // A failure speaks of the place that the operator named.
-  Fallible<void> stage(Bytes content) {
+  Fallible<void> stage(Bytes content, Privacy privacy) {
     BOOST_OUTCOME_TRYV(check_names_file(place_));
     remove_leftovers(folder_of(place_), staged_.filename().string());  // of a process that was killed while it wrote
-    auto written = write_file_atomically(staged_, content, Privacy::open);
+    auto written = write_file_atomically(staged_, content, privacy);
     is_staged_ = written.has_value();
     if (written) return success();
     std::string message = written.error().message;
@@ -52,19 +56,24 @@ class StagedFile {
 }  // namespace
 
 Fallible<void> check_names_file(const fs::path& place) {
+  if (::faccessat(AT_FDCWD, folder_of(place).c_str(), W_OK | X_OK, AT_EACCESS) != 0 && errno == EACCES) {
+    return fail("cannot write " + place.string() + ": Permission denied for user " + std::to_string(::geteuid()) +
+                "; name a file in a directory to which that user can write");
+  }
   std::error_code ignored;
   if (place.has_filename() && !fs::is_directory(place, ignored)) return success();
   return fail("cannot write " + place.string() + ": it is a directory; name a file in it");
 }
 
-Fallible<Finish> stage_file(const fs::path& place, Bytes content) {
+Fallible<Finish> stage_file(const fs::path& place, Bytes content, Privacy privacy) {
   const auto file = std::make_shared<StagedFile>(place);
-  BOOST_OUTCOME_TRYV(file->stage(content));
+  BOOST_OUTCOME_TRYV(file->stage(content, privacy));
   return Finish([file] { return file->put_in_place(); });
 }
 
-Fallible<Finish> stage_carried(const CarriedOut& out, std::string_view kind, Bytes record) {
-  if (!out.is_standard()) return stage_file(out.place, out.text ? as_bytes(to_text_block(kind, record)) : record);
+Fallible<Finish> stage_carried(const CarriedOut& out, std::string_view kind, Bytes record, Privacy privacy) {
+  if (!out.is_standard())
+    return stage_file(out.place, out.text ? as_bytes(to_text_block(kind, record)) : record, privacy);
   return Finish([text = to_text_block(kind, record)] { return write_standard_output(as_bytes(text)); });
 }
 

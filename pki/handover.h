@@ -20,13 +20,14 @@ using Finish = std::function<Fallible<void>()>;
 template <class T>
 using Handover = std::function<Fallible<Finish>(const T&)>;
 
-// Fails if `place` is a directory: `place` must name the file itself.
+// Fails if `place` is a directory, or is in a folder to which this user may not write.
 Fallible<void> check_names_file(const std::filesystem::path& place);
 // Writes the content to disk in a temporary file beside `place`; Finish renames it to `place`, replacing any old file.
 // If Finish is dropped without being called, the temporary file is removed. A killed process leaves a hidden file,
 // which the next call for the same place removes.
-Fallible<Finish> stage_file(const std::filesystem::path& place, Bytes content);
+Fallible<Finish> stage_file(const std::filesystem::path& place, Bytes content, Privacy privacy = Privacy::open);
 // The same for a record that people carry, in the form that `out` asks for. For "-", Finish writes to standard output.
-Fallible<Finish> stage_carried(const CarriedOut& out, std::string_view kind, Bytes record);
+Fallible<Finish> stage_carried(const CarriedOut& out, std::string_view kind, Bytes record,
+                               Privacy privacy = Privacy::open);
 
 }  // namespace quorumor

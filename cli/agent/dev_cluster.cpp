@@ -77,7 +77,8 @@ std::string describe_status(int status) {
 }
 
 Fallible<void> make_home(const std::filesystem::path& directory) {
-  if (may_exist(directory / "identity") || may_exist(directory / "ledger")) {
+  std::error_code ignored;
+  if (holds_identity(directory) || std::filesystem::exists(directory / "ledger", ignored)) {
     return fail(directory.string() +
                 " belongs to a node or an authority; give --dir a directory for the whole cluster");
   }

@@ -74,7 +74,7 @@ Fallible<void> check_bundle_place(const std::string& path) {
   if (path == kStandardStream) return success();
   BOOST_OUTCOME_TRYV(check_names_file(path));
   const auto folder = folder_of(path);
-  if (may_exist(folder / "identity")) {
+  if (holds_identity(folder)) {
     return fail("--out " + path + " is in a node's directory; give --dir " + shell_word(folder) +
                 " to install the credential there");
   }

@@ -169,8 +169,7 @@ Fallible<void> check_output_place(const std::string& path, std::string_view magi
                                   const char* noun) {
   if (path == kStandardStream) return success();
   BOOST_OUTCOME_TRYV(check_names_file(path));
-  if (may_exist(folder_of(path) / "identity"))
-    return fail("--out " + path + " is in a node's directory; write it elsewhere");
+  if (holds_identity(folder_of(path))) return fail("--out " + path + " is in a node's directory; write it elsewhere");
   if (!may_exist(path)) return success();
   const auto bytes = read_carried(path, limit);
   if (bytes && (bytes.value().empty() || as_text(bytes.value()).starts_with(magic))) return success();

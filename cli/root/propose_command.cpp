@@ -190,7 +190,7 @@ Fallible<int> propose_term(const ProposeOptions& o) {
   SuccessionPtr order;
   const auto hand_over = [&](const SuccessionPtr& made) {
     order = made;
-    return stage_carried(place, kSuccessionKind, made->file());
+    return stage_carried(place, kSuccessionKind, made->file(), Privacy::secret);
   };
   BOOST_OUTCOME_TRY(const auto authority,
                     AuthorityDirectory::create_successor(o.new_authority, plan, o.key, passphrase, rng, hand_over));

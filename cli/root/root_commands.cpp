@@ -66,7 +66,7 @@ Fallible<int> sign_succession(const RootSignOptions& o) {
                 "; `quorumor root show FILE` lists that root's keys");
   }
   BOOST_OUTCOME_TRYV(check_succession_place(place.place, order.get()));
-  BOOST_OUTCOME_TRY(const Finish finish, stage_carried(place, kSuccessionKind, order->file()));
+  BOOST_OUTCOME_TRY(const Finish finish, stage_carried(place, kSuccessionKind, order->file(), Privacy::secret));
   BOOST_OUTCOME_TRYV(finish());
   const bool is_new = !equal(order->encoded_head(), before->encoded_head());
   boost::json::object out = succession_json(*order);
@@ -133,7 +133,7 @@ Fallible<SuccessionPtr> read_succession(const std::string& place) {
 Fallible<void> check_succession_place(const std::string& place, const Succession* signed_order) {
   if (place == kStandardStream) return success();
   BOOST_OUTCOME_TRYV(check_names_file(place));
-  if (may_exist(folder_of(place) / "identity")) {
+  if (holds_identity(folder_of(place))) {
     return fail(place + " is in a node's directory; give --out a file elsewhere");
   }
   if (!may_exist(place)) return success();

@@ -301,6 +301,11 @@ bool may_exist(const fs::path& path) {
   return errno != ENOENT && errno != ENOTDIR && errno != ENAMETOOLONG;  // no file has a name that is too long
 }
 
+bool holds_identity(const fs::path& folder) {
+  struct stat status {};
+  return ::lstat((folder / "identity").c_str(), &status) == 0;
+}
+
 Fallible<void> make_private_directory(const fs::path& path) {
   if (path.empty()) return fail("cannot make a directory without a name");
   std::vector<fs::path> missing;
