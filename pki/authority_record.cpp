@@ -6,6 +6,7 @@
 #include "pki/era_order.h"
 #include "pki/files/carried.h"
 #include "pki/files/file.h"
+#include "pki/files/file_kind.h"
 #include "pki/handover.h"
 #include "pki/succession/root_order.h"
 #include "wire/verdict_kinds.h"
@@ -93,10 +94,11 @@ Fallible<AuthorityRecord> decode_record(Bytes bytes, const std::string& file) {
   const Bytes magic = r.raw(kAuthorityRecordMagic.size());
   const bool endorsed = equal(magic, as_bytes(kAuthorityRecordMagicEndorsed));
   const bool has_magic = endorsed || equal(magic, as_bytes(kAuthorityRecordMagic));
+  if (!has_magic) return wrong_kind(file, bytes, FileKind::order).value_or(not_one);
   AuthorityRecord out;
   out.authority = r.array<32>();
   out.label = std::string(as_text(r.bytes8()));
-  if (!has_magic || !is_valid_label(out.label) || !is_valid_public_key(out.authority)) return not_one;
+  if (!is_valid_label(out.label) || !is_valid_public_key(out.authority)) return not_one;
   Authorities authorities(out.authority, out.cluster());
   if (endorsed && !read_endorsements(r, authorities)) return r.failed() ? not_one : forged;
   out.endorsements = authorities.chain();
@@ -121,6 +123,7 @@ Fallible<AuthorityRecord> decode_record(Bytes bytes, const std::string& file) {
 }
 
 Fallible<AuthorityRecord> read_record(const std::string& file) {
+  if (const auto mistake = wrong_kind_at(file, FileKind::order)) return *mistake;
   BOOST_OUTCOME_TRY(const auto bytes, read_carried(file, kAuthorityRecordMax));
   return decode_record(bytes, input_name(file));
 }

@@ -6,6 +6,7 @@
 #include "cli/common/weak_passphrase.h"
 #include "cli/root/root_commands.h"
 #include "pki/files/carried.h"
+#include "pki/files/file_kind.h"
 #include "pki/files/system_rng.h"
 #include "pki/shared_secret.h"
 #include "pki/token/token_uri.h"
@@ -108,6 +109,7 @@ Fallible<int> back_up(const AuthorityOptions& o) {
 }
 
 Fallible<int> restore(const AuthorityOptions& o) {
+  if (const auto mistake = wrong_kind_at(o.from, FileKind::backup)) return *mistake;
   BOOST_OUTCOME_TRY(const auto content, read_existing_file(o.from, kBackupBytesMax, Privacy::secret));
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::restore(o.out, content.view(), o.from));
   BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());

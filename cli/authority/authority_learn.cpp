@@ -11,6 +11,7 @@
 #include "membership/table/member_log.h"
 #include "node/io/store/given_renewals.h"
 #include "pki/files/file.h"
+#include "pki/files/file_kind.h"
 #include "pki/member_names.h"
 #include "pki/times.h"
 #include "services/admission/account.h"
@@ -124,8 +125,10 @@ Fallible<void> add_evidence(const ClusterId& cluster, Bytes bytes, const std::st
   }
   if (add_book(cluster, bytes, out)) return success();
   const auto bundle = decode_bundle(bytes);
-  if (!bundle)
+  if (!bundle) {
+    if (const auto mistake = wrong_kind(file, bytes, FileKind::node_export)) return *mistake;
     return fail(file + " is damaged, or is not an export; write one on a node with `quorumor export --out FILE`");
+  }
   if (bundle.value().cluster() != cluster) return foreign;
   out.credentials.push_back(join_record(bundle.value().credential.content, bundle.value().credential.signature));
   out.own_key = bundle.value().credential.credential.identity;

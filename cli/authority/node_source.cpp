@@ -8,6 +8,7 @@
 #include "membership/table/floor_record.h"
 #include "node/io/store/given_renewals.h"
 #include "node/io/store/state_directory.h"
+#include "pki/files/file_kind.h"
 #include "pki/stored_json.h"
 #include "pki/times.h"
 #include "services/admission/admission_book.h"
@@ -211,6 +212,9 @@ std::optional<api::AgentAnswers> NodeSource::agent() const {
 
 Fallible<Bundle> NodeSource::bundle() const {
   const ByteVector* const part = find("credential");
+  if (const ByteVector* const file = part == nullptr ? find("file") : nullptr) {
+    if (const auto mistake = wrong_kind(place, *file, FileKind::node_export)) return *mistake;
+  }
   if (part == nullptr) return fail(place + " has no credential; give the directory or the export of a member");
   auto decoded = decode_bundle(*part);
   if (!decoded) return fail(name_of("credential") + " is damaged; use another node");

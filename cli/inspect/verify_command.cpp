@@ -8,6 +8,7 @@
 #include "pki/era_order.h"
 #include "pki/files/carried.h"
 #include "pki/files/file.h"
+#include "pki/files/file_kind.h"
 #include "wire/links.h"
 
 #include <algorithm>
@@ -62,6 +63,7 @@ Fallible<int> verify_file(const VerifyOptions& o) {
       return fail(input_name(o.file) +
                   " is an order for `quorumor apply`; `quorumor view --export FILE` writes a chain");
     }
+    if (const auto mistake = wrong_kind(input_name(o.file), carried.value(), FileKind::certificate)) return *mistake;
   }
   if (is_stream_place(o.file))
     return fail(input_name(o.file) + " has no intact chain of views; give a certificate as a file");

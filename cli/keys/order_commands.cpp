@@ -18,6 +18,7 @@
 #include "pki/authority_record.h"
 #include "pki/era_order.h"
 #include "pki/files/carried.h"
+#include "pki/files/file_kind.h"
 #include "pki/succession/root_order.h"
 #include "pki/succession/term_plan.h"
 #include "services/revocation/operations.h"
@@ -224,6 +225,7 @@ Fallible<int> publish_era(const OrderOptions& o) {
   BOOST_OUTCOME_TRY(const auto content, order_content(o, kEraOrderMax));
   const auto order = decode_era_order(content);
   if (!order) {
+    if (const auto mistake = wrong_kind(input_name(o.file), content, FileKind::era_order)) return *mistake;
     return fail(input_name(o.file) + " is damaged, or is not an order from `quorumor authority start-views`");
   }
   BOOST_OUTCOME_TRYV(check_order_cluster(o, order->features));
@@ -248,6 +250,7 @@ Fallible<void> take_back(const OrderOptions& o, const std::optional<ByteVector>&
 Fallible<Bundle> renewed_bundle(Bytes content, const std::string& place) {
   if (auto bundle = decode_bundle(content)) return std::move(bundle).value();
   if (!is_stream_place(place)) return read_bundle(place);
+  if (const auto mistake = wrong_kind(input_name(place), content, FileKind::renewals)) return *mistake;
   return fail(input_name(place) + " is damaged, or has neither renewals nor a bundle; ask the authority for it again");
 }
 
@@ -308,19 +311,23 @@ constexpr OrderKind kOrderKinds[] = {
     {"a succession", [](Bytes b) { return Succession::decode(b) != nullptr; }, apply_succession},
 };
 
+constexpr std::string_view kOrderMarks[] = {any_version(kAuthorityRecordMagic),
+                                            any_version(kEraOrderMagic),
+                                            any_version(kRenewalsMagic),
+                                            any_version(kBundleMagic),
+                                            any_version(kRootOrderMagic),
+                                            any_version(kSuccessionMagic),
+                                            "-----BEGIN QUORUMOR"};
+
+bool starts_like_order(std::string_view text) {
+  return std::ranges::any_of(kOrderMarks, [text](std::string_view mark) { return text.starts_with(mark); });
+}
+
 // The next place after `from` at which a file of these kinds may begin, or the end.
 std::size_t next_order_mark(std::string_view text, std::size_t from) {
-  constexpr std::string_view kMarks[] = {any_version(kAuthorityRecordMagic),
-                                         any_version(kEraOrderMagic),
-                                         any_version(kRenewalsMagic),
-                                         any_version(kBundleMagic),
-                                         any_version(kRootOrderMagic),
-                                         any_version(kSuccessionMagic),
-                                         "-----BEGIN QUORUMOR"};
   for (std::size_t at = from + 1; at < text.size(); ++at) {
     if (text[at] != 'Q' && text[at] != '-') continue;
-    if (std::ranges::any_of(kMarks, [&](std::string_view mark) { return text.substr(at).starts_with(mark); }))
-      return at;
+    if (starts_like_order(text.substr(at))) return at;
   }
   return text.size();
 }
@@ -332,6 +339,8 @@ Fallible<std::vector<FoundOrder>> orders_in_piece(Bytes piece, const std::string
   for (ByteVector& record : records) {
     const auto* const kind = std::ranges::find_if(kOrderKinds, [&](const OrderKind& k) { return k.matches(record); });
     if (kind == std::end(kOrderKinds)) {
+      const auto mistake = wrong_kind(name, record, FileKind::order);
+      if (mistake && !starts_like_order(as_text(record))) return *mistake;
       return fail(name + " is damaged, or is not an order; give the file that the authority wrote, unchanged. " +
                   "Mail and editors may change a binary file, so have it written with --text");
     }

@@ -13,6 +13,7 @@
 
 #include "cli/common/value_options.h"
 #include "node/io/store/state_directory.h"
+#include "pki/files/file_kind.h"
 
 #include <boost/json/array.hpp>
 #include <boost/json/value.hpp>
@@ -341,6 +342,7 @@ Fallible<int> public_key(const NodeDirOptions& o) {
 }  // namespace
 
 Fallible<Bundle> read_bundle(const std::string& place) {
+  if (const auto mistake = wrong_kind_at(place, FileKind::bundle)) return *mistake;
   BOOST_OUTCOME_TRY(const auto bytes, read_carried(place, kBundleMax));
   const std::string file = input_name(place);
   auto bundle = decode_bundle(bytes);
@@ -349,6 +351,7 @@ Fallible<Bundle> read_bundle(const std::string& place) {
     return fail(file +
                 " is not signed by the authority that it names: damaged or forged; ask the authority for it again");
   }
+  if (const auto mistake = wrong_kind(file, bytes, FileKind::bundle)) return *mistake;
   return fail(file + " is damaged or not a bundle; give the file that `authority admit` wrote");
 }
 

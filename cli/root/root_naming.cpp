@@ -7,6 +7,7 @@
 #include "cli/common/value_options.h"
 #include "cli/keys/order_commands.h"
 #include "cli/root/root_commands.h"
+#include "pki/files/file_kind.h"
 #include "services/succession/operations.h"
 #include "services/views/view_objects.h"
 
@@ -115,6 +116,7 @@ Fallible<int> publish_root_content(const RootNamingOptions& o, Bytes content) {
   if (!order && Succession::decode(content)) {
     return fail(input_name(o.file) + " begins a new term; carry it out with `quorumor apply FILE`");
   }
+  if (const auto mistake = wrong_kind(input_name(o.file), content, FileKind::root_order)) return *mistake;
   if (!order) return fail(input_name(o.file) + " is damaged, or is not an order from `quorumor authority root`");
   BOOST_OUTCOME_TRYV(hand_in_root(o.dir, *order, input_name(o.file)));
   return report_root_spread(o, order->authorities.term().root);

@@ -6,6 +6,7 @@
 #include "node/io/clock.h"
 #include "node/io/store/state_directory.h"
 #include "pki/files/carried.h"
+#include "pki/files/file_kind.h"
 #include "pki/files/system_rng.h"
 
 #include <unistd.h>
@@ -28,6 +29,7 @@ Fallible<InvitationToken> read_invitation(const std::string& place) {
     return misuse(node_option("invitation") +
                   " takes a file, not the invitation's line; write the line to a file, or give '-' and pipe it");
   }
+  if (const auto mistake = wrong_kind_at(place, FileKind::invitation)) return *mistake;
   BOOST_OUTCOME_TRY(const auto bytes,
                     read_token_line(kInvitationPrefix, place, kInvitationTokenMax, Privacy::provided));
   auto token = decode_invitation(bytes.view());

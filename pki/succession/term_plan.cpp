@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "pki/admission.h"
+#include "pki/files/file_kind.h"
 #include "pki/invitations/invitations.h"
 #include "pki/succession/root_order.h"
 #include "services/succession/order/planned_order.h"
@@ -339,6 +340,7 @@ Fallible<SuccessionPtr> open_succession(Bytes bytes, const std::string& file) {
   if (!out && decode_root_order(bytes)) {
     return fail(file + " names a root; publish it with `quorumor apply FILE`");
   }
+  if (const auto mistake = wrong_kind(file, bytes, FileKind::succession)) return *mistake;
   if (!out) return fail(file + " is damaged, or is not an order from `quorumor root propose`");
   const auto lacking = first_unsigned_order(out->head());
   const bool hides_order = lacking && *lacking < first_proposed_order(out->head());
