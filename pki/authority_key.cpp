@@ -54,6 +54,7 @@ Failure needs_restore(const std::string& what) {
 
 Fallible<NewKey> create_key_at(const std::string& place, KeyRole role, const Passphrase& passphrase, Rng& secret_rng) {
   if (is_token_uri(place)) return make_key(place, role, passphrase, secret_rng);
+  BOOST_OUTCOME_TRYV(check_may_create(place));
   if (may_exist(place)) return fail(place + " exists, and a new key overwrites no file; give another name");
   BOOST_OUTCOME_TRY(NewKey made, make_key({}, role, passphrase, secret_rng));
   BOOST_OUTCOME_TRYV(write_file_atomically(place, made.stored.view(), Privacy::secret));

@@ -2,10 +2,6 @@
 
 #include "pki/files/file.h"
 
-#include <fcntl.h>
-#include <unistd.h>
-
-#include <cerrno>
 #include <memory>
 #include <system_error>
 
@@ -56,10 +52,7 @@ class StagedFile {
 }  // namespace
 
 Fallible<void> check_names_file(const fs::path& place) {
-  if (::faccessat(AT_FDCWD, folder_of(place).c_str(), W_OK | X_OK, AT_EACCESS) != 0 && errno == EACCES) {
-    return fail("cannot write " + place.string() + ": Permission denied for user " + std::to_string(::geteuid()) +
-                "; name a file in a directory to which that user can write");
-  }
+  BOOST_OUTCOME_TRYV(check_may_create(place));
   std::error_code ignored;
   if (place.has_filename() && !fs::is_directory(place, ignored)) return success();
   return fail("cannot write " + place.string() + ": it is a directory; name a file in it");

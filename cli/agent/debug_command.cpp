@@ -82,6 +82,7 @@ Fallible<void> explain_members(DebugBundle& bundle, const std::string& members) 
 }
 
 Fallible<int> write_bundle(const BundleOptions& o) {
+  BOOST_OUTCOME_TRYV(check_may_create(o.out));
   if (may_exist(o.out)) return fail(o.out + " exists already; name a directory that does not");
   BOOST_OUTCOME_TRYV(ask_status(o.dir));  // before anything is made
   BOOST_OUTCOME_TRYV(make_private_directory(o.out));

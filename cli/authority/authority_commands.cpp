@@ -83,6 +83,7 @@ Fallible<int> init(const AuthorityOptions& o) {
 
 Fallible<int> back_up(const AuthorityOptions& o) {
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
+  BOOST_OUTCOME_TRYV(check_may_create(o.out));
   if (may_exist(o.out)) return fail(o.out + " exists, and a backup overwrites no file; give --out another name");
   BOOST_OUTCOME_TRY(const bool sealed, authority.is_sealed());
   BOOST_OUTCOME_TRY(const auto content, authority.backup());

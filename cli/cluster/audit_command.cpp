@@ -26,6 +26,7 @@ constexpr std::string_view kFileBegins = any_version(kCertificateMagic);
 
 // A mistyped path must not destroy another file.
 Fallible<void> write_certificate(const std::string& path, Bytes certificate) {
+  BOOST_OUTCOME_TRYV(check_may_create(path));
   const auto older = read_file(path, kCertificateMax, Privacy::open);
   const bool is_free =
       older && (!older.value() || as_text(*older.value()).substr(0, kFileBegins.size()) == kFileBegins);

@@ -89,6 +89,7 @@ Fallible<int> watch_views(const ViewFlags& o) {
 // A mistyped path must not destroy a key.
 Fallible<void> check_chain_place(const CarriedOut& out) {
   if (out.is_standard() || !may_exist(out.place)) return success();
+  BOOST_OUTCOME_TRYV(check_may_create(out.place));
   BOOST_OUTCOME_TRY(const auto held, read_carried(out.place, kViewChainBytesMax));
   if (held.empty() || as_text(held).starts_with(kViewChainMagic)) return success();
   return fail(out.place + " exists and is not a chain of views; give --export another file");

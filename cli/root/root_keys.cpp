@@ -27,6 +27,7 @@ Fallible<int> make_root_key(const RootKeyOptions& o) {
   if (std::filesystem::path(out).lexically_normal() == std::filesystem::path(o.key).lexically_normal()) {
     return misuse("--key and --out name the same file; leave --out out");
   }
+  BOOST_OUTCOME_TRYV(check_may_create(out));
   if (may_exist(out)) return fail(out + " exists, and a new key overwrites no file; give another name");
   BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase({o.passphrase_file, {}}));
   if (!is_in_token) warn_if_weak(passphrase);

@@ -301,6 +301,12 @@ bool may_exist(const fs::path& path) {
   return errno != ENOENT && errno != ENOTDIR && errno != ENAMETOOLONG;  // no file has a name that is too long
 }
 
+Fallible<void> check_may_create(const fs::path& path) {
+  if (::faccessat(AT_FDCWD, folder_of(path).c_str(), W_OK | X_OK, AT_EACCESS) == 0 || errno != EACCES) return success();
+  return fail("cannot write " + path.string() + ": Permission denied for user " + std::to_string(geteuid()) +
+              "; choose a directory to which that user can write");
+}
+
 bool holds_identity(const fs::path& folder) {
   struct stat status {};
   return ::lstat((folder / "identity").c_str(), &status) == 0;

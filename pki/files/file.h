@@ -65,6 +65,9 @@ Fallible<ByteVector> read_protected_file(const std::filesystem::path& path, std:
 // Also true for a dangling link and for a path that cannot be examined, so that a file that may exist is not
 // overwritten.
 bool may_exist(const std::filesystem::path& path);
+// Fails if permissions keep this user from creating `path`. Call it first, because may_exist is true in a closed
+// folder.
+Fallible<void> check_may_create(const std::filesystem::path& path);
 // True only if the folder is known to hold a node's identity. A folder that this user cannot enter gives false.
 bool holds_identity(const std::filesystem::path& folder);
 // Creates the directory and its parents with mode 0700; an existing one must belong to this user and not be open to
