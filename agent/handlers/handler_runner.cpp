@@ -14,7 +14,6 @@
 #include <algorithm>
 #include <condition_variable>
 #include <deque>
-#include <map>
 #include <mutex>
 #include <optional>
 #include <system_error>
@@ -34,16 +33,6 @@ std::string how_it_ended(const ChildProcess& process, Duration timeout, SteadyCl
   }
   const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(took);
   return (process.exit_code() == 0 ? "done" : process.ending()) + " after " + std::to_string(ms.count()) + "ms";
-}
-
-// "user:deploy from n2 (3 times), user:backup from n1".
-std::string counted_runs_text(const std::map<std::string, std::size_t>& counts) {
-  std::string out;
-  for (const auto& [run, count] : counts) {
-    if (out.size() >= HandlerRunner::kOutputKept) return out + " and others";
-    out += (out.empty() ? "" : ", ") + run + (count > 1 ? " (" + std::to_string(count) + " times)" : "");
-  }
-  return out;
 }
 
 }  // namespace
@@ -166,7 +155,7 @@ void HandlerRunner::Shared::drop(Lane& lane, const char* why) {
     if (run && std::none_of(lanes.begin(), lanes.end(), takes_it)) lost.push_back({std::move(*run)});
   }
   if (lost.empty()) return;
-  std::map<std::string, std::size_t> counts;
+  RunCounts counts;
   for (const auto& [occasion, query] : lost) {
     ++counts[occasion.description()];
     if (query)

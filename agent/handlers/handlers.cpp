@@ -69,10 +69,12 @@ Fallible<void> Handlers::resume(const EventRules& rules) {
   if (!note.empty()) tell(HandlerReport::End::failed, note);
   const Access& access = runtime_.core().services().get<Access>();
   std::size_t refused = 0;
+  RunCounts counts;
   for (auto at = stored.runs.begin(); at != stored.runs.end();) {
     const auto run = at++;
     access.rights.infer_signatures(run->second.event);
     if (rules.admits(run->second.event) && access.review(run->second.event)) continue;
+    ++counts[occasion_of(run->second.event, std::nullopt).description()];
     journal_->remove(run->first);
     stored.runs.erase(run);
     ++refused;
@@ -80,7 +82,8 @@ Fallible<void> Handlers::resume(const EventRules& rules) {
   if (refused > 0) {
     tell(HandlerReport::End::failed, std::to_string(refused) +
                                          " stored runs are dropped, because [events] or [[allow]] refuses them, or "
-                                         "their sender's credential has ended");
+                                         "their sender's credential has ended: " +
+                                         counted_runs_text(counts));
   }
   if (!stored.runs.empty()) {
     tell(HandlerReport::End::done, std::to_string(stored.runs.size()) + " runs are left from before the restart");

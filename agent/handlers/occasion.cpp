@@ -91,4 +91,14 @@ std::string Occasion::description() const {
   return out + " from " + pool + data.name;
 }
 
+std::string counted_runs_text(const RunCounts& counts) {
+  constexpr std::size_t kLengthMax = 512;
+  std::string out;
+  for (const auto& [run, count] : counts) {
+    if (out.size() >= kLengthMax) return out + " and others";
+    out += (out.empty() ? "" : ", ") + run + (count > 1 ? " (" + std::to_string(count) + " times)" : "");
+  }
+  return out;
+}
+
 }  // namespace quorumor

@@ -29,6 +29,7 @@
 #include "membership/parts/stats.h"
 #include "wire/tags.h"
 
+#include <map>
 #include <memory>
 #include <optional>
 
@@ -61,5 +62,9 @@ HandlerMember handler_member(const MemberView& member);  // requires: the member
 // SERF_SELF_NAME, SERF_SELF_ROLE and SERF_TAG_...: with upper-case letters, and '_' for whatever a shell does not take.
 std::vector<std::string> own_environment(const std::string& name, const Tags& tags);
 Occasion occasion_of(const Report& event, const std::optional<HandlerMember>& member);
+
+using RunCounts = std::map<std::string, std::size_t>;  // by Occasion::description
+// For the log: "user:backup from n1, user:deploy from n2 (3 times)". A long list is cut.
+std::string counted_runs_text(const RunCounts& counts);
 
 }  // namespace quorumor

@@ -75,7 +75,7 @@ TEST_CASE("a program gets its input, the environment, three descriptors and defa
   Lab lab({shell("user:deploy", "cat; echo $SERF_EVENT $SERF_USER_EVENT; ls /proc/$$/fd; kill -USR1 $$")});
   lab.offer(user_news("deploy", "v1"));
   CHECK(lab.output() == "v1 | user deploy | 0 | 1 | 2");
-  CHECK(lab.reports.front().text.find("'sh' for user: ended by signal " + std::to_string(SIGUSR1)) == 0);
+  CHECK(lab.reports.front().text.find("'sh' for user:deploy from n2: ended by signal " + std::to_string(SIGUSR1)) == 0);
   CHECK(lab.runner.counters().runs == 1);
   CHECK(lab.runner.counters().failures == 1);
   ::signal(SIGUSR1, SIG_DFL);
@@ -103,7 +103,7 @@ TEST_CASE("a program that hangs is killed with all that it started") {
   lab.runner.finish(kHandlerWait);
   REQUIRE(lab.reports.size() == 1);
   CHECK(lab.reports[0].end == End::timed_out);
-  CHECK(lab.reports[0].text == "'sh' for user: killed after its time limit of 500ms");
+  CHECK(lab.reports[0].text == "'sh' for user:deploy from n2: killed after its time limit of 500ms");
   CHECK(lab.runner.counters().timeouts == 1);
   pid_t sleeper = 0;
   std::ifstream(directory / "pid") >> sleeper;
@@ -168,7 +168,7 @@ TEST_CASE("handlers can be replaced while one runs") {
   lab.runner.finish(kHandlerWait);
   REQUIRE(lab.reports.size() == 2);
   CHECK(lab.reports[0].text.ends_with("ms: new"));
-  CHECK(lab.reports[1].text == "'sh' for user: killed, because the agent ends");
+  CHECK(lab.reports[1].text == "'sh' for user:deploy from n2: killed, because the agent ends");
 }
 
 TEST_CASE("an edited handler takes over what waits, and never runs beside the program that it replaces") {
@@ -202,8 +202,8 @@ TEST_CASE("what is killed at the end or never run is reported, and who asked get
       return r.end == End::failed && r.text.find(text) != std::string::npos && r.query.has_value() == of_query;
     });
   };
-  CHECK(count("'sh' for user: killed, because the agent ends", false) == 1);
-  CHECK(count("'sh': 2 waiting runs are dropped, because the agent ends: user:deploy, user:deploy", false) == 1);
+  CHECK(count("'sh' for user:deploy from n2: killed, because the agent ends", false) == 1);
+  CHECK(count("'sh': 2 waiting runs are dropped, because the agent ends: user:deploy from n2 (2 times)", false) == 1);
   CHECK(count("killed, because the agent ends", true) == 1);
   CHECK(count("not run, because the agent ends", true) == 1);
   CHECK(lab.runner.counters().events_dropped == 3);
