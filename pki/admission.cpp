@@ -117,8 +117,8 @@ Fallible<LedgerEntry> plan_admission(const Ledger& ledger, const Admission& a, W
   const Revocation* revoked = known == nullptr ? nullptr : ledger.find_revocation(known->id);
   if (known != nullptr && ledger.is_revoked(*known) && !a.pardon) {
     return fail("'" + a.name + "' was revoked at " + to_text(revoked->at) +
-                (revoked->reason.empty() ? "" : " (" + revoked->reason + ")") +
-                "; take the revocation back with --renew " + a.name +
+                (revoked->reason.empty() ? "" : " (" + revoked->reason + ")") + "; undo the revocation with --renew " +
+                (ledger.namesakes(a.name).empty() ? a.name : to_hex(known->id)) +
                 " --pardon, or give the machine a new identity with `quorumor node init --dir NEWDIR`");
   }
 

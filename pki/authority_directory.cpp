@@ -45,9 +45,6 @@ Fallible<void> make_place(const fs::path& path) {
   return success();
 }
 
-// Of an id whose name went to another key. The ledger has no entry of it any more: by this its successor finds it.
-std::string replaced_reason(const NodeId& successor) { return "replaced by " + to_hex(successor); }
-
 const Revocation* find_replaced_by(const Ledger& ledger, const NodeId& successor) {
   for (const Revocation& r : ledger.revocations()) {
     if (r.reason == replaced_reason(successor)) return &r;

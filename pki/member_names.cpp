@@ -9,6 +9,8 @@
 namespace quorumor {
 namespace {
 
+constexpr std::string_view kReplacedBy = "replaced by ";
+
 // The holder comes last.
 std::vector<Credential> members_named(const Ledger& ledger, const std::string& name) {
   if (name.empty()) return {};
@@ -119,6 +121,21 @@ Fallible<void> give_name_to(Ledger& ledger, const NodeId& id) {
   if (ledger.entries().size() == kLedgerEntriesMax) return fail("the ledger is full; admit this node again instead");
   ledger.advance(std::move(member));
   return success();
+}
+
+std::string replaced_reason(const NodeId& successor) { return std::string(kReplacedBy) + to_hex(successor); }
+
+std::string last_name_of(const Ledger& ledger, NodeId id) {
+  // Operators can write any reason, so the links may form a cycle.
+  for (std::size_t links = 0; links <= ledger.revocations().size(); ++links) {
+    if (const Credential* const member = ledger.find_newest(id)) return member->name;
+    const Revocation* const revocation = ledger.find_revocation(id);
+    if (revocation == nullptr || !revocation->reason.starts_with(kReplacedBy)) break;
+    const auto successor = array_from_hex<sizeof(NodeId)>(revocation->reason.substr(kReplacedBy.size()));
+    if (!successor) break;
+    id = *successor;
+  }
+  return {};
 }
 
 }  // namespace quorumor

@@ -34,4 +34,10 @@ std::vector<std::string> others_with_same_key(const Ledger& ledger, std::span<co
 // Makes a namesake the holder of its name, before it gets a new credential. Fails if the present holder has a role.
 Fallible<void> give_name_to(Ledger& ledger, const NodeId& id);
 
+// The reason in the revocation of an id whose name went to `successor`. It links the two, because the ledger drops the
+// replaced id's entry.
+std::string replaced_reason(const NodeId& successor);
+// The name that the id has, or had until it was replaced. Empty if the ledger cannot tell.
+std::string last_name_of(const Ledger& ledger, NodeId id);
+
 }  // namespace quorumor

@@ -5,6 +5,7 @@
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"
 #include "cli/common/path_option.h"
+#include "cli/common/suggestions.h"
 #include "cli/common/value_options.h"
 #include "cli/node/own_request.h"
 #include "membership/parts/census.h"
@@ -243,9 +244,8 @@ std::string next_steps(const AdmitOptions& o, const Issue& issued) {
                                          "; bring it to the node and run:\n  quorumor " + command + " --dir NODEDIR " +
                                          file_word(o.out.place) + "\n";
   if (issued.order) {
-    out = "Revoked " + to_hex(issued.order->id()) +
-          (issued.namesakes.empty() ? "" : " and " + comma_list(issued.namesakes)) +
-          ", which had the name before. Wrote " + o.replace +
+    out = "Revoked the former " + o.name + " (" + to_hex(issued.order->id()) +
+          (issued.namesakes.empty() ? "" : " and " + comma_list(issued.namesakes)) + "). Wrote " + o.replace +
           " (no secret); pass it to any other running node:\n"
           "  quorumor apply " +
           file_word(o.replace) + " --dir NODEDIR\n" + out +
@@ -257,13 +257,14 @@ std::string next_steps(const AdmitOptions& o, const Issue& issued) {
         ", so this one lasts at least as long.\nThe member can ignore a bundle. To end those rights without its help, "
         "apply a renewal on any node:\n  quorumor authority renew " +
         to_hex(issued.bundle.credential.credential.id) + " --authority " + shell_word(o.authority) +
+        authority_passphrase_option() +
         " --out renewals\n  quorumor apply renewals --dir NODEDIR\n"
         "With --remove-role ROLE, those two commands remove a role without a bundle.\n";
   }
   if (!issued.invitations.empty()) {
     out += "The new node cannot admit with the former keymaster's invitations (" + comma_list(issued.invitations) +
            "). If you need more uses, write a new one:\n  quorumor authority invite --authority " +
-           shell_word(o.authority) + " --introduce HOST:PORT --out FILE\n";
+           shell_word(o.authority) + authority_passphrase_option() + " --introduce HOST:PORT --out FILE\n";
   }
   return out;
 }

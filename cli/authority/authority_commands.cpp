@@ -3,6 +3,7 @@
 #include "cli/common/answer.h"
 #include "cli/common/commands.h"
 #include "cli/common/path_option.h"
+#include "cli/common/suggestions.h"
 #include "cli/common/weak_passphrase.h"
 #include "cli/root/root_commands.h"
 #include "pki/files/carried.h"
@@ -57,7 +58,7 @@ std::string next_steps(const AuthorityOptions& o) {
   return "Next, for the first node, which starts the cluster:\n"
          "  quorumor node init --dir NODEDIR\n"
          "  quorumor authority admit --authority " +
-         dir +
+         dir + authority_passphrase_option() +
          " --name NAME --role keymaster --dir NODEDIR\n"
          "and the same for each other node, without --role keymaster.\n";
 }

@@ -53,7 +53,7 @@ Fallible<int> sign_revoke(const VerdictOptions& o) {
   BOOST_OUTCOME_TRY(const std::string several, report_revoked(authority, members, out));
   std::string said;
   for (const AuthorityRecord& order : orders) {
-    said += "Revoked " + o.member + " (" + to_hex(order.id()) + "), serials up to " +
+    said += "Revoked " + revoked_member_text(members, order.id()) + ", serials up to " +
             std::to_string(std::get<Revocation>(order.what).serial.value) + ".\n" + closures_text(order);
   }
   return print_answer_beside(o.out, o.json,
@@ -62,7 +62,7 @@ Fallible<int> sign_revoke(const VerdictOptions& o) {
                                  "  quorumor apply " +
                                  file_word(o.out.place) +
                                  " --dir NODEDIR\n"
-                                 "Then rotate on a keymaster, to make its keys useless:\n"
+                                 "Then rotate the cluster key on a keymaster, because the revoked member knows it:\n"
                                  "  quorumor keys rotate --dir NODEDIR\n",
                              out);
 }

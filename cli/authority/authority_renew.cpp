@@ -74,7 +74,11 @@ std::string renewal_text(const RenewOptions& o, const RenewalResult& done, const
   add("Skipped as gone: ", comma_list(done.skipped));
   add("Not running, but renewed: ", comma_list(gone));
   if (!done.banned.empty()) out += "Revoke each banned member, or give its id to renew it anyway.\n";
-  if (!gone.empty() && o.all && !o.skip_gone) out += "To let retired machines expire, add --skip-gone.\n";
+  if (!gone.empty() && o.all && !o.skip_gone) {
+    out +=
+        "Revoke those that are retired. --skip-gone would skip all of them, so a machine that is only switched off "
+        "would be locked out when its credential expires.\n";
+  }
   return out + "The renewals are no secret. Bring them to any one node and run:\n  quorumor apply " +
          file_word(o.out.place) + " --dir NODEDIR\n";
 }

@@ -3,6 +3,7 @@
 #include "cli/authority/authority_commands.h"
 #include "cli/common/answer.h"
 #include "cli/common/path_option.h"
+#include "cli/common/suggestions.h"
 #include "cli/common/weak_passphrase.h"
 #include "pki/files/system_rng.h"
 #include "pki/times.h"
@@ -38,7 +39,7 @@ Fallible<int> tell(const StandbyOptions& o, const AuthorityDirectory& standby, b
                           "and only a root can end that.\n"
                           "After admissions, bring its ledger up to date:\n"
                           "  quorumor authority endorse --authority " +
-                          shell_word(o.authority) + " --out " + dir +
+                          shell_word(o.authority) + authority_passphrase_option() + " --out " + dir +
                           "\nIf the first key is lost, use it in its place:\n  quorumor authority admit --authority " +
                           dir + " --name NAME --request TOKEN --out FILE\n",
                       out);

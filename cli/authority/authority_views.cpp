@@ -10,6 +10,7 @@
 #include <boost/json/value.hpp>
 
 #include <algorithm>
+#include <map>
 
 namespace quorumor {
 namespace {
@@ -103,6 +104,18 @@ std::string list_namesakes(const Ledger& ledger, WallTime now, json::object& out
          render_table({"NAME", "ID", "ADMITTED", "VALID UNTIL"}, rows);
 }
 
+// By id. Only the log has the name of a machine that was first revoked and then replaced. A backup has no log.
+std::map<std::string, std::string> names_in_log(const AuthorityDirectory& authority, const Ledger& ledger) {
+  std::map<std::string, std::string> out;
+  const auto lines = read_authority_log(authority.path(), ledger);
+  if (!lines) return out;
+  for (const json::object& line : lines.value()) {
+    const auto id = text_at(line, "id"), name = text_at(line, "name");
+    if (id && name && !name->empty()) out.emplace(*id, *name);
+  }
+  return out;
+}
+
 Fallible<int> list_admitted(const ViewOptions& o) {
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
   BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
@@ -120,11 +133,12 @@ Fallible<int> list_admitted(const ViewOptions& o) {
     if (r != nullptr && !ledger.is_revoked(e)) revoked += ", pardoned";
     rows.push_back({e.name, to_hex(e.id), std::to_string(e.serial.value), to_text(e.not_after), revoked});
   }
+  const auto logged = names_in_log(authority, ledger);
   for (const Revocation& r : ledger.revocations()) {
     if (ledger.find_id(r.id) != nullptr) continue;
-    const Credential* const namesake = ledger.find_newest(r.id);
-    rows.push_back(
-        {namesake != nullptr ? namesake->name : "?", to_hex(r.id), "", "", to_text(r.at) + " (" + r.reason + ")"});
+    std::string name = last_name_of(ledger, r.id);
+    if (name.empty()) name = logged.contains(to_hex(r.id)) ? logged.at(to_hex(r.id)) : "(name not recorded)";
+    rows.push_back({name, to_hex(r.id), "", "", to_text(r.at) + " (" + r.reason + ")"});
   }
   const std::string text = rows.empty() ? "This authority has admitted no node yet.\n"
                                         : render_table({"NAME", "ID", "SERIAL", "VALID UNTIL", "REVOKED"}, rows);

@@ -5,6 +5,7 @@
 #include "cli/common/answer.h"
 #include "cli/common/commands.h"
 #include "cli/common/path_option.h"
+#include "cli/common/suggestions.h"
 #include "cli/node/own_request.h"
 #include "node/enrolment/enrolment.h"
 #include "node/io/store/host_port.h"
@@ -110,8 +111,8 @@ Fallible<void> invite_others(const InitOptions& o, const AuthorityDirectory& aut
 }
 
 std::string invite_command(const InitOptions& o) {
-  return "  quorumor authority invite --authority " + shell_word(o.authority) + " --introduce " +
-         (o.address.empty() ? "HOST:PORT" : shell_word(o.address)) + " --out " +
+  return "  quorumor authority invite --authority " + shell_word(o.authority) + authority_passphrase_option() +
+         " --introduce " + (o.address.empty() ? "HOST:PORT" : shell_word(o.address)) + " --out " +
          (o.invitation.empty() ? "FILE" : shell_word(o.invitation)) + "\n";
 }
 

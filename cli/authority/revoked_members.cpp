@@ -3,11 +3,13 @@
 #include "base/text.h"
 #include "cli/authority/authority_commands.h"
 #include "cli/common/answer.h"
+#include "cli/common/suggestions.h"
 #include "cli/keys/order_commands.h"
 #include "pki/member_names.h"
 
 #include <boost/json/value.hpp>
 
+#include <algorithm>
 #include <set>
 
 namespace quorumor {
@@ -56,9 +58,14 @@ Fallible<std::string> report_revoked(const AuthorityDirectory& authority, std::s
   if (members.size() == 1) return std::string();
   return "The name " + members.back().name + " means " + std::to_string(members.size()) +
          " members: " + ids_with_admission_times(ledger, members) +
-         ".\nTo revoke only one member, give its id in place of the name. To take one of these back:\n"
+         ".\nTo revoke only one member, give its id in place of the name. To undo the revocation of one:\n"
          "  quorumor authority admit --renew ID --pardon --authority " +
-         shell_word(authority.path()) + " --out FILE\n";
+         shell_word(authority.path()) + authority_passphrase_option() + " --out FILE\n";
+}
+
+std::string revoked_member_text(std::span<const Credential> members, const NodeId& id) {
+  const auto found = std::ranges::find(members, id, &Credential::id);
+  return found == members.end() || found->name.empty() ? to_hex(id) : name_and_id(*found);
 }
 
 }  // namespace quorumor

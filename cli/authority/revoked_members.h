@@ -21,4 +21,7 @@ Fallible<std::string> report_revoked(const AuthorityDirectory& authority, std::s
 // Returns those members as "NAME (ID)".
 std::vector<std::string> warn_of_same_key(const Ledger& ledger, std::span<const Credential> revoked);
 
+// "NAME (ID)", or only the id if `members` has no name for it.
+std::string revoked_member_text(std::span<const Credential> members, const NodeId& id);
+
 }  // namespace quorumor

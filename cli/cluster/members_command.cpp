@@ -104,7 +104,7 @@ Fallible<int> forget(const ForgetOptions& o) {
   BOOST_OUTCOME_TRYV(call_agent(o.dir, api::Forget{o.name}));
   boost::json::object out;
   out["forgotten"] = o.name;
-  return print_answer(o.json, "Forgot " + o.name + " at this node; it returns by itself if it speaks again.\n", out);
+  return print_answer(o.json, "Forgot " + o.name + " at this node; it is listed again if its agent returns.\n", out);
 }
 
 Fallible<int> tags(const TagsOptions& o) {

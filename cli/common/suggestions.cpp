@@ -14,6 +14,13 @@ struct KnownCommands {
   std::map<std::string, std::string> values{{"--dir", "NODEDIR"}, {"--authority", "DIR"}, {"--out", "FILE"}};
 };
 
+constexpr const char* kPassphraseOption = "--passphrase-file";
+
+// Other commands take the passphrase of a node or of a root key.
+bool uses_authority_key(const std::string& path) {
+  return path.starts_with("quorumor authority ") || path == "quorumor init" || path == "quorumor evict";
+}
+
 KnownCommands& known_commands() {
   static KnownCommands known;
   return known;
@@ -27,10 +34,12 @@ void learn_command(const CLI::App& command, const std::string& path) {
   std::vector<std::string> required;
   for (const CLI::Option* const option : command.get_options()) {
     const std::string name = option->get_name();
-    if (option->get_required()) required.push_back(name);
+    const bool is_passphrase = name == kPassphraseOption && uses_authority_key(path);
+    if (option->get_required() || is_passphrase) required.push_back(name);
     // The --authority of `verify` may be a key.
     const bool is_directory = name == "--dir" || (name == "--authority" && command.get_name() != "verify");
-    if (is_directory && !option->results().empty()) known.values[name] = shell_word(option->results().back());
+    if ((is_directory || is_passphrase) && !option->results().empty())
+      known.values[name] = shell_word(option->results().back());
   }
   if (command.get_name() != "init") known.required[path] = std::move(required);  // those make a new directory
 }
@@ -39,11 +48,13 @@ std::string completed_command(const std::string& command) {
   const KnownCommands& known = known_commands();
   const std::string words = command + " ";
   const auto has = [&words](const std::string& option) { return words.find(" " + option + " ") != std::string::npos; };
-  const auto is_directory = [](const std::string& name) { return name == "--dir" || name == "--authority"; };
+  const auto is_learnt = [](const std::string& name) {
+    return name == "--dir" || name == "--authority" || name == kPassphraseOption;
+  };
   std::string out = command;
   for (const auto& [path, required] : known.required) {
     if (!words.starts_with(path + " ") || has("--help")) continue;
-    if (command == path && !std::ranges::all_of(required, is_directory)) continue;
+    if (command == path && !std::ranges::all_of(required, is_learnt)) continue;
     for (const std::string& name : required) {
       const auto value = known.values.find(name);
       if (value != known.values.end() && !has(name)) out += " " + name + " " + value->second;
@@ -66,6 +77,12 @@ std::string complete_suggestions(std::string_view message) {
     out += completed_command(std::string(message.substr(begin + 1, end - begin - 1))) + "`";
     message.remove_prefix(end + 1);
   }
+}
+
+std::string authority_passphrase_option() {
+  const auto& values = known_commands().values;
+  const auto given = values.find(kPassphraseOption);
+  return given == values.end() ? "" : " " + given->first + " " + given->second;
 }
 
 }  // namespace quorumor

@@ -17,4 +17,8 @@ void learn_suggestions(const CLI::App& app);
 // Changes nothing before `learn_suggestions`.
 std::string complete_suggestions(std::string_view message);
 
+// " --passphrase-file FILE" if the running command got that option for the authority's key; otherwise empty.
+// `complete_suggestions` adds it to the authority's commands that take it.
+std::string authority_passphrase_option();
+
 }  // namespace quorumor

@@ -225,7 +225,7 @@ Fallible<int> evict(const KeyOptions& o) {
   std::string said;
   for (const AuthorityRecord& one : revoked) {
     if (const auto closed = publish_closures(o.dir, one); !closed && !doubt) doubt = closed.error();
-    said += o.member + " (" + to_hex(one.id()) + ") is revoked" +
+    said += revoked_member_text(members, one.id()) + " is revoked" +
             (&one == &revoked.back() ? "; rotating the key.\n" : ".\n") + closures_text(one);
   }
   if (doubt) {

@@ -71,14 +71,21 @@ Fallible<AuthorityRecord> read_order(const OrderOptions& o, RumorKind wanted) {
 
 OrderBody order_body_of(const AuthorityRecord& record) { return OrderBody::of(record.rumor(), record.endorsements); }
 
-// Says who it was by name, or by id if the agent knows no such member or has ended.
+// Names the member by its id alone if the agent knows no such member or has ended. An order is about one id, so it
+// leaves other members of that name as they are.
 Fallible<int> report(const OrderOptions& o, const AuthorityRecord& record, const std::string& done) {
-  json::object out;
-  out["accepted"] = true;
-  out["id"] = to_hex(record.id());
+  const std::string id = to_hex(record.id());
+  const json::object out{{"accepted", true}, {"id", id}};
   const auto member = find_member_of(o.dir, record.id());
-  const std::string who = member && member.value() ? text(member.value()->name) : to_hex(record.id());
-  return print_answer(o.json, who + " " + done, out);
+  const auto members = ask_members(o.dir);
+  if (!member || !member.value() || !members) return print_answer(o.json, id + " " + done, out);
+  const std::string& name = member.value()->name;
+  std::string said = text(name) + " (" + id + ") " + done;
+  for (const api::Member& other : members.value()) {
+    if (other.name != name || other.id == id || other.state == "evicted") continue;
+    said += "This order does not cover the other " + text(name) + " (" + text(other.id) + ").\n";
+  }
+  return print_answer(o.json, said, out);
 }
 
 // The agent takes any order that the authority has signed, an old one too, and one for an id that nobody has.
@@ -115,9 +122,9 @@ Fallible<int> close_invited(const OrderOptions& o) {
   json::object out;
   out["accepted"] = true;
   out["evicted"] = api::to_json(voided);
-  std::string said = "The invitation is closed here, and every member will hear of it.\n";
+  std::string said = "The invitation is closed here. This node passes the order on to the other members.\n";
   if (!voided.empty()) {
-    said += "Evicted: " + text(voided) + ". Rotate next on a keymaster, to make their keys useless:\n" +
+    said += "Evicted: " + text(voided) + ". Next, rotate the cluster key on a keymaster, because they know it:\n" +
             "  quorumor keys rotate --dir KEYMASTERDIR\n";
   }
   return print_answer(o.json, said, out);
@@ -134,11 +141,11 @@ Fallible<int> revoke(const OrderOptions& o) {
   BOOST_OUTCOME_TRYV(call_agent(o.dir, PublishRevocation{order_body_of(record)}));
   BOOST_OUTCOME_TRYV(publish_closures(o.dir, record));
   BOOST_OUTCOME_TRYV(check_effect(o, record));
-  return report(
-      o, record,
-      "is revoked here, and every member will hear of it. Rotate next on a keymaster, to make its keys useless:\n"
-      "  quorumor keys rotate --dir KEYMASTERDIR\n" +
-          closures_text(record));
+  return report(o, record,
+                "is revoked here. This node passes the order on to the other members.\n"
+                "Next, rotate the cluster key on a keymaster, because the revoked member knows it:\n"
+                "  quorumor keys rotate --dir KEYMASTERDIR\n" +
+                    closures_text(record));
 }
 
 // An order for a generation that the member never had says nothing now, or is about a process that is still to come.
@@ -160,7 +167,7 @@ Fallible<int> force_leave(const OrderOptions& o) {
   BOOST_OUTCOME_TRYV(check_generation(o, record));
   BOOST_OUTCOME_TRYV(check_vote_ending(o, record.id(), VoteEnding::at_once));
   BOOST_OUTCOME_TRYV(call_agent(o.dir, PublishForceLeave{order_body_of(record)}));
-  return report(o, record, "counts as left here, and every member will hear of it.\n");
+  return report(o, record, "counts as left here. This node passes the order on to the other members.\n");
 }
 
 bool lists_all(const api::Texts& held, const api::Texts& features) {
@@ -190,8 +197,9 @@ Fallible<int> enable(const OrderOptions& o) {
   out["accepted"] = true;
   out["features"] = api::to_json(features);
   out["too_old"] = api::to_json(too_old);
-  std::string said = was_on ? "Already on: " + text(features) + ".\n"
-                            : "Switched on " + text(features) + " here, and every member will hear of it.\n";
+  std::string said =
+      was_on ? "Already on: " + text(features) + ".\n"
+             : "Switched on " + text(features) + " here. This node passes the order on to the other members.\n";
   const bool is_post_quantum = has_all(std::get<FeatureOrder>(record.what).features, kPostQuantum);
   if (!too_old.empty()) {
     const std::string target = is_post_quantum ? " to this release and OpenSSL 3.5 or later" : "";
@@ -235,7 +243,9 @@ Fallible<int> publish_era(const OrderOptions& o) {
   BOOST_OUTCOME_TRYV(call_agent(o.dir, PublishFeatures{order_body_of(order->features), o.force}));
   BOOST_OUTCOME_TRYV(call_agent(o.dir, TakeViewOrder{make_payload(Bytes(encode_view_order(order->first)))}));
   const std::string view = to_string(order->first.view->number);
-  return print_answer(o.json, "Views continue from view " + view + " here, and every member will hear of it.\n",
+  return print_answer(o.json,
+                      "Views continue from view " + view +
+                          " here. This node passes the order on to the other members.\n",
                       {{"accepted", true}, {"view", view}});
 }
 

@@ -77,7 +77,8 @@ std::string describe(Refusal refusal, const Subject& self) {
       return "it says that this node's credential expired; if the clocks are right, ask your authority to renew it: " +
              renewal_advice(self);
     case Refusal::revoked:
-      return "it says that this node's credential is revoked or replaced; " + way_back_of_revoked(self.name, "");
+      return "it says that this node's credential is revoked or replaced; " +
+             way_back_of_revoked(self.name, self.id, "");
     case Refusal::unknown_authority:
       return "it knows no authority that signed this node's credential; ask your authority for one that it knows: " +
              admit;
@@ -183,7 +184,7 @@ Sentence describe_seed(const Event& event) {
 }
 
 constexpr const char* kCloned =
-    " was run by two processes; the one that was started last goes on, the other ends; find the copy of its directory";
+    " was run by two processes; the newer one continues, and the older one stops; find the copy of its directory";
 
 Sentence describe_eclipse(const Event& event, const Subject& self) {
   return {LogLevel::warning, "possibly eclipsed: this node " + event.reason +
@@ -195,7 +196,7 @@ Sentence describe_eclipse(const Event& event, const Subject& self) {
 
 Sentence describe_clone_alarm(const Event& event, const Subject& self) {
   return {LogLevel::error, "another process runs with this node's identity" + because(event.reason) +
-                               "; this one ends; find the copy of " + self.directory +
+                               ", so this process stops; find the copy of " + self.directory +
                                ", or give this machine an identity of its own: quorumor node init --dir NEWDIR"};
 }
 
@@ -234,8 +235,8 @@ Sentence describe_own_kind(const Event& event, const Subject& self) {
               "this node was suspected and answered with incarnation " + std::to_string(event.incarnation.value) + why};
     case Event::Kind::clone_alarm: return describe_clone_alarm(event, self);
     case Event::Kind::revoked:
-      return {LogLevel::error,
-              "this node's credential is revoked" + why + "; it ends; " + way_back_of_revoked(self.name, event.reason)};
+      return {LogLevel::error, "this node's credential is revoked" + why + ", so the node stops; " +
+                                   way_back_of_revoked(self.name, self.id, event.reason)};
     case Event::Kind::left:
       if (event.reason == kLeftWithoutJoining) return {LogLevel::info, "ends; it had not joined a cluster"};
       return {LogLevel::info, "left the cluster" + why};
@@ -247,7 +248,7 @@ Sentence describe_own_kind(const Event& event, const Subject& self) {
     case Event::Kind::clock_warning: return {LogLevel::warning, event.reason};
     case Event::Kind::authority_endorsed:
       return {LogLevel::warning, "a standby authority may admit and revoke from now on" + why +
-                                     "; if nobody of yours made it, the authority's key has leaked"};
+                                     "; if you did not create it, the authority's key has leaked"};
     case Event::Kind::renewed:
       return {LogLevel::info, "another member passed on a newer credential of this node, which is in force now" + why};
     case Event::Kind::address_conflict:

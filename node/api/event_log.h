@@ -34,6 +34,7 @@ struct Subject {
   std::string name;       // this node's name
   bool has_shared_secret = false;
   FrontEnd front_end = FrontEnd::agent;
+  NodeId id{};
 };
 // For people: what happened, why, and what to do about it, if anything.
 Sentence describe(const Report& event, const Subject& self);

@@ -45,7 +45,7 @@ Sentence RuntimeAdmin::on_event(const Report& event, WallTime at) {
   }
   if (event->kind == Event::Kind::clock_warning) clock_ = {event.notice().reason, at};
   const Credential own = runtime_.credential();
-  Sentence out = describe(event, {directory_, own.name, own.has_role(kSharedSecretRole)});
+  Sentence out = describe(event, {directory_, own.name, own.has_role(kSharedSecretRole), FrontEnd::agent, own.id});
   // After a succession this is routine, and a new credential would be the wrong advice. `status` keeps that advice.
   if (event->kind == Kind::join_refused && event.notice().refusal == Refusal::unknown_authority &&
       runtime_.core().authorities().trusted_root()) {

@@ -21,7 +21,8 @@ LogEntry::Level to_entry_level(LogLevel level) noexcept {
 
 void NodeLog::on_event(const Report& event, WallTime at, const Credential& own, Instant now) {
   using Kind = Event::Kind;
-  Sentence sentence = describe(event, {directory_, own.name, own.has_role(kSharedSecretRole), FrontEnd::library});
+  Sentence sentence =
+      describe(event, {directory_, own.name, own.has_role(kSharedSecretRole), FrontEnd::library, own.id});
   const bool is_about_seed =
       event->kind == Kind::join_refused || event->kind == Kind::seed_refused || event->kind == Kind::join_failed;
   if (is_about_seed && !seeds_.is_news(event.notice(), at, sentence.text)) sentence.level = LogLevel::debug;

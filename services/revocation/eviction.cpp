@@ -25,19 +25,19 @@ std::string eviction_reason(const Rumor& record) {
   return given.empty() ? "revoked by the authority" : "revoked by the authority: " + given;
 }
 
-std::string way_back_of_revoked(const std::string& name, std::string_view reason) {
+std::string way_back_of_revoked(const std::string& name, const NodeId& id, std::string_view reason) {
   if (reason.find(kProven) != std::string_view::npos) {
-    return "its identity key is out for good: make a new identity (quorumor node init --dir NEWDIR), and have "
+    return "this key is banned permanently; make a new identity (quorumor node init --dir NEWDIR), and have "
            "the authority admit it with --name " +
            name + " --replace FILE";
   }
   if (reason.find(kVoided) != std::string_view::npos) return "start it with a new invitation and an empty directory";
   if (reason.find("replaced by ") != std::string_view::npos) {
-    return "another identity has its name now; to use this machine again, make a new identity (quorumor node init "
+    return "another machine now has its name; to use this machine again, make a new identity (quorumor node init "
            "--dir NEWDIR), and have the authority admit it under another name";
   }
-  return "only your authority can take that back: quorumor authority admit --renew " + name +
-         " --pardon --out FILE --authority DIR, then quorumor node install --dir NODEDIR FILE";
+  return "to let it rejoin, run `quorumor authority admit --renew " + to_hex(id) +
+         " --pardon --out FILE --authority DIR` at the authority, then `quorumor node install --dir NODEDIR FILE` here";
 }
 
 std::optional<std::string> own_eviction(const Authorities& authorities, const VerdictRecord& held,
@@ -49,13 +49,13 @@ std::optional<std::string> own_eviction(const Authorities& authorities, const Ve
     if (!authorities.verify(SignDomain::revocation, rumor.content(), rumor.signature())) return std::nullopt;
     const std::string& reason = revocation.value().reason;
     return "the authority has revoked the credential of this node, '" + own.name + "'" +
-           (reason.empty() ? "" : " (" + reason + ")") + "; " + way_back_of_revoked(own.name, reason);
+           (reason.empty() ? "" : " (" + reason + ")") + "; " + way_back_of_revoked(own.name, own.id, reason);
   }
   if (held.kind == kClosureRumor && own.admitted) {
     const auto closure = decode_closure(rumor.content());
     if (!closure || !closure.value().voids(*own.admitted)) return std::nullopt;
     if (!authorities.verify(SignDomain::closure, rumor.content(), rumor.signature())) return std::nullopt;
-    return "this node, '" + own.name + "', is " + kVoided + "; " + way_back_of_revoked(own.name, kVoided);
+    return "this node, '" + own.name + "', is " + kVoided + "; " + way_back_of_revoked(own.name, own.id, kVoided);
   }
   if (held.kind != RumorKind::proof) return std::nullopt;
   const auto proof = decode_proof(rumor.content());
@@ -63,7 +63,7 @@ std::optional<std::string> own_eviction(const Authorities& authorities, const Ve
   const bool is_own = conviction && conviction->id == own.id && conviction->key == own.identity;
   if (!is_own || !verify_proof(authorities, proof.value())) return std::nullopt;
   return "the identity key of this node, '" + own.name + "', is " + kProven + " " + misdeed(proof.value()) + "; " +
-         way_back_of_revoked(own.name, kProven);
+         way_back_of_revoked(own.name, own.id, kProven);
 }
 
 }  // namespace quorumor

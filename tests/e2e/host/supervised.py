@@ -141,8 +141,9 @@ class Supervised(unittest.TestCase):
         done = p.call(*p.agent_words("n2", ["n1"])[1:])
         self.assertEqual(done.returncode, REVOKED, done.stderr)
         # The remedy that it names is one.
-        self.assertIn("quorumor authority admit --renew n2 --pardon --out FILE --authority DIR, then", done.stderr)
-        p.run("authority", "admit", "--authority", p.path("authority"), "--renew", "n2", "--pardon", "--out", p.path("b"))
+        own = p.states("n1")["n2"]["id"]
+        self.assertIn(f"quorumor authority admit --renew {own} --pardon --out FILE --authority DIR", done.stderr)
+        p.run("authority", "admit", "--authority", p.path("authority"), "--renew", own, "--pardon", "--out", p.path("b"))
         p.run("node", "install", "--dir", p.path("n2"), p.path("b"))
         p.start("n2", join=["n1"])
         wait(lambda: p.all_alive(["n1", "n2"]), 20)
