@@ -311,9 +311,11 @@ class Documents(unittest.TestCase):
         examples = [(p, b) for p in pages() for b in blocks(p) if b.language == "toml"
                     and p not in ("docs/development/simulator.md", "sim/README.md") and not is_decision(p)]
         self.assertGreater(len(examples), 5)
+        added = os.path.join(root, "agent.d")
+        os.mkdir(added, 0o755)
         for page, block in examples:
             with open(os.path.join(root, "example.toml"), "w", encoding="utf-8") as file:
-                file.write(block.text)
+                file.write(block.text.replace("/etc/quorumor/agent.d", added))
             done = subprocess.run([PROGRAM, "config", "check", file.name], capture_output=True, text=True, timeout=60)
             self.assertEqual(done.returncode, 0, f"{page}:{block.line}: {done.stderr}")
 

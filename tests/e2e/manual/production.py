@@ -39,7 +39,8 @@ class Machine(Host):
         super().__init__(network, place, name)
         Host.run(self, f"exec unshare --uts sh -c 'hostname {name} && exec bash'")
         start = re.search(r"^ExecStart=/usr/local/bin/(.*)$", read("packaging/systemd/quorumor.service"), re.M).group(1)
-        self.run(PRELUDE + SYSTEMCTL % start + "install -d /etc/quorumor\ninstall -d -m 700 /var/lib/quorumor")
+        self.run(PRELUDE + SYSTEMCTL % start
+                 + "install -d /etc/quorumor/agent.d\ninstall -d -m 700 /var/lib/quorumor")
 
     def here(self, text):
         text = re.sub(r"sudo (-u quorumor )?|-o quorumor -g quorumor ", "", text)

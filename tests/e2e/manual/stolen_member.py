@@ -52,9 +52,10 @@ class Fleet:
         self.check = recipe("load-balancer", "toml", "health_check")
 
     def configure_balancer(self, edit=lambda text: text):
-        settings = settings_of(self.page.invited)
-        more = ['read_only_dir = "/run/quorumor"\n', recipe("load-balancer", "toml", "allow"), self.handlers]
-        self.balancer.configure(edit(self.page.invited.text.replace(settings, "\n".join([settings, *more, ""]))))
+        self.balancer.configure('read_only_dir = "/run/quorumor"\n' + edit(self.page.invited.text))
+        self.balancer.write("/etc/quorumor/agent.d/backends.toml", edit(recipe("load-balancer", "toml", "allow")))
+        self.balancer.write("/etc/quorumor/agent.d/handlers.toml", edit(self.handlers))
+        self.balancer.run("chmod 644 /etc/quorumor/agent.d/*")
         self.balancer.run("kill $AGENT; wait $AGENT; systemctl enable --now quorumor; AGENT=$!")
         self.balancer.run(f"until quorumor wait {NODE} --members 5; do sleep 0.1; done")
 
