@@ -164,6 +164,7 @@ void look_at_network(const AgentSettings& settings, std::vector<CheckResult>& fi
   Subject self{.directory = settings.dir, .name = {}};
   if (identity) {
     self.name = identity->bundle.credential.credential.name;
+    self.id = identity->bundle.credential.credential.id;
     self.has_shared_secret = identity->bundle.credential.credential.has_role(kSharedSecretRole);
   }
   boost::asio::io_context loop;

@@ -41,7 +41,10 @@ Fallible<int> tell(const StandbyOptions& o, const AuthorityDirectory& standby, b
                           "  quorumor authority endorse --authority " +
                           shell_word(o.authority) + authority_passphrase_option() + " --out " + dir +
                           "\nIf the first key is lost, use it in its place:\n  quorumor authority admit --authority " +
-                          dir + " --name NAME --request TOKEN --out FILE\n",
+                          dir +
+                          (o.out_passphrase_file.empty() ? ""
+                                                         : " --passphrase-file " + shell_word(o.out_passphrase_file)) +
+                          " --name NAME --request TOKEN --out FILE\n",
                       out);
 }
 
