@@ -103,6 +103,8 @@ quorumor_e2e(handlers LABELS main)
 quorumor_e2e(handler_restart)
 quorumor_e2e(health_checks LABELS main)
 quorumor_e2e(access LABELS main)
+quorumor_e2e(config_directory LABELS main)
+quorumor_e2e(reports LABELS main)
 quorumor_e2e(ended_rights LABELS main)
 quorumor_e2e(render LABELS main COST 50)
 quorumor_e2e(render_readers SCRIPT render WITH -k real_readers)  # render skips this without nginx and HAProxy

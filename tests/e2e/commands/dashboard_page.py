@@ -174,6 +174,9 @@ class Page(unittest.TestCase):
                              ({"wait_ms": 2500}, "available in 3 s"), ({"leads": False}, "known only to the leader")):
             answers["lease"] = {**lease, **change}
             self.browser.wait_for("#view", f"Lease {text}")
+        answers["lease"] = {**lease, "in_use": [{"role": "cron", "zone": "east", "leader": "n2"}]}
+        self.browser.wait_for("#view", "n2 leads role cron in zone east")
+        self.browser.wait_for("#summary", "The first credential expires on")
         answers["lease"] = 409  # a cluster without protocol-3
         wait(lambda: "Lease" not in self.browser.text("#view"), 20)
         self.assertEqual(self.browser.text("#connection"), "Live")

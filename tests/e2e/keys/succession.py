@@ -63,6 +63,7 @@ class Operator:
     def sign(self, order, *holders):
         for holder in holders:
             self.p.run("root", "sign", self.p.path(order), "--key", self.p.path(holder))
+            assert os.stat(self.p.path(order)).st_mode & 0o777 == 0o600, "a signed order is secret"
 
     def succeed_words(self, order, node):
         return ["succeed", self.p.path(order), "--dir", self.p.path(node)]

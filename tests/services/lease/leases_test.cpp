@@ -166,6 +166,19 @@ TEST_CASE("the leader gets the lease, and other members do not") {
   CHECK_FALSE(lab.world.peek(0).read(GetLease{}).value().held);
 }
 
+TEST_CASE("a voter lists a scope and its leader while the lease is in use") {
+  LeaseLab lab;
+  const auto in_use = [&lab] { return lab.world.peek(1).read(GetLease{}).value().in_use; };
+  REQUIRE(lab.ask(0, {.role = "voter"}).held);
+  lab.world.run_for(1s);
+  const auto scopes = in_use().value_or(std::vector<api::LeasedScope>{});
+  REQUIRE(scopes.size() == 1);
+  CHECK(scopes.front().role == "voter");
+  CHECK(scopes.front().leader == "n0");
+  lab.world.run_for(7s);
+  CHECK_FALSE(in_use().has_value());
+}
+
 TEST_CASE("a cluster without protocol-3 has no lease") {
   const ViewsLab lab(3);
   const auto lease = lab.world.peek(0).read(GetLease{});
