@@ -29,6 +29,18 @@ IDLE = 20         # seconds
 QUIET = 2.5       # packets that an agent sends in a second; a ping and an ack are 2
 STARVATION = 60   # seconds
 HOGS = 48         # busy loops for each core, at the highest priority; they leave an agent 0.24 ms a second
+LOSS = 60         # seconds in which a mass loss kills two thirds of the agents
+RECOVERY = 120    # seconds from the last crash of a mass loss until the host must be half idle
+CALM = 30         # seconds for which it must then stay half idle
+SAMPLE = 10       # seconds
+
+
+def host_ticks() -> tuple[int, int]:
+    """The idle time and the total time of the cores that this process may use."""
+    cores = {f"cpu{number}" for number in os.sched_getaffinity(0)}
+    with open("/proc/stat", encoding="ascii") as stat:
+        rows = [[int(word) for word in words[1:9]] for words in map(str.split, stat) if words[0] in cores]
+    return sum(row[3] + row[4] for row in rows), sum(map(sum, rows))
 
 
 class RealCluster(Quorumor):
@@ -147,6 +159,46 @@ class RealCluster(Quorumor):
         took = [self.end_one(self.leave, "left") for _ in range(LEAVES)]
         return f"known everywhere after {statistics.median(took):.2f} s (median), and at most {max(took):.2f} s"
 
+    def sample_load(self) -> tuple[float, float]:
+        """The share of the cores that is busy in the next SAMPLE seconds, and the share that the agents use."""
+        begun, (idle, total), cpu = time.monotonic(), host_ticks(), self.cpu()
+        time.sleep(SAMPLE)
+        ended, (idle_after, total_after), cpu_after = time.monotonic(), host_ticks(), self.cpu()
+        return (1 - (idle_after - idle) / (total_after - total),
+                (cpu_after - cpu) / (ended - begun) / len(os.sched_getaffinity(0)))
+
+    def until_half_idle(self, since: float) -> float:
+        """Returns the seconds from `since` until the host became half idle and stayed so."""
+        busy_until = elapsed = 0.0
+        while elapsed < busy_until + CALM:
+            host, agents = self.sample_load()
+            elapsed = time.monotonic() - since
+            print(f"  after {elapsed:.0f} s the host is {host:.0%} busy, and the agents use {agents:.0%} of it",
+                  file=sys.stderr, flush=True)
+            if host > 0.5 or (elapsed < RECOVERY and not self.knows_all_losses()):
+                busy_until = elapsed
+            if busy_until > RECOVERY:
+                raise TimeoutError(f"the host was not half idle {RECOVERY} s after the last crash")
+        return busy_until
+
+    def knows_all_losses(self) -> bool:
+        """Asks one agent. Until the crashes are detected, an idle host does not mean that the work is done."""
+        status = self.place.ask(self.running[-1], "status")
+        return bool(status) and status["counts"]["alive"] + status["counts"]["suspect"] == len(self.running)
+
+    def kill_most(self) -> str:
+        victims, begun = self.running[len(self.running) // 3:], time.monotonic()
+        for number, name in enumerate(victims):
+            time.sleep(max(0.0, begun + LOSS * number / len(victims) - time.monotonic()))
+            self.running.remove(name)
+            self.names.remove(name)
+            self.kill(name)
+        ended = time.monotonic()
+        half_idle = self.until_half_idle(ended)
+        self.until_statuses(lambda status: status["counts"]["alive"] == len(self.running), "list only the survivors")
+        return (f"{len(victims)} killed in {ended - begun:.0f} s; "
+                f"the host is half idle {half_idle:.0f} s after the last crash")
+
     def rotate_key(self) -> str:
         return "all have the new key after {:.1f} s, and have retired the old one after {:.1f} s".format(*self.rotate())
 
@@ -154,14 +206,16 @@ class RealCluster(Quorumor):
 # The rotation is last, because every member renews its session key in the minutes after it.
 PARTS = {"idle": RealCluster.idle, "starve": RealCluster.starve, "kill": RealCluster.kill_one,
          "lost": RealCluster.lose_one, "event": RealCluster.send_event, "leave": RealCluster.leave_some,
-         "rotation": RealCluster.rotate_key}
+         "mass-loss": RealCluster.kill_most, "rotation": RealCluster.rotate_key}
+# A mass loss runs only on request, because it leaves a smaller cluster.
+DEFAULT_PARTS = [name for name in PARTS if name != "mass-loss"]
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="scripts/scale", description=__doc__)
     parser.add_argument("program", help=argparse.SUPPRESS)
     parser.add_argument("--real", metavar="N", type=int, required=True, help="the number of agents, 20 to 5000")
-    parser.add_argument("--only", default=",".join(PARTS), help="parts, from %(default)s")
+    parser.add_argument("--only", default=",".join(DEFAULT_PARTS), help="parts, from %(default)s (the default) and mass-loss")
     given = parser.parse_args()
     if not 20 <= given.real <= 5000 or not set(given.only.split(",")) <= set(PARTS):
         parser.error(f"--real takes 20 to 5000, and --only takes {', '.join(PARTS)}")
@@ -173,7 +227,8 @@ def main() -> int:
     try:
         print(f"join: {cluster.grow()}", flush=True)
         for name in (name for name in PARTS if name in given.only.split(",")):
-            cluster.follow()
+            if name != "mass-loss":  # it reads no events, and collecting them would load the host
+                cluster.follow()
             print(f"{name}: {PARTS[name](cluster)}", flush=True)
     finally:
         for agent in cluster.agents.values():  # or the last ones would report the end of the first
