@@ -13,6 +13,8 @@ namespace quorumor {
 namespace {
 
 constexpr std::size_t kChunk = limits::kStreamMessage / 2;
+// Every release accepts this many digests in addition to those of a full event store.
+constexpr std::size_t kAccusationDigestsMax = 16'384;
 
 void append_if_any(StreamMessage& rumors, ByteVector& out) {
   if (!rumors.rumors.empty()) append_stream_message(rumors, out);
@@ -133,6 +135,15 @@ void append_reserved(ByteVector& out) {
 
 }  // namespace
 
+// The signature stands for the record, which can be ten times as long.
+std::uint64_t Comparison::accusation_digest(const Member& subject, const Witness& witness) const {
+  return siphash(tree_key, signature_of(*witness.record)) + quorum_digest(subject);
+}
+
+std::uint64_t Comparison::quorum_digest(const Member& subject) const {
+  return siphash(tree_key, signature_of(subject.core->record));
+}
+
 // Both members' claims are told in any case, so the trees leave them out: a claim is often new since the last sync, and
 // its owner may not know its own past.
 void OwnPart::begin(Features peer_features, bool tells_all, bool is_hybrid, ByteVector& out) {
@@ -206,6 +217,7 @@ bool OwnPart::describe(ByteVector& out, std::size_t& size) {
     for (const EventKey& key : store_.keys()) {
       unlisted_->push_back(comparison_.event_digest(store_.find(key)->record));
     }
+    list_accusations(*unlisted_);
   }
   std::vector<std::uint64_t>& events = *unlisted_;
   if (is_told && events.empty()) return true;
@@ -223,6 +235,26 @@ bool OwnPart::describe(ByteVector& out, std::size_t& size) {
   return comparison_.differences->is_told() && events.empty();
 }
 
+// Without this list, every sync after a mass loss would carry all accusations in both directions.
+void OwnPart::list_accusations(std::vector<std::uint64_t>& digests) const {
+  const std::size_t size_max = digests.size() + kAccusationDigestsMax;
+  for (const Member* const member : s_.table.unsettled()) {
+    const std::vector<Witness>& witnesses = member->evidence().witnesses();
+    if (witnesses.empty() || member->omitted || !member->core) continue;
+    if (digests.size() + witnesses.size() > size_max) return;
+    if (intake_.has_enough_accusations(*member)) {
+      digests.push_back(comparison_.quorum_digest(*member));
+      continue;
+    }
+    for (const Witness& witness : witnesses) digests.push_back(comparison_.accusation_digest(*member, witness));
+  }
+}
+
+// Requires: sum_up has sorted the peer's digests.
+bool OwnPart::peer_holds(std::uint64_t digest) const {
+  return std::ranges::binary_search(comparison_.peer_events, digest);
+}
+
 // What goes last, because each accusation needs its accuser's records. Of a member that is gone only to a peer that
 // still shows it.
 void OwnPart::sum_up() {
@@ -231,12 +263,11 @@ void OwnPart::sum_up() {
     const bool is_shown = !member->omitted || (comparison_.differences && comparison_.differences->was_told(*member));
     if (is_shown) accused_.push_back(member->id());
   }
-  std::vector<std::uint64_t>& held = comparison_.peer_events;
-  std::sort(held.begin(), held.end());
+  std::ranges::sort(comparison_.peer_events);
   for (const EventKey& key : store_.keys()) {
     if (events_.size() == budgets::events_synced(s_.quotas.crowd()).burst()) break;
     const std::uint64_t digest = comparison_.event_digest(store_.find(key)->record);
-    if (!std::binary_search(held.begin(), held.end(), digest)) events_.push_back(key);
+    if (!peer_holds(digest)) events_.push_back(key);
   }
   // The orders of other pools decide which forwarded events count.
   std::stable_partition(events_.begin(), events_.end(), [this](const EventKey& key) {
@@ -291,17 +322,21 @@ bool OwnPart::is_retold(const Member& member) const {
   return leaf && comparison_.differences->has_changed(*leaf);
 }
 
-// A batch is told once for each of its subjects: the receiver drops what it holds unverified.
+// Adds the accusations that the peer needs. A record that accuses several members is sent once.
 void OwnPart::add_accusations(StreamMessage& chunk, std::size_t& size) {
   while (!accused_.empty()) {
     const Member* member = s_.table.find(accused_.back());
-    const std::size_t witnesses = member != nullptr ? member->evidence().witnesses().size() : 0;
+    const bool is_needed = member != nullptr && member->core && !peer_holds(comparison_.quorum_digest(*member));
+    const std::size_t witnesses = is_needed ? member->evidence().witnesses().size() : 0;
     // All of one subject's in one chunk, as far as they fit: the rest is for the next sync.
     if (!chunk.rumors.empty() && (size >= kChunk || chunk.rumors.size() + witnesses > limits::kStreamRumors)) return;
     accused_.pop_back();
     for (std::size_t i = 0; i < witnesses && size < kChunk + kChunk / 2; ++i) {
       if (chunk.rumors.size() == limits::kStreamRumors) break;
-      chunk.rumors.push_back({RumorKind::accusation, *member->evidence().witnesses()[i].record, {}});
+      const Witness& witness = member->evidence().witnesses()[i];
+      if (peer_holds(comparison_.accusation_digest(*member, witness))) continue;
+      if (!accusations_told_.insert(siphash(comparison_.tree_key, *witness.record)).second) continue;
+      chunk.rumors.push_back({RumorKind::accusation, *witness.record, {}});
       size += rumor_size(chunk.rumors.back());
     }
   }

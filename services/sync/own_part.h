@@ -4,6 +4,7 @@
 #pragma once
 
 #include "base/gcra.h"
+#include "membership/intake/intake.h"
 #include "membership/parts/needs.h"
 #include "services/events/event_store.h"
 #include "services/sync/reconciliation.h"
@@ -17,10 +18,14 @@ struct Comparison {
   // By this value two sides compare their live events. The key is the session's, so nobody can sign two events that
   // have the same.
   std::uint64_t event_digest(Bytes record) const { return siphash(tree_key, record); }
+  // Accusations are compared in the same list as events, where older releases ignore them. The first digest says "I
+  // hold this accusation of the subject", and the second "I hold a death quorum against its present claim".
+  std::uint64_t accusation_digest(const Member& subject, const Witness& witness) const;
+  std::uint64_t quorum_digest(const Member& subject) const;
 
   std::optional<Reconciliation> differences;  // set once either side describes its tree
   DigestTree::Key tree_key{};                 // set then
-  std::vector<std::uint64_t> peer_events;     // the live events that the peer holds, by keyed hash
+  std::vector<std::uint64_t> peer_events;     // the digests of the peer's live events and accusations
   bool is_peer_told = false;                  // the peer has told all that this side lacks, as far as it knows
 };
 
@@ -30,9 +35,9 @@ class OwnPart {
                                 ReadsForeign, ReadsProvisional, ReadsSoftware, ReadsQuotas>;
 
   // `events_sent` holds budgets::events_synced for each peer. Requires: the references outlive this object.
-  OwnPart(const Needs& needs, const EventStore& store, PerMember<Gcra>& events_sent, Comparison& comparison,
+  OwnPart(const Needs& needs, const Intake& intake, const EventStore& store, PerMember<Gcra>& events_sent, Comparison& comparison,
           const NodeId& peer)
-      : s_(needs), store_(store), events_sent_(events_sent), comparison_(comparison), peer_(peer) {}
+      : s_(needs), intake_(intake), store_(store), events_sent_(events_sent), comparison_(comparison), peer_(peer) {}
 
   // Appends what precedes the first chunk. `tells_all`: the peer knows no member but itself. `is_hybrid`: the stream
   // may carry the keys of post-quantum epochs.
@@ -48,12 +53,15 @@ class OwnPart {
   void add_members(StreamMessage& chunk, std::size_t& size);
   bool is_retold(const Member& member) const;
   bool describe(ByteVector& out, std::size_t& size);
+  void list_accusations(std::vector<std::uint64_t>& digests) const;
+  bool peer_holds(std::uint64_t digest) const;
   void sum_up();
   void add_accusations(StreamMessage& chunk, std::size_t& size);
   void add_events(StreamMessage& chunk, std::size_t size);
   StreamKind end_turn(ByteVector& out);
 
   Needs s_;
+  const Intake& intake_;
   const EventStore& store_;
   PerMember<Gcra>& events_sent_;
   Comparison& comparison_;
@@ -66,9 +74,10 @@ class OwnPart {
   std::vector<std::uint64_t> members_;  // likewise
   bool describes_ = false;              // this turn describes branches: the peer may still turn out to lack members
   bool asks_ = false;                   // this turn needs an answer
-  std::optional<std::vector<std::uint64_t>> unlisted_;  // digests of live events that the peer is yet to be shown
+  std::optional<std::vector<std::uint64_t>> unlisted_;  // digests that the peer is yet to be shown
   bool is_summed_up_ = false;                           // accusations and events are being told, or have been
   std::vector<NodeId> accused_;
+  std::set<std::uint64_t> accusations_told_;  // by digest of the record; no more than the table holds
   std::vector<EventKey> events_;  // last first
   std::set<NodeId> origins_;      // whose events have been sent, after a credential if necessary
 };

@@ -351,7 +351,7 @@ void Sessions::send_next_chunk(Session& session) {
   Connection& connection = session.connection;
   if (!session.part) {
     intake_.adapt_own_claim();  // the keyring may have come in this very call
-    session.part.emplace(s_, event_store_, events_sent_, session.comparison, session.peer());
+    session.part.emplace(s_, intake_, event_store_, events_sent_, session.comparison, session.peer());
     session.listed_at = s_.now;
     session.part->begin(connection.peer_features, session.tells_all && connection.is_inbound(),
                         connection.tls == Connection::Tls::hybrid, connection.out);
