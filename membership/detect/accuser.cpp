@@ -1,11 +1,17 @@
 #include "membership/detect/accuser.h"
 
 #include "membership/parts/budgets.h"
+#include "membership/spread/overload.h"
 #include "membership/table/suspicion.h"
 
 #include <algorithm>
 
 namespace quorumor {
+namespace {
+
+constexpr int kTriageBatchPeriods = 8;
+
+}  // namespace
 
 bool Accuser::owes(const Member& subject) const {
   if (!subject.core || &subject == s_.self || !may_accuse_now(subject)) return false;
@@ -27,12 +33,19 @@ bool Accuser::may_accuse_now(const Member& subject) const {
   return !muting.is_muted(s_.id(), s_.now) || s_.now - accused_at_[subject] >= window;
 }
 
+// Every member verifies and forwards every record, so in triage the findings of several periods share one.
+Instant Accuser::next_flush() const {
+  const Instant soon = s_.now + std::min(kBatch, s_.config.gossip_interval);
+  if (!s_.services.get<Overload>().is_in_triage()) return soon;
+  return std::max(soon, flush_at_ + kTriageBatchPeriods * s_.config.probe_interval);
+}
+
 void Accuser::accuse(const Member& subject) {
   if (pending_.size() >= kPendingMost || !owes(subject)) return;
   accused_at_.own(subject) = s_.now;
   if (s_.muting[subject].refutations(s_.id(), s_.now) > 0) repeated_.take(s_.now, budgets::kOwnAccusations);
   const Coordinate& at = subject.core->core.at;
-  if (pending_.empty()) flush_at_ = s_.now + std::min(kBatch, s_.config.gossip_interval);
+  if (pending_.empty()) flush_at_ = next_flush();
   pending_.push_back({{subject.id(), at.generation, at.incarnation}, s_.policy->epochs_to_accuse_under(subject.id())});
 }
 

@@ -22,7 +22,7 @@ class Accuser {
   static constexpr std::size_t kPendingMost = 4096;
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsCluster, ReadsIdentity, ReadsGeneration, ReadsSelf,
-                                ReadsTable, ReadsMuting, ReadsLive, UsesPolicy>;
+                                ReadsTable, ReadsMuting, ReadsLive, UsesPolicy, ReadsServices>;
 
   Accuser(const Needs& needs, Intake& intake) : s_(needs), intake_(intake) {}
 
@@ -38,6 +38,7 @@ class Accuser {
     AccusedSubject subject;
     EpochList epochs;
   };
+  Instant next_flush() const;
   void sign_some();
   bool may_accuse_now(const Member& subject) const;
 

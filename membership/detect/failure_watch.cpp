@@ -1,12 +1,15 @@
 #include "membership/detect/failure_watch.h"
 
 #include "membership/parts/sampler.h"
+#include "membership/spread/overload.h"
 
 #include <algorithm>
 #include <utility>
 
 namespace quorumor {
 namespace {
+
+constexpr std::size_t kTriageChecksPerPeriod = 2;
 
 bool can_fail(const Member& member) noexcept {
   return member.core && (member.is_live() || member.state == MemberState::unreachable);
@@ -82,9 +85,13 @@ void FailureWatch::on_gap() {
   widen_sweep();
 }
 
-// A quarter of the probes stays free for the cycle and for last probes.
+// A quarter of the probes stays free for the cycle and for last probes. On a saturated host deaths come late, so
+// every survivor would check every lost member kMisses times, and those checks would delay the deaths further.
 bool FailureWatch::may_probe() const {
-  return probes_begun_ < kProbesPerPeriod && probes_.has_room() && probes_.running() < Probes::kProbesMost * 3 / 4;
+  const Overload& overload = s_.services.get<Overload>();
+  const std::size_t limit =
+      overload.is_in_triage() && overload.is_saturated() ? kTriageChecksPerPeriod : kProbesPerPeriod;
+  return probes_begun_ < limit && probes_.has_room() && probes_.running() < Probes::kProbesMost * 3 / 4;
 }
 
 // A member without an address or a key cannot be probed, which counts as a miss.

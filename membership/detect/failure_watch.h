@@ -22,7 +22,8 @@
 // members are failed.
 //
 // An attacker can still: make a member fail at this node by blocking all paths between the two, or by flooding either.
-// Bound: one entry per member; kProbesPerPeriod probes and kRecalls pings per period.
+// Bound: one entry per member; kProbesPerPeriod probes and kRecalls pings per period. A saturated node in triage
+// (overload.h) probes less.
 #pragma once
 
 #include "membership/detect/probes.h"
@@ -43,7 +44,7 @@ class FailureWatch {
   static constexpr std::size_t kRecalls = 32;
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, UsesSampler, UsesTable,
-                                ReadsContacts, UsesPolicy>;
+                                ReadsContacts, UsesPolicy, ReadsServices>;
 
   FailureWatch(const Needs& needs, Probes& probes, Transitions& transitions)
       : s_(needs), probes_(probes), transitions_(transitions) {}

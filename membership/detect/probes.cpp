@@ -18,6 +18,7 @@ constexpr unsigned kInVain = 2;  // of them: so many must have tried without an 
 // Once a last probe goes on: relays beside each ping, and tries of relays that must have been in vain.
 constexpr unsigned kRelaysAgain = 2;
 constexpr unsigned kInVainLater = 6;
+constexpr int kTriesPerPatience = 8;
 constexpr int kGoodPaths = 14;  // of 16 answered probes, those whose first ping was enough
 constexpr int kFairPaths = 12;
 constexpr std::uint64_t kNewcomersProbes = 10;  // cycle probes; a node has found its own reach by then
@@ -293,7 +294,10 @@ Instant Probes::Flight::due() const noexcept {
 bool Probes::outwaits_overload(Flight& probe) {
   const Member* const target = s_.table.find(probe.target);
   if (target == nullptr || probe.kind == ProbeKind::crash) return false;
-  const Duration patience = s_.services.get<Overload>().patience_with(*target);
+  const Overload& overload = s_.services.get<Overload>();
+  // A failed member has had the patience already. It gets it again before it is declared dead.
+  if (overload.is_in_triage() && target->is_failed() && probe.kind != ProbeKind::last) return false;
+  const Duration patience = overload.patience_with(*target);
   if (patience == Duration::zero()) return false;
   const Instant until = std::clamp(probe.asked_at + patience, s_.now, s_.now + s_.config.probe_interval);
   // A step that is taken late keeps its time. A last probe repeats its step, so it would never end that way.
@@ -357,6 +361,12 @@ void Probes::probe_again(Member& target, Flight& probe) {
   sender_.send(target, sender_.blank(MessageKind::ping, probe.sequence), options);
   ++probe.pings;
   if (!probe.extended) return;
+  // The nacks that would end this probe come late. In triage it makes as many tries, but leaves time for their answers.
+  if (const Overload& overload = s_.services.get<Overload>(); overload.is_in_triage()) {
+    const Duration wait = overload.patience() / kTriesPerPatience;
+    probe.again_at += wait;
+    probe.fails_at += wait;
+  }
   if (!probe.stream_tried) try_stream(probe);
   const auto relays = s_.sampler.draw_spread(s_.table.all(), kRelaysAgain, [&](const Member& m) {
     return may_relay(m, target) && sender_.pacer().allows(m, MessageKind::relay);

@@ -1,25 +1,71 @@
 #include "membership/detect/watch.h"
 
+#include "membership/spread/overload.h"
+
 #include <algorithm>
 
 namespace quorumor {
+namespace {
+
+// In triage, periodic work about a member is done once in this many periods.
+constexpr std::uint64_t kTriageRoundPeriods = 4;
+// Postponed last probes begin at one per period for this many members, so they end in bounded time at any size.
+constexpr std::size_t kMembersPerPostponedProbe = 512;
+constexpr int kUnheardWindows = 2;  // shortest suspicion windows
+
+}  // namespace
 
 void Watch::on_last_probe_due(const NodeId& subject) {
   last_probes_.push_back(subject);
   begin_last_probes();
 }
 
+bool Watch::awaits_last_probe(const Member& member) const {
+  const Doubt* const doubt = transitions_.doubt(member);
+  return doubt != nullptr && doubt->probe == LastProbe::due;
+}
+
+// This member's death is not urgent: applications have stopped using it, and it no longer counts as an observer.
+bool Watch::is_postponed(const Member& member) const {
+  return member.state == MemberState::unreachable && member.is_failed() && awaits_last_probe(member) &&
+         s_.services.get<Overload>().is_in_triage();
+}
+
+void Watch::begin_last_probe(Member& member) {
+  transitions_.on_probing(member);
+  // Nobody to ask and no address to ask at: that is what a probe would find.
+  if (!probes_.begin(member, ProbeKind::last)) transitions_.on_probed(member, false);
+  ++s_.counters.last_probes;
+}
+
 void Watch::begin_last_probes() {
   while (!last_probes_.empty() && probes_.has_room(ProbeKind::last)) {
     Member* member = s_.table.find(last_probes_.front());
     last_probes_.pop_front();
-    const Doubt* const doubt = member != nullptr ? transitions_.doubt(*member) : nullptr;
-    if (doubt == nullptr || doubt->probe != LastProbe::due) continue;
-    transitions_.on_probing(*member);
-    // Nobody to ask and no address to ask at: that is what a probe would find.
-    if (!probes_.begin(*member, ProbeKind::last)) transitions_.on_probed(*member, false);
-    ++s_.counters.last_probes;
+    if (member != nullptr && awaits_last_probe(*member) && !is_postponed(*member)) begin_last_probe(*member);
   }
+}
+
+// A postponed probe has left the queue, and is found by its doubt. The probes of a round begin together, because they
+// then share their wake-ups.
+void Watch::begin_postponed_probes() {
+  const std::size_t per_period = std::max<std::size_t>(s_.table.size() / kMembersPerPostponedProbe, 1);
+  std::uint64_t left = period_number() % kTriageRoundPeriods == 0 ? kTriageRoundPeriods * per_period : 0;
+  const auto& open = s_.table.unsettled();
+  for (std::size_t i = 0; i < open.size(); ++i) {
+    Member& member = *open[i];
+    if (!awaits_last_probe(member)) continue;
+    if (is_postponed(member)) {
+      if (left == 0) continue;
+      --left;
+    }
+    if (!probes_.has_room(ProbeKind::last)) return;
+    begin_last_probe(member);
+  }
+}
+
+std::uint64_t Watch::period_number() const {
+  return static_cast<std::uint64_t>(s_.now.time_since_epoch() / s_.config.probe_interval) + id_prefix(s_.id());
 }
 
 void Watch::on_accused(const NodeId& subject) {
@@ -151,6 +197,10 @@ void Watch::on_timer() {
   transitions_.standing().on_period();
   transitions_.names().on_period();
   s_.table.settle();
+  Overload& overload = s_.services.get<Overload>();
+  overload.count_losses(s_.table);
+  begin_postponed_probes();
+  if (overload.is_in_triage() && overload.is_saturated()) verify_unheard();
   sweep();
   silence_.on_period();
   if (!s_.leaving) failures_.on_period();
@@ -163,6 +213,24 @@ bool Watch::has_no_address(const Member& member) const {
          s_.now >= member.state_since + transitions_.window_min();
 }
 
+bool Watch::is_swept_now(const Member& member) const {
+  if (!s_.services.get<Overload>().is_in_triage()) return true;
+  return (member.number + period_number()) % kTriageRoundPeriods == 0 && !awaits_last_probe(member);
+}
+
+// Hints come from probe cycles, and a cycle that waits the patience finds only a few lost members in a minute. An
+// observer that probes all of its subjects at once finds them sooner, and accuses them under few signatures.
+void Watch::verify_unheard() {
+  const Duration silence_min = kUnheardWindows * transitions_.window_min();
+  for (Member* const m : s_.table.all()) {
+    if (verifications_ >= kVerificationsPerPeriod) return;
+    if (m == s_.self || m->state != MemberState::alive || !m->met || !m->core || !is_swept_now(*m)) continue;
+    const Instant heard = s_.contacts[*m].last_heard;
+    const bool is_unheard = m->is_failed() || heard == Instant{} || s_.now >= heard + silence_min;
+    if (is_unheard && intake_.may_probe_now(*m)) verify(*m);
+  }
+}
+
 // In an order that chance begins, so that a limit does not always cut off the same members: round the table from a
 // random member on, of whom only those that are not settled matter.
 void Watch::sweep() {
@@ -170,7 +238,7 @@ void Watch::sweep() {
   for (std::size_t i = 0; i < open.size(); ++i) {
     Member& m = *open[i];
     const bool due = m.state != MemberState::dead && (!m.lapsed || m.is_live());
-    if (due && !m.evidence().witnesses().empty()) transitions_.reconsider(m);
+    if (due && !m.evidence().witnesses().empty() && is_swept_now(m)) transitions_.reconsider(m);
     if (has_no_address(m)) {  // what a probe would find
       transitions_.standing().on_failed_probe(m);
       silence_.on_failed_probe(m);
@@ -185,7 +253,7 @@ void Watch::sweep() {
     Member& m = *open[(first + i) % open.size()];
     const bool doubted = m.state == MemberState::suspect || (m.state == MemberState::unreachable && !m.lapsed);
     const bool unfounded = m.state == MemberState::dead && m.evidence().witnesses().empty() && !m.lapsed;
-    if (doubted || unfounded) verify(m);
+    if ((doubted || unfounded) && is_swept_now(m)) verify(m);
   }
   if (open.empty()) return;
   probe_lapsed(*open[first % open.size()]);
@@ -216,11 +284,11 @@ void Watch::probe_lapsed(Member& member) {
 void Watch::want_accusations() {
   Message* question = nullptr;
   for (const Member* m : s_.table.unsettled()) {
-    if (m->state != MemberState::unreachable || m->lapsed || transitions_.judge(*m).condemned) continue;
+    if (m->state != MemberState::unreachable || m->lapsed || !is_swept_now(*m) || transitions_.judge(*m).condemned)
+      continue;
     if (question == nullptr) question = &sender_.blank(MessageKind::want);
-    if (question->wants.size() < question->wants.capacity()) {
-      question->wants.push_back({RumorKind::accusation, m->id(), 0});
-    }
+    question->wants.push_back({RumorKind::accusation, m->id(), 0});
+    if (question->wants.size() == question->wants.capacity()) break;
   }
   if (question != nullptr && probe_cycle_.ask_somebody(*question)) ++s_.counters.wants_for_accusations;
 }

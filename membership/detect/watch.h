@@ -10,6 +10,9 @@
 //    now) probes it unprompted, and a random member is asked for missing accusations of Unreachable members.
 //  * A suspect that is neither refuted nor condemned within the shortest window is pinged, one a period: perhaps the
 //    suspect does not know of the accusation, or its refutation was lost.
+//  * In triage (overload.h), an observer verifies its silent subjects without a hint, each doubted member is judged
+//  only
+//    once in a few periods, and the last probes of members that are already Unreachable and failed are paced.
 #pragma once
 
 #include "membership/detect/accuser.h"
@@ -28,7 +31,7 @@ class Watch {
 
   using Needs =
       quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, UsesSecretRng, UsesSampler, UsesTable,
-                      ReadsContacts, UsesQuotas, UsesPolicy, UsesCounters, ReadsJoined, ReadsLeaving>;
+                      ReadsContacts, UsesQuotas, UsesPolicy, UsesCounters, ReadsJoined, ReadsLeaving, UsesServices>;
 
   Watch(const Needs& needs, Sender& sender, Probes& probes, ProbeCycle& probe_cycle, Accuser& accuser,
         Transitions& transitions, Intake& intake)
@@ -58,7 +61,14 @@ class Watch {
   void follow(const ProbeResult& result);
   void hint_observers(const Member& subject);
   void verify(Member& subject);
+  bool awaits_last_probe(const Member& member) const;
+  bool is_postponed(const Member& member) const;
+  void begin_last_probe(Member& member);
   void begin_last_probes();
+  void begin_postponed_probes();
+  std::uint64_t period_number() const;
+  bool is_swept_now(const Member& member) const;
+  void verify_unheard();
   bool has_no_address(const Member& member) const;
   void sweep();
   void probe_lapsed(Member& member);

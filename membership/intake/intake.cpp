@@ -386,17 +386,22 @@ Intake::News Intake::judge_news(const Witness& witness, const AccusedSubject& su
   const bool is_gone = member->state == MemberState::left || member->state == MemberState::evicted;
   if (member == s_.self ? member->core->core.leaving : is_gone) return News::none;
   const auto& held = member->evidence().witnesses();
+  const auto same =
+      std::find_if(held.begin(), held.end(), [&](const Witness& w) { return w.accuser == witness.accuser; });
+  if (same != held.end() ? !(*same < witness) : held.size() >= kWitnessesHeld) return News::none;
   // Of the dead, only what replaces evidence that has lapsed; and this node's own accusation, because a reader that
   // remembers more members may need more accusers.
   const bool is_own = witness.accuser == s_.id();
   if (member->state == MemberState::dead && !is_own && transitions_.judge(*member).condemned) return News::none;
-  const auto same =
-      std::find_if(held.begin(), held.end(), [&](const Witness& w) { return w.accuser == witness.accuser; });
-  if (same != held.end() ? !(*same < witness) : held.size() >= kWitnessesHeld) return News::none;
   // Where the observers are ranked already, to ask whether the accuser is among them costs less than its signature.
   if (!s_.policy->is_worth_holding(subject.id, witness)) return News::none;
   if (s_.policy->hashes_to_rank(subject.id) > 0) return News::unranked;
   return s_.policy->may_count(subject.id, witness) ? News::counts : News::none;
+}
+
+bool Intake::has_enough_accusations(const Member& subject) const {
+  const bool is_out_of_reach = subject.state == MemberState::unreachable || subject.state == MemberState::dead;
+  return is_out_of_reach && transitions_.judge(subject).condemned;
 }
 
 bool Intake::repeats_accusation(const Witness& witness, const Member& subject) const {
@@ -479,7 +484,12 @@ void Intake::believe(Member& member, const Member& accuser, Bearer& bearer) {
   s_.table.learn_witness(member, bearer.witness);
   if (is_needed && !std::exchange(bearer.told, true) && !s_.quotas.floods(s_.now, accuser)) {
     const Rumor rumor{RumorKind::accusation, *bearer.witness.record, {}};
-    s_.queue.push(bearer.key, rumor, purpose_of(s_, accuser, Channel::accusations));
+    using Purpose = RumorQueue::Purpose;
+    const Purpose purpose = purpose_of(s_, accuser, Channel::accusations);
+    // A quorum needs only about half of the observers, so a member can afford to miss some of their accusations.
+    const bool is_halved =
+        purpose == Purpose::news && &accuser != s_.self && s_.services.get<Overload>().is_in_triage();
+    s_.queue.push(bearer.key, rumor, is_halved ? Purpose::again : purpose);
   }
   late_.on_doubted(member);
   if (&accuser != s_.self) {

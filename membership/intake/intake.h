@@ -49,6 +49,8 @@ class Intake {
   // Asked before this node probes the subject because of others. True if it is known within this call whether this node
   // may accuse the subject; otherwise a MemberAccused effect follows later.
   bool may_probe_now(const Member& subject);
+  // True if the subject is Unreachable or Dead, and the accusations that are held make a death quorum.
+  bool has_enough_accusations(const Member& subject) const;
   // Takes accusations that waited for their subject's observers to be ranked.
   void on_timer();
   std::optional<Instant> next_deadline() const { return rankings_.next_deadline(); }

@@ -27,8 +27,27 @@ void Overload::on_member(const Member& member) {
   if (member.state == MemberState::alive && !member.met && is_young(member)) count_start(member);
 }
 
+// A series ends when the node has run for kHalfLife periods without a stall.
+void Overload::count_stalled_period(Duration delay) noexcept {
+  if (!stalled_at_ || s_.now - delay > *stalled_at_ + periods(kHalfLife)) stalled_periods_ = 0;
+  if (stalled_periods_ > 0 && s_.now < stalled_period_at_ + periods(1)) return;
+  stalled_period_at_ = s_.now;
+  stalled_periods_ = std::min(stalled_periods_ + 1, kSaturation);
+  if (stalled_periods_ >= (is_saturated() ? 2 : kSaturation)) saturated_until_ = s_.now + periods(kSaturationMemory);
+}
+
+void Overload::count_losses(const MemberTable& table) noexcept {
+  if (!is_in_triage_ && !is_saturated()) return;
+  const auto is_undecided = [](const Member* m) {
+    const bool is_doubted = m->state == MemberState::suspect || m->state == MemberState::unreachable;
+    return !m->lapsed && (is_doubted || (m->state == MemberState::alive && m->is_failed()));
+  };
+  is_in_triage_ = static_cast<std::size_t>(std::ranges::count_if(table.all(), is_undecided)) >= kTriageLossesMin;
+}
+
 void Overload::on_late(Duration delay) noexcept {
   if (delay < s_.config.probe_timeout / kLateDivisor) return;
+  count_stalled_period(delay);
   stalled_at_ = s_.now;
   if (s_.now - delay > longest_.at + periods(kMemory)) longest_ = {};
   repeated_.at = std::min(repeated_.at + delay, s_.now);

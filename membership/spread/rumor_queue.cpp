@@ -148,8 +148,8 @@ bool RumorQueue::drop_least(std::size_t most_urgent) {
 void RumorQueue::push(const Key& key, const Rumor& rumor, Purpose purpose, Instant until) {
   QUORUMOR_ASSERT(key.kind == rumor.kind);
   QUORUMOR_ASSERT(until == kEndless || key.kind == RumorKind::event);
-  const bool is_for_cores = purpose == Purpose::refutation || purpose == Purpose::again;
-  QUORUMOR_ASSERT(!is_for_cores || key.kind == RumorKind::core);
+  QUORUMOR_ASSERT(purpose != Purpose::refutation || key.kind == RumorKind::core);
+  QUORUMOR_ASSERT(purpose != Purpose::again || key.kind == RumorKind::core || key.kind == RumorKind::accusation);
   spent_.clear();
   if (const auto held = items_.find(key); held != items_.end()) {
     unlink(held);

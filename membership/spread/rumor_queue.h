@@ -58,15 +58,15 @@ class RumorQueue {
   // members ask for the events that they miss. `again`: a claim that only raises the incarnation of a member which
   // this node holds for Alive. Such a claim begins as if half of its transmissions were over, so it goes out half as
   // often, and after the first half of what is new. Why: on a bad network members refute so often that such claims
-  // would fill their whole class.
+  // would fill their whole class. A node in triage (overload.h) also forwards accusations with this purpose.
   enum class Purpose : std::uint8_t { news, refutation, excess, again };
 
   RumorQueue();
   RumorQueue(const RumorQueue&) = delete;
   RumorQueue& operator=(const RumorQueue&) = delete;
 
-  // Copies the rumor's bytes. Requires: key.kind == rumor.kind; only a core has purpose refutation or again; only an
-  // event has `until`; the rumor is not a view into this queue.
+  // Copies the rumor's bytes. Requires: key.kind == rumor.kind; only a core has purpose refutation; only a core or an
+  // accusation has purpose again; only an event has `until`; the rumor is not a view into this queue.
   void push(const Key& key, const Rumor& rumor, Purpose purpose = Purpose::news, Instant until = kEndless);
   // Another member has sent this very rumor: the next transmission of it counts twice, so that each member sends less
   // of what others spread as well (Demers et al. 1987, feedback). At least half of all transmissions are this node's

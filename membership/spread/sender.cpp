@@ -113,6 +113,7 @@ bool Sender::add_rumors(Member& to, Message& message, std::size_t budget, const 
   const Bytes accusation = accusation_of(to, budget);
   if (!accusation.empty()) add({RumorKind::accusation, accusation, {}});
   if (!options.gossip || s_.queue.empty() || used >= budget) return true;
+  if (!s_.services.get<Overload>().is_worth_gossip(to)) return true;
   s_.queue.take(budget - used, retransmit_limit(s_.config.retransmit_mult, s_.live), to.id(), message.rumors);
   return true;
 }

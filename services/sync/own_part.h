@@ -35,8 +35,8 @@ class OwnPart {
                                 ReadsForeign, ReadsProvisional, ReadsSoftware, ReadsQuotas>;
 
   // `events_sent` holds budgets::events_synced for each peer. Requires: the references outlive this object.
-  OwnPart(const Needs& needs, const Intake& intake, const EventStore& store, PerMember<Gcra>& events_sent, Comparison& comparison,
-          const NodeId& peer)
+  OwnPart(const Needs& needs, const Intake& intake, const EventStore& store, PerMember<Gcra>& events_sent,
+          Comparison& comparison, const NodeId& peer)
       : s_(needs), intake_(intake), store_(store), events_sent_(events_sent), comparison_(comparison), peer_(peer) {}
 
   // Appends what precedes the first chunk. `tells_all`: the peer knows no member but itself. `is_hybrid`: the stream
@@ -78,8 +78,8 @@ class OwnPart {
   bool is_summed_up_ = false;                           // accusations and events are being told, or have been
   std::vector<NodeId> accused_;
   std::set<std::uint64_t> accusations_told_;  // by digest of the record; no more than the table holds
-  std::vector<EventKey> events_;  // last first
-  std::set<NodeId> origins_;      // whose events have been sent, after a credential if necessary
+  std::vector<EventKey> events_;              // last first
+  std::set<NodeId> origins_;                  // whose events have been sent, after a credential if necessary
 };
 
 // Appends the answer to a probe: this side's belief of the client, so that a client that is wrong about itself hears

@@ -19,7 +19,7 @@ namespace {
 // docs/protocol/overload.md gives their source.
 constexpr struct {
   Duration turn = 110us, datagram = 20us, signature_check = 60us, signature = 25us, key_agreement = 50us;
-  Duration handshake = 1ms, stream_kib = 10us;
+  Duration handshake = 1ms, stream_kib = 10us, rumor = 10us;
 } kCosts;
 
 // All that a process has done since its start, except for its turns.
@@ -30,7 +30,8 @@ Duration work_of(const NodeCore& core) {
   return times(c.datagrams_in + c.datagrams_out, kCosts.datagram) + times(c.signature_checks, kCosts.signature_check) +
          times(c.accusations_signed + c.refutations + c.session_keys_renewed, kCosts.signature) +
          times(state.links.size(), kCosts.key_agreement) + times(c.streams_in + c.streams_out, kCosts.handshake) +
-         times((c.sync_bytes_in + c.sync_bytes_out) / 1024, kCosts.stream_kib);
+         times((c.sync_bytes_in + c.sync_bytes_out) / 1024, kCosts.stream_kib) +
+         times(c.rumors_known + c.rumors_accepted, kCosts.rumor);
 }
 
 }  // namespace
