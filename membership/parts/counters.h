@@ -79,6 +79,7 @@ const char* to_string(AnnouncementRefusal reason) noexcept;  // one word, for me
   ONE(last_probes_extended, "Last probes that were inconclusive and continued over TLS.") \
   ONE(frames_of_evicted, "Frames refused because their sender is evicted.") \
   ONE(messages_unsound, "Malformed messages that were not sent. Any value above 0 is a bug.") \
+  ONE(stalls, "Times that a timer of this process ran late by 5 % of a probe timeout or more.") \
   ONE(gaps, "Times that this process stalled for longer than a probe timeout.") \
   ONE(refutations, "Suspicions of itself that this node refuted.") \
   ONE(streams_in, "Streams that peers opened.") \

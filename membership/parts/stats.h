@@ -67,6 +67,7 @@ struct Stats {
   Incarnation incarnation;
   std::uint64_t clones_outbid = 0;  // earlier processes with this identity (membership/state/self_claim.h)
   std::size_t queued_rumors = 0;
+  Duration lag{}, recent_lag{};                    // see membership/spread/overload.h
   Serial serial;                                   // of this node's own credential
   WallTime not_after;                              // when it expires
   std::size_t revocations = 0, force_leaves = 0;   // held

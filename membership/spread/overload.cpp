@@ -47,12 +47,14 @@ void Overload::count_losses(const MemberTable& table) noexcept {
 
 void Overload::on_late(Duration delay) noexcept {
   if (delay < s_.config.probe_timeout / kLateDivisor) return;
+  ++s_.counters.stalls;
   count_stalled_period(delay);
   stalled_at_ = s_.now;
   if (s_.now - delay > longest_.at + periods(kMemory)) longest_ = {};
   repeated_.at = std::min(repeated_.at + delay, s_.now);
   const Duration again = std::min({delay, longest_.length, periods(kPatienceMax)});
   if (again >= lag()) repeated_ = {again, s_.now};
+  if (again >= if_recent(peak_)) peak_ = {again, s_.now};
   if (delay >= longest_.length) longest_ = {delay, s_.now};
 }
 
@@ -62,6 +64,12 @@ Duration Overload::lag() const noexcept {
   const Duration left = repeated_.length / (std::int64_t{1} << halvings);
   return left >= s_.config.probe_timeout / kLateDivisor ? left : Duration::zero();
 }
+
+Duration Overload::if_recent(const Stall& stall) const noexcept {
+  return s_.now < stall.at + periods(kMemory) ? stall.length : Duration::zero();
+}
+
+Duration Overload::recent_lag() const noexcept { return std::max(if_recent(peak_), if_recent(repeated_)); }
 
 Duration Overload::patience(Duration usual) const noexcept {
   const auto lags = static_cast<std::int64_t>(std::max(kLagsMin, s_.live / kMembersPerLag));

@@ -47,6 +47,9 @@ class Overload final : public Service {
   explicit Overload(const ServiceHost& host) : s_(host) {}
 
   Duration lag() const noexcept;
+  // The peak of the lag in about the last kMemory periods. A short lag ends before an operator can look at it.
+  Duration recent_lag() const noexcept;
+  std::uint64_t stalls() const noexcept { return s_.counters.stalls; }
   bool is_on() const noexcept { return lag() > Duration::zero(); }
   // The usual timeout, or the patience if that is longer.
   Duration patience(Duration usual = {}) const noexcept;
@@ -73,12 +76,13 @@ class Overload final : public Service {
     Instant at{};
   };
   Duration periods(int count) const noexcept { return count * s_.config.probe_interval; }
+  Duration if_recent(const Stall& stall) const noexcept;
   bool has_paused() const noexcept { return s_.now - last_start_ >= periods(kPause); }
   void count_start(const Member& member);
   void count_stalled_period(Duration delay) noexcept;
 
-  Needs<ReadsClock, ReadsConfig, ReadsJoined, ReadsLive> s_;
-  Stall longest_, repeated_;
+  Needs<ReadsClock, ReadsConfig, ReadsJoined, ReadsLive, UsesCounters> s_;
+  Stall longest_, repeated_, peak_;
   std::optional<Instant> stalled_at_;
   boost::container::static_vector<NodeId, kStartsMin> starters_;  // the last of the present series
   Instant last_start_, started_at_ = s_.now;

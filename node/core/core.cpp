@@ -455,6 +455,8 @@ Stats NodeCore::stats() const {
   out.generation = s.generation;
   out.incarnation = s.self->core->core.at.incarnation;
   out.clones_outbid = impl_->self.clones_outbid();
+  out.lag = s.services.get<Overload>().lag();
+  out.recent_lag = s.services.get<Overload>().recent_lag();
   out.queued_rumors = s.queue.size();
   out.serial = s.self->credential->credential.serial;
   out.not_after = s.self->credential->credential.not_after;

@@ -49,6 +49,8 @@ QUORUMOR_JSON_OBJECT(Network, (bool, hidden), (bool, udp), (optional<Text>, obse
                      (Count, relays_for));
 // One of this node's own checks. `status` is "passing" or "failing", and `reason` is the outcome of its last run.
 QUORUMOR_JSON_OBJECT(OwnCheck, (Text, name), (Text, status), (Text, reason));
+// How late this node runs now, and the peak of the last 60 probe periods. Both are 0 unless it is overloaded.
+QUORUMOR_JSON_OBJECT(Lag, (Integer, current_ms), (Integer, recent_ms));
 // The sections of services follow (StatusSection).
 QUORUMOR_JSON_OBJECT(Status, (Text, cluster), (Text, label), (Text, id), (Text, name), (Text, zone), (TextMap, tags),
                      (bool, shared_secret), (U64, epoch), (U64, generation), (U64, incarnation), (bool, joined),
@@ -63,7 +65,7 @@ QUORUMOR_JSON_OBJECT(Status, (Text, cluster), (Text, label), (Text, id), (Text, 
                      (U64, serial), (Count, revocations), (Count, force_leaves), (Count, proofs),
                      (Texts, standby_authorities), (KeyMemory, key_memory), (optional<Network>, network),
                      (optional<Tls>, tls), (Omittable<MemberExpiry>, earliest_expiry),
-                     (Omittable<vector<OwnCheck>>, health_checks));
+                     (Omittable<vector<OwnCheck>>, health_checks), (optional<Lag>, lag));
 
 // --- POST /v1/renew ---
 

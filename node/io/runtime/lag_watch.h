@@ -1,0 +1,32 @@
+// Logs that this node is overloaded (membership/spread/overload.h), at most once a minute.
+#pragma once
+
+#include "membership/spread/overload.h"
+
+#include <chrono>
+#include <optional>
+#include <string>
+
+namespace quorumor {
+
+class LagWatch {
+ public:
+  static constexpr Duration kEvery = 1min;
+
+  // Returns the line to log, if one is due. Called every few seconds, so it also reports a lag that has ended since.
+  std::optional<std::string> look(Instant now, const Overload& overload) {
+    const Duration lag = overload.recent_lag();
+    if (now < next_ || lag == Duration::zero() || overload.stalls() == stalls_logged_) return std::nullopt;
+    next_ = now + kEvery;
+    stalls_logged_ = overload.stalls();
+    return "this node is overloaded: repeated stalls caused a lag of up to " +
+           std::to_string(std::chrono::ceil<std::chrono::milliseconds>(lag).count()) +
+           " ms, which delays failure detection and failover; check the host's load and this process's CPU limit";
+  }
+
+ private:
+  Instant next_;
+  std::uint64_t stalls_logged_ = 0;
+};
+
+}  // namespace quorumor
