@@ -141,6 +141,10 @@ std::vector<std::pair<const char*, std::string>> warnings_of(const api::Status& 
     out.emplace_back("warning",
                      "this node often misses other members' probes; can they reach it at " + text(s.advertised) + "?");
   }
+  if (s.lag && s.lag->recent_ms > 0) {
+    out.emplace_back("overload", "lag " + text(s.lag->current_ms) + " ms, recently up to " + text(s.lag->recent_ms) +
+                                     " ms; failure detection and failover are slower, so check the host's load");
+  }
   if (s.shared_secret) {
     out.emplace_back(
         "note",

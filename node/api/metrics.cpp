@@ -128,6 +128,9 @@ std::string metrics_text(const StatusView& view, std::span<const Gauge> of_servi
   out.single("floors", "Tombstones of forgotten members.", view.stats.floors);
   out.single("joined", "1 once this node is in a cluster.", view.stats.joined ? 1 : 0);
   out.single("health", "Local health: 0 healthy, up to 7.", static_cast<std::uint64_t>(view.stats.health));
+  out.single("lag_milliseconds",
+             "Length of this node's repeated stalls, at its peak in the last 60 probe periods; 0: not overloaded.",
+             static_cast<std::uint64_t>(view.stats.recent_lag / 1ms));
   out.single("epoch", "The newest epoch whose key is held; 0: none.", view.stats.epoch.value);
   out.single("queued_rumors", "Rumors that wait to be passed on.", view.stats.queued_rumors);
   out.single("disk_failing", "1 while the newest write of some file of the state directory has failed.",

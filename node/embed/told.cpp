@@ -193,6 +193,7 @@ std::map<std::string, std::uint64_t> to_map(const Stats& stats, const DriverCoun
       {"callback_failures", callback_failures},
       {"epoch", stats.epoch.value},
       {"health", static_cast<std::uint64_t>(stats.health)},
+      {"lag_milliseconds", static_cast<std::uint64_t>(stats.recent_lag / 1ms)},
       {"joined", stats.joined ? 1U : 0U},
       {"generation", stats.generation.value},
       {"incarnation", stats.incarnation.value},

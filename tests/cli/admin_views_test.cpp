@@ -198,6 +198,14 @@ TEST_CASE("the status tells of a view, and of a table without room for all membe
         std::string::npos);
 }
 
+TEST_CASE("the status shows a lag, also shortly after it has ended") {
+  StatusView s;
+  const auto shown = [&s] { return status_text(read_answer<api::Received<api::Status>>(status_json(s)).value()); };
+  CHECK(shown().find("overload") == std::string::npos);
+  s.stats.recent_lag = 180ms;
+  CHECK(shown().find("overload    lag 0 ms, recently up to 180 ms;") != std::string::npos);
+}
+
 TEST_CASE("the status says plainly how many liars are tolerated") {
   struct Case {
     QuorumView quorum;

@@ -152,6 +152,7 @@ std::string status_json(const StatusView& view) {
       .key_memory = {view.secret_memory.bytes, view.secret_memory.unlocked},
       .network = network_json(stats.network),
       .tls = tls_json(view)};
+  out.lag = api::Lag{api::to_ms(stats.lag), api::to_ms(stats.recent_lag)};
   if (const auto& last = view.disk.last) out.disk.last_failure = api::DiskFailure{to_text_ms(last->at), last->message};
   if (const auto& first = view.earliest_expiry) {
     out.earliest_expiry = api::MemberExpiry{first->name, expiry_of(first->not_after, view.now)};

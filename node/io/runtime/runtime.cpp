@@ -351,6 +351,8 @@ void Runtime::on_timer() {
     core_->set_wall_clock(now, Clock::wall_now());
     floods_.look(now, *core_, [this](const std::string& line) { note(line); });
     if (closed_) return;
+    if (const auto line = lags_.look(now, core_->services().get<Overload>())) note(*line);
+    if (closed_) return;
     paths_.look(now, *core_, [this](const std::string& line) { note(line); });
     if (closed_) return;
   }

@@ -13,6 +13,7 @@
 #include "node/io/dns/seed_resolver.h"
 #include "node/io/runtime/driver.h"
 #include "node/io/runtime/flood_watch.h"
+#include "node/io/runtime/lag_watch.h"
 #include "node/io/runtime/member_addresses.h"
 #include "node/io/runtime/path_watch.h"
 #include "node/io/runtime/persister.h"
@@ -189,6 +190,7 @@ class Runtime final : public Driver {
   Instant wall_due_{};
   Features features_told_ = 0;  // of the orders held
   FloodWatch floods_;
+  LagWatch lags_;
   PathWatch paths_;
   ResumeWatch resumes_;
   bool started_ = false;  // until then, events wait for the loop

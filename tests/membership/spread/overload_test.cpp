@@ -1,6 +1,7 @@
 // Too few cores: every timer runs late, and some processes do not run for many seconds.
 #include "membership/spread/overload.h"
 
+#include "node/io/runtime/lag_watch.h"
 #include "sim/world/authority.h"
 #include "sim/world/formed.h"
 #include "sim/world/process.h"
@@ -29,7 +30,7 @@ void starve(sim::World& world, Duration time, std::size_t but) {
   for (const Instant end = world.now() + time; world.now() < end;) {
     for (const bool paused : {true, false}) {
       for (std::size_t i = 0; i < world.size(); ++i) {
-        if (i != but) world.set_pause(i, paused);
+        if (i != but && world.is_running(i)) world.set_pause(i, paused);
       }
       world.run_for(paused ? 210ms : 20ms);
     }
@@ -84,6 +85,73 @@ TEST_CASE("overload: one pause is no lag, a second one is, and the lag ends") {
   }
   world.run_for(15s);
   CHECK(!overload_of(world, 0).is_on());
+}
+
+TEST_CASE("overload: short stalls are counted, shown after the lag has ended, and logged once a minute") {
+  sim::World world(69);
+  start_formed(world, 4, Config::lan());
+  LagWatch watch;
+  const auto logs = [&] { return watch.look(world.now(), overload_of(world, 0)).has_value(); };
+  CHECK(!logs());
+  starve(world, 5s, kClusterNodes);
+  world.run_for(10s);
+  const Stats stats = world.core(0).stats();
+  CHECK(stats.counters.gaps == 0);
+  CHECK(stats.counters.stalls > 1);
+  CHECK(stats.lag == 0ms);
+  CHECK(stats.recent_lag > 100ms);
+  CHECK(logs());
+  starve(world, 5s, kClusterNodes);
+  CHECK(!logs());
+  starve(world, 60s, kClusterNodes);
+  CHECK(logs());
+  world.run_for(65s);
+  CHECK(!logs());
+  CHECK(world.core(0).stats().recent_lag == 0ms);
+}
+
+TEST_CASE("overload: triage needs both saturation and a mass loss, and ends with the deaths") {
+  constexpr std::size_t kNodes = 60, kSurvivors = 24;
+  for (const bool is_starved : {false, true}) {
+    sim::World world(70);
+    start_formed(world, kNodes, Config::lan());
+    const auto run = [&](Duration time) { is_starved ? starve(world, time, kNodes) : void(world.run_for(time)); };
+    run(20s);
+    CHECK(overload_of(world, 0).is_saturated() == is_starved);
+    CHECK(!overload_of(world, 0).is_in_triage());
+    for (std::size_t i = kSurvivors; i < kNodes; ++i) world.crash(i);
+    bool has_triaged = false;
+    const auto dead = [&] { return world.core(0).stats().by_state[static_cast<std::size_t>(MemberState::dead)]; };
+    for (int second = 0; second < 180 && dead() < kNodes - kSurvivors; ++second) {
+      run(1s);
+      has_triaged = has_triaged || overload_of(world, 0).is_in_triage();
+    }
+    CHECK(dead() == kNodes - kSurvivors);
+    CHECK(has_triaged == is_starved);
+    run(2s);
+    CHECK(!overload_of(world, 0).is_in_triage());
+  }
+}
+
+TEST_CASE("overload: a sync after a mass loss does not repeat the accusations that the peer holds") {
+  // Too few are left for a death quorum in the second case, so the accusations are compared one by one.
+  for (const std::size_t survivors : {18U, 3U}) {
+    sim::World world(71);
+    start_formed(world, kClusterNodes, Config::lan());
+    const auto bytes_of_sync = [&] {
+      const Counters before = world.core(0).stats().counters;
+      sim::with_core(world, 0, [&](auto& core) { core.sessions.begin(world.endpoint(1), SyncCause::records); });
+      world.run_for(200ms);
+      const Counters after = world.core(0).stats().counters;
+      REQUIRE(after.syncs == before.syncs + 1);
+      return after.sync_bytes_in + after.sync_bytes_out - before.sync_bytes_in - before.sync_bytes_out;
+    };
+    world.run_for(10s);
+    const std::uint64_t usual = bytes_of_sync();
+    for (std::size_t i = survivors; i < kClusterNodes; ++i) world.crash(i);
+    world.run_for(180s);
+    CHECK(bytes_of_sync() < usual + 2000);
+  }
 }
 
 TEST_CASE("overload: one member that keeps restarting is no mass start") {
