@@ -36,8 +36,10 @@ void Reaper::set_omitted(Member& member, bool omitted) {
   s_.snapshot_dirty = true;
 }
 
+// A time from the snapshot can be before the clock's zero, which the other two times use for "never".
 Instant Reaper::gone_since(const Member& member) const {
-  return std::max({member.state_since, s_.contacts[member].last_heard, objected_at_[member]});
+  const Instant last_sign = std::max(s_.contacts[member].last_heard, objected_at_[member]);
+  return last_sign == Instant{} ? member.state_since : std::max(member.state_since, last_sign);
 }
 
 std::optional<SnapshotRecord::Gone> Reaper::gone(const Member& member) const {

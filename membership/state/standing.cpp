@@ -135,9 +135,9 @@ void Standing::plan(Member& member, Instant at) {
 void Standing::lapse_if_due(Member& member) {
   member.lapse_planned = false;
   if (member.lapsed || (!is_out_of_reach(member.state) && member.state != MemberState::left)) return;
-  const bool may_be_heard = member.state == MemberState::unreachable;
-  const Instant since =
-      may_be_heard ? std::max(member.state_since, s_.contacts[member].last_heard) : member.state_since;
+  const Instant heard_at = s_.contacts[member].last_heard;
+  const bool was_heard = member.state == MemberState::unreachable && heard_at != Instant{};
+  const Instant since = was_heard ? std::max(member.state_since, heard_at) : member.state_since;
   if (s_.now < since + s_.config.rank_after) return plan(member, since + s_.config.rank_after);
   lapse(member);
 }

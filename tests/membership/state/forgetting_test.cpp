@@ -180,7 +180,9 @@ TEST_CASE("forgetting: a restart keeps the floors, and the time since when a mem
   f.world.run_for(5min);
   REQUIRE(f.held(0, 5) != nullptr);
   f.world.clear_events();
-  f.world.restart(0);
+  f.world.set_clock_drift(0);
+  do f.world.restart(0);
+  while (f.world.now_of(0) > Instant{1s});  // an agent's clock starts at zero
   f.world.run_for(20s);
   REQUIRE(f.held(0, 5) != nullptr);
   CHECK(f.held(0, 5)->state == MemberState::dead);
