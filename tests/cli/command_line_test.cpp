@@ -64,7 +64,7 @@ struct CommandLine {
     std::vector<const char*> argv = {"quorumor"};
     argv.insert(argv.end(), words.begin(), words.end());
     const auto found = find_mistake(app, static_cast<int>(argv.size()), argv.data());
-    if (found) CHECK(found->usage);
+    if (found) CHECK(found->is_usage());
     return found ? found->message : "";
   }
 };

@@ -39,7 +39,7 @@ TEST_CASE("a wrong key or size changes nothing, and the error says what to do") 
   lab.set(0, "k", std::string(65'535, 'x'));
   const auto refuses = [&](const std::vector<StateChange>& changes, const char* hint) {
     const auto error = lab.attempt(0, changes);
-    return error && error->usage && error->message.find(hint) != std::string::npos &&
+    return error && error->is_usage() && error->message.find(hint) != std::string::npos &&
            !ChangeState{changes}.check(lab.world.peek(0).services());
   };
   CHECK(refuses({set_to("a", "")}, "state_max is 65536"));
