@@ -27,6 +27,13 @@ bool FailureWatch::is_unheard(const Member& member) const {
   return heard == Instant{} || s_.now >= heard + transitions_.window_min();
 }
 
+// A member's addresses are in its body, which can come later than its core. A node that is cut off never gets it.
+bool FailureWatch::is_address_overdue(const Member& member) const {
+  constexpr int kWaits = 4;
+  const Duration wait = transitions_.window_min() + s_.services.get<Overload>().patience_with(member);
+  return !member.body && s_.now >= member.state_since + kWaits * wait;
+}
+
 FailureWatch::Watched& FailureWatch::entry_of(const Member& member) {
   const Watched fresh{member.id(), member.core->core.at.generation, s_.now, s_.now};
   Watched& held = watched_.try_emplace(member.number, fresh).first->second;
@@ -138,7 +145,7 @@ void FailureWatch::sweep() {
   unheard_.clear();
   for (Member* const m : s_.table.all()) {
     const bool is_open = m != s_.self && can_fail(*m) && !m->is_failed() && !watched_.contains(m->number);
-    if (is_open && is_unheard(*m) && endpoint_of(s_, *m)) unheard_.push_back(m);
+    if (is_open && is_unheard(*m) && (endpoint_of(s_, *m) || is_address_overdue(*m))) unheard_.push_back(m);
   }
   const auto count = static_cast<std::ptrdiff_t>(std::min({sweep_left_, kProbesPerPeriod, unheard_.size()}));
   const auto key = [this](const Member* m) { return std::pair(s_.contacts[*m].last_heard, m->number); };

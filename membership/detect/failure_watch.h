@@ -14,6 +14,7 @@
 //  * The probe cycle stalls on silent members, for up to 8 periods each. While it gets fewer than one answer in two
 //    periods, this node makes up the difference with probes of the members unheard for longest. So neither earlier
 //    crashes nor local health keep it from finding the next crash.
+//  * These sweeps include a member whose addresses have not arrived within 4 W. Each of its probes is a miss.
 //  * A newer claim of a failed member causes a probe, at most once in 2 W. Only a frame clears the flag.
 //  * When a failed member answers, this node pings up to kRecalls other failed members: a partition may have healed.
 //
@@ -73,6 +74,7 @@ class FailureWatch {
   Watched& entry_of(const Member& member);
   bool is_current(const Watched& watched, const Member& member) const;
   bool is_unheard(const Member& member) const;
+  bool is_address_overdue(const Member& member) const;
   void count_miss(Watched& watched, Member& member);
   bool may_probe() const;
   void probe(Watched& watched, Member& member);
