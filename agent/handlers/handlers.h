@@ -16,7 +16,7 @@ namespace quorumor {
 class Handlers {
  public:
   using Tell = std::function<void(const HandlerReport&)>;  // called on the loop's thread
-  using Answer = std::function<void(const Delivery& query, AnswerStatus status, Bytes payload)>;  // as Runtime::answer
+  using Answer = std::function<void(const Delivery& query, AnswerStatus status, Bytes payload)>;  // as SendAnswer
 
   // Requires: loop and runtime outlive this object. `directory` is NODEDIR. `pool` is empty without pools.
   Handlers(boost::asio::io_context& loop, Runtime& runtime, const std::string& directory, std::vector<Handler> handlers,

@@ -32,7 +32,7 @@ class ClientStreams {
 
   // Requires: called with every event of the runtime, before the handlers get it.
   void on_event(const Report& report);
-  // Takes the place of Runtime::answer for the handlers.
+  // Takes the place of SendAnswer for the handlers.
   void on_handler_answer(const Delivery& query, AnswerStatus status, Bytes payload);
   // Call it every kTick while a client is connected, and once after the last has gone.
   void on_tick();

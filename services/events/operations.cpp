@@ -47,7 +47,7 @@ Fallible<void> check_zone_exists(const RouteContext& context, const std::string&
   if (zones.contains(zone)) return success();
   std::string known;
   for (const std::string_view each : zones) known += (known.empty() ? "" : ", ") + std::string(each);
-  return fail(
+  return not_found(
       "no member is in the zone '" + zone + "'; " +
       (known.empty() ? "no credential names a zone, see `quorumor authority admit --help`" : "use one of " + known));
 }

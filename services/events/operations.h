@@ -50,6 +50,7 @@ struct SendUserEvent {
           "Sends the body, up to 16 MiB, as the payload of the event `?name=NAME`. Also takes `ttl_ms`, `quorum` and "
           "`zone`.",
       .status = 202,
+      .not_found_status = 409,
       .if_closed = "this node is about to end"};
 
   Fallible<void> validate();
@@ -74,7 +75,8 @@ struct SendJsonEvent {
           R"(than 512 bytes, the answer has its `size` and `root`. With `zone`, only the members of that zone get )"
           R"(the event. If this node's own rules refuse the event, the answer has `refused_by`. If they need several )"
           R"(signers, it has `signers`, with `found`, `needed` and `repeated`.)",
-      .status = 202};
+      .status = 202,
+      .not_found_status = 409};
 
   static SendJsonEvent of(const SendUserEvent& event);
   Fallible<void> validate();
@@ -114,6 +116,7 @@ struct SendQuery {
           R"((`asked`, `answered`, `no_answer`). Without `large_answers`, an answer is cut to 900 bytes. With it, )"
           R"(an answer may have 16 MiB, and all large answers together 64 MiB. With `zone`, only the members of that )"
           R"(zone are asked. An answer from another pool has `pool`.)",
+      .not_found_status = 409,
       .if_ended = "this node was closed before the query had ended"};
 
   static SendQuery of(const Question& question);

@@ -7,7 +7,8 @@ namespace quorumor {
 void TagWriter::change(TagChanges changes, Done done) {
   if (closed_) return done(fail(ErrorCode::closed, "this node has ended"));
   if (waiting_.size() + writing_.size() >= kWaitingMost) {
-    return done(fail("earlier changes of tags still wait for the disk; check the disk, then try again"));
+    return done(
+        fail(ErrorCode::busy, "earlier changes of tags still wait for the disk; check the disk, then try again"));
   }
   waiting_.push_back({std::move(changes), std::move(done)});
   if (!next_) write_next();
@@ -56,7 +57,7 @@ void TagWriter::on_written(const Fallible<void>& result) {
   next_.reset();
   const std::vector<Done> written = std::exchange(writing_, {});
   write_next();
-  for (const Done& done : written) done(result);
+  for (const Done& done : written) done(result ? result : fail(ErrorCode::disk, result.error().message));
 }
 
 }  // namespace quorumor

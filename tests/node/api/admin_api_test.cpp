@@ -292,16 +292,25 @@ TEST_CASE("the log is a stream of its own, and history has both") {
   CHECK(both.at("log").as_array()[1].at("member").is_null());
 }
 
-TEST_CASE("an unknown member has one code, whatever the status of the route") {
+TEST_CASE("an unknown member or zone has one code, whatever the status of the route") {
   AdminPair c;
-  const auto check = [&](const char* method, const char* target, unsigned status) {
-    const AdminAnswer answer = c.n1.ask(method, target);
+  const auto check = [&](const char* method, const char* target, unsigned status, const char* body = "") {
+    const AdminAnswer answer = c.n1.ask(method, target, body);
     CHECK(answer.status == status);
     CHECK(answer.body.ends_with(R"("code":"not_found"})"));
   };
   check("GET", "/v1/why?name=nobody", 404);
   check("POST", "/v1/sync?name=nobody", 409);
   check("POST", "/v1/forget?name=nobody", 409);
+  check("POST", "/v1/event/raw?name=e&zone=nowhere", 409);
+  for (const char* const path : {"/v1/event", "/v1/query"})
+    check("POST", path, 409, R"({"name":"e","zone":"nowhere"})");
+}
+
+TEST_CASE("tags that the disk refuses have the code disk") {
+  AdminPair c;
+  std::filesystem::create_directories(c.n1.runtime->directory().path() / "tags" / "in the way");
+  test::check_message(c.n1.ask("POST", "/v1/tags", R"({"set":{"a":"b"}})").body, {R"("code":"disk")"});
 }
 
 TEST_CASE("an order that the disk refuses is in force, but is not confirmed") {
