@@ -137,7 +137,7 @@ TEST_CASE("a crash and restart that nobody noticed is an event at each member, w
   world.run_for(10s);
   std::vector<std::size_t> told(5);
   for (std::size_t i = before; i < world.events().size(); ++i) {
-    const auto& [at, node, event] = world.events()[i];
+    const auto& [at, node, event, delivery] = world.events()[i];
     if (event.kind != Event::Kind::member_updated || event.id != world.id(1)) continue;
     CHECK(event.endpoint == world.endpoint(1));
     if (event.reason == kRestarted) ++told[node];
