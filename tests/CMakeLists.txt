@@ -109,11 +109,13 @@ set_tests_properties(sim_siege_swim+lifeguard PROPERTIES PASS_REGULAR_EXPRESSION
 quorumor_sim_test(swarm COST 150 COMMAND ${sim} swarm --seeds 200 --fast-crypto)
 quorumor_sim_test(swarm_views COMMAND ${sim} swarm --views --nodes-most 8 --seeds 60 --fast-crypto)
 quorumor_sim_test(swarm_operations COMMAND ${sim} swarm --operations --seeds 60 --fast-crypto)
-# Each of these scenarios has shown a fault. sim/regressions/NAME.toml is the test sim_regression_NAME.
+# Each of these scenarios shows a real or planted bug. sim/regressions/NAME.toml is the test sim_regression_NAME.
 file(GLOB regressions CONFIGURE_DEPENDS sim/regressions/*.toml)
 foreach(file IN LISTS regressions)
   cmake_path(GET file STEM name)
   quorumor_sim_test(regression_${name} COMMAND ${sim} run ${file} --fast-crypto --quiet)
+  add_custom_target(test_sim_regression_${name})  # for scripts/planted
+  add_dependencies(test_sim_regression_${name} quorumor-sim)
 endforeach()
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS sim/expected_failures.txt)
 file(STRINGS sim/expected_failures.txt expected_failures REGEX "^sim_")
