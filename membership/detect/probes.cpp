@@ -18,8 +18,9 @@ constexpr unsigned kInVain = 2;  // of them: so many must have tried without an 
 // Once a last probe goes on: relays beside each ping, and tries of relays that must have been in vain.
 constexpr unsigned kRelaysAgain = 2;
 constexpr unsigned kInVainLater = 6;
-constexpr int kTriesPerPatience = 8;
-constexpr int kGoodPaths = 14;  // of 16 answered probes, those whose first ping was enough
+constexpr int kTriesPerPatience = 8;    // of an extended last probe, in triage
+constexpr int kAwaitingRelaysMax = 12;  // last probes that no relay has answered yet, in triage
+constexpr int kGoodPaths = 14;          // of 16 answered probes, those whose first ping was enough
 constexpr int kFairPaths = 12;
 constexpr std::uint64_t kNewcomersProbes = 10;  // cycle probes; a node has found its own reach by then
 // An accusation beside a sealed ping that may hold one too: both must fit one datagram.
@@ -106,6 +107,14 @@ bool Probes::begin(Member& target, ProbeKind kind) {
 bool Probes::has_room(ProbeKind kind) const noexcept {
   if (probes_.size() >= kProbesMost || !s_.out.room()) return false;
   if (kind != ProbeKind::last) return true;
+  // A congestion window. With more requests waiting at the relays, their nacks would come after the patience, and each
+  // last probe would be extended at several times its cost.
+  const auto awaits_relays = [](const Flight& probe) {
+    return probe.kind == ProbeKind::last && !probe.asked.empty() &&
+           std::ranges::all_of(probe.asked, [](const Asked& a) { return a.word == Word::none; });
+  };
+  if (s_.services.get<Overload>().is_in_triage() && std::ranges::count_if(probes_, awaits_relays) >= kAwaitingRelaysMax)
+    return false;
   const auto last =
       std::count_if(probes_.begin(), probes_.end(), [](const Flight& l) { return l.kind == ProbeKind::last; });
   return static_cast<std::size_t>(last) < kLastMost;

@@ -17,6 +17,12 @@
 namespace quorumor {
 namespace {
 
+// In triage, a forwarded accusation leaves the queue after 15 to 20 periods, or the backlog would outlast its use. The
+// time is rounded, because each distinct end costs a walk over the queue.
+Instant triage_gossip_end(Instant now, Duration period) {
+  return now - now.time_since_epoch() % (5 * period) + 20 * period;
+}
+
 // True if this node holds the member for Alive, and its new claim moves nothing but the incarnation and the events'
 // number, which the member's frames state as well.
 bool says_only_that_it_lives(const Member& member, const Core& core) noexcept {
@@ -487,9 +493,11 @@ void Intake::believe(Member& member, const Member& accuser, Bearer& bearer) {
     using Purpose = RumorQueue::Purpose;
     const Purpose purpose = purpose_of(s_, accuser, Channel::accusations);
     // A quorum needs only about half of the observers, so a member can afford to miss some of their accusations.
-    const bool is_halved =
-        purpose == Purpose::news && &accuser != s_.self && s_.services.get<Overload>().is_in_triage();
-    s_.queue.push(bearer.key, rumor, is_halved ? Purpose::again : purpose);
+    if (purpose == Purpose::news && &accuser != s_.self && s_.services.get<Overload>().is_in_triage()) {
+      s_.queue.push(bearer.key, rumor, Purpose::again, triage_gossip_end(s_.now, s_.quotas.crowd().period));
+    } else {
+      s_.queue.push(bearer.key, rumor, purpose);
+    }
   }
   late_.on_doubted(member);
   if (&accuser != s_.self) {

@@ -147,7 +147,7 @@ bool RumorQueue::drop_least(std::size_t most_urgent) {
 
 void RumorQueue::push(const Key& key, const Rumor& rumor, Purpose purpose, Instant until) {
   QUORUMOR_ASSERT(key.kind == rumor.kind);
-  QUORUMOR_ASSERT(until == kEndless || key.kind == RumorKind::event);
+  QUORUMOR_ASSERT(until == kEndless || key.kind == RumorKind::event || key.kind == RumorKind::accusation);
   QUORUMOR_ASSERT(purpose != Purpose::refutation || key.kind == RumorKind::core);
   QUORUMOR_ASSERT(purpose != Purpose::again || key.kind == RumorKind::core || key.kind == RumorKind::accusation);
   spent_.clear();
@@ -203,13 +203,15 @@ void RumorQueue::forget_ended(Instant now) {
   if (now < next_end_) return;
   spent_.clear();
   next_end_ = kEndless;
-  const UrgencyOrder& events = by_urgency_[urgency(RumorKind::event)];
-  for (auto at = events.begin(); at != events.end();) {
-    const Item& item = *at++;
-    if (item.until <= now) {
-      unlink(items_.find(item.key));
-    } else {
-      next_end_ = std::min(next_end_, item.until);
+  for (const RumorKind kind : {RumorKind::event, RumorKind::accusation}) {
+    const UrgencyOrder& items = by_urgency_[urgency(kind)];
+    for (auto at = items.begin(); at != items.end();) {
+      const Item& item = *at++;
+      if (item.until <= now) {
+        unlink(items_.find(item.key));
+      } else {
+        next_end_ = std::min(next_end_, item.until);
+      }
     }
   }
 }
