@@ -97,7 +97,7 @@ function(quorumor_sim_test name)
 endfunction()
 quorumor_sim_test(scenarios LABELS full COST 100 COMMAND sim/scenarios.py ${sim} ${PROJECT_SOURCE_DIR}/sim/scenarios)
 quorumor_sim_test(attacks COMMAND sim/scenarios.py ${sim} ${PROJECT_SOURCE_DIR}/sim/scenarios --defended-attacks)
-foreach(scenario stalls growth starved)
+foreach(scenario stalls growth starved mass-loss)
   quorumor_sim_test(overload_${scenario} COMMAND ${sim} run overload/${scenario} --fast-crypto --quiet)
 endforeach()
 # A sample of scripts/siege. Without the defense, it must find members that are wrongly declared dead.

@@ -1,7 +1,8 @@
 // The two promises to members that share a host which is short of CPU (membership/spread/overload.h):
 //  * None of them reports another running one as failed.
 //  * With kEnough times their idle cost, they return to that cost within kRecovery periods, and suspect no running
-//    member. The time starts again with each action. After a start, it is at least a period for each member.
+//    member. The time starts again with each action. After a start, it is at least a period for each member. Crashes
+//    add the time that the spare CPU needs for kLossCost at each survivor, and at least a period each.
 //
 // Both need all members on the host, and nothing else that could explain a failure or a cost: no attacker, router,
 // pause or fault of the network.
@@ -21,6 +22,7 @@ class OverloadEnds final : public Checker {
 
   void on_action(const Stage& stage, const std::string& what, World::Index /*node*/) override {
     has_newcomers_ = what == "start";
+    if (what == "crash") ++crashes_;
     idle_at_ = stage.world.now();
   }
 
@@ -42,8 +44,13 @@ class OverloadEnds final : public Checker {
     const bool is_owed = is_promised(stage) && stage.world.host_cpu_per_second() >= kEnough * idle;
     if (stage.world.is_on_shared_host(0)) in_force(is_owed);
     if (!is_owed || (used <= idle * 5 / 4 && !has_suspect(stage))) idle_at_ = stage.world.now();
-    if (stage.world.now() <= idle_at_ + std::max(kRecovery, has_newcomers_ ? running : 0) * period + kWindow * 1s)
-      return;
+    if (!is_owed) return;
+    const Duration spare = stage.world.host_cpu_per_second() - idle;
+    // One crash fits into kRecovery.
+    const Duration for_losses = std::max<std::int64_t>(crashes_ - 1, 0) *
+                                std::max<Duration>(period, 1ms * (1000 * running * kLossCost / spare));
+    const Duration limit = std::max(kRecovery, has_newcomers_ ? running : 0) * period + for_losses;
+    if (stage.world.now() <= idle_at_ + limit + kWindow * 1s) return;
     idle_at_ = stage.world.now();
     violated(stage,
              "the members still use " + std::to_string(100 * used / idle) + " % of their idle CPU time" +
@@ -53,7 +60,8 @@ class OverloadEnds final : public Checker {
 
  private:
   static constexpr std::int64_t kRecovery = 60, kEnough = 2;
-  static constexpr int kWindow = 5;  // seconds
+  static constexpr Duration kLossCost = 4ms;  // the probes and accusations of one lost member
+  static constexpr int kWindow = 5;           // seconds
 
   static bool is_promised(const Stage& stage) {
     using What = Action::What;
@@ -80,6 +88,7 @@ class OverloadEnds final : public Checker {
 
   SharedPtr shared_;
   int seconds_ = 0;
+  std::int64_t crashes_ = 0;
   bool has_newcomers_ = false;
   Duration used_{};
   Instant idle_at_;

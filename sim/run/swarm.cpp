@@ -318,7 +318,8 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
   s.seed = seed;
   s.cluster.endings.reset();
   draw_clock_drift(seed, s);
-  if (options.operations) {
+  const bool is_on_small_host = (options.operations || !options.views) && has_small_host(seed);
+  if (options.operations && !is_on_small_host) {
     draw_operations(seed, options.nodes_most, s);
     draw_outages(seed, s);
     draw_root_changes(seed, s);
@@ -345,7 +346,8 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
   s.network = draw_network(draw);
   s.warm_up = draw.between(1s, 5s);
   s.duration = draw.between(30s, std::max<Duration>(31s, options.duration_most));
-  if (!options.views && draw_small_host(seed, s)) {
+  if (is_on_small_host) {
+    draw_small_host(seed, options.nodes_most, s);
     c.parameters.features = initial_features(3);
     return s;
   }

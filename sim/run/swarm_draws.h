@@ -18,8 +18,10 @@ void draw_operations(std::uint64_t seed, std::size_t nodes_most, Scenario& scena
 void draw_outages(std::uint64_t seed, Scenario& scenario);
 // In 12 % of the scenarios: some or all members are short of CPU for a while, whatever else happens.
 void draw_starvation(std::uint64_t seed, Scenario& scenario);
-// True for 5 % of the seeds, whose whole cluster starves, recovers and grows on one small host, without other faults.
-bool draw_small_host(std::uint64_t seed, Scenario& scenario);
+// True for 6 % of the seeds. Their whole cluster shares one small host, without other faults or operations, as the
+// checker overload-ends requires. It either starves, recovers and grows, or loses most of its members.
+bool has_small_host(std::uint64_t seed);
+void draw_small_host(std::uint64_t seed, std::size_t nodes_most, Scenario& scenario);
 // Each process gets its own monotonic clock. In half of the scenarios they drift as much as the lease allows.
 void draw_clock_drift(std::uint64_t seed, Scenario& scenario);
 // True for 6 % of the small clusters, in which one member keeps stalling after a crash, without other faults.

@@ -25,6 +25,29 @@ void add_starvation(Scenario& s, std::size_t members, std::uint64_t percent, Dur
       static_cast<std::int64_t>(members * percent) * World::kIdleCost * 10 / (s.cluster.config.probe_interval / 1ms);
 }
 
+void draw_starved_growth(Draws& draw, Scenario& s) {
+  const Duration period = s.cluster.config.probe_interval;
+  const std::size_t newcomers = draw.between(1, s.cluster.nodes), members = s.cluster.nodes + newcomers;
+  const Duration starved = draw.between(30 * period, 250 * period);
+  s.duration = starved + 100 * period;
+  add_starvation(s, members, draw.between(300, 500), Duration{}, s.duration);
+  add_starvation(s, s.cluster.nodes, draw.between(30, 150), period, starved);
+  add_at(s, Action::What::crash, random_members(1), draw.between(period, starved / 4));
+  add_at(s, Action::What::event, random_members(1), draw.between(period, starved));
+  add_at(s, Action::What::join, {}, starved + 2 * period).count = newcomers;
+}
+
+// The host has a few times the idle cost of the survivors, so the work that the loss causes overloads it.
+void draw_starved_mass_loss(Draws& draw, Scenario& s) {
+  const Duration period = s.cluster.config.probe_interval;
+  const std::size_t nodes = s.cluster.nodes, lost = draw.between(nodes * 2 / 3, nodes * 4 / 5);
+  const Duration at = draw.between(period, 15 * period);
+  s.cluster.start = Start::formed;
+  s.duration = at + (100 + 8 * static_cast<std::int64_t>(lost)) * period;
+  add_starvation(s, nodes, draw.between(300, 600) * (nodes - lost) / nodes, Duration{}, s.duration);
+  add_at(s, Action::What::crash, random_members(lost), at);
+}
+
 }  // namespace
 
 void draw_starvation(std::uint64_t seed, Scenario& s) {
@@ -37,22 +60,16 @@ void draw_starvation(std::uint64_t seed, Scenario& s) {
   add_starvation(s, members, percent, at, draw.between(5 * period, 60 * period));
 }
 
-bool draw_small_host(std::uint64_t seed, Scenario& s) {
+bool has_small_host(std::uint64_t seed) { return Draws(seed, "swarm has small host").chance(6); }
+
+void draw_small_host(std::uint64_t seed, std::size_t nodes_most, Scenario& s) {
   Draws draw(seed, "swarm small host");
-  if (!draw.chance(5)) return false;
-  const Duration period = s.cluster.config.probe_interval;
-  const std::size_t newcomers = draw.between(1, s.cluster.nodes), members = s.cluster.nodes + newcomers;
-  const Duration starved = draw.between(30 * period, 250 * period);
   s.network.loss_ppm.reset();
   s.cluster.links_active = 0;
   s.cluster.joins_by = 3;
-  s.duration = starved + 100 * period;
-  add_starvation(s, members, draw.between(300, 500), Duration{}, s.duration);
-  add_starvation(s, s.cluster.nodes, draw.between(30, 150), period, starved);
-  add_at(s, Action::What::crash, random_members(1), draw.between(period, starved / 4));
-  add_at(s, Action::What::event, random_members(1), draw.between(period, starved));
-  add_at(s, Action::What::join, {}, starved + 2 * period).count = newcomers;
-  return true;
+  if (draw.chance(50)) return draw_starved_growth(draw, s);
+  s.cluster.nodes = nodes_most;
+  draw_starved_mass_loss(draw, s);
 }
 
 }  // namespace quorumor::sim
