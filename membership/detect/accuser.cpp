@@ -63,6 +63,9 @@ void Accuser::sign_some() {
         m->core->core.at.incarnation != f.subject.incarnation) {
       return true;
     }
+    // A finding that has waited for its batch is out of date if the member was heard meanwhile.
+    const Instant found_at = accused_at_[*m];
+    if (s_.now > found_at + kBatch + s_.config.probe_interval && s_.contacts[*m].last_heard > found_at) return true;
     if (f.epochs != epochs || a.subjects.size() == limits::kAccusedSubjects) return false;
     a.subjects.push_back(f.subject);
     return true;

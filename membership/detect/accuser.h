@@ -22,7 +22,7 @@ class Accuser {
   static constexpr std::size_t kPendingMost = 4096;
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsCluster, ReadsIdentity, ReadsGeneration, ReadsSelf,
-                                ReadsTable, ReadsMuting, ReadsLive, UsesPolicy, ReadsServices>;
+                                ReadsTable, ReadsMuting, ReadsLive, UsesPolicy, ReadsServices, ReadsContacts>;
 
   Accuser(const Needs& needs, Intake& intake) : s_(needs), intake_(intake) {}
 

@@ -96,8 +96,7 @@ void FailureWatch::on_gap() {
 // every survivor would check every lost member kMisses times, and those checks would delay the deaths further.
 bool FailureWatch::may_probe() const {
   const Overload& overload = s_.services.get<Overload>();
-  const std::size_t limit =
-      overload.is_in_triage() && overload.is_saturated() ? kTriageChecksPerPeriod : kProbesPerPeriod;
+  const std::size_t limit = overload.is_rationing() ? kTriageChecksPerPeriod : kProbesPerPeriod;
   return probes_begun_ < limit && probes_.has_room() && probes_.running() < Probes::kProbesMost * 3 / 4;
 }
 
@@ -118,6 +117,8 @@ void FailureWatch::on_period() {
     const bool is_overdue = m->state == MemberState::suspect && s_.now >= m->state_since + patience;
     if ((is_overdue || m->state == MemberState::unreachable) && !m->is_failed() && is_unheard(*m)) watch(*m);
   }
+  // Rationed checks go round the members, so that the first ones cannot use them all.
+  const std::uint64_t first_turn = s_.services.get<Overload>().is_rationing() ? next_turn_ : 0;
   for (auto it = watched_.begin(); it != watched_.end();) {
     Watched& watched = it->second;
     Member* const member = s_.table.find(watched.id);
@@ -125,10 +126,14 @@ void FailureWatch::on_period() {
     if (!is_over && s_.now >= entry_of(*member).probe_at) {
       // A failed member gets one probe for a newer claim. Its entry stays until now, to pace those probes.
       is_over = member->is_failed() && watched.misses > 0;
-      if (!is_over && may_probe()) probe(watched, *member);
+      if (!is_over && it->first >= first_turn && may_probe()) {
+        next_turn_ = it->first + 1;
+        probe(watched, *member);
+      }
     }
     it = is_over ? watched_.erase(it) : std::next(it);
   }
+  if (may_probe()) next_turn_ = 0;
   sweep();
   if (std::exchange(recoveries_seen_, transitions_.recoveries()) != transitions_.recoveries()) recall();
 }

@@ -89,6 +89,7 @@ class FailureWatch {
   Instant period_at_;                         // when the last period began
   std::size_t probes_begun_ = 0;              // in this period
   unsigned cycle_credit_ = kCycleCreditMax;   // an answered cycle probe adds two, and each period uses one
+  std::uint64_t next_turn_ = 0;               // the least Member::number that a rationed check may go to
   std::size_t sweep_left_ = 0;
   // Unused probes of the sweep expire at `sweep_until_`. The next wide sweep may begin at `widen_at_`.
   Instant sweep_until_, widen_at_;

@@ -50,7 +50,8 @@ void Watch::begin_last_probes() {
 // then share their wake-ups.
 void Watch::begin_postponed_probes() {
   const std::size_t per_period = std::max<std::size_t>(s_.table.size() / kMembersPerPostponedProbe, 1);
-  std::uint64_t left = period_number() % kTriageRoundPeriods == 0 ? kTriageRoundPeriods * per_period : 0;
+  const bool is_round_due = (id_prefix(s_.id()) + period_number_) % kTriageRoundPeriods == 0;
+  std::uint64_t left = is_round_due ? kTriageRoundPeriods * per_period : 0;
   const auto& open = s_.table.unsettled();
   for (std::size_t i = 0; i < open.size(); ++i) {
     Member& member = *open[i];
@@ -62,10 +63,6 @@ void Watch::begin_postponed_probes() {
     if (!probes_.has_room(ProbeKind::last)) return;
     begin_last_probe(member);
   }
-}
-
-std::uint64_t Watch::period_number() const {
-  return static_cast<std::uint64_t>(s_.now.time_since_epoch() / s_.config.probe_interval) + id_prefix(s_.id());
 }
 
 void Watch::on_accused(const NodeId& subject) {
@@ -192,6 +189,7 @@ void Watch::on_timer() {
   begin_last_probes();
   if (!s_.joined || s_.now < period_at_) return;
   period_at_ = s_.now + s_.config.probe_interval;
+  ++period_number_;
   verifications_ = 0;
   hinted_ = false;
   transitions_.standing().on_period();
@@ -200,7 +198,7 @@ void Watch::on_timer() {
   Overload& overload = s_.services.get<Overload>();
   overload.count_losses(s_.table);
   begin_postponed_probes();
-  if (overload.is_in_triage() && overload.is_saturated()) verify_unheard();
+  if (overload.is_rationing()) verify_unheard();
   sweep();
   silence_.on_period();
   if (!s_.leaving) failures_.on_period();
@@ -215,7 +213,7 @@ bool Watch::has_no_address(const Member& member) const {
 
 bool Watch::is_swept_now(const Member& member) const {
   if (!s_.services.get<Overload>().is_in_triage()) return true;
-  return (member.number + period_number()) % kTriageRoundPeriods == 0 && !awaits_last_probe(member);
+  return (member.number + period_number_) % kTriageRoundPeriods == 0 && !awaits_last_probe(member);
 }
 
 // Hints come from probe cycles, and a cycle that waits the patience finds only a few lost members in a minute. An

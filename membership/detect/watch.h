@@ -11,8 +11,7 @@
 //  * A suspect that is neither refuted nor condemned within the shortest window is pinged, one a period: perhaps the
 //    suspect does not know of the accusation, or its refutation was lost.
 //  * In triage (overload.h), an observer verifies its silent subjects without a hint, each doubted member is judged
-//  only
-//    once in a few periods, and the last probes of members that are already Unreachable and failed are paced.
+//    only once in a few periods, and the last probes of members that are already Unreachable and failed are paced.
 #pragma once
 
 #include "membership/detect/accuser.h"
@@ -66,7 +65,6 @@ class Watch {
   void begin_last_probe(Member& member);
   void begin_last_probes();
   void begin_postponed_probes();
-  std::uint64_t period_number() const;
   bool is_swept_now(const Member& member) const;
   void verify_unheard();
   bool has_no_address(const Member& member) const;
@@ -86,9 +84,10 @@ class Watch {
   FailureWatch failures_{s_, probes_, transitions_};
   std::deque<NodeId> last_probes_;  // due, and waiting for room; at most one for each member
   Instant period_at_;
-  unsigned verifications_ = 0;     // begun in this period
-  bool hinted_ = false;            // the observers of a candidate, in this period
-  std::vector<NodeId> observers_;  // scratch
+  std::uint64_t period_number_ = 0;  // counted, because a late node skips periods of the clock
+  unsigned verifications_ = 0;       // begun in this period
+  bool hinted_ = false;              // the observers of a candidate, in this period
+  std::vector<NodeId> observers_;    // scratch
 };
 
 }  // namespace quorumor

@@ -37,7 +37,10 @@ void Overload::count_stalled_period(Duration delay) noexcept {
 }
 
 void Overload::count_losses(const MemberTable& table) noexcept {
-  if (!is_in_triage_ && !is_saturated()) return;
+  if (!saturated_until_) return;
+  const int aftermath = is_in_triage_ ? std::min(static_cast<int>(table.size()), kAftermathMax) : 0;
+  is_in_triage_ = false;
+  if (s_.now >= *saturated_until_ + periods(aftermath)) return;
   const auto is_undecided = [](const Member* m) {
     const bool is_doubted = m->state == MemberState::suspect || m->state == MemberState::unreachable;
     return !m->lapsed && (is_doubted || (m->state == MemberState::alive && m->is_failed()));
@@ -71,9 +74,15 @@ Duration Overload::if_recent(const Stall& stall) const noexcept {
 
 Duration Overload::recent_lag() const noexcept { return std::max(if_recent(peak_), if_recent(repeated_)); }
 
-Duration Overload::patience(Duration usual) const noexcept {
+Duration Overload::patience_for(Duration length) const noexcept {
   const auto lags = static_cast<std::int64_t>(std::max(kLagsMin, s_.live / kMembersPerLag));
-  return std::max(usual, std::min(lags * lag(), periods(kPatienceMax)));
+  return std::min(lags * length, periods(kPatienceMax));
+}
+
+Duration Overload::patience(Duration usual) const noexcept { return std::max(usual, patience_for(lag())); }
+
+bool Overload::was_slowed() const noexcept {
+  return is_saturated() || patience_for(recent_lag()) > s_.config.probe_timeout;
 }
 
 Duration Overload::patience_with(const Member& member) const noexcept {

@@ -18,11 +18,13 @@
 // A node is *saturated* after stalls in kSaturation periods in quick succession, and until kSaturationMemory periods
 // have passed without two such stalls. It starts *triage* if it is saturated while kTriageLossesMin members are failed
 // or doubted, and not yet dead. Every survivor pays for every lost member, so triage does the urgent work first and in
-// batches (docs/protocol/overload.md lists what changes). Triage lasts until fewer members are left, even without a
-// lag, because the postponed work would otherwise bring the overload back.
+// batches (docs/protocol/overload.md lists what changes). Triage ends when fewer members are left. It can outlast the
+// saturation by a period for each known member, up to kAftermathMax, because the postponed work would otherwise bring
+// the overload back.
 //
-// An attacker that uses up this node's CPU can delay its detection of a crash by at most 120 periods: a probe waits
-// 28 periods at most, and no verdict needs more than four in a row. A stall of kPatienceMax periods is always a pause.
+// Outside triage, an attacker that uses up this node's CPU can delay its detection of a crash by at most 120 periods: a
+// probe waits 28 periods at most, and no verdict needs more than four in a row. Triage adds up to 1.5 periods for each
+// silent member. A stall of kPatienceMax periods is always a pause.
 #pragma once
 
 #include "membership/parts/service.h"
@@ -42,13 +44,15 @@ class Overload final : public Service {
   static constexpr std::size_t kStartsMin = 16, kTriageLossesMin = 16;
   // In probe periods.
   static constexpr int kMemory = 60, kHalfLife = 2, kPatienceMax = 12, kPause = 15, kYouth = 120, kUnmeasured = 3;
-  static constexpr int kSaturation = 8, kSaturationMemory = 30;
+  static constexpr int kSaturation = 8, kSaturationMemory = 30, kAftermathMax = 1024;
 
   explicit Overload(const ServiceHost& host) : s_(host) {}
 
   Duration lag() const noexcept;
   // The peak of the lag in about the last kMemory periods. A short lag ends before an operator can look at it.
   Duration recent_lag() const noexcept;
+  // True if the recent lag was long enough to extend a probe timeout, or if the node is saturated.
+  bool was_slowed() const noexcept;
   std::uint64_t stalls() const noexcept { return s_.counters.stalls; }
   bool is_on() const noexcept { return lag() > Duration::zero(); }
   // The usual timeout, or the patience if that is longer.
@@ -58,9 +62,11 @@ class Overload final : public Service {
   bool is_young(const Member& member) const noexcept;  // its process is less than kYouth periods old
   bool is_saturated() const noexcept { return saturated_until_ && s_.now < *saturated_until_; }
   bool is_in_triage() const noexcept { return is_in_triage_; }
+  // The strictest part of triage, which limits checks and gossip.
+  bool is_rationing() const noexcept { return is_in_triage_ && is_saturated(); }
   // False if gossip to this member would probably be lost, and this node cannot afford that.
   bool is_worth_gossip(const Member& to) const noexcept {
-    return !is_in_triage_ || (to.state == MemberState::alive && !to.is_failed());
+    return !is_rationing() || (to.state == MemberState::alive && !to.is_failed());
   }
   // Starts or ends triage. Called once in each period.
   void count_losses(const MemberTable& table) noexcept;
@@ -76,6 +82,7 @@ class Overload final : public Service {
     Instant at{};
   };
   Duration periods(int count) const noexcept { return count * s_.config.probe_interval; }
+  Duration patience_for(Duration length) const noexcept;
   Duration if_recent(const Stall& stall) const noexcept;
   bool has_paused() const noexcept { return s_.now - last_start_ >= periods(kPause); }
   void count_start(const Member& member);

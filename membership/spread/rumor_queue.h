@@ -66,7 +66,7 @@ class RumorQueue {
   RumorQueue& operator=(const RumorQueue&) = delete;
 
   // Copies the rumor's bytes. Requires: key.kind == rumor.kind; only a core has purpose refutation; only a core or an
-  // accusation has purpose again; only an event has `until`; the rumor is not a view into this queue.
+  // accusation has purpose again; only an event or an accusation has `until`; the rumor is not a view into this queue.
   void push(const Key& key, const Rumor& rumor, Purpose purpose = Purpose::news, Instant until = kEndless);
   // Another member has sent this very rumor: the next transmission of it counts twice, so that each member sends less
   // of what others spread as well (Demers et al. 1987, feedback). At least half of all transmissions are this node's
@@ -76,7 +76,7 @@ class RumorQueue {
   void erase(const Key& key);
   void erase_about(const NodeId& about);
   void erase_about(const NodeId& about, RumorKind kind);  // accusations of a subject that has a newer core
-  // Drops events that ended before `now`. Cost: O(events), but only when something may have ended.
+  // Drops rumors that ended before `now`. Cost: O(events + accusations), but only when something may have ended.
   void forget_ended(Instant now);
   // Drops the least urgent rumors until no more than `most` are left.
   void keep_at_most(std::size_t most);

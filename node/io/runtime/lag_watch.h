@@ -16,7 +16,7 @@ class LagWatch {
   // Returns the line to log, if one is due. Called every few seconds, so it also reports a lag that has ended since.
   std::optional<std::string> look(Instant now, const Overload& overload) {
     const Duration lag = overload.recent_lag();
-    if (now < next_ || lag == Duration::zero() || overload.stalls() == stalls_logged_) return std::nullopt;
+    if (now < next_ || !overload.was_slowed() || overload.stalls() == stalls_logged_) return std::nullopt;
     next_ = now + kEvery;
     stalls_logged_ = overload.stalls();
     return "this node is overloaded: repeated stalls caused a lag of up to " +
