@@ -51,7 +51,7 @@ void add_signers_command(CLI::App& app, Chosen& chosen) {
   c->add_option("NAME", o->name, "Only events of this name");
   c->footer(
       "An event waits if an [[allow]] rule of this node has `signers`. Events sent with --quorum are not listed.\n"
-      "To sign an event, send the same name, zone and payload with `quorumor event`.");
+      "To sign an event, send the same name, zone and payload with `quorumor event NAME PAYLOAD`.");
 }
 
 }  // namespace quorumor

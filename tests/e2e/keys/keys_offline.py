@@ -180,7 +180,7 @@ class Orders(Offline):
     def test_an_id_that_the_ledger_lost(self):
         order = self.json("authority", "revoke", "ab" * 16, "--authority", "auth", "--out", "o", "--reason", "lost")
         self.assertEqual(order["id"], "ab" * 16)
-        self.assertIn("?", self.ok("authority", "list", "--authority", "auth").out)
+        self.assertIn("(name not recorded)", self.ok("authority", "list", "--authority", "auth").out)
 
     def test_force_leave(self):
         order = self.json("authority", "force-leave", "n1", "--generation", "18446744073709551615", "--authority", "auth",

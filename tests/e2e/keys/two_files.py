@@ -206,7 +206,7 @@ class Export(Case):
         self.run_words("export --dir k1 --out export")
         self.refused("is not an export", "export --dir k1 --out invitation")
         self.refused("node's directory", "export --dir k1 --out k1/verdicts")
-        self.refused("is not an order", "apply export --dir k1")
+        self.refused("is an export, not", "apply export --dir k1")
         learn = "authority learn --authority ca --from "
         write("mail", mailed(read("export")))
         self.run_words(learn + "mail")
