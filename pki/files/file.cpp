@@ -171,6 +171,17 @@ Failure writable_by_others(const fs::path& path, mode_t mode) {
               shell_word(path));
 }
 
+// The owner of a directory or a link on the way can put something else in its place. In a user namespace, root's
+// directories show another id, so the owner of / counts as root.
+Fallible<void> check_owner_on_way(const fs::path& step) {
+  struct stat status {};
+  struct stat top {};
+  if (::lstat(step.c_str(), &status) != 0 || ::stat("/", &top) != 0) return os_failure("examine", step, errno);
+  if (status.st_uid == 0 || status.st_uid == geteuid() || status.st_uid == top.st_uid) return success();
+  return fail(step.string() + " belongs to user " + std::to_string(status.st_uid) +
+              ", who could replace the files below it; use a place that belongs to root, such as /etc");
+}
+
 Fallible<void> check_protected(const fs::path& path, const struct stat& status) {
   constexpr mode_t kOthersWrite = S_IWGRP | S_IWOTH;
   if (status.st_uid != 0 && status.st_uid != geteuid()) {
@@ -183,6 +194,7 @@ Fallible<void> check_protected(const fs::path& path, const struct stat& status) 
   for (fs::path above : {fs::absolute(path, error), fs::canonical(path, error)}) {
     if (error) return os_failure("examine", path, error.value());
     while (above.has_relative_path()) {
+      BOOST_OUTCOME_TRYV(check_owner_on_way(above));
       above = above.parent_path();
       struct stat folder {};
       if (::stat(above.c_str(), &folder) != 0) return os_failure("examine", above, errno);

@@ -104,7 +104,7 @@ class ConfigDirectory(unittest.TestCase):
 
     @unittest.skipUnless(os.geteuid() == 0, "chown needs root")
     def test_another_owner_is_refused(self):
-        for path in (self.add("a.toml", ""), self.added):
+        for path in (self.add("a.toml", ""), self.added.parent, self.added):
             os.chown(path, 65534, -1)
             self.check(2, f"{path} belongs to user 65534")
 
