@@ -51,10 +51,12 @@ Fallible<MemberFilter> filter_of(const MembersOptions& o) {
   if (!o.role.empty()) out.role = o.role;
   if (!o.name.empty()) {
     BOOST_OUTCOME_TRY(out.name, parse_regex(o.name, "--name"));
+    warn_of_wildcard(o.name, "--name");
   }
   for (const std::string& text : o.tags) {
     BOOST_OUTCOME_TRY(const auto tag, split_tag(text, "--tag"));
     BOOST_OUTCOME_TRY(auto value, parse_regex(tag.second, "--tag"));
+    warn_of_wildcard(tag.second, "--tag");
     out.tags[tag.first] = std::move(value);
   }
   return out;

@@ -85,13 +85,15 @@ Fallible<std::regex> parse_regex(const std::string& text, const std::string& opt
     return misuse(option + ": a regular expression has at most " + std::to_string(kLongest) + " characters");
   }
   try {
-    std::regex out(text, std::regex::ECMAScript | std::regex_constants::__polynomial);
-    if (const auto advice = advise_on_regex(text)) warn(printable(option + " " + *advice));
-    return out;
+    return std::regex(text, std::regex::ECMAScript | std::regex_constants::__polynomial);
   } catch (const std::regex_error&) {
     return misuse(option + ": '" + text +
                   "' is not a regular expression without back-references; for any text write .*");
   }
+}
+
+void warn_of_wildcard(const std::string& text, const std::string& option) {
+  if (const auto advice = advise_on_regex(text)) warn(printable(option + " " + *advice));
 }
 
 bool MemberFilter::matches(const api::Member& member) const {

@@ -23,8 +23,9 @@ struct MemberFilter {
 
   bool matches(const api::Member& member) const;
 };
-// Warns on standard error if the expression looks like a wildcard pattern.
 Fallible<std::regex> parse_regex(const std::string& text, const std::string& option);
+// Warns on standard error if the expression looks like a wildcard pattern.
+void warn_of_wildcard(const std::string& text, const std::string& option);
 api::Members filter_members(api::Members members, const MemberFilter& filter);
 
 // NAME STATE ADDRESS ZONE ROLE GENERATION INCARNATION SINCE, this node marked with '*'; in detail, the id and the tags

@@ -30,6 +30,7 @@ struct QueryFlags {
 Fallible<std::vector<std::string>> matching_values(const api::Members& members, const std::string& key,
                                                    const std::string& expression) {
   BOOST_OUTCOME_TRY(const std::regex wanted, parse_regex(expression, "--tag"));
+  warn_of_wildcard(expression, "--tag");
   std::vector<std::string> out;
   for (const api::Member& member : members) {
     for (const auto& [name, value] : member.tags) {

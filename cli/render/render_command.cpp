@@ -81,6 +81,7 @@ Fallible<Selection> selection_of(const Flags& o) {
   out.all = o.all;
   if (!o.trusted.empty()) {
     BOOST_OUTCOME_TRY(out.trusted.emplace().name, parse_regex(o.trusted, "--trust-address"));
+    warn_of_wildcard(o.trusted, "--trust-address");
   }
   const std::string domain = member_name_from(o.domain);
   if (!is_domain(domain)) return misuse("--domain '" + o.domain + "' is not a DNS name, such as cluster.internal");
