@@ -123,9 +123,9 @@ Fallible<int> restore(const AuthorityOptions& o) {
       o.json,
       "Restored the authority '" + authority.label() + "' with " + std::to_string(ledger.entries().size()) +
           " members into " + o.out + ".\n" +
-          "What was decided after this backup is not in it: an admission again would give a node a second id, and a "
-          "renewal could let a revoked one in.\nBefore either, run `quorumor export --dir NODEDIR --out EXPORT` on a "
-          "keymaster, and then here\n  quorumor authority learn --authority " +
+          "It lacks all changes since the backup, so it could admit a member twice or renew a revoked one.\n"
+          "Before you use it, run `quorumor export --dir NODEDIR --out EXPORT` on a keymaster. Then run here:\n"
+          "  quorumor authority learn --authority " +
           shell_word(o.out) + " --from EXPORT\n",
       out);
 }

@@ -75,13 +75,14 @@ Fallible<int> invite(const InviteOptions& o) {
       {"id", id}, {"name", request.pattern}, {"uses", o.uses}, {"expires", to_text(expires)}, {"invitation", o.out}};
   const std::string file = file_word(o.out);
   const std::string named = request.pattern == "*" ? "" : " named '" + request.pattern + "'";
-  return print_answer_beside({o.out, true}, o.json,
-                             "Invitation " + id + " admits " + std::to_string(o.uses) +
-                                 (o.uses == 1 ? " node" : " nodes") + named + " until " + to_text(expires) +
-                                 ".\nNo node can warn of that date before the first use.\n" +
-                                 "Keep it secret. Copy it to each new node, and run there:\n" +
-                                 "  quorumor agent --dir NODEDIR --invitation " + file + "\n",
-                             out);
+  return print_answer_beside(
+      {o.out, true}, o.json,
+      "Invitation " + id + " admits " + std::to_string(o.uses) + (o.uses == 1 ? " node" : " nodes") + named +
+          " until " + to_text(expires) +
+          ".\nNote that date: members warn of the expiry only after the invitation has been used.\n" +
+          "Keep it secret. Copy it to each new node, and run there:\n" +
+          "  quorumor agent --dir NODEDIR --invitation " + file + "\n",
+      out);
 }
 
 const char* state_of(const LedgerInvitation& invitation, WallTime now) {
@@ -185,7 +186,7 @@ Fallible<int> write_closure(const CloseOptions& o) {
   return print_answer_beside(o.out, o.json,
                              "The order closes invitation " + closed.id() +
                                  ". Admissions that stay valid: " + std::to_string(kept) +
-                                 ".\nIt is no secret; pass it to any running node:\n  quorumor apply " +
+                                 ".\nIt is not secret; pass it to any running node:\n  quorumor apply " +
                                  file_word(o.out.place) + (evicts ? " --force" : "") + " --dir NODEDIR\n",
                              out);
 }

@@ -79,7 +79,7 @@ std::string renewal_text(const RenewOptions& o, const RenewalResult& done, const
         "Revoke those that are retired. --skip-gone would skip all of them, so a machine that is only switched off "
         "would be locked out when its credential expires.\n";
   }
-  return out + "The renewals are no secret. Bring them to any one node and run:\n  quorumor apply " +
+  return out + "The renewals are not secret. Copy them to any one node and run:\n  quorumor apply " +
          file_word(o.out.place) + " --dir NODEDIR\n";
 }
 

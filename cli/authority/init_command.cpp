@@ -162,7 +162,8 @@ Fallible<int> init_cluster(const InitOptions& o) {
   out["agent"] = agent;
   BOOST_OUTCOME_TRY(std::string whereabouts, authority_text(o, authority));
   if (authority.term().root.empty()) {
-    whereabouts += "\nThe cluster has no root yet, which could replace a leaked authority; see `quorumor root --help`.";
+    whereabouts +=
+        "\nThe cluster has no root yet. You need one to replace a leaked authority; see `quorumor root --help`.";
   }
   std::string text = std::string(is_new ? "Made" : "Kept") + " the cluster '" + authority.label() +
                      "'. Its first node, " + name + ", is in the directory '" + o.dir + "'.\n" + whereabouts +

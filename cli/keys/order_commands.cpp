@@ -82,7 +82,7 @@ Fallible<int> report(const OrderOptions& o, const AuthorityRecord& record, const
   const std::string& name = member.value()->name;
   std::string said = text(name) + " (" + id + ") " + done;
   for (const api::Member& other : members.value()) {
-    if (other.name != name || other.id == id || other.state == "evicted") continue;
+    if (!o.is_last || other.name != name || other.id == id || other.state == "evicted") continue;
     said += "This order does not cover the other " + text(name) + " (" + text(other.id) + ").\n";
   }
   return print_answer(o.json, said, out);
@@ -393,6 +393,7 @@ Fallible<int> apply_orders(const OrderOptions& given) {
     const std::string which = "order " + text(i + 1) + " of " + text(orders.size());
     if (!o.json) print_now((orders.size() > 1 ? which + " in " : "") + name + " is " + orders[i].kind->noun + ".\n");
     o.content = std::move(orders[i].content);
+    o.is_last = i + 1 == orders.size();
     auto done = orders[i].kind->carry_out(o);
     if (!done && orders.size() > 1) done.error().message.insert(0, "stopped at " + which + ": ");
     if (!done || done.value() != 0) return done;
@@ -407,6 +408,7 @@ Fallible<int> revoke_each(const OrderOptions& given) {
   BOOST_OUTCOME_TRY(auto records, all_carried(file.value().view(), input_name(given.file), StrayEnd::refused));
   OrderOptions o = given;
   for (ByteVector& record : records) {
+    o.is_last = &record == &records.back();
     o.content = std::move(record);
     if (auto done = revoke(o); !done || done.value() != 0) return done;
   }

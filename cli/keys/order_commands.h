@@ -18,6 +18,7 @@ struct OrderOptions {
   std::optional<ByteVector> content;  // one order of `file`, if `apply` has read it
   Duration timeout{};                 // zero: not given
   bool json = false, force = false;
+  bool is_last = true;  // no further order of `file` follows
 };
 
 struct OrderKind {

@@ -43,6 +43,15 @@ constexpr FileKindText kFileKindTexts[] = {
     {FileKind::private_key, kSealMagic, "a sealed private key", kPrivateKeyAdvice},
 };
 
+std::string file_kind_source(FileKind kind) {
+  switch (kind) {
+    case FileKind::bundle: return ". A bundle comes from `quorumor authority admit`";
+    case FileKind::node_export: return ". An export comes from `quorumor export`";
+    case FileKind::invitation: return ". An invitation comes from `quorumor authority invite`";
+    default: return {};
+  }
+}
+
 const FileKindText* find_file_kind(Bytes content) {
   const auto matches = [content](const FileKindText& one) { return as_text(content).starts_with(one.start); };
   const auto* const found = std::ranges::find_if(kFileKindTexts, matches);
@@ -59,7 +68,7 @@ std::optional<Failure> wrong_kind(const std::string& name, Bytes content, FileKi
   }
   if (found == nullptr || found->kind == wanted) return std::nullopt;
   const char* const expected = std::ranges::find(kFileKindTexts, wanted, &FileKindText::kind)->noun;
-  return fail(name + " is " + found->noun + ", not " + expected + "; " + found->advice);
+  return fail(name + " is " + found->noun + ", not " + expected + "; " + found->advice + file_kind_source(wanted));
 }
 
 std::optional<Failure> wrong_kind_at(const std::string& place, FileKind wanted) {

@@ -336,10 +336,14 @@ class Namesakes(Case):
         self.assertIn("give its id", self.sign("revoke web-1 --reason stolen --out order").stdout)
         again = self.sign("revoke web-1 --reason stolen --close-invitation --out order --json")
         self.assertCountEqual(json.loads(again.stdout)["ids"], self.ids)
-        self.run_words("revoke order --dir k1")
+        self.assertNotIn("does not cover", self.run_words("revoke order --dir k1"))
         self.assertEqual(self.states(), ["evicted", "evicted"])
         for one in self.ids:
             self.assertIn(one, self.run_words(f"authority admit --renew {one} --pardon --authority ca --out bundle"))
+
+    def test_apply_names_the_namesake_that_stays(self):
+        self.sign(f"revoke {self.ids[0]} --reason stolen --out order")
+        self.assertIn(f"does not cover the other web-1 ({self.ids[1]})", self.run_words("apply order --dir k1"))
 
     def test_an_admission_that_the_node_lacks_is_named(self):
         done = self.p.call(*"authority revoke web-1 --reason x --authority ca --from spare/credential --out o".split())
