@@ -14,7 +14,8 @@ bool draw_short_stalls(std::uint64_t seed, Scenario& s) {
   Draws draw(seed, "swarm short stalls");
   if (s.cluster.nodes > kNodesMax || !draw.chance(6)) return false;
   const Duration period = s.cluster.config.probe_interval;
-  s.duration = 210 * period;  // beyond the latest deadline of `crash-is-failed`, also on a slow clock
+  s.duration = 210 * period;            // beyond the latest deadline of `crash-is-failed`, also on a slow clock
+  s.cluster.endings = Ending::machine;  // no closed port tells of the crash
 
   Action& stall = s.actions.emplace_back();
   stall.what = Action::What::pause;
