@@ -30,7 +30,9 @@ void say_to_tree(sim::World& world, Bytes payload) {
   sim::with_core(world, fuzz::kInsider, [&](auto& core) {
     Message& frame = core.sender.blank(kTreeMessage);
     frame.payload = payload;
-    core.sender.send(*core.state.table.find(world.id(fuzz::kListener)), frame, Sender::bare());
+    Sender::Options options = Sender::bare();
+    options.is_paced = false;
+    core.sender.send(*core.state.table.find(world.id(fuzz::kListener)), frame, options);
   });
 }
 

@@ -52,6 +52,7 @@ class Flood {
       Sender::Options options;
       options.to = at_;
       options.gossip = false;
+      options.is_paced = false;
       impl.sender.send(*victim, message, options);
     }
     std::optional<Persist::What> written;
