@@ -20,15 +20,26 @@ bool is_carrier_only(const Message& message) noexcept {
 
 }  // namespace
 
-void Pacer::Mirror::follow(Instant now, const Crowd& crowd) {
+void Pacer::Mirror::follow(Instant now, const Crowd& crowd, const MemberTable& table) {
   const Rate rate = budget_->rate(crowd);
   const int shares = is_half_ ? 2 : 1;
+  const Credit capacity_before = capacity_;
   capacity_ = std::max(kMessage, kMessage * rate.burst() * 3 / 4 / shares);
+  if (capacity_ < capacity_before) limit_debts(now, table);
   const Duration refill_time = rate.time_of(1) * shares * 5 / 4;
   if (refill_time == refill_time_) return;
   if (refill_time_ != Duration::zero()) counted_ = earned(now);
   counted_at_ = now;
   refill_time_ = refill_time;
+}
+
+// The burst has shrunk, and a receiver counts no more than the new one.
+void Pacer::Mirror::limit_debts(Instant now, const MemberTable& table) {
+  if (earned(now) < capacity_ / 3 - capacity_) restart(now);
+  const Credit empty = earned(now) + capacity_;
+  for (const Member* const member : table.all()) {
+    if (spent_[*member] > empty) spent_.own(*member) = empty;
+  }
 }
 
 // A third of the mirror is 25 % of the budget's burst.
@@ -79,7 +90,7 @@ void Pacer::follow_crowd() {
   crowd.live = std::max(crowd_.live, crowd.live + gone_lately_ + kMembersUnheardOf);
   if (crowd.live == crowd_.live && crowd.event_rate == crowd_.event_rate) return;
   crowd_ = crowd;
-  for (Mirror& mirror : mirrors_) mirror.follow(s_.now, crowd_);
+  for (Mirror& mirror : mirrors_) mirror.follow(s_.now, crowd_, s_.table);
 }
 
 Pacer::Mirror& Pacer::mirror_of(const Budget& budget, bool is_half) {
@@ -87,7 +98,7 @@ Pacer::Mirror& Pacer::mirror_of(const Budget& budget, bool is_half) {
     if (mirror.stands_for(budget, is_half)) return mirror;
   }
   Mirror& made = mirrors_.emplace_front(s_.table, budget, is_half);
-  made.follow(s_.now, crowd_);
+  made.follow(s_.now, crowd_, s_.table);
   if (restarted_at_) made.restart(*restarted_at_);
   return made;
 }

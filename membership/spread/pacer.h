@@ -3,7 +3,7 @@
 //
 // A *mirror* is a token bucket at the sender that stands for one budget at one receiver (membership/parts/budgets.h). A
 // message is charged to the mirror of the budget that its kind declares, and to the mirror of all frames. A message
-// that finds no room is *held back*: it is not sent and costs nothing, and its protocol repeats it as after a loss.
+// that finds no room is *held back*: it is not sent and costs nothing, and its protocol sees a lost datagram.
 //
 //  * A mirror refills at 80 % of the budget's rate, because this node's clock may run 20 % faster than the receiver's.
 //  * A mirror holds 75 % of the burst. The rest covers datagrams that the network or a relay delays and bunches.
@@ -67,7 +67,7 @@ class Pacer {
     bool stands_for(const Budget& budget, bool is_half) const noexcept {
       return budget_ == &budget && is_half_ == is_half;
     }
-    void follow(Instant now, const Crowd& crowd);
+    void follow(Instant now, const Crowd& crowd, const MemberTable& table);
     void restart(Instant at) noexcept;
     Instant ready_at(Instant now, const Member& to, bool keeps_reserve) const noexcept;
     void charge(Instant now, const Member& to);
@@ -76,6 +76,7 @@ class Pacer {
     using Credit = std::int64_t;  // in thousandths of a message
     static constexpr Credit kMessage = 1000;
 
+    void limit_debts(Instant now, const MemberTable& table);
     Credit earned(Instant now) const noexcept;
 
     const Budget* budget_;

@@ -80,5 +80,16 @@ TEST_CASE("pacer: a mirror follows a growing cluster at once, and keeps its cont
   CHECK(lab.drain(MessageKind::hint) == 4);
 }
 
+TEST_CASE("pacer: a burst that shrinks leaves no debt beyond it") {
+  PacerLab lab;
+  lab.message.wants.push_back({RumorKind::core, {}, 0});
+  SUBCASE("the first process") {}
+  SUBCASE("after a restart") { lab.pacer.assume_earlier_process(); }
+  lab.drain(MessageKind::want);
+  lab.state(0).live = 100;
+  const Duration refill = budgets::wants(lab.state(0).quotas.crowd()).time_of(1);
+  CHECK(lab.pacer.ready_at(lab.member(1, 0), MessageKind::want) < lab.now + 2 * refill);
+}
+
 }  // namespace
 }  // namespace quorumor
