@@ -57,15 +57,14 @@ bool LateClaims::ask(Late& late) {
   const bool has_budget = s_.quotas.allows(s_.now, *origin, Channel::refutations, needed) &&
                           (is_doubted || s_.quotas.allows(s_.now, *origin, Channel::claims));
   if (!has_budget) return true;
-  const bool asks_origin = late.tries++ % 2 == 0 && is_peer(s_, *origin);
-  Member* const whom = asks_origin ? origin : s_.sampler.draw_one(s_.table.all(), [&](const Member& m) {
-    return is_peer(s_, m) && &m != origin;
-  });
+  const auto may_ask = [this](const Member& m) {
+    return is_peer(s_, m) && sender_.pacer().allows(m, MessageKind::want);
+  };
+  const bool asks_origin = late.tries++ % 2 == 0 && may_ask(*origin);
+  Member* const whom =
+      asks_origin ? origin
+                  : s_.sampler.draw_one(s_.table.all(), [&](const Member& m) { return &m != origin && may_ask(m); });
   if (whom == nullptr) return true;
-  if (!sender_.pacer().allows(*whom, MessageKind::want)) {
-    --late.tries;
-    return true;
-  }
   Message& question = sender_.blank(MessageKind::want);
   question.wants.push_back({RumorKind::core, late.origin, 0});
   sender_.send(*whom, question, Sender::bare());

@@ -164,7 +164,7 @@ void Admissions::forward(Waiting& waiting) {
   if (keymaster == nullptr) return;
   Message& message = sender_.blank(kApplicationMessage);
   message.payload = waiting.record;
-  sender_.send(*keymaster, message, Sender::bare());
+  sender_.send(*keymaster, message, Sender::bare(SendPriority::low));
 }
 
 void Admissions::answer(Connection& connection, const Decision& decision) {

@@ -47,6 +47,7 @@ void KeyExchange::on_stated(Member& from, const std::optional<Endpoint>& endpoin
 }
 
 void KeyExchange::ask(Member& whom, const std::optional<Endpoint>& endpoint, const Keyring::Entry& wanted) {
+  if (!sender_.pacer().allows(whom, MessageKind::epoch_key_request)) return;  // it must not count as unanswered
   if (wanted.is_post_quantum() && pause_ > kVainRequestsMax * kAskAgain) sync_over_tls(whom);
   ask_at_ = s_.now + pause_;
   pause_ = std::min(pause_ + kAskAgain, kAskAgainMost);

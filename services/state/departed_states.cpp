@@ -57,6 +57,8 @@ void DepartedStates::on_answer_end(const Member& peer, bool is_complete) {
   const DifferenceHash asked = peers_[peer].in_request;
   if (asked == kNoDifference) return;
   if (!missing_claims_.empty()) {
+    // If the pace holds the request back, a later comparison must find these claims again.
+    is_complete = is_complete && sender_.pacer().allows(peer, MessageKind::want);
     Message& question = sender_.blank(MessageKind::want);
     question.wants = std::exchange(missing_claims_, {});
     sender_.send(*s_.table.find(peer.id()), question, Sender::bare());

@@ -120,6 +120,7 @@ TEST_CASE("each message is delivered once under loss and duplication, in both di
 
 TEST_CASE("two members that send each other large messages stay within their rate limits, and neither starves") {
   MessageLab lab(2);
+  lab.world.set_latency(200us, 2ms);  // so that the pace is the limit, and not the downloads
   for (int step = 0; step < 600; ++step) {
     REQUIRE(lab.post(0, "n1", text(std::to_string(step) + std::string(600, 'a'))) == "");
     REQUIRE(lab.post(1, "n0", text(std::to_string(step) + std::string(600, 'b'))) == "");
