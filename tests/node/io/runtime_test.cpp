@@ -85,6 +85,7 @@ bool is_free(const Endpoint& at) {
   asio::ip::udp::socket udp{loop, asio::ip::udp::v4()};
   udp.bind({asio::ip::address_v4::loopback(), at.port}, udp_error);
   asio::ip::tcp::acceptor tcp{loop, asio::ip::tcp::v4()};
+  tcp.set_option(asio::socket_base::reuse_address{true});  // as a node does, so that TIME_WAIT does not count
   tcp.bind({asio::ip::address_v4::loopback(), at.port}, tcp_error);
   return !udp_error && !tcp_error;
 }
