@@ -5,6 +5,7 @@
 #include "node/core/certify.h"
 #include "node/core/explanation.h"
 #include "node/core/impl.h"
+#include "services/events/sync_progress.h"
 #include "services/joining/own_clock.h"
 #include "services/keys/foreign_chains.h"
 #include "services/keys/provisional.h"
@@ -63,6 +64,7 @@ void NodeCore::Impl::begin(Instant now) {
 // The probes of an overloaded node outwait its stalls instead. If each stall ended them, it would detect no crash.
 void NodeCore::Impl::on_gap(Duration delay) {
   ++state.counters.gaps;
+  state.services.get<SyncProgress>().on_stall(delay);
   if (delay >= state.services.get<Overload>().patience()) return forget_silence();
   each(*this, []<class Machine>(Machine& m) {
     constexpr bool kDetects =
@@ -318,6 +320,7 @@ std::span<const Output> NodeCore::resume(Instant now, WallTime wall, const ByteA
   i.begin(now);
   if (i.state.silent) return i.end();
   i.state.services.tell(&Service::on_gap);
+  i.state.services.get<SyncProgress>().on_resume();
   i.state.public_rng = Drbg(entropy, "public");
   i.state.secret_rng = Drbg(entropy, "secret");
   i.state.links.set_session(SessionKey::generate(i.state.secret_rng));

@@ -93,8 +93,9 @@ bool EventSequencer::give_up(const EventKey& key) {
   return true;
 }
 
-// An incomplete event stays until `give_up`, so that its loss is reported.
+// An application's incomplete event stays until `give_up`, so that its loss is reported.
 void EventSequencer::on_drop(const EventKey& key) {
+  if (incomplete_orders_.erase(key) > 0) plan_advance();
   const Queue& queue = queue_of(key);
   const auto found = queue.find(key);
   if (found == queue.end() || !found->second.deadline) return;

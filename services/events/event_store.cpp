@@ -180,12 +180,14 @@ void EventStore::trim(const NodeId& id, std::size_t kept) {
 
 void EventStore::end_oldest(const NodeId& id, std::size_t kept) {
   Origin& origin = origins_.at(id);
-  auto at = origin.events.begin();
-  for (std::size_t left = origin.events.size(); left > kept; --left) {
-    Held& held = at->second;
+  if (origin.events.size() <= kept) return;
+  for (auto at = std::prev(origin.events.end(), static_cast<std::ptrdiff_t>(kept)); at != origin.events.begin();) {
+    Held& held = (--at)->second;
+    // A flooder causes a call with each rumor, so this stops where an earlier call has been.
+    if (held.turn == Turn::waiting && held.until <= s_.now) return;
     held.until = std::min(held.until, s_.now);
     origin.first_end = std::min(origin.first_end, held.until);
-    at = held.turn == Turn::waiting ? std::next(at) : erase(id, origin, at);
+    if (held.turn != Turn::waiting) at = erase(id, origin, at);
   }
 }
 

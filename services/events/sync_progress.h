@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "membership/parts/service.h"
+#include "membership/state/transitions.h"
 #include "services/events/event_sequencer.h"
 
 #include <algorithm>
@@ -18,7 +19,7 @@ class SyncProgress final : public Service {
  public:
   static const ServiceDeclaration kDeclaration;
 
-  explicit SyncProgress(const ServiceHost& host) : s_(host) {}
+  explicit SyncProgress(const ServiceHost& host) : s_(host), transitions_(host.transitions) {}
 
   // Syncs run in a later layer, which reports them here. One begins when this node dials, or a peer has authenticated.
   void on_begun() noexcept { ++under_way_; }
@@ -30,13 +31,17 @@ class SyncProgress final : public Service {
     if (!is_catching_up() || std::ranges::count(peers_, peer) > 0) return;
     if (peers_.empty()) until_ = s_.now + EventSequencer::wait_max(s_.config.gossip_interval);
     peers_.push_back(peer);
-    if (peers_.size() == peers_.capacity() || peers_.size() + 1 >= s_.live) skip();
+    if (peers_.size() >= transitions_.syncs_to_declare()) skip();
   }
   // Ends the state. The simulator calls it for a node that starts with all that its syncs would bring.
   void skip() noexcept { until_ = s_.now; }
 
   void on_term(const Succession& /*succession*/) override { begin(Instant::max()); }
-  void on_gap() override { begin(std::max(until_, s_.now + EventSequencer::wait_max(s_.config.gossip_interval))); }
+  // The sockets keep what arrives during a short stall.
+  void on_stall(Duration length) {
+    if (length >= EventSequencer::wait_max(s_.config.gossip_interval)) on_resume();
+  }
+  void on_resume() { begin(std::max(until_, s_.now + EventSequencer::wait_max(s_.config.gossip_interval))); }
 
   bool is_under_way() const noexcept { return under_way_ > 0; }
   bool is_catching_up() const noexcept { return s_.now < until_; }
@@ -48,7 +53,8 @@ class SyncProgress final : public Service {
     until_ = until;
   }
 
-  Needs<ReadsClock, ReadsConfig, ReadsLive> s_;
+  Needs<ReadsClock, ReadsConfig> s_;
+  const Transitions& transitions_;
   std::size_t under_way_ = 0;
   UsesSyncs::List peers_;
   Instant until_ = Instant::max();

@@ -265,6 +265,7 @@ TEST_CASE("rights: a pardon does not revive a waiting event of the revoked crede
   lab.world.run_for(1s);
   REQUIRE_FALSE(sim::revoke(lab.world, AccessLab::kOps1, AccessLab::kRuled, {}, Serial{1}));
   lab.send(AccessLab::kOps1, "pardoned");
+  lab.world.run_for(4s);  // it waits for the gap too
   REQUIRE(lab.heard(AccessLab::kRuled).size() == 1);
   CHECK(lab.heard(AccessLab::kRuled).front().topic == "pardoned");
 }

@@ -109,7 +109,7 @@ TEST_CASE("an event is for its time, and five seconds for clocks that differ") {
 TEST_CASE("an event of an earlier generation counts; a fresh one of a later generation or serial waits for that") {
   Lab lab;
   lab.move_to_generation(3, 5, 1);
-  lab.pass(2s);  // the wait after a restart (restarts.h)
+  lab.run(2s);  // the wait after a restart (restarts.h)
   EventHeader e = lab.header(3, 1);
   e.generation = Generation{4};
   CHECK(lab.say(3, e));
@@ -126,8 +126,7 @@ TEST_CASE("an event of an earlier generation counts; a fresh one of a later gene
   CHECK(lab.say(3, e));
   REQUIRE(lab.heard.size() == 1);
   lab.move_to_generation(3, 6, 1);  // the same sequence in the next life is another event: it has waited for this
-  lab.pass(2s);
-  lab.hear(lab.f.node().on_timer(lab.f.now()));
+  lab.run(2s);
   CHECK(lab.heard.size() == 2);
   CHECK(lab.heard.back().sequence == Sequence{1});
   e.generation = Generation{6};

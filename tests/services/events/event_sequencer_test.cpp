@@ -30,12 +30,6 @@ struct OrderLab : EventLab {
     s.joined = true;
     for (const std::size_t i : {3U, 4U}) s.table.find(id(i))->own_events().begin(Sequence{1});
   }
-  void run(std::chrono::milliseconds span) {
-    for (std::int64_t ms = 0; ms < span.count(); ms += 50) {
-      pass(50ms);
-      hear(f.node().on_timer(f.now()));
-    }
-  }
   std::vector<std::uint64_t> sequences() const {
     std::vector<std::uint64_t> out;
     for (const Told& t : heard) out.push_back(t.sequence.value);
@@ -85,7 +79,7 @@ TEST_CASE("who joins late is told the live events of a burst as they were sent")
 TEST_CASE("a node that catches up holds only events with an unknown predecessor") {
   OrderLab lab;
   CHECK(lab.say(4, lab.header(4, 1)));
-  lab.syncs().on_gap();
+  lab.syncs().on_resume();
   CHECK(lab.say(3, lab.header(3, 1)));
   CHECK(lab.say(4, lab.header(4, 2)));
   CHECK(lab.sequences() == OrderLab::Numbers{1, 2});
@@ -95,14 +89,25 @@ TEST_CASE("a node that catches up holds only events with an unknown predecessor"
 
 TEST_CASE("catching up ends after syncs with three different peers, or one wait after the first sync") {
   OrderLab lab;
-  lab.syncs().on_gap();
-  lab.pass(1s);
+  lab.syncs().on_resume();
+  lab.run(1s);
   for (const std::size_t peer : {1U, 2U, 2U, 1U}) lab.syncs().on_synced(lab.id(peer));
-  lab.pass(OrderLab::kWait - 1ms);
+  lab.run(OrderLab::kWait - 50ms);
   CHECK(lab.syncs().is_catching_up());
   SUBCASE("a third peer") { lab.syncs().on_synced(lab.id(3)); }
-  SUBCASE("the time") { lab.pass(1ms); }
+  SUBCASE("the time") { lab.run(50ms); }
   CHECK_FALSE(lab.syncs().is_catching_up());
+}
+
+TEST_CASE("a long pause makes a node catch up, and a short stall does not") {
+  for (const auto pause : {2s, 10s}) {
+    sim::World world(56);
+    form_cluster(world, 3);
+    world.run_for(5s);
+    NodeCore& node = world.core(1);
+    node.on_timer(CoreAccess::impl(node).state.now + pause);
+    CHECK(node.services().get<SyncProgress>().is_catching_up() == (pause == 10s));
+  }
 }
 
 TEST_CASE("the store keeps a waiting event beyond its TTL") {

@@ -35,6 +35,13 @@ struct EventLab {
     f.advance(by);
     passed += by.count();
   }
+  // Also runs the timers, so the node sees no pause.
+  void run(std::chrono::milliseconds span) {
+    for (std::int64_t ms = 0; ms < span.count(); ms += 50) {
+      pass(50ms);
+      hear(f.node().on_timer(f.now()));
+    }
+  }
 
   EventHeader header(std::size_t origin, std::uint64_t sequence, std::string_view payload = {}) const {
     EventHeader e;
