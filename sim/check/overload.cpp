@@ -1,8 +1,11 @@
 // The two promises to members that share a host which is short of CPU (membership/spread/overload.h):
 //  * None of them reports another running one as failed.
 //  * With kEnough times their idle cost, they return to that cost within kRecovery periods, and suspect no running
-//    member. The time starts again with each action. After a start, it is at least a period for each member. Crashes
-//    add the time that the spare CPU needs for kLossCost at each survivor, and at least a period each.
+//    member. The time starts again with each action. After a start, it is at least a period for each member.
+//
+// After several crashes, the time starts when the last is reported as failed, which crash-is-failed bounds. Each crash
+// after the first adds the time that the spare CPU needs for kLossCost at each survivor, and at least a period. A node
+// that lacks a death quorum asks for accusations once a period, which is part of its idle cost.
 //
 // Both need all members on the host, and nothing else that could explain a failure or a cost: no attacker, router,
 // pause or fault of the network.
@@ -28,6 +31,7 @@ class OverloadEnds final : public Checker {
 
   void on_event(const Stage& stage, const Recorded& r) override {
     const auto subject = r.event.kind == Event::Kind::member_failed ? stage.world.find(r.event.id) : std::nullopt;
+    if (subject && !stage.cast[*subject].running && crashes_ > 1) idle_at_ = stage.world.now();
     if (!subject || !stage.cast.is_reader(*subject) || !is_promised(stage)) return;
     if (look_into(stage.world, *subject).generation != r.event.generation) return;
     violated(stage, name_of(stage, r.node) + " has failed " + name_of(stage, *subject) + ", which runs on its host",
@@ -43,7 +47,9 @@ class OverloadEnds final : public Checker {
     const Duration idle = running * World::kIdleCost * (1s / 1ms) / (period / 1ms);
     const bool is_owed = is_promised(stage) && stage.world.host_cpu_per_second() >= kEnough * idle;
     if (stage.world.is_on_shared_host(0)) in_force(is_owed);
-    if (!is_owed || (used <= idle * 5 / 4 && !has_suspect(stage))) idle_at_ = stage.world.now();
+    const Duration questions =
+        is_owed && crashes_ > 1 ? count_askers(stage) * kQuestionCost * (1s / 1ms) / (period / 1ms) : Duration{};
+    if (!is_owed || (used <= idle * 5 / 4 + questions && !has_suspect(stage))) idle_at_ = stage.world.now();
     if (!is_owed) return;
     const Duration spare = stage.world.host_cpu_per_second() - idle;
     // One crash fits into kRecovery.
@@ -60,8 +66,9 @@ class OverloadEnds final : public Checker {
 
  private:
   static constexpr std::int64_t kRecovery = 60, kEnough = 2;
-  static constexpr Duration kLossCost = 4ms;  // the probes and accusations of one lost member
-  static constexpr int kWindow = 5;           // seconds
+  static constexpr Duration kLossCost = 4ms;        // the probes and accusations of one lost member
+  static constexpr Duration kQuestionCost = 400us;  // two wake-ups, two datagrams at both ends, and their rumors
+  static constexpr int kWindow = 5;                 // seconds
 
   static bool is_promised(const Stage& stage) {
     using What = Action::What;
@@ -73,6 +80,16 @@ class OverloadEnds final : public Checker {
     };
     return stage.world.is_on_shared_host(0) && s.cluster.is_defended() && s.adversaries.empty() && s.nats.empty() &&
            s.ports.empty() && s.network.loss_ppm.value_or(0) == 0 && std::ranges::all_of(s.actions, is_plain);
+  }
+
+  static std::int64_t count_askers(const Stage& stage) {
+    const auto lacks_quorum = [](const Member* m) { return m->state == MemberState::unreachable && !m->lapsed; };
+    std::int64_t askers = 0;
+    for (World::Index reader = 0; reader < stage.cast.size(); ++reader) {
+      if (!stage.cast.is_reader(reader)) continue;
+      askers += std::ranges::any_of(look_into(stage.world, reader).table.unsettled(), lacks_quorum) ? 1 : 0;
+    }
+    return askers;
   }
 
   static bool has_suspect(const Stage& stage) {
