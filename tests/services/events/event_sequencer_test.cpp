@@ -89,6 +89,7 @@ TEST_CASE("a node that catches up holds only events with an unknown predecessor"
 
 TEST_CASE("catching up ends after syncs with three different peers, or one wait after the first sync") {
   OrderLab lab;
+  for (std::size_t i = 1; i < 6; ++i) lab.tell(lab.f.person(i).core_record, {}, RumorKind::core);
   lab.syncs().on_resume();
   lab.run(1s);
   for (const std::size_t peer : {1U, 2U, 2U, 1U}) lab.syncs().on_synced(lab.id(peer));
