@@ -171,38 +171,49 @@ Failure writable_by_others(const fs::path& path, mode_t mode) {
               shell_word(path));
 }
 
-// The owner of a directory or a link on the way can put something else in its place. In a user namespace, root's
-// directories show another id, so the owner of / counts as root.
-Fallible<void> check_owner_on_way(const fs::path& step) {
-  struct stat status {};
-  struct stat top {};
-  if (::lstat(step.c_str(), &status) != 0 || ::stat("/", &top) != 0) return os_failure("examine", step, errno);
-  if (status.st_uid == 0 || status.st_uid == geteuid() || status.st_uid == top.st_uid) return success();
-  return fail(step.string() + " belongs to user " + std::to_string(status.st_uid) +
-              ", who could replace the files below it; use a place that belongs to root, such as /etc");
+constexpr mode_t kOthersWrite = S_IWGRP | S_IWOTH;
+constexpr int kLinksFollowedMax = 40;  // as in the kernel
+
+// Checks every directory and link on the way to the absolute `path`, because each can redirect it. In a user
+// namespace, root's directories show another id, so the owner of / counts as root.
+Fallible<void> check_way_to(const fs::path& path, int& links_left) {
+  fs::path step;
+  uid_t top_owner = 0;
+  for (const fs::path& part : path) {
+    step /= part;
+    struct stat status {};
+    if (::lstat(step.c_str(), &status) != 0) return os_failure("examine", step, errno);
+    if (!step.has_relative_path()) top_owner = status.st_uid;
+    if (status.st_uid != 0 && status.st_uid != geteuid() && status.st_uid != top_owner) {
+      return fail(step.string() + " belongs to user " + std::to_string(status.st_uid) +
+                  ", who could replace the files below it; use a place that belongs to root, such as /etc");
+    }
+    if (S_ISLNK(status.st_mode)) {
+      std::error_code error;
+      const fs::path target = fs::read_symlink(step, error);
+      if (error || --links_left < 0) return os_failure("examine", step, error ? error.value() : ELOOP);
+      // The parent is resolved first, so that its links are not counted again.
+      const fs::path parent = fs::canonical(step.parent_path(), error);
+      if (error) return os_failure("examine", step, error.value());
+      BOOST_OUTCOME_TRYV(check_way_to(parent / target, links_left));
+    } else if ((status.st_mode & kOthersWrite) != 0 && (status.st_mode & S_ISVTX) == 0) {
+      return writable_by_others(step, status.st_mode);
+    }
+  }
+  return success();
 }
 
 Fallible<void> check_protected(const fs::path& path, const struct stat& status) {
-  constexpr mode_t kOthersWrite = S_IWGRP | S_IWOTH;
   if (status.st_uid != 0 && status.st_uid != geteuid()) {
     return fail(path.string() + " belongs to user " + std::to_string(status.st_uid) +
                 ", who is neither root nor this user; run: chown root " + shell_word(path));
   }
   if ((status.st_mode & kOthersWrite) != 0) return writable_by_others(path, status.st_mode);
   std::error_code error;
-  // The first path leads to a link, and the second to its target.
-  for (fs::path above : {fs::absolute(path, error), fs::canonical(path, error)}) {
-    if (error) return os_failure("examine", path, error.value());
-    while (above.has_relative_path()) {
-      BOOST_OUTCOME_TRYV(check_owner_on_way(above));
-      above = above.parent_path();
-      struct stat folder {};
-      if (::stat(above.c_str(), &folder) != 0) return os_failure("examine", above, errno);
-      if ((folder.st_mode & kOthersWrite) != 0 && (folder.st_mode & S_ISVTX) == 0)
-        return writable_by_others(above, folder.st_mode);
-    }
-  }
-  return success();
+  const fs::path absolute = fs::absolute(path, error);
+  if (error) return os_failure("examine", path, error.value());
+  int links_left = kLinksFollowedMax;
+  return check_way_to(absolute, links_left);
 }
 
 Fallible<ByteVector> read_opened(const Descriptor& file, const fs::path& path, const struct stat& status,

@@ -92,8 +92,11 @@ class ConfigDirectory(unittest.TestCase):
         target = self.root / "elsewhere/target"
         target.parent.mkdir()
         target.write_text(rule("user:linked"))
-        (self.added / "link.toml").symlink_to(target)
-        for path in (self.added, self.added.parent, self.add("a.toml", ""), target, target.parent):
+        between = self.root / "between"
+        between.mkdir()
+        (between / "current").symlink_to("../elsewhere")
+        (self.added / "link.toml").symlink_to(between / "current/target")
+        for path in (self.added, self.added.parent, self.add("a.toml", ""), target, target.parent, between):
             for mode in (0o775, 0o757):
                 path.chmod(mode)
                 self.check(2, "chmod go-w")
