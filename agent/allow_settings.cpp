@@ -96,8 +96,10 @@ std::vector<std::string> missing_pool_warnings(const AgentSettings& settings) {
 std::vector<std::string> ineffective_rule_warnings(const AgentSettings& settings) {
   std::vector<std::string> out = settings.allow.hidden();
   for (std::string& line : settings.allow.mistaken_patterns()) out.push_back(std::move(line));
-  for (const std::string& file : settings.ignored_files)
-    out.push_back(file + " is ignored, because its name does not end in .toml; rename or remove it");
+  const char* const why = settings.config_dir.empty()
+                              ? "config_dir is not set; set it to that directory, at the top of the main file"
+                              : "its name does not end in .toml; rename or remove it";
+  for (const std::string& file : settings.ignored_files) out.push_back(file + " is ignored, because " + why);
   return out;
 }
 

@@ -18,7 +18,6 @@ namespace {
 Problems config_dir_problem(const std::string& message) { return {one_line("config_dir: " + message)}; }
 
 Fallible<std::set<std::string>> list_config_directory(const std::filesystem::path& path) {
-  BOOST_OUTCOME_TRYV(check_protected_directory(path));
   std::set<std::string> names;
   std::error_code error;
   for (std::filesystem::directory_iterator at(path, error), end; !error && at != end; at.increment(error)) {
@@ -34,6 +33,18 @@ Fallible<std::set<std::string>> list_config_directory(const std::filesystem::pat
 
 bool is_hidden_or_backup(std::string_view name) {
   return name.starts_with('.') || name.starts_with('#') || name.ends_with('~');
+}
+
+// An upgrade creates agent.d but keeps the main file, which then lacks the setting.
+std::vector<std::string> unread_files_beside(const std::filesystem::path& main_file) {
+  const std::filesystem::path usual = std::filesystem::path(main_file).replace_extension(".d");
+  std::vector<std::string> out;
+  const auto names = list_config_directory(usual);
+  if (!names) return out;
+  for (const std::string& name : names.value()) {
+    if (name.ends_with(".toml") && !is_hidden_or_backup(name)) out.push_back(one_line((usual / name).string()));
+  }
+  return out;
 }
 
 bool is_outside_added_tables(const GivenSetting& given) {
@@ -54,6 +65,8 @@ void append_config_file(std::vector<GivenSetting>& all, const std::vector<GivenS
 }  // namespace
 
 Result<ConfigDirectory, Problems> read_config_directory(const std::filesystem::path& path) {
+  if (const auto checked = check_protected_directory(path); !checked)
+    return config_dir_problem(checked.error().message);
   const auto names = list_config_directory(path);
   if (!names) return config_dir_problem(names.error().message);
   ConfigDirectory out;
@@ -94,7 +107,10 @@ Result<std::vector<GivenSetting>, Problems> merge_config_files(const std::vector
 Result<EffectiveSettings, Problems> resolve_with_directory(const std::vector<GivenSetting>& file,
                                                            const std::vector<GivenSetting>& flags) {
   BOOST_OUTCOME_TRY(EffectiveSettings out, resolve_settings(file, flags));
-  if (out.settings.config_dir.empty()) return out;
+  if (out.settings.config_dir.empty()) {
+    if (!file.empty()) out.settings.ignored_files = unread_files_beside(file.front().file);
+    return out;
+  }
   BOOST_OUTCOME_TRY(ConfigDirectory directory, read_config_directory(out.settings.config_dir));
   BOOST_OUTCOME_TRY(const auto merged, merge_config_files(directory.files, file));
   BOOST_OUTCOME_TRY(out, resolve_settings(merged, flags));

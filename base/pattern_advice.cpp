@@ -9,7 +9,8 @@ std::optional<std::string> advise_on_wildcard(const std::string& pattern) {
     meant += c;
   }
   if (meant == pattern) return std::nullopt;
-  return "'" + pattern + "' is not read as a regular expression, so its dot matches only a dot; for any text, write '" +
+  return "'" + pattern +
+         "' is not read as a regular expression, so it needs a dot in the name; if you did not mean a dot, write '" +
          meant + "'";
 }
 

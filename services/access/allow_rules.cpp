@@ -228,7 +228,7 @@ std::vector<std::string> AllowRules::hidden() const {
       const std::string& earlier = all()[last].text.origin;
       out.push_back(placed_rule_name(all()[i], i) + " never decides '" + std::string(trim(word)) + "', because rule " +
                     std::to_string(last + 1) + (earlier.empty() ? "" : " (" + earlier + ")") +
-                    " matches first; move it above that rule");
+                    " matches first; move it above that rule, or into a file that is read earlier");
     }
   }
   return out;
@@ -242,7 +242,11 @@ std::vector<std::string> AllowRules::mistaken_patterns(std::span<const std::stri
       if (const auto advice = advise_on_wildcard(pattern)) out.push_back(placed_rule_name(rule, i) + ": " + *advice);
     };
     for (const AllowTarget& target : rule.on) {
-      if (target.is_prefix && ends_with_stray_dot(target.name)) add(target.name + "*");
+      if (!target.is_prefix || !target.name.ends_with('.')) continue;
+      // `deploy.*` leaves `deploy` to a later rule, which may need only one signer.
+      const std::string_view stem = std::string_view(target.name).substr(0, target.name.size() - 1);
+      const bool misses_stem = rule.text.signers > 1 && find(target.kind, stem).value_or(kRulesMax) > i;
+      if (misses_stem || ends_with_stray_dot(target.name)) add(target.name + "*");
     }
     for (const AllowTerm& term : rule.from) {
       const auto matches = [&term](const std::string& name) { return matches_pattern(term.value, name); };

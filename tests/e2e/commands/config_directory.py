@@ -64,6 +64,13 @@ class ConfigDirectory(unittest.TestCase):
         self.add("deploy.conf", "not TOML")
         self.check(0, "deploy.conf is ignored")
 
+    def test_a_forgotten_setting_is_reported(self):
+        self.main = self.root / "etc/agent.toml"
+        self.main.write_text(rule("*"))
+        self.assertEqual(self.check(0), "")
+        self.add("deploy.toml", rule("user:deploy"))
+        self.check(0, "deploy.toml is ignored, because config_dir is not set")
+
     def test_errors_name_the_file(self):
         self.add("a.toml", CHECK)
         for text in ("[[allow", 'log = "json"', "[tags]", "[[pool]]", rule("usr"), "[[handler]]", CHECK, "#" * 70_000):
@@ -116,6 +123,8 @@ class ConfigDirectory(unittest.TestCase):
         self.assertEqual(self.check(0), "")
         self.add("a.toml", rule("user:deploy-.*", "name:web-.*"))
         self.assertRegex(self.check(0), r"write 'deploy-\*'\n.*write 'web-\*'")
+        self.add("a.toml", rule("user:deploy.*") + "signers = 2\n")
+        self.check(0, "write 'deploy*'")
 
     def test_a_running_agent(self):
         p = self.place
