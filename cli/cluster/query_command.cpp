@@ -75,13 +75,25 @@ struct AnswerCounts {
   std::size_t from_handler = 0;  // also from one that failed
   std::size_t without_handler = 0;
   std::size_t refused = 0;
+  std::string last_without_handler{};  // that member's name; empty if it is in another pool
 
   void add(const api::QueryAnswer& answer) {
-    if (answer.status == "received") ++without_handler;
+    if (answer.status == "received") {
+      ++without_handler;
+      last_without_handler = answer.pool ? "" : answer.member;
+    }
     if (answer.status == "answered" || answer.status == "failed")
       ++(is_refused_answer(answer) ? refused : from_handler);
   }
 };
+
+// An acknowledgement counts as an answer, because a query without handlers serves as a ping. The asker's own does not.
+bool is_refused_by_all(const std::string& dir, const AnswerCounts& counts) {
+  if (counts.refused == 0 || counts.from_handler > 0 || counts.without_handler > 1) return false;
+  if (counts.without_handler == 0) return true;
+  const auto status = ask_status(dir);
+  return status && status.value().name == counts.last_without_handler;
+}
 
 // "n2: up 3 days"; further lines of an answer are indented. Empty: there is nothing to say yet.
 std::string answer_line(const api::QueryAnswer& answer) {
@@ -147,7 +159,7 @@ Fallible<int> query(const QueryFlags& o) {
     if (!print_now(o.json ? api::json_text(line) + "\n" : shown())) return 0;
     if (end.asked && !o.zone) warn_of_lost_sites(o.dir);
     if (end.asked == 0U) return fail_to_select(o);
-    if (end.asked && counts.refused > 0 && counts.from_handler == 0) {
+    if (end.asked && is_refused_by_all(o.dir, counts)) {
       return fail("[[allow]] rules refused the query, and no handler answered; ask from a member that the rules allow");
     }
     // Without acknowledgements silence says nothing.
@@ -177,7 +189,7 @@ void add_query_command(CLI::App& app, Chosen& chosen) {
   c->add_flag("--short-answers", o->short_answers, "Take only the first 900 bytes of each answer; the rest needs TCP");
   c->footer(
       "The command ends when all selected members have answered. Exit 1 if some do not.\n"
-      "Also exit 1 if rules refused the query and no handler answered. A failed handler counts as an answer.\n"
+      "Also exit 1 if rules refused every answer. A failed handler counts as an answer.\n"
       "A member answers with a handler for `query:NAME`; without one it only acknowledges the query.\n"
       "An answer may have 16 MiB, and all large answers together 64 MiB. Others are cut to 900 bytes.\n"
       "If gateways forward the query, members of other pools answer too, as POOL/MEMBER, with at most 1 MiB each.");

@@ -56,6 +56,11 @@ class Reports(unittest.TestCase):
         self.assertNotIn("has failed", self.says("query load --dir n2", "0 of 2 answered; 2 refused", code=1))
         self.says("query load --json --dir n2", code=1)
         self.says("query load --dir n1", "its handler has failed")
+        self.place.node("n3")
+        self.place.start("n3", join=["n1"])  # without rules and handlers, it only acknowledges
+        wait(lambda: self.place.all_alive(["n1", "n2", "n3"]), 30)
+        self.says("query load --dir n2", "2 refused")
+        self.says("query load --dir n3", "2 refused", code=1)
 
     def test_signers_are_counted(self):
         def waiting():
@@ -73,6 +78,8 @@ class Reports(unittest.TestCase):
             self.says(f"{send} n2", "2 of 2 signers")
             self.says(f"{send} n2", "not delivered again")
             self.assertEqual(waiting(), [["n2"]])
+        self.says("event deploy v2\u00a0 --dir n2")
+        self.says("signers --dir n2", r'"v2\xc2\xa0"')
 
     def test_patterns_in_the_wrong_syntax(self):
         self.start_two([])
