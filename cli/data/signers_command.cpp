@@ -14,11 +14,17 @@ struct SignersFlags {
   bool json = false;
 };
 
-// Text is shown as a JSON string, because a blank or a line break at its end makes it a different event.
+// Text is quoted and escaped, because a blank or an invisible character makes it a different event.
 std::string waiting_payload_text(const api::WaitingEvent& event) {
   if (event.root) return format_bytes(event.size) + " with the root " + *event.root;
   const std::string payload = event.payload.value_or("");
-  return event.payload_encoding == "base64" ? "base64:" + payload : api::json_text(payload);
+  if (event.payload_encoding == "base64") return "base64:" + payload;
+  std::string out;
+  for (const char c : api::json_text(payload)) {
+    const std::string one(1, c);
+    out += static_cast<unsigned char>(c) < 0x80 ? one : "\\x" + to_hex(as_bytes(one));
+  }
+  return out;
 }
 
 Row waiting_event_row(const api::WaitingEvent& event) {
