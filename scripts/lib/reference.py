@@ -205,7 +205,7 @@ def fields(value: object, depth: int = 2) -> str:
 
 
 def notices(node: Path) -> str:
-    names = re.findall(r'case Event::Kind::\w+: return \{"(\w+)"', (ROOT / "node/core/core.cpp").read_text())
+    names = re.findall(r'case \w+::Kind::\w+: return \{"(\w+)"', (ROOT / "node/core/core.cpp").read_text())
     if set(names) != set(NOTICES):
         sys.exit(f"reference.py: update scripts/lib/reference_notices.py for {sorted(set(names) ^ set(NOTICES))}")
     of_services = {row["name"]: row["description"] for row in json.loads(get(node, "/v1/notices"))}
