@@ -40,7 +40,7 @@ def host_ticks() -> tuple[int, int]:
     cores = {f"cpu{number}" for number in os.sched_getaffinity(0)}
     with open("/proc/stat", encoding="ascii") as stat:
         rows = [[int(word) for word in words[1:9]] for words in map(str.split, stat) if words[0] in cores]
-    return sum(row[3] + row[4] for row in rows), sum(map(sum, rows))
+    return sum(row[3] + row[4] for row in rows), sum(sum(row) for row in rows)
 
 
 class RealCluster(Quorumor):
@@ -215,7 +215,8 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="scripts/scale", description=__doc__)
     parser.add_argument("program", help=argparse.SUPPRESS)
     parser.add_argument("--real", metavar="N", type=int, required=True, help="the number of agents, 20 to 5000")
-    parser.add_argument("--only", default=",".join(DEFAULT_PARTS), help="parts, from %(default)s (the default) and mass-loss")
+    parser.add_argument("--only", default=",".join(DEFAULT_PARTS),
+                        help="parts, from %(default)s (the default) and mass-loss")
     given = parser.parse_args()
     if not 20 <= given.real <= 5000 or not set(given.only.split(",")) <= set(PARTS):
         parser.error(f"--real takes 20 to 5000, and --only takes {', '.join(PARTS)}")
