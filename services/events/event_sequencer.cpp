@@ -34,8 +34,8 @@ bool EventSequencer::add(const Delivery& event) {
   const EventKey key = key_of_delivery(event);
   const EventStore::Held* const held = store_.find(key);
   if (held == nullptr) return false;
+  incomplete_orders_.erase(key);
   if (is_gateway_news(event)) {
-    incomplete_orders_.erase(key);
     add_placeholder(key);
     deliveries_.add(key.origin, key.at);
     gate_.deliver(event);
@@ -55,12 +55,14 @@ bool EventSequencer::add(const Delivery& event) {
 
 void EventSequencer::await(const Delivery& event) {
   const EventKey key = key_of_delivery(event);
+  incomplete_orders_.erase(key);
   if (!is_gateway_news(event)) return void(queue_of(key).try_emplace(key));
-  if (event.topic == kRevokedName) incomplete_orders_.insert(key);
   add_placeholder(key);
+  if (event.topic == kRevokedName) incomplete_orders_.insert(key);
 }
 
 void EventSequencer::add_placeholder(const EventKey& key) {
+  incomplete_orders_.erase(key);
   const EventStore::Held* const held = store_.find(key);
   if (held == nullptr || held->turn != EventStore::Turn::none) return plan_advance();
   begin_wait(key, {.is_placeholder = true}, wait_max(s_.config.gossip_interval));
@@ -93,9 +95,9 @@ bool EventSequencer::give_up(const EventKey& key) {
   return true;
 }
 
-// An application's incomplete event stays until `give_up`, so that its loss is reported.
+// An incomplete event stays until `give_up`, so that its loss is reported. A liar may use its position again before
+// that, so each arrival first removes its key from `incomplete_orders_`.
 void EventSequencer::on_drop(const EventKey& key) {
-  if (incomplete_orders_.erase(key) > 0) plan_advance();
   const Queue& queue = queue_of(key);
   const auto found = queue.find(key);
   if (found == queue.end() || !found->second.deadline) return;

@@ -111,6 +111,22 @@ TEST_CASE("a long pause makes a node catch up, and a short stall does not") {
   }
 }
 
+TEST_CASE("an incomplete order is awaited until its loss is reported, or another event takes its position") {
+  for (const bool is_replaced : {false, true}) {
+    OrderLab lab;
+    EventSequencer& order = CoreAccess::impl(lab.f.node()).order;
+    const EventKey key = key_in_store(lab.header(3, 1));
+    Delivery orders{{Delivery::Kind::user_event, key.origin, "p3", key.at.generation}, std::string(kRevokedName)};
+    orders.sequence = key.at.sequence;
+    order.await(orders);
+    order.on_drop(key);
+    EventHeader statement = lab.header(3, 1);
+    statement.policy = EventPolicy::corroborated;
+    if (is_replaced) lab.say(3, statement);
+    CHECK(order.give_up(key) == !is_replaced);
+  }
+}
+
 TEST_CASE("the store keeps a waiting event beyond its TTL") {
   OrderLab lab;
   EventHeader ending = lab.header(3, 2);
