@@ -57,13 +57,18 @@ bool LateClaims::ask(Late& late) {
   const bool has_budget = s_.quotas.allows(s_.now, *origin, Channel::refutations, needed) &&
                           (is_doubted || s_.quotas.allows(s_.now, *origin, Channel::claims));
   if (!has_budget) return true;
-  const auto may_ask = [this](const Member& m) {
-    return is_peer(s_, m) && sender_.pacer().allows(m, MessageKind::want);
+  bool is_held_back = false;
+  const auto may_ask = [&](const Member& m) {
+    if (!is_peer(s_, m)) return false;
+    const bool has_room = sender_.pacer().allows(m, MessageKind::want);
+    is_held_back = is_held_back || !has_room;
+    return has_room;
   };
-  const bool asks_origin = late.tries++ % 2 == 0 && may_ask(*origin);
+  const bool asks_origin = late.tries % 2 == 0 && may_ask(*origin);
   Member* const whom =
       asks_origin ? origin
                   : s_.sampler.draw_one(s_.table.all(), [&](const Member& m) { return &m != origin && may_ask(m); });
+  if (whom != nullptr || !is_held_back) ++late.tries;
   if (whom == nullptr) return true;
   Message& question = sender_.blank(MessageKind::want);
   question.wants.push_back({RumorKind::core, late.origin, 0});

@@ -44,6 +44,7 @@ struct ServiceLab {
       return impl.end();
     });
     world.run_for(50ms);
+    REQUIRE((is_sent || is_paced));
     return is_sent;
   }
   std::uint64_t greetings(std::size_t node) { return counter_named(world.core(node).stats().counters, "greetings"); }
