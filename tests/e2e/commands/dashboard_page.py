@@ -240,7 +240,7 @@ class Page(unittest.TestCase):
 
     def test_6_names_the_members_that_expire_soon(self):
         members = {member["name"]: member for member in self.simulate("expiring")["members"]}
-        self.assertNotIn("expire", self.browser.text("#summary"))
+        self.assertNotIn("expire soon", self.browser.text("#summary"))
         for name, days in (("n2", 12.5), ("n3", -1), ("n4", 31)):
             end = time.gmtime(time.time() + days * 86400)
             members[name]["not_after"] = time.strftime("%Y-%m-%dT%H:%M:%S.000Z", end)

@@ -89,7 +89,7 @@ def admit(quorumor, folder, name, *roles):
 def check_headers(prefix):
     """A program includes nothing of ours but include/quorumor."""
     headers = sorted(str(p.relative_to(prefix)) for p in prefix.rglob("*.h"))
-    if headers != [f"include/quorumor/{name}.h" for name in ("fuzz", "node", "quorumor", "version")]:
+    if headers != [f"include/quorumor/{name}.h" for name in ("error_code", "fuzz", "node", "quorumor", "version")]:
         raise Failed(f"unexpected headers installed: {headers}")
 
 
