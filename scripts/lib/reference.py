@@ -230,7 +230,8 @@ def http_api(node: Path) -> str:
         "64-bit numbers are strings, and unknown keys in a request are errors. Success is 200, or 202 "
         'if the work continues in the background. An error has the body `{"error": "...", "code": "..."}` '
         "([error codes](errors.md)), with the status 400 for an "
-        "invalid request, 404 for an unknown path or member, 409 if the node's state prevents the action, or 503 if "
+        "invalid request, 404 for an unknown path or member, 405 for a wrong method, 409 if the node's state "
+        "prevents the action, 413 for a body that is too large, or 503 if "
         "there are too many connections.",
         "## Routes",
         table(["Route", "Description"], [[f"`{method} {path}`", text] for method, path, text in routes]),

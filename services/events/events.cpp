@@ -22,7 +22,8 @@ const char* to_string(BroadcastError error) noexcept {
     case BroadcastError::bad_name: return "an event's name is 1 to 64 letters, digits, '.', '_', '-' and ':'";
     case BroadcastError::too_large: return "an event's payload is at most 16 MiB";
     case BroadcastError::bad_ttl: return "an event's TTL is 1 ms to 1 hour";
-    case BroadcastError::no_ring: return "this node has no epoch key yet; let it join a cluster first";
+    case BroadcastError::no_ring:
+      return "this node has no epoch key yet; try again once it has joined its cluster or a new term";
     case BroadcastError::not_joined: return "this node has not joined a cluster yet";
     case BroadcastError::ending: return "this node is about to end";
     case BroadcastError::too_fast:
