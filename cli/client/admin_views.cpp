@@ -143,7 +143,7 @@ std::vector<std::pair<const char*, std::string>> warnings_of(const api::Status& 
   }
   if (s.lag && s.lag->recent_ms > 0) {
     out.emplace_back("overload", "lag " + text(s.lag->current_ms) + " ms, recently up to " + text(s.lag->recent_ms) +
-                                     " ms; failure detection and failover are slower, so check the host's load");
+                                     " ms; a long lag delays failure detection and failover");
   }
   if (s.shared_secret) {
     out.emplace_back(
