@@ -3,9 +3,10 @@
 //  * With kEnough times their idle cost, they return to that cost within kRecovery periods, and suspect no running
 //    member. The time starts again with each action. After a start, it is at least a period for each member.
 //
-// After several crashes, the time starts when the last is reported as failed, which crash-is-failed bounds. Each crash
-// after the first adds the time that the spare CPU needs for kLossCost at each survivor, and at least a period. A node
-// that lacks a death quorum asks for accusations once a period, which is part of its idle cost.
+// Crashes that are less than kRecovery periods apart form one loss. Its time starts at the later of two moments: when
+// the last crash is reported as failed, which crash-is-failed bounds, and when the spare CPU has given each survivor
+// kLossCost for each further crash, at no more than one crash per period. A node that lacks a death quorum asks for
+// accusations once a period, which is part of its idle cost.
 //
 // Both need all members on the host, and nothing else that could explain a failure or a cost: no attacker, router,
 // pause or fault of the network.
@@ -25,13 +26,16 @@ class OverloadEnds final : public Checker {
 
   void on_action(const Stage& stage, const std::string& what, World::Index /*node*/) override {
     has_newcomers_ = what == "start";
-    if (what == "crash") ++crashes_;
+    if (what != "crash") return;
+    if (stage.world.now() >= crashed_at_ + kRecovery * stage.scenario.cluster.config.probe_interval) crashes_ = 0;
+    crashed_at_ = stage.world.now();
+    ++crashes_;
     idle_at_ = stage.world.now();
   }
 
   void on_event(const Stage& stage, const Recorded& r) override {
     const auto subject = r.event.kind == Event::Kind::member_failed ? stage.world.find(r.event.id) : std::nullopt;
-    if (subject && !stage.cast[*subject].running && crashes_ > 1) idle_at_ = stage.world.now();
+    if (subject && !stage.cast[*subject].running && crashes_ > 1) detected_at_ = stage.world.now();
     if (!subject || !stage.cast.is_reader(*subject) || !is_promised(stage)) return;
     if (look_into(stage.world, *subject).generation != r.event.generation) return;
     violated(stage, name_of(stage, r.node) + " has failed " + name_of(stage, *subject) + ", which runs on its host",
@@ -55,8 +59,8 @@ class OverloadEnds final : public Checker {
     // One crash fits into kRecovery.
     const Duration for_losses = std::max<std::int64_t>(crashes_ - 1, 0) *
                                 std::max<Duration>(period, 1ms * (1000 * running * kLossCost / spare));
-    const Duration limit = std::max(kRecovery, has_newcomers_ ? running : 0) * period + for_losses;
-    if (stage.world.now() <= idle_at_ + limit + kWindow * 1s) return;
+    const Instant since = std::max({idle_at_, crashed_at_ + for_losses, detected_at_});
+    if (stage.world.now() <= since + std::max(kRecovery, has_newcomers_ ? running : 0) * period + kWindow * 1s) return;
     idle_at_ = stage.world.now();
     violated(stage,
              "the members still use " + std::to_string(100 * used / idle) + " % of their idle CPU time" +
@@ -108,7 +112,7 @@ class OverloadEnds final : public Checker {
   std::int64_t crashes_ = 0;
   bool has_newcomers_ = false;
   Duration used_{};
-  Instant idle_at_;
+  Instant idle_at_, crashed_at_, detected_at_;
 };
 
 }  // namespace
