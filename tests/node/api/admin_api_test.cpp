@@ -228,9 +228,9 @@ TEST_CASE("an event is sent, and a refusal is 400 for a bad event and 409 for th
   const char* const event = R"({"name":"deploy","payload":"v1","ttl_ms":50000})";
   const AdminAnswer early = c.n2.ask("POST", "/v1/event", event);
   CHECK(early.status == 409);
-  CHECK(
-      early.body ==
-      R"({"error":"this node has no epoch key yet; try again once it has joined its cluster or a new term","code":"not_joined"})");
+  CHECK(early.body ==
+        R"({"error":"this node has no epoch key yet; try again once it has joined its cluster or a new term",)"
+        R"("code":"not_joined"})");
   CHECK(c.n1.ask("POST", "/v1/event", R"({"name":"quorumor.x"})").status == 400);
   CHECK(c.n1.ask("POST", "/v1/event", event).status == 202);
   const Delivery sent = c.n1.wait_for(Event::Kind::user_event).delivery();
