@@ -3,11 +3,6 @@
 //  * With kEnough times their idle cost, they return to that cost within kRecovery periods, and suspect no running
 //    member. The time starts again with each action. After a start, it is at least a period for each member.
 //
-// Crashes that are less than kRecovery periods apart form one loss. Its time starts at the later of two moments: when
-// the last crash is reported as failed, which crash-is-failed bounds, and when the spare CPU has given each survivor
-// kLossCost for each further crash, at no more than one crash per period. A node that lacks a death quorum asks for
-// accusations once a period, which is part of its idle cost.
-//
 // Both need all members on the host, and nothing else that could explain a failure or a cost: no attacker, router,
 // pause or fault of the network.
 #include "sim/cast/inspect.h"
@@ -26,16 +21,11 @@ class OverloadEnds final : public Checker {
 
   void on_action(const Stage& stage, const std::string& what, World::Index /*node*/) override {
     has_newcomers_ = what == "start";
-    if (what != "crash") return;
-    if (stage.world.now() >= crashed_at_ + kRecovery * stage.scenario.cluster.config.probe_interval) crashes_ = 0;
-    crashed_at_ = stage.world.now();
-    ++crashes_;
     idle_at_ = stage.world.now();
   }
 
   void on_event(const Stage& stage, const Recorded& r) override {
     const auto subject = r.event.kind == Event::Kind::member_failed ? stage.world.find(r.event.id) : std::nullopt;
-    if (subject && !stage.cast[*subject].running && crashes_ > 1) detected_at_ = stage.world.now();
     if (!subject || !stage.cast.is_reader(*subject) || !is_promised(stage)) return;
     if (look_into(stage.world, *subject).generation != r.event.generation) return;
     violated(stage, name_of(stage, r.node) + " has failed " + name_of(stage, *subject) + ", which runs on its host",
@@ -51,16 +41,9 @@ class OverloadEnds final : public Checker {
     const Duration idle = running * World::kIdleCost * (1s / 1ms) / (period / 1ms);
     const bool is_owed = is_promised(stage) && stage.world.host_cpu_per_second() >= kEnough * idle;
     if (stage.world.is_on_shared_host(0)) in_force(is_owed);
-    const Duration questions =
-        is_owed && crashes_ > 1 ? count_askers(stage) * kQuestionCost * (1s / 1ms) / (period / 1ms) : Duration{};
-    if (!is_owed || (used <= idle * 5 / 4 + questions && !has_suspect(stage))) idle_at_ = stage.world.now();
-    if (!is_owed) return;
-    const Duration spare = stage.world.host_cpu_per_second() - idle;
-    // One crash fits into kRecovery.
-    const Duration for_losses = std::max<std::int64_t>(crashes_ - 1, 0) *
-                                std::max<Duration>(period, 1ms * (1000 * running * kLossCost / spare));
-    const Instant since = std::max({idle_at_, crashed_at_ + for_losses, detected_at_});
-    if (stage.world.now() <= since + std::max(kRecovery, has_newcomers_ ? running : 0) * period + kWindow * 1s) return;
+    if (!is_owed || (used <= idle * 5 / 4 && !has_suspect(stage))) idle_at_ = stage.world.now();
+    if (stage.world.now() <= idle_at_ + std::max(kRecovery, has_newcomers_ ? running : 0) * period + kWindow * 1s)
+      return;
     idle_at_ = stage.world.now();
     violated(stage,
              "the members still use " + std::to_string(100 * used / idle) + " % of their idle CPU time" +
@@ -70,9 +53,7 @@ class OverloadEnds final : public Checker {
 
  private:
   static constexpr std::int64_t kRecovery = 60, kEnough = 2;
-  static constexpr Duration kLossCost = 4ms;        // the probes and accusations of one lost member
-  static constexpr Duration kQuestionCost = 400us;  // two wake-ups, two datagrams at both ends, and their rumors
-  static constexpr int kWindow = 5;                 // seconds
+  static constexpr int kWindow = 5;  // seconds
 
   static bool is_promised(const Stage& stage) {
     using What = Action::What;
@@ -84,16 +65,6 @@ class OverloadEnds final : public Checker {
     };
     return stage.world.is_on_shared_host(0) && s.cluster.is_defended() && s.adversaries.empty() && s.nats.empty() &&
            s.ports.empty() && s.network.loss_ppm.value_or(0) == 0 && std::ranges::all_of(s.actions, is_plain);
-  }
-
-  static std::int64_t count_askers(const Stage& stage) {
-    const auto lacks_quorum = [](const Member* m) { return m->state == MemberState::unreachable && !m->lapsed; };
-    std::int64_t askers = 0;
-    for (World::Index reader = 0; reader < stage.cast.size(); ++reader) {
-      if (!stage.cast.is_reader(reader)) continue;
-      askers += std::ranges::any_of(look_into(stage.world, reader).table.unsettled(), lacks_quorum) ? 1 : 0;
-    }
-    return askers;
   }
 
   static bool has_suspect(const Stage& stage) {
@@ -109,10 +80,9 @@ class OverloadEnds final : public Checker {
 
   SharedPtr shared_;
   int seconds_ = 0;
-  std::int64_t crashes_ = 0;
   bool has_newcomers_ = false;
   Duration used_{};
-  Instant idle_at_, crashed_at_, detected_at_;
+  Instant idle_at_;
 };
 
 }  // namespace
