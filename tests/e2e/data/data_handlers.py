@@ -61,6 +61,7 @@ class Handlers(unittest.TestCase):
         c.kill("n2")
         hold.unlink()
         c.launch("n2")
+        c.ok("n2", "wait")
         c.ok("n2", "event", "file", "end")
         wait(lambda: b"end\n" in self.read("n2.files")[len(message + event):], PATIENCE)
         self.assertTrue(self.read("n2.files") == message + event + b"end\n")
