@@ -28,12 +28,15 @@ class Packaged(unittest.TestCase):
         self.place = Place(PROGRAM)
         self.addCleanup(self.place.close)
         self.config = pathlib.Path(self.place.path("agent.toml"))
+        template = pathlib.Path(self.place.path("share"), "agent.toml")
+        template.parent.mkdir()
+        template.write_text(self.shipped("systemd/agent.toml"), encoding="utf-8")
 
     def shipped(self, name):
         """A file of packaging/, with this test's paths."""
         text = (PACKAGING / name).read_text(encoding="utf-8").replace("-o quorumor -g quorumor ", "")
         return (text.replace("/etc/quorumor", self.place.root).replace("/usr/local/bin/quorumor", PROGRAM)
-                .replace("/usr/share/quorumor", str(PACKAGING / "systemd")))
+                .replace("/usr/share/quorumor", self.place.path("share")))
 
     def unit(self, key):
         lines = re.findall(rf"^{key}=(.*)$", self.shipped("systemd/quorumor.service"), re.M)
