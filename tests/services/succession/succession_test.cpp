@@ -262,11 +262,10 @@ TEST_CASE("succession: the last claim of a forgotten member stays old, and the m
 TEST_CASE("succession: a waiting event is delivered only if the order lists its origin") {
   SuccessionLab lab;
   sim::World& world = lab.world;
-  world.crash(1);
+  // Each origin skips a sequence, so its event waits for a predecessor.
+  for (const sim::World::Index origin : {2U, 3U}) ++CoreAccess::impl(world.core(origin)).state.next_event.value;
   REQUIRE_FALSE(world.broadcast(2, "listed", "x"));
   REQUIRE_FALSE(world.broadcast(3, "unlisted", "x"));
-  world.run_for(1s);
-  world.start(1);
   REQUIRE(lab.within(1s, [&] { return CoreAccess::impl(world.core(1)).events.order.size() == 2; }));
   REQUIRE(sim::begin_term(world, lab.root, lab.plan(true, {3})));
   lab.give(1);
