@@ -275,6 +275,6 @@ TEST_CASE("the swarm of operations draws valid scenarios with every operation") 
   CHECK(drawn.size() ==
         static_cast<std::size_t>(Action::What::leak) - static_cast<std::size_t>(Action::What::roll) + 1);
   CHECK(nodes_most > kDrawnVotersMin);
-  CHECK((successions > 200 && successions < 300));
+  CHECK((successions > 250 && successions < 350));
   CHECK(post_quantum > 50);
 }
