@@ -24,14 +24,15 @@ class Retirements final : public Checker {
     under_ = frame ? frame->under->epoch() : Epoch{};
     speaker_ = from;
     if (from == World::kNobody && frame) speaker_ = sealed_by(stage, to, *frame);
+    acked_before_.clear();
+    if (!may_carry(stage)) return;
+    for (const Member* const m : state.table.all()) acked_before_[m] = acked_by(stage, to, *m);
   }
 
   void on_delivered(const Stage& stage, World::Index, World::Index to, Bytes) override {
     if (speaker_ == World::kNobody || accepted_messages(look_into(stage.world, to)) == before_) return;
     note(stage, to, speaker_, under_);
-    const bool may_carry =
-        !stage.world.is_running(speaker_) || look_into(stage.world, speaker_).counters.frames_carried > 0;
-    if (may_carry) note_inner(stage, to);
+    if (may_carry(stage)) note_inner(stage, to);
   }
 
   void on_second(const Stage& stage) override {
@@ -84,12 +85,19 @@ class Retirements final : public Checker {
       if (speaker) note(stage, reader, *speaker, state.contacts[*m].used.epoch);
     }
   }
-  // Any pair may use a detour, so a relay's frame may have contained another member's.
+  // Any pair may use a detour, so a relay's frame may contain another member's.
+  bool may_carry(const Stage& stage) const {
+    if (speaker_ == World::kNobody) return false;
+    return !stage.world.is_running(speaker_) || look_into(stage.world, speaker_).counters.frames_carried > 0;
+  }
+  // An inner ack that arrives out of order does not change `last_heard`.
   void note_inner(const Stage& stage, World::Index reader) {
     const NodeParts& state = look_into(stage.world, reader);
     for (const Member* const m : state.table.all()) {
-      const auto speaker = state.contacts[*m].last_heard == state.now ? stage.world.find(m->id()) : std::nullopt;
-      if (speaker) note(stage, reader, *speaker, state.contacts[*m].used.epoch);
+      const auto& contact = state.contacts[*m];
+      const bool has_spoken = contact.last_heard == state.now || acked_by(stage, reader, *m) != acked_before_[m];
+      const auto speaker = has_spoken ? stage.world.find(m->id()) : std::nullopt;
+      if (speaker) note(stage, reader, *speaker, contact.used.epoch);
     }
   }
   // An ack that brings its sender's restart erases the note of its own frame, so only the note of the ack shows it.
@@ -98,9 +106,12 @@ class Retirements final : public Checker {
     const Member* const member = held_by(stage.world, r.node, r.event.id);
     const auto speaker = stage.world.find(r.event.id);
     if (!stage.world.is_routed() || member == nullptr || !speaker) return;
-    note(stage, r.node, *speaker, CoreAccess::impl(stage.world.peek(r.node)).epochs.acked_by(*member));
+    note(stage, r.node, *speaker, acked_by(stage, r.node, *member));
   }
 
+  static Epoch acked_by(const Stage& stage, World::Index reader, const Member& member) {
+    return CoreAccess::impl(stage.world.peek(reader)).epochs.acked_by(member);
+  }
   static World::Index sealed_by(const Stage& stage, World::Index to, const ShortFrame& frame) {
     const auto prefix = unmask_short(frame.bytes, stage.world.id(to), frame.under->secrets).sender_prefix;
     for (World::Index i = 0; i < stage.cast.size(); ++i) {
@@ -118,6 +129,7 @@ class Retirements final : public Checker {
   World::Index speaker_ = World::kNobody;
   std::pair<World::Index, Instant> restart_seen_{World::kNobody, {}};  // by which node, and when
   boost::unordered_flat_map<std::uint64_t, Heard> heard_;              // by reader and speaker; never iterated
+  boost::unordered_flat_map<const Member*, Epoch> acked_before_;       // before this delivery; never iterated
 };
 
 }  // namespace
