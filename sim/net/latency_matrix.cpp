@@ -79,7 +79,7 @@ class MatrixRows {
     if (cells.empty() || is_title || line.starts_with("```")) return {};
     if (rows == 0) {
       is_diagonal_empty_ = has_empty_diagonal(line, cells);
-      has_names_ = !is_number(cells[0]) && (is_diagonal_empty_ || millis_of(cells[1]) == 0.0);
+      has_names_ = !is_number(cells[0]);
       if (is_diagonal_empty_ && cells[0] == "1" && cells[1] == "2") {
         return "1, 2, ... after an empty cell could be column numbers; remove those, or write 0 on the diagonal";
       }
@@ -90,7 +90,10 @@ class MatrixRows {
       cells.emplace(cells.begin() + static_cast<std::ptrdiff_t>(rows));
     }
     if (columns > LatencyMatrix::kHostsMax) return "more than " + std::to_string(LatencyMatrix::kHostsMax) + " hosts";
-    if (rows == columns) return "more rows than the " + std::to_string(columns) + " columns; give one square matrix";
+    if (rows == columns) {
+      return "more rows than the " + std::to_string(columns) + " columns" +
+             (has_names_ ? " after the first, which begins with a name" : "") + "; give one square matrix";
+    }
     if (cells.size() != columns) {
       return "expected " + std::to_string(columns) + " values as in the first row, but found " +
              std::to_string(cells.size()) + "; write -1 for a missing value";
@@ -114,11 +117,11 @@ class MatrixRows {
     const auto millis = millis_of(must_be_empty ? "0" : cell);
     if (!millis) return "is not a number of milliseconds; write -1 for a missing value";
     if (*millis > LatencyMatrix::kRoundTripMaxMillis) return "is more than two minutes; the unit is milliseconds";
-    if (is_diagonal && *millis != 0) return "is a host's round trip to itself, and must be 0";
     has_point_ = has_point_ || cell.find('.') != std::string_view::npos;
     has_comma_ = has_comma_ || cell.find(',') != std::string_view::npos;
     if (has_point_ && has_comma_) return "mixes decimal points and commas; remove thousands separators";
-    micros.push_back(*millis == 0 ? 0 : std::max(static_cast<std::uint32_t>(std::lround(*millis * 1000)), 1U));
+    const bool is_unused = is_diagonal || *millis == 0;  // some measurements include a host's round trip to itself
+    micros.push_back(is_unused ? 0 : std::max(static_cast<std::uint32_t>(std::lround(*millis * 1000)), 1U));
     return {};
   }
 

@@ -92,14 +92,22 @@ TEST_CASE("a matrix means the same however it is saved") {
   }
 }
 
+TEST_CASE("a host's measured round trip to itself is ignored") {
+  for (const char* const text : {"0.2 7\n7 5\n", "a,0.2,7\nb,7,5\n"}) {
+    const auto matrix = LatencyMatrix::parse(text, "m");
+    REQUIRE(matrix);
+    CHECK(matrix.value().round_trip(0, 1) == Duration{7ms});
+    CHECK_FALSE(matrix.value().round_trip(1, 1));
+  }
+}
+
 TEST_CASE("a wrong matrix gets one line with the place and the cause") {
   CHECK(matrix_problem("").starts_with("m: no row of numbers"));
   CHECK(matrix_problem("0 1 2\n1 0 2\n").starts_with("m: 3 columns, but the rows end after 2"));
   CHECK(matrix_problem("0 1\n1 0\n1 1\n").starts_with("m:3: more rows than the 2 columns"));
   CHECK(matrix_problem("0 1 2\r\n1 0\r\n").starts_with("m:2: expected 3 values"));
-  CHECK(matrix_problem("O 1 2\n").starts_with("m:1: value 1, \"O\", is not a number"));
+  CHECK(matrix_problem("O 1 2\n1 0 2\n2 1 0").starts_with("m:3: more rows than the 2 columns after the first"));
   CHECK(matrix_problem("0 1\n1\x1b 0\n").starts_with("m:2: value 1, \"1?\", is not a number"));
-  CHECK(matrix_problem("0 1\n1 5\n").ends_with("must be 0"));
   CHECK(matrix_problem(",5,6\n5,0,7\n6,7,0\n").ends_with("must be empty as in the first row"));
   CHECK(matrix_problem(",1,2\n1,,7\n2,7,\n").starts_with("m:1: 1, 2, ... after an empty cell"));
   CHECK(matrix_problem(",5,6\n,,7\n6,7,\n").starts_with("m:2: expected 3 values"));
