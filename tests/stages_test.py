@@ -32,21 +32,24 @@ PRESETS = {"version": 6, "configurePresets": [{"name": "p", "generator": "Ninja"
            "testPresets": [{"name": "p", "configurePreset": "p"}]}
 DRIVER = """
 import json, sys
-from stage_runner import Stage, run
+import stage_runner
+from stage_runner import Stage
+run = getattr(stage_runner, sys.argv[2])
 sys.exit(run([Stage(name, "", commands, build=build) for name, build, *commands in json.loads(sys.argv[1])]))
 """
 
 
 class Runner(unittest.TestCase):
     def setUp(self):
+        self.function = "run"
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         (self.folder / "CMakeLists.txt").write_text(PROJECT)
         (self.folder / "CMakePresets.json").write_text(json.dumps(PRESETS))
 
     def start(self, *rows):
         """A row is a stage's name, its build and its commands."""
-        return subprocess.Popen([sys.executable, "-c", DRIVER, json.dumps(rows)], cwd=self.folder, text=True,
-                                stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+        return subprocess.Popen([sys.executable, "-c", DRIVER, json.dumps(rows), self.function], cwd=self.folder,
+                                text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                                 env={**os.environ, "PYTHONPATH": str(ROOT / "scripts/lib")})
 
     def run_stages(self, *rows):
@@ -74,6 +77,32 @@ class Runner(unittest.TestCase):
         again = subprocess.run(next(each for each in repeats if "fails" in each), shell=True, cwd=self.folder,
                                capture_output=True, text=True)
         self.assertIn("1 tests failed out of 1", again.stdout)
+
+    def begin_release_run(self):
+        """Returns the commit."""
+        self.function = "run_unrecorded"
+        (self.folder / "tests").mkdir()
+        return subprocess.check_output("git init -q && git add . && git -c user.name=t -c user.email=t@example.org "
+                                       "commit -qm t && git rev-parse --short=8 HEAD",
+                                       shell=True, cwd=self.folder, text=True).strip()
+
+    def recorded(self):
+        return [line.split()[:2] for line in (self.folder / "tests/release_record.txt").read_text().splitlines()[1:]]
+
+    def test_a_release_run_continues_with_what_has_not_passed(self):
+        commit = self.begin_release_run()
+        self.assertEqual(self.run_stages(["one", "", "true"], ["two", "", "true", "false"])[0], 1)
+        self.assertEqual(self.recorded(), [["one", commit]])
+        code, said, _ = self.run_stages(["one", "", "false"], ["two", "", "true"])
+        self.assertEqual(code, 0, said)
+        self.assertIn("one: not run", said)
+        self.assertEqual(self.recorded(), [["one", commit], ["two", commit]])
+
+    def test_a_release_run_records_no_stage_of_a_changed_tree(self):
+        commit = self.begin_release_run()
+        _, said, _ = self.run_stages(["one", "", "true"], ["two", "", "touch new.cpp"])
+        self.assertIn("two is not recorded", said)
+        self.assertEqual(self.recorded(), [["one", commit]])
 
     def test_a_selection_without_tests_fails(self):
         code, _, repeats = self.run_stages(["one", "p good", "ctest --preset p -L unknown"])

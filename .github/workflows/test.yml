@@ -38,4 +38,5 @@ jobs:
             ~/.cache/quorumor
           key: test-${{ matrix.stage }}-${{ github.sha }}
           restore-keys: test-${{ matrix.stage }}-
+      - run: rm -f tests/release_record.txt # so that --full skips nothing
       - run: scripts/test ${{ matrix.stage }}

@@ -17,7 +17,9 @@ import tempfile
 import threading
 import time
 import xml.etree.ElementTree as ElementTree
-from typing import Sequence
+from typing import Callable, Sequence
+
+import release_record
 
 PROCESSORS = len(os.sched_getaffinity(0))
 
@@ -29,6 +31,7 @@ class Stage:
     commands: Sequence[str]
     needs: str = ""  # options of scripts/prepare
     build: str = ""  # a preset, and its targets
+    records_itself: bool = False  # its command writes the release record, and skips what is in it
 
 
 @dataclasses.dataclass
@@ -40,13 +43,17 @@ class Outcome:
     skipped: list[str] = dataclasses.field(default_factory=list)
     failed: list[str] = dataclasses.field(default_factory=list)  # the command that repeats each
 
+    def counts(self) -> str:
+        skipped = f", skipped: {' '.join(self.skipped)}" if self.skipped else ""
+        return f"{self.passed} passed, {len(self.failed)} failed{skipped}"
+
 
 class Builder:
     """Builds for the stages in their order, in a thread. Each build writes a log, which `wait_for` shows."""
 
     def __init__(self, stages: Sequence[Stage], folder: pathlib.Path) -> None:
         self.folder = folder
-        self.awaited = stages[0].name
+        self.awaited = stages[0].name if stages else ""
         self.configured: set[str] = set()
         self.lock = threading.Lock()
         self.process: subprocess.Popen[bytes] | None = None
@@ -148,9 +155,7 @@ def print_summary(outcomes: list[Outcome]) -> None:
     """The last lines have the form of ctest's summary, which CI reads."""
     print("\n==> Summary")
     for each in outcomes:
-        skipped = f", skipped: {' '.join(each.skipped)}" if each.skipped else ""
-        print(f"{each.stage.name:16}{minutes(each.seconds):>12}   "
-              f"{each.passed} passed, {len(each.failed)} failed{skipped}")
+        print(f"{each.stage.name:16}{minutes(each.seconds):>12}   {each.counts()}")
     failed = [f"  {command}    # {each.stage.name}" for each in outcomes for command in each.failed]
     if failed:
         print("\nThese commands repeat the failures:", *failed, sep="\n")
@@ -160,16 +165,32 @@ def print_summary(outcomes: list[Outcome]) -> None:
     print(f"\nTotal Test time (real) = {sum(each.seconds for each in outcomes):.2f} sec")
 
 
-def run(stages: Sequence[Stage]) -> int:
+def run(stages: Sequence[Stage], after_each: Callable[[Outcome], None] = lambda _: None) -> int:
     """Returns the exit code. Requires that no stage with a build follows a stage whose commands build."""
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         if signal.getsignal(number) != signal.SIG_IGN:  # as under nohup
             signal.signal(number, lambda got, _: sys.exit(128 + got))
     with tempfile.TemporaryDirectory(prefix="quorumor-stages-") as folder:
         builder = Builder(stages, pathlib.Path(folder))
+        outcomes = []
         try:
-            outcomes = [run_stage(stage, builder) for stage in stages]
+            for stage in stages:
+                outcomes.append(run_stage(stage, builder))
+                after_each(outcomes[-1])
         finally:
             builder.stop()
     print_summary(outcomes)
     return 1 if any(each.failed for each in outcomes) else 0
+
+
+def run_unrecorded(stages: Sequence[Stage]) -> int:
+    """Runs the stages that the release record lacks, and adds each that passes."""
+    recorded, commit = release_record.read(), release_record.clean_commit()
+    for name in (stage.name for stage in stages if stage.name in recorded):
+        print(f"==> {name}: not run, because {release_record.PATH} has it: {recorded[name]}")
+
+    def record(outcome: Outcome) -> None:
+        if not outcome.failed and not outcome.stage.records_itself:
+            release_record.add(outcome.stage.name, commit, outcome.counts())
+
+    return run([stage for stage in stages if stage.name not in recorded], record)

@@ -65,6 +65,8 @@ FULL = [
     Stage("packages", "the packages, also under systemd", ["scripts/package-test"]),
     Stage("arm64", "arm64 agents under qemu", ["scripts/arm64-test"]),
     Stage("containers", "the image, the Compose file and the Helm chart", ["scripts/container-test"]),
+    Stage("planted", "the planted bugs that the release record lacks", ["scripts/planted --record"],
+          records_itself=True),
 ]
 
 DEPTHS = {"quick": [LINT, FAST_UNIT], "default": DEFAULT, "ci": CI, "full": FULL}
@@ -85,7 +87,7 @@ def chosen_stages() -> list[Stage]:
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     choice = parser.add_mutually_exclusive_group()
     for depth, meaning in (("quick", "only the linters and the fast unit tests"), ("ci", "the default stages and CI's"),
-                           ("full", "everything; needs root, and takes hours")):
+                           ("full", "all that tests/release_record.txt lacks; needs root, and takes hours")):
         choice.add_argument(f"--{depth}", dest="depth", action="store_const", const=depth, help=meaning)
     choice.add_argument("names", nargs="*", default=[], metavar="STAGE", help="run only these")
     options = parser.parse_args()
@@ -97,7 +99,8 @@ def chosen_stages() -> list[Stage]:
 def main() -> int:
     stages = chosen_stages()
     needs = dict.fromkeys(word for stage in stages for word in stage.needs.split())
-    return subprocess.run(["scripts/prepare", *needs]).returncode or stage_runner.run(stages)
+    run = stage_runner.run_unrecorded if stages is FULL else stage_runner.run
+    return subprocess.run(["scripts/prepare", *needs]).returncode or run(stages)
 
 
 if __name__ == "__main__":
