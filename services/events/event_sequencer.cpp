@@ -41,7 +41,7 @@ bool EventSequencer::add(const Delivery& event) {
     gate_.deliver(event);
     return true;
   }
-  if (const Waiting& known = queue_of(key)[key]; known.deadline && !known.is_placeholder) return false;
+  if (const Waiting& known = waiting_[key]; known.deadline && !known.is_placeholder) return false;
   Waiting waiting{.is_carrier = event.topic == kCarrierName, .large = event.large};
   if (!event.payload.empty() && event.payload != held->payload) {
     waiting.small = make_payload(Bytes(event.payload));
@@ -56,7 +56,10 @@ bool EventSequencer::add(const Delivery& event) {
 void EventSequencer::await(const Delivery& event) {
   const EventKey key = key_of_delivery(event);
   incomplete_orders_.erase(key);
-  if (!is_gateway_news(event)) return void(queue_of(key).try_emplace(key));
+  if (!is_gateway_news(event)) {
+    if (!skipped_.contains(key)) waiting_.try_emplace(key);
+    return;
+  }
   add_placeholder(key);
   if (event.topic == kRevokedName) incomplete_orders_.insert(key);
 }
@@ -69,28 +72,29 @@ void EventSequencer::add_placeholder(const EventKey& key) {
 }
 
 void EventSequencer::begin_wait(const EventKey& key, Waiting waiting, Duration wait) {
-  Waiting& entry = queue_of(key)[key];
+  Waiting& entry = waiting_[key];
   if (entry.deadline) deadlines_.erase({*entry.deadline, key});
   entry = std::move(waiting);
+  entry.was_skipped = skipped_.erase(key) > 0;
   entry.deadline = s_.now + wait;
   deadlines_.emplace(s_.now + wait, key);
   store_.set_turn(key, EventStore::Turn::waiting);
   plan_advance();
 }
 
-// Requires: the event is in a queue.
+// Requires: the event is in the queue.
 EventSequencer::Waiting EventSequencer::remove(const EventKey& key) {
-  Waiting out = std::move(queue_of(key).extract(key).mapped());
+  Waiting out = std::move(waiting_.extract(key).mapped());
   if (out.deadline) deadlines_.erase({*out.deadline, key});
   return out;
 }
 
 bool EventSequencer::give_up(const EventKey& key) {
-  Queue& queue = queue_of(key);
-  const auto found = queue.find(key);
-  const bool is_incomplete = found != queue.end() && !found->second.deadline;
-  if (is_incomplete) queue.erase(found);
-  if (incomplete_orders_.erase(key) == 0 && !is_incomplete) return false;
+  const auto found = waiting_.find(key);
+  const bool is_incomplete = found != waiting_.end() && !found->second.deadline;
+  if (is_incomplete) waiting_.erase(found);
+  const bool was_skipped = skipped_.erase(key) > 0;
+  if (incomplete_orders_.erase(key) == 0 && !is_incomplete && !was_skipped) return false;
   plan_advance();
   return true;
 }
@@ -98,9 +102,8 @@ bool EventSequencer::give_up(const EventKey& key) {
 // An incomplete event stays until `give_up`, so that its loss is reported. A liar may use its position again before
 // that, so each arrival first removes its key from `incomplete_orders_`.
 void EventSequencer::on_drop(const EventKey& key) {
-  const Queue& queue = queue_of(key);
-  const auto found = queue.find(key);
-  if (found == queue.end() || !found->second.deadline) return;
+  const auto found = waiting_.find(key);
+  if (found == waiting_.end() || !found->second.deadline) return;
   remove(key);
   plan_advance();
 }
@@ -125,10 +128,16 @@ bool EventSequencer::expects_orders(WallTime sent_at) const {
   return !incomplete_orders_.empty() || (is_behind && syncs.is_under_way());
 }
 
+bool EventSequencer::follows_skipped(const EventKey& key) const {
+  const auto first = skipped_.lower_bound({key.origin, {}});
+  return first != skipped_.end() && *first < key;
+}
+
 // When the first event of an origin's queue has its turn, unless something arrives. Instant::max(): at its deadline.
 Instant EventSequencer::turn_at(const EventKey& key, const Waiting& waiting) {
   if (!waiting.deadline) return Instant::max();
   if (key.origin == s_.id()) return s_.now;
+  if (waiting.was_skipped && follows_skipped(key)) return Instant::max();
   if (waiting.is_carrier && expects_orders(store_.find(key)->at)) return Instant::max();
 
   const Restarts& restarts = s_.services.get<Restarts>();
@@ -147,17 +156,15 @@ void EventSequencer::advance() {
   is_advance_planned_ = false;
   due_.reset();
   while (!deadlines_.empty() && deadlines_.begin()->first <= s_.now) pass_through(EventKey(deadlines_.begin()->second));
-  for (Queue* const queue : {&skipped_, &waiting_}) {
-    for (auto first = queue->begin(); first != queue->end();) {
-      const EventKey key = first->first;
-      const Instant turn = turn_at(key, first->second);
-      if (turn <= s_.now) {
-        pass(key);
-      } else if (turn != Instant::max()) {
-        keep_earlier(due_, turn);
-      }
-      first = queue->upper_bound(turn <= s_.now ? key : last_key_of(key.origin));
+  for (auto first = waiting_.begin(); first != waiting_.end();) {
+    const EventKey key = first->first;
+    const Instant turn = turn_at(key, first->second);
+    if (turn <= s_.now) {
+      pass(key);
+    } else if (turn != Instant::max()) {
+      keep_earlier(due_, turn);
     }
+    first = waiting_.upper_bound(turn <= s_.now ? key : last_key_of(key.origin));
   }
   if (!deadlines_.empty()) keep_earlier(due_, deadlines_.begin()->first);
 }
@@ -168,15 +175,15 @@ void EventSequencer::on_timer() {
 
 // The deadline of `last` has come.
 void EventSequencer::pass_through(const EventKey& last) {
-  Queue& queue = queue_of(last);
-  for (auto at = queue.lower_bound({last.origin, {}}); at != queue.end() && at->first <= last;) {
+  for (auto at = waiting_.lower_bound({last.origin, {}}); at != waiting_.end() && at->first <= last;) {
     const EventKey key = at->first;
     if (at->second.deadline) {
       pass(key);
     } else {
-      skipped_.insert(queue.extract(at));
+      skipped_.insert(key);
+      waiting_.erase(at);
     }
-    at = queue.upper_bound(key);
+    at = waiting_.upper_bound(key);
   }
 }
 

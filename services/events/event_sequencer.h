@@ -12,8 +12,9 @@
 // others, and deliver this one.
 //
 // Nothing is known to be history while this node is catching up (sync_progress.h), or just after the origin has
-// restarted (restarts.h). Skipped events are delivered late, and follow the same rule among themselves. A carrier of a
-// forwarded event also waits for other pools' orders that are on their way, because they may revoke its sender.
+// restarted (restarts.h). A skipped event returns to the queue once it is complete, so no later event overtakes it
+// again. It then also waits for earlier skipped events. A carrier of a forwarded event also waits for other pools'
+// orders that are on their way, because they may revoke its sender.
 //
 // An event is recorded (deliveries.h) only when it is delivered. After a restart, a sync brings the waiting ones again.
 //
@@ -64,18 +65,18 @@ class EventSequencer {
     std::optional<Instant> deadline{};  // empty while the event is incomplete
     bool is_placeholder = false;
     bool is_carrier = false;
+    bool was_skipped = false;
     // Delivery::large and a fetched Delivery::payload. The payload service may evict them during the wait.
     Payload large{}, small{};
   };
-  using Queue = std::map<EventKey, Waiting>;
 
-  Queue& queue_of(const EventKey& key) noexcept { return skipped_.contains(key) ? skipped_ : waiting_; }
   void begin_wait(const EventKey& key, Waiting waiting, Duration wait);
   Waiting remove(const EventKey& key);
   void plan_advance();
   EventsTaken* progress_of(const EventKey& key);
   // True if another pool's orders may still arrive that were sent around this time.
   bool expects_orders(WallTime sent_at) const;
+  bool follows_skipped(const EventKey& key) const;
   Instant turn_at(const EventKey& key, const Waiting& waiting);
   void pass_through(const EventKey& last);
   void pass(const EventKey& key);
@@ -87,7 +88,8 @@ class EventSequencer {
   EventGate& gate_;
   QuorumEvents& quorum_;
   CosignedEvents& cosigned_;
-  Queue waiting_, skipped_;
+  std::map<EventKey, Waiting> waiting_;  // the queue
+  std::set<EventKey> skipped_;           // incomplete events that have left the queue
   std::set<std::pair<Instant, EventKey>> deadlines_;
   std::set<EventKey> incomplete_orders_;
   bool is_advance_planned_ = false;
