@@ -3,6 +3,9 @@
 //
 // The state begins at a start, a change of term or a resume. It ends after syncs with three different peers, or with
 // all, or one wait after the first sync. A resumed node may need no sync, so it waits for the first one only that long.
+//
+// "All" is judged at each use. A first peer that has just started may know no other member, so the state returns if
+// more members appear within the wait.
 #pragma once
 
 #include "base/assert.h"
@@ -28,10 +31,10 @@ class SyncProgress final : public Service {
     --under_way_;
   }
   void on_synced(const NodeId& peer) {
-    if (!is_catching_up() || std::ranges::count(peers_, peer) > 0) return;
+    if (s_.now >= until_ || std::ranges::count(peers_, peer) > 0) return;
     if (peers_.empty()) until_ = s_.now + EventSequencer::wait_max(s_.config.gossip_interval);
     peers_.push_back(peer);
-    if (peers_.size() >= transitions_.syncs_to_declare()) skip();
+    if (peers_.size() == kSyncsToDeclare) skip();
   }
   // Ends the state. The simulator calls it for a node that starts with all that its syncs would bring.
   void skip() noexcept { until_ = s_.now; }
@@ -44,10 +47,13 @@ class SyncProgress final : public Service {
   void on_resume() { begin(std::max(until_, s_.now + EventSequencer::wait_max(s_.config.gossip_interval))); }
 
   bool is_under_way() const noexcept { return under_way_ > 0; }
-  bool is_catching_up() const noexcept { return s_.now < until_; }
-  Instant catches_up_until() const noexcept { return until_; }  // at the latest
+  bool is_catching_up() const noexcept { return s_.now < catches_up_until(); }
+  Instant catches_up_until() const noexcept { return has_synced_with_all() ? s_.now : until_; }  // at the latest
 
  private:
+  bool has_synced_with_all() const noexcept {
+    return !peers_.empty() && peers_.size() >= transitions_.syncs_to_declare();
+  }
   void begin(Instant until) {
     peers_.clear();
     until_ = until;

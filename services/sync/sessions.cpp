@@ -391,14 +391,7 @@ void Sessions::on_closed(Connection& connection) {
   // Who has no ring has seen nothing of the cluster either: another side of the story is still missing.
   if (synced && session.peer_has_ring) {
     s_.note_synced(session.peer());
-    SyncProgress& progress = s_.services.get<SyncProgress>();
-    const bool was_catching_up = progress.is_catching_up();
-    progress.on_synced(session.peer());
-    // A peer that has just started may know no other member. That is no sync with all, if this node remembers more.
-    const auto is_remembered = [](const Member* m) { return m->core && m->state == MemberState::unknown; };
-    const bool has_ended_early =
-        was_catching_up && !progress.is_catching_up() && s_.synced_with.size() < kSyncsToDeclare;
-    if (has_ended_early && std::ranges::any_of(s_.table.all(), is_remembered)) progress.on_resume();
+    s_.services.get<SyncProgress>().on_synced(session.peer());
   }
   if (session.purpose != Purpose::probe) s_.services.get<SyncProgress>().on_ended();
   if (!connection.is_inbound() || synced) {

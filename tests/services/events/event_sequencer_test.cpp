@@ -100,6 +100,18 @@ TEST_CASE("catching up ends after syncs with three different peers, or one wait 
   CHECK_FALSE(lab.syncs().is_catching_up());
 }
 
+TEST_CASE("a newcomer whose seed knew nobody catches up again when another member appears") {
+  sim::World world(57);
+  form_cluster(world, 1);
+  world.start(world.add(spec("first", {0})));
+  const NodeParts& state = CoreAccess::impl(world.core(1)).state;
+  const SyncProgress& syncs = state.services.get<SyncProgress>();
+  REQUIRE(world.run_until([&] { return !syncs.is_catching_up(); }, 1s));
+  world.start(world.add(spec("second", {0})));
+  CHECK(world.run_until([&] { return syncs.is_catching_up(); }, 1s));
+  CHECK(world.run_until([&] { return !syncs.is_catching_up(); }, 1s));
+}
+
 TEST_CASE("a long pause makes a node catch up, and a short stall does not") {
   for (const auto pause : {2s, 10s}) {
     sim::World world(56);
