@@ -162,11 +162,12 @@ Member* EventGaps::whom(const Gap& gap, Member& origin) {
   return of_origin && fits(origin) ? &origin : s_.sampler.draw_one(s_.table.all(), fits);
 }
 
-// `first`, and what else of its origin is as due. A question that cannot be sent counts as well: gaps end, whatever
-// happens.
+// Asks for `first`, and for its origin's other due gaps with as many tries. A Want that the pace holds back costs no
+// try. A node without peers does count the try, so that its gaps end.
 void EventGaps::ask(const Gap& first) {
   next_want_ = s_.now + kWantEvery;
   Member* const to = whom(first, *s_.table.find(first.origin));
+  if (to == nullptr && std::ranges::any_of(s_.table.all(), [this](const Member* m) { return is_peer(s_, *m); })) return;
   const NodeId origin = first.origin;
   const unsigned tries = first.tries;
   Message& question = sender_.blank(MessageKind::want);

@@ -147,6 +147,21 @@ TEST_CASE(
   CHECK(lab.say(3, lab.header(3, 1)));  // given up is not taken
 }
 
+TEST_CASE("a want that the pace holds back costs no try") {
+  GapLab lab;
+  CHECK(lab.say(3, lab.header(3, 2)));
+  lab.run(GapLab::kGrace - 50ms);
+  auto& node = CoreAccess::impl(lab.f.node());
+  Pacer& pacer = node.sender.pacer();
+  Message want = lab.f.blank(MessageKind::want);
+  want.wants.push_back({RumorKind::core, {}, 0});
+  for (const Member* const member : node.state.table.all()) {
+    while (pacer.allows(*member, want.kind)) pacer.on_sent(*member, want, SendPriority::normal);
+  }
+  CHECK(lab.run(100ms).empty());
+  CHECK(lab.run(100s).size() == EventGaps::kTries);
+}
+
 TEST_CASE("history is not missing: what was before this node knew the process, was remembered, or before it joined") {
   GapLab lab;
   lab.move_to_generation(3, 2, 100);
