@@ -113,8 +113,9 @@ Instant Pacer::ready_at(const Member& to, MessageKind kind, SendPriority priorit
   if (priority == SendPriority::probe || s_.quotas.is_lifted()) return ready;
   follow_crowd();
   const bool keeps_reserve = priority != SendPriority::normal;
+  const bool keeps_frames_reserve = keeps_reserve && priority != SendPriority::reply;
   if (is_service_kind(kind) || kind == MessageKind::answer)
-    ready = mirror_of(membership_budget(Channel::frames)).ready_at(s_.now, to, keeps_reserve);
+    ready = mirror_of(membership_budget(Channel::frames)).ready_at(s_.now, to, keeps_frames_reserve);
   const Budget* const budget = budget_of(kind);
   if (budget == nullptr) return ready;
   if (priority == SendPriority::bulk) ready = std::max(ready, mirror_of(*budget, true).ready_at(s_.now, to, false));

@@ -34,7 +34,8 @@ enum class SendPriority : std::uint8_t {
   probe,   // charged, but never held back, because a missing answer counts against the receiver
   normal,  // may empty the mirror
   low,     // leaves 25 % of the mirror to normal messages; for work that can wait
-  bulk     // as `low`, and uses at most half of its kind's mirror, so that the receiver has room to answer each message
+  bulk,    // as `low`, and uses at most half of its kind's mirror, so that the receiver has room to answer each message
+  reply    // as `low` in its kind's mirror, but `normal` in that of frames, so that other services cannot hold it back
 };
 
 class Pacer {

@@ -6,9 +6,11 @@
 namespace quorumor {
 namespace {
 
-// A check without a reply counts towards its member's removal, so it must go.
+// A check without a reply counts towards its member's removal, so it must go. The replies to a backlog of checks must
+// leave room for votes.
 SendPriority priority_of_view_message(const ViewMessage& message) {
   if (std::holds_alternative<ViewMessage::Check>(message.body)) return SendPriority::probe;
+  if (std::holds_alternative<ViewMessage::Reply>(message.body)) return SendPriority::reply;
   return message.kind() == kViewPartMessage ? SendPriority::low : SendPriority::normal;
 }
 

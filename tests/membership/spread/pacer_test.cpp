@@ -58,6 +58,13 @@ TEST_CASE("pacer: each priority leaves room for the next, and a probe always goe
   CHECK(lab.drain(kLetterMessage) == 80);  // the probes have overdrawn it by a quarter of the burst
 }
 
+TEST_CASE("pacer: low-priority messages of another kind do not hold back a reply") {
+  PacerLab lab;
+  lab.drain(MessageKind{100}, SendPriority::low);
+  CHECK(lab.drain(kLeaseMessage, SendPriority::low) == 0);
+  CHECK(lab.drain(kLeaseMessage, SendPriority::reply) > 0);
+}
+
 TEST_CASE("pacer: all services share the budget of frames, which holds back nothing of the failure detector") {
   PacerLab lab;
   constexpr MessageKind kWithoutBudget{100};

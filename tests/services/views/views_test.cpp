@@ -385,3 +385,12 @@ TEST_CASE("views: the replies to the backlog of a pause stay within the asker's 
   lab.world.run_for(100ms);
   CHECK(!lab.parts(0).quotas.floods(lab.world.now(), *lab.parts(0).table.find(lab.world.id(1))));
 }
+
+TEST_CASE("views: the replies to a backlog of checks leave room for votes") {
+  ViewsLab lab(3);
+  for (std::uint32_t i = 0; i < kViewsRate.burst(); ++i)
+    lab.deliver(0, 1, {lab.view(0)->number, ViewMessage::Check{kStatusTicket}});
+  lab.world.run_for(2ms);
+  Pacer& pacer = CoreAccess::impl(lab.world.core(1)).sender.pacer();
+  CHECK(pacer.allows(*lab.parts(1).table.find(lab.world.id(0)), kViewMessage));
+}
