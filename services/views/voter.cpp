@@ -46,6 +46,8 @@ ViewVoting::ViewVoting(const Parts& parts, ViewPtr view, std::size_t self, VoteF
   // The file has this voter's votes without their signatures, which a backing or a certificate will need.
   if (state().prevote) sign(*state().prevote);
   if (state().precommit) sign(*state().precommit);
+  // The file does not have the changes behind earlier prevotes.
+  if (!state().prevote) supported_additions_.emplace();
 }
 
 // --- the machine's questions ---
@@ -94,7 +96,15 @@ Digest ViewVoting::store_content(Bytes bytes) {
 
 bool ViewVoting::may_add(const NodeId& id) const {
   const auto adds = [&id](const auto& content) { return content.second.next && content.second.next->lists(id); };
-  return !view_->lists(id) && std::ranges::any_of(contents_, adds);
+  if (view_->lists(id)) return false;
+  return !supported_additions_ || supported_additions_->contains(id) || std::ranges::any_of(contents_, adds);
+}
+
+void ViewVoting::note_supported(const Digest& value) {
+  const auto content = contents_.find(value);
+  if (!supported_additions_ || content == contents_.end() || !content->second.change) return;
+  for (const ViewMember& added : content->second.change->added) supported_additions_->insert(added.id);
+  if (supported_additions_->size() > kViewMembersMax) supported_additions_.reset();
 }
 
 const AgreedView* ViewVoting::precommitted() const {
@@ -230,6 +240,7 @@ void ViewVoting::queue_actions(agreement::Actions actions) {
   for (const agreement::Vote& vote : actions.votes) {
     parts_.counters["view_votes"] += std::ranges::count(signed_votes_[self_], vote, &SignedVote::vote) == 0 ? 1 : 0;
     sign(vote);
+    if (vote.value) note_supported(*vote.value);
     std::erase(unsent_.votes, vote);
     unsent_.votes.push_back(vote);
     if (unsent_.votes.size() > kUnsentVotesMax) unsent_.votes.erase(unsent_.votes.begin());

@@ -53,7 +53,8 @@ class ViewVoting final : private agreement::Host {
   const agreement::Durable& state() const noexcept { return machine_.state(); }
   // A change is under way, or its decision waits for the disk.
   bool is_deciding() const { return machine_.next_timeout() || machine_.decision(); }
-  // A change that this voter may have supported adds the member.
+  // A change that this voter may have supported adds the member. That includes earlier rounds and processes: a voter
+  // that is down may hold a quorum of their prevotes, and complete the change when it returns.
   bool may_add(const NodeId& id) const;
   // The view that this voter's latest precommit leads to; the present one if it has made none. nullptr: unknown.
   const AgreedView* precommitted() const;
@@ -88,6 +89,7 @@ class ViewVoting final : private agreement::Host {
   const Signature& sign(const agreement::Vote& vote);
   ViewStep collect_quorum(const agreement::Backed& backed, agreement::Phase phase) const;
   void queue_actions(agreement::Actions actions);
+  void note_supported(const Digest& value);
   void count_failed_proposals();
   void forget_unneeded();
   void write();
@@ -111,6 +113,8 @@ class ViewVoting final : private agreement::Host {
   unsigned failed_proposals_ = 0;                      // proposals of any voter that failed since this one was idle
   agreement::Round last_refused_round_ = 0;            // the round of this voter's last refused proposal
   bool in_touch_ = false;
+  // The members added by changes that this voter has prevoted. nullopt if they are unknown, or exceed kViewMembersMax.
+  std::optional<std::set<NodeId>> supported_additions_;
 };
 
 }  // namespace quorumor

@@ -374,6 +374,36 @@ TEST_CASE("views: a leaving newcomer waits for voters that are down, because the
   CHECK(!lab.has(0, newcomer));
 }
 
+TEST_CASE("views: a voter that has prevoted to add a newcomer does not answer its leave") {
+  ViewsLab lab(2);
+  const Index proposer = lab.proposer(0), voter = lab.proposer(1);
+  const ViewNumber number = lab.view(voter)->number;
+  lab.views(proposer).set_filter([](const NodeId&, const ViewMessage& message) {
+    return !std::holds_alternative<ViewMessage::Vote>(message.body) &&
+           !std::holds_alternative<ViewMessage::Part>(message.body);
+  });
+  const Index newcomer = lab.add();
+  lab.world.run_for(5s);
+  REQUIRE(lab.view(voter)->number == number);
+  ViewMessage::Vote later{.round = 8};
+  later.signature = statement_of(number, later).sign(lab.parts(proposer).identity, lab.world.cluster());
+  lab.world.crash(proposer);  // with both prevotes, so it completes the change when it returns
+  SUBCASE("in a later round") { lab.deliver(proposer, voter, {number, later}); }
+  SUBCASE("after a restart") {
+    lab.world.crash(voter);
+    lab.world.start(voter);
+  }
+  lab.world.run_for(100ms);
+  std::vector<std::uint32_t> answered;
+  lab.views(voter).set_filter([&](const NodeId&, const ViewMessage& message) {
+    if (const auto* const reply = std::get_if<ViewMessage::Reply>(&message.body)) answered.push_back(reply->ticket);
+    return true;
+  });
+  for (const std::uint32_t ticket : {kLeaveTicket, kStatusTicket})
+    lab.deliver(newcomer, voter, {number, ViewMessage::Check{ticket}});
+  CHECK(answered == std::vector{kStatusTicket});
+}
+
 TEST_CASE("views: the replies to the backlog of a pause stay within the asker's rate limit") {
   ViewsLab lab(3);
   lab.world.set_pause(1, true);
