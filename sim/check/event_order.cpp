@@ -8,6 +8,7 @@
 // skip the carrier. A gateway keeps the order in which it got the events, unless it was interrupted and has waited.
 #include "services/federation/envelope.h"
 #include "services/payloads/payloads.h"
+#include "sim/cast/guards.h"
 #include "sim/cast/inspect.h"
 #include "sim/check/event_arrivals.h"
 #include "sim/check/parts.h"
@@ -52,6 +53,8 @@ class EventsInOrder final : public Checker {
     if (!origin) return;
     if (*origin != kFarPool) arrivals_.note_delivered(stage, r.node, *origin, position_of(r.delivery));
     if (const auto gateway = gateways_.find(r.node); gateway != gateways_.end()) {
+      if (r.delivery.needs_quorum)
+        gateway->second.quorum_turns.try_emplace(r.delivery.topic, gateway->second.turns.size());
       gateway->second.turns.try_emplace({*origin, position_of(r.delivery)}, gateway->second.turns.size());
     }
     if (stage.cast.is_honest(r.node)) check(stage, r.node, *origin, r.delivery);
@@ -67,6 +70,8 @@ class EventsInOrder final : public Checker {
     EventPosition from{}, to{};
     World::Index gateway = World::kNobody;  // that has brought the event
     EventArrivals::Moment moment{};         // for the origin, or for that gateway
+    bool is_guarded = false;                // that gateway has a rule for the event's name
+    std::optional<std::size_t> turn{};      // of that gateway's own delivery of the event
   };
   struct Progress {
     EventPosition newest{};
@@ -76,6 +81,13 @@ class EventsInOrder final : public Checker {
     std::set<Instant> interruptions{};
     std::map<EventPosition, EventPosition> carriers{};                      // the first one for each far event
     std::map<std::pair<World::Index, EventPosition>, std::size_t> turns{};  // the order of its own deliveries
+    std::map<std::string, std::size_t> quorum_turns{};  // by name, because each reader may name another signer
+
+    std::optional<std::size_t> turn_of(World::Index origin, const Delivery& event) const {
+      if (const auto found = turns.find({origin, position_of(event)}); found != turns.end()) return found->second;
+      const auto found = quorum_turns.find(event.topic);
+      return event.needs_quorum && found != quorum_turns.end() ? std::optional(found->second) : std::nullopt;
+    }
   };
 
   static EventPosition position_of(const Delivery& event) { return {event.generation, event.sequence}; }
@@ -118,6 +130,8 @@ class EventsInOrder final : public Checker {
                             event.gateway == to_hex(stage.world.id(machine));
       if (reader == kFarPool ? event.gateway == far_name_of(machine) : has_name && gateway.carriers.contains(out.to)) {
         out.gateway = machine;
+        out.turn = gateway.turn_of(origin, event);
+        out.is_guarded = has_rules(stage, machine) && guard_of(event.topic) != Guard::none;
       }
     }
     if (reader != kFarPool && out.gateway != World::kNobody) {
@@ -133,9 +147,9 @@ class EventsInOrder final : public Checker {
     if (reader == kFarPool) {
       // The gateway's own deliveries are judged like those of any member. It also forwards events that its rules
       // withhold, and their order there is unknown.
-      const auto earlier = gateway.turns.find({origin, late}), later = gateway.turns.find({origin, jump.to});
-      if (earlier == gateway.turns.end() || later == gateway.turns.end() || later->second < earlier->second)
-        return true;
+      const auto earlier = gateway.turns.find({origin, late});
+      const bool has_skipped = jump.turn && (earlier == gateway.turns.end() || *jump.turn < earlier->second);
+      if (has_skipped || (!jump.turn && jump.is_guarded)) return true;
     } else if (gateway.carriers.contains(late)) {
       const EventPosition earlier = gateway.carriers.at(late), later = gateway.carriers.at(jump.to);
       if (earlier < later) return arrivals_.may_skip(jump.moment, jump.gateway, earlier, later);
