@@ -380,7 +380,7 @@ TEST_CASE("views: a voter that has prevoted to add a newcomer does not answer it
   const ViewNumber number = lab.view(voter)->number;
   lab.views(proposer).set_filter([](const NodeId&, const ViewMessage& message) {
     return !std::holds_alternative<ViewMessage::Vote>(message.body) &&
-           !std::holds_alternative<ViewMessage::Part>(message.body);
+           !std::holds_alternative<ViewMessage::Backed>(message.body);
   });
   const Index newcomer = lab.add();
   lab.world.run_for(5s);
