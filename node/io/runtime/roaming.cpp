@@ -3,6 +3,7 @@
 //  * A wildcard socket stays open, and only the advertised address changes. An interface gets new sockets.
 //  * An address given with --advertise never changes.
 //  * While the machine or the interface has no address, nothing changes: the old address may come back.
+//  * When the route to the seeds moves to another address, the traffic follows, even if the old address still works.
 #include "node/io/asio_endpoint.h"
 #include "node/io/runtime/runtime.h"
 #include "node/io/store/host_port.h"
@@ -23,6 +24,12 @@ std::string address_list(const std::vector<Endpoint>& endpoints) {
   return out;
 }
 
+// TCP may use a temporary IPv6 address, which shares only its 64-bit prefix with the stable one.
+bool is_on_same_uplink(const Endpoint& a, const Endpoint& b) {
+  const std::size_t compared = a.family == Endpoint::Family::v6 ? 8 : 4;
+  return a.family == b.family && equal(Bytes(a.address).first(compared), Bytes(b.address).first(compared));
+}
+
 }  // namespace
 
 void Runtime::listen(Binding binding) {
@@ -30,7 +37,8 @@ void Runtime::listen(Binding binding) {
   if (!binding.interface.empty()) interfaces_[binding.interface].push_back(binding.at);
   const bool is_advertised =
       has_fixed_advertise_ ? std::ranges::count(advertised_, binding.at) > 0 : !is_wildcard(binding.at);
-  sockets_.add(binding.udp, is_advertised, [this](const Endpoint& from, Bytes datagram) {
+  sockets_.add(binding.udp, is_advertised, [this, udp = binding.udp.get()](const Endpoint& from, Bytes datagram) {
+    if (former_addresses_.ignores(clock_.now(), from, udp->asked_at())) return;
     call([&](NodeCore& core, Instant now) { return core.on_datagram(now, from, datagram); });
   });
   if (watches_refusals_) {
@@ -43,24 +51,69 @@ void Runtime::listen(Binding binding) {
 
 void Runtime::watch_addresses() {
   if (interfaces_.empty() && std::ranges::none_of(listening_, is_wildcard)) return;
-  address_watch_ = std::make_shared<AddressWatch>(loop_, [this] {
-    for (const auto& interface : interfaces_) follow_interface(interface.first);
-    if (!has_fixed_advertise_) follow_advertised();
-    // TCP would retransmit from a lost address for minutes.
-    streams_->end_if([](const Endpoint& local) { return !is_own_address(local); });
-  });
+  route_sources_ = route_sources();
+  address_watch_ = std::make_shared<AddressWatch>(loop_, [this] { follow_addresses(); });
   address_watch_->start();
+}
+
+// Many systems resolve their own host name to a loopback address, which says nothing about the way to other members.
+std::vector<Endpoint> Runtime::route_targets() const {
+  std::vector<Endpoint> out = numeric_seeds_;
+  out.insert(out.end(), resolved_seeds_.begin(), resolved_seeds_.end());
+  std::erase_if(out, [this](const Endpoint& seed) { return seed.is_loopback() != advertised_.front().is_loopback(); });
+  return out;
+}
+
+// For each IP version, the address that leads to the seeds, if this node listens there.
+std::vector<Endpoint> Runtime::route_sources() const {
+  std::vector<Endpoint> out;
+  for (const Endpoint::Family family : {Endpoint::Family::v4, Endpoint::Family::v6}) {
+    const auto source = own_address(family, route_targets(), advertised_);
+    const auto receives = [&](const Endpoint& at) {
+      return at.family == family && (is_wildcard(at) || at.address == source->address);
+    };
+    if (source && std::ranges::any_of(listening_, receives)) out.push_back(*source);
+  }
+  return out;
+}
+
+void Runtime::follow_addresses() {
+  if (!address_watch_ || closed_) return;
+  for (const auto& interface : interfaces_) follow_interface(interface.first);
+  if (!has_fixed_advertise_) {
+    follow_advertised();
+    follow_routes();
+  }
+  // TCP would retransmit from a lost address for minutes.
+  streams_->end_if([](const Endpoint& local) { return !is_own_address(local); });
+}
+
+void Runtime::follow_routes() {
+  for (const Endpoint& source : route_sources()) {
+    const auto known = std::ranges::find(route_sources_, source.family, &Endpoint::family);
+    if (known == route_sources_.end()) {
+      route_sources_.push_back(source);
+    } else if (known->address != source.address) {
+      const Endpoint former = std::exchange(*known, source);
+      if (core_->stats().network.is_hidden) former_addresses_.add(clock_.now(), former);
+      streams_->end_if([&former](const Endpoint& local) { return is_on_same_uplink(local, former); });
+    }
+  }
 }
 
 void Runtime::follow_interface(const std::string& bind) {
   std::vector<Endpoint>& bound = interfaces_.at(bind);
   const std::string name = parse_host_port(bind, "--bind").value().host;
-  for (Endpoint wanted : interface_addresses(name).value_or(std::vector<Endpoint>{})) {
+  const auto is_pinned = [this](const Endpoint& at) {
+    return has_fixed_advertise_ && std::ranges::count(advertised_, at) > 0 && is_own_address(at);
+  };
+  for (Endpoint wanted : interface_addresses(name, route_targets(), bound).value_or(std::vector<Endpoint>{})) {
     if (closed_) return;
     wanted.port = bound.front().port;
     const auto same_version = std::ranges::find(bound, wanted.family, &Endpoint::family);
     const bool is_new_version = same_version == bound.end();
-    if (is_new_version ? listening_.size() == kBindingsMax : interface_has(name, *same_version)) continue;
+    if (is_new_version ? listening_.size() == kBindingsMax : wanted == *same_version || is_pinned(*same_version))
+      continue;
     auto binding = bind_endpoint(loop_, wanted);
     if (!binding) {
       // An IPv6 address cannot be bound during duplicate address detection. Its end is another change.
@@ -82,7 +135,7 @@ void Runtime::follow_interface(const std::string& bind) {
 void Runtime::follow_advertised() {
   std::vector<Endpoint> usable = listening_;
   std::erase_if(usable, [](const Endpoint& at) { return !is_wildcard(at) && !is_own_address(at); });
-  const auto found = find_advertised(usable, route_targets_, advertised_);
+  const auto found = find_advertised(usable, route_targets(), advertised_);
   if (!found || std::ranges::is_permutation(found.value(), advertised_)) return;
   // A node never moves between a loopback cluster and a real network: they have different rules for addresses.
   if (found.value().front().is_loopback() != advertised_.front().is_loopback()) return;

@@ -86,8 +86,8 @@ Fallible<void> Runtime::open(const RuntimeOptions& options, Boot& booted) {
   watches_refusals_ = fails_early(*booted.config);
   front_end_ = options.front_end;
   has_fixed_advertise_ = options.advertise.has_value();
-  route_targets_ = booted.core.seeds;
-  BOOST_OUTCOME_TRY(advertised_, choose_advertised(options.advertise, bound, route_targets_));
+  numeric_seeds_ = booted.core.seeds;
+  BOOST_OUTCOME_TRY(advertised_, choose_advertised(options.advertise, bound, numeric_seeds_));
 
   StreamsOptions with;
   with.streams_max = booted.config->streams_max;
@@ -117,6 +117,8 @@ Fallible<void> Runtime::open(const RuntimeOptions& options, Boot& booted) {
   resolver_ = std::make_shared<SeedResolver>(
       loop_,
       [this](const auto& news, const auto& all) {
+        resolved_seeds_ = all;
+        follow_addresses();
         call(SetNamedSeeds{all, news});
       },
       say, [this](const HostPort& name, auto then) { lookup_.ask(name, std::move(then)); }, SeedResolver::Times{});
@@ -384,6 +386,11 @@ void Runtime::join(std::vector<std::string> endpoints) {
   for (const std::string& text : endpoints) {  // one at a time: a bad one keeps no good one out
     if (const auto sorted = sort_seeds({text}, numeric, named); !sorted) note(Wording(sorted.error()).in(front_end_));
   }
+  for (const Endpoint& seed : numeric) {
+    if (numeric_seeds_.size() < kSeedsMax && std::ranges::count(numeric_seeds_, seed) == 0)
+      numeric_seeds_.push_back(seed);
+  }
+  follow_addresses();
   if (!numeric.empty()) call(AddSeeds{numeric});
   for (const HostPort& name : named) resolver_->add(name);
 }

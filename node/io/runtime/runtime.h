@@ -18,6 +18,7 @@
 #include "node/io/runtime/path_watch.h"
 #include "node/io/runtime/persister.h"
 #include "node/io/runtime/tag_writer.h"
+#include "node/io/udp/former_addresses.h"
 #include "node/io/udp/udp_sockets.h"
 
 #include <boost/asio/io_context.hpp>
@@ -143,10 +144,14 @@ class Runtime final : public Driver {
   void note(const std::string& line) override;
   void tell_error(const std::string& line);
 
-  void listen(Binding binding);  // roaming.cpp, as the next three
+  void listen(Binding binding);  // roaming.cpp, as the rest of this group
   void watch_addresses();
+  std::vector<Endpoint> route_targets() const;
+  std::vector<Endpoint> route_sources() const;
+  void follow_addresses();
   void follow_interface(const std::string& bind);
   void follow_advertised();
+  void follow_routes();
 
   void resume_if_copied();
   void arm();
@@ -174,7 +179,9 @@ class Runtime final : public Driver {
   FrontEnd front_end_ = FrontEnd::agent;
   bool has_fixed_advertise_ = false;
   bool watches_refusals_ = false;
-  std::vector<Endpoint> route_targets_;                      // the numeric seeds; their routes choose the address
+  std::vector<Endpoint> numeric_seeds_, resolved_seeds_;  // at most kSeedsMax each; their routes choose the address
+  std::vector<Endpoint> route_sources_;                   // the last address of each IP version that led to the seeds
+  FormerAddresses former_addresses_;
   std::map<std::string, std::vector<Endpoint>> interfaces_;  // by --bind: the addresses bound for it
   std::shared_ptr<AddressWatch> address_watch_;
   std::shared_ptr<Streams> streams_;

@@ -1,6 +1,7 @@
 #include "node/io/udp/own_addresses.h"
 
 #include "node/io/asio_endpoint.h"
+#include "node/io/udp/address_flags.h"
 
 #include <boost/asio/ip/udp.hpp>
 
@@ -12,6 +13,7 @@
 #include <cerrno>
 #include <cstring>
 #include <memory>
+#include <tuple>
 
 namespace quorumor {
 namespace {
@@ -54,13 +56,41 @@ bool is_refused_by_bind(Endpoint at) {
   return is_lost;
 }
 
+bool is_unique_local(const Endpoint& at) { return (at.address[0] & std::byte{0xfe}) == std::byte{0xfc}; }  // fc00::/7
+
+// 169.254.0.0/16, which a DHCP client takes while no server answers.
+bool is_self_assigned(const Endpoint& at) {
+  return at.family == Endpoint::Family::v4 && at.address[0] == std::byte{169} && at.address[1] == std::byte{254};
+}
+
+// Applies the order of interface_addresses. `candidates` have one IP version and port 0. The first wins a tie.
+std::optional<Endpoint> best_address(std::vector<Endpoint> candidates, std::span<const Endpoint> seeds,
+                                     std::span<const Endpoint> current) {
+  const bool is_v6 = !candidates.empty() && candidates.front().family == Endpoint::Family::v6;
+  auto flags = is_v6 ? read_ipv6_flags() : std::map<Endpoint, AddressFlags>{};
+  std::erase_if(candidates, [&flags](const Endpoint& at) { return flags[at].is_tentative; });
+  if (candidates.empty()) return std::nullopt;
+  const auto seed = std::ranges::find(seeds, Endpoint::Family::v6, &Endpoint::family);
+  const auto drawbacks = [&](const Endpoint& at) {
+    const bool has_other_scope = is_v6 && seed != seeds.end() && is_unique_local(*seed) != is_unique_local(at);
+    const bool is_new = std::ranges::count(current, at.address, &Endpoint::address) == 0;
+    return std::tuple(has_other_scope, flags[at].is_deprecated, flags[at].is_temporary || is_self_assigned(at), is_new);
+  };
+  return std::ranges::min(candidates, {}, drawbacks);
+}
+
 }  // namespace
+
+void prefer_stable_source(int socket_descriptor) {
+  ::setsockopt(socket_descriptor, IPPROTO_IPV6, IPV6_ADDR_PREFERENCES, &kPreferStableSource,
+               sizeof(kPreferStableSource));
+}
 
 std::optional<Endpoint> preferred_source(const Endpoint& to) {
   udp::endpoint at = to_asio<udp>(to);
   const int probe = ::socket(at.protocol().family(), SOCK_DGRAM | SOCK_CLOEXEC, 0);
   if (probe < 0) return std::nullopt;
-  ::setsockopt(probe, IPPROTO_IPV6, IPV6_ADDR_PREFERENCES, &kPreferStableSource, sizeof(kPreferStableSource));
+  prefer_stable_source(probe);
   auto size = static_cast<socklen_t>(at.size());
   const bool has_route = ::connect(probe, at.data(), size) == 0 && ::getsockname(probe, at.data(), &size) == 0;
   ::close(probe);
@@ -68,21 +98,18 @@ std::optional<Endpoint> preferred_source(const Endpoint& to) {
   return has_route && is_advertisable(at) && !source.is_unusable() ? std::optional(source) : std::nullopt;
 }
 
-std::optional<std::vector<Endpoint>> interface_addresses(std::string_view name) {
+std::optional<std::vector<Endpoint>> interface_addresses(std::string_view name, std::span<const Endpoint> seeds,
+                                                         std::span<const Endpoint> current) {
   if (::if_nametoindex(std::string(name).c_str()) == 0) return std::nullopt;
   std::vector<Endpoint> found;
-  for_each_address([&](std::string_view of, const Endpoint& at) {
-    if (of == name && std::ranges::count(found, at.family, &Endpoint::family) == 0) found.push_back(at);
-  });
+  for (const Endpoint::Family family : {Endpoint::Family::v4, Endpoint::Family::v6}) {
+    std::vector<Endpoint> candidates;
+    for_each_address([&](std::string_view of, const Endpoint& at) {
+      if (of == name && at.family == family) candidates.push_back(at);
+    });
+    if (const auto best = best_address(std::move(candidates), seeds, current)) found.push_back(*best);
+  }
   return found;
-}
-
-bool interface_has(std::string_view name, const Endpoint& address) {
-  bool has = false;
-  for_each_address([&](std::string_view of, const Endpoint& at) {
-    has = has || (of == name && at.family == address.family && at.address == address.address);
-  });
-  return has;
 }
 
 // With the sysctl ip_nonlocal_bind, bind() accepts every address (ip(7)). The interfaces decide then.
@@ -106,14 +133,15 @@ std::optional<Endpoint> own_address(Endpoint::Family family, std::span<const End
     if (target.family != family) continue;
     if (const auto source = preferred_source(target)) return source;
   }
-  for (const Endpoint& at : current) {
-    if (at.family == family && is_own_address(at)) return at;
+  std::vector<Endpoint> candidates;
+  for (Endpoint at : current) {  // a sandbox may hide the interfaces
+    at.port = 0;
+    if (at.family == family && is_own_address(at)) candidates.push_back(at);
   }
-  std::optional<Endpoint> first;
   for_each_address([&](std::string_view /*of*/, const Endpoint& at) {
-    if (!first && at.family == family && !at.is_loopback()) first = at;
+    if (at.family == family && !at.is_loopback()) candidates.push_back(at);
   });
-  return first;
+  return best_address(std::move(candidates), seeds, current);
 }
 
 }  // namespace quorumor

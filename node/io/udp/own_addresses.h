@@ -14,14 +14,18 @@ namespace quorumor {
 // The source address that the routing table picks for `to`, with an arbitrary port. Empty if there is no route.
 std::optional<Endpoint> preferred_source(const Endpoint& to);
 
-// The first usable IPv4 and IPv6 address of the interface, with port 0. Empty if there is no such interface.
-std::optional<std::vector<Endpoint>> interface_addresses(std::string_view name);
-// The port is ignored.
-bool interface_has(std::string_view name, const Endpoint& address);
+// Makes an IPv6 socket without a bound address send from a stable address instead of a temporary one.
+void prefer_stable_source(int socket_descriptor);
+
+// The best IPv4 and IPv6 address of the interface, with port 0. Empty if there is no such interface. In this order, an
+// address is better if it has the scope of the seeds (global or unique local), is not deprecated, is not a temporary or
+// self-assigned one, and is in `current`.
+std::optional<std::vector<Endpoint>> interface_addresses(std::string_view name, std::span<const Endpoint> seeds = {},
+                                                         std::span<const Endpoint> current = {});
 
 // The address of this IP version at which other members most likely reach this machine, with an arbitrary port: the
-// source of the route to a seed, otherwise that of the default route, otherwise one of `current` that the machine still
-// has, otherwise the first that is not loopback.
+// source of the route to a seed, otherwise that of the default route, otherwise the best of all interfaces that is not
+// loopback.
 std::optional<Endpoint> own_address(Endpoint::Family family, std::span<const Endpoint> seeds,
                                     std::span<const Endpoint> current = {});
 

@@ -2,6 +2,7 @@
 
 #include "node/io/asio_endpoint.h"
 #include "node/io/close_on_exec.h"
+#include "node/io/udp/own_addresses.h"
 
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/io_context.hpp>
@@ -79,6 +80,7 @@ error_code UdpSocket::open(const Endpoint& at) {
       const bool is_v4 = at.family == Endpoint::Family::v4;
       ::setsockopt(socket_.native_handle(), is_v4 ? IPPROTO_IP : IPPROTO_IPV6, is_v4 ? IP_PKTINFO : IPV6_RECVPKTINFO,
                    &on, sizeof(on));
+      if (!is_v4) prefer_stable_source(socket_.native_handle());  // the address that this node advertises
     }
     socket_.non_blocking(true, error);
   }

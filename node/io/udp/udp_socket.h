@@ -51,6 +51,7 @@ class UdpSocket : public std::enable_shared_from_this<UdpSocket> {
   void close();
 
   const Endpoint& local() const noexcept { return local_; }
+  const Endpoint& asked_at() const noexcept { return asked_at_; }  // the destination of the datagram being received
   std::uint64_t lost() const noexcept { return lost_; }  // datagrams that the kernel dropped, as of the last one read
 
  private:
