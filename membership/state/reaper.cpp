@@ -20,7 +20,7 @@ void Reaper::on_timer() {
   for (Member* const m : s_.table.unsettled()) {
     if (is_shown_gone(*m) && is_omission_due(*m)) set_omitted(*m, true);
   }
-  if (s_.now >= floors_at_) {
+  if (s_.now >= floors_at_ && !is_clock_past_credential()) {
     floors_at_ = s_.now + kFloorsInterval;
     s_.floors.expire(s_.wall_now() - kClockTolerance);
   }
@@ -36,8 +36,32 @@ void Reaper::set_omitted(Member& member, bool omitted) {
   s_.snapshot_dirty = true;
 }
 
+void Reaper::restore(const SnapshotRecord& record) {
+  if (!record.gone || record.core.size() <= limits::kSignature) return;
+  const auto claim = decode_core(Rumor{RumorKind::core, record.core, {}}.content());
+  const Member* const member = claim ? s_.table.find(claim.value().id) : nullptr;
+  if (member != nullptr && member->omitted)
+    stored_.own(*member) = StoredDeparture{record.gone->since, member->state_since};
+}
+
+// Empty if this process has learnt anything newer about the member.
+std::optional<WallTime> Reaper::stored_departure(const Member& member) const {
+  const std::optional<StoredDeparture>& stored = stored_[member];
+  if (!stored || stored->state_since != member.state_since) return std::nullopt;
+  if (std::max(s_.contacts[member].last_heard, objected_at_[member]) != Instant{}) return std::nullopt;
+  return stored->at;
+}
+
+bool Reaper::is_clock_past_credential() const {
+  return s_.wall_now() - kClockTolerance > s_.self->credential->credential.not_after;
+}
+
 // A time from the snapshot can be before the clock's zero, which the other two times use for "never".
 Instant Reaper::gone_since(const Member& member) const {
+  if (const auto stored = stored_departure(member)) {
+    if (is_clock_past_credential()) return started_at_;
+    return std::min(started_at_, Instant{stored->time_since_epoch() - s_.wall_offset});
+  }
   const Instant last_sign = std::max(s_.contacts[member].last_heard, objected_at_[member]);
   return last_sign == Instant{} ? member.state_since : std::max(member.state_since, last_sign);
 }
@@ -45,7 +69,10 @@ Instant Reaper::gone_since(const Member& member) const {
 std::optional<SnapshotRecord::Gone> Reaper::gone(const Member& member) const {
   if (!member.omitted || member.is_live()) return std::nullopt;
   const auto since = gone_since(member).time_since_epoch() + s_.wall_offset;
-  const WallTime at{std::chrono::duration_cast<std::chrono::milliseconds>(since)};
+  WallTime at{std::chrono::duration_cast<std::chrono::milliseconds>(since)};
+  if (const auto stored = stored_departure(member); stored && *stored != at) {
+    if (check_validity(s_.self->credential->whole(), s_.wall_now()) != Validity::valid) at = *stored;
+  }
   const bool is_known = member.state != MemberState::unknown;  // else others have said that it is gone
   return SnapshotRecord::Gone{is_known ? member.state : MemberState::unreachable,
                               std::clamp(at, WallTime{}, kRecordTimeMax)};

@@ -16,6 +16,8 @@
 //  * Forgotten: who has been gone for `reap_after`, or for `reap_left_after` if it has left or is evicted. Its newest
 //    claim is kept as a floor (membership/table/floors.h). This node itself is never forgotten, nor is a member that a
 //    service keeps.
+//  * A departure from before this process is timed by the wall clock as it is now, because a machine often starts with
+//    a wrong clock and corrects it later. A clock outside the validity of this node's credential is not used.
 //
 // What a lying peer can do: omit whom others show, which matters to newcomers that ask nobody else; and object for
 // ever, which keeps the member in the table, as if this rule did not exist. `quorumor forget` removes it. Its
@@ -57,6 +59,8 @@ class Reaper {
   void on_objection(Member& member);
   // For the snapshot; nullopt unless the member is omitted and gone.
   std::optional<SnapshotRecord::Gone> gone(const Member& member) const;
+  // Call after the record has been restored into the table.
+  void restore(const SnapshotRecord& record);
 
  private:
   struct Denial {
@@ -64,6 +68,12 @@ class Reaper {
     Instant at;
     bool is_repeated = false;
   };
+  struct StoredDeparture {
+    WallTime at;
+    Instant state_since;  // of the member when it was restored; any other value means that its state has changed
+  };
+  std::optional<WallTime> stored_departure(const Member& member) const;
+  bool is_clock_past_credential() const;
   void pass_on_denial(const Member& member);
   void repeat_denials();
   void set_omitted(Member& member, bool omitted);
@@ -74,6 +84,8 @@ class Reaper {
 
   Needs s_;
   PerMember<Instant> objected_at_{s_.table};
+  PerMember<std::optional<StoredDeparture>> stored_{s_.table};
+  Instant started_at_ = s_.now;
   Instant period_at_, floors_at_;
   boost::container::static_vector<Denial, kDeniedMost> denials_;  // oldest first
   std::size_t next_ = 0;                                          // the place in the table to go on from

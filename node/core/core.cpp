@@ -205,7 +205,9 @@ NodeCore::NodeCore(CoreOptions options, const ValidatedConfig& config, Instant n
   i.revocations.restore(verdicts);
   i.carry_over(snapshot);
   for (const SnapshotRecord& record : snapshot.members) {
-    if (!is_floor_record(record)) i.intake.restore(record);
+    if (is_floor_record(record)) continue;
+    i.intake.restore(record);
+    i.reaper.restore(record);
   }
   for (const Floor& floor : snapshot.floors) {
     const Member* const member = i.state.table.find(floor.id);

@@ -287,6 +287,8 @@ void Keymaster::on_timer() {
     if (const auto from = stranded()) own_.withdraw(*from);
   }
   if (rotates_by_itself() != look_at_.has_value()) plan();  // a renewal has given or taken the role
+  // The plan was made while the clock was behind, as it is after each boot of a machine without a hardware clock.
+  if (look_at_ && std::min(key_age(), s_.config.rotate_interval) > s_.now - newest_since_ + step()) plan();
   if (look_at_) rotate_early();
   if (!look_at_ || s_.now < *look_at_) return;
   look_at_ = s_.now + std::min(step() / 4, s_.config.rotate_interval / 20);
