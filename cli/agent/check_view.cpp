@@ -19,7 +19,7 @@ namespace json = boost::json;
 
 namespace {
 
-constexpr std::int64_t kClockDoubted = 3'600'000;  // ms: a warning of the last hour counts
+constexpr std::int64_t kClockDoubted = 3'600'000;  // ms: agents up to 0.5 report their last warning, however old
 
 std::string counted(std::integral auto n, const char* one, const char* several) {
   return std::to_string(n) + " " + (n == 1 ? one : several);
@@ -114,7 +114,7 @@ CheckResult clock_of(const api::Status& status) {
   const auto& warning = status.clock_warning;
   if (!warning) return {"clock", true, "no clock problem was seen"};
   const std::int64_t age = warning->age_ms;
-  return {"clock", age > kClockDoubted, format_age(age) + " ago: " + text(warning->message)};
+  return {"clock", age > kClockDoubted, (age > 0 ? format_age(age) + " ago: " : "") + text(warning->message)};
 }
 
 CheckResult kernel_of(const api::Status& status, double most_percent) {

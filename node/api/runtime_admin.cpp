@@ -6,6 +6,7 @@
 #include "node/io/address_problem.h"
 #include "node/io/tls/hybrid.h"
 #include "quorumor/version.h"
+#include "services/clocks/clock_watch.h"
 #include "services/keys/keymaster/operations.h"
 #include "services/keys/keymaster/rotation_watch.h"
 #include "services/renewal/commands.h"
@@ -43,7 +44,6 @@ Sentence RuntimeAdmin::on_event(const Report& event, WallTime at) {
   for (const Watch& one : watches_) {
     if (const auto lines = one.lines.lock()) one.watcher(event, runtime_.core().services(), *lines);
   }
-  if (event->kind == Event::Kind::clock_warning) clock_ = {event.notice().reason, at};
   const Credential own = runtime_.credential();
   Sentence out = describe(event, {directory_, own.name, own.has_role(kSharedSecretRole), FrontEnd::agent, own.id});
   // After a succession this is routine, and a new credential would be the wrong advice. `status` keeps that advice.
@@ -138,7 +138,7 @@ StatusView RuntimeAdmin::view() const {
     out.beta_ppm = newest->announcement.announcement.parameters.beta_ppm;
   }
   out.secret_memory = secret_memory();
-  out.clock = clock_;
+  if (const auto problem = core.services().get<ClockWatch>().problem()) out.clock = ClockWarning{*problem, out.now};
   for (const ServiceInterface* offered : declared_interfaces()) {
     for (const StatusSection& section : offered->status) {
       const boost::json::value value = section.json(core.services());

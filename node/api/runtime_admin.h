@@ -85,7 +85,6 @@ class RuntimeAdmin {
   };
   std::vector<Watch> watches_;  // at most one for each connection, and those that have ended since the last `watch`
   SeedNews seed_news_;
-  std::optional<ClockWarning> clock_;
   std::unique_ptr<AdminServer> server_;
 };
 

@@ -9,6 +9,7 @@
 #include "services/admission/admissions.h"
 #include "services/admission/issued.h"
 #include "services/broadcast/broadcast.h"
+#include "services/clocks/clock_watch.h"
 #include "services/coordinates/coordinates.h"
 #include "services/crashes/crash_hints.h"
 #include "services/crashes/crashes.h"
@@ -34,37 +35,22 @@ namespace quorumor {
 
 std::span<const ServiceDeclaration* const> declared_services() noexcept {
   static constexpr std::array kServices{
-      &Access::kDeclaration,
-      &Zones::kDeclaration,
-      &Revocations::kDeclaration,
-      &AdmissionVerdicts::kDeclaration,
-      &Broadcast::kDeclaration,
-      &Payloads::kDeclaration,
-      &SyncProgress::kDeclaration,
-      &Restarts::kDeclaration,
-      &Events::kDeclaration,
-      &Queries::kDeclaration,
-      &Messages::kDeclaration,
-      &Renewals::kDeclaration,
-      &Issued::kDeclaration,
-      &Admissions::kDeclaration,
-      &MemberStates::kDeclaration,
-      &Coordinates::kDeclaration,
-      &Crashes::kDeclaration,
-      &Votes::kDeclaration,
-      &Views::kDeclaration,
-      &Terms::kDeclaration,
-      &Federation::kDeclaration,
-      &TagPacer::kDeclaration,
-      &FailureDigest::kDeclaration,
-      &Overload::kDeclaration,
-      &CrashHints::kDeclaration,
-      &Leases::kDeclaration,
-      &Addresses::kDeclaration,
-      &Bans::kDeclaration,
-      &Isolation::kDeclaration,
-      &RotationWatch::kDeclaration,
-      &RootEndorsements::kDeclaration,
+      &Access::kDeclaration,        &Zones::kDeclaration,
+      &Revocations::kDeclaration,   &AdmissionVerdicts::kDeclaration,
+      &Broadcast::kDeclaration,     &Payloads::kDeclaration,
+      &SyncProgress::kDeclaration,  &Restarts::kDeclaration,
+      &Events::kDeclaration,        &Queries::kDeclaration,
+      &Messages::kDeclaration,      &Renewals::kDeclaration,
+      &Issued::kDeclaration,        &Admissions::kDeclaration,
+      &MemberStates::kDeclaration,  &Coordinates::kDeclaration,
+      &Crashes::kDeclaration,       &Votes::kDeclaration,
+      &Views::kDeclaration,         &Terms::kDeclaration,
+      &Federation::kDeclaration,    &TagPacer::kDeclaration,
+      &FailureDigest::kDeclaration, &Overload::kDeclaration,
+      &CrashHints::kDeclaration,    &Leases::kDeclaration,
+      &Addresses::kDeclaration,     &Bans::kDeclaration,
+      &Isolation::kDeclaration,     &RotationWatch::kDeclaration,
+      &ClockWatch::kDeclaration,    &RootEndorsements::kDeclaration,
   };
   return kServices;
 }

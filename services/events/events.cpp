@@ -5,6 +5,7 @@
 #include "membership/parts/names.h"
 #include "membership/spread/purpose.h"
 #include "membership/state/signed_by.h"
+#include "services/clocks/clock_watch.h"
 #include "services/events/budgets.h"
 #include "services/events/forwarding.h"
 #include "services/events/operations.h"
@@ -16,6 +17,7 @@
 namespace quorumor {
 
 static_assert(budgets::event_backlog({}).burst() == EventStore::kOfOrigin && kEventTtlMax == 3600s);
+static_assert(ClockWatch::kSkewMax == Events::kSkew);
 
 const char* to_string(BroadcastError error) noexcept {
   switch (error) {
@@ -349,15 +351,10 @@ bool Events::is_within_limits(const EventHeader& event, const Member* origin, bo
 
 // An event from the future: one of two clocks is wrong, and nobody would learn why its events are dropped.
 void Events::warn_of_clock(const EventHeader& event, const Member& origin, const Rumor& rumor) {
-  if (event.at <= s_.wall_now() + kSkew || s_.now < warn_at_) return;
-  const auto check = check_signer(s_, *origin.credential, event.serial, SignDomain::event, rumor);
-  warn_at_ =
-      s_.now + (check == IntakeResult::accepted ? kWarnAgain : kWarnAgain / 360);  // a forgery silences it briefly
-  if (check != IntakeResult::accepted) return;
-  s_.event(Event::Kind::clock_warning, origin,
-           std::string(origin.credential->credential.name) + " has sent an event at " + to_text(event.at) +
-               ", and this machine's clock says " + to_text(s_.wall_now()) +
-               ": set the clock that is wrong; until then events between the two are dropped");
+  if (event.at <= s_.wall_now() + kSkew || !is_current(event, &origin) || s_.now < warn_at_) return;
+  warn_at_ = s_.now + kWarnAgain;
+  if (check_signer(s_, *origin.credential, event.serial, SignDomain::event, rumor) != IntakeResult::accepted) return;
+  s_.services.get<ClockWatch>().on_skewed(origin, event.at);
 }
 
 // The same event again, or a second one at its position.

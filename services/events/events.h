@@ -46,13 +46,14 @@ class Events final : public Service {
   static constexpr std::uint64_t kReissueAfter = 256;  // own events, until the own core is re-issued
   static constexpr Duration kToldFor = 60s;
   static constexpr std::size_t kDirectMost = 128;  // members that an asker tells itself (queries.h)
-  static constexpr Duration kWarnAgain = 1h;       // of clocks
+  static constexpr Duration kWarnAgain = 10s;      // between two signature checks of events from the future
   static constexpr Rate kLossNotices{1, 10s, 4};   // liars can cause any number of losses
 
-  using Needs = quorumor::Needs<ReadsClock, ReadsCluster, ReadsAuthorities, ReadsIdentity, ReadsGeneration, ReadsSelf,
-                                ReadsRing, UsesTable, ReadsFloors, ReadsVerdicts, UsesQueue, UsesCounters,
-                                UsesNextEvent, ReadsJoined, ReadsRejoins, ReadsLeaving, ReadsSilent, ReadsLive,
-                                UsesSnapshot, UsesOutputs, UsesEffects, UsesOldKey, UsesQuotas, UsesPolicy>;
+  using Needs =
+      quorumor::Needs<ReadsClock, ReadsCluster, ReadsAuthorities, ReadsIdentity, ReadsGeneration, ReadsSelf, ReadsRing,
+                      UsesTable, ReadsFloors, ReadsVerdicts, UsesQueue, UsesCounters, UsesNextEvent, ReadsJoined,
+                      ReadsRejoins, ReadsLeaving, ReadsSilent, ReadsLive, UsesSnapshot, UsesOutputs, UsesEffects,
+                      UsesOldKey, UsesQuotas, UsesPolicy, ReadsServices>;
 
   explicit Events(const ServiceHost& host);
 

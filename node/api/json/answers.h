@@ -34,7 +34,7 @@ struct SeedStatus {
   std::size_t pending = 0;  // the addresses behind this one at which no member is known, and no dial has failed
 };
 
-// The last time that a clock was found wrong, this machine's or another's.
+// A clock that is wrong at present, this machine's or another's.
 struct ClockWarning {
   std::string message;
   WallTime at;

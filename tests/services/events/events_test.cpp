@@ -231,11 +231,15 @@ TEST_CASE("a sync brings more live events than one message holds") {
 TEST_CASE("an event from a clock that is ahead is dropped, and each member says once whose clocks differ") {
   sim::World world(77);
   form_cluster(world, 5);
+  std::size_t warnings = 0;
+  world.set_listener([&](const sim::Recorded& r) {
+    if (r.node != 2 && r.event.kind == Event::Kind::clock_warning) ++warnings;
+  });
   world.set_wall_offset_now(2, 240h);
   for (int i = 0; i < 3; ++i) {
     REQUIRE(!world.broadcast(2, "deploy", ""));
     world.run_for(2s);
   }
-  CHECK(world.count(Event::Kind::clock_warning) == 4);
+  CHECK(warnings == 4);
   CHECK(counter_named(world.core(0).stats().counters, "events_delivered") == 0);
 }

@@ -1,0 +1,109 @@
+#include "services/clocks/clock_watch.h"
+
+#include "base/codec.h"
+#include "base/duration_text.h"
+#include "services/joining/own_clock.h"
+#include "services/keys/epoch_rules.h"
+#include "wire/records.h"
+
+#include <algorithm>
+
+namespace quorumor {
+namespace {
+
+// Clamped, so that no difference of two times overflows.
+WallTime read_stated_time(Reader& note) { return std::clamp(wall_from_millis(note.i64()), WallTime{}, kRecordTimeMax); }
+
+}  // namespace
+
+constexpr ServiceDeclaration ClockWatch::kDeclaration{.name = "clocks", .make = make_service<ClockWatch>};
+
+void ClockWatch::fill_notes(const Member& to, MessageKind kind, Notes& notes) {
+  ByteArray<16> buffer{};
+  Writer note(buffer);
+  if (kind == MessageKind::ack) {
+    if (!question_ || question_->asker != to.id()) return;
+    note.i64(unix_millis(question_->stated));
+  } else {
+    std::erase_if(readings_, [this](const ClockReading& reading) { return !is_skewed(reading); });
+    const bool is_starting = answers_ < kFirstAnswers && questions_ < kFirstQuestionsMax;
+    if (!is_starting && readings_.empty() && ask_back_ != to.id() && s_.now < ask_at_) return;
+    if (is_starting) ++questions_;
+    ask_at_ = s_.now + kAskInterval;
+  }
+  note.i64(unix_millis(s_.wall_now()));
+  notes.add(kClockNote, note.finish());
+}
+
+void ClockWatch::on_frame(Member& sender, const std::optional<Endpoint>& /*from*/, const Message& message) {
+  question_.reset();
+  Reader note(message.notes.find(kClockNote));
+  if (note.left() == 0) return;
+  const WallTime asked_at = read_stated_time(note);
+  if (message.kind == MessageKind::ack) {
+    const WallTime stated = read_stated_time(note);
+    if (note.finish()) on_answer(sender, asked_at, stated);
+  } else if (message.kind == MessageKind::ping && note.finish()) {
+    question_ = OpenQuestion{sender.id(), asked_at};
+    if (std::chrono::abs(asked_at - s_.wall_now()) > kSkewMax) ask_back_ = sender.id();
+  }
+}
+
+void ClockWatch::on_answer(const Member& sender, WallTime asked_at, WallTime stated) {
+  const WallTime now = s_.wall_now();
+  if (asked_at > now || now - asked_at > kRoundTripMax) return;  // late, or this node's clock was set meanwhile
+  answers_ = std::min(answers_ + 1, kFirstAnswers);
+  if (ask_back_ == sender.id()) ask_back_.reset();
+  if (stated < asked_at - kSkewMax || stated > now + kSkewMax) return on_skewed(sender, stated);
+  drop_reading(sender);
+}
+
+void ClockWatch::on_skewed(const Member& member, WallTime stated) {
+  const bool is_news = std::ranges::count(readings_, member.id(), &ClockReading::member) == 0;
+  drop_reading(member);
+  if (readings_.size() == kSkewedMax) readings_.erase(readings_.begin());
+  readings_.push_back({member.id(), stated, s_.now});
+  if (is_news && notices_.take(s_.now, kNoticeRate))
+    s_.event(Event::Kind::clock_warning, member, describe(readings_.back()));
+}
+
+void ClockWatch::drop_reading(const Member& member) {
+  std::erase_if(readings_, [&member](const ClockReading& reading) { return reading.member == member.id(); });
+}
+
+std::chrono::milliseconds ClockWatch::lead_of(const ClockReading& reading) const {
+  return reading.stated + std::chrono::floor<std::chrono::milliseconds>(s_.now - reading.taken_at) - s_.wall_now();
+}
+
+bool ClockWatch::is_skewed(const ClockReading& reading) const {
+  const Member* const member = s_.table.find(reading.member);
+  return member != nullptr && member->is_live() && s_.now < reading.taken_at + kSkewLifetime &&
+         std::chrono::abs(lead_of(reading)) > kSkewMax;
+}
+
+// Requires: the member is in the table.
+std::string ClockWatch::describe(const ClockReading& reading) const {
+  const auto lead = std::chrono::round<std::chrono::seconds>(lead_of(reading));
+  return "the clock of " + std::string(s_.table.find(reading.member)->credential->credential.name) + " is " +
+         to_text(Duration{std::chrono::abs(lead)}) + (lead > 0s ? " ahead of" : " behind") +
+         " this machine's clock, which says " + to_text(s_.wall_now()) +
+         ": set the clock that is wrong; until then events between the two can be dropped";
+}
+
+std::optional<std::string> ClockWatch::problem() const {
+  if (auto doubt = doubt_of_own_clock(s_)) return doubt;
+  const auto still_holds = [this](const ClockReading& reading) { return is_skewed(reading); };
+  if (const auto first = std::ranges::find_if(readings_, still_holds); first != readings_.end()) {
+    const auto count = std::ranges::count_if(readings_, still_holds);
+    return describe(*first) +
+           (count > 1 ? " (at least " + std::to_string(count) + " members differ from this machine)" : "");
+  }
+  const Keyring::Entry* const newest = s_.ring.newest_with_key();
+  if (newest == nullptr || ahead_of_clock(s_, newest->announcement.announcement) == Duration::zero())
+    return std::nullopt;
+  return "the cluster's key is signed at " + to_text(newest->announcement.announcement.signed_at) +
+         ", and this machine's clock says " + to_text(s_.wall_now()) +
+         ": set this clock if it is wrong, otherwise rotate the key";
+}
+
+}  // namespace quorumor

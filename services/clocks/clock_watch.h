@@ -1,0 +1,79 @@
+// Compares this node's wall clock with those of other members, and warns for as long as they differ
+// (docs/protocol/probes.md, "Clocks"). Events between two such members are dropped, and nothing else would show why.
+// This header and its source file are the whole service.
+//
+// A *question* is a note in a ping, with the sender's time. The *answer* in the ack repeats that time, and adds the
+// peer's. As in NTP, the peer has read its clock between the question and the answer's arrival. Only a difference from
+// that whole interval counts, so a delay cannot cause a warning. A member is *skewed* if it differs by over kSkewMax.
+//
+//  * A node asks once in kAskInterval. It asks in every ping until it has kFirstAnswers, and while a member is skewed.
+//  * A question with a wrong time makes its receiver ask back, so both sides warn.
+//  * A member is no longer skewed when the clocks agree, when it restarts (as it does after a step of its clock) or is
+//    gone, and after kSkewLifetime without a new reading.
+//
+// A reading changes no clock and no decision. A liar can only cause a warning that names the liar.
+#pragma once
+
+#include "base/gcra.h"
+#include "membership/parts/service.h"
+
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace quorumor {
+
+inline constexpr NoteTag kClockNote{6};  // question: time u64. Answer: that time | time u64. Both in ms since 1970.
+
+class ClockWatch final : public Service {
+ public:
+  static const ServiceDeclaration kDeclaration;
+  static constexpr std::chrono::milliseconds kSkewMax{5000};
+  static constexpr Duration kAskInterval = 1min;
+  static constexpr Duration kRoundTripMax = 5s;
+  static constexpr Duration kSkewLifetime = 10min;
+  static constexpr unsigned kFirstAnswers = 3;
+  static constexpr unsigned kFirstQuestionsMax = 16;  // members of earlier releases never answer
+  static constexpr std::size_t kSkewedMax = 8;
+  static constexpr Rate kNoticeRate{1, 20min, 3};
+
+  explicit ClockWatch(const ServiceHost& host) : s_(host) {}
+
+  // For the operator: what is wrong with a clock at present. Empty if nothing is.
+  std::optional<std::string> problem() const;
+  // The member has stated this time just now, and it differs from this node's by more than kSkewMax.
+  void on_skewed(const Member& member, WallTime stated);
+
+  void fill_notes(const Member& to, MessageKind kind, Notes& notes) override;
+  void on_frame(Member& sender, const std::optional<Endpoint>& from, const Message& message) override;
+  void on_restart(const Member& member) override { drop_reading(member); }
+  void on_gap() override { questions_ = answers_ = 0; }  // this node's clock may have been set
+
+ private:
+  // The member's clock showed `stated` at `taken_at`. This stays true when this node's wall clock is set.
+  struct ClockReading {
+    NodeId member;
+    WallTime stated;
+    Instant taken_at;
+  };
+  struct OpenQuestion {
+    NodeId asker;
+    WallTime stated;
+  };
+
+  void on_answer(const Member& sender, WallTime asked_at, WallTime stated);
+  void drop_reading(const Member& member);
+  std::chrono::milliseconds lead_of(const ClockReading& reading) const;  // negative if the member is behind
+  bool is_skewed(const ClockReading& reading) const;
+  std::string describe(const ClockReading& reading) const;
+
+  Needs<ReadsClock, ReadsSelf, ReadsRing, ReadsTable, UsesOutputs> s_;
+  std::vector<ClockReading> readings_;    // of skewed members; oldest first
+  std::optional<OpenQuestion> question_;  // in the frame that is being answered
+  std::optional<NodeId> ask_back_;
+  unsigned questions_ = 0, answers_ = 0;  // since the start or a step of the clock, up to their limits
+  Instant ask_at_;
+  Gcra notices_;
+};
+
+}  // namespace quorumor
