@@ -84,7 +84,7 @@ CheckResult epoch_of(const api::Keys& keys, const std::optional<Duration>& most)
 
 CheckResult disk_of(const api::Status& status, std::optional<std::uint64_t> free, std::int64_t least_mb) {
   const api::DiskFailure last = status.disk.last_failure.value_or(api::DiskFailure{});
-  if (status.disk.failing) return {"disk", false, "cannot write: " + text(last.message)};
+  if (status.disk.failing) return {"disk", false, text(last.message)};
   if (!free) return {"disk", false, "cannot tell how much room is left"};
   constexpr std::uint64_t kMegabyte = 1'000'000;
   return {"disk", *free >= static_cast<std::uint64_t>(least_mb) * kMegabyte, format_bytes(*free) + " free"};
@@ -118,7 +118,9 @@ CheckResult clock_of(const api::Status& status) {
 }
 
 CheckResult kernel_of(const api::Status& status, double most_percent) {
-  const std::uint64_t lost = status.driver.datagrams_lost.value(), came = status.counters.datagrams_in.value() + lost;
+  const api::Datagrams totals{status.counters.datagrams_in, status.driver.datagrams_lost};  // for agents up to 0.5
+  const api::Datagrams counts = status.recent_datagrams.value_or(totals);
+  const std::uint64_t lost = counts.lost.value(), came = counts.received.value() + lost;
   const double percent = came == 0 ? 0 : 100.0 * static_cast<double>(lost) / static_cast<double>(came);
   return {"kernel", percent <= most_percent,
           "dropped " + std::to_string(lost) + " of " + counted(came, "datagram", "datagrams")};

@@ -133,8 +133,7 @@ std::string metrics_text(const StatusView& view, std::span<const Gauge> of_servi
              static_cast<std::uint64_t>(view.stats.recent_lag / 1ms));
   out.single("epoch", "The newest epoch whose key is held; 0: none.", view.stats.epoch.value);
   out.single("queued_rumors", "Rumors that wait to be passed on.", view.stats.queued_rumors);
-  out.single("disk_failing", "1 while the newest write of some file of the state directory has failed.",
-             view.disk.failing ? 1 : 0);
+  out.single("disk_failing", "1 while this node cannot write to its state directory.", view.disk.failing ? 1 : 0);
   out.single("streams_open", "Streams open now.", view.open_streams);
   out.single("observers", "Observers per member.", view.stats.quorum.observers);
   out.single("observers_needed", "Observers that must agree on a death.", view.stats.quorum.threshold);

@@ -117,6 +117,8 @@ StatusView RuntimeAdmin::view() const {
   if (!out.rotation_problem) out.rotation_problem = core.services().get<RotationWatch>().problem();
   out.stats = core.stats();
   out.driver = runtime_.counters();
+  out.recent_datagrams =
+      runtime_.recent_datagrams().recent_part_of({out.stats.counters.datagrams_in, out.driver.datagrams_lost});
   out.disk = runtime_.disk_trouble();
   out.open_streams = runtime_.open_streams();
   out.listening = runtime_.listening();

@@ -100,6 +100,12 @@ TEST_CASE("check: each fault has its line, and each limit its option") {
       {"disk ", [&](Told& t) { set(t.status, "disk", R"({"failing": true, "last_failure": {"message": "full"}})"); }},
       {"disk ", [&](Told& t) { t.disk_free = 99'999'999; }},
       {"disk ", [&](Told& t) { t.disk_free.reset(); }},
+      {"kernel ", [&](Told& t) { set(t.status, "recent_datagrams", R"({"received": "10", "lost": "10"})"); }},
+      {"",
+       [&](Told& t) {
+         set(t.status, "driver", R"({"datagrams_lost": "1000000"})");
+         set(t.status, "recent_datagrams", R"({"received": "10", "lost": "0"})");
+       }},
       {"clock ", [&](Told& t) { set(t.status, "clock_warning", R"({"age_ms": 5000, "message": "ahead"})"); }},
       {"", [&](Told& t) { set(t.status, "clock_warning", R"({"age_ms": 4000000, "message": "ahead"})"); }},
       {"kernel ", [&](Told& t) { set(t.status, "driver", R"({"datagrams_lost": "20"})"); }},

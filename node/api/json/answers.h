@@ -11,6 +11,7 @@
 #include "node/io/driver_counters.h"
 #include "node/io/runtime/disk_trouble.h"
 #include "node/io/runtime/event_name.h"
+#include "node/io/runtime/recent_datagrams.h"
 #include "services/renewal/commands.h"
 #include "services/state/check_results.h"
 #include "wire/tags.h"
@@ -51,6 +52,7 @@ struct StatusView {
   std::optional<std::string> rotation_problem;  // why this keymaster cannot rotate, and the command that fixes it
   Stats stats;
   DriverCounters driver;
+  std::optional<DatagramCounts> recent_datagrams;
   DiskTrouble disk;
   std::size_t open_streams = 0;
   std::vector<Endpoint> listening;

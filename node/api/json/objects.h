@@ -51,6 +51,8 @@ QUORUMOR_JSON_OBJECT(Network, (bool, hidden), (bool, udp), (optional<Text>, obse
 QUORUMOR_JSON_OBJECT(OwnCheck, (Text, name), (Text, status), (Text, reason));
 // How late this node runs now, and the peak of the last 60 probe periods. Both are 0 unless it is overloaded.
 QUORUMOR_JSON_OBJECT(Lag, (Integer, current_ms), (Integer, recent_ms));
+// The datagrams of the last five to ten minutes. The kernel has dropped the `lost` ones.
+QUORUMOR_JSON_OBJECT(Datagrams, (U64, received), (U64, lost));
 // The sections of services follow (StatusSection).
 QUORUMOR_JSON_OBJECT(Status, (Text, cluster), (Text, label), (Text, id), (Text, name), (Text, zone), (TextMap, tags),
                      (bool, shared_secret), (U64, epoch), (U64, generation), (U64, incarnation), (bool, joined),
@@ -65,7 +67,8 @@ QUORUMOR_JSON_OBJECT(Status, (Text, cluster), (Text, label), (Text, id), (Text, 
                      (U64, serial), (Count, revocations), (Count, force_leaves), (Count, proofs),
                      (Texts, standby_authorities), (KeyMemory, key_memory), (optional<Network>, network),
                      (optional<Tls>, tls), (Omittable<MemberExpiry>, earliest_expiry),
-                     (Omittable<vector<OwnCheck>>, health_checks), (optional<Lag>, lag));
+                     (Omittable<vector<OwnCheck>>, health_checks), (optional<Lag>, lag),
+                     (Omittable<Datagrams>, recent_datagrams));
 
 // --- POST /v1/renew ---
 

@@ -153,6 +153,9 @@ std::string status_json(const StatusView& view) {
       .network = network_json(stats.network),
       .tls = tls_json(view)};
   out.lag = api::Lag{api::to_ms(stats.lag), api::to_ms(stats.recent_lag)};
+  if (const auto& recent = view.recent_datagrams) {
+    out.recent_datagrams = api::Datagrams{U64(recent->received), U64(recent->lost)};
+  }
   if (const auto& last = view.disk.last) out.disk.last_failure = api::DiskFailure{to_text_ms(last->at), last->message};
   if (const auto& first = view.earliest_expiry) {
     out.earliest_expiry = api::MemberExpiry{first->name, expiry_of(first->not_after, view.now)};

@@ -14,7 +14,7 @@ struct DiskTrouble {
     WallTime at;
   };
   std::optional<Last> last;  // the last write that failed
-  bool failing = false;      // the latest write of some file failed: a restart would find less than this node holds
+  bool failing = false;      // this node cannot store at present: a restart may find less than it holds
 };
 
 }  // namespace quorumor

@@ -3,8 +3,11 @@
 #include "crypto/primitives/secret.h"
 #include "node/core/services.h"
 #include "node/io/clock.h"
+#include "node/io/store/writability.h"
 
 #include <boost/asio/post.hpp>
+
+#include <unistd.h>
 
 #include <algorithm>
 #include <mutex>
@@ -26,6 +29,26 @@ Fallible<void> write(const StateDirectory& directory, Persist::What what, Bytes 
     case Persist::What::credential: return directory.store_renewal(bytes);
     default: return directory.store_service_file(*declared_file(what), bytes);
   }
+}
+
+std::string_view stored_name(std::size_t kind) {
+  if (kind == file_slots()) return "tags";
+  switch (const auto what = static_cast<Persist::What>(kind)) {
+    case Persist::What::generation: return "generation";
+    case Persist::What::ring: return "ring";
+    case Persist::What::members: return "members";
+    case Persist::What::credential: return "credential";
+    default: return declared_file(what)->name;
+  }
+}
+
+// True if `file` could be replaced with this many bytes. The file itself stays as it is.
+bool passes_trial_write(const std::filesystem::path& file, std::size_t size) {
+  std::error_code ignored;
+  const bool is_replaceable = std::filesystem::is_regular_file(file, ignored) && ::access(file.c_str(), W_OK) == 0;
+  if (may_exist(file) && !is_replaceable) return false;
+  const std::filesystem::path trial = folder_of(file) / "write.trial";
+  return write_file_atomically(trial, ByteVector(size), Privacy::secret) && std::filesystem::remove(trial, ignored);
 }
 
 }  // namespace
@@ -56,7 +79,7 @@ Persister::Persister(asio::io_context& loop, HelperThread& helper, StateDirector
       helper_(helper),
       counters_(counters),
       tell_(std::move(tell)),
-      failing_(file_slots()),
+      failing_(file_slots() + 1),
       retry_(retry),
       timer_(loop),
       disk_(std::make_shared<Disk>(std::move(directory))),
@@ -70,7 +93,10 @@ Fallible<void> Persister::write_now(Persist::What what, Bytes bytes) {
   const auto kind = static_cast<std::size_t>(what);
   Fallible<void> result = disk_->write_in_order(kind, ++order_, bytes);
   note(kind, result);
-  if (!result) return result;  // what is queued of this kind stays queued
+  if (!result) {  // what is queued of this kind stays queued
+    trial_size_ = std::max(trial_size_, bytes.size());
+    return result;
+  }
   wipe(slots_[kind].bytes);
   slots_[kind].order = 0;
   tell_waiters(kind, order_, result);
@@ -89,7 +115,39 @@ void Persister::note(std::size_t kind, const Fallible<void>& result) {
   if (result) return;
   ++counters_.write_failures;
   trouble_.last = DiskTrouble::Last{result.error().message, Clock::wall_now()};
+  retry_later();
   tell_(result.error().message);
+}
+
+DiskTrouble Persister::examine(Duration patience) const {
+  if (trouble_.failing || closed_) return trouble_;
+  const auto failing = [](std::string message) { return DiskTrouble{{{std::move(message), Clock::wall_now()}}, true}; };
+  const std::filesystem::path& directory = disk_->directory.path();
+  for (std::size_t kind = 0; kind < slots_.size(); ++kind) {
+    if (!slots_[kind].busy || std::chrono::steady_clock::now() < slots_[kind].busy_since + patience) continue;
+    return failing("a write of " + (directory / stored_name(kind)).string() + " hangs; check the disk");
+  }
+  const auto writable = check_directory_writable(directory);
+  return writable ? trouble_ : failing(writable.error().message);
+}
+
+// True if the last write of this kind has failed, and none is queued.
+bool Persister::is_given_up(std::size_t kind) const {
+  return failing_[kind] && (kind == slots_.size() || slots_[kind].order == 0);
+}
+
+void Persister::begin_trial(std::size_t kind) {
+  ++trials_running_;
+  const std::filesystem::path file = disk_->directory.path() / stored_name(kind);
+  helper_.run([&loop = loop_, self = weak_from_this(), kind, file, size = trial_size_] {
+    asio::post(loop, [self, kind, has_passed = passes_trial_write(file, size)] {
+      const auto persister = self.lock();
+      if (!persister) return;
+      --persister->trials_running_;
+      if (has_passed && persister->is_given_up(kind)) persister->note(kind, success());
+      if (persister->trouble_.failing) persister->retry_later();
+    });
+  });
 }
 
 void Persister::queue(Persist::What what, Bytes bytes) {
@@ -128,6 +186,7 @@ void Persister::tell_waiters(std::size_t kind, std::uint64_t order, const Fallib
 void Persister::begin(std::size_t kind) {
   Slot& slot = slots_[kind];
   slot.busy = true;
+  slot.busy_since = std::chrono::steady_clock::now();
   // The slot keeps its copy until the write is done, to try again. std::function wants copyable captures.
   auto bytes = std::shared_ptr<ByteVector>(new ByteVector(slot.bytes), [](ByteVector* held) {
     wipe(*held);
@@ -154,8 +213,6 @@ void Persister::on_written(std::size_t kind, std::uint64_t order, const Fallible
     wipe(slot.bytes);
     slot.bytes.clear();
     slot.order = 0;
-  } else {
-    retry_later();
   }
 }
 
@@ -170,6 +227,10 @@ void Persister::retry_later() {
     for (std::size_t kind = 0; kind < file_slots(); ++kind) {
       const Slot& slot = persister->slots_[kind];
       if (slot.order != 0 && !slot.busy) persister->begin(kind);
+    }
+    if (persister->trials_running_ > 0) return;
+    for (std::size_t kind = 0; kind < persister->failing_.size(); ++kind) {
+      if (persister->is_given_up(kind)) persister->begin_trial(kind);
     }
   });
 }

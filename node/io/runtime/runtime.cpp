@@ -351,6 +351,9 @@ void Runtime::on_timer() {
   if (now >= wall_due_) {
     wall_due_ = now + kWallInterval;
     core_->set_wall_clock(now, Clock::wall_now());
+    if (recent_datagrams_.is_due(now)) {
+      recent_datagrams_.begin_window(now, {core_->stats().counters.datagrams_in, counters().datagrams_lost});
+    }
     floods_.look(now, *core_, [this](const std::string& line) { note(line); });
     if (closed_) return;
     if (const auto line = lags_.look(now, core_->services().get<Overload>())) note(*line);
@@ -432,6 +435,13 @@ Fallible<void> Runtime::renew() {
   for (const std::string& line : notes) note(line);
   join(introducers_);
   return success();
+}
+
+void Runtime::change_tags(const TagChanges& changes, Completion done) {
+  tag_writer_->change(changes, [this, then = std::move(done)](const Fallible<void>& result) {
+    if (result || result.error().code == ErrorCode::disk) persister_->on_tags_written(result);
+    then(result);
+  });
 }
 
 void Runtime::tell_tags() {

@@ -17,6 +17,7 @@
 #include "node/io/runtime/member_addresses.h"
 #include "node/io/runtime/path_watch.h"
 #include "node/io/runtime/persister.h"
+#include "node/io/runtime/recent_datagrams.h"
 #include "node/io/runtime/tag_writer.h"
 #include "node/io/udp/former_addresses.h"
 #include "node/io/udp/udp_sockets.h"
@@ -96,7 +97,7 @@ class Runtime final : public Driver {
 
   // Takes effect when the change is on disk. On error nothing has changed. Do not call from a sink.
   // `done` is called once, on the loop's thread, perhaps before the function returns.
-  void change_tags(const TagChanges& changes, Completion done) { tag_writer_->change(changes, std::move(done)); }
+  void change_tags(const TagChanges& changes, Completion done);
   // The `members` file records which events were delivered. A sink that queues events can store its queue first:
   // `write` is called before each write of that file, on any thread, until `close` returns. Its failure fails that
   // write.
@@ -111,7 +112,8 @@ class Runtime final : public Driver {
   const std::vector<Endpoint>& advertised() const { return advertised_; }
   const StateDirectory& directory() const { return directory_; }  // unlocked, if it is sealed
   Tags tags() const { return tags_.in_force(); }
-  const DiskTrouble& disk_trouble() const { return persister_->trouble(); }
+  DiskTrouble disk_trouble() const { return persister_->examine(); }
+  const RecentDatagrams& recent_datagrams() const { return recent_datagrams_; }
   std::vector<SeedResolver::View> named_seeds() const { return resolver_->views(); }
   Instant now() const { return clock_.now(); }
   WallTime wall_now() const override { return Clock::wall_now(); }
@@ -198,6 +200,7 @@ class Runtime final : public Driver {
   Features features_told_ = 0;  // of the orders held
   FloodWatch floods_;
   LagWatch lags_;
+  RecentDatagrams recent_datagrams_;
   PathWatch paths_;
   ResumeWatch resumes_;
   bool started_ = false;  // until then, events wait for the loop

@@ -229,3 +229,32 @@ TEST_CASE("a waiter hears of the first attempt only, and the retry stores the co
   CHECK(p.ring() == "three");
   persister->close();
 }
+
+TEST_CASE("the trouble of a write that nobody repeats ends with its cause") {
+  Persisting p;
+  const auto persister = p.make(5ms);
+  std::filesystem::create_directories(p.path / "ring" / "in the way");
+  REQUIRE_FALSE(persister->write_now(What::ring, as_bytes("one")).has_value());
+  run_for(p.loop, 50ms);
+  CHECK(persister->examine().failing);
+  std::filesystem::remove_all(p.path / "ring");
+  CHECK(run_until(p.loop, [&] { return !persister->examine().failing; }));
+  persister->on_tags_written(fail("no room"));
+  CHECK(persister->examine().failing);
+  CHECK(run_until(p.loop, [&] { return !persister->examine().failing; }));
+  persister->close();
+}
+
+TEST_CASE("a write that hangs and a directory that is gone are trouble, although no write has failed") {
+  Persisting p;
+  const auto persister = p.make(5ms);
+  Held held{p.helper};
+  persister->queue(What::ring, as_bytes("one"));
+  CHECK_FALSE(persister->examine().failing);
+  CHECK(persister->examine(0s).failing);
+  held.go.set_value();
+  CHECK(run_until(p.loop, [&] { return !persister->examine(0s).failing; }));
+  std::filesystem::remove_all(p.path);
+  CHECK(persister->examine().failing);
+  persister->close();
+}
