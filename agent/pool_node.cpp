@@ -30,10 +30,6 @@ LogLevel log_level_of(const AgentSettings& settings) {
   return parse_log_level(settings.log_level).value_or(LogLevel::info);
 }
 
-EnrolmentOptions enrolment_options(const AgentSettings& settings, bool bootstrap) {
-  return {settings.dir, settings.invitation, settings.name, bootstrap};
-}
-
 }  // namespace
 
 PoolNode::PoolNode(boost::asio::io_context& loop, const Clock& clock, AgentSettings settings, Hooks hooks)
@@ -90,7 +86,6 @@ RuntimeOptions PoolNode::options_to_start(bool bootstrap) const {
   RuntimeOptions out = runtime_options(settings_, bootstrap);
   out.release = release_;
   out.system_of = system_of_;
-  if (out.join.empty()) out.join = seeds_from_invitation(enrolment_options(settings_, bootstrap));
   return out;
 }
 

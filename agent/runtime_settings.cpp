@@ -7,12 +7,16 @@
 
 namespace quorumor {
 
+EnrolmentOptions enrolment_options(const AgentSettings& settings, bool bootstrap) {
+  return {settings.dir, settings.invitation, settings.name, bootstrap};
+}
+
 RuntimeOptions runtime_options(const AgentSettings& settings, bool bootstrap) {
   RuntimeOptions out;
   out.directory = settings.dir;
   out.bind = settings.bind;
   if (!settings.advertise.empty()) out.advertise = settings.advertise;
-  out.join = settings.join;
+  out.join = settings.join.empty() ? seeds_from_invitation(enrolment_options(settings, bootstrap)) : settings.join;
   for (const std::string& text : settings.networks) out.networks.push_back(AddressRange::parse(text).value());
   out.bootstrap = bootstrap;
   out.parameters = settings.parameters;

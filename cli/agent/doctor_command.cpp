@@ -1,5 +1,7 @@
 // `doctor`: what would keep a node from joining, before it tries. Takes the flags of `quorumor agent`, changes nothing,
 // and says a line for each thing that it has looked at.
+#include "agent/handlers/handlers.h"
+#include "agent/runtime_settings.h"
 #include "base/duration_text.h"
 #include "cli/agent/agent_flags.h"
 #include "cli/agent/check_view.h"
@@ -11,10 +13,12 @@
 #include "cli/common/path_option.h"
 #include "cli/common/run_with.h"
 #include "cli/common/table.h"
+#include "node/api/admin_socket.h"
 #include "node/io/clock.h"
 #include "node/io/runtime/boot.h"
 #include "node/io/store/introducer_file.h"
 #include "node/io/store/state_directory.h"
+#include "node/io/store/writability.h"
 #include "node/io/tls/hybrid.h"
 #include "node/io/udp/binding.h"
 
@@ -109,8 +113,37 @@ CheckResult look_at_port(boost::asio::io_context& loop, const AgentSettings& set
   return {"port", true, where + " is free, for UDP and TCP"};
 }
 
-// Empty if the directory has no credential, which another finding reports.
-Fallible<std::optional<VisitIdentity>> load_identity(const AgentSettings& settings) {
+// Reads the directory with the code of the agent's start. Returns the notes that the agent would log.
+Fallible<std::vector<std::string>> rehearse_start(const StateDirectory& directory, const RuntimeOptions& options) {
+  BOOST_OUTCOME_TRYV(admin_socket_path(directory.path().string()));
+  BOOST_OUTCOME_TRYV(check_directory_writable(directory.path()));
+  if (may_exist(directory.path() / "lock") && !is_held(directory.path())) {
+    BOOST_OUTCOME_TRYV(directory.for_dry_run().lock());
+  }
+  BOOST_OUTCOME_TRY(const Boot booted, boot_dry_run(directory, options, Clock::wall_now()));
+  BOOST_OUTCOME_TRYV(Handlers::check_stored(directory));
+  return booted.notes;
+}
+
+void look_at_start(const StateDirectory& directory, const RuntimeOptions& options, std::vector<CheckResult>& findings) {
+  const auto notes = rehearse_start(directory, options);
+  if (!notes) return findings.push_back({"start", false, notes.error().message});
+  findings.push_back({"start", true, "the agent accepts the files in the directory"});
+  for (const std::string& note : notes.value()) findings.push_back(CheckResult::warning("start", note));
+}
+
+CheckResult look_at_invitation(const EnrolmentOptions& invited) {
+  boost::asio::io_context loop;
+  const auto made = Enrolment::make(loop, invited, {}, {});
+  if (!made) return {"credential", false, made.error().message};
+  return {"credential", true,
+          "none yet; the agent will apply to " + made.value()->label() + " as '" + made.value()->name() + "'"};
+}
+
+// Empty if the directory has no credential, which another finding reports. Also looks at the start, because a pipe
+// gives the passphrase only once.
+Fallible<std::optional<VisitIdentity>> load_identity(const AgentSettings& settings, bool bootstrap,
+                                                     std::vector<CheckResult>& findings) {
   auto directory = StateDirectory::open(settings.dir);
   if (!directory) return std::optional<VisitIdentity>{};
   auto bundle = directory.value().bundle();
@@ -118,6 +151,7 @@ Fallible<std::optional<VisitIdentity>> load_identity(const AgentSettings& settin
   BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase({settings.passphrase_file, settings.passphrase_credential}));
   BOOST_OUTCOME_TRYV(directory.value().unlock(passphrase));
   BOOST_OUTCOME_TRY(SigningKey key, directory.value().identity());
+  look_at_start(directory.value(), runtime_options(settings, bootstrap), findings);
   return std::optional(VisitIdentity{std::move(*bundle.value()), std::move(key)});
 }
 
@@ -138,22 +172,25 @@ std::vector<HostPort> seeds_to_test(const AgentSettings& settings, const std::op
 }
 
 std::vector<Endpoint> look_at_advertised(const AgentSettings& settings, const std::vector<Endpoint>& bound,
-                                         const std::vector<HostPort>& seeds, std::vector<CheckResult>& findings) {
+                                         const std::vector<SeedReport>& seeds, std::vector<CheckResult>& findings) {
   if (bound.empty()) return {};
-  std::vector<Endpoint> numeric;
-  for (const HostPort& seed : seeds) {
-    if (const auto at = Endpoint::parse(seed.to_string())) numeric.push_back(*at);
+  std::vector<Endpoint> targets;  // in the agent's order: seeds by number, then seeds by name
+  for (const SeedReport& seed : seeds) {
+    if (const auto at = Endpoint::parse(seed.name)) targets.push_back(*at);
+  }
+  for (const SeedReport& seed : seeds) {
+    if (seed.stage != SeedReport::Stage::unresolved && !seed.at.is_loopback()) targets.push_back(seed.at);
   }
   const auto advertise = settings.advertise.empty() ? std::nullopt : std::optional(settings.advertise);
-  const auto advertised = choose_advertised(advertise, bound, numeric);
+  const auto advertised = choose_advertised(advertise, bound, targets);
   if (advertised) return advertised.value();
   findings.push_back({"address", false, advertised.error().message});
   return {};
 }
 
-void look_at_network(const AgentSettings& settings, std::vector<CheckResult>& findings) {
+void look_at_network(const AgentSettings& settings, bool bootstrap, std::vector<CheckResult>& findings) {
   std::optional<VisitIdentity> identity;
-  if (auto loaded = load_identity(settings)) {
+  if (auto loaded = load_identity(settings, bootstrap, findings)) {
     identity = std::move(loaded.value());
   } else if (settings.passphrase_credential.empty()) {
     findings.push_back({"identity", false, loaded.error().message});
@@ -171,12 +208,12 @@ void look_at_network(const AgentSettings& settings, std::vector<CheckResult>& fi
   OwnSockets sockets;
   findings.push_back(look_at_port(loop, settings, sockets));
   const std::vector<HostPort> seeds = seeds_to_test(settings, identity, findings);
-  const std::vector<Endpoint> advertised = look_at_advertised(settings, sockets.bound, seeds, findings);
 
   SeedVisits visits(loop, sockets.udp, std::move(identity), settings.config.stream_deadline);
   std::vector<SeedReport> reports;
-  for (const HostPort& seed : seeds) {
-    const SeedReport& report = reports.emplace_back(visits.visit(seed));
+  std::ranges::transform(seeds, std::back_inserter(reports), [&](const HostPort& seed) { return visits.visit(seed); });
+  const std::vector<Endpoint> advertised = look_at_advertised(settings, sockets.bound, reports, findings);
+  for (const SeedReport& report : reports) {
     // Hosts often share one list of seeds.
     if (seeds.size() > 1 && std::ranges::count(advertised, report.at) > 0) {
       findings.push_back({"seed", true, report.name + " is this node itself"});
@@ -190,21 +227,37 @@ void look_at_network(const AgentSettings& settings, std::vector<CheckResult>& fi
   if (const auto doubt = judge_advertise(reports, advertised)) findings.push_back(*doubt);
 }
 
-Fallible<int> examine(const DoctorOptions& o) {
-  const auto loaded = load_agent(o.flags);
-  if (!loaded) return report_all(loaded.error());
-  const AgentSettings& settings = loaded.value().settings;
+std::vector<CheckResult> examine_node(const AgentSettings& settings, bool bootstrap) {
   const WallTime now = Clock::wall_now();
   std::vector<CheckResult> findings;
   if (settings.dir.empty()) {
     findings.push_back({"settings", false, "--dir is not given"});
+  } else if (const EnrolmentOptions invited = enrolment_options(settings, bootstrap); needs_admission(invited)) {
+    if (holds_identity(settings.dir)) findings.push_back(look_at_directory(settings));  // otherwise the agent makes it
+    findings.push_back(look_at_invitation(invited));
   } else {
     findings.push_back(look_at_directory(settings));
     findings.push_back(look_at_credential(settings, now));
   }
   findings.push_back(look_at_clock(now));
   findings.push_back(look_at_limits());
-  look_at_network(settings, findings);
+  look_at_network(settings, bootstrap, findings);
+  return findings;
+}
+
+Fallible<int> examine(const DoctorOptions& o) {
+  const auto loaded = load_agent(o.flags);
+  if (!loaded) return report_all(loaded.error());
+  const AgentSettings& settings = loaded.value().settings;
+  std::vector<CheckResult> findings;
+  if (settings.pools.empty()) findings = examine_node(settings, o.flags.bootstrap);
+  for (const AgentSettings& pool : settings.pools) {
+    const bool is_chosen = o.flags.pools.empty() || std::ranges::count(o.flags.pools, pool.pool) > 0;
+    for (CheckResult& finding : examine_node(pool, o.flags.bootstrap && is_chosen)) {
+      finding.text.insert(0, "pool " + pool.pool + ": ");
+      findings.push_back(std::move(finding));
+    }
+  }
   const int printed = print_answer(o.json, findings_text(findings), findings_json(findings));
   return is_all_well(findings) ? printed : 1;
 }

@@ -124,15 +124,6 @@ Fallible<void> load_keys_and_services(const StateDirectory& directory, CoreOptio
   return success();
 }
 
-Fallible<HeldDirectory> hold_directory(const RuntimeOptions& options) {
-  if (options.held) return std::move(*options.held);
-  BOOST_OUTCOME_TRY(StateDirectory directory, StateDirectory::open(options.directory));
-  BOOST_OUTCOME_TRY(FileLock lock, directory.lock());
-  BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase(options.passphrase));
-  BOOST_OUTCOME_TRYV(directory.unlock(passphrase));
-  return HeldDirectory{std::move(directory), std::move(lock)};
-}
-
 Fallible<HeldDirectory> create_held_directory(const RuntimeOptions& options, const SigningKey& identity, Rng& rng) {
   BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase(options.passphrase));
   BOOST_OUTCOME_TRY(auto made, StateDirectory::create(options.directory, identity, passphrase, rng));
@@ -203,7 +194,30 @@ Fallible<void> load(const StateDirectory& directory, const RuntimeOptions& optio
   return success();
 }
 
+Fallible<Boot> boot_from(const StateDirectory& directory, const ValidatedConfig& config, const RuntimeOptions& options,
+                         WallTime wall) {
+  BOOST_OUTCOME_TRY(OwnTags tags, OwnTags::load(options.directory, options.tags));
+  Boot out{directory, std::nullopt, config, {}, {}, {}, {}, false, std::move(tags), {}};
+  BOOST_OUTCOME_TRYV(load(directory, options, wall, out));
+  out.core.metadata = out.tags.metadata();
+  out.core.service_options = options.service_options;
+  system_random(out.core.entropy);
+  // A stream of its own: the generation's random bits are public, and nothing else may follow from them.
+  Drbg rng{out.core.entropy, "generation"};
+  BOOST_OUTCOME_TRY(out.core.generation, directory.next_generation(wall, rng));
+  return out;
+}
+
 }  // namespace
+
+Fallible<HeldDirectory> hold_directory(const RuntimeOptions& options) {
+  if (options.held) return std::move(*options.held);
+  BOOST_OUTCOME_TRY(StateDirectory directory, StateDirectory::open(options.directory));
+  BOOST_OUTCOME_TRY(FileLock lock, directory.lock());
+  BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase(options.passphrase));
+  BOOST_OUTCOME_TRYV(directory.unlock(passphrase));
+  return HeldDirectory{std::move(directory), std::move(lock)};
+}
 
 std::vector<std::string> usable_introducers(const Introducers& told, std::vector<std::string>& notes) {
   std::vector<std::string> out;
@@ -239,18 +253,15 @@ Fallible<void> sort_seeds(const std::vector<std::string>& texts, std::vector<End
 Fallible<Boot> boot(const RuntimeOptions& options, WallTime wall) {
   BOOST_OUTCOME_TRY(ValidatedConfig config, check_config(options.config));
   BOOST_OUTCOME_TRY(HeldDirectory held, hold_directory(options));
-  const StateDirectory& directory = held.directory;
-  BOOST_OUTCOME_TRY(OwnTags tags, OwnTags::load(options.directory, options.tags));
-  Boot out{directory, std::move(held.lock), config, {}, {}, {}, {}, false, std::move(tags), {}};
-  BOOST_OUTCOME_TRYV(load(directory, options, wall, out));
+  BOOST_OUTCOME_TRY(Boot out, boot_from(held.directory, config, options, wall));
+  out.lock = std::move(held.lock);
   unmark_applicant(options.directory);
-  out.core.metadata = out.tags.metadata();
-  out.core.service_options = options.service_options;
-  system_random(out.core.entropy);
-  // A stream of its own: the generation's random bits are public, and nothing else may follow from them.
-  Drbg rng{out.core.entropy, "generation"};
-  BOOST_OUTCOME_TRY(out.core.generation, directory.next_generation(wall, rng));
   return out;
+}
+
+Fallible<Boot> boot_dry_run(const StateDirectory& directory, const RuntimeOptions& options, WallTime wall) {
+  BOOST_OUTCOME_TRY(const ValidatedConfig config, check_config(options.config));
+  return boot_from(directory.for_dry_run(), config, options, wall);
 }
 
 Fallible<HeldDirectory> boot_without_credential(const RuntimeOptions& options, const ClusterId& cluster,

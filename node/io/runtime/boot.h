@@ -17,7 +17,7 @@ namespace quorumor {
 
 struct Boot {
   StateDirectory directory;
-  FileLock lock;
+  std::optional<FileLock> lock;  // empty after a dry run
   ValidatedConfig config;
   std::string label;
   CoreOptions core;                      // without `advertise`; `seeds` holds the numeric ones
@@ -30,6 +30,10 @@ struct Boot {
 
 // The last step persists a new generation.
 Fallible<Boot> boot(const RuntimeOptions& options, WallTime wall);
+// Its first step: opens and locks the directory, and unlocks it if it is sealed.
+Fallible<HeldDirectory> hold_directory(const RuntimeOptions& options);
+// Its other steps, without changing a file. Requires: the directory is unlocked if it is sealed.
+Fallible<Boot> boot_dry_run(const StateDirectory& directory, const RuntimeOptions& options, WallTime wall);
 // The same checks as far as they need no credential, for a node that will apply to `cluster` (reservation.h).
 Fallible<HeldDirectory> boot_without_credential(const RuntimeOptions& options, const ClusterId& cluster,
                                                 std::string_view name, WallTime wall);

@@ -79,10 +79,16 @@ Fallible<StateDirectory> StateDirectory::open(const fs::path& path) {
   return StateDirectory(path);
 }
 
+StateDirectory StateDirectory::for_dry_run() const {
+  StateDirectory out = *this;
+  out.is_dry_run_ = true;
+  return out;
+}
+
 Fallible<FileLock> StateDirectory::lock() const {
   auto lock = FileLock::acquire(path_ / "lock", "an agent is already running in " + path_.string() +
                                                     "; stop it first: two agents with one identity look like a clone");
-  if (lock) remove_leftovers(path_);
+  if (lock && !is_dry_run_) remove_leftovers(path_);
   return lock;
 }
 
@@ -175,7 +181,7 @@ Fallible<void> StateDirectory::migrate(const ClusterId& cluster, std::vector<std
     notes.push_back("converted " + (path_ / name).string() + " from release ca616dc; the old file is kept as " +
                     copy_before_migration(name).string());
   };
-  if (term_id(cluster) != cluster) return success();
+  if (is_dry_run_ || term_id(cluster) != cluster) return success();
   BOOST_OUTCOME_TRY(const bool has_migrated_ring, secrets_.migrate_ring(cluster));
   if (has_migrated_ring) note(kRing);
   BOOST_OUTCOME_TRY(const bool has_migrated_members, migrate_members(cluster));
@@ -208,6 +214,9 @@ Fallible<Snapshot> StateDirectory::snapshot(const ClusterId& cluster, std::strin
   if (!is_too_large) {
     BOOST_OUTCOME_TRY(const auto bytes, read_file(file, kMemberLogBytesMax, Privacy::secret));
     if (!bytes) return Snapshot{};
+    if (is_dry_run_ && is_first_snapshot(*bytes)) {
+      if (auto old = decode_first_snapshot(cluster, *bytes)) return std::move(old).value();
+    }
     auto decoded = decode_members(cluster, *bytes);
     if (decoded && decoded.value().lost > 0) {
       note = "the last " + std::to_string(decoded.value().lost) + " bytes of " + file.string() +
@@ -217,9 +226,9 @@ Fallible<Snapshot> StateDirectory::snapshot(const ClusterId& cluster, std::strin
     if (decoded.error() == SnapshotError::wrong_cluster) why = "is for another cluster";
     if (decoded.error() == SnapshotError::other_layout) why = "was written by another version of quorumor";
   }
-  set_aside(file);
-  note = file.string() + " " + why + " and was set aside as " + file.filename().string() +
-         ".damaged; this node will learn the members again from the cluster";
+  if (!is_dry_run_) set_aside(file);
+  note = file.string() + " " + why + (is_dry_run_ ? " and will be set aside as " : " and was set aside as ") +
+         file.filename().string() + ".damaged; this node will learn the members again from the cluster";
   return Snapshot{};
 }
 
@@ -291,6 +300,7 @@ Fallible<Generation> StateDirectory::next_generation(WallTime wall, Rng& rng) co
                 "that does not help, make a new node with `quorumor node init --dir NEWDIR`");
   }
   const Generation next{time << kGenerationRandomBits | (rng.next_u64() & ((1U << kGenerationRandomBits) - 1))};
+  if (is_dry_run_) return next;
   BOOST_OUTCOME_TRYV(store_generation(next));
   return next;
 }

@@ -48,6 +48,9 @@ class StateDirectory {
 
   const std::filesystem::path& path() const noexcept { return path_; }
 
+  // A copy for a trial start: `migrate`, `snapshot` and `next_generation` check as usual, but change no file.
+  StateDirectory for_dry_run() const;
+
   // The lock that the agent holds while it runs. Also removes files that a killed process left half-written.
   Fallible<FileLock> lock() const;
   // See secret_files.h, also for which of the following functions require `unlock`.
@@ -94,6 +97,7 @@ class StateDirectory {
   Fallible<bool> migrate_members(const ClusterId& cluster) const;
   std::filesystem::path path_;
   SecretFiles secrets_;
+  bool is_dry_run_ = false;
 };
 
 }  // namespace quorumor
