@@ -78,6 +78,9 @@ class Agent {
   bool has_ended() const;
   void add_node(const AgentSettings& settings);
   Fallible<void> open_http();
+  void on_http_obstacle(const Obstacle& obstacle);
+  Fallible<void> open_http_or_wait();
+  void note_http();
   AdminAnswer answer_http(const AdminRequest& request);
   Fallible<void> connect_pools();
   void start_gateway();
@@ -110,6 +113,7 @@ class Agent {
   std::vector<std::unique_ptr<PoolNode>> nodes_;
   std::unique_ptr<Gateway> gateway_;
   std::unique_ptr<HttpPort> http_;
+  std::unique_ptr<StartWait> http_wait_;
   std::size_t nodes_closed_ = 0;
   bool is_interrupted_ = false;  // by a second signal
   bool told_stopping_ = false;
@@ -158,6 +162,29 @@ Fallible<void> Agent::open_http() {
   return success();
 }
 
+// The nodes do not wait for the address of this port.
+Fallible<void> Agent::open_http_or_wait() {
+  const auto look = [address = options_.settings.http] { return find_port_obstacle("--http", address); };
+  const Obstacle obstacle = look();
+  if (!obstacle) return open_http();
+  on_http_obstacle(obstacle);
+  http_wait_ =
+      std::make_unique<StartWait>(loop_, *obstacle, look, [this](const Obstacle& next) { on_http_obstacle(next); });
+  return success();
+}
+
+void Agent::on_http_obstacle(const Obstacle& obstacle) {
+  if (obstacle) return note(LogLevel::warning, "start", "waiting to serve " + *obstacle);
+  http_wait_.reset();
+  if (has_ended()) return;
+  if (const auto opened = open_http(); !opened) note(LogLevel::error, "start", opened.error().message);
+  note_http();
+}
+
+void Agent::note_http() {
+  if (http_) note(LogLevel::info, "start", "serves /metrics, /healthz and /readyz at http://" + http_->address());
+}
+
 // The metrics of all pools that still run. A probe fails if it fails in one of those.
 AdminAnswer Agent::answer_http(const AdminRequest& request) {
   std::optional<AdminAnswer> out;
@@ -179,9 +206,8 @@ Fallible<void> Agent::connect_pools() {
     for (const auto& other : nodes_) {
       if (other == node) break;
       if (other->cluster() != node->cluster()) continue;
-      const std::string& label = node->has_started() ? node->runtime().label() : node->enrolment()->label();
-      return misuse("the pools '" + other->name() + "' and '" + node->name() + "' are both the cluster '" + label +
-                    "'; admit each directory with the authority of its own pool");
+      return misuse("the pools '" + other->name() + "' and '" + node->name() + "' are both the cluster '" +
+                    node->label() + "'; admit each directory with the authority of its own pool");
     }
     if (has_pools()) places.push_back({node->name(), node->directory()});
   }
@@ -193,9 +219,9 @@ Fallible<void> Agent::connect_pools() {
   return success();
 }
 
-// Once no pool waits for admission. Rules about a pool that was never admitted are left out.
+// Once no pool waits. Rules about a pool that has never started are left out.
 void Agent::start_gateway() {
-  if (gateway_ || std::ranges::any_of(nodes_, [](const auto& node) { return node->enrolment() != nullptr; })) return;
+  if (gateway_ || std::ranges::any_of(nodes_, [](const auto& node) { return node->is_waiting(); })) return;
   std::vector<Gateway::Pool> pools;
   std::vector<ForwardRule> rules = options_.settings.forwards;
   for (const auto& node : nodes_) {
@@ -209,13 +235,13 @@ void Agent::start_gateway() {
                                        [this](const std::string& line) { note(LogLevel::warning, "gateway", line); });
 }
 
-// A pool that cannot be admitted ends the agent, like any other failure of the start.
+// A pool whose wait ends in a failure ends the agent, like any other failure of the start.
 void Agent::on_waiting() {
   const auto is_refused = [](const auto& node) {
     return !node->has_started() && node->exit_code().value_or(kExitLeft) != kExitLeft;
   };
   if (std::ranges::any_of(nodes_, is_refused)) {
-    for (const auto& node : nodes_) node->begin_leave("another pool was not admitted: leaves the cluster");
+    for (const auto& node : nodes_) node->begin_leave("another pool could not start: leaves the cluster");
   }
   start_gateway();
   if (service_.is_wanted() && !has_ended()) tell_service();
@@ -242,7 +268,7 @@ Fallible<void> Agent::start() {
   for (const auto& node : nodes_) {
     BOOST_OUTCOME_TRYV(admin_socket_path(node->directory()));  // before a cluster is started
   }
-  BOOST_OUTCOME_TRYV(open_http());
+  BOOST_OUTCOME_TRYV(open_http_or_wait());
   // No node applies before the loop runs, so a failure of any pool spends no use of an invitation.
   for (const auto& node : nodes_) {
     BOOST_OUTCOME_TRYV(in_pool(node->name(), node->open(bootstraps(options_, node->name()), options_.release)));
@@ -255,7 +281,7 @@ Fallible<void> Agent::start() {
   if (error) return fail("cannot listen for signals: " + error.message());
   wait_for_signal();
 
-  if (http_) note(LogLevel::info, "start", "serves /metrics, /healthz and /readyz at http://" + http_->address());
+  note_http();
   for (const auto& node : nodes_) {
     BOOST_OUTCOME_TRYV(in_pool(node->name(), node->resume()));
   }
@@ -289,6 +315,7 @@ int Agent::run() {
 
 std::string service_status(const PoolNode& node) {
   const std::string pool = node.name().empty() ? "" : "[" + node.name() + "] ";
+  if (const StartWait* const wait = node.start_wait()) return pool + "waiting to start: " + one_line(wait->obstacle());
   if (const Enrolment* const waiting = node.enrolment())
     return pool + "not admitted yet: " + one_line(waiting->reason());
   if (!node.has_started() || (!pool.empty() && node.exit_code())) return pool + "ended";

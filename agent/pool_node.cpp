@@ -8,6 +8,7 @@
 #include "base/duration_text.h"
 #include "node/api/admin_socket.h"
 #include "node/io/address_problem.h"
+#include "node/io/runtime/boot.h"
 #include "quorumor/version.h"
 #include "services/access/access.h"
 #include "services/events/operations.h"
@@ -67,8 +68,8 @@ void PoolNode::arm_limit_timer() {
 }
 
 Fallible<void> PoolNode::open(bool bootstrap, const std::string& release) {
-  if (!settings_.serf_rpc.empty()) {  // before a cluster is started
-    BOOST_OUTCOME_TRY(serf_, serf::RpcPort::open(loop_, settings_.serf_rpc, settings_.serf_rpc_auth_file));
+  if (!find_port_obstacle("--serf-rpc", settings_.serf_rpc)) {  // before a cluster is started
+    BOOST_OUTCOME_TRYV(open_serf());
   }
   if (!settings_.read_only_dir.empty()) {
     const auto ask = [this](const AdminRequest& request) { return answer(request); };
@@ -78,18 +79,74 @@ Fallible<void> PoolNode::open(bool bootstrap, const std::string& release) {
     BOOST_OUTCOME_TRY(system_of_, open_system_database(settings_.asn_database));
   }
   release_ = release;
+  bootstrap_ = bootstrap;
   const EnrolmentOptions invited = enrolment_options(settings_, bootstrap);
-  return needs_admission(invited) ? wait_for_admission(invited) : start(options_to_start(bootstrap));
+  const Obstacle obstacle = obstacle_finder()();
+  std::vector<std::string> introducers;
+  if (needs_admission(invited)) {
+    BOOST_OUTCOME_TRYV(reserve_for_applicant(invited));
+  } else if (obstacle) {
+    BOOST_OUTCOME_TRY(introducers, reserve_for_member());
+  } else {
+    return start(options_to_start());
+  }
+  BOOST_OUTCOME_TRYV(Handlers::check_stored(reservation_->directory()));
+  if (obstacle) {
+    note(LogLevel::warning, "start", "waiting to start: " + *obstacle);
+    start_wait_ = std::make_unique<StartWait>(loop_, *obstacle, obstacle_finder(introducers),
+                                              [this](const Obstacle& next) { on_obstacle(next); });
+  } else {
+    BOOST_OUTCOME_TRYV(apply_for_admission());
+  }
+  return open_waiting_socket();
 }
 
-RuntimeOptions PoolNode::options_to_start(bool bootstrap) const {
-  RuntimeOptions out = runtime_options(settings_, bootstrap);
+Fallible<void> PoolNode::open_serf() {
+  if (serf_ || settings_.serf_rpc.empty()) return success();
+  BOOST_OUTCOME_TRY(serf_, serf::RpcPort::open(loop_, settings_.serf_rpc, settings_.serf_rpc_auth_file));
+  return success();
+}
+
+// The result holds copies, because it runs on another thread.
+std::function<Obstacle()> PoolNode::obstacle_finder(const std::vector<std::string>& introducers) const {
+  RuntimeOptions options = runtime_options(settings_, bootstrap_);
+  options.join.insert(options.join.end(), introducers.begin(), introducers.end());
+  return [options, serf_address = settings_.serf_rpc] {
+    if (Obstacle found = find_network_obstacle(options)) return found;
+    if (Obstacle found = find_port_obstacle("--serf-rpc", serf_address)) return found;
+    return find_disk_obstacle(options.directory);
+  };
+}
+
+// A mistake in the directory ends the start now, and not when the network comes.
+Fallible<std::vector<std::string>> PoolNode::reserve_for_member() {
+  const RuntimeOptions options = options_to_start();
+  BOOST_OUTCOME_TRY(HeldDirectory held, hold_directory(options));
+  BOOST_OUTCOME_TRY(const Boot booted, boot_dry_run(held.directory, options, Clock::wall_now()));
+  cluster_ = booted.core.cluster;
+  label_ = booted.label;
+  member_name_ = booted.core.credential.credential.name;
+  reservation_.emplace(std::move(held));
+  return booted.introducers;
+}
+
+void PoolNode::on_obstacle(const Obstacle& obstacle) {
+  if (obstacle) {
+    note(LogLevel::warning, "start", "waiting to start: " + *obstacle);
+    return hooks_.on_waiting();
+  }
+  start_wait_.reset();
+  end_wait("start", enrolment_ ? apply_for_admission() : start_admitted(std::nullopt));
+}
+
+RuntimeOptions PoolNode::options_to_start() const {
+  RuntimeOptions out = runtime_options(settings_, bootstrap_);
   out.release = release_;
   out.system_of = system_of_;
   return out;
 }
 
-Fallible<void> PoolNode::wait_for_admission(const EnrolmentOptions& invited) {
+Fallible<void> PoolNode::reserve_for_applicant(const EnrolmentOptions& invited) {
   Enrolment::Hooks hooks;
   hooks.note = [this](LogLevel level, const std::string& line) {
     note(level, "invitation", line);
@@ -98,29 +155,42 @@ Fallible<void> PoolNode::wait_for_admission(const EnrolmentOptions& invited) {
   hooks.is_other_pool = hooks_.is_other_pool;
   hooks.on_over = [this](const Fallible<std::optional<Bundle>>& result) { on_enrolment_over(result); };
   BOOST_OUTCOME_TRY(enrolment_, Enrolment::make(loop_, invited, settings_.join, std::move(hooks)));
+  member_name_ = enrolment_->name();
   BOOST_OUTCOME_TRY(reservation_,
-                    Reservation::make(loop_, options_to_start(false), enrolment_->cluster(), enrolment_->name()));
-  BOOST_OUTCOME_TRYV(Handlers::check_stored(reservation_->directory()));
+                    Reservation::make_without_ports(options_to_start(), enrolment_->cluster(), member_name_));
+  return success();
+}
+
+Fallible<void> PoolNode::apply_for_admission() {
+  BOOST_OUTCOME_TRYV(open_serf());
+  BOOST_OUTCOME_TRYV(reservation_->take_ports(loop_, options_to_start()));
   BOOST_OUTCOME_TRY(const PublicKey identity, reservation_->directory().public_key());
+  enrolment_->begin(identity);
+  return success();
+}
+
+Fallible<void> PoolNode::open_waiting_socket() {
   BOOST_OUTCOME_TRY(const auto socket, admin_socket_path(settings_.dir));
   BOOST_OUTCOME_TRY(waiting_server_,
                     AdminServer::start(loop_, socket, [this](const AdminRequest& request) { return answer(request); }));
-  enrolment_->begin(identity);
   return success();
 }
 
 AdminAnswer PoolNode::answer(const AdminRequest& request) {
   if (admin_) return admin_->answer(request);
-  if (!enrolment_) {
+  if (!is_waiting()) {
     return admin_error(503, fail(ErrorCode::closed, std::string(api::kNotAdmitted) + ", and its agent is stopping"));
   }
   api::WaitingStatus status;
-  status.cluster = to_hex(enrolment_->cluster());
-  status.label = enrolment_->label();
-  status.name = enrolment_->name();
-  status.admission = api::Application{enrolment_->invitation(), settings_.invitation, to_text(enrolment_->expires()),
-                                      enrolment_->reason()};
-  status.seeds = enrolment_->addresses();
+  status.cluster = to_hex(cluster());
+  status.label = label();
+  status.name = member_name_;
+  if (start_wait_) status.waiting_for = start_wait_->obstacle();
+  if (enrolment_) {
+    status.admission = api::Application{enrolment_->invitation(), settings_.invitation, to_text(enrolment_->expires()),
+                                        start_wait_ ? start_wait_->obstacle() : enrolment_->reason()};
+    status.seeds = enrolment_->addresses();
+  }
   status.listening = reservation_->listening();
   status.version = kVersionText;
   status.pid = ::getpid();
@@ -131,9 +201,14 @@ AdminAnswer PoolNode::answer(const AdminRequest& request) {
 void PoolNode::on_enrolment_over(const Fallible<std::optional<Bundle>>& result) {
   const Fallible<void> started = result ? start_admitted(result.value()) : result.error();
   enrolment_.reset();
-  if (!started) {
-    log_.write_last(LogLevel::error, "invitation", started.error().message);
-    end(exit_code_of(started.error()));
+  end_wait("invitation", started);
+}
+
+void PoolNode::end_wait(std::string_view log_key, const Fallible<void>& result) {
+  if (!result) {
+    enrolment_.reset();
+    log_.write_last(LogLevel::error, log_key, result.error().message);
+    end(exit_code_of(result.error()));
   }
   hooks_.on_waiting();
 }
@@ -145,7 +220,7 @@ Fallible<void> PoolNode::start_admitted(const std::optional<Bundle>& bundle) {
     log_.write_last(LogLevel::info, "invitation",
                     "admitted to '" + bundle->label + "' as '" + own.name + "', until " + to_text(own.not_after));
   }
-  RuntimeOptions options = options_to_start(false);
+  RuntimeOptions options = options_to_start();
   options.held = std::move(*reservation_).hand_over();
   reservation_.reset();
   BOOST_OUTCOME_TRYV(start(options));
@@ -153,11 +228,13 @@ Fallible<void> PoolNode::start_admitted(const std::optional<Bundle>& bundle) {
 }
 
 Fallible<void> PoolNode::start(const RuntimeOptions& options) {
+  BOOST_OUTCOME_TRYV(open_serf());
   const auto on_change = [this](const Report& event, WallTime at) { on_event(event, at); };
   const auto on_note = [this](const std::string& line) { note(LogLevel::warning, "note", line); };
   const auto on_problem = [this](const std::string& line) { on_error(line); };
   BOOST_OUTCOME_TRY(runtime_, Runtime::start(loop_, options, on_change, on_note, on_problem));
   cluster_ = runtime_->cluster();
+  label_ = runtime_->label();
   const auto on_report = [this](const HandlerReport& report) { on_handler(report); };
   const auto on_answer = [this](const Delivery& query, AnswerStatus status, Bytes payload) {
     if (serf_) return serf_->on_handler_answer(query, status, payload);
@@ -294,9 +371,11 @@ void PoolNode::reload(const AgentSettings& now) {
 void PoolNode::begin_leave(const char* why) {
   if (is_leaving_ || code_) return;
   is_leaving_ = true;
-  note(LogLevel::info, "leaving", has_started() ? why : "stops waiting for admission");
+  const char* const wait_ends = start_wait_ ? "stops waiting to start" : "stops waiting for admission";
+  note(LogLevel::info, "leaving", has_started() ? why : wait_ends);
   hooks_.on_ending();
   if (!has_started()) {
+    start_wait_.reset();
     enrolment_.reset();
     end(kExitLeft);
     return hooks_.on_waiting();

@@ -3,7 +3,8 @@
 // by itself.
 //
 // A node with an invitation and no credential first waits for admission. Meanwhile it holds its directory, its ports
-// and its admin socket, and has no runtime.
+// and its admin socket, and has no runtime. Before that, any node may wait for its network (start_wait.h), without
+// ports.
 #pragma once
 
 #include "agent/handlers/handlers.h"
@@ -12,6 +13,7 @@
 #include "agent/read_only_socket.h"
 #include "agent/serf/rpc_port.h"
 #include "agent/settings.h"
+#include "agent/start_wait.h"
 #include "node/api/expiry_watch.h"
 #include "node/api/runtime_admin.h"
 #include "node/enrolment/enrolment.h"
@@ -36,7 +38,7 @@ class PoolNode {
   // Requires: the loop and the clock outlive this object.
   PoolNode(boost::asio::io_context& loop, const Clock& clock, AgentSettings settings, Hooks hooks);
 
-  // Opens the admin socket, and starts the runtime unless the node needs admission. Then it does every step of a start
+  // Opens the admin socket, and starts the runtime unless the node has to wait. Then it does every step of a start
   // that can fail, and applies once the loop runs. The functions after `note` require that this has succeeded.
   Fallible<void> open(bool bootstrap, const std::string& release);
   void note(LogLevel level, std::string_view key, const std::string& text, std::string_view member = {});
@@ -57,7 +59,10 @@ class PoolNode {
   const std::string& directory() const noexcept { return settings_.dir; }
   Log& log() noexcept { return log_; }
   ClusterId cluster() const noexcept { return enrolment_ ? enrolment_->cluster() : cluster_; }
-  const Enrolment* enrolment() const noexcept { return enrolment_.get(); }  // null unless the node waits
+  const Enrolment* enrolment() const noexcept { return enrolment_.get(); }    // null unless the node needs admission
+  const StartWait* start_wait() const noexcept { return start_wait_.get(); }  // null unless there is an obstacle
+  bool is_waiting() const noexcept { return enrolment_ || start_wait_; }
+  const std::string& label() const noexcept { return enrolment_ ? enrolment_->label() : label_; }
   bool has_started() const noexcept { return admin_ != nullptr; }
   Runtime& runtime() const noexcept { return *runtime_; }  // requires: has_started
   bool has_idle_handlers() const { return !handlers_ || handlers_->is_idle(); }
@@ -65,8 +70,16 @@ class PoolNode {
   std::optional<int> exit_code() const noexcept { return code_; }  // set: the node has ended
 
  private:
-  RuntimeOptions options_to_start(bool bootstrap) const;
-  Fallible<void> wait_for_admission(const EnrolmentOptions& invited);
+  RuntimeOptions options_to_start() const;
+  std::function<Obstacle()> obstacle_finder(const std::vector<std::string>& introducers = {}) const;
+  Fallible<void> open_serf();
+  Fallible<void> reserve_for_applicant(const EnrolmentOptions& invited);
+  // Returns the introducers in the member's bundle.
+  Fallible<std::vector<std::string>> reserve_for_member();
+  Fallible<void> open_waiting_socket();
+  void on_obstacle(const Obstacle& obstacle);
+  Fallible<void> apply_for_admission();
+  void end_wait(std::string_view log_key, const Fallible<void>& result);
   void on_enrolment_over(const Fallible<std::optional<Bundle>>& result);
   Fallible<void> start_admitted(const std::optional<Bundle>& bundle);
   Fallible<void> start(const RuntimeOptions& options);
@@ -95,7 +108,10 @@ class PoolNode {
   ExpiryWatch expiry_watch_;
   std::string release_;
   Groups::SystemOf system_of_;
+  bool bootstrap_ = false;
   ClusterId cluster_{};
+  std::string label_, member_name_;
+  std::unique_ptr<StartWait> start_wait_;
   std::optional<Reservation> reservation_;
   std::unique_ptr<Enrolment> enrolment_;
   std::unique_ptr<AdminServer> waiting_server_;  // until admin_ takes it over

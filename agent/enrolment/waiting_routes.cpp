@@ -8,7 +8,8 @@ AdminAnswer answer_while_waiting(const AdminRequest& request, const WaitingNode&
   };
   if (request.entrance == Entrance::http_port) {  // anybody may ask there, so it gives no reason
     const bool is_liveness = request.target.substr(0, request.target.find('?')) == "/healthz";
-    return {is_liveness ? 200U : 503U, "waiting for admission\n", "text/plain"};
+    return {is_liveness ? 200U : 503U, node.status.waiting_for ? "waiting to start\n" : "waiting for admission\n",
+            "text/plain"};
   }
   if (is("GET", "/healthz")) return {200, R"({"ok":true})"};
   if (is("GET", "/v1/status")) return {200, api::json_text(node.status)};
@@ -17,8 +18,7 @@ AdminAnswer answer_while_waiting(const AdminRequest& request, const WaitingNode&
     node.leave();
     return {202, R"({"accepted":true})"};
   }
-  return admin_error(503, fail(ErrorCode::not_joined,
-                               api::not_admitted_line(node.status.admission.value_or(api::Application{}).reason)));
+  return admin_error(503, fail(ErrorCode::not_joined, api::waiting_line(node.status)));
 }
 
 }  // namespace quorumor

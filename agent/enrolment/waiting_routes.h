@@ -1,5 +1,5 @@
-// The admin API and the probes of an agent that waits for admission. It has a status and a log, and can be stopped.
-// Every other request gets 503 and the reason.
+// The admin API and the probes of an agent that waits for admission or its network. It has a status and a log, and can
+// be stopped. Every other request gets 503 and the reason.
 #pragma once
 
 #include "agent/enrolment/waiting_objects.h"

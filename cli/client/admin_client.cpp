@@ -160,7 +160,7 @@ Failure AdminClient::refusal() {
   if (response_.status() == 404 && error.starts_with("no such path")) {
     return fail("the agent of " + directory_ + " is older than this command; restart it with this release");
   }
-  if (error.starts_with(api::kNotAdmitted)) return fail(error);
+  if (error.starts_with(api::kNotAdmitted) || error.starts_with(api::kNotStarted)) return fail(error);
   const std::string line = std::string(kAgentRefused) + error;
   return response_.status() == 400 || response_.status() == 413 ? misuse(line) : fail(line);
 }

@@ -38,7 +38,7 @@ Fallible<void> check_member_name(const std::string& name) {
 Fallible<api::Received<api::Status>> ask_status(const std::string& dir) {
   BOOST_OUTCOME_TRY(auto status, ask_any_status(dir));
   const auto waiting = waiting_status(status);
-  if (waiting) return fail(api::not_admitted_line(waiting->admission->reason));
+  if (waiting) return fail(api::waiting_line(*waiting));
   return status;
 }
 

@@ -13,7 +13,7 @@ namespace quorumor {
 
 std::optional<api::WaitingStatus> waiting_status(const api::Received<api::Status>& status) {
   auto out = api::from_json<api::WaitingStatus>(status.source);
-  return out.admission ? std::optional(std::move(out)) : std::nullopt;
+  return out.admission || out.waiting_for ? std::optional(std::move(out)) : std::nullopt;
 }
 
 std::string waiting_text(const api::WaitingStatus& s) {
@@ -21,13 +21,16 @@ std::string waiting_text(const api::WaitingStatus& s) {
   std::vector<std::pair<const char*, std::string>> lines = {
       {"node", text(s.name)},
       {"cluster", text(s.label) + " (" + text(s.cluster) + ")"},
-      {"state", "waiting for admission"},
-      {"reason", text(application.reason)},
-      {"invitation",
-       text(application.invitation) + " from " + text(application.file) + ", valid until " + text(application.expires)},
-      {"listening", text(s.listening)},
-      {"agent", "version " + text(s.version) + ", pid " + text(s.pid) + ", up " + format_age(s.uptime_ms)},
+      {"state", s.waiting_for ? "waiting to start" : "waiting for admission"},
+      {"reason", text(s.waiting_for.value_or(application.reason))},
   };
+  if (s.admission) {
+    lines.emplace_back("invitation", text(application.invitation) + " from " + text(application.file) +
+                                         ", valid until " + text(application.expires));
+  }
+  if (!s.waiting_for) lines.emplace_back("listening", text(s.listening));
+  lines.emplace_back("agent",
+                     "version " + text(s.version) + ", pid " + text(s.pid) + ", up " + format_age(s.uptime_ms));
   for (const api::Seed& seed : s.seeds) lines.emplace_back("seed", seed_line(seed));
   std::string out;
   for (const auto& [key, value] : lines) out += padded(key, 12) + printable(value) + "\n";

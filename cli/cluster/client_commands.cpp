@@ -41,7 +41,7 @@ Fallible<int> status(const ClientOptions& o) {
   const auto waiting = waiting_status(object);
   const std::string shown = waiting ? waiting_text(*waiting) : status_text(object);
   BOOST_OUTCOME_TRYV(print_all(o.json ? api::json_text(object) + "\n" : shown));
-  if (waiting) return fail(api::not_admitted_line(waiting->admission->reason));
+  if (waiting) return fail(api::waiting_line(*waiting));
   return exit_if_joined(o.dir, object);
 }
 

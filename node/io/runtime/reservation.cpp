@@ -10,26 +10,35 @@ namespace quorumor {
 
 Fallible<Reservation> Reservation::make(boost::asio::io_context& loop, const RuntimeOptions& options,
                                         const ClusterId& cluster, std::string_view name) {
+  BOOST_OUTCOME_TRY(Reservation out, make_without_ports(options, cluster, name));
+  BOOST_OUTCOME_TRYV(out.take_ports(loop, options));
+  return out;
+}
+
+Fallible<Reservation> Reservation::make_without_ports(const RuntimeOptions& options, const ClusterId& cluster,
+                                                      std::string_view name) {
   if (const auto problem = find_address_problem(options.bind, options.advertise, options.join)) {
     return problem->to_failure();
   }
   BOOST_OUTCOME_TRYV(check_event_rules(options.events));
+  BOOST_OUTCOME_TRY(HeldDirectory held, boot_without_credential(options, cluster, name, Clock::wall_now()));
+  return Reservation(std::move(held));
+}
+
+Fallible<void> Reservation::take_ports(boost::asio::io_context& loop, const RuntimeOptions& options) {
   std::vector<Endpoint> seeds, bound;
   std::vector<HostPort> named_seeds;
   BOOST_OUTCOME_TRYV(sort_seeds(options.join, seeds, named_seeds));
-  Reservation out;
-  BOOST_OUTCOME_TRY(HeldDirectory held, boot_without_credential(options, cluster, name, Clock::wall_now()));
-  out.held_ = std::make_shared<HeldDirectory>(std::move(held));
   BOOST_OUTCOME_TRY(std::vector<Binding> bindings, bind_all(loop, options.bind));
   for (Binding& binding : bindings) {
     bound.push_back(binding.at);
     // Another applicant may have this node's address in its `join` list, and must not wait for a handshake.
     const auto hang_up = [](boost::asio::ip::tcp::socket /*closed*/) {};
-    out.listeners_.push_back(Listener<boost::asio::ip::tcp>::start(std::move(binding.acceptor), hang_up));
-    out.ports_.push_back(std::make_shared<Binding>(std::move(binding)));
+    listeners_.push_back(Listener<boost::asio::ip::tcp>::start(std::move(binding.acceptor), hang_up));
+    ports_.push_back(std::make_shared<Binding>(std::move(binding)));
   }
   BOOST_OUTCOME_TRYV(choose_advertised(options.advertise, bound, seeds));
-  return out;
+  return success();
 }
 
 std::vector<std::string> Reservation::listening() const {

@@ -23,6 +23,12 @@ class Reservation {
   // the line that Runtime::start would give in `cluster`.
   static Fallible<Reservation> make(boost::asio::io_context& loop, const RuntimeOptions& options,
                                     const ClusterId& cluster, std::string_view name);
+  // The two steps of `make`, for an agent that waits for its network between them.
+  static Fallible<Reservation> make_without_ports(const RuntimeOptions& options, const ClusterId& cluster,
+                                                  std::string_view name);
+  Fallible<void> take_ports(boost::asio::io_context& loop, const RuntimeOptions& options);
+  // Holds only the directory, for a member that waits for its network.
+  explicit Reservation(HeldDirectory held) : held_(std::make_shared<HeldDirectory>(std::move(held))) {}
 
   const StateDirectory& directory() const noexcept { return held_->directory; }
   std::vector<std::string> listening() const;
@@ -30,8 +36,6 @@ class Reservation {
   std::shared_ptr<HeldDirectory> hand_over() &&;
 
  private:
-  Reservation() = default;
-
   std::shared_ptr<HeldDirectory> held_;
   std::vector<std::shared_ptr<Binding>> ports_;
   std::vector<std::shared_ptr<Listener<boost::asio::ip::tcp>>> listeners_;

@@ -142,7 +142,7 @@ Fallible<std::vector<Endpoint>> resolve(const HostPort& name) {
   }
   if (out.empty()) {
     const char* why = error != 0 ? gai_strerror(error) : "it has no address";
-    return fail("cannot resolve '" + name.host + "': " + why);
+    return fail(ErrorCode::unavailable, "cannot resolve '" + name.host + "': " + why);
   }
   return out;
 }

@@ -35,8 +35,9 @@ Failure bind_failure(const Endpoint& at, const char* protocol, const error_code&
     return fail("cannot listen on " + where + ": permission denied; ports below 1024 need CAP_NET_BIND_SERVICE");
   }
   if (error == error_code{EADDRNOTAVAIL, boost::system::system_category()}) {
-    return fail("cannot listen on " + where + ": no interface of this machine has that address; bind one that " +
-                "`ip address` shows");
+    return fail(ErrorCode::unavailable, "cannot listen on " + where +
+                                            ": no interface of this machine has that address; bind one that " +
+                                            "`ip address` shows");
   }
   return fail("cannot listen on " + where + ": " + error.message());
 }
@@ -83,13 +84,15 @@ error_code open_acceptor(tcp::acceptor& acceptor, const Endpoint& at) {
 Fallible<std::vector<Endpoint>> endpoints_to_bind(const HostPort& name) {
   if (auto of_interface = interface_addresses(name.host)) {
     if (of_interface->empty()) {
-      return fail("cannot listen on " + name.host + ": the interface is down or has no address; see `ip address`");
+      return fail(ErrorCode::unavailable,
+                  "cannot listen on " + name.host + ": the interface is down or has no address; see `ip address`");
     }
     for (Endpoint& at : *of_interface) at.port = name.port;
     return *of_interface;
   }
-  BOOST_OUTCOME_TRY(const std::vector<Endpoint> found, resolve(name));
-  return std::vector{found.front()};
+  const auto found = resolve(name);
+  if (!found) return fail(found.error().code, found.error().message + ", and no interface has that name");
+  return std::vector{found.value().front()};
 }
 
 bool has_ipv6(asio::io_context& loop) {
@@ -124,8 +127,9 @@ Fallible<std::vector<Endpoint>> find_advertised(const std::vector<Endpoint>& bou
     out.push_back(*own);
   }
   if (out.empty())
-    return fail("this machine has no address that other members could reach; give " + address_option("advertise") +
-                ", or " + node_option("bind") + " 127.0.0.1 for a trial");
+    return fail(ErrorCode::unavailable, "this machine has no address that other members could reach; give " +
+                                            address_option("advertise") + ", or " + node_option("bind") +
+                                            " 127.0.0.1 for a trial");
   // The first address decides whether this is a loopback cluster, so it is of the IP version that leads to the seeds.
   if (!seeds.empty() && std::ranges::any_of(bound, is_wildcard)) {
     std::stable_partition(out.begin(), out.end(),

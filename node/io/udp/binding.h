@@ -1,5 +1,5 @@
 // The addresses that a node listens on and advertises: UDP and TCP on one port for each --bind, IPv4 and IPv6
-// separately.
+// separately. A failure has the code `unavailable` if an address, an interface or a DNS answer may yet come.
 #pragma once
 
 #include "node/io/address_problem.h"

@@ -112,6 +112,8 @@ std::optional<std::vector<Endpoint>> interface_addresses(std::string_view name, 
   return found;
 }
 
+bool may_bind(const Endpoint& at) { return !is_refused_by_bind(at); }
+
 // With the sysctl ip_nonlocal_bind, bind() accepts every address (ip(7)). The interfaces decide then.
 bool is_own_address(Endpoint at) {
   if (is_refused_by_bind(at)) return false;

@@ -31,5 +31,7 @@ std::optional<Endpoint> own_address(Endpoint::Family family, std::span<const End
 
 // False if the kernel says that this machine does not have the address. The port is ignored.
 bool is_own_address(Endpoint at);
+// Also true for a wildcard, and for any address on a machine with the sysctl ip_nonlocal_bind.
+bool may_bind(const Endpoint& at);
 
 }  // namespace quorumor

@@ -89,7 +89,7 @@ class Supervised(unittest.TestCase):
             done = subprocess.run(["systemd-analyze", *words], capture_output=True, text=True, timeout=60, check=False)
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
-    def test_the_unit_does_not_restart_for_ever(self):
+    def test_the_unit_gives_up_only_where_a_restart_cannot_help(self):
         with open(os.path.join(ROOT, "packaging", "systemd", "quorumor.service"), encoding="utf-8") as file:
             unit = dict(re.findall(r"^(\w+)=(.*)$", file.read(), re.M))
         with open(self.place.path("wrong.toml"), "w", encoding="utf-8") as file:
@@ -98,8 +98,7 @@ class Supervised(unittest.TestCase):
             code = self.place.call(*unit["ExecStart"].replace("/etc/quorumor/agent.toml", config).split()[1:]).returncode
             self.assertIn(str(code), unit["RestartPreventExitStatus"].split())
         self.assertNotIn("ExecStartPre", unit)  # systemd restarts after its failure, whatever the exit code
-        # For other failures, the restarts must reach the start limit within its interval.
-        self.assertLess(int(unit["StartLimitBurst"]) * int(unit["RestartSec"]), int(unit["StartLimitIntervalSec"]))
+        self.assertEqual((unit["Restart"], unit["StartLimitIntervalSec"]), ("on-failure", "0"))
         self.assertEqual(unit["KillMode"], "mixed")
 
     def test_sighup_reads_the_file_again(self):

@@ -1,0 +1,93 @@
+#include "agent/start_wait.h"
+
+#include "node/io/runtime/boot.h"
+#include "node/io/store/writability.h"
+#include "node/io/udp/binding.h"
+#include "node/io/udp/own_addresses.h"
+
+#include <boost/asio/post.hpp>
+
+#include <algorithm>
+#include <utility>
+
+namespace quorumor {
+namespace {
+
+Obstacle obstacle_in(const Fallible<void>& result) {
+  if (result || result.error().code != ErrorCode::unavailable) return std::nullopt;
+  return result.error().message;
+}
+
+// An interface may get its IPv6 address long before its IPv4 address, or the reverse.
+Fallible<void> try_advertised_version(const std::string& advertise, const std::vector<Endpoint>& bound) {
+  BOOST_OUTCOME_TRY(const HostPort name, parse_host_port(advertise, "--advertise"));
+  BOOST_OUTCOME_TRY(const std::vector<Endpoint> found, resolve(name));
+  const auto has_socket = [&](const Endpoint& at) {
+    return std::ranges::count(bound, at.family, &Endpoint::family) > 0;
+  };
+  if (std::ranges::any_of(found, has_socket)) return success();
+  return fail(ErrorCode::unavailable, "--bind has no address of the IP version of --advertise " + advertise);
+}
+
+Fallible<void> try_node_addresses(const RuntimeOptions& options) {
+  if (const auto problem = find_address_problem(options.bind, options.advertise, {})) return problem->to_failure();
+  std::vector<Endpoint> seeds;
+  std::vector<HostPort> named_seeds;
+  BOOST_OUTCOME_TRYV(sort_seeds(options.join, seeds, named_seeds));
+  boost::asio::io_context unused{1};
+  BOOST_OUTCOME_TRY(const std::vector<Binding> bindings, bind_all(unused, options.bind));
+  std::vector<Endpoint> bound(bindings.size());
+  std::ranges::transform(bindings, bound.begin(), &Binding::at);
+  if (options.advertise) return try_advertised_version(*options.advertise, bound);
+  BOOST_OUTCOME_TRYV(find_advertised(bound, seeds));
+  return success();
+}
+
+Fallible<void> try_port_address(const std::string& address) {
+  BOOST_OUTCOME_TRY(const HostPort name, parse_host_port(address, ""));
+  BOOST_OUTCOME_TRY(const std::vector<Endpoint> found, resolve(name));
+  const auto v4 = std::ranges::find(found, Endpoint::Family::v4, &Endpoint::family);  // the ports prefer IPv4
+  const Endpoint at = v4 != found.end() ? *v4 : found.front();
+  if (may_bind(at)) return success();
+  return fail(ErrorCode::unavailable, "no interface of this machine has that address");
+}
+
+}  // namespace
+
+Obstacle find_network_obstacle(const RuntimeOptions& options) { return obstacle_in(try_node_addresses(options)); }
+
+Obstacle find_port_obstacle(const std::string& option, const std::string& address) {
+  const Obstacle found = address.empty() ? std::nullopt : obstacle_in(try_port_address(address));
+  if (!found) return std::nullopt;
+  return option + " '" + address + "': " + *found;
+}
+
+Obstacle find_disk_obstacle(const std::filesystem::path& directory) {
+  return obstacle_in(check_directory_writable(directory));
+}
+
+StartWait::StartWait(boost::asio::io_context& loop, std::string first, std::function<Obstacle()> look,
+                     std::function<void(const Obstacle&)> on_change)
+    : loop_(loop), obstacle_(std::move(first)), look_(std::move(look)), on_change_(std::move(on_change)) {
+  look_later();
+}
+
+void StartWait::look_later() {
+  timer_.expires_after(backoff_.next(kPauses));
+  timer_.async_wait([this, alive = std::weak_ptr(alive_)](boost::system::error_code cancelled) {
+    if (cancelled || alive.expired()) return;
+    helper_.run([this, alive] {
+      boost::asio::post(loop_, [this, alive, found = look_()] {
+        if (!alive.expired()) on_looked(found);
+      });
+    });
+  });
+}
+
+void StartWait::on_looked(const Obstacle& found) {
+  if (!found) return std::exchange(on_change_, nullptr)(found);
+  look_later();
+  if (std::exchange(obstacle_, *found) != *found) on_change_(found);
+}
+
+}  // namespace quorumor
