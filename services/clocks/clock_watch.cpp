@@ -2,7 +2,7 @@
 
 #include "base/codec.h"
 #include "base/duration_text.h"
-#include "services/joining/own_clock.h"
+#include "services/clocks/own_clock.h"
 #include "services/keys/epoch_rules.h"
 #include "wire/records.h"
 

@@ -1,6 +1,6 @@
 // Compares this node's wall clock with those of other members, and warns for as long as they differ
 // (docs/protocol/probes.md, "Clocks"). Events between two such members are dropped, and nothing else would show why.
-// This header and its source file are the whole service.
+// own_clock.h covers a clock that is too wrong to join with.
 //
 // A *question* is a note in a ping, with the sender's time. The *answer* in the ack repeats that time, and adds the
 // peer's. As in NTP, the peer has read its clock between the question and the answer's arrival. Only a difference from

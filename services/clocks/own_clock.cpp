@@ -1,4 +1,4 @@
-#include "services/joining/own_clock.h"
+#include "services/clocks/own_clock.h"
 
 #include "base/duration_text.h"
 
