@@ -123,6 +123,8 @@ endforeach()
 # Networks and sites
 quorumor_e2e(own_address)
 quorumor_e2e(roaming COST 40)
+quorumor_e2e(device WITH LateNetwork Addresses)
+quorumor_e2e(device_two_weeks COST 100 SCRIPT device WITH TwoWeeks)
 quorumor_e2e(doctor)
 quorumor_e2e(search_list)
 quorumor_e2e(nat LABELS main COST 40 WITH Hidden)

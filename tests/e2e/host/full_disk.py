@@ -13,6 +13,7 @@ import shutil
 import signal
 import subprocess
 import sys
+import tempfile
 import time
 import unittest
 
@@ -107,6 +108,31 @@ class FullDisk(unittest.TestCase):
         self.assertLess(len(errors), 5, errors)
         os.unlink(filler)
         self.works_again()
+
+    @unittest.skipUnless(os.environ.get(IN_NAMESPACE), "this machine does not allow a mount namespace")
+    def test_a_start_waits_for_space_and_an_idle_node_notices_missing_inodes(self):
+        p, folder = self.place, self.place.path("n1")
+        os.mkdir(folder, 0o700)
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=64m,nr_inodes=40,mode=0700", "none", folder], check=True)
+        self.addCleanup(subprocess.run, ["umount", "--lazy", folder], check=False)
+        p.authority()
+        p.node("n1", roles=["keymaster"])
+        with open(os.path.join(folder, "filler"), "wb") as filler:
+            os.posix_fallocate(filler.fileno(), 0, shutil.disk_usage(folder).free)
+        p.start("n1", bootstrap=True)
+        wait(lambda: "No space" in (p.ask("n1", "status") or {}).get("waiting_for", ""), 10)
+        os.unlink(filler.name)
+        p.run("wait", "--dir", folder)
+
+        def fails_without_inodes():  # a temporary file of the agent may give one back
+            with self.assertRaises(OSError):
+                while True:
+                    tempfile.mkdtemp(dir=filler.name)
+            return "FAILED  disk" in p.call("check", "--disk-free", "1", "--dir", folder).stdout
+        os.mkdir(filler.name)
+        wait(fails_without_inodes, 1)
+        shutil.rmtree(filler.name)
+        wait(lambda: not p.ask("n1", "status")["disk"]["failing"], 20)
 
     def test_a_limit_on_file_sizes(self):
         self.form()

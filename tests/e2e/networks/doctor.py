@@ -6,6 +6,7 @@
 import json
 import os
 import subprocess
+from pathlib import Path
 
 import internet
 
@@ -77,6 +78,28 @@ class Doctor(internet.ClusterTest):
         self.cluster.run("node", "seal", "--dir", self.cluster.path("sealed"), "--passphrase-file", secret)
         self.check(self.doctor("sealed", ["c1"]), 1, identity="^FAILED: .*passphrase", seed="^warning")
         self.check(self.doctor("sealed", ["c1"], "--passphrase-file", secret), 0, udp="^ok")
+
+    def test_a_damaged_file_gets_the_agents_own_error_and_is_not_touched(self):
+        self.cluster.launch("d1")
+        self.cluster.run("state", "set", "key", "value", "--dir", self.cluster.path("d1"))
+        self.cluster.run("leave", "--dir", self.cluster.path("d1"))
+        folder = Path(self.cluster.path("d1"))
+
+        def files():
+            return {file: file.read_bytes() for file in folder.iterdir() if file.is_file()}
+        for name in ("generation", "ring", "state", "members"):
+            with self.subTest(name):
+                sound = (folder / name).read_bytes()
+                (folder / name).write_bytes(b"")
+                before = files()
+                result = self.doctor("d1", [])
+                self.assertEqual(files(), before)
+                if name == "members":
+                    self.check(result, 0, start="^warning: .* will be set aside")
+                else:
+                    self.check(result, 1, start="^FAILED")
+                    self.assertIn(result[1]["start"].removeprefix("FAILED: "), self.cluster.command("d1", "agent").stderr)
+                (folder / name).write_bytes(sound)
 
 
 if __name__ == "__main__":

@@ -255,3 +255,32 @@ TEST_CASE("forget: a dead member goes at once, here alone; a live one is refused
   CHECK(f.agree());
   CHECK(forget("n5") == "there is no member 'n5'");
 }
+
+TEST_CASE("forgetting: reap_after runs on through restarts that each begin with a wrong clock") {
+  for (const Duration error : std::initializer_list<Duration>{-24h * 365 * 20, -3h, 24h * 365 * 100}) {
+    CAPTURE(error.count());
+    Config config = Config::lan();
+    config.rank_after = 1min;
+    config.reap_after = 10min;
+    sim::World world(31);
+    for (std::size_t i = 0; i < 4; ++i) {
+      sim::NodeSpec node = i == 0 ? spec("n0") : spec("n" + std::to_string(i), {0});
+      node.config = config;
+      world.start(world.add(node), i == 0);
+      world.run_for(3s);
+    }
+    const auto is_listed = [&] { return CoreAccess::impl(world.peek(1)).state.table.find(world.id(3)) != nullptr; };
+    world.crash(3);
+    world.run_for(3min);
+    for (int day = 0; day < 4; ++day) {
+      CHECK(is_listed());
+      world.crash(1);
+      world.set_wall_offset(1, error);
+      world.start(1);
+      world.run_for(30s);
+      world.set_wall_offset_now(1, 0s);
+      world.run_for(90s);
+    }
+    CHECK_FALSE(is_listed());
+  }
+}

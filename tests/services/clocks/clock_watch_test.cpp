@@ -8,6 +8,13 @@ using namespace quorumor::test;
 
 namespace {
 
+void form_with_notes(sim::World& world, std::size_t members) {
+  ClusterParameters parameters;
+  parameters.features = kProtocol2;
+  world.set_parameters(parameters);
+  form_cluster(world, members);
+}
+
 std::string clock_problem(sim::World& world, std::size_t node) {
   return world.peek(node).services().get<ClockWatch>().problem().value_or("");
 }
@@ -22,7 +29,7 @@ TEST_CASE("clocks: both sides name a wrong clock until it is set, or its member 
   for (const bool is_ahead : {false, true}) {
     CAPTURE(is_ahead);
     sim::World world(1);
-    form_cluster(world, 4);
+    form_with_notes(world, 4);
     world.set_wall_offset_now(3, is_ahead ? 20s : -20s);
     REQUIRE(world.run_until(
         [&] {
@@ -46,7 +53,7 @@ TEST_CASE("clocks: both sides name a wrong clock until it is set, or its member 
 
 TEST_CASE("clocks: a small difference is no problem") {
   sim::World world(2);
-  form_cluster(world, 3);
+  form_with_notes(world, 3);
   world.set_wall_offset_now(2, -4s);
   world.run_for(3min);
   CHECK(world.count(Event::Kind::clock_warning) == 0);
@@ -54,7 +61,7 @@ TEST_CASE("clocks: a small difference is no problem") {
 
 TEST_CASE("clocks: a delayed or malformed answer causes no warning, and an extreme time no overflow") {
   sim::World world(3);
-  form_cluster(world, 2);
+  form_with_notes(world, 2);
   const auto answer = [&](std::initializer_list<std::int64_t> times) {
     ByteArray<24> buffer{};
     Writer note(buffer);

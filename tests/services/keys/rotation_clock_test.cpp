@@ -222,3 +222,16 @@ TEST_CASE("a member that has long reached nobody but one keymaster does not take
   lab.world.run_for(1min);
   CHECK(lab.epoch_of(1) == Epoch{1});
 }
+
+TEST_CASE("a keymaster that starts with a slow clock rotates on time once the clock is set") {
+  Config config = Config::lan();
+  config.rotate_interval = 5min;
+  RotationLab lab(61, 3, 1, config);
+  lab.world.run_for(4min);
+  lab.world.crash(0);
+  lab.world.set_wall_offset(0, -8min);
+  lab.world.start(0);
+  lab.world.run_for(5s);
+  lab.world.set_wall_offset_now(0, 0s);
+  CHECK(lab.world.run_until([&] { return lab.all_hold(2); }, 2min));
+}
