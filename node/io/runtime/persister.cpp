@@ -121,7 +121,9 @@ void Persister::note(std::size_t kind, const Fallible<void>& result) {
 
 DiskTrouble Persister::examine(Duration patience) const {
   if (trouble_.failing || closed_) return trouble_;
-  const auto failing = [](std::string message) { return DiskTrouble{{{std::move(message), Clock::wall_now()}}, true}; };
+  const auto failing = [](std::string message) {
+    return DiskTrouble{DiskTrouble::Last{std::move(message), Clock::wall_now()}, true};
+  };
   const std::filesystem::path& directory = disk_->directory.path();
   for (std::size_t kind = 0; kind < slots_.size(); ++kind) {
     if (!slots_[kind].busy || std::chrono::steady_clock::now() < slots_[kind].busy_since + patience) continue;

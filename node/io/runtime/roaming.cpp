@@ -69,10 +69,11 @@ std::vector<Endpoint> Runtime::route_sources() const {
   std::vector<Endpoint> out;
   for (const Endpoint::Family family : {Endpoint::Family::v4, Endpoint::Family::v6}) {
     const auto source = own_address(family, route_targets(), advertised_);
+    if (!source) continue;
     const auto receives = [&](const Endpoint& at) {
       return at.family == family && (is_wildcard(at) || at.address == source->address);
     };
-    if (source && std::ranges::any_of(listening_, receives)) out.push_back(*source);
+    if (std::ranges::any_of(listening_, receives)) out.push_back(*source);
   }
   return out;
 }

@@ -99,7 +99,8 @@ class Addresses(DeviceTest):
                                      ("six-b", "[::]", "2001:db8:b1::9", "2001:db8:b2::9")):
             self.network.add(name)
             self.network.remove_ipv4(name)
-            self.network.run(name, "sh", "-ec", "cd /proc/sys/net/ipv6/conf/eth0; echo 2 >use_tempaddr; echo 0 >accept_dad")
+            self.network.run(name, "sh", "-ec",
+                             "cd /proc/sys/net/ipv6/conf/eth0; echo 2 >use_tempaddr; echo 0 >accept_dad")
             self.network.ip(name, f"addr add {old}/64 dev eth0 mngtmpaddr", "route add 2001:db8::/32 dev eth0")
             wait(lambda: self.network.run(name, "ip", "-6", "addr", "show", "temporary", "-tentative"), 10)
             self.network.drop("six", f"meta l4proto udp ip6 saddr {old[:-1]}/64 ip6 saddr != {old}")
@@ -121,14 +122,17 @@ class Addresses(DeviceTest):
 
     def test_relayed_traffic_leaves_a_backup_link_that_still_works(self):
         def received_by_backup():
-            return json.loads(self.network.run("till", "ip", "-j", "-s", "link", "show", "eth0"))[0]["stats64"]["rx"]["bytes"]
+            link, = json.loads(self.network.run("till", "ip", "-j", "-s", "link", "show", "eth0"))
+            return link["stats64"]["rx"]["bytes"]
         self.cluster.launch("relay")
         self.cluster.launch_behind("modem", internet.BY_PORT, "till")
         wait(lambda: self.status("till")["network"]["relays"], 20)
         self.network.add_router("dsl", internet.BY_PORT)
         till = f"/proc/{os.getpid()}/fd/{self.network.handles['till'].fileno()}"
-        self.network.ip("dsl", f"link add port up type veth peer name main netns {till}", "addr add 192.168.2.1/24 dev port")
-        self.network.ip("till", "addr add 192.168.2.2/24 dev main", "link set main up", "route replace default via 192.168.2.1")
+        self.network.ip("dsl", f"link add port up type veth peer name main netns {till}",
+                        "addr add 192.168.2.1/24 dev port")
+        self.network.ip("till", "addr add 192.168.2.2/24 dev main", "link set main up",
+                        "route replace default via 192.168.2.1")
         self.wait_until_listed("relay", "till", "192.168.2.2:7947")
         payload = Path(self.cluster.path("payload"))
 
@@ -159,7 +163,8 @@ epoch_interval_min = "1s"
     def switch_on(self, clock_error):
         self.network.unplug("shop")
         self.set_clock(clock_error)
-        with mock.patch.dict(os.environ, LD_PRELOAD=self.cluster.path("clock.so"), STEPPED_CLOCK=self.cluster.path("clock")):
+        with mock.patch.dict(os.environ, LD_PRELOAD=self.cluster.path("clock.so"),
+                             STEPPED_CLOCK=self.cluster.path("clock")):
             status = self.boot("shop", "--config", self.cluster.path("agent.toml"), "--join", "k1.test")
         self.assertIn("waiting_for", status)
         self.network.move("router")

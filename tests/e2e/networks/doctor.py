@@ -98,7 +98,8 @@ class Doctor(internet.ClusterTest):
                     self.check(result, 0, start="^warning: .* will be set aside")
                 else:
                     self.check(result, 1, start="^FAILED")
-                    self.assertIn(result[1]["start"].removeprefix("FAILED: "), self.cluster.command("d1", "agent").stderr)
+                    error = self.cluster.command("d1", "agent").stderr
+                    self.assertIn(result[1]["start"].removeprefix("FAILED: "), error)
                 (folder / name).write_bytes(sound)
 
 
