@@ -87,12 +87,21 @@ void EventJournal::set_handlers(const PendingHandlers& handlers) {
 
 std::optional<std::uint64_t> EventJournal::add(const std::vector<std::uint64_t>& handlers, const Delivery& event) {
   const std::lock_guard lock{mutex_};
-  const std::size_t bytes =
-      handlers.size() * encode_pending_run(0, 0, event, event.large ? 1 : 0).size() + stored_size(event.large);
-  if (is_closed_ || run_bytes_ + bytes > kBytesMost) return std::nullopt;
+  if (!fits(handlers.size(), event, 1)) return std::nullopt;
   const std::uint64_t first = next_number_;
   for (const std::uint64_t handler : handlers) append(runs_.at(insert(handler, event)).record);
   return first;
+}
+
+bool EventJournal::has_room(std::size_t handlers, const Delivery& event, std::size_t times) const {
+  const std::lock_guard lock{mutex_};
+  return fits(handlers, event, times);
+}
+
+bool EventJournal::fits(std::size_t handlers, const Delivery& event, std::size_t times) const {
+  const std::size_t bytes =
+      handlers * encode_pending_run(0, 0, event, event.large ? 1 : 0).size() + stored_size(event.large);
+  return !is_closed_ && run_bytes_ + std::uint64_t{times} * bytes <= kBytesMost;
 }
 
 void EventJournal::remove(std::uint64_t number) {

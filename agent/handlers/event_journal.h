@@ -45,6 +45,7 @@ class EventJournal {
   // Adds a run for each handler, and returns the first of their consecutive numbers, or nothing if the journal is full
   // or closed. The runs reach the disk together, because after a crash `is_repeat` answers for all handlers.
   std::optional<std::uint64_t> add(const std::vector<std::uint64_t>& handlers, const Delivery& event);
+  bool has_room(std::size_t handlers, const Delivery& event, std::size_t times) const;  // for so many calls of `add`
   void remove(std::uint64_t number);
   std::size_t size() const;
 
@@ -64,7 +65,8 @@ class EventJournal {
   };
   using NumberedPayloads = std::map<std::uint64_t, Payload>;
 
-  // These four require that `mutex_` is held.
+  // These five require that `mutex_` is held.
+  bool fits(std::size_t handlers, const Delivery& event, std::size_t times) const;
   std::uint64_t insert(std::uint64_t handler, const Delivery& event);  // returns the run's number
   std::uint64_t use(const Payload& payload);                           // returns the payload's number
   void append(Bytes record);

@@ -372,6 +372,20 @@ bool HandlerRunner::is_wanted(const Report& event) const {
                      [&event](const auto& lane) { return lane->handler.wants(event); });
 }
 
+bool HandlerRunner::has_room(const Delivery& message, std::size_t count) const {
+  const Report report = message;
+  const std::lock_guard lock{shared_->mutex};
+  std::size_t takers = 0;
+  for (const auto& lane : shared_->lanes) {
+    if (!lane->handler.wants(report)) continue;
+    if (lane->queue.size() - lane->topic_runs.size() + count > kWaiting) return false;
+    ++takers;
+  }
+  if (takers == 0) return true;
+  return shared_->budget.has_room(message.id, message.large, count) &&
+         (!shared_->journal || shared_->journal->has_room(takers, message, count));
+}
+
 bool HandlerRunner::is_backed_up() const {
   const std::lock_guard lock{shared_->mutex};
   return shared_->members.is_backed_up();

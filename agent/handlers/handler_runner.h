@@ -57,6 +57,8 @@ class HandlerRunner {
   // Never blocks. Starts the thread with the first event that a handler wants. False: no handler has room for it.
   bool offer(const Occasion& occasion);
   bool is_wanted(const Report& event) const;
+  // True if each handler that wants the message can queue it `count` times.
+  bool has_room(const Delivery& message, std::size_t count) const;
   bool is_backed_up() const;  // see MemberQueue
   HandlerCounters counters() const;
   bool is_idle() const;  // no program runs, and no event waits

@@ -3,6 +3,7 @@
 #include "agent/handlers/lane.h"
 #include "node/core/services.h"
 #include "services/access/access.h"
+#include "services/messages/commands.h"
 
 #include <boost/asio/post.hpp>
 
@@ -89,6 +90,8 @@ Fallible<void> Handlers::resume(const EventRules& rules) {
     tell(HandlerReport::End::done, std::to_string(stored.runs.size()) + " runs are left from before the restart");
   }
   runner_.resume(journal_, std::move(stored), environment());
+  runtime_.call(
+      LimitMessages{[this](const Delivery& message, std::size_t count) { return runner_.has_room(message, count); }});
   runtime_.call(WatchRights{[this] {
     if (!std::exchange(is_review_due_, true)) runtime_.post([this] { drop_refused(); });
   }});

@@ -20,12 +20,12 @@ class PayloadBudget {
  public:
   static constexpr std::size_t kBytesMost = 8 * limits::kLargePayload;
 
-  bool has_room(const NodeId& sender, const Payload& payload) const {
+  bool has_room(const NodeId& sender, const Payload& payload, std::size_t times = 1) const {
     if (!counts(payload)) return true;
     const std::lock_guard lock{used_->mutex};
     const auto found = used_->by_sender.find(sender);
     const std::size_t own = found == used_->by_sender.end() ? 0 : found->second;
-    return 2 * (own + payload->size()) + (used_->total - own) <= kBytesMost;
+    return 2 * (own + times * payload->size()) + (used_->total - own) <= kBytesMost;
   }
   // Returns a pointer to the same string. The bytes count for as long as a copy of that pointer lives, on any thread.
   Payload charge(const NodeId& sender, const Payload& payload) {

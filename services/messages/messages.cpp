@@ -33,6 +33,8 @@ Messages::Messages(const ServiceHost& host)
   payloads_.listen([this](const Manifest& manifest, const Payload& payload) { on_payload(manifest, payload); });
 }
 
+void LimitMessages::apply(const Services& services) const { services.get<Messages>().limit(has_room); }
+
 bool Messages::send_letter(Member& to, Bytes letter, const Sender::Options& options) {
   Message& message = sender_.blank(kLetterMessage);
   message.payload = letter;
@@ -120,12 +122,14 @@ Letter::Status Messages::deliver(const Member& from, Signatory sender, const Let
   if (bytes_of(payload).size() > limits::kEventPayload) {
     event.large = payload;
     event.manifest = manifest;
-    if (&from != s_.self) payloads_.fetch(manifest, {from.id(), from.id(), s_.now + kKeptFor});
   } else {
     event.payload = to_vector(bytes_of(payload));
   }
+  if (has_room_ && !has_room_(event, delivered_in_call_ + 1) && admits(from, name)) return Letter::Status::pending;
+  if (event.large && &from != s_.self) payloads_.fetch(manifest, {from.id(), from.id(), s_.now + kKeptFor});
   if (!gate_.deliver(std::move(event))) return Letter::Status::refused;
   ++counters_["direct_messages_delivered"];
+  ++delivered_in_call_;
   return Letter::Status::delivered;
 }
 
@@ -159,6 +163,7 @@ void Messages::on_timer() {
 
 // A silent node runs no timers. Members close their channels to a node once its claim says that it leaves.
 void Messages::on_call_end() {
+  delivered_in_call_ = 0;
   if (open_.empty() || (!s_.silent && !s_.self->core->core.leaving)) return;
   if (!s_.silent) {
     counters_["direct_messages_abandoned"] += open_.size();

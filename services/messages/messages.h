@@ -13,6 +13,7 @@
 //  * A message names the receiver's generation. A restarted receiver has lost its slots, so it does not deliver it.
 //  * A message also names the sender's generation, and is not repeated in a later one: it could be delivered twice.
 //  * An address that is not proven gets only short datagrams, at the rate kKnocks. The receipt leads to its proof.
+//  * A message for which the receiver's application has no room stays pending (commands.h).
 //  * The receiver's rules for event names apply. A message has one signer, so a name that needs a quorum is refused.
 //
 // An attacker can still: send messages within its budget; acknowledge a message that it drops; and keep a large
@@ -22,6 +23,7 @@
 #include "base/backoff.h"
 #include "membership/spread/sender.h"
 #include "services/events/event_gate.h"
+#include "services/messages/commands.h"
 #include "services/messages/letter.h"
 #include "services/messages/operations.h"
 #include "services/payloads/payloads.h"
@@ -58,6 +60,7 @@ class Messages final : public Service {
   // Sends a message under kForwardedAnswerName (forwarding.h), without OperationNews. False if there is no room now.
   bool send_forwarded_answer(const NodeId& to, const Payload& payload, std::chrono::milliseconds timeout);
   std::size_t open() const noexcept { return open_.size(); }
+  void limit(LimitMessages::HasRoom has_room) { has_room_ = std::move(has_room); }
 
   MessageResult on_message(Member& sender, const Endpoint& from, const Message& message) override;
   void on_term(const Succession& succession) override;
@@ -135,6 +138,8 @@ class Messages final : public Service {
   Sender& sender_;
   Payloads& payloads_;
   EventGate& gate_;
+  LimitMessages::HasRoom has_room_;  // empty: the application takes every message
+  std::size_t delivered_in_call_ = 0;
   OpenMap open_;
   std::uint64_t next_number_ = 1;
   PerMember<Outbox> outboxes_{s_.table};

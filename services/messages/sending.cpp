@@ -50,6 +50,9 @@ Fallible<void> Messages::send(const DirectMessage& message, Ticket ticket) {
   }
   const auto status = deliver(*to, gate_.access.rights.signatory_of(*to), {s_.generation, next_number_++}, message.name,
                               message.payload, manifest);
+  if (status == Letter::Status::pending) {
+    return fail(ErrorCode::busy, "this node's own queue of messages is full; wait until some have been handled");
+  }
   ++counters_["direct_messages_sent"];
   report(caller, status == Letter::Status::delivered ? Ending::delivered : Ending::refused);
   return success();

@@ -311,6 +311,8 @@ TEST_CASE("a sender gets half of the payload budget that the others leave free")
   Delivery large = large_news("file", std::string(limits::kLargePayload, 'x'));
   for (const int share : {4, 2, 1, 0}) {
     large.id[0] = static_cast<std::byte>(share);
+    CHECK(lab.runner.has_room(large, static_cast<std::size_t>(share)));
+    CHECK_FALSE(lab.runner.has_room(large, static_cast<std::size_t>(share) + 1));
     int taken = 0;
     for (int i = 0; i < 8; ++i) taken += lab.offer(large) ? 1 : 0;
     CHECK(taken == share);
