@@ -181,7 +181,7 @@ class BasicAsioNode {
   // `begin` calls a non-blocking method of the node. A deferred token may run it after the node is gone. This function
   // comes first, because the operations deduce their return types from it.
   template <class T, class Token, class Begin>
-  auto initiate(Token&& token, std::string* reason, Begin begin) {
+  auto initiate(Token token, std::string* reason, Begin begin) {
     auto initiation = [weak = std::weak_ptr(node_), executor = get_executor(), reason](auto handler, const Begin& run) {
       std::shared_ptr<asio_detail::CancellationLink> link;
       if (auto slot = boost::asio::get_associated_cancellation_slot(handler); slot.is_connected()) {

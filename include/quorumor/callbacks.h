@@ -15,7 +15,7 @@ namespace quorumor {
 
 // Callbacks should not throw. If one does, the node continues: an application's error must not end its member.
 // on_notice receives the exception as an `error`, each text at most once in five minutes; "callback_failures" in
-// stats() counts all exceptions.
+// stats() counts all exceptions. A callback that holds the node's thread for over 500 ms is named in a `note`.
 struct Callbacks {
   std::function<void(const Notice&)> on_notice{};
   // Events of one member arrive in the order in which it sent them. A missing event holds back later ones for a few

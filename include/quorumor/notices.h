@@ -68,6 +68,9 @@ enum class NoticeKind {
   note = 40,
   error = 41,
   stopped = 42,
+  access_refused = 43,
+  signers_awaited = 44,
+  rotation_overdue = 45,
 };
 const char* to_string(NoticeKind kind) noexcept;  // the enumerator's name
 
@@ -101,6 +104,9 @@ const char* to_string(NoticeKind kind) noexcept;  // the enumerator's name
 //   term_alarm         a member obeys another root, or a term has begun without this node
 //   pool_term          an accepted pool has a new authority, and this node follows it
 //   pool_alarm         an accepted pool is said to have a new authority; set AcceptedPool::root
+//   access_refused     an allow rule has refused what a member sent; reported at a limited rate
+//   signers_awaited    an event waits until as many members have sent it as its allow rule needs
+//   rotation_overdue   this keymaster cannot rotate, and the newest key is too old
 // Kinds about this process, with a `reason` for an operator to read:
 //   note               information
 //   error              an operator must fix it: a file that cannot be written (this node tries again), or a callback

@@ -1,4 +1,4 @@
-// Lets another thread end the waits of this thread's calls into the library. Go's contexts rest on it.
+// Lets another thread end the waits of this thread's calls into the library.
 //
 // The scope belongs to the thread instead of being an argument, so every waiting call has it without a second form.
 #pragma once
@@ -9,9 +9,9 @@
 
 namespace quorumor {
 
-class Cancelled : public ErrorWithCode {
+class Cancelled : public Error {
  public:
-  Cancelled() : ErrorWithCode(ErrorCode::cancelled, "the call was cancelled") {}
+  Cancelled() : Error(ErrorCode::cancelled, "the call was cancelled") {}
 };
 
 // Construct and destroy it on one thread.

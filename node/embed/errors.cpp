@@ -5,15 +5,14 @@
 namespace quorumor {
 
 ErrorCode Error::code() const noexcept {
-  if (const auto* const specific = dynamic_cast<const ErrorWithCode*>(this)) return specific->code_;
-  return dynamic_cast<const UsageError*>(this) != nullptr ? ErrorCode::invalid : ErrorCode::failed;
+  return dynamic_cast<const UsageError*>(this) != nullptr ? ErrorCode::invalid : code_;
 }
 
+Error to_error(const Failure& failure) { return {failure.code, Wording(failure).in(FrontEnd::library)}; }
+
 void throw_failure(const Failure& failure) {
-  const std::string message = Wording(failure).in(FrontEnd::library);
-  if (failure.is_usage()) throw UsageError(message);
-  if (failure.code == ErrorCode::failed) throw Error(message);
-  throw ErrorWithCode(failure.code, message);
+  if (failure.is_usage()) throw UsageError(failure.code, Wording(failure).in(FrontEnd::library));
+  throw to_error(failure);
 }
 
 void require(const Fallible<void>& result) {

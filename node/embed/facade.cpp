@@ -1,53 +1,48 @@
 #include "node/embed/facade.h"
 
-#include "base/duration_text.h"
 #include "base/text.h"
 #include "base/wording.h"
 #include "node/api/member_lookup.h"
-#include "node/embed/held_leases.h"
+#include "node/embed/cancel_scope.h"
 #include "node/embed/mailbox.h"
 #include "node/embed/node_addresses.h"
+#include "node/embed/node_settings.h"
+#include "node/embed/tasks.h"
 #include "node/embed/told.h"
 #include "node/embed/told_views.h"
 #include "node/io/runtime/boot.h"
-#include "pki/files/carried.h"
+#include "services/access/access.h"
 #include "services/coordinates/operations.h"
 #include "services/events/operations.h"
-#include "services/keys/keymaster/commands.h"
-#include "services/keys/keymaster/operations.h"
-#include "services/lease/operations.h"
 #include "services/messages/operations.h"
 #include "services/state/operations.h"
-#include "services/succession/operations.h"
-#include "services/succession/order/succession.h"
 
-#include <any>
 #include <utility>
 
 namespace quorumor {
 
 namespace {
 
-Fallible<void> ending_of(const OperationNews& news) {
-  if (news.failure) return *news.failure;
-  return success();
-}
-
-template <class Request>
-Request for_holder(const AmongOptions& among, const std::string& holder) {
-  Request out;
-  if (!among.role.empty()) out.role.emplace(among.role);
-  if (!among.zone.empty()) out.zone.emplace(among.zone);
-  out.holder = holder;
-  return out;
-}
+// The result of a task, for the thread that waits for it.
+template <class T>
+struct AwaitedResult {
+  Expected<T> result;
+  std::atomic<bool> is_known = false;
+  Latch wakes;  // also set by a CancelScope
+};
 
 }  // namespace
 
+// A callback may destroy the node while the method that has caused it is still running. So methods copy `host_` before
+// they hand over work, and use no member afterwards.
 class Facade final : public Node {
  public:
   explicit Facade(std::shared_ptr<Host> host) : host_(std::move(host)), driver_(host_->driver()) {}
-  ~Facade() override { host_->close(); }
+  ~Facade() override {
+    if (host_->is_in_forked_child()) return;  // the thread's reference to the host remains, so nothing is destroyed
+    host_->close();
+    host_->silence();
+  }
 
   void join(const std::vector<std::string>& endpoints) override {
     host_->check_process();
@@ -56,15 +51,23 @@ class Facade final : public Node {
     const auto seeds = complete_seeds(endpoints);
     const Fallible<void> sorted = seeds ? sort_seeds(seeds.value(), numeric, named) : seeds.error();
     if (!sorted) require(misuse(Wording(sorted.error()) + "; nothing was joined"));
-    driver_.post([&driver = driver_, all = seeds.value()] { driver.join(all); });
+    shared_host()->driver().post([&driver = driver_, all = seeds.value()] { driver.join(all); });
   }
 
   bool leave(std::chrono::milliseconds timeout) override {
     host_->check_process();
     if (host_->is_in_callback()) return false;  // it would wait for itself
-    driver_.post([&driver = driver_] { driver.leave(); });
-    host_->wait(to_wait(timeout), [this] { return host_->has_left(); });
-    return host_->leave_ == Host::Leave::acknowledged;
+    const auto host = host_;
+    try {
+      await(leave_task(to_wait(timeout)), to_wait(timeout));
+    } catch (const Error& error) {
+      if (error.code() == ErrorCode::cancelled) throw;
+    }
+    return host->leave_ == Host::Leave::acknowledged;
+  }
+
+  Cancellation begin_leave(std::chrono::milliseconds timeout, OnDone<bool> done) override {
+    return begin(leave_task(to_wait(timeout)), std::move(done));
   }
 
   void broadcast(const std::string& name, const std::string& payload, std::chrono::milliseconds ttl) override {
@@ -96,30 +99,55 @@ class Facade final : public Node {
   void send(const std::string& member, const std::string& name, const std::string& payload,
             std::chrono::milliseconds timeout) override {
     refuse_in_callback("an acknowledgment; use send_async, or send");
-    call(DirectMessage{member, name, share(payload, "a message's"), timeout});
+    await(operation_task(DirectMessage{member, name, share(payload, "a message's"), timeout}));
+  }
+
+  Cancellation begin_send(const std::string& member, const std::string& name, const Payload& payload,
+                          std::chrono::milliseconds timeout, OnDone<> done) override {
+    return begin(operation_task(DirectMessage{member, name, payload, timeout}), std::move(done));
   }
 
   void send_async(const std::string& member, const std::string& name, const Payload& payload, const SendDone& done,
                   std::chrono::milliseconds timeout) override {
-    const SendDone tell = host_->mailbox_ ? host_->mailbox_->queueing(done) : done;
-    // The driver may call its sink in the middle of another callback, so the result is posted.
-    start_message({member, name, payload, timeout}, [&host = *host_, name, tell](const OperationNews& news) {
+    const auto task = operation_task(DirectMessage{member, name, payload, timeout});
+    launch<void>(task, [&host = *host_, name, done](const Expected<void>& result) {
       if (host.driver().is_closed()) return;
-      host.driver().post([&host, name, tell, result = ending_of(news)] { host.tell_sent(tell, name, result); });
+      const auto failure = result ? std::nullopt : std::optional<std::string>(result.error().what());
+      if (done) return host.tell_result([done, failure] { done(failure); });
+      if (!failure) return;
+      const std::string line = "message " + name + " has failed: " + *failure;
+      host.note_seldom(line, line);
     });
   }
 
-  void change_state(const StateChanges& changes) override {
-    ChangeState change{to_changes(changes)};
-    if (host_->is_in_callback()) return submit(std::move(change));
-    const auto outcome = std::make_shared<Awaited>();
-    submit(std::move(change), sink_into(outcome));
-    if (!outcome->is_known) host_->wait(kDiskWait, [&] { return outcome->is_known.load(); });
-    if (!outcome->is_known) {
-      throw ErrorWithCode(ErrorCode::disk,
-                          "the disk has not finished the write, which goes on in the background; check the disk");
+  CallInfo call(const std::string& member, const std::string& name, const std::string& payload,
+                std::chrono::milliseconds timeout) override {
+    refuse_in_callback("the answer to a call; use begin_call, or call");
+    try {
+      return await(call_task({member, name, share(payload, "a call's"), timeout}));
+    } catch (const NodeEnded& error) {
+      return unanswered_call(CallInfo::Status::not_sent, error);
     }
-    wait_for_end(*outcome);
+  }
+
+  Cancellation begin_call(const std::string& member, const std::string& name, const Payload& payload,
+                          std::chrono::milliseconds timeout, OnDone<CallInfo> done) override {
+    return begin(call_task({member, name, payload, timeout}), std::move(done));
+  }
+
+  void change_state(const StateChanges& changes) override {
+    const ChangeState change{to_changes(changes)};
+    if (host_->is_in_callback()) return submit(change);
+    const auto host = host_;
+    try {
+      await(disk_task(change));
+    } catch (const CircularWait&) {
+      host->run([&] { require(AnyOperation(change).check(host->driver().core().services())); });
+    }
+  }
+
+  Cancellation begin_change_state(const StateChanges& changes, OnDone<> done) override {
+    return begin(disk_task(ChangeState{to_changes(changes)}), std::move(done));
   }
 
   std::optional<std::string> state(const std::string& member, const std::string& key) const override {
@@ -128,8 +156,7 @@ class Facade final : public Node {
     for (const StateView& view : ask([&] { return driver_.core().read(ReadStates{member, key}); })) {
       const auto found = view.values.find(key);
       if (found == view.values.end()) continue;
-      if (out)
-        throw ErrorWithCode(ErrorCode::not_found, "several members are called " + member + "; give the member's id");
+      if (out) throw Error(ErrorCode::not_found, "several members are called " + member + "; give the member's id");
       out = as_text(bytes_of(found->second));
     }
     return out;
@@ -145,29 +172,40 @@ class Facade final : public Node {
 
   Answers query(const std::string& name, const std::string& payload, const QueryOptions& options) override {
     refuse_in_callback("a query's answers; ask");
-    // The caller's thread converts the results, so that the node's thread copies no large answer.
-    Answers out;
-    for (OperationNews& news : call_for_all(SendQuery::of(to_question(name, payload, options)))) {
-      add_news(std::any_cast<QueryNews>(std::move(news.result)), out);
-    }
-    return out;
+    return await(query_task(name, payload, options));
+  }
+
+  Cancellation begin_query(const std::string& name, const std::string& payload, const QueryOptions& options,
+                           OnDone<Answers> done) override {
+    return begin(query_task(name, payload, options), std::move(done));
   }
 
   void set_tags(const std::map<std::string, std::string>& tags) override {
     require(ask([&] { return driver_.configure_tags(tags); }));
   }
 
-  void renew() override {
-    if (!host_->is_in_callback()) return require(ask([this] { return driver_.renew(); }));
-    driver_.post([&host = *host_] {
-      if (host.driver().is_closed()) return;
-      if (const auto renewed = host.driver().renew(); !renewed) {
-        host.say("error", Wording(renewed.error()).in(FrontEnd::library));
-      }
+  void set_allow(const std::vector<Allow>& rules) override {
+    command([&host = *host_, parsed = to_allow_rules(rules)]() -> Fallible<void> {
+      if (host.driver().is_closed()) return fail(ErrorCode::closed, "this node has ended");
+      host.driver().call(SetAllowRules{parsed});
+      host.review_mailbox();
+      return success();
     });
   }
 
-  void close() override { host_->close(); }
+  void renew() override {
+    command([&driver = driver_] { return driver.renew(); });
+  }
+
+  Cancellation begin_renew(OnDone<> done) override {
+    return begin(command_task([](Driver& driver) { return driver.renew(); }), std::move(done));
+  }
+
+  void close() override {
+    if (const auto host = host_; !host->is_in_forked_child()) host->close();
+  }
+
+  void begin_close(OnDone<> done) override { begin(close_task(), std::move(done)); }
 
   std::vector<MemberInfo> members() const override {
     return ask([this] { return members_of(driver_.core()); });
@@ -212,28 +250,26 @@ class Facade final : public Node {
   QuorumInfo quorum() const override { return to_quorum(views()); }
 
   LeaseInfo ask_lease(const AmongOptions& among) override {
-    host_->check_process();
     refuse_in_callback("a lease; ask");
-    const Duration asked_at = host_->boot_time();
-    const auto holder = leases_.holder_for(among, asked_at);
-    LeaseInfo out = to_lease(call(for_holder<AskLease>(among, holder->name)), asked_at);
-    if (out.held && !leases_.extend(*holder, out.until)) {
-      send_release(among, holder->name);  // the first release may have overtaken the request
-      return {.token = out.token, .leader = out.leader, .reason = "this program has released the lease meanwhile"};
-    }
-    return out;
+    return await(lease_request(among));
+  }
+
+  Cancellation begin_ask_lease(const AmongOptions& among, OnDone<LeaseInfo> done) override {
+    return begin(lease_request(among), std::move(done));
   }
 
   // The clock is read last, so that a pause in this function cannot make an ended lease look valid.
   bool holds_lease(const AmongOptions& among, std::chrono::milliseconds margin) const override {
     host_->check_process();
-    const Duration until = leases_.until(among);
+    const Duration until = host_->leases_.until(among);
     return until > host_->boot_time() + to_wait(margin);
   }
 
   void release_lease(const AmongOptions& among) override {
     host_->check_process();
-    if (const auto holder = leases_.release(among)) send_release(among, *holder);
+    if (const auto holder = host_->leases_.release(among)) {
+      shared_host()->run([&] { send_lease_release(driver_, among, *holder); });
+    }
   }
 
   KeysInfo keys() const override {
@@ -242,11 +278,11 @@ class Facade final : public Node {
 
   std::uint64_t rotate_key(std::chrono::milliseconds timeout) override {
     refuse_in_callback("a rotation; rotate");
-    require(host_->check_rotation());
-    const std::uint64_t epoch = call(RotateKeys{}).epoch.value();
-    wait_for_holders(epoch, to_wait(timeout));
-    retire_unless_retired(Epoch{epoch - 1});
-    return epoch;
+    return await(rotation_task(to_wait(timeout)));
+  }
+
+  Cancellation begin_rotate_key(std::chrono::milliseconds timeout, OnDone<std::uint64_t> done) override {
+    return begin(rotation_task(to_wait(timeout)), std::move(done));
   }
 
   TermInfo term() const override {
@@ -254,44 +290,95 @@ class Facade final : public Node {
   }
 
   void succeed(const std::string& order) override {
-    host_->check_process();
     refuse_in_callback("a new term; give the order");
-    const auto file = from_carried(as_bytes(order), kSuccessionBytesMax, "the order");
-    if (!file) throw UsageError(file.error().message);
-    if (!Succession::decode(file.value())) {
-      throw UsageError("this is no order of the root; pass the content of the file that `quorumor root sign` wrote");
-    }
-    call(Succeed{make_payload(Bytes(file.value()))});
+    await(succession_task(order));
+  }
+
+  Cancellation begin_succeed(const std::string& order, OnDone<> done) override {
+    return begin(succession_task(order), std::move(done));
   }
 
   void wait_joined(std::chrono::milliseconds timeout) override {
-    host_->check_process();
     refuse_in_callback("the join; wait");
-    const Duration limit = to_wait(timeout), began = host_->boot_time();
-    const auto has_joined = [&] {
-      if (driver_.is_closed()) throw ErrorWithCode(ErrorCode::closed, "this node has ended");
-      if (driver_.core().stats().joined && keys_of(driver_.core()).epoch > 0) return true;
-      if (host_->boot_time() - began < limit) return false;
-      throw ErrorWithCode(ErrorCode::timed_out, "not joined within " + to_text(limit) + " (" +
-                                                    one_line(host_->join_problem_) + "); check NodeOptions::join");
-    };
-    while (!ask(has_joined)) host_->wait(kJoinedPause, [] { return false; });
+    await(joined_task(to_wait(timeout)));
   }
 
-  int descriptor() const override { return mailbox()->descriptor(); }
+  Cancellation begin_wait_joined(std::chrono::milliseconds timeout, OnDone<> done) override {
+    return begin(joined_task(to_wait(timeout)), std::move(done));
+  }
+
+  int descriptor() const override {
+    const int out = mailbox()->descriptor();
+    if (out < 0) throw UsageError("this node has no descriptor, because Callbacks::on_ready replaces it");
+    return out;
+  }
 
   // The copy of the pointer lets a callback destroy the node.
   bool dispatch(std::size_t most) override { return mailbox()->dispatch(most); }
 
- private:
-  // A failure needs no action: there is no lease in this scope, or it runs out by itself.
-  void send_release(const AmongOptions& among, const std::string& holder) {
-    const auto ignore = [](const OperationNews& /*news*/) {};
-    host_->run([&] { static_cast<void>(driver_.begin(for_holder<ReleaseLease>(among, holder), ignore)); });
+  std::function<bool()> dispatcher(std::size_t most) override {
+    return [weak = std::weak_ptr(mailbox()), most] {
+      const auto held = weak.lock();
+      return held && held->dispatch(most);
+    };
   }
 
-  static constexpr Duration kDiskWait = 60s;  // as for a command (HttpLimits::disk)
-  static constexpr Duration kHoldersPause = 50ms, kJoinedPause = 10ms;
+ private:
+  std::shared_ptr<Host> shared_host() const noexcept { return host_; }
+
+  template <class T>
+  Cancellation launch(const SharedTask<T>& task, OnDone<T> report) const {
+    task->report_to(std::move(report));
+    return shared_host()->begin(task);
+  }
+
+  // The non-blocking form of a method: the result goes to a callback.
+  template <class T>
+  Cancellation begin(const SharedTask<T>& task, OnDone<T> done) const {
+    return launch<T>(task, [&host = *host_, kept = std::move(done)](Expected<T> result) mutable {
+      if (!kept) return;
+      host.tell_result([tell = std::move(kept), told = std::move(result)]() mutable { tell(std::move(told)); });
+    });
+  }
+
+  // The waiting form: the result goes straight to this thread. Not from a callback. Every task ends by itself, so only
+  // a method that must return while a callback blocks the node needs a `limit`.
+  template <class T>
+  typename Expected<T>::Value await(const SharedTask<T>& task, std::optional<Duration> limit = {}) const {
+    const auto host = host_;
+    const auto awaited = std::make_shared<AwaitedResult<T>>();
+    const Cancellation operation = launch<T>(task, [awaited](Expected<T> result) {
+      awaited->result = std::move(result);
+      awaited->is_known = true;
+      awaited->wakes.set();
+    });
+    const std::stop_callback on_cancel(CancelScope::token(), [&] { awaited->wakes.set(); });
+    do {
+      host->wait(awaited->wakes, limit.value_or(1h));
+    } while (!limit && !awaited->wakes.is_set());
+    if (awaited->is_known) return std::move(awaited->result).value();
+    operation.cancel();
+    if (CancelScope::token().stop_requested()) throw Cancelled();
+    throw Error(ErrorCode::timed_out, "the operation has not ended in time");
+  }
+
+  // Runs a command that no sink may give, and throws its failure. If a callback is running, the command follows it, and
+  // a failure becomes a notice.
+  void command(const std::function<Fallible<void>()>& given) const {
+    shared_host()->run([&host = *host_, &given] {
+      if (!host.driver().is_in_sink()) return require(given());
+      host.driver().post([&host, given] {
+        if (host.driver().is_closed()) return;
+        if (const auto done = given(); !done) host.say("error", to_error(done.error()).what());
+      });
+    });
+  }
+
+  SharedTask<LeaseInfo> lease_request(const AmongOptions& among) const {
+    host_->check_process();
+    const Duration asked_at = host_->boot_time();
+    return lease_task(among, host_->leases_.holder_for(among, asked_at), asked_at);
+  }
 
   // `advice` names what the call waits for, and what to do instead.
   void refuse_in_callback(const std::string& advice) const {
@@ -305,74 +392,15 @@ class Facade final : public Node {
     return host_->mailbox_;
   }
 
-  // The core reports no event when a member states a new epoch, so this asks repeatedly.
-  void wait_for_holders(std::uint64_t epoch, Duration left) const {
-    for (;; left -= kHoldersPause) {
-      const KeysInfo now = keys();
-      if (now.epoch >= epoch && now.holders >= now.alive) return;
-      if (ask([this] { return driver_.is_closed(); }))
-        throw ErrorWithCode(ErrorCode::closed, "this node was closed during the rotation");
-      if (left <= 0s) {
-        throw ErrorWithCode(ErrorCode::timed_out, "epoch " + std::to_string(epoch) + " has not reached " +
-                                                      comma_list(now.laggards) +
-                                                      " in time; it keeps spreading, and the older keys stay valid");
-      }
-      host_->wait(kHoldersPause, [] { return false; });
-    }
-  }
-
-  // Reads and retires in one turn of the node's thread, because the node also retires epochs by itself.
-  void retire_unless_retired(Epoch through) const {
-    const auto outcome = std::make_shared<Awaited>();
-    const bool has_begun = ask([&] {
-      if (driver_.core().read(ReadKeys{}).retired_floor >= through) return false;
-      require(driver_.begin(RetireKeys::of(through), sink_into(outcome)));
-      return true;
-    });
-    if (has_begun) wait_for_end(*outcome);
-  }
-
   // Begins an operation where the core runs, as Driver::begin does, and throws its error.
-  void submit(AnyOperation operation, Driver::Sink sink = {}) const {
-    require(ask([&] { return driver_.begin(std::move(operation), std::move(sink)); }));
-  }
-
-  // The same, and waits for all results of the operation. Not from a callback.
-  std::vector<OperationNews> call_for_all(AnyOperation operation) const {
-    const auto outcome = std::make_shared<Awaited>();
-    submit(std::move(operation), sink_into(outcome));
-    wait_for_end(*outcome);
-    return std::move(outcome->news);
-  }
-
-  template <class Operation>
-  typename Operation::Result call(Operation operation) const {
-    return std::any_cast<typename Operation::Result>(call_for_all(std::move(operation)).back().result);
-  }
-
-  // The results that the caller's thread waits for. It may read `news` once `is_known` is set.
-  struct Awaited {
-    std::vector<OperationNews> news;  // each service limits the results of its operations
-    std::atomic<bool> is_known = false;
-  };
-  Driver::Sink sink_into(std::shared_ptr<Awaited> awaited) const {
-    return [&host = *host_, awaited = std::move(awaited)](const OperationNews& news) {
-      awaited->news.push_back(news);
-      if (!news.is_last) return;
-      awaited->is_known = true;
-      host.wake();
-    };
-  }
-  // The driver ends every operation, at the latest when the node closes.
-  void wait_for_end(const Awaited& outcome) const {
-    while (!outcome.is_known) host_->wait(1h, [&] { return outcome.is_known.load(); });
-    require(ending_of(outcome.news.back()));
+  void submit(AnyOperation operation) const {
+    require(ask([&] { return driver_.begin(std::move(operation)); }));
   }
 
   template <class Get>
   std::invoke_result_t<Get> ask(const Get& get) const {
     std::optional<std::invoke_result_t<Get>> out;
-    host_->run([&] { out.emplace(get()); });
+    shared_host()->run([&] { out.emplace(get()); });
     return std::move(*out);
   }
 
@@ -395,15 +423,6 @@ class Facade final : public Node {
     return ask([this] { return driver_.core().read(ReadViewStatus{}); });
   }
 
-  // Throws only if the node is closed. The sink gets every other error.
-  void start_message(DirectMessage message, const Driver::Sink& sink) const {
-    require(ask([&]() -> Fallible<void> {
-      if (driver_.is_closed()) return fail(ErrorCode::closed, "this node has ended");
-      if (const auto begun = driver_.begin(std::move(message), sink); !begun) sink({.failure = begun.error()});
-      return success();
-    }));
-  }
-
   // Copies on the caller's thread, and refuses a payload that is too large before that.
   static Payload share(const std::string& payload, const char* whose) {
     if (payload.size() <= limits::kLargePayload) return make_payload(payload);
@@ -413,7 +432,6 @@ class Facade final : public Node {
 
   std::shared_ptr<Host> host_;
   Driver& driver_;
-  HeldLeases leases_;
 };
 
 std::unique_ptr<Node> make_node(std::shared_ptr<Host> host) { return std::make_unique<Facade>(std::move(host)); }

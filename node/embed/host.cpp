@@ -1,9 +1,17 @@
-// Passes the core's events to the program's callbacks, and the program's answers back (facade.h).
-#include "node/embed/facade.h"
+#include "node/embed/host.h"
+
+#include "node/embed/cancel_scope.h"
+#include "node/embed/mailbox.h"
+#include "node/embed/notice_kinds.h"
+#include "node/embed/queued_data.h"
+#include "node/embed/task.h"
 #include "node/embed/told.h"
 #include "node/embed/told_views.h"
 #include "node/io/runtime/event_name.h"
+#include "services/access/access.h"
+#include "services/calls/operations.h"
 #include "services/events/operations.h"
+#include "services/messages/commands.h"
 #include "services/messages/operations.h"
 #include "services/state/state_change.h"
 #include "services/views/view_notices.h"
@@ -11,6 +19,11 @@
 #include <algorithm>
 
 namespace quorumor {
+namespace {
+
+constexpr const char* kDoneName = "an operation's `done`";
+
+}  // namespace
 
 // A query that waits for its Reply. Any thread may use it, and it may outlive the host.
 class Host::OpenQuery {
@@ -45,14 +58,169 @@ class Host::OpenQuery {
   std::atomic<bool> has_ended_ = false;
 };
 
+// A call that waits for its Reply, like OpenQuery. It answers on every path, because that frees the caller's slot.
+class Host::OpenCall {
+ public:
+  OpenCall(std::weak_ptr<Host> host, Sequence number, std::shared_ptr<QueuedData> source)
+      : host_(std::move(host)), number_(number), source_(std::move(source)) {}
+  OpenCall(const OpenCall&) = delete;
+  OpenCall& operator=(const OpenCall&) = delete;
+  ~OpenCall() {
+    try {
+      end(source_ && source_->is_dropped ? CallEnding::refused : CallEnding::failed, {});
+    } catch (const std::exception&) {
+      // Out of memory: the caller's timeout ends the call.
+    }
+  }
+
+  void end(CallEnding ending, std::string payload) {
+    if (has_ended_.exchange(true)) return;
+    const std::shared_ptr<Host> host = host_.lock();
+    if (!host) return;
+    Driver& driver = host->driver();
+    driver.post([&driver, answer = AnswerCall{number_, ending, make_payload(std::move(payload))}] {
+      driver.begin_if_open(answer);
+    });
+  }
+
+ private:
+  std::weak_ptr<Host> host_;
+  Sequence number_;
+  std::shared_ptr<QueuedData> source_;  // only in a polled node
+  std::atomic<bool> has_ended_ = false;
+};
+
+// --- start and end ---
+
+void Host::adopt(const NodeOptions& options, Callbacks callbacks) {
+  if (callbacks.on_ready && !options.polled) throw UsageError("Callbacks::on_ready needs NodeOptions::polled");
+  hyphenates_ = options.hyphenated_notices;
+  if (options.polled) {
+    mailbox_ = std::make_shared<Mailbox>(std::move(callbacks));
+    callbacks_ = mailbox_->queueing();
+  } else {
+    callbacks_ = std::move(callbacks);
+  }
+}
+
+// The core may outlive a simulated host.
+void Host::connect() {
+  driver().post([this] {
+    driver().call(LimitMessages{[weak = weak_from_this()](const Delivery& message, std::size_t count) {
+      const auto host = weak.lock();
+      if (!host || host->is_silent_) return false;
+      return !host->mailbox_ || host->mailbox_->has_room_for_message(count * message.data().size());
+    }});
+    if (!mailbox_) return;
+    driver().call(WatchRights{[weak = weak_from_this()] {
+      if (const auto host = weak.lock()) host->plan_review();
+    }});
+  });
+}
+
+void Host::finish() {
+  std::unique_lock lock{tasks_mutex_};
+  if (std::exchange(has_finished_, true)) return;
+  const auto open = std::exchange(tasks_, {});
+  lock.unlock();
+  for (const auto& [number, task] : open) task->abort(NodeEnded());
+  if (mailbox_) mailbox_->end();
+}
+
+void Host::silence() {
+  is_silent_ = true;
+  if (mailbox_) mailbox_->discard();
+}
+
+// The child has no node thread, and may have inherited a locked mutex.
+void Host::check_process() const {
+  if (is_in_forked_child()) throw Error("this node belongs to the parent process; start nodes after fork()");
+}
+
+// --- tasks ---
+
+Cancellation Host::begin(const std::shared_ptr<Task>& task) {
+  check_process();
+  {
+    const std::lock_guard lock{tasks_mutex_};
+    if (has_finished_) throw NodeEnded();
+    task->host_ = this;
+    task->number_ = ++tasks_begun_;
+    tasks_.emplace_hint(tasks_.end(), task->number_, task);
+  }
+  driver().post([task] {
+    if (task->can_run()) task->start();
+  });
+  return Cancellation([weak = weak_from_this(), number = task->number_] {
+    if (const auto host = weak.lock(); host && !host->is_in_forked_child()) host->cancel(number);
+  });
+}
+
+void Host::cancel(std::uint64_t task_number) {
+  const std::lock_guard lock{tasks_mutex_};
+  const auto found = tasks_.find(task_number);
+  if (found == tasks_.end()) return;
+  driver().post([task = found->second] {
+    if (task->can_run()) task->abort(Cancelled());
+  });
+}
+
+void Host::forget(std::uint64_t task_number) {
+  const std::lock_guard lock{tasks_mutex_};
+  tasks_.erase(task_number);
+}
+
+// --- callbacks ---
+
+bool Host::invoke(const char* callback, FunctionRef<void()> work) {
+  if (is_silent_) return false;
+  if (std::exchange(is_invoking_, true)) return guard(callback, work);
+  const auto clear = [](bool* flag) { *flag = false; };
+  const std::unique_ptr<bool, decltype(clear)> until_return(&is_invoking_, clear);
+  const bool has_returned = guard(callback, work);
+  tell_held_results();
+  return has_returned;
+}
+
+void Host::tell_result(Work done) {
+  if (mailbox_) return mailbox_->push_result(std::move(done));
+  if (is_invoking_) return held_results_.push_back(std::move(done));
+  invoke(kDoneName, done);
+}
+
+void Host::tell_held_results() {
+  while (!held_results_.empty()) {
+    const Work done = std::move(held_results_.front());
+    held_results_.pop_front();
+    if (!is_silent_) guard(kDoneName, done);
+  }
+}
+
+void Host::plan_review() {
+  if (std::exchange(is_review_due_, true)) return;
+  driver().post([this] { review_mailbox(); });
+}
+
+void Host::review_mailbox() {
+  is_review_due_ = false;
+  const std::size_t dropped = mailbox_ ? mailbox_->review(driver().core().services()) : 0;
+  if (dropped == 0) return;
+  say("note", std::to_string(dropped) + " waiting callbacks are dropped, because their senders have lost the right");
+}
+
+void Host::tell_log(const LogEntry& entry) {
+  if (callbacks_.on_log) invoke("on_log", [&] { callbacks_.on_log(entry); });
+}
+
 void Host::notice(const Notice& notice) {
-  if (callbacks_->on_notice) guard("on_notice", [&] { callbacks_->on_notice(notice); });
+  if (callbacks_.on_notice) invoke("on_notice", [&] { callbacks_.on_notice(notice); });
 }
 
 void Host::say(const char* kind, const std::string& line) {
   Notice out;
   out.at = std::chrono::system_clock::time_point{driver().wall_now().time_since_epoch()};
   out.kind = kind;
+  out.type = to_notice_kind(kind);
   out.reason = line;
   log(out);
   notice(out);
@@ -64,16 +232,25 @@ void Host::note_seldom(const std::string& topic, const std::string& line) {
 
 void Host::tell(const Report& report, WallTime at) {
   if (!report.is_delivery()) return tell_notice(report.notice(), at);
+  if (!mailbox_) return tell_delivery(report, at, nullptr);
+  const auto source = QueuedData::of(report.delivery(), driver().core().services());
+  mailbox_->set_source(source);
+  tell_delivery(report, at, source);
+  mailbox_->set_source(nullptr);
+}
+
+void Host::tell_delivery(const Report& report, WallTime at, const std::shared_ptr<QueuedData>& source) {
   const Delivery& event = report.delivery();
+  if (event.kind == kCallNotice) return tell_call(event, source);
   if (event.kind == Delivery::Kind::user_event) return tell_event(event);
-  if (event.kind == Delivery::Kind::query) return callbacks_->on_question ? tell_question(event) : tell_query(event);
+  if (event.kind == Delivery::Kind::query) return callbacks_.on_question ? tell_question(event) : tell_query(event);
   if (event.kind == kMessageNotice) {
-    if (callbacks_->on_message)
-      guard("on_message", [&] { callbacks_->on_message(to_header(event), to_payload(event)); });
+    if (callbacks_.on_message)
+      invoke("on_message", [&] { callbacks_.on_message(to_header(event), to_payload(event)); });
     return;
   }
   if (event.kind == kStateNotice) {
-    if (callbacks_->on_state) guard("on_state", [&] { callbacks_->on_state(to_state_update(event)); });
+    if (callbacks_.on_state) invoke("on_state", [&] { callbacks_.on_state(to_state_update(event)); });
     return;
   }
   // Other deliveries, such as the results of health checks, have no callback of their own.
@@ -82,12 +259,11 @@ void Host::tell(const Report& report, WallTime at) {
 
 void Host::tell_notice(const Event& event, WallTime at) {
   if (const NewView* const news = new_view_in(event)) {
-    if (callbacks_->on_view) guard("on_view", [&] { callbacks_->on_view(to_view(*news->view, driver().core().id())); });
+    if (callbacks_.on_view) invoke("on_view", [&] { callbacks_.on_view(to_view(*news->view, driver().core().id())); });
     return;
   }
   if (event.kind == Event::Kind::left) {
     leave_ = event.reason == "acknowledged" ? Leave::acknowledged : Leave::unacknowledged;
-    wake();
   }
   Notice out = to_notice(event, at);
   using Kind = Event::Kind;
@@ -101,11 +277,11 @@ void Host::tell_notice(const Event& event, WallTime at) {
 
 // Released programs rely on the limit of on_event, so a large event must never reach it.
 void Host::tell_event(const Delivery& event) {
-  if (callbacks_->on_payload) {
-    guard("on_payload", [&] { callbacks_->on_payload(to_header(event), to_payload(event)); });
-  } else if (callbacks_->on_event && !event.large) {
-    guard("on_event", [&] { callbacks_->on_event(to_user_event(event)); });
-  } else if (callbacks_->on_event) {
+  if (callbacks_.on_payload) {
+    invoke("on_payload", [&] { callbacks_.on_payload(to_header(event), to_payload(event)); });
+  } else if (callbacks_.on_event && !event.large) {
+    invoke("on_event", [&] { callbacks_.on_event(to_user_event(event)); });
+  } else if (callbacks_.on_event) {
     note_seldom("withheld", "event " + event.topic + " of " + event.name + " has " +
                                 std::to_string(event.large->size()) +
                                 " bytes and is withheld from on_event; set Callbacks::on_payload to get large events");
@@ -114,8 +290,8 @@ void Host::tell_event(const Delivery& event) {
 
 void Host::tell_query(const Delivery& query) {
   std::optional<std::string> said;
-  const auto ask = [&] { said = callbacks_->on_query(to_user_event(query)); };
-  if (callbacks_->on_query && !guard("on_query", ask))
+  const auto ask = [&] { said = callbacks_.on_query(to_user_event(query)); };
+  if (callbacks_.on_query && !invoke("on_query", ask))
     return driver().begin_if_open(SendAnswer{query, AnswerStatus::failed});
   if (!said) return driver().begin_if_open(SendAnswer{query, AnswerStatus::received});
   driver().begin_if_open(SendAnswer{query, AnswerStatus::answered, make_payload(std::move(*said))});
@@ -127,20 +303,29 @@ void Host::tell_question(const Delivery& query) {
     const AnswerStatus status = answer.failed ? AnswerStatus::failed : AnswerStatus::answered;
     open->end(answer.payload ? status : AnswerStatus::received, std::move(answer.payload).value_or(""));
   });
-  guard("on_question", [&] { callbacks_->on_question(to_user_event(query), reply); });
+  invoke("on_question", [&] { callbacks_.on_question(to_user_event(query), reply); });
   driver().post([this, weak = std::weak_ptr(open)] {
     if (const auto still_open = weak.lock()) still_open->tell_working(driver());
   });
 }
 
-void Host::tell_sent(const SendDone& done, const std::string& name, const Fallible<void>& result) {
-  if (driver().is_closed()) return;
-  const auto failure = result ? std::nullopt : std::optional(result.error().message);
-  if (done) {
-    guard("the SendDone", [&] { done(failure); });
-  } else if (failure) {
-    const std::string line = "message " + name + " has failed: " + *failure;
-    note_seldom(line, line);
+// Released programs rely on the size limit of a query, so a large call reaches only on_call.
+void Host::tell_call(const Delivery& call, std::shared_ptr<QueuedData> source) {
+  Reply reply([open = std::make_shared<OpenCall>(weak_from_this(), call.sequence, std::move(source))](Answer answer) {
+    if (!answer.payload) return open->end(CallEnding::no_handler, {});
+    open->end(answer.failed ? CallEnding::failed : CallEnding::answered, std::move(*answer.payload));
+  });
+  if (callbacks_.on_call) {
+    invoke("on_call", [&] { callbacks_.on_call(to_header(call), to_payload(call), std::move(reply)); });
+  } else if (callbacks_.on_question && !call.large) {
+    invoke("on_question", [&] { callbacks_.on_question(to_user_event(call), std::move(reply)); });
+  } else if (callbacks_.on_query && !call.large) {
+    invoke("on_query", [&] {
+      auto answer = callbacks_.on_query(to_user_event(call));
+      answer ? reply.answer(std::move(*answer)) : reply.decline();
+    });
+  } else {
+    reply.decline();
   }
 }
 

@@ -31,6 +31,13 @@ std::size_t held_bytes(const StateUpdate& update) {
   return out;
 }
 
+template <class Other>
+bool is_member_call(const Other& /*argument*/) {
+  return false;
+}
+
+bool is_member_call(const UserEvent& event) { return event.is_call; }
+
 // A callback's argument, without what a review has removed from its source.
 template <class Other>
 const Other& as_reviewed(const Other& argument, const Delivery& /*source*/) {
@@ -48,8 +55,8 @@ UserEvent as_reviewed(const UserEvent& event, const Delivery& source) {
 }  // namespace
 
 Mailbox::Mailbox(Callbacks program)
-    : program_(std::move(program)), descriptor_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
-  if (descriptor_ < 0) throw std::system_error(errno, std::generic_category(), "eventfd");
+    : program_(std::move(program)), descriptor_(program_.on_ready ? -1 : ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
+  if (!program_.on_ready && descriptor_ < 0) throw std::system_error(errno, std::generic_category(), "eventfd");
   if (program_.on_question || !program_.on_query) return;
   // The node's thread cannot wait for the result of on_query.
   program_.on_question = [this](const UserEvent& query, const Reply& reply) {
@@ -58,17 +65,20 @@ Mailbox::Mailbox(Callbacks program)
   };
 }
 
-Mailbox::~Mailbox() { ::close(descriptor_); }
+Mailbox::~Mailbox() {
+  if (descriptor_ >= 0) ::close(descriptor_);
+}
 
 template <class... Arguments>
 std::function<void(Arguments...)> Mailbox::queueing(Lane lane, const std::function<void(Arguments...)>& callback) {
   if (!callback) return {};
   return [this, lane, &callback](const Arguments&... arguments) {
-    auto run = [&callback, arguments...](const QueuedData* source) {
-      if (source == nullptr || !source->is_reviewed) return callback(arguments...);
-      callback(as_reviewed(arguments, source->event)...);
+    auto run = [&callback, ... held = arguments](const QueuedData* source) {
+      if (source == nullptr || !source->is_reviewed) return callback(held...);
+      callback(as_reviewed(held, source->event)...);
     };
-    push({lane, (held_bytes(arguments) + ...), std::move(run)});
+    push(
+        {(is_member_call(arguments) || ...) ? Lane::member_call : lane, (held_bytes(arguments) + ...), std::move(run)});
   };
 }
 
@@ -80,21 +90,25 @@ Callbacks Mailbox::queueing() {
   out.on_message = queueing(Lane::message, program_.on_message);
   out.on_state = queueing(Lane::state, program_.on_state);
   out.on_question = queueing(Lane::query, program_.on_question);
+  out.on_call = queueing(Lane::member_call, program_.on_call);
   out.on_view = queueing(Lane::view, program_.on_view);
   out.on_log = queueing(Lane::log, program_.on_log);
   return out;
 }
 
-SendDone Mailbox::queueing(SendDone done) {
-  if (!done) return {};
-  return [this, done = std::move(done)](const std::optional<std::string>& failure) {
-    push({Lane::result, 0, [done, failure](const QueuedData*) { done(failure); }});
-  };
+void Mailbox::push_result(std::function<void()> done) {
+  push({Lane::result, 0, [run = std::move(done)](const QueuedData* /*source*/) { run(); }});
 }
 
-void Mailbox::set_source(std::shared_ptr<QueuedData> source) {
+bool Mailbox::has_room_for_message(std::size_t bytes) {
   const std::lock_guard lock{mutex_};
-  source_ = std::move(source);
+  return has_room(Lane::message, bytes);
+}
+
+// Requires: `mutex_` is held.
+bool Mailbox::has_room(Lane lane, std::size_t bytes) const {
+  const Load& load = loads_[static_cast<std::size_t>(lane)];
+  return load.calls < kCallsMax && load.bytes + bytes <= kBytesMax;
 }
 
 std::size_t Mailbox::review(const Services& services) {
@@ -102,6 +116,7 @@ std::size_t Mailbox::review(const Services& services) {
   const std::lock_guard lock{mutex_};
   for (Call& call : calls_) {
     if (!call.source || call.source->review(services)) continue;
+    call.source->is_dropped = true;
     unload(call);
     dropped.push_back(std::exchange(call, {}));  // leaves an empty gap
   }
@@ -119,10 +134,12 @@ void Mailbox::unload(const Call& call) {
 }
 
 void Mailbox::push(Call call) {
-  const std::lock_guard lock{mutex_};
+  std::unique_lock lock{mutex_};
+  if (is_discarded_) return;
   if (call.lane != Lane::result) call.source = std::exchange(source_, nullptr);
   Load& load = loads_[static_cast<std::size_t>(call.lane)];
-  if (call.lane == Lane::result || (load.calls < kCallsMax && load.bytes + call.bytes <= kBytesMax)) {
+  const bool must_keep = call.lane == Lane::result || call.lane == Lane::message || call.lane == Lane::member_call;
+  if (must_keep || has_room(call.lane, call.bytes)) {
     calls_.push_back(std::move(call));
     ++load.calls;
     load.bytes += calls_.back().bytes;
@@ -130,7 +147,7 @@ void Mailbox::push(Call call) {
     if (calls_.empty() || calls_.back().lane != Lane::gap) calls_.emplace_back();
     ++calls_.back().dropped;
   }
-  update_descriptor();
+  announce(std::move(lock));
 }
 
 std::optional<Mailbox::Call> Mailbox::pop() {
@@ -144,20 +161,58 @@ std::optional<Mailbox::Call> Mailbox::pop() {
 }
 
 void Mailbox::end() {
-  const std::lock_guard lock{mutex_};
+  std::unique_lock lock{mutex_};
   has_ended_ = true;
-  update_descriptor();
+  announce(std::move(lock));
+}
+
+void Mailbox::discard() {
+  std::deque<Call> dropped;  // outlives the lock, because it holds the program's functions
+  {
+    const std::lock_guard lock{mutex_};
+    has_ended_ = is_discarded_ = true;
+    dropped.swap(calls_);
+  }
+  if (!dispatching_.is_mine() && dispatching_.take(WaitStake::end)) dispatching_.release();
 }
 
 bool Mailbox::dispatch(std::size_t most) {
-  const std::lock_guard turn{dispatching_};
+  const bool is_nested = dispatching_.is_mine();
+  if (!is_nested && !dispatching_.take(WaitStake::nothing)) return true;
+  const auto release = [](Turn* turn) { turn->release(); };
+  const std::unique_ptr<Turn, decltype(release)> until_return(is_nested ? nullptr : &dispatching_, release);
+  try {
+    run_calls(most);
+  } catch (...) {
+    end_dispatch(/*has_thrown=*/true);
+    throw;
+  }
+  return end_dispatch(/*has_thrown=*/false);
+}
+
+void Mailbox::run_calls(std::size_t most) {
   for (; most > 0; --most) {
     const std::optional<Call> call = pop();
     if (!call) break;
     call->lane == Lane::gap ? tell_gap(call->dropped) : call->run(call->source.get());
   }
-  const std::lock_guard lock{mutex_};
-  return !has_ended_ || !calls_.empty();
+}
+
+// Returns the result of `dispatch`. An exception hides that result, so the program is asked to dispatch again.
+bool Mailbox::end_dispatch(bool has_thrown) {
+  std::unique_lock lock{mutex_};
+  const bool goes_on = !has_ended_ || !calls_.empty();
+  is_announced_ = false;
+  if (has_thrown || !calls_.empty()) announce(std::move(lock));
+  return goes_on;
+}
+
+// Tells the program to call `dispatch`.
+void Mailbox::announce(std::unique_lock<std::mutex> lock) {
+  update_descriptor();
+  if (!program_.on_ready || is_discarded_ || std::exchange(is_announced_, true)) return;
+  lock.unlock();
+  program_.on_ready();
 }
 
 void Mailbox::tell_gap(std::uint64_t dropped) const {
@@ -166,6 +221,7 @@ void Mailbox::tell_gap(std::uint64_t dropped) const {
   Notice notice;
   notice.at = std::chrono::system_clock::now();
   notice.kind = "error";
+  notice.type = NoticeKind::error;
   notice.reason = std::to_string(dropped) + " callbacks were dropped from a full queue; call Node::dispatch more often";
   program_.on_notice(notice);
 }
@@ -173,7 +229,7 @@ void Mailbox::tell_gap(std::uint64_t dropped) const {
 // Requires: `mutex_` is held. The counter is only ever 0 or 1, so neither call can fail.
 void Mailbox::update_descriptor() {
   const bool is_due = has_ended_ || !calls_.empty();
-  if (std::exchange(is_readable_, is_due) == is_due) return;
+  if (descriptor_ < 0 || std::exchange(is_readable_, is_due) == is_due) return;
   eventfd_t count = 0;
   static_cast<void>(is_due ? ::eventfd_write(descriptor_, 1) : ::eventfd_read(descriptor_, &count));
 }

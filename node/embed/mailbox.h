@@ -4,11 +4,15 @@
 // own limits: a member that floods this node with events cannot displace the notice of a failure. The program learns of
 // a gap at the place where it is, so that it applies no older call after it has read the node's state again.
 //
+// Three lanes never drop, because their sources are limited: the node acknowledges a message only if there is room,
+// the service limits each member's open calls (Node::call), and the program itself begins the operations with results.
+//
 // A call with a member's data is judged again whenever rights change (queued_data.h).
 //
-// Thread-safe, but only the node's thread may call `set_source` and `review`.
+// Thread-safe, but only the node's thread may queue calls, or use `set_source` and `review`.
 #pragma once
 
+#include "node/embed/waiting.h"
 #include "quorumor/node.h"
 
 #include <array>
@@ -33,19 +37,20 @@ class Mailbox {
 
   // Callbacks that queue a call of the program's callbacks. They must not outlive this object.
   Callbacks queueing();
-  // The same for the result of a message. It is never dropped: the program's own calls limit the number of results.
-  SendDone queueing(SendDone done);
+  void push_result(std::function<void()> done);
+  bool has_room_for_message(std::size_t bytes);
   // The data from which the next call is made; null if it is not a member's.
-  void set_source(std::shared_ptr<QueuedData> source);
+  void set_source(std::shared_ptr<QueuedData> source) noexcept { source_ = std::move(source); }
   // Drops the calls whose senders have lost the right to them, and returns their number.
   std::size_t review(const Services& services);
-  void end();  // no further call will be queued
+  void end();      // no further call will be queued
+  void discard();  // the same, and drops the waiting calls, and waits for one that runs on another thread
 
-  int descriptor() const noexcept { return descriptor_; }
-  bool dispatch(std::size_t most);  // as Node::dispatch
+  int descriptor() const noexcept { return descriptor_; }  // -1 with Callbacks::on_ready
+  bool dispatch(std::size_t most);                         // as Node::dispatch
 
  private:
-  enum class Lane : std::uint8_t { notice, log, event, message, query, state, view, result, gap };
+  enum class Lane : std::uint8_t { notice, log, event, message, query, member_call, state, view, result, gap };
   struct Call {
     Lane lane = Lane::gap;
     std::size_t bytes = 0;
@@ -63,18 +68,24 @@ class Mailbox {
   std::optional<Call> pop();
   void unload(const Call& call);
   void tell_gap(std::uint64_t dropped) const;
+  bool has_room(Lane lane, std::size_t bytes) const;
+  void run_calls(std::size_t most);
+  bool end_dispatch(bool has_thrown);
+  void announce(std::unique_lock<std::mutex> lock);
   void update_descriptor();
 
   Callbacks program_;
   int descriptor_;
-  std::recursive_mutex dispatching_;  // a callback may call `dispatch`
+  Turn dispatching_;
+  std::shared_ptr<QueuedData> source_;
 
   std::mutex mutex_;  // guards the members below
   std::deque<Call> calls_;
-  std::shared_ptr<QueuedData> source_;
   std::array<Load, static_cast<std::size_t>(Lane::gap) + 1> loads_{};
   bool has_ended_ = false;
+  bool is_discarded_ = false;
   bool is_readable_ = false;
+  bool is_announced_ = false;  // on_ready has asked for a `dispatch` that has not ended yet
 };
 
 }  // namespace quorumor

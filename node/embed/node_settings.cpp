@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "base/typed_text.h"
 #include "node/core/services.h"
+#include "quorumor/error.h"
 
 #include <algorithm>
 #include <limits>
@@ -52,6 +53,15 @@ Fallible<void> apply_settings(const std::map<std::string, std::string>& settings
     key->write(config, *value);
   }
   return success();
+}
+
+AllowRules to_allow_rules(const std::vector<Allow>& rules) {
+  std::vector<AllowText> texts;
+  texts.reserve(rules.size());
+  for (const Allow& rule : rules) texts.push_back({rule.on, rule.from, rule.signers});
+  auto parsed = AllowRules::parse(texts);
+  if (!parsed) throw UsageError(parsed.error().message);
+  return std::move(parsed).value();
 }
 
 }  // namespace quorumor

@@ -1,8 +1,10 @@
-// Reads NodeOptions::settings with the table that also reads an agent's configuration file.
+// Reads NodeOptions::settings and NodeOptions::allow with the code that also reads an agent's configuration file.
 #pragma once
 
 #include "base/failure.h"
 #include "membership/parts/config.h"
+#include "quorumor/options.h"
+#include "services/access/allow_rules.h"
 
 #include <map>
 #include <string>
@@ -11,5 +13,7 @@ namespace quorumor {
 
 // Checks each value alone. The node checks the relations between values when it starts.
 Fallible<void> apply_settings(const std::map<std::string, std::string>& settings, Config& config);
+
+AllowRules to_allow_rules(const std::vector<Allow>& rules);  // throws UsageError
 
 }  // namespace quorumor

@@ -14,8 +14,9 @@ struct QueuedData {
   Delivery event{};                  // without its payload
   std::optional<Signatory> owner{};  // of state and checks; empty if the node no longer listed it
   bool is_reviewed = false;
+  bool is_dropped = false;  // by a review
 
-  // Null if the event is not a member's event, query, message, state or checks.
+  // Null if the event is not a member's event, query, call, message, state or checks.
   static std::shared_ptr<QueuedData> of(const Delivery& given, const Services& services);
   // Removes what the senders have lost the right to. False if nothing remains.
   bool review(const Services& services);

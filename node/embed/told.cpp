@@ -1,9 +1,13 @@
 #include "node/embed/told.h"
 
 #include "membership/table/precedence.h"
+#include "node/embed/notice_kinds.h"
 #include "node/io/runtime/event_name.h"
+#include "services/access/access.h"
+#include "services/calls/operations.h"
 #include "services/keys/keymaster/commands.h"
 #include "services/operations/notice.h"
+#include "services/state/operations.h"
 #include "wire/tags.h"
 
 #include <algorithm>
@@ -30,7 +34,7 @@ std::chrono::system_clock::time_point to_system(WallTime at) noexcept {
       std::chrono::duration_cast<std::chrono::system_clock::duration>(at.time_since_epoch())};
 }
 
-MemberInfo to_info(const MemberView& view) {
+MemberInfo to_info(const NodeCore& core, const MemberView& view) {
   MemberInfo out;
   out.id = to_hex(view.id);
   out.name = view.name;
@@ -48,6 +52,11 @@ MemberInfo to_info(const MemberView& view) {
   out.relay = view.relay;
   out.hidden = view.is_hidden;
   out.superseded = view.superseded;
+  if (auto signed_for = core.services().get<Access>().find_principal(view.id);
+      signed_for && view.state != MemberState::evicted) {
+    out.roles = std::move(signed_for->roles);
+  }
+  for (const auto& check : core.read(ReadChecks{view.id})) out.checks.insert(check);
   if (view.endpoints == nullptr) return out;
   for (const Endpoint& e : *view.endpoints) out.endpoints.push_back(e.to_string());
   return out;
@@ -59,6 +68,7 @@ Notice to_notice(const Event& event, WallTime at) {
   Notice out;
   out.at = to_system(at);
   out.kind = event_name(event.kind);
+  out.type = to_notice_kind(out.kind);
   out.member = event.name;
   if (event.id != NodeId{}) out.id = to_hex(event.id);
   out.reason = event_reason(event);
@@ -84,6 +94,7 @@ UserEvent to_header(const Delivery& event) {
   out.gateway = event.gateway;
   out.member_roles = sender_of(event).roles;
   out.member_zone = sender_of(event).zone;
+  out.is_call = event.kind == kCallNotice;
   return out;
 }
 
@@ -139,8 +150,8 @@ void add_news(const QueryNews& news, Answers& to) {
 
 std::vector<MemberInfo> members_of(const NodeCore& core) {
   std::vector<MemberInfo> out;
-  core.for_each_member([&out](const MemberView& view) {
-    if (view.state != MemberState::unknown) out.push_back(to_info(view));
+  core.for_each_member([&](const MemberView& view) {
+    if (view.state != MemberState::unknown) out.push_back(to_info(core, view));
   });
   return out;
 }
@@ -175,7 +186,7 @@ std::optional<RoundTripInfo> to_round_trip(const std::optional<RoundTripFigure>&
 
 std::vector<NearMember> nearest_to(const NodeCore& core, const NodeId& from) {
   std::map<NodeId, MemberInfo> members;
-  core.for_each_member([&members](const MemberView& view) { members.emplace(view.id, to_info(view)); });
+  core.for_each_member([&](const MemberView& view) { members.emplace(view.id, to_info(core, view)); });
   std::vector<NearMember> out;
   for (const Distance& distance : core.read(DistancesFrom{from})) {
     out.push_back({std::move(members[distance.id]), to_round_trip(distance.round_trip)});

@@ -54,7 +54,7 @@ void HelperThread::run(std::function<void()> job) {
   shared_->jobs.push_back(std::move(job));
   shared_->changed.notify_all();
   if (shared_->thread.joinable()) return;
-  const BlockedSignals blocked;
+  const BlockedSignals blocked(BlockedSignals::Except::faults);
   try {
     shared_->thread = std::thread{[shared = shared_] { shared->loop(); }};
   } catch (const std::system_error&) {

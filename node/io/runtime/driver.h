@@ -62,6 +62,7 @@ class Driver {
   virtual std::size_t open_streams() const = 0;
   virtual WallTime wall_now() const = 0;
   bool is_closed() const noexcept { return closed_; }
+  bool is_in_sink() const noexcept { return in_sink_; }
   // Runs an application's code as a sink: its commands are deferred, so no other sink runs inside it.
   void run_as_sink(FunctionRef<void()> work);
 

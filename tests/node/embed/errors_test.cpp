@@ -18,8 +18,6 @@ std::string code_and_message(const std::function<void()>& call) {
 
 }  // namespace
 
-static_assert(sizeof(Error) == sizeof(std::runtime_error), "the shared library's ABI");
-
 TEST_CASE("an error of the library has the code of the operation's failure") {
   test::Embedded e;
   const auto first = e.start_first({});

@@ -301,7 +301,7 @@ TEST_CASE("what a program reads names the fields that it sets, not the flags of 
 }
 
 TEST_CASE("the header names every kind of notice, and none that does not exist") {
-  std::string text = test::slurp(QUORUMOR_SOURCE_DIR "/include/quorumor/node.h");
+  std::string text = test::slurp(QUORUMOR_SOURCE_DIR "/include/quorumor/notices.h");
   const std::size_t begin = text.find("// A change or a problem that this node reports");
   const std::size_t end = text.find("struct Notice {");
   REQUIRE(begin < end);
@@ -322,7 +322,11 @@ TEST_CASE("the header names every kind of notice, and none that does not exist")
     const auto kind = static_cast<Event::Kind>(i);
     if (kind != Event::Kind::user_event) real.insert(event_name(kind));
   }
+  real.insert({"access_refused", "signers_awaited", "rotation_overdue"});
   CHECK(documented == real);
+  std::set<std::string> enumerated;
+  for (std::size_t i = 1; i <= real.size(); ++i) enumerated.insert(to_string(static_cast<NoticeKind>(i)));
+  CHECK(enumerated == real);
 }
 
 TEST_CASE("after close no callback comes") {

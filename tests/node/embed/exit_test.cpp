@@ -1,0 +1,30 @@
+// This test runs alone, because a child of fork() may start nodes only if its parent runs none.
+#include "node/embed/test_nodes.h"
+
+#include <sys/wait.h>
+
+namespace quorumor::test {
+
+TEST_CASE("exit closes the nodes that are open, also from a callback") {
+  for (const bool from_callback : {false, true}) {
+    const TemporaryFolder folder;
+    std::fflush(nullptr);
+    const pid_t child = ::fork();
+    if (child == 0) {
+      // NOLINTBEGIN(concurrency-mt-unsafe)
+      static Node* const exiting =
+          Embedded().start_first({.on_event = [](const UserEvent&) { std::exit(0); }}).release();
+      ::setenv("TMPDIR", folder.path().c_str(), 1);
+      [[maybe_unused]] static Node* const open[] = {start_joined("exit").release(), start_joined("exit").release()};
+      if (from_callback) exiting->broadcast("e", "");
+      std::exit(0);
+      // NOLINTEND(concurrency-mt-unsafe)
+    }
+    int status = -1;
+    REQUIRE(::waitpid(child, &status, 0) == child);
+    CHECK(status == 0);
+    CHECK(std::filesystem::is_empty(folder.path()));  // a node of a test cluster removes its directory when it closes
+  }
+}
+
+}  // namespace quorumor::test

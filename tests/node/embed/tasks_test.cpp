@@ -1,0 +1,138 @@
+// Calls, the non-blocking methods, and the backpressure on messages.
+#include "base/payload.h"
+#include "node/embed/test_nodes.h"
+
+namespace quorumor::test {
+
+using CallStatus = CallInfo::Status;
+
+TEST_CASE("a call ends as its callback decides") {
+  const auto serve = [](const UserEvent& call, const Payload& request, const Reply& reply) {
+    if (call.name == "echo" && call.is_call) reply.answer(*request);
+    if (call.name == "fail") reply.fail("why");
+    if (call.name == "decline") reply.decline();
+    if (call.name == "throw") throw std::runtime_error("mistake");
+  };
+  const auto server = start_joined("calls", {.on_call = serve});
+  const auto client = start_joined("calls", {.on_query = [](const UserEvent& call) { return call.payload; }});
+  const std::string large(100'000, 'x');
+  CHECK(*client->call("n1", "echo", "small").payload == "small");
+  CHECK(*client->call("n1", "echo", large).payload == large);
+  CHECK(*client->call("n1", "fail", "").payload == "why");
+  for (const char* name : {"fail", "throw", "drop"}) CHECK(client->call("n1", name, "").status == CallStatus::failed);
+  CHECK(client->call("n1", "decline", "").status == CallStatus::no_handler);
+  CHECK(client->call("n9", "echo", "").code == ErrorCode::not_found);
+  CHECK_THROWS_AS(client->call("n1", "not a name", ""), UsageError);
+
+  CHECK(*server->call("n2", "echo", "small").payload == "small");
+  CHECK(server->call("n2", "echo", large).status == CallStatus::no_handler);
+
+  server->set_allow({{{"query:echo"}, {"role:ops"}}});
+  CHECK_THROWS_AS(server->set_allow({{{"nonsense"}, {}}}), UsageError);
+  CHECK(client->call("n1", "echo", "").status == CallStatus::refused);
+  server->set_allow({{{"query:echo"}, {"role:voter"}}});
+  CHECK(client->call("n1", "echo", "").answered());
+  client->close();
+  CHECK(client->call("n1", "echo", "").status == CallStatus::not_sent);
+}
+
+TEST_CASE("a cancellation or a close ends each open operation once") {
+  const auto node =
+      start_joined("open", {.on_question = [kept = std::vector<Reply>()](const UserEvent&, Reply reply) mutable {
+                     kept.push_back(std::move(reply));
+                   }});
+  LaterResult<CallInfo> call;
+  LaterResult<Answers> query;
+  const Cancellation open[] = {node->begin_call("n1", "q", nullptr, 1h, call.done()),
+                               node->begin_query("q", "", {.timeout = 1h}, query.done())};
+  ErrorCode expected = ErrorCode::closed;
+  SUBCASE("cancel") {
+    expected = ErrorCode::cancelled;
+    for (const Cancellation& one : open) one.cancel();
+  }
+  SUBCASE("close") { node->close(); }
+  SUBCASE("close from a callback") {
+    node->begin_wait_joined(1s, [&](const auto& /*joined*/) { node->close(); });
+  }
+  SUBCASE("begin_close") {
+    LaterResult<> closed;
+    node->begin_close(closed.done());
+    CHECK(closed.get().has_value());
+  }
+  const CallInfo result = call.get().value();
+  CHECK(result.status == CallStatus::may_have_run);
+  CHECK(result.code == expected);
+  CHECK(query.get().error().code() == expected);
+  node->close();
+  for (const Cancellation& one : open) one.cancel();
+  CHECK(node->stats().at("callback_failures") == 0);
+  CHECK_THROWS_AS(node->begin_renew({}), Error);
+}
+
+TEST_CASE("the non-blocking methods return while the node's thread is busy, and give the results of the waiting ones") {
+  std::promise<void> release;
+  const auto node = start_joined("busy");
+  node->begin_wait_joined(1s, [&](const auto& /*joined*/) { release.get_future().wait(); });
+  LaterResult<> sent, changed, succeeded, renewed;
+  LaterResult<LeaseInfo> lease;
+  LaterResult<std::uint64_t> rotated;
+  node->begin_send("n9", "m", nullptr, 1s, sent.done());
+  node->begin_change_state({{"k", "v"}}, changed.done());
+  node->begin_succeed("no order", succeeded.done());
+  node->begin_renew(renewed.done());
+  node->begin_ask_lease({}, lease.done());
+  node->begin_rotate_key(1s, rotated.done());
+  release.set_value();
+  CHECK(sent.get().error().code() == ErrorCode::not_found);
+  CHECK(changed.get().has_value());
+  CHECK(node->state("n1", "k") == "v");
+  CHECK_THROWS_AS(succeeded.get().value(), UsageError);
+  CHECK_FALSE(renewed.get().has_value());
+  CHECK_FALSE(lease.get().has_value());
+  CHECK(rotated.get().error().code() == ErrorCode::busy);
+}
+
+TEST_CASE("a full queue keeps a message pending until the program has made room") {
+  std::size_t received = 0;
+  const auto receiver =
+      start_joined("full", {.on_message = [&](const UserEvent&, const Payload&) { ++received; }}, true);
+  const auto sender = start_joined("full");
+  sender->send("n1", "first", "");
+  const std::string quarter(limits::kLargePayload, 'x');
+  for (int i = 0; i < 4; ++i) receiver->send("n1", "filler", quarter);
+  CHECK_THROWS_WITH(receiver->send("n1", "own", "x"), doctest::Contains("is full"));
+  LaterResult<> small, large;
+  sender->begin_send("n1", "small", make_payload(std::string("x")), 1h, small.done());
+  sender->begin_send("n1", "large", make_payload(std::string(2000, 'x')), 1h, large.done());
+  CHECK_THROWS_WITH(sender->send("n1", "impatient", "x", 300ms), doctest::Contains("has not acknowledged"));
+  CHECK(receiver->stats().at("direct_messages_delivered") == 5);
+  receiver->dispatch();
+  CHECK(small.get().has_value());
+  CHECK(large.get().has_value());
+  receiver->close();
+  receiver->dispatch();
+  CHECK(received == receiver->stats().at("direct_messages_delivered"));
+}
+
+TEST_CASE("new rules refuse a call that waits for dispatch") {
+  const auto node =
+      start_joined("review",
+                   {.on_call = [](const UserEvent&, const Payload&, const Reply& reply) { reply.answer(""); }}, true);
+  std::optional<CallStatus> status;
+  node->begin_call("n1", "q", nullptr, 1h, [&](const Expected<CallInfo>& result) { status = result.value().status; });
+  node->set_allow({{{"query"}, {}}});
+  CHECK(holds_soon([&] { return node->dispatch() && status; }));
+  CHECK(status == CallStatus::refused);
+}
+
+TEST_CASE("members have their signed roles, and notices an enumerator") {
+  Embedded e;
+  const auto first = e.start_first(Embedded::into(e.log_a));
+  const auto second = e.start_second(*first, {});
+  second->wait_joined();
+  CHECK(second->members().at(0).roles.empty());
+  CHECK(second->members().at(1).roles == std::vector<std::string>{"keymaster"});
+  CHECK(e.log_a.of("joined").at(0).type == NoticeKind::joined);
+}
+
+}  // namespace quorumor::test
