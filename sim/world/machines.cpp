@@ -102,6 +102,7 @@ void World::set_endorsements(Index node, std::vector<ByteVector> records) {
 void World::set_ring(Index node, Bytes ring) { put_file(node, Persist::What::ring, ring); }
 void World::put_file(Index node, Disk::What what, Bytes content) { nodes_[node]->disk.put(what, content); }
 void World::set_seeds(Index node, std::vector<Index> seeds) { nodes_[node]->spec.seeds = std::move(seeds); }
+void World::set_config(Index node, const Config& config) { nodes_[node]->spec.config = config; }
 void World::set_hybrid_tls(Index node, bool on) { nodes_[node]->spec.has_hybrid_tls = on; }
 void World::set_wall_offset(Index node, Duration offset) { nodes_[node]->wall_offset = offset; }
 

@@ -121,10 +121,12 @@ void World::start(Index index, bool bootstrap) {
 
 Ending World::ending_of(Index index) const { return nodes_[index]->ending; }
 
-void World::crash(Index index, Ending ending) {
+void World::crash(Index index, Ending ending) { crash_keeping_core(index, ending); }
+
+std::unique_ptr<NodeCore> World::crash_keeping_core(Index index, Ending ending) {
   Node& node = *nodes_[index];
   QUORUMOR_ASSERT(node.core);
-  node.core.reset();
+  std::unique_ptr<NodeCore> ended = std::exchange(node.core, nullptr);
   node.ending = ending;
   views_.on_stop(index);
   free_.insert(free_.end(), node.held.begin(), node.held.end());
@@ -139,6 +141,7 @@ void World::crash(Index index, Ending ending) {
   ++node.boot;
   streams_->reset(index);  // as the operating system does
   streams_->accept(index);
+  return ended;
 }
 
 void World::restart(Index index) {
@@ -369,21 +372,26 @@ bool World::run_until(const std::function<bool()>& done, Duration limit) {
   const Instant end = now_ + limit;
   settle_falls();
   while (!done()) {
-    const auto next = next_time();
-    if (!next || *next > end) {
-      now_ = end;
-      return done();
-    }
-    QUORUMOR_ASSERT(*next >= now_);
-    now_ = *next;
-    while (!queue_.empty() && queue_.top().at <= now_) {
-      const Slot slot = queue_.top().slot;
-      queue_.pop();
-      happen(slot);
-      settle_falls();
-    }
-    step_timers();
+    if (!step(end)) return done();
   }
+  return true;
+}
+
+bool World::step(Instant end) {
+  const auto next = next_time();
+  if (!next || *next > end) {
+    now_ = end;
+    return false;
+  }
+  QUORUMOR_ASSERT(*next >= now_);
+  now_ = *next;
+  while (!queue_.empty() && queue_.top().at <= now_) {
+    const Slot slot = queue_.top().slot;
+    queue_.pop();
+    happen(slot);
+    settle_falls();
+  }
+  step_timers();
   return true;
 }
 

@@ -77,6 +77,7 @@ class World {
   void set_endorsements(Index node, std::vector<ByteVector> records);  // the same of standby authorities (CoreOptions)
   void set_seeds(Index node, std::vector<Index> seeds);                // from its next start
   void set_hybrid_tls(Index node, bool on);                            // requires: it does not run
+  void set_config(Index node, const Config& config);                   // from its next start
   void start(Index node, bool bootstrap = false);
   void crash(Index node, Ending ending = Ending::container);  // without a leave; the disk stays
   Ending ending_of(Index node) const;                         // requires: it does not run
@@ -86,6 +87,7 @@ class World {
   void set_ring(Index node, Bytes ring);  // as if it had been on its disk
   void put_file(Index node, Disk::What what, Bytes content);  // the same for any file
   void set_keep_snapshots(bool on) { keep_snapshots_ = on; }  // off: none is kept (n of them are n * n * 600 bytes)
+  std::unique_ptr<NodeCore> crash_keeping_core(Index node, Ending ending);  // the caller may still read the core
   // Disks, and crashes in the middle of a call (disk.h). To start a node its disk must not fail.
   void set_disk_fault(Index node, Disk::Fault fault);
   const Disk& disk(Index node) const;
@@ -265,6 +267,8 @@ class World {
   void run_for(Duration duration);
   // Until `done` holds (checked after every event) or `limit` has passed; returns whether `done` holds.
   bool run_until(const std::function<bool()>& done, Duration limit);
+  // Runs all that is due at the next instant. If that is after `end`, moves the clock to `end` and returns false.
+  bool step(Instant end);
   void call_at(Instant at, std::function<void()> what);  // once, when that moment comes
 
   // --- what was seen ---
