@@ -53,13 +53,17 @@ quorumor_library(memo HOT SOURCES sim/memo
   LINKS quorumor_wire)
 quorumor_library(world HOT SOURCES sim/net sim/disk sim/world
   LINKS quorumor_core)
-quorumor_library(fuzz HOT SOURCES sim/embed
-  LINKS quorumor_embed quorumor_world quorumor_memo)
+quorumor_library(adversary HOT SOURCES sim/adversary sim/cast
+  LINKS quorumor_world)
+quorumor_library(simulation HOT SOURCES sim/embed
+  LINKS quorumor_embed quorumor_adversary quorumor_memo)
+quorumor_library(fuzz HOT SOURCES sim/fuzz
+  LINKS quorumor_simulation)
 quorumor_library(sim_main COLD SOURCES sim/cli sim/cli/main.cpp sim/report ${generated}/scenarios.cpp
     ${generated}/report_page.cpp
   LINKS quorumor_sim quorumor_memo quorumor_cli)
 quorumor_library(sim HOT SOURCES sim
-  LINKS quorumor_world quorumor_toml)
+  LINKS quorumor_adversary quorumor_toml)
 
 if(MaxMindDB_FOUND)
   target_compile_definitions(quorumor_agent PUBLIC QUORUMOR_HAS_MAXMINDDB)
@@ -83,7 +87,7 @@ quorumor_program(quorumor COLD SOURCES ${generated}/empty.cpp LINKS quorumor_mai
   FIRST quorumor_wire quorumor_membership quorumor_core)
 set(cluster_libraries quorumor_wire quorumor_membership quorumor_core quorumor_world)  # what a simulated cluster runs
 quorumor_program(quorumor-sim COLD SOURCES ${generated}/empty.cpp LINKS quorumor_sim_main
-  FIRST ${cluster_libraries} quorumor_sim)
+  FIRST ${cluster_libraries} quorumor_sim quorumor_adversary)
 set_target_properties(quorumor quorumor-sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 
 include(Install)

@@ -1,6 +1,6 @@
 # What `cmake --install` puts where: the programs with their man pages and completions, the public headers, the
-# libraries, and a CMake package with three targets for users: quorumor::quorumor, quorumor::c for the C interface, and
-# quorumor::fuzz for their fuzz targets.
+# libraries, and a CMake package with four targets for users: quorumor::quorumor, quorumor::c for the C interface,
+# quorumor::simulation for their tests, and quorumor::fuzz for their fuzz targets.
 include(CMakePackageConfigHelpers)
 
 set(package_dir ${CMAKE_INSTALL_LIBDIR}/cmake/quorumor)
@@ -27,7 +27,7 @@ endfunction()
 
 include(CLibrary)
 
-# What quorumor::quorumor and quorumor::fuzz pass on to a program.
+# What the C++ targets pass on to a program.
 target_compile_features(quorumor_embed INTERFACE cxx_std_20)
 target_include_directories(quorumor_embed INTERFACE $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>)
 
@@ -42,6 +42,7 @@ endif()
 add_library(quorumor::quorumor ALIAS quorumor_quorumor)
 set_target_properties(quorumor_quorumor PROPERTIES EXPORT_NAME quorumor)
 set_target_properties(quorumor_flags PROPERTIES EXPORT_NAME flags)
+add_library(quorumor::simulation ALIAS quorumor_simulation)
 add_library(quorumor::fuzz ALIAS quorumor_fuzz)
 
 quorumor_closure(quorumor_fuzz quorumor_targets)

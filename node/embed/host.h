@@ -43,9 +43,6 @@ class Host : public std::enable_shared_from_this<Host> {
   virtual void close() = 0;
   virtual Duration boot_time() const = 0;  // a monotonic clock that counts suspended time; on any thread
   virtual bool is_in_forked_child() const { return false; }
-  virtual Fallible<void> check_rotation() const {
-    return fail(ErrorCode::unsupported, "a simulated node does not rotate keys");
-  }
   virtual void log(const Notice& /*about_process*/) {}
 
   // A subclass calls these three in this order.

@@ -45,7 +45,6 @@ class Task : public std::enable_shared_from_this<Task> {
   Driver& driver() const { return host_->driver(); }
   Duration now() const { return host_->boot_time(); }
   HeldLeases& leases() const noexcept { return host_->leases_; }
-  Fallible<void> check_rotation() const { return host_->check_rotation(); }
   const std::string& join_problem() const noexcept { return host_->join_problem_; }
   bool has_left() const noexcept { return host_->has_left(); }
   bool is_leave_acknowledged() const noexcept { return host_->leave_ == Host::Leave::acknowledged; }

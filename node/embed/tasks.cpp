@@ -161,7 +161,6 @@ class RotationTask final : public TaskOf<std::uint64_t> {
   static constexpr Duration kPause = 50ms;
 
   void start() override {
-    if (const auto possible = check_rotation(); !possible) return end_with(possible.error());
     submit(RotateKeys{}, [this](const OperationNews& news) {
       if (news.failure) return end_with(*news.failure);
       epoch_ = std::any_cast<const RotateKeys::Result&>(news.result).epoch.value();

@@ -9,6 +9,7 @@
 #include "node/embed/node_log.h"
 #include "node/embed/node_thread.h"
 #include "node/embed/runtime_options.h"
+#include "node/embed/start_override.h"
 #include "node/embed/test_cluster.h"
 #include "node/embed/told.h"
 #include "services/calls/operations.h"
@@ -68,7 +69,6 @@ class ThreadHost final : public Host, public NodeThread::Body {
   void after(Duration delay, Work work) override;
   bool guard(const char* callback, const Work& work) override;
   void close() override;
-  Fallible<void> check_rotation() const override { return success(); }
   Duration boot_time() const override;
   bool is_in_forked_child() const override { return ::getpid() != process_; }
   void log(const Notice& about_process) override;
@@ -265,6 +265,7 @@ void ThreadHost::run_loop() {
 }  // namespace
 
 std::unique_ptr<Node> Node::start(const NodeOptions& options, Callbacks callbacks) {
+  if (const auto* const simulated = StartOverride::current()) return (*simulated)(options, std::move(callbacks));
   try {
     std::shared_ptr<ThreadHost> host;
     if (options.test_cluster.empty()) {

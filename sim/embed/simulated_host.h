@@ -1,52 +1,69 @@
-// The host (node/embed/facade.h) of a quorumor::Node that is one machine of a simulated world. Where a real node waits,
-// this one lets virtual time pass. Callbacks run between the world's events, on the caller's thread. Exceptions from
-// callbacks are not caught: to a fuzzer they are findings. Not thread-safe.
+// The host (node/embed/host.h) of a quorumor::Node that is one machine of a simulated world. Where a real node waits,
+// this one lets virtual time pass. Its callbacks are tasks of a simulated thread, and their exceptions fail the run.
+//
+// A closed host keeps its core for the last known values, and may outlive the world. Not thread-safe.
 #pragma once
 
 #include "node/embed/facade.h"
-#include "sim/world/world.h"
+#include "node/embed/node_log.h"
+#include "sim/embed/scheduler.h"
 
-#include <deque>
+#include <vector>
 
-namespace quorumor::fuzz {
+namespace quorumor::sim {
 
 class SimulatedHost final : public Host, public Driver {
  public:
-  // Starts that machine. Requires: the world does not run after this object is destroyed.
-  SimulatedHost(sim::World& world, sim::World::Index index);
+  SimulatedHost(Scheduler& scheduler, std::shared_ptr<SimulatedThread> thread, World::Index machine);
 
-  // `callbacks` must live for as long as the world runs. Until this call, events wait.
-  void set_callbacks(const Callbacks& callbacks) { callbacks_ = &callbacks; }
-  // Runs the world and the callbacks, also after the node is closed.
-  void run_for(
-      Duration limit, const std::function<bool()>& is_done = [] { return false; });
+  // Until this call, events wait.
+  void set_callbacks(const NodeOptions& options, Callbacks callbacks);
+  void add_log(LogEntry::Level least, NodeLog::Sink sink) { logs_.emplace_back("NODEDIR", least, std::move(sink)); }
+  void start(bool bootstrap);
+  // Closes the node without any further callback, and destroys the callbacks. Requires: none is running.
+  void crash(Ending ending);
 
  private:
   Driver& driver() override { return *this; }
   bool is_in_callback() const override { return in_sink_; }
-  const char* outside_callbacks() const override { return "Program::work"; }
+  const char* outside_callbacks() const override { return "Process::post, or a fuzz target's Program::work"; }
   void run(const Work& work) override { work(); }
-  void wait(Duration limit, const std::function<bool()>& is_done) override;
+  void wait(Latch& latch, Duration limit) override;
+  void after(Duration delay, Work work) override { thread_->after(delay, while_open(std::move(work))); }
   bool guard(const char* callback, const Work& work) override;
-  void close() override;
-  Duration boot_time() const override { return world_.now().time_since_epoch(); }
+  void close() override { stop(Ending::process); }
+  Duration boot_time() const override;
+  void log(const Notice& about_process) override;
 
   void perform(const Call& call) override;
-  void post(std::function<void()> then) override { world_.call_at(world_.now(), std::move(then)); }
+  void post(std::function<void()> then) override { thread_->post(while_open(std::move(then))); }
   void note(const std::string& line) override { say("note", line); }
   void when_written(Persist::What /*file*/, Completion done) override { done(success()); }
   void join(std::vector<std::string> endpoints) override;
   Fallible<void> configure_tags(const Tags& configured) override;
   Fallible<void> renew() override;
-  const NodeCore& core() const override { return world_.peek(index_); }
-  std::vector<Endpoint> listening() const override { return {world_.endpoint(index_)}; }
+  const NodeCore& core() const override { return last_core_ ? *last_core_ : world_.peek(machine_); }
+  std::vector<Endpoint> listening() const override { return {endpoint_}; }
   DriverCounters counters() const override { return {}; }
   std::size_t open_streams() const override { return 0; }
-  WallTime wall_now() const override { return world_.wall_of(index_); }
+  WallTime wall_now() const override { return closed_ ? closed_at_ : world_.wall_of(machine_); }
 
-  sim::World& world_;
-  sim::World::Index index_;
-  std::deque<Report> untold_;  // emptied whenever the world has run
+  Work while_open(Work work);
+  void queue_report(const Report& report);
+  void tell_report(const Report& report);
+  void stop(Ending ending);
+
+  Scheduler& scheduler_;
+  World& world_;
+  std::shared_ptr<SimulatedThread> thread_;
+  World::Index machine_;
+  Endpoint endpoint_;
+  std::uint64_t meddler_ = 0;  // reads the core's outputs
+  bool has_callbacks_ = false;
+  std::vector<Report> early_reports_;  // from before `set_callbacks`
+  std::vector<NodeLog> logs_;
+  std::unique_ptr<NodeCore> last_core_;
+  WallTime closed_at_{};
 };
 
-}  // namespace quorumor::fuzz
+}  // namespace quorumor::sim

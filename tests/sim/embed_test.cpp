@@ -1,6 +1,6 @@
 // quorumor/fuzz.h: what a script makes an embedding program hear, and what that program can do.
 #include "quorumor/fuzz.h"
-#include "sim/embed/steps.h"
+#include "sim/fuzz/steps.h"
 
 #include <doctest/doctest.h>
 

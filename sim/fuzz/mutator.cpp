@@ -2,7 +2,7 @@
 // it knows which values the program has compared them with.
 #include "crypto/primitives/drbg.h"
 #include "quorumor/fuzz.h"
-#include "sim/embed/steps.h"
+#include "sim/fuzz/steps.h"
 #include "wire/limits.h"
 
 #include <bit>

@@ -5,7 +5,7 @@
 #include "services/messages/operations.h"
 #include "services/state/operations.h"
 #include "sim/embed/simulated_host.h"
-#include "sim/embed/steps.h"
+#include "sim/fuzz/steps.h"
 #include "sim/memo/memo.h"
 #include "sim/world/authority.h"
 #include "sim/world/formed.h"
@@ -147,20 +147,24 @@ std::string run_cluster(std::string_view script, const Setup& setup, const std::
   const EventRules rules{setup.quorum_events, setup.refused_events};
   require(check_event_rules(rules));
   Others others(world, setup, rules);
-  const auto host = std::make_shared<SimulatedHost>(world, kSelf);
+  const sim::ProcessContext process{world.spec(kSelf).name};
+  sim::Scheduler scheduler(world);
+  const auto host = std::make_shared<sim::SimulatedHost>(scheduler, scheduler.add_thread(process), kSelf);
+  host->start(false);
   const std::unique_ptr<Node> node = make_node(host);
   const Program program = start(*node);
   // The program's state may still call the node while it is destroyed; then no callback may run.
-  const std::unique_ptr<Node, void (*)(Node*)> closes(node.get(), [](Node* last) { last->close(); });
-  host->set_callbacks(program.callbacks);
-  host->run_for(kAfterStep);
+  const auto crash = [](sim::SimulatedHost* last) { last->crash(sim::Ending::process); };
+  const std::unique_ptr<sim::SimulatedHost, decltype(crash)> closes(host.get(), crash);
+  host->set_callbacks({}, program.callbacks);
+  scheduler.run_for(kAfterStep);
   for (const Step& step : steps.all) {
     if (host->is_closed()) break;
     others.take(step);
-    host->run_for(step.verb == Verb::wait ? kWait : kAfterStep);
+    scheduler.run_for(step.verb == Verb::wait ? kWait : kAfterStep);
     if (program.work && !host->is_closed()) program.work();
   }
-  host->run_for(kAfterStep);
+  scheduler.run_for(kAfterStep);
   return steps.problem;
 }
 

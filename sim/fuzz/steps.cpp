@@ -1,4 +1,4 @@
-#include "sim/embed/steps.h"
+#include "sim/fuzz/steps.h"
 
 #include "base/bytes.h"
 

@@ -1,0 +1,60 @@
+// Runs Asio programs in a simulated cluster (simulation.h). Header-only; needs Boost 1.81 or later.
+//
+//   cluster.start("a", [](Process& process) { return std::make_unique<MyServer>(executor_of(process)); });
+//   const std::string value = run_on(cluster, "a", cluster.program<MyServer>("a").get("key"));
+//
+// Asio's own timers and sockets follow real time, so the program must use those of asio_time.h and its node instead.
+#pragma once
+
+#include "quorumor/asio_time.h"
+#include "quorumor/simulation.h"
+
+#include <boost/asio/awaitable.hpp>
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/executor_work_guard.hpp>
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/use_future.hpp>
+
+#include <future>
+
+namespace quorumor::asio_detail {
+
+class SimulatedLoop final : public simulation::EventLoop {
+ public:
+  explicit SimulatedLoop(simulation::Process& process) {
+    boost::asio::use_service<SimulatedContext>(static_cast<boost::asio::execution_context&>(context_)).process =
+        &process;
+  }
+  bool run_one() override { return context_.poll_one() > 0; }
+  boost::asio::io_context::executor_type executor() { return context_.get_executor(); }
+
+ private:
+  boost::asio::io_context context_;
+  boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_{context_.get_executor()};
+};
+
+}  // namespace quorumor::asio_detail
+
+namespace quorumor::simulation {
+
+// Each process has its own io_context, which the cluster runs. A crash destroys the program, and then the context with
+// its handlers and suspended coroutines.
+inline boost::asio::io_context::executor_type executor_of(Process& process) {
+  if (!process.event_loop()) process.event_loop() = std::make_unique<asio_detail::SimulatedLoop>(process);
+  auto* const loop = dynamic_cast<asio_detail::SimulatedLoop*>(process.event_loop().get());
+  if (loop == nullptr) throw UsageError(process.name() + " already has an event loop that is not Asio's");
+  return loop->executor();
+}
+
+// Runs a coroutine in a member's process, lets time pass until it ends, and returns its result or throws its
+// exception. Throws as Cluster::run_until does; the coroutine then goes on.
+template <class T>
+T run_on(Cluster& cluster, const std::string& name, boost::asio::awaitable<T> coroutine,
+         Time limit = std::chrono::seconds{60}) {
+  auto result =
+      boost::asio::co_spawn(executor_of(cluster.process(name)), std::move(coroutine), boost::asio::use_future);
+  cluster.run_until([&] { return result.wait_for(Time{0}) == std::future_status::ready; }, limit);
+  return result.get();
+}
+
+}  // namespace quorumor::simulation
