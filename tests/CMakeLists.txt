@@ -73,7 +73,8 @@ quorumor_unit_test(sim_views_zones sim/views_test.cpp sim/zones_test.cpp FAST_CR
 quorumor_unit_test(sim_operations sim/operations_test.cpp FAST_CRYPTO)
 quorumor_unit_test(sim_memo sim/memo_test.cpp LABELS slow)
 quorumor_unit_test(sim_embed sim/embed_test.cpp)
-quorumor_test_program(sim LINKS quorumor_fuzz FIRST ${cluster_libraries} quorumor_sim)
+quorumor_unit_test(sim_simulation sim/simulation_test.cpp LABELS slow)
+quorumor_test_program(sim LINKS quorumor_fuzz FIRST ${cluster_libraries} quorumor_sim quorumor_adversary)
 
 # The longest start first.
 set_tests_properties(services_keys services_joining services_events membership_detect PROPERTIES COST 30)
@@ -103,6 +104,10 @@ quorumor_sim_test(attacks COMMAND sim/scenarios.py ${sim} ${PROJECT_SOURCE_DIR}/
 foreach(scenario stalls growth starved mass-loss)
   quorumor_sim_test(overload_${scenario} COMMAND ${sim} run overload/${scenario} --fast-crypto --quiet)
 endforeach()
+quorumor_program(example_cache_test COLD SOURCES ${PROJECT_SOURCE_DIR}/examples/cache/test.cpp LINKS quorumor_simulation
+  FIRST ${cluster_libraries})
+add_dependencies(products example_cache_test)
+quorumor_sim_test(cache_example COMMAND sim/cache_example.py $<TARGET_FILE:example_cache_test>)
 # A sample of scripts/siege. Without the defense, it must find members that are wrongly declared dead.
 foreach(protocol quorumor swim+lifeguard)
   quorumor_sim_test(siege_${protocol} COMMAND ${scripts}/siege.py ${sim} --members 30 --periods 2600 --seconds 20

@@ -14,7 +14,7 @@ function(quorumor_e2e name)
 endfunction()
 
 # These run most commands in little time, so they run under sanitizers too.
-foreach(example registry leader)
+foreach(example registry leader cache)
   quorumor_program(example_${example} COLD SOURCES ${PROJECT_SOURCE_DIR}/examples/${example}/main.cpp LINKS quorumor_embed)
   add_dependencies(products example_${example})
   quorumor_e2e(${example} WITH $<TARGET_FILE:example_${example}>)
