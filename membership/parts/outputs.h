@@ -22,11 +22,13 @@ class Outputs {
 
   void begin() noexcept {
     list_.clear();
-    first_ = used_ = 0;
+    first_ = used_ = for_application_ = 0;
   }
   // Room for one more datagram. Events, stream requests and persists always fit (their causes bound their number), so
-  // that no transition is lost.
-  bool room() const noexcept { return used_ + limits::kDatagram <= most_ * limits::kDatagram && list_.size() < most_; }
+  // that no transition is lost. Deliveries and results do not count, so that a burst of calls holds back no probe.
+  bool room() const noexcept {
+    return used_ + limits::kDatagram <= most_ * limits::kDatagram && list_.size() - for_application_ < most_;
+  }
   // Requires: room(). Write the datagram here, then call `transmit` with its size.
   MutableBytes datagram_space() noexcept { return {arena_.get() + used_, limits::kDatagram}; }
   void transmit(const Endpoint& to, std::size_t size) {
@@ -35,6 +37,7 @@ class Outputs {
   }
   void request(const StreamRequest& request) { list_.emplace_back(request); }
   void push(Output output) {
+    if (delivery_in(output) != nullptr || std::holds_alternative<OperationNews>(output)) ++for_application_;
     const Persist* const persist = std::get_if<Persist>(&output);
     const bool goes_first = persist != nullptr && persist->before_sending;
     const auto place = goes_first ? first_++ : list_.size();
@@ -47,6 +50,7 @@ class Outputs {
   std::vector<Output> list_;
   std::unique_ptr<std::byte[]> arena_;
   std::size_t used_ = 0;
+  std::size_t for_application_ = 0;  // the number of deliveries and results
   std::size_t first_ = 0;  // the number of writes with before_sending, which lead the list and keep their order
 };
 
