@@ -252,15 +252,15 @@ Fallible<void> Agent::start() {
   Error error;
   signals_.add(SIGHUP, error);  // before all else: one that comes during the start is carried out after it
   std::size_t descriptors = options_.settings.http.empty() ? 0 : kHttpConnectionsMax + 2;
-  std::size_t for_frames = 0;
+  std::size_t further_streams = 0;
   for (const AgentSettings& settings : nodes_of(options_.settings)) {
-    for_frames += frame_streams_max(settings.config.streams_max);
+    further_streams += further_streams_max(settings.config.streams_max);
     descriptors += settings.config.streams_max + kDescriptorsBeside;
     if (!settings.serf_rpc.empty()) descriptors += serf::kConnectionsMax + 2;
     if (!settings.read_only_dir.empty()) descriptors += ReadOnlySocket::kDescriptorsMax;
     add_node(settings);
   }
-  BOOST_OUTCOME_TRY(harden_process(descriptors, for_frames));
+  BOOST_OUTCOME_TRY(harden_process(descriptors, further_streams));
   BOOST_OUTCOME_TRYV(orphans_.start());
   for (const std::string& line : misspelt_variables(process_environment())) note(LogLevel::warning, "note", line);
   for (const std::string& line : missing_root_warnings(options_.settings)) note(LogLevel::warning, "gateway", line);

@@ -144,6 +144,8 @@ struct Hello {  # the first frame of each side, sealed: wire/first_frame.h
   visit @9 :Bool;        # the client only tests its network (wire/visit.h); uses former padding
   watch @10 :Bool;       # nothing follows the hellos (services/crashes/idle_connections.h); uses former padding
   continues @11 :Bool;   # the channels of the previous connection go on (membership/streams/channels.h); uses former padding
+  calls @12 :Bool;       # with `channels`: the sender supports calls (services/calls/calls.h); uses former padding
+  forCalls @13 :Bool;    # with `calls`: the client dials in order to call; uses former padding
 }
 
 struct Ring {

@@ -27,6 +27,8 @@ bool read_hello(schema::Hello::Reader from, Hello& to) {
   to.channels = from.getChannels();
   to.watch = from.getWatch();
   to.continues = from.getContinues();
+  to.calls = from.getCalls();
+  to.for_calls = from.getForCalls();
   to.visit = from.getVisit();
   const auto endorsements = from.getEndorsements();
   if (endorsements.size() > to.endorsements.capacity()) return false;
@@ -153,6 +155,8 @@ void write_hello(const Hello& from, schema::Hello::Builder to) {
   to.setChannels(from.channels);
   to.setWatch(from.watch);
   to.setContinues(from.continues);
+  to.setCalls(from.calls);
+  to.setForCalls(from.for_calls);
   to.setVisit(from.visit);
   if (from.endorsements.empty()) return;
   auto endorsements = to.initEndorsements(static_cast<unsigned>(from.endorsements.size()));

@@ -40,7 +40,9 @@ struct Hello {
   bool visit = false;     // the client only tests its network (visit.h); the server repeats the flag
   bool watch = false;     // the connection stays open and idle; the server repeats the flag
   bool continues =
-      false;  // with `channels`: those of the previous connection go on; the server repeats it if it agrees
+      false;           // with `channels`: those of the previous connection go on; the server repeats it if it agrees
+  bool calls = false;  // with `channels`: the sender supports calls
+  bool for_calls = false;  // the client dials in order to call, so the connection counts against the share of calls
 };
 struct RingEntryView {
   Bytes announcement;  // content || signature

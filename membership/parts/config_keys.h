@@ -125,8 +125,9 @@ inline constexpr ConfigKey kConfigKeys[] = {
      "keep keys, and a firewall a connection, for every other member. A cluster that admits by a passphrase ignores "
      "it."},
     {"streams_max", &Config::streams_max, 4, 4096,
-     "The most TLS connections at once, inbound and outbound together. Connections that carry frames have their own "
-     "limit in addition, four times as many. Each costs memory and a file descriptor."},
+     "The most TLS connections at once, inbound and outbound together. Four times as many are allowed in addition "
+     "for frames, for calls that this node makes, and for calls that it serves. "
+     "Each costs memory and a file descriptor."},
     {"proving_pings", &Config::proving_pings, 1, 1000,
      "Pings per second to addresses that have not yet proven that they belong to a member. The limit keeps liars from "
      "using this node to flood others; a higher one speeds up a mass restart. After a rotation by this node, as many "

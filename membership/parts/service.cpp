@@ -12,7 +12,8 @@ void Services::add(const ServiceDeclaration& declaration, Service& service) {
     if (rule.budget != nullptr) receivers_.back().channel = quotas_->channel_of(*rule.budget);
   }
   for (const Entry& entry : entries_) {
-    QUORUMOR_ASSERT(!declaration.stream_channel || declaration.stream_channel != entry.declaration->stream_channel);
+    declaration.for_each_channel(
+        [&](std::uint8_t channel) { QUORUMOR_ASSERT(!entry.declaration->has_channel(channel)); });
   }
   entries_.push_back({&declaration, &service});
   // These grow only at the start, and a simulation has thousands of nodes.

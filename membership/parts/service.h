@@ -52,11 +52,21 @@ struct ServiceDeclaration {
   std::span<const RumorKind> rumors = {};
   std::span<const MessageRule> messages = {};
   std::optional<std::uint8_t> stream_channel = {};
+  std::uint8_t further_channels = 0;  // the numbers after `stream_channel` that it uses too; all share the hooks
   std::span<const Budget> budgets = {};
   std::span<const ServiceCounter> counters = {};
   std::span<const ConfigKey> settings = {};
   std::optional<StoredFile> file = {};
   const ServiceInterface& (*interface)() = nullptr;  // its operations, notices and gauges
+
+  template <class Visit>
+  void for_each_channel(const Visit& visit) const {
+    if (!stream_channel) return;
+    for (int i = 0; i <= further_channels; ++i) visit(static_cast<std::uint8_t>(*stream_channel + i));
+  }
+  bool has_channel(std::uint8_t channel) const noexcept {
+    return stream_channel && channel >= *stream_channel && channel - *stream_channel <= further_channels;
+  }
 };
 
 // What a service is constructed from. It converts to the service's own, narrower Needs.

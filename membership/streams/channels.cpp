@@ -12,10 +12,12 @@ bool may_have_channels(const Member& member) noexcept {
          member.state != MemberState::evicted;
 }
 
-Hello hello_for_channels(bool continues) {
+Hello hello_for_channels(bool continues, bool for_calls = false) {
   Hello wishes;
   wishes.channels = true;
   wishes.continues = continues;
+  wishes.calls = true;
+  wishes.for_calls = for_calls;
   return wishes;
 }
 
@@ -26,26 +28,74 @@ Channels::Channels(const Needs& needs, Connections& connections) : s_(needs), co
   s_.services.set_channels(*this);
 }
 
+// Returns `queued` if the member has an entry in `peers_` now. `share` applies to a new connection.
+SendResult Channels::connect(const Member& to, Share share) {
+  if (&to == s_.self || !may_have_channels(to) || s_.silent) return SendResult::unreachable;
+  if (peers_.contains(to.id())) return SendResult::queued;
+  const auto endpoint = dial_address_of(s_, to);
+  if (!endpoint || !to.body) return SendResult::unreachable;
+  if (!has_all(to.body->features, kProtocol2)) return SendResult::unsupported;
+  const bool may_dial = make_room(share, &to) && dials_.own(to).take(s_.now, kDials);
+  // A connection that carries frames cannot run in them.
+  const bool may_tunnel = share != Share::frames;
+  Connection* const connection = may_dial ? connections_.dial(*endpoint, *this, may_tunnel) : nullptr;
+  if (connection == nullptr) return SendResult::no_connection;
+  set_share(peers_.emplace(to.id(), PeerChannels{connection}).first->second, share);
+  return SendResult::queued;
+}
+
+void Channels::set_share(PeerChannels& channels, Share share) noexcept {
+  channels.share = share;
+  channels.connection->carries_frames = share == Share::frames;
+  channels.connection->carries_calls = share == Share::accepted_calls || share == Share::dialled_calls;
+}
+
+std::size_t Channels::size_of(Share share) const noexcept {
+  const std::size_t streams_max = s_.config.streams_max;
+  if (share == Share::accepted || share == Share::dialled) return std::max<std::size_t>(1, streams_max / 4);
+  return share == Share::frames ? frame_streams_max(streams_max) : call_streams_max(streams_max);
+}
+
 SendResult Channels::send(const Member& to, ChannelId channel, Bytes message) {
   if (message.size() > kChannelMessageMax) return SendResult::too_large;
-  if (&to == s_.self || !may_have_channels(to) || s_.silent) return SendResult::unreachable;
-  auto found = peers_.find(to.id());
-  if (found == peers_.end()) {
-    const auto endpoint = dial_address_of(s_, to);
-    if (!endpoint || !to.body) return SendResult::unreachable;
-    if (!has_all(to.body->features, kProtocol2)) return SendResult::unsupported;
-    const Share share = channel == kFrameChannel ? Share::frames : Share::dialled;
-    const bool may_dial = make_room(share, &to) && dials_.own(to).take(s_.now, kDials);
-    // A connection that carries frames cannot run in them.
-    const bool may_tunnel = share != Share::frames;
-    Connection* const connection = may_dial ? connections_.dial(*endpoint, *this, may_tunnel) : nullptr;
-    if (connection == nullptr) return SendResult::no_connection;
-    connection->carries_frames = share == Share::frames;
-    found = peers_.emplace(to.id(), PeerChannels{connection, share}).first;
-  }
-  if (!found->second.multiplexer.send(channel, message)) return SendResult::full;
-  flush(found->second);
+  const SendResult connected = connect(to, channel == kFrameChannel ? Share::frames : Share::dialled);
+  if (connected != SendResult::queued) return connected;
+  PeerChannels& channels = peers_.at(to.id());
+  if (!channels.multiplexer.send(channel, message)) return SendResult::full;
+  flush(channels);
   return SendResult::queued;
+}
+
+CallRoute Channels::connect_for_calls(const Member& to, ChannelId channel) {
+  const SendResult connected = connect(to, Share::dialled_calls);
+  if (connected == SendResult::unreachable) return CallRoute::unreachable;
+  if (connected == SendResult::unsupported) return CallRoute::unsupported;
+  if (connected != SendResult::queued) return CallRoute::pending;
+  PeerChannels& channels = peers_.at(to.id());
+  // A connection to the member's previous process is about to close, and would take the request with it.
+  if (!channels.has_calls || channels.generation != to.core->core.at.generation) {
+    channels.multiplexer.await_room(channel);
+    if (channels.has_calls) close_soon(to.id());
+    return CallRoute::pending;
+  }
+  if (!*channels.has_calls) return CallRoute::unsupported;
+  keep_for_calls(to.id());
+  return CallRoute::ready;
+}
+
+void Channels::keep_for_calls(const NodeId& peer) {
+  const auto found = peers_.find(peer);
+  if (found == peers_.end() || !found->second.connection->is_open()) return;
+  PeerChannels& channels = found->second;
+  channels.kept_until = s_.now + kIdleCrowded;
+  if (channels.connection->deadline > s_.now) channels.connection->deadline = s_.now + kIdle;  // close_soon holds
+  if (channels.connection->has_own_budget()) return;
+  const Share share = channels.share == Share::dialled ? Share::dialled_calls : Share::accepted_calls;
+  if (make_room(share)) set_share(channels, share);
+}
+
+void Channels::close(const NodeId& peer) {
+  if (const auto found = peers_.find(peer); found != peers_.end()) connections_.close(*found->second.connection);
 }
 
 const Connection* Channels::connection_to(const NodeId& peer) const {
@@ -61,8 +111,7 @@ bool Channels::is_reopening(const NodeId& peer) const {
 void Channels::on_frames(const NodeId& peer) {
   const auto found = peers_.find(peer);
   if (found == peers_.end() || found->second.share == Share::frames || !make_room(Share::frames)) return;
-  found->second.share = Share::frames;
-  found->second.connection->carries_frames = true;
+  set_share(found->second, Share::frames);
 }
 
 void Channels::close_soon(const NodeId& peer) {
@@ -98,8 +147,8 @@ void Channels::redial(const Member& peer, PeerChannels& channels) {
       may_dial ? connections_.dial(previous.endpoint, *this, channels.share != Share::frames) : nullptr;
   if (next == nullptr) return;  // the next check tries again, until reopen_by
   previous.deadline = next->deadline;
-  next->carries_frames = previous.carries_frames;
   channels.connection = next;
+  set_share(channels, channels.share);
   channels.reopening = Reopening::redialled;
 }
 
@@ -120,13 +169,12 @@ bool Channels::make_room(Share share, const Member* peer) {
   for (const auto& [id, channels] : peers_) {
     if (channels.share != share) continue;
     ++used;
+    if (s_.now < channels.kept_until) continue;
     Connection* const candidate = channels.connection;
     if (is_new && candidate->deadline <= std::max(s_.now, candidate->moved_at + kIdleCrowded)) continue;
     if (candidate->is_open() && (idlest == nullptr || candidate->moved_at < idlest->moved_at)) idlest = candidate;
   }
-  const std::size_t streams_max = s_.config.streams_max;
-  if (used < (share == Share::frames ? frame_streams_max(streams_max) : std::max<std::size_t>(1, streams_max / 4)))
-    return true;
+  if (used < size_of(share)) return true;
   if (is_new) waits_until_.own(*peer) = s_.now + kIdleCrowded;
   if (idlest != nullptr)
     idlest->deadline = std::min(idlest->deadline, std::max(s_.now, idlest->moved_at + kIdleCrowded));
@@ -134,16 +182,17 @@ bool Channels::make_room(Share share, const Member* peer) {
 }
 
 // A client that has only begun to miss UDP does not state that yet. Its first frame moves the connection.
-std::optional<Channels::Share> Channels::share_for_client(const Member& client, bool is_tcp) {
+std::optional<Channels::Share> Channels::share_for_client(const Member& client, const Hello& hello, bool is_tcp) {
+  if (hello.for_calls && make_room(Share::accepted_calls)) return Share::accepted_calls;
   if (make_room(Share::accepted)) return Share::accepted;
   const bool needs_stream = is_tcp && (s_.reach.lacks_udp || reach_of(client).lacks_udp);
   return needs_stream && make_room(Share::frames) ? std::optional(Share::frames) : std::nullopt;
 }
 
-bool Channels::admits(const Credential& peer, const Hello&) {
+bool Channels::admits(const Credential& peer, const Hello& hello) {
   const Member* const member = s_.table.find(peer.id);
   if (member == nullptr || !may_have_channels(*member) ||
-      (!peers_.contains(peer.id) && !share_for_client(*member, true)))
+      (!peers_.contains(peer.id) && !share_for_client(*member, hello, true)))
     return false;
   const Connection* const replaced = connection_to(peer.id);
   if (replaced == nullptr || !replaced->is_inbound()) connections_.make_room_for(peer.id);
@@ -154,14 +203,14 @@ void Channels::on_connected(Connection& connection) {
   const auto found = find_by_connection(connection);
   const bool continues = found != peers_.end() && found->second.reopening == Reopening::redialled;
   connection.is_lasting = continues;  // the driver learns that from a batch, and the hello may be the only one
-  connections_.append_hello(connection, hello_for_channels(continues));
+  connections_.append_hello(connection, hello_for_channels(continues, connection.carries_calls));
   connections_.send(connection);
 }
 
 void Channels::on_open(Connection& connection, const Hello& hello) {
   const Member* const peer = s_.table.find(connection.peer.id);
   if (peer == nullptr || !may_have_channels(*peer)) return connections_.close(connection);
-  if (connection.is_inbound()) return accept(connection, *peer, hello.continues);
+  if (connection.is_inbound()) return accept(connection, *peer, hello);
   // A server without channels has ignored the flag, and has begun a sync.
   if (!hello.channels) return connections_.refuse(connection, Refusal::unknown_version);
   const auto found = peers_.find(connection.peer.id);
@@ -173,18 +222,19 @@ void Channels::on_open(Connection& connection, const Hello& hello) {
   const bool loses_messages = is_redial && !hello.continues;
   if (loses_messages) channels = PeerChannels{&connection, channels.share};
   if (is_redial) connection.deadline = s_.now + kIdle;
-  open(channels, *peer);
+  open(channels, *peer, hello);
   if (loses_messages) report_closed(found->first);
   serve(found->first, channels);
 }
 
-void Channels::open(PeerChannels& channels, const Member& peer) {
+void Channels::open(PeerChannels& channels, const Member& peer, const Hello& hello) {
+  channels.has_calls = hello.calls;
   channels.generation = peer.core->core.at.generation;
   channels.opened_at = s_.now;
   if (channels.reopening != Reopening::wanted) channels.reopening = Reopening::none;
   channels.has_peer_ended = false;
   channels.connection->is_lasting = true;
-  channels.connection->carries_frames = channels.share == Share::frames;
+  set_share(channels, channels.share);
 }
 
 // True if the peer will get this node's hello, and give up its own dial for it. The peer's hello may be delayed until
@@ -195,10 +245,10 @@ bool Channels::is_own_dial_preferred(const NodeId& peer, const PeerChannels& cha
   return !own.is_open() || s_.now < channels.opened_at + s_.config.stream_deadline;
 }
 
-void Channels::accept(Connection& connection, const Member& member, bool wants_to_continue) {
+void Channels::accept(Connection& connection, const Member& member, const Hello& hello) {
   const NodeId peer = member.id();
   if (!peers_.contains(peer)) {
-    const auto share = share_for_client(member, connection.endpoint.is_ip());
+    const auto share = share_for_client(member, hello, connection.endpoint.is_ip());
     if (!share) return connections_.refuse(connection, Refusal::busy);
     peers_[peer].share = *share;
   }
@@ -207,19 +257,21 @@ void Channels::accept(Connection& connection, const Member& member, bool wants_t
   if (channels.connection != nullptr && is_own_dial_preferred(peer, channels)) return;
   Connection* const previous = std::exchange(channels.connection, &connection);
   const bool was_open = previous != nullptr && (previous->is_open() || channels.reopening == Reopening::redialled);
-  const bool continues = wants_to_continue && channels.reopening == Reopening::ended && channels.has_peer_ended;
+  const bool continues = hello.continues && channels.reopening == Reopening::ended && channels.has_peer_ended;
   const bool loses_messages = was_open && !continues;
   if (previous != nullptr) connections_.close(*previous);
   if (loses_messages) channels = PeerChannels{&connection, channels.share};
-  open(channels, member);
+  open(channels, member, hello);
   connections_.append_hello(connection, hello_for_channels(continues));
   flush(channels);
   if (loses_messages) report_closed(peer);
   serve(peer, channels);
 }
 
-// A dial has no authenticated peer yet, so the search is by connection.
+// A dial has no authenticated peer yet, so it needs a search.
 Channels::PeerMap::iterator Channels::find_by_connection(const Connection& connection) {
+  const auto by_peer = connection.is_open() ? peers_.find(connection.peer.id) : peers_.end();
+  if (by_peer != peers_.end() && by_peer->second.connection == &connection) return by_peer;
   return std::find_if(peers_.begin(), peers_.end(), [&](const auto& e) { return e.second.connection == &connection; });
 }
 
@@ -232,7 +284,7 @@ void Channels::on_frame(Connection& connection, Bytes bytes) {
     on_reopening_frame(found->second, type);
     return serve(found->first, found->second);
   }
-  const auto is_owner = [&](const auto& entry) { return entry.declaration->stream_channel == frame.value().channel; };
+  const auto is_owner = [&](const auto& entry) { return entry.declaration->has_channel(frame.value().channel); };
   const auto services = s_.services.all();
   if ((type != ChannelFrame::Type::message && type != ChannelFrame::Type::credit) ||
       std::none_of(services.begin(), services.end(), is_owner)) {
@@ -279,18 +331,19 @@ void Channels::serve(const NodeId& id, PeerChannels& channels) {
   const Member* const peer = entitled_peer(id, channels);
   const bool is_overdue = channels.reopening >= Reopening::ending && s_.now >= channels.reopen_by;
   if (peer == nullptr || is_overdue) return connections_.close(*channels.connection);
-  for (const auto& [declaration, service] : s_.services.all()) {
-    if (!declaration->stream_channel) continue;
-    const ChannelId channel = *declaration->stream_channel;
-    while (const auto message = channels.paused[channel] ? std::nullopt : channels.multiplexer.peek(channel)) {
-      channels.paused[channel] = service->on_channel_message(*peer, *message) == Reading::paused;
-      if (!channels.paused[channel]) channels.multiplexer.pop(channel);
-    }
+  for (const Services::Entry& entry : s_.services.all()) {
+    entry.declaration->for_each_channel([&](ChannelId channel) {
+      while (const auto message = channels.paused[channel] ? std::nullopt : channels.multiplexer.peek(channel)) {
+        channels.paused[channel] = entry.service->on_channel_message(*peer, *message) == Reading::paused;
+        if (!channels.paused[channel]) channels.multiplexer.pop(channel);
+      }
+    });
   }
   flush(channels);
-  for (const auto& [declaration, service] : s_.services.all()) {
-    const auto& channel = declaration->stream_channel;
-    if (channel && channels.multiplexer.take_room(*channel)) service->on_channel_room(*peer);
+  for (const Services::Entry& entry : s_.services.all()) {
+    entry.declaration->for_each_channel([&](ChannelId channel) {
+      if (channels.multiplexer.take_room(channel)) entry.service->on_channel_room(*peer);
+    });
   }
   if (channels.reopening == Reopening::ended && channels.has_peer_ended && !channels.connection->is_inbound())
     redial(*peer, channels);

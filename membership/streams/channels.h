@@ -14,6 +14,7 @@
 //    always have room, and peers cannot use up the connections that this node chooses. When a share is full, its
 //    longest idle connection closes after kIdleCrowded.
 //  * Connections that carry frames for members without UDP have a third share, in addition to `streams_max`.
+//    Dialled and accepted connections that carry calls have two more.
 //
 // An attacker can still: keep one accepted connection busy for each identity that it has, and send on it as fast as
 // services take the messages. A service must limit the work that its messages cause.
@@ -38,6 +39,13 @@ enum class SendResult : std::uint8_t {
   no_connection,  // too many connections or recent dials; try again in a few seconds
 };
 
+enum class CallRoute : std::uint8_t {
+  ready,        // the connection is open, and the member's hello states that it supports calls
+  pending,      // on_channel_room or on_channel_closed follows a dial; without room for a dial, ask again later
+  unsupported,  // the member's release has no calls
+  unreachable   // as SendResult::unreachable
+};
+
 class Channels final : private ConnectionUser {
  public:
   static constexpr ChannelId kFrameChannel = 250;
@@ -51,7 +59,7 @@ class Channels final : private ConnectionUser {
 
   Channels(const Needs& needs, Connections& connections);
 
-  // Copies the message. Requires: `channel` is the calling service's stream_channel.
+  // Copies the message. Requires: `channel` belongs to the calling service.
   SendResult send(const Member& to, ChannelId channel, Bytes message);
   // Delivers again after the service has returned Reading::paused. Until then the member can send one window at most.
   void resume(const NodeId& from, ChannelId channel);
@@ -63,6 +71,13 @@ class Channels final : private ConnectionUser {
   bool is_reopening(const NodeId& peer) const;  // then the connection is silent for a bounded time
   // The connection to this member carries frames. It moves to their share if that has room.
   void on_frames(const NodeId& peer);
+  // Dials within the share of calls, if there is no connection. `channel` is one of the calling service.
+  CallRoute connect_for_calls(const Member& to, ChannelId channel);
+  // A call is open on the connection to this member. The connection moves to the share of calls if that has room, and
+  // does not count as idle for kIdleCrowded.
+  void keep_for_calls(const NodeId& peer);
+  // Closes the connection to this member. Requires: not called from a channel's hook.
+  void close(const NodeId& peer);
   // Closes the connection to this member at the next timer.
   void close_soon(const NodeId& peer);
   // Reopens all present connections, a few at each check. Requires: protocol 3 is on.
@@ -73,8 +88,8 @@ class Channels final : private ConnectionUser {
   std::size_t size() const noexcept { return peers_.size(); }
 
  private:
-  // The three separate limits on the number of connections.
-  enum class Share : std::uint8_t { accepted, dialled, frames };
+  // The separate limits on the number of connections.
+  enum class Share : std::uint8_t { accepted, dialled, frames, accepted_calls, dialled_calls };
   // The steps of reopening, in order.
   enum class Reopening : std::uint8_t {
     none,
@@ -93,7 +108,9 @@ class Channels final : private ConnectionUser {
     std::bitset<256> paused{};  // by channel
     Reopening reopening = Reopening::none;
     bool has_peer_ended = false;
-    Instant reopen_by{};  // from `ending` on: the connection is closed then
+    Instant reopen_by{};              // from `ending` on: the connection is closed then
+    std::optional<bool> has_calls{};  // by the peer's hello; empty until the first connection opens
+    Instant kept_until{};             // see keep_for_calls
   };
   using PeerMap = std::map<NodeId, PeerChannels>;
 
@@ -105,14 +122,17 @@ class Channels final : private ConnectionUser {
   void on_drained(Connection& connection) override;
   void on_closed(Connection& connection) override;
 
+  SendResult connect(const Member& to, Share share);
+  static void set_share(PeerChannels& channels, Share share) noexcept;
+  std::size_t size_of(Share share) const noexcept;
   bool make_room(Share share, const Member* peer = nullptr);
-  std::optional<Share> share_for_client(const Member& client, bool is_tcp);
+  std::optional<Share> share_for_client(const Member& client, const Hello& hello, bool is_tcp);
   bool is_own_dial_preferred(const NodeId& peer, const PeerChannels& channels) const;
-  void accept(Connection& connection, const Member& member, bool wants_to_continue);
+  void accept(Connection& connection, const Member& member, const Hello& hello);
   void begin_ending(PeerChannels& channels) const;
   void on_reopening_frame(PeerChannels& channels, ChannelFrame::Type type) const;
   void redial(const Member& peer, PeerChannels& channels);
-  void open(PeerChannels& channels, const Member& peer);
+  void open(PeerChannels& channels, const Member& peer, const Hello& hello);
   PeerMap::iterator find_by_connection(const Connection& connection);
   const Member* entitled_peer(const NodeId& id, const PeerChannels& channels) const;
   void serve(const NodeId& id, PeerChannels& channels);

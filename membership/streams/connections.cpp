@@ -242,6 +242,8 @@ void Connections::append_hello(Connection& connection, const Hello& wishes) {
   message.hello.channels = wishes.channels;
   message.hello.watch = wishes.watch;
   message.hello.continues = wishes.continues;
+  message.hello.calls = wishes.calls;
+  message.hello.for_calls = wishes.for_calls;
   append_first_frame(message, s_.cluster, connection.is_inbound(), connection.exporter, connection.out);
 }
 

@@ -4,7 +4,7 @@
 // answers with the server's hello. Nothing from a peer that has not authenticated is believed: its refusal ends the
 // connection and has no other effect.
 //
-// Bounds: `streams_max` connections, and those that carry frames (channels.h) or are idle; 4 KiB for a frame and
+// Bounds: `streams_max` connections, and those that carry frames or calls or are idle; 4 KiB for a frame and
 // `stream_deadline` until the peer has authenticated; then 64 KiB for a frame, and the deadline that the user sets. A
 // connection has one batch of bytes in flight: the user builds the next one when the driver has drained it.
 #pragma once
@@ -33,7 +33,7 @@ struct Connection {
   ~Connection() { wipe(out); }                                // it may hold epoch keys
   bool is_inbound() const noexcept { return (id & kInboundStream) != 0; }
   bool is_open() const noexcept { return stage == Stage::open; }
-  bool has_own_budget() const noexcept { return carries_frames || is_idle; }
+  bool has_own_budget() const noexcept { return carries_frames || carries_calls || is_idle; }
 
   // The user writes these three.
   Instant deadline;         // the connection is closed then
@@ -41,6 +41,7 @@ struct Connection {
   bool is_lasting = false;  // from the next batch on, the driver does not limit the connection's lifetime
 
   bool carries_frames = false;  // it has a budget of its own, and does not count against `streams_max`
+  bool carries_calls = false;   // the same
   bool is_idle = false;         // the same; it is lasting, and nothing is sent after the hellos
   bool is_tcp = false;          // it has connected, and not by a tunnel
   bool was_refused = false;     // the peer's kernel refused the dial

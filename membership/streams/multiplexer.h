@@ -27,6 +27,8 @@ class Multiplexer {
   bool send(ChannelId id, Bytes message);
   // True once after a failed `send`, when the queue has room for the largest message.
   bool take_room(ChannelId id);
+  // Has the same effect on `take_room` as a failed `send`.
+  void await_room(ChannelId id) { lanes_[id].was_full = true; }
   // Appends the credits that are due, and then messages until `out` has kBatch bytes or no channel can send.
   void fill(ByteVector& out);
 

@@ -112,7 +112,7 @@ std::string find_clash(std::span<const ServiceDeclaration* const> services) {
     by.name("the name", service->name);
     for (const RumorKind kind : service->rumors) by.number("rumor kind", kind);
     for (const MessageRule& rule : service->messages) by.number("message kind", rule.kind);
-    if (service->stream_channel) by.number("stream channel", *service->stream_channel);
+    service->for_each_channel([&by](std::uint8_t channel) { by.number("stream channel", channel); });
     by.budgets(service->budgets);
     for (const ServiceCounter& counter : service->counters) by.name("counter", counter.name);
     for (const ConfigKey& key : service->settings) by.name("setting", key.name);

@@ -104,7 +104,7 @@ bool World::Streams::admit(const Key& inbound, const Endpoint& from) {
   // Without the defense only the core's own limit holds: first come, first served.
   if (sim::state_of(w, inbound.first).quotas.is_lifted()) return true;
   const std::size_t most = w.nodes_[inbound.first]->spec.config.streams_max;
-  const StreamCaps caps = StreamCaps::from(most, false).with_further(frame_streams_max(most));
+  const StreamCaps caps = StreamCaps::from(most, false).with_further(further_streams_max(most));
   const auto is_known = [&core](const Endpoint& peer) {
     bool out = false;
     core.for_each_member([&](const MemberView& m) {

@@ -91,7 +91,7 @@ Fallible<void> Runtime::open(const RuntimeOptions& options, Boot& booted) {
 
   StreamsOptions with;
   with.streams_max = booted.config->streams_max;
-  with.frame_streams_max = frame_streams_max(with.streams_max);
+  with.further_streams_max = further_streams_max(with.streams_max);
   with.loopback_cluster = advertised_.front().is_loopback();
   with.times.handshake = booted.config->stream_deadline;
   // The core has deadlines of its own for both parts; this one is for a core that forgot.

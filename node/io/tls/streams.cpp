@@ -49,7 +49,7 @@ Streams::Streams(Private&& made, asio::io_context& loop, const StreamsOptions& o
     : loop_(loop),
       times_(options.times),
       admission_(
-          StreamCaps::from(options.streams_max, options.loopback_cluster).with_further(options.frame_streams_max)),
+          StreamCaps::from(options.streams_max, options.loopback_cluster).with_further(options.further_streams_max)),
       budget_(new_secret()),
       counters_(counters),
       deliver_(std::move(deliver)),

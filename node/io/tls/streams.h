@@ -23,7 +23,7 @@ namespace quorumor {
 
 struct StreamsOptions {
   std::size_t streams_max = 64;
-  std::size_t frame_streams_max = 0;  // further connections, which the core uses only for frames
+  std::size_t further_streams_max = 0;  // the core uses these only for frames and calls
   bool loopback_cluster = false;
   StreamTimes times;
   // Called when a peer refuses a dial because this node lacks hybrid TLS.
