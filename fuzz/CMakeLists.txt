@@ -9,6 +9,7 @@ set(fuzz_targets
   "introduction|quorumor_wire"
   "stream|quorumor_wire"
   "payloads|quorumor_core"
+  "calls|quorumor_core"
   "records|quorumor_core"
   "models|quorumor_core"
   "files|quorumor_cli"

@@ -40,6 +40,7 @@ int main() {
   quorumor::fuzz::make_core_seeds();
   quorumor::fuzz::make_insider_seeds();
   quorumor::fuzz::make_payload_seeds();
+  quorumor::fuzz::make_call_seeds();
   quorumor::fuzz::make_tree_seeds();
   quorumor::fuzz::make_stream_seeds();
   quorumor::fuzz::make_state_seeds();

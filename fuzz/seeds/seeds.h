@@ -29,6 +29,7 @@ void make_certificate_seeds();        // files: whole, wrong in one value, and l
 void make_core_seeds();               // core
 void make_insider_seeds();            // insider: datagrams
 void make_stream_seeds();             // insider: whole syncs, and what a session refuses
+void make_call_seeds();               // calls
 void make_payload_seeds();            // payloads, and a large answer for message
 void make_tree_seeds();
 void make_state_seeds();

@@ -71,6 +71,8 @@ struct ReportHeader {
 // Services declare the kinds from here on (services/operations/notice.h).
 inline constexpr std::uint8_t kFirstNoticeKind = 32;
 static_assert(static_cast<std::uint8_t>(ReportHeader::Kind::query) + 1 == kFirstNoticeKind);
+// A call (services/calls/operations.h). It is declared here because rules and handlers treat it like a query.
+inline constexpr ReportHeader::Kind kCallNotice{52};
 const char* event_name(ReportHeader::Kind kind) noexcept;  // "alive", "join_refused", ...
 const char* to_string(ReportHeader::Kind kind) noexcept;   // the same with hyphens, for the simulator
 

@@ -144,7 +144,7 @@ std::vector<AllowTarget> targets_of(const HandlerTrigger& trigger) {
     return std::vector{AllowTarget{kind, trigger.topic, trigger.topic.empty() || kind == AllowKind::state}};
   };
   if (trigger.word == "user" || trigger.word == "quorum" || trigger.word == "user_event") return named(AllowKind::user);
-  if (trigger.word == "query") return named(AllowKind::query);
+  if (trigger.word == "query" || trigger.word == "call") return named(AllowKind::query);
   if (trigger.word == "message") return named(AllowKind::message);
   if (trigger.word == "state") return named(AllowKind::state);
   if (trigger.word == "checks") return named(AllowKind::check);

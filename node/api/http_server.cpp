@@ -211,8 +211,8 @@ void HttpServer::Session::on_header(Error error, std::size_t size) {
   const std::string_view method = view_of(parser_->get().method_string()), target = view_of(parser_->get().target());
   if (options_.is_message != nullptr && options_.is_message(method, target)) {
     if (!has_room_for_message()) {
-      const std::string text = "the message was not sent, because " + std::to_string(limits_.messages) +
-                               " others wait for their acknowledgement; send fewer at once";
+      const std::string text = "the message or call was not sent, because " + std::to_string(limits_.messages) +
+                               " others wait for a member; send fewer at once";
       return respond(admin_error(503, text), false);
     }
     is_message_ = true;

@@ -40,6 +40,8 @@ std::unique_ptr<RuntimeAdmin> RuntimeAdmin::take_over(std::unique_ptr<AdminServe
 
 Sentence RuntimeAdmin::on_event(const Report& event, WallTime at) {
   using Kind = Event::Kind;
+  // Calls are private, and so frequent that they would push all notices out of the ring.
+  if (event->kind == kCallNotice) return {LogLevel::debug, {}};
   events_.add(at, event);
   for (const Watch& one : watches_) {
     if (const auto lines = one.lines.lock()) one.watcher(event, runtime_.core().services(), *lines);

@@ -9,6 +9,7 @@
 #include "services/admission/admissions.h"
 #include "services/admission/issued.h"
 #include "services/broadcast/broadcast.h"
+#include "services/calls/calls.h"
 #include "services/clocks/clock_watch.h"
 #include "services/coordinates/coordinates.h"
 #include "services/crashes/crash_hints.h"
@@ -51,6 +52,7 @@ std::span<const ServiceDeclaration* const> declared_services() noexcept {
       &Addresses::kDeclaration,     &Bans::kDeclaration,
       &Isolation::kDeclaration,     &RotationWatch::kDeclaration,
       &ClockWatch::kDeclaration,    &RootEndorsements::kDeclaration,
+      &Calls::kDeclaration,
   };
   return kServices;
 }

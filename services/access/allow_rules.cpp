@@ -262,7 +262,7 @@ bool operator==(const AllowRules& a, const AllowRules& b) noexcept {
 
 AllowKind allow_kind_of(const Delivery& event) noexcept {
   if (event.kind == Delivery::Kind::user_event) return AllowKind::user;
-  return event.kind == Delivery::Kind::query ? AllowKind::query : AllowKind::message;
+  return event.kind == Delivery::Kind::query || event.kind == kCallNotice ? AllowKind::query : AllowKind::message;
 }
 
 std::string allow_rule_name(std::size_t index) { return "[[allow]] rule " + std::to_string(index + 1); }

@@ -8,12 +8,12 @@
 
 namespace quorumor {
 
-// A call from the member `id` (perhaps this node), delivered at most once. The Delivery has the fields of a query:
+// The receiver gets a call at most once, as a Delivery of the kind kCallNotice. It has the fields of a query:
 //  * `sequence` is this node's own number for the call, which AnswerCall needs
 //  * `sent_at` is the time of the delivery by this node's clock, and `ttl` is how long the caller still waits
 //  * a request of more than limits::kEventPayload bytes is in `large`, without a manifest
-inline constexpr Event::Kind kCallNotice{52};
 
+// The values are those of the wire.
 enum class CallEnding : std::uint8_t {
   answered,
   failed,       // the member's handler has failed
@@ -57,7 +57,8 @@ struct CallMember {
           "Calls one member with the body, up to 16 MiB: `?member=NAME&name=NAME`, and perhaps `timeout_ms`. Answers "
           "with one JSON line that has `outcome`, `payload` and `payload_encoding`. The outcome is `answered`, "
           "`failed`, `refused`, `no_handler`, `not_sent` or `may_have_run`. All but the first come with a `code` and "
-          "a `reason`.",
+          "a `reason`. Answers 503 without calling if 12 calls and messages are waiting.",
+      .wait = OperationInfo::Wait::members,
       .if_ended = "this node was closed before the call had ended; the call may have run"};
 
   std::chrono::milliseconds timeout() const { return timeout_ms.value_or(10s); }

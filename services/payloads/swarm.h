@@ -79,7 +79,9 @@ class PayloadSwarm final : public Payloads {
   static constexpr ConfigKey kSettings[] = {
       {"payload_memory", std::int64_t{128} << 20, std::int64_t{2} * limits::kLargePayload, std::int64_t{1} << 36,
        "Bytes of memory for payloads of more than 512 bytes, in events, messages and answers. This node's own payloads "
-       "may use half. When it is full, the oldest payload of the member that uses the most is evicted."}};
+       "may use half. When it is full, the oldest payload of the member that uses the most is evicted. "
+       "Calls have two separate budgets of this size: one for those that this node makes, and one for those it "
+       "serves."}};
 
   explicit PayloadSwarm(const ServiceHost& host);
 

@@ -133,6 +133,7 @@ TEST_CASE("paths, methods and mistakes") {
       {"GET", "/v1/payloads", "", 200, ""},
       {"GET", "/v1/payload?root=ab", "", 400, ""},
       {"GET", "/v1/payload?root=0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef", "", 404, ""},
+      {"POST", "/v1/call?member=n1", "", 400, ""},
       {"POST", "/v1/send?member=n5&name=m", "", 404, ""},
       {"POST", "/v1/send?member=n1", "", 400, ""},
       {"POST", "/v1/send?member=n!&name=m", "", 400, ""},

@@ -86,7 +86,7 @@ TEST_CASE("waiting messages leave connections for other requests") {
   REQUIRE(world.turn_until([&] { return second.receive(), second.closed || world.handler.waiting.size() > 1; }));
   REQUIRE(world.handler.waiting.size() == 1);
   CHECK(second.answer().status() == 503);
-  CHECK(second.received.find("the message was not sent") != std::string::npos);
+  CHECK(second.received.find("the message or call was not sent") != std::string::npos);
   CHECK(third.ask(get("/v1/status")).status() == 200);
   world.handler.waiting[0]({200, "{}"});
   CHECK(first.answer().status() == 200);

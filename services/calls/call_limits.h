@@ -1,0 +1,39 @@
+// The limits, settings and counters of calls.
+#pragma once
+
+#include "base/gcra.h"
+#include "membership/parts/service.h"
+
+namespace quorumor {
+
+inline constexpr std::size_t kOpenCallsMax = 4096;  // that one node has made
+// Of all callers together. A caller with no running call is exempt, so that others cannot lock it out.
+inline constexpr std::size_t kRunningCallsMax = 16'384;
+static_assert(kOpenCallsMax < kRunningCallsMax, "handlers that wait for calls of their own must not fill the node");
+
+inline constexpr Rate kRefusedCallRate{100, 1s, 320};  // for each caller; the same as the budget of messages
+// A connection closes if a payload stops arriving for this long, or if the caller stops reading its answers.
+inline constexpr Duration kCallStallMax = 30s;
+inline constexpr Duration kCallSweepInterval = 500ms;  // between checks for stalls and unused entries
+
+inline constexpr ConfigKey kCallSlotsSetting{
+    "call_slots", 256, 1, std::int64_t{kOpenCallsMax},
+    "How many calls of one member may be with this node's handlers at once. Further calls wait. Lower it if each call "
+    "needs much memory."};
+inline constexpr ConfigKey kCallRateSetting{
+    "call_rate", 20'000, 1, 10'000'000,
+    "Calls per second that this node takes from one member. Further calls wait. Lower it to limit the work that one "
+    "member can cause."};
+
+inline constexpr ServiceCounter kCallCounters[] = {
+    {"calls_made", "Calls that this node's application has made."},
+    {"calls_unanswered", "Calls of this node that have ended with another outcome than `answered`."},
+    {"calls_delivered", "Calls to this node that its application has got."},
+    {"calls_refused", "Calls to this node that a rule has refused."},
+    {"calls_expired", "Calls to this node whose deadline passed before they had their turn."},
+    {"calls_delayed", "Times that this node has stopped reading a member's calls because of a limit."},
+    {"call_answers_dropped", "Large answers that did not fit in payload_memory."},
+    {"call_connections_closed", "Connections that were closed for a stalled transfer or a malformed call."},
+};
+
+}  // namespace quorumor

@@ -1,0 +1,89 @@
+// Accounts for the memory of large requests and answers, and assembles those that arrive.
+#pragma once
+
+#include "services/calls/call_message.h"
+
+#include <utility>
+#include <vector>
+
+namespace quorumor {
+
+// A number of bytes in use, which may be part of a larger account.
+struct CallAccount {
+  CallAccount* parent = nullptr;
+  std::size_t used = 0;
+};
+
+// Counts a payload in an account for as long as this object lives. Small payloads count as nothing, because their
+// number is limited. Requires: the account outlives the charge.
+class CallCharge {
+ public:
+  CallCharge() = default;
+  CallCharge(CallAccount& account, std::size_t size) noexcept
+      : account_(needs_pieces(size) ? &account : nullptr), size_(size) {
+    for (CallAccount* at = account_; at != nullptr; at = at->parent) at->used += size_;
+  }
+  CallCharge(CallCharge&& other) noexcept : account_(std::exchange(other.account_, nullptr)), size_(other.size_) {}
+  CallCharge& operator=(CallCharge&&) = delete;
+  ~CallCharge() {
+    for (CallAccount* at = account_; at != nullptr; at = at->parent) at->used -= size_;
+  }
+
+ private:
+  CallAccount* account_ = nullptr;
+  std::size_t size_ = 0;
+};
+
+// The members that wait for memory, first come, first served. Otherwise smaller payloads could starve a larger one.
+class CallMemoryQueue {
+ public:
+  // True if the member may use the memory now, and must then call `leave`. Otherwise it waits in the queue.
+  bool has_turn(const NodeId& member, bool fits) {
+    if (std::ranges::find(waiting_, member) == waiting_.end()) waiting_.push_back(member);
+    return fits && waiting_.front() == member;
+  }
+  void leave(const NodeId& member) {
+    if (std::erase(waiting_, member) > 0) last_state_ = {};
+  }
+  // The first member, if the queue or the memory in use has changed since the last call.
+  std::optional<NodeId> next_to_wake(std::size_t used) {
+    const std::optional<NodeId> first = waiting_.empty() ? std::nullopt : std::optional(waiting_.front());
+    const std::pair state(first, used);
+    return std::exchange(last_state_, state) != state ? first : std::nullopt;
+  }
+
+ private:
+  std::vector<NodeId> waiting_;
+  std::pair<std::optional<NodeId>, std::size_t> last_state_{};
+};
+
+// A large payload whose pieces are arriving.
+class ArrivingPayload {
+ public:
+  enum class State : std::uint8_t { incomplete, complete, abandoned, malformed };
+
+  ArrivingPayload(const CallMessage& first, CallAccount& account, Instant now)
+      : charge_(account, first.size), size_(first.size), moved_at_(now) {
+    bytes_.reserve(size_);
+    bytes_.append(as_text(first.data));
+  }
+
+  // Only the last piece may be short, so that single bytes do not count as progress.
+  State add(Bytes piece, Instant now) {
+    if (piece.empty()) return State::abandoned;
+    if (piece.size() != std::min(kCallPieceMax, size_ - bytes_.size())) return State::malformed;
+    bytes_.append(as_text(piece));
+    moved_at_ = now;
+    return bytes_.size() == size_ ? State::complete : State::incomplete;
+  }
+  Payload take() { return make_payload(std::move(bytes_)); }
+  Instant moved_at() const noexcept { return moved_at_; }
+
+ private:
+  CallCharge charge_;
+  std::size_t size_;
+  std::string bytes_;
+  Instant moved_at_;
+};
+
+}  // namespace quorumor

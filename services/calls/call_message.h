@@ -1,0 +1,52 @@
+// The messages on the channels of calls (docs/protocol/calls.md).
+//
+//   request   1 | id u64 | size u32 | timeout_ms u32 | gap_us u32 | name length u8 | name | data
+//   answer    2 | id u64 | size u32 | ending u8 | data
+//   piece     3 (of a request) or 4 (of an answer) | data
+//
+// A request or an answer carries the first kCallPieceMax bytes of its payload, and pieces carry the rest. A piece
+// without data abandons the payload.
+#pragma once
+
+#include "services/calls/operations.h"
+#include "wire/channel_frame.h"
+
+#include <limits>
+
+namespace quorumor {
+
+// Channels are read in this order, so a stream of small requests cannot take every free slot from a large one.
+inline constexpr ChannelId kLargeRequestChannel = 83, kRequestChannel = 84, kLargeAnswerChannel = 85,
+                           kAnswerChannel = 86;
+
+inline constexpr std::size_t kCallPieceMax = 16 * 1024;
+inline constexpr std::chrono::milliseconds kCallTimeoutMax = 1h;
+inline constexpr std::uint32_t kUnknownCallGap = std::numeric_limits<std::uint32_t>::max();
+
+constexpr bool needs_pieces(std::size_t payload_size) noexcept { return payload_size > kCallPieceMax; }
+constexpr bool has_payload(CallEnding ending) noexcept {
+  return ending == CallEnding::answered || ending == CallEnding::failed;
+}
+
+using CallId = std::uint64_t;  // chosen by the caller
+
+struct CallMessage {
+  enum class Type : std::uint8_t { request = 1, answer = 2, request_piece = 3, answer_piece = 4 };
+  Type type = Type::request;
+  CallId id = 0;
+  std::uint32_t size = 0;                  // of the whole payload
+  std::chrono::milliseconds timeout{};     // request: how long the caller still waits
+  std::uint32_t gap_us = kUnknownCallGap;  // request: the time since the previous request on its channel
+  std::string_view name{};                 // request
+  CallEnding ending = CallEnding::answered;
+  Bytes data{};
+};
+
+using CallMessageBuffer = ByteArray<kCallPieceMax + 512>;
+static_assert(sizeof(CallMessageBuffer) <= kChannelMessageMax);
+
+// Each result points into the function's last argument.
+Bytes encode_call_message(const CallMessage& message, CallMessageBuffer& buffer) noexcept;
+std::optional<CallMessage> decode_call_message(Bytes bytes) noexcept;
+
+}  // namespace quorumor

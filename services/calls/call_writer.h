@@ -1,0 +1,56 @@
+// Writes requests or answers to one channel of one member, in order, and holds those that do not fit yet. A payload
+// stays shared with the application, and is copied one piece at a time.
+#pragma once
+
+#include "membership/parts/service.h"
+#include "services/calls/call_memory.h"
+
+#include <map>
+
+namespace quorumor {
+
+class CallWriter {
+ public:
+  struct Item {
+    CallId id = 0;
+    Instant deadline{};
+    std::string name{};  // empty for an answer
+    CallEnding ending = CallEnding::answered;
+    Payload payload{};
+    CallCharge charge{};
+  };
+
+  explicit CallWriter(ChannelId channel) noexcept : channel_(channel) {}
+
+  // Requires: `key` is above all earlier keys.
+  void add(std::uint64_t key, Item item, Instant now);
+  // Writes until the channel is full. Requires: the member's connection is ready for calls.
+  void write(Channels& channels, const Member& to, Instant now);
+  // False if the item is completely written. Otherwise the member never gets all of it.
+  bool remove(std::uint64_t key);
+  void remove_expired(Instant now);
+  // The connection has closed, so a partly written item starts again.
+  void rewind() noexcept;
+  void forget_last_request() noexcept { last_request_at_.reset(); }
+
+  bool holds(std::uint64_t key) const { return items_.contains(key); }
+  std::size_t size() const noexcept { return items_.size(); }
+  bool is_idle() const noexcept { return items_.empty() && !must_abandon_; }
+  // How long items have waited without any write.
+  Duration stalled_for(Instant now) const noexcept { return items_.empty() ? Duration{} : now - moved_at_; }
+
+ private:
+  CallMessage next_message(Instant now) const;
+
+  ChannelId channel_;
+  std::map<std::uint64_t, Item> items_;
+  std::size_t written_ = 0;    // bytes of the first item's payload
+  bool must_abandon_ = false;  // a partly written item was removed, and the member does not know yet
+  Instant moved_at_{};
+  std::optional<Instant> last_request_at_;
+};
+
+// Resumes all four channels, because a liar may have sent the message that paused one on any of them.
+void resume_call_channels(Channels& channels, const NodeId& member);
+
+}  // namespace quorumor

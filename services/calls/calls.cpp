@@ -1,0 +1,92 @@
+#include "services/calls/calls.h"
+
+#include "membership/streams/channels.h"
+#include "services/payloads/swarm.h"
+
+namespace quorumor {
+namespace {
+
+constexpr ConfigKey kCallSettings[] = {kCallSlotsSetting, kCallRateSetting};
+static_assert(kCallSweepInterval < Channels::kIdleCrowded, "the sweep keeps connections open");
+
+std::size_t call_memory_max(const Config& config) {
+  static_assert(PayloadSwarm::kSettings[0].name == "payload_memory");
+  return static_cast<std::size_t>(PayloadSwarm::kSettings[0].read(config));
+}
+
+}  // namespace
+
+constexpr ServiceDeclaration Calls::kDeclaration{.name = "calls",
+                                                 .make = make_service<Calls>,
+                                                 .stream_channel = kLargeRequestChannel,
+                                                 .further_channels = kAnswerChannel - kLargeRequestChannel,
+                                                 .counters = kCallCounters,
+                                                 .settings = kCallSettings,
+                                                 .interface = calls_interface};
+
+Calls::Calls(const ServiceHost& host)
+    : outgoing(host, call_memory_max(host.config)),
+      incoming(host, call_memory_max(host.config), outgoing),
+      s_(host),
+      counters_(host.own_counters) {}
+
+void Calls::begin(const CallMember& call, Ticket ticket) {
+  if (const auto own = outgoing.begin(call, ticket, incoming.running() > 0)) incoming.on_own_call(*own, call);
+}
+
+Reading Calls::on_channel_message(const Member& from, Bytes bytes) {
+  using Type = CallMessage::Type;
+  std::optional<Reading> reading;
+  if (const auto message = decode_call_message(bytes)) {
+    const bool is_request = message->type == Type::request || message->type == Type::request_piece;
+    reading = is_request ? incoming.on_message(from, *message) : outgoing.on_message(from, *message);
+  }
+  if (!reading) to_close_.insert(from.id());
+  return reading.value_or(Reading::paused);
+}
+
+void Calls::on_channel_room(const Member& to) {
+  incoming.write(to.id());
+  outgoing.write(to.id());
+}
+
+void Calls::on_channel_closed(const NodeId& member) {
+  to_close_.erase(member);
+  incoming.on_closed(member);
+  outgoing.on_closed(member);
+}
+
+void Calls::on_timer() {
+  outgoing.expire();
+  if (sweep_at_ && s_.now >= *sweep_at_) {
+    sweep_at_.reset();
+    incoming.sweep(to_close_);
+    outgoing.sweep(to_close_);
+  }
+  for (const NodeId& member : std::exchange(to_close_, {})) {
+    ++counters_["call_connections_closed"];
+    s_.services.channels().close(member);
+  }
+}
+
+std::optional<Instant> Calls::next_deadline() const {
+  if (!to_close_.empty()) return s_.now;
+  std::optional<Instant> next = sweep_at_;
+  keep_earlier(next, outgoing.next_deadline());
+  keep_earlier(next, incoming.next_deadline());
+  return next;
+}
+
+// A silent node runs no timers. Members close their channels to a node once its claim says that it leaves.
+void Calls::on_call_end() {
+  if (outgoing.open() > 0 && (s_.silent || s_.self->core->core.leaving)) outgoing.end_all();
+  outgoing.resume_waiting();
+  incoming.resume_waiting();
+  if (!sweep_at_ && (!outgoing.is_unused() || !incoming.is_unused())) sweep_at_ = s_.now + kCallSweepInterval;
+}
+
+bool Calls::delays_leave(LeaveStep step) const noexcept {
+  return step == LeaveStep::claim && (outgoing.open() > 0 || incoming.owes_answers());
+}
+
+}  // namespace quorumor

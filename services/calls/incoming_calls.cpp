@@ -1,0 +1,283 @@
+#include "services/calls/incoming_calls.h"
+
+#include "membership/parts/names.h"
+#include "membership/streams/channels.h"
+#include "services/calls/outgoing_calls.h"
+#include "services/events/events.h"
+
+namespace quorumor {
+namespace {
+
+// A caller at its rate limit is read this often, so that one timer serves many calls.
+constexpr Duration kCallRateTick = 2ms;
+
+Rate call_rate_of(const Config& config) {
+  const auto per_second = static_cast<std::uint32_t>(kCallRateSetting.read(config));
+  return {per_second, 1s, per_second};
+}
+
+}  // namespace
+
+IncomingCalls::IncomingCalls(const ServiceHost& host, std::size_t memory_max, OutgoingCalls& outgoing)
+    : s_(host),
+      counters_(host.own_counters),
+      gate_(host.services.get<Events>().gate),
+      outgoing_(outgoing),
+      slots_(static_cast<std::size_t>(kCallSlotsSetting.read(host.config))),
+      memory_max_(memory_max),
+      rate_(call_rate_of(host.config)) {}
+
+IncomingCalls::Caller& IncomingCalls::caller_of(const NodeId& id) {
+  Caller& caller = callers_[id];
+  caller.memory.parent = &memory_;
+  return caller;
+}
+
+bool IncomingCalls::Caller::is_busy() const noexcept {
+  return running > 0 || arriving || small_requests.waiting_size || large_requests.waiting_size ||
+         !small_answers.is_idle() || !large_answers.is_idle();
+}
+
+// --- limits ---
+
+// A request may have waited unseen behind others, and that time counts against its deadline. It has arrived about one
+// gap after the previous request. A quarter is added, because the caller's clock may be slower.
+Instant IncomingCalls::Inbox::note_arrival(const CallMessage& request, Instant now) {
+  if (arrived_at && waiting_size) return *arrived_at;
+  const Duration gap = std::chrono::microseconds(request.gap_us);
+  return arrived_at.emplace(arrived_at && request.gap_us != kUnknownCallGap ? std::min(now, *arrived_at + gap + gap / 4)
+                                                                            : now);
+}
+
+bool IncomingCalls::has_room(const Caller& caller, std::size_t size) const noexcept {
+  if (caller.small_answers.size() + caller.large_answers.size() >= slots_) return false;
+  if (needs_pieces(size) && caller.memory.used > 0 && caller.memory.used + size > memory_max_ / 4) return false;
+  const std::size_t used = caller.running + (caller.arriving ? 1 : 0);
+  if (used < slots_) return used == 0 || running_.size() < kRunningCallsMax;
+  return !running_.empty() && running_.size() <= outgoing_.nested();
+}
+
+// True if the request may be read now. Otherwise `resume_waiting` has it offered again.
+bool IncomingCalls::take_turn(const NodeId& id, Caller& caller, std::size_t size) {
+  const bool is_large = needs_pieces(size);
+  if (!has_room(caller, size) || !caller.calls.allows(s_.now, rate_) ||
+      !caller.refusals.allows(s_.now, kRefusedCallRate)) {
+    if (is_large) memory_queue_.leave(id);
+    paused_.emplace(id, is_large);
+    return false;
+  }
+  if (is_large) {
+    if (!memory_queue_.has_turn(id, memory_.used + size <= memory_max_ / 2)) return false;
+    memory_queue_.leave(id);
+  }
+  return caller.calls.take(s_.now, rate_);
+}
+
+void IncomingCalls::resume_waiting() {
+  Channels& channels = s_.services.channels();
+  if (const auto member = memory_queue_.next_to_wake(memory_.used)) resume_call_channels(channels, *member);
+  resume_at_.reset();
+  std::erase_if(paused_, [&](const auto& entry) {
+    const auto& [id, is_large] = entry;
+    const auto found = callers_.find(id);
+    if (found == callers_.end()) return true;
+    const Caller& caller = found->second;
+    const auto& size = (is_large ? caller.large_requests : caller.small_requests).waiting_size;
+    if (!size) return true;
+    if (!has_room(caller, *size)) return false;
+    const Instant ready_at =
+        std::max(caller.calls.ready_at(rate_), caller.refusals.ready_at(kRefusedCallRate)) + kCallRateTick;
+    if (s_.now < ready_at) {
+      keep_earlier(resume_at_, ready_at);
+      return false;
+    }
+    resume_call_channels(channels, id);
+    return true;
+  });
+}
+
+// --- requests ---
+
+std::optional<Reading> IncomingCalls::on_message(const Member& from, const CallMessage& message) {
+  Caller& caller = caller_of(from.id());
+  if (message.type == CallMessage::Type::request_piece) return on_piece(caller, message.data);
+  if (needs_pieces(message.size) && caller.arriving) return std::nullopt;
+  s_.services.channels().keep_for_calls(from.id());
+  Inbox& inbox = needs_pieces(message.size) ? caller.large_requests : caller.small_requests;
+  const Instant deadline = inbox.note_arrival(message, s_.now) + message.timeout;
+  if (!take_turn(from.id(), caller, message.size)) {
+    if (!std::exchange(inbox.waiting_size, message.size)) ++counters_["calls_delayed"];
+    return Reading::paused;
+  }
+  inbox.waiting_size.reset();
+  on_request(from, caller, message, deadline);
+  return Reading::taken;
+}
+
+void IncomingCalls::on_request(const Member& from, Caller& caller, const CallMessage& message, Instant deadline) {
+  const Request request{from.id(), message.id, deadline};
+  Delivery delivery = delivery_from(from, message.name);
+  if (!admit(caller, request, delivery)) return;
+  if (needs_pieces(message.size)) {
+    caller.arriving.emplace(ArrivingRequest{request, std::move(delivery), {message, caller.memory, s_.now}});
+    return;
+  }
+  if (message.size > limits::kEventPayload) {
+    delivery.large = make_payload(message.data);
+  } else {
+    delivery.payload = to_vector(message.data);
+  }
+  deliver(caller, request, std::move(delivery));
+}
+
+// The pieces of a request that was not admitted are dropped.
+std::optional<Reading> IncomingCalls::on_piece(Caller& caller, Bytes piece) {
+  using State = ArrivingPayload::State;
+  if (!caller.arriving) return Reading::taken;
+  auto& [request, delivery, payload] = *caller.arriving;
+  const State state = payload.add(piece, s_.now);
+  if (state == State::malformed) return std::nullopt;
+  if (state == State::complete && admit(caller, request, delivery)) {
+    delivery.large = payload.take();
+    deliver(caller, request, std::move(delivery));
+  }
+  if (state != State::incomplete) caller.arriving.reset();
+  return Reading::taken;
+}
+
+// No channel can hold back this node's own calls, so they have wider limits, and fail beyond them.
+void IncomingCalls::on_own_call(CallId id, const CallMember& call) {
+  Caller& caller = caller_of(s_.id());
+  const Request request{s_.id(), id, s_.now + call.timeout()};
+  const Bytes data = bytes_of(call.payload);
+  if (caller.running >= kOpenCallsMax || (needs_pieces(data.size()) && memory_.used + data.size() > memory_max_)) {
+    return reply(caller, request, CallEnding::not_sent);
+  }
+  Delivery delivery = delivery_from(*s_.self, call.name);
+  if (!admit(caller, request, delivery)) return;
+  if (data.size() > limits::kEventPayload) {
+    delivery.large = call.payload;
+  } else {
+    delivery.payload = to_vector(data);
+  }
+  deliver(caller, request, std::move(delivery));
+}
+
+Delivery IncomingCalls::delivery_from(const Member& from, std::string_view name) const {
+  Delivery out;
+  out.kind = kCallNotice;
+  out.id = from.id();
+  out.name = reported_name(from);
+  out.generation = from.core->core.at.generation;
+  out.topic = name;
+  set_sender(out, gate_.access.rights.signatory_of(from));
+  return out;
+}
+
+// False if the call must not run. The caller is told then.
+bool IncomingCalls::admit(Caller& caller, const Request& request, Delivery& delivery) {
+  if (is_own_name(delivery.topic) || !gate_.access.judge_senders(delivery) || !gate_.rules.admits(delivery) ||
+      !gate_.access.admits(delivery)) {
+    ++counters_["calls_refused"];
+    caller.refusals.take(s_.now, kRefusedCallRate);
+    reply(caller, request, CallEnding::refused);
+    return false;
+  }
+  if (s_.now < request.deadline && !s_.leaving) return true;
+  if (!s_.leaving) ++counters_["calls_expired"];
+  reply(caller, request, CallEnding::not_sent);
+  return false;
+}
+
+void IncomingCalls::deliver(Caller& caller, const Request& request, Delivery delivery) {
+  delivery.sequence = Sequence{++last_number_};
+  delivery.sent_at = s_.wall_now();
+  delivery.ttl = std::chrono::ceil<std::chrono::milliseconds>(request.deadline - s_.now);
+  running_.emplace_hint(running_.end(), last_number_,
+                        Running{request, caller.connection, {caller.memory, delivery.data().size()}});
+  ++caller.running;
+  ++counters_["calls_delivered"];
+  s_.out.push(std::move(delivery));
+}
+
+// --- answers ---
+
+void IncomingCalls::answer(const AnswerCall& given) {
+  const auto found = running_.find(given.call.value);
+  if (found == running_.end()) return;
+  const Request request = found->second.request;
+  Caller& caller = callers_.at(request.from);
+  const bool is_connected = found->second.connection == caller.connection;
+  running_.erase(found);
+  --caller.running;
+  if (!is_connected) return;
+  if (!has_payload(given.ending)) return reply(caller, request, given.ending);
+  if (bytes_of(given.payload).size() > limits::kLargePayload) {
+    return reply(caller, request, CallEnding::failed, make_payload(std::string("the answer has more than 16 MiB")));
+  }
+  reply(caller, request, given.ending, given.payload);
+}
+
+void IncomingCalls::reply(Caller& caller, const Request& request, CallEnding ending, Payload payload) {
+  if (request.from == s_.id()) return outgoing_.on_answer(request.from, request.id, ending, std::move(payload));
+  std::size_t size = bytes_of(payload).size();
+  if (needs_pieces(size) && (memory_.used + size > memory_max_ || caller.memory.used + size > memory_max_ / 4 * 3)) {
+    ++counters_["call_answers_dropped"];
+    ending = CallEnding::may_have_run;
+    payload = nullptr;
+    size = 0;
+  }
+  CallWriter& writer = needs_pieces(size) ? caller.large_answers : caller.small_answers;
+  writer.add(++last_number_, {request.id, request.deadline, {}, ending, std::move(payload), {caller.memory, size}},
+             s_.now);
+  write(request.from);
+}
+
+void IncomingCalls::write(const NodeId& to) {
+  const auto found = callers_.find(to);
+  const Member* const member = s_.table.find(to);
+  if (found == callers_.end() || member == nullptr) return;
+  found->second.small_answers.write(s_.services.channels(), *member, s_.now);
+  found->second.large_answers.write(s_.services.channels(), *member, s_.now);
+}
+
+bool IncomingCalls::owes_answers() const noexcept {
+  const auto is_awaited = [this](const auto& entry) { return s_.now < entry.second.request.deadline; };
+  const auto has_unsent = [](const auto& entry) {
+    return entry.second.small_answers.size() + entry.second.large_answers.size() > 0;
+  };
+  return std::ranges::any_of(running_, is_awaited) || std::ranges::any_of(callers_, has_unsent);
+}
+
+// --- connections ---
+
+void IncomingCalls::on_closed(const NodeId& member) {
+  const auto found = callers_.find(member);
+  if (found == callers_.end()) return;
+  Caller& caller = found->second;
+  memory_queue_.leave(member);
+  ++caller.connection;
+  caller.small_requests = caller.large_requests = {};
+  caller.arriving.reset();
+  caller.small_answers = CallWriter(kAnswerChannel);
+  caller.large_answers = CallWriter(kLargeAnswerChannel);
+}
+
+void IncomingCalls::sweep(std::set<NodeId>& stalled) {
+  for (auto& [id, caller] : callers_) {
+    if (caller.arriving && s_.now >= caller.arriving->payload.moved_at() + kCallStallMax) stalled.insert(id);
+    for (CallWriter* const writer : {&caller.small_answers, &caller.large_answers}) {
+      if (writer->stalled_for(s_.now) >= kCallStallMax) stalled.insert(id);
+    }
+    if (caller.arriving && s_.now >= caller.arriving->request.deadline) caller.arriving.reset();
+    caller.large_answers.remove_expired(s_.now);
+    if (caller.is_busy()) s_.services.channels().keep_for_calls(id);
+  }
+  std::erase_if(callers_, [this](const auto& entry) {
+    const Caller& caller = entry.second;
+    return !caller.is_busy() && caller.calls.allows(s_.now, rate_, rate_.burst()) &&
+           caller.refusals.allows(s_.now, kRefusedCallRate, kRefusedCallRate.burst());
+  });
+}
+
+}  // namespace quorumor

@@ -1,0 +1,110 @@
+#include "services/calls/operations.h"
+
+#include "services/calls/calls.h"
+#include "services/events/event_rules.h"
+#include "services/operations/route_of.h"
+#include "wire/event_names.h"
+
+namespace quorumor {
+namespace {
+
+Fallible<void> check_call_name(std::string_view name) {
+  if (!is_event_name(name)) return misuse(std::string("a call's name must be ") + kEventNameRule);
+  return check_application_name(name);
+}
+
+NoticeType call_notice() {
+  const auto has_name = [](const Report& call, std::string_view name) { return name.empty() || name == call.topic(); };
+  return {.kind = kCallNotice,
+          .name = "call",
+          .text = "A member calls this node. Only handlers get it: calls are neither logged nor streamed.",
+          .level = LogLevel::debug,
+          .sentence =
+              [](const Report& call) { return "call " + call.topic() + " from " + member_text(call.delivery()); },
+          .triggers = {{"call", has_name, "NAME", check_call_name}}};
+}
+
+std::vector<Gauge> call_gauges(const Services& services) {
+  const Calls& calls = services.get<Calls>();
+  return {{"calls_open", "Calls of this node that wait for their result.", calls.outgoing.open()},
+          {"calls_running", "Calls to this node whose handlers have not ended.", calls.incoming.running()},
+          {"call_memory_bytes", "Bytes of large requests and answers that this node holds.",
+           calls.outgoing.memory_used() + calls.incoming.memory_used()}};
+}
+
+void write_call_line(const OperationNews& news, LineQueue& lines) {
+  if (const auto* const result = std::any_cast<CallNews>(&news.result)) {
+    const Payload payload = result->payload ? result->payload : make_payload(std::string());
+    api::CallAnswer answer{to_string(result->ending), "", payload_encoding(bytes_of(payload))};
+    if (result->ending != CallEnding::answered) {
+      answer.code = to_string(result->code);
+      answer.reason = result->reason;
+    }
+    lines.add(api::json_text(answer), "payload", payload, answer.payload_encoding);
+  }
+  lines.end();
+}
+
+}  // namespace
+
+const char* to_string(CallEnding ending) noexcept {
+  switch (ending) {
+    case CallEnding::answered: return "answered";
+    case CallEnding::failed: return "failed";
+    case CallEnding::refused: return "refused";
+    case CallEnding::no_handler: return "no_handler";
+    case CallEnding::not_sent: return "not_sent";
+    case CallEnding::may_have_run: break;
+  }
+  return "may_have_run";
+}
+
+Fallible<void> CallMember::validate() {
+  BOOST_OUTCOME_TRYV(read_member_name("member", member));
+  return check_call_name(name);
+}
+
+Fallible<void> CallMember::check(const Services& /*services*/) const {
+  static_assert(limits::kLargePayload == 16U << 20 && kCallTimeoutMax == 1h, "the messages below say so");
+  BOOST_OUTCOME_TRYV(check_call_name(name));
+  if (const std::size_t size = bytes_of(payload).size(); size > limits::kLargePayload) {
+    return misuse("the payload has " + std::to_string(size) + " bytes, and a call carries 16 MiB at most; split it");
+  }
+  if (timeout() < 1ms || timeout() > kCallTimeoutMax) return misuse("a call's timeout must be between 1ms and 1h");
+  if (member.empty() || !std::ranges::all_of(member, [](char c) { return c > ' ' && c <= '~'; })) {
+    return misuse("a call needs a member's name or id; see `quorumor members`");
+  }
+  return success();
+}
+
+Fallible<void> CallMember::begin(const Services& services, Ticket ticket) const {
+  BOOST_OUTCOME_TRYV(check(services));
+  services.get<Calls>().begin(*this, ticket);
+  return success();
+}
+
+// A LineQueue encodes a large answer in pieces, so the protocol's thread is not blocked.
+Fallible<RouteAnswer> CallMember::serve(const RouteContext& context) const {
+  const auto lines = std::make_shared<LineQueue>(2 * limits::kLargePayload);
+  BOOST_OUTCOME_TRYV(context.stream(*this, lines, write_call_line));
+  return RouteAnswer{.lines = lines};
+}
+
+Fallible<NoResult> CancelCall::run(const Services& services) const {
+  services.get<Calls>().outgoing.cancel(handle);
+  return NoResult{};
+}
+
+Fallible<NoResult> AnswerCall::run(const Services& services) const {
+  services.get<Calls>().incoming.answer(*this);
+  return NoResult{};
+}
+
+const ServiceInterface& calls_interface() {
+  static const ServiceInterface offered{.routes = {route_of<CallMember>()},
+                                        .notices = {call_notice()},
+                                        .gauges = call_gauges};
+  return offered;
+}
+
+}  // namespace quorumor

@@ -1,0 +1,237 @@
+#include "services/calls/outgoing_calls.h"
+
+#include "membership/parts/names.h"
+#include "membership/streams/channels.h"
+#include "services/events/commands.h"
+
+namespace quorumor {
+namespace {
+
+CallNews news_of_call_answer(const std::string& member, CallEnding ending, Payload payload) {
+  if (has_payload(ending) && !payload) payload = make_payload(std::string());
+  switch (ending) {
+    case CallEnding::answered: break;
+    case CallEnding::failed: return {ending, payload, ErrorCode::failed, "the handler of " + member + " has failed"};
+    case CallEnding::refused:
+      return {ending, nullptr, ErrorCode::refused,
+              "a rule of " + member + " refuses this call; see `quorumor access` there"};
+    case CallEnding::no_handler:
+      return {ending, nullptr, ErrorCode::not_found, member + " has no handler for calls of this name and size"};
+    case CallEnding::not_sent:
+      return {ending, nullptr, ErrorCode::busy, member + " is busy or leaving, and has not run the call; try again"};
+    case CallEnding::may_have_run:
+      return {ending, nullptr, ErrorCode::busy,
+              member + " has run the call, but had no memory for the answer; ask for fewer large answers at once"};
+  }
+  return {ending, std::move(payload)};
+}
+
+}  // namespace
+
+OutgoingCalls::OutgoingCalls(const ServiceHost& host, std::size_t memory_max)
+    : s_(host), counters_(host.own_counters), memory_max_(memory_max) {}
+
+// --- requests ---
+
+// Also fails if this node cannot make the call now.
+Fallible<const Member*> OutgoingCalls::find_callee(const CallMember& call) const {
+  if (s_.leaving || s_.silent) return to_failure(BroadcastError::ending);
+  if (!s_.joined) return to_failure(BroadcastError::not_joined);
+  const Member* const found = find_by_name_or_id(s_, call.member);
+  if (found == nullptr) return not_found("there is no member '" + call.member + "'; see `quorumor members`");
+  if (shares_name(s_, *found) && call.member != to_hex(found->id())) {
+    return not_found("several members are named '" + call.member +
+                     "'; give the id of one, from `quorumor members --detailed`");
+  }
+  if (open_.size() >= kOpenCallsMax) {
+    return fail(ErrorCode::busy,
+                std::to_string(kOpenCallsMax) + " calls of this node are open; wait until some have ended");
+  }
+  const std::size_t size = bytes_of(call.payload).size();
+  if (needs_pieces(size) && requests_.used + size > memory_max_ / 2) {
+    return fail(ErrorCode::busy, "unsent requests use half of payload_memory; wait until some calls have ended");
+  }
+  return found;
+}
+
+std::optional<CallId> OutgoingCalls::begin(const CallMember& call, Ticket ticket, bool may_be_nested) {
+  ++counters_["calls_made"];
+  const auto found = find_callee(call);
+  if (!found) {
+    report(ticket, {CallEnding::not_sent, nullptr, found.error().code, found.error().message});
+    return std::nullopt;
+  }
+  const Member& to = *found.value();
+  const CallId id = ++last_id_;
+  const Instant deadline = s_.now + call.timeout();
+  open_.emplace_hint(open_.end(), id, Open{ticket, call.handle, to.id(), s_.now, deadline, may_be_nested});
+  deadlines_.emplace_hint(deadlines_.end(), deadline, id);
+  nested_ += may_be_nested ? 1 : 0;
+  Callee& callee = callees_[to.id()];
+  if (callee.name.empty()) callee.name = reported_name(to);
+  ++callee.open;
+  if (&to == s_.self) return id;
+  const std::size_t size = bytes_of(call.payload).size();
+  CallWriter& writer = needs_pieces(size) ? callee.large : callee.small;
+  writer.add(id,
+             {.id = id, .deadline = deadline, .name = call.name, .payload = call.payload, .charge = {requests_, size}},
+             s_.now);
+  write(to.id());
+  return std::nullopt;
+}
+
+void OutgoingCalls::write(const NodeId& to) {
+  const auto found = callees_.find(to);
+  if (found == callees_.end()) return;
+  Callee& callee = found->second;
+  if (callee.small.is_idle() && callee.large.is_idle()) return;
+  Channels& channels = s_.services.channels();
+  const Member* const member = s_.table.find(to);
+  switch (member != nullptr ? channels.connect_for_calls(*member, kRequestChannel) : CallRoute::unreachable) {
+    case CallRoute::ready:
+      callee.small.write(channels, *member, s_.now);
+      return callee.large.write(channels, *member, s_.now);
+    case CallRoute::pending: return;
+    case CallRoute::unsupported:
+      return give_up_on(to, ErrorCode::unsupported, "its release has no calls; upgrade it, or use a query");
+    case CallRoute::unreachable:
+      return give_up_on(to, ErrorCode::unavailable, "it is not running, or has no usable address; see `quorumor why`");
+  }
+}
+
+// --- answers ---
+
+bool OutgoingCalls::is_open(const NodeId& to, CallId id) const {
+  const auto found = open_.find(id);
+  return found != open_.end() && found->second.to == to;
+}
+
+void OutgoingCalls::on_answer(const NodeId& from, CallId id, CallEnding ending, Payload payload) {
+  if (is_open(from, id))
+    finish(open_.find(id), news_of_call_answer(callees_.at(from).name, ending, std::move(payload)));
+}
+
+// An answer to a call that has ended is dropped, and so are its pieces.
+std::optional<Reading> OutgoingCalls::on_message(const Member& from, const CallMessage& message) {
+  if (message.type == CallMessage::Type::answer_piece) {
+    const auto callee = callees_.find(from.id());
+    return callee != callees_.end() ? on_piece(from.id(), callee->second, message.data) : Reading::taken;
+  }
+  if (!needs_pieces(message.size)) {
+    on_answer(from.id(), message.id, message.ending, make_payload(message.data));
+    return Reading::taken;
+  }
+  if (is_open(from.id(), message.id)) {
+    Callee& callee = callees_.at(from.id());
+    if (callee.arriving) return std::nullopt;
+    if (!memory_queue_.has_turn(from.id(), answers_.used + message.size <= memory_max_ / 2)) return Reading::paused;
+    callee.arriving.emplace(ArrivingAnswer{message.id, message.ending, {message, answers_, s_.now}});
+  }
+  memory_queue_.leave(from.id());
+  return Reading::taken;
+}
+
+std::optional<Reading> OutgoingCalls::on_piece(const NodeId& from, Callee& callee, Bytes piece) {
+  if (!callee.arriving) return Reading::taken;
+  ArrivingAnswer& answer = *callee.arriving;
+  switch (answer.payload.add(piece, s_.now)) {
+    case ArrivingPayload::State::incomplete: break;
+    case ArrivingPayload::State::complete: on_answer(from, answer.id, answer.ending, answer.payload.take()); break;
+    case ArrivingPayload::State::abandoned: callee.arriving.reset(); break;
+    case ArrivingPayload::State::malformed: return std::nullopt;
+  }
+  return Reading::taken;
+}
+
+void OutgoingCalls::resume_waiting() {
+  if (const auto member = memory_queue_.next_to_wake(answers_.used))
+    resume_call_channels(s_.services.channels(), *member);
+}
+
+// --- endings ---
+
+void OutgoingCalls::report(Ticket ticket, CallNews news) {
+  if (news.ending != CallEnding::answered) ++counters_["calls_unanswered"];
+  if (ticket != kNoTicket) s_.out.push(OperationNews{ticket, std::move(news)});
+}
+
+void OutgoingCalls::finish(OpenMap::iterator call, CallNews news) {
+  const CallId id = call->first;
+  Callee& callee = callees_.at(call->second.to);
+  --callee.open;
+  for (CallWriter* const writer : {&callee.small, &callee.large}) {
+    writer->remove(id);
+    // This resets the member's estimate of how long requests have waited, so that an error in it cannot last.
+    if (callee.open == 0) writer->forget_last_request();
+  }
+  if (callee.arriving && callee.arriving->id == id) callee.arriving.reset();
+  nested_ -= call->second.may_be_nested ? 1 : 0;
+  deadlines_.erase({call->second.deadline, id});
+  report(call->second.ticket, std::move(news));
+  open_.erase(call);
+}
+
+void OutgoingCalls::give_up(OpenMap::iterator call, ErrorCode code, std::string_view why) {
+  const Callee& callee = callees_.at(call->second.to);
+  const bool is_unsent = callee.is_unsent(call->first);
+  finish(call, {is_unsent ? CallEnding::not_sent : CallEnding::may_have_run, nullptr, code,
+                "the call to " + callee.name + (is_unsent ? " was not sent: " : " may have run: ") + std::string(why)});
+}
+
+void OutgoingCalls::give_up_on(const NodeId& member, ErrorCode code, std::string_view why) {
+  for (auto next = open_.begin(); next != open_.end();) {
+    const auto call = next++;
+    if (call->second.to == member) give_up(call, code, why);
+  }
+}
+
+void OutgoingCalls::cancel(std::uint64_t handle) {
+  const auto call = std::ranges::find(open_, handle, [](const auto& entry) { return entry.second.handle; });
+  if (handle != 0 && call != open_.end()) give_up(call, ErrorCode::cancelled, "it was cancelled");
+}
+
+void OutgoingCalls::end_all() {
+  while (!open_.empty()) give_up(open_.begin(), ErrorCode::closed, "this node is ending");
+}
+
+void OutgoingCalls::on_closed(const NodeId& member) {
+  memory_queue_.leave(member);
+  const auto found = callees_.find(member);
+  if (found == callees_.end()) return;
+  Callee& callee = found->second;
+  callee.small.rewind();
+  callee.large.rewind();
+  callee.arriving.reset();
+  for (auto next = open_.begin(); next != open_.end();) {
+    const auto call = next++;
+    if (call->second.to != member) continue;
+    if (!callee.is_unsent(call->first)) {
+      give_up(call, ErrorCode::interrupted, "the connection closed before the answer came");
+    } else if (s_.now >= call->second.began + kRedialFor) {
+      give_up(call, ErrorCode::unavailable, "the connection has failed; see `quorumor why`");
+    }
+  }
+}
+
+// --- timers ---
+
+std::optional<Instant> OutgoingCalls::next_deadline() const {
+  return deadlines_.empty() ? std::nullopt : std::optional(deadlines_.begin()->first);
+}
+
+void OutgoingCalls::expire() {
+  while (!deadlines_.empty() && deadlines_.begin()->first <= s_.now) {
+    give_up(open_.find(deadlines_.begin()->second), ErrorCode::timed_out, "its timeout has ended");
+  }
+}
+
+void OutgoingCalls::sweep(std::set<NodeId>& stalled) {
+  std::erase_if(callees_, [](const auto& entry) { return entry.second.open == 0 && entry.second.large.is_idle(); });
+  for (const auto& [id, callee] : callees_) {
+    write(id);
+    if (callee.open > 0) s_.services.channels().keep_for_calls(id);
+    if (callee.arriving && s_.now >= callee.arriving->payload.moved_at() + kCallStallMax) stalled.insert(id);
+  }
+}
+
+}  // namespace quorumor

@@ -1,0 +1,89 @@
+// The calls that this node makes: from CallMember to their one result.
+//
+//  * A request stays here until the connection is open and its channel has room. Until its last byte is in the channel,
+//    the call can end as `not_sent`. No request is sent twice.
+//  * Small answers are always read. A large one waits only for other large answers to arrive, never for a handler.
+//  * Unsent large requests may use half of payload_memory, and arriving large answers the other half.
+#pragma once
+
+#include "services/calls/call_limits.h"
+#include "services/calls/call_writer.h"
+
+#include <set>
+
+namespace quorumor {
+
+class OutgoingCalls {
+ public:
+  // A member that many dial at once refuses some of them. So an unsent call outlives a closed connection this long.
+  static constexpr Duration kRedialFor = 1s;
+
+  OutgoingCalls(const ServiceHost& host, std::size_t memory_max);
+
+  // Returns the id if this node calls itself: the caller of this function must then deliver the request.
+  // `may_be_nested`: a handler of this node is running, and may wait for this call.
+  std::optional<CallId> begin(const CallMember& call, Ticket ticket, bool may_be_nested);
+  void cancel(std::uint64_t handle);
+  void end_all();
+  // Does nothing unless that call to that member is open.
+  void on_answer(const NodeId& from, CallId id, CallEnding ending, Payload payload);
+
+  // Takes an answer or a piece of one. Empty if the member has broken the protocol.
+  std::optional<Reading> on_message(const Member& from, const CallMessage& message);
+  void write(const NodeId& to);
+  void on_closed(const NodeId& member);
+  void resume_waiting();
+  void expire();
+  std::optional<Instant> next_deadline() const;
+  // Dials again, keeps connections open, and adds the members whose transfers have stalled.
+  void sweep(std::set<NodeId>& stalled);
+
+  bool is_unused() const noexcept { return callees_.empty(); }
+  std::size_t open() const noexcept { return open_.size(); }
+  std::size_t nested() const noexcept { return nested_; }
+  std::size_t memory_used() const noexcept { return requests_.used + answers_.used; }
+
+ private:
+  struct Open {
+    Ticket ticket = kNoTicket;
+    std::uint64_t handle = 0;
+    NodeId to{};
+    Instant began{}, deadline{};
+    bool may_be_nested = false;
+  };
+  using OpenMap = std::map<CallId, Open>;
+  struct ArrivingAnswer {
+    CallId id;
+    CallEnding ending;
+    ArrivingPayload payload;
+  };
+  struct Callee {
+    std::string name;
+    std::size_t open = 0;
+    CallWriter small{kRequestChannel}, large{kLargeRequestChannel};
+    std::optional<ArrivingAnswer> arriving;
+
+    bool is_unsent(CallId id) const { return small.holds(id) || large.holds(id); }
+  };
+
+  Fallible<const Member*> find_callee(const CallMember& call) const;
+  bool is_open(const NodeId& to, CallId id) const;
+  std::optional<Reading> on_piece(const NodeId& from, Callee& callee, Bytes piece);
+  void give_up(OpenMap::iterator call, ErrorCode code, std::string_view why);
+  void give_up_on(const NodeId& member, ErrorCode code, std::string_view why);
+  void finish(OpenMap::iterator call, CallNews news);
+  void report(Ticket ticket, CallNews news);
+
+  Needs<ReadsClock, ReadsSelf, ReadsTable, ReadsJoined, ReadsLeaving, ReadsSilent, UsesOutputs, UsesServices> s_;
+  OwnCounters<kCallCounters> counters_;
+  std::size_t memory_max_;
+  CallAccount requests_, answers_;
+  CallMemoryQueue memory_queue_;
+  std::map<NodeId, Callee> callees_;  // has the member of each open call; only `sweep` removes entries
+  OpenMap open_;
+  std::set<std::pair<Instant, CallId>> deadlines_;
+  std::size_t nested_ = 0;
+  CallId last_id_ = 0;
+};
+
+}  // namespace quorumor

@@ -1,0 +1,264 @@
+// Calls in simulated clusters.
+#include "services/calls/calls.h"
+#include "services/access/access.h"
+#include "services/payloads/payload_lab.h"
+#include "sim/cast/guards.h"
+
+using namespace quorumor;
+using namespace quorumor::test;
+
+namespace {
+
+struct CallLab : Site {
+  std::map<Ticket, CallNews> results;
+  std::vector<sim::Recorded> delivered;
+  Ticket tickets = 0;
+  bool echoes = true;  // otherwise the test answers
+
+  explicit CallLab(std::size_t members, decltype(Config::of_services) settings = {}) : Site(0) {
+    config.of_services = std::move(settings);
+    config.streams_max = 16;
+    for (std::size_t i = 0; i < members; ++i) add(std::nullopt);
+    settle(5s);
+    world.set_operation_listener([this](Index, const OperationNews& news) {
+      CHECK(results.emplace(news.ticket, news.as<CallNews>().value()).second);
+    });
+    world.set_listener([this](const sim::Recorded& r) {
+      if (r.event.kind != kCallNotice) return;
+      if (echoes) world.call_at(world.now(), [this, at = delivered.size()] { echo(at); });
+      delivered.push_back(r);
+    });
+  }
+
+  void run(Index node, const AnyOperation& operation, Ticket ticket = kNoTicket) {
+    world.act(node, [&](NodeCore& core) { return core.call(world.now_of(node), operation, ticket).value(); });
+  }
+  Ticket call(Index from, Index to, std::size_t size = 8, std::chrono::milliseconds timeout = 60s,
+              std::string name = "get") {
+    ++tickets;
+    run(from, CallMember{"n" + std::to_string(to), std::move(name), sample_payload(size), timeout, tickets}, tickets);
+    return tickets;
+  }
+  void answer(std::size_t at, CallEnding ending, Payload payload = nullptr) {
+    run(delivered.at(at).node, AnswerCall{delivered.at(at).delivery.sequence, ending, std::move(payload)});
+  }
+  void echo(std::size_t at) { answer(at, CallEnding::answered, make_payload(delivered.at(at).delivery.data())); }
+  // The ending and its code, such as "not_sent busy".
+  std::string outcome(Ticket ticket, Duration limit = 1s) {
+    if (!world.run_until([&] { return results.contains(ticket); }, limit)) return "open";
+    const CallNews& news = results.at(ticket);
+    return to_string(news.ending) + (has_payload(news.ending) ? "" : std::string(" ") + to_string(news.code));
+  }
+  bool answers_all(Duration limit) {
+    const auto is_answered = [](const auto& entry) { return entry.second.ending == CallEnding::answered; };
+    return world.run_until([&] { return results.size() == tickets; }, limit) &&
+           std::ranges::all_of(results, is_answered);
+  }
+  std::size_t delivered_after(Duration time) {
+    world.run_for(time);
+    return delivered.size();
+  }
+  void forge(Index from, Index to, ChannelId channel, const CallMessage& message) {
+    CallMessageBuffer buffer;
+    sim::with_core(world, from, [&](auto& core) {
+      core.channels.send(member(to, from), channel, encode_call_message(message, buffer));
+    });
+  }
+  Calls& calls(Index node) { return state(node).services.get<Calls>(); }
+  std::uint64_t count(Index node, const char* name) { return counter_named(state(node).counters, name); }
+};
+
+}  // namespace
+
+TEST_CASE("a call of each size is answered by a member, or by this node itself") {
+  CallLab lab(2);
+  for (const std::size_t size : {0U, 512U, 513U, 16'384U, 16'385U, 32'768U, 500'000U}) {
+    for (const Site::Index to : {1U, 0U}) {
+      CAPTURE(size);
+      REQUIRE(lab.outcome(lab.call(0, to, size)) == "answered");
+      CHECK((*lab.results.at(lab.tickets).payload == *sample_payload(size)));
+      CHECK(lab.delivered.back().node == to);
+      CHECK((lab.delivered.back().delivery.large != nullptr) == (size > 512));
+    }
+  }
+  CHECK(lab.delivered_after(2s) == lab.tickets);
+  CHECK(lab.calls(0).outgoing.memory_used() + lab.calls(1).incoming.memory_used() == 0);
+  CHECK_FALSE(lab.calls(0).next_deadline());
+  CHECK_FALSE(lab.calls(1).next_deadline());
+}
+
+TEST_CASE("a call's result says whether it may have run") {
+  CallLab lab(2);
+  lab.echoes = false;
+  CHECK(lab.outcome(lab.call(0, 7)) == "not_sent not_found");
+  CHECK(lab.outcome(lab.call(0, 1, 8, 1ms)) == "not_sent timed_out");
+  CHECK(lab.outcome(lab.call(0, 1, 8, 500ms)) == "may_have_run timed_out");
+  lab.run(0, CancelCall{lab.call(0, 1, kMiB)});
+  CHECK(lab.outcome(lab.tickets) == "not_sent cancelled");
+  lab.run(0, CancelCall{lab.call(0, 1)});
+  CHECK(lab.outcome(lab.tickets) == "may_have_run cancelled");
+  REQUIRE(lab.delivered_after(1s) == 2);
+  CHECK(lab.calls(1).incoming.memory_used() == 0);
+  lab.call(0, 1);
+  REQUIRE(lab.delivered_after(1s) == 3);
+  lab.answer(2, CallEnding::no_handler);
+  CHECK(lab.outcome(lab.tickets) == "no_handler not_found");
+  lab.call(0, 1);
+  lab.world.run_for(1s);
+  lab.world.crash(1);
+  CHECK(lab.outcome(lab.tickets, 20s) == "may_have_run interrupted");
+  CHECK(lab.outcome(lab.call(0, 1), 10s) == "not_sent unavailable");
+}
+
+TEST_CASE("a restarted caller does not get the answer to its former call of the same id") {
+  CallLab lab(2);
+  lab.echoes = false;
+  lab.call(1, 0);
+  lab.world.run_for(1s);
+  lab.world.restart(1);
+  lab.settle(5s);
+  lab.call(1, 0);
+  REQUIRE(lab.delivered_after(2s) == 2);
+  lab.echo(0);
+  CHECK(lab.outcome(lab.tickets) == "open");
+}
+
+TEST_CASE("small calls keep their order and overtake a large transfer") {
+  CallLab lab(2, {{"call_slots", 64}});
+  const Ticket large = lab.call(0, 1, 8 * kMiB);
+  for (std::size_t size = 0; size < 600; ++size) lab.call(0, 1, size);
+  REQUIRE(lab.outcome(lab.tickets) == "answered");
+  REQUIRE(lab.delivered.size() == 600);
+  CHECK(std::ranges::is_sorted(lab.delivered, {}, [](const auto& r) { return r.delivery.data().size(); }));
+  CHECK(lab.outcome(large, 30s) == "answered");
+}
+
+TEST_CASE("a caller gets no slot back by cancelling or reconnecting, and blocks no other caller") {
+  CallLab lab(3, {{"call_slots", 4}});
+  lab.echoes = false;
+  for (int round = 0; round < 3; ++round) {
+    lab.world.reset_streams(0);
+    lab.world.run_for(2s);
+    for (int i = 0; i < 10; ++i) lab.call(0, 1);
+    CHECK(lab.delivered_after(1s) == 4);
+    for (Ticket ticket = 1; ticket <= lab.tickets; ++ticket) lab.run(0, CancelCall{ticket});
+  }
+  lab.call(2, 1);
+  CHECK(lab.delivered_after(1s) == 5);
+  lab.echo(0);
+  CHECK(lab.delivered_after(1ms) == 6);
+}
+
+TEST_CASE("a call whose deadline passes while it waits for a slot does not run") {
+  CallLab lab(2, {{"call_slots", 1}});
+  lab.echoes = false;
+  for (int i = 0; i < 5; ++i) lab.call(0, 1, 8, 1s);
+  lab.call(0, 1, 9, 10s);
+  lab.world.run_for(3s);
+  lab.echo(0);
+  REQUIRE(lab.delivered_after(1s) == 2);
+  CHECK(lab.count(1, "calls_expired") == 4);
+  CHECK(lab.delivered.back().delivery.ttl < 7100ms);
+}
+
+TEST_CASE("calls wait for their rate, and refused calls for a lower one") {
+  CallLab lab(3, {{"call_rate", 400}});
+  for (int i = 0; i < 1000; ++i) lab.call(1, 2);
+  CHECK(lab.delivered_after(1s) <= 800);
+  CHECK(lab.answers_all(1s));
+  lab.state(2).services.get<Access>().set_rules(sim::rules_of_guards());
+  CHECK(lab.outcome(lab.call(1, 2, kMiB, 60s, "role-get")) == "refused refused");
+  for (int i = 0; i < 600; ++i) lab.call(1, 2, 8, 60s, "role-get");
+  CHECK(lab.delivered_after(2s) == 1000);
+  CHECK(lab.count(2, "calls_refused") < 530);
+  CHECK(lab.outcome(lab.tickets, 2s) == "refused refused");
+  CHECK(lab.outcome(lab.call(0, 2, 8, 60s, "role-get")) == "answered");  // a keymaster
+}
+
+TEST_CASE("two full nodes whose handlers call back do not deadlock") {
+  CallLab lab(2, {{"call_slots", 2}});
+  lab.echoes = false;
+  for (Site::Index i = 0; i < 40; ++i) lab.call(i % 2, 1 - i % 2, 8, 60s, "outer");
+  std::map<Ticket, std::size_t> waiting;  // for each call back, the delivery that it answers
+  for (std::size_t step = 0, next = 0; step < 200; ++step) {
+    for (const std::size_t end = lab.delivered_after(10ms); next < end; ++next) {
+      const Site::Index node = lab.delivered[next].node;
+      if (lab.delivered[next].delivery.topic == "outer") {
+        waiting[lab.call(node, 1 - node)] = next;
+      } else {
+        lab.echo(next);
+      }
+    }
+    for (const auto& [ticket, outer] : waiting) {
+      if (lab.results.contains(ticket)) lab.echo(outer);
+    }
+  }
+  CHECK(lab.answers_all(1s));
+}
+
+TEST_CASE("a request that stalls holds its memory only until the deadline for progress") {
+  CallLab lab(3, {{"payload_memory", 32 * kMiB}});
+  const ByteVector piece(kCallPieceMax);
+  lab.forge(0, 1, kLargeRequestChannel, {.size = limits::kLargePayload, .timeout = 1h, .name = "put", .data = piece});
+  lab.world.run_for(1s);
+  const Ticket large = lab.call(2, 1, 100'000);
+  CHECK(lab.outcome(lab.call(2, 1)) == "answered");
+  CHECK(lab.outcome(large) == "open");
+  SUBCASE("silence") { lab.world.run_for(kCallStallMax); }
+  SUBCASE("a short piece") {
+    lab.forge(0, 1, kLargeRequestChannel, {.type = CallMessage::Type::request_piece, .data = as_bytes("x")});
+  }
+  CHECK(lab.outcome(large) == "answered");
+  CHECK(lab.count(1, "call_connections_closed") == 1);
+}
+
+TEST_CASE("answers that a caller does not read stay within its share of memory") {
+  CallLab lab(2, {{"payload_memory", 32 * kMiB}});
+  lab.echoes = false;
+  for (int i = 0; i < 40; ++i) lab.call(0, 1);
+  REQUIRE(lab.delivered_after(1s) == 40);
+  lab.world.set_pause(0, true);
+  const Payload answer = sample_payload(kMiB);
+  for (std::size_t i = 0; i < 40; ++i) lab.answer(i, CallEnding::answered, answer);
+  CHECK(lab.calls(1).incoming.memory_used() == 24 * kMiB);
+  CHECK(lab.count(1, "call_answers_dropped") == 16);
+  lab.world.run_for(kCallStallMax + 1s);
+  CHECK(lab.calls(1).incoming.memory_used() == 0);
+}
+
+TEST_CASE("an open call keeps its connection, and only its receiver can answer it") {
+  CallLab lab(3);
+  lab.echoes = false;
+  const Ticket ticket = lab.call(0, 1, 8, 1h);
+  lab.forge(2, 0, kAnswerChannel, {.type = CallMessage::Type::answer, .id = 1});
+  CHECK(lab.outcome(ticket, Channels::kIdle + 10s) == "open");
+  sim::with_core(lab.world, 0, [](auto& core) { core.channels.reopen_all(); });
+  lab.world.run_for(2s);
+  lab.world.leave(1);
+  lab.world.run_for(1s);
+  lab.answer(0, CallEnding::failed);
+  CHECK(lab.outcome(ticket) == "failed");
+}
+
+TEST_CASE("a node has calls open with more members than streams_max") {
+  CallLab lab(20);
+  lab.echoes = false;
+  for (Site::Index i = 2; i < 20; ++i) {
+    lab.call(0, i);
+    lab.call(i, 1);
+  }
+  CHECK(lab.delivered_after(2s) == lab.tickets);
+  CHECK(lab.results.empty());
+  CHECK(lab.syncs(0, 1));
+}
+
+TEST_CASE("calls that fill a relay make nobody suspect") {
+  CallLab lab(2);
+  const Site::Index first = lab.hide(sim::NatKind::symmetric), second = lab.hide(sim::NatKind::symmetric);
+  lab.settle(15s);
+  const std::uint64_t accusations = lab.total(&Counters::accusations_signed);
+  lab.call(first, second, 2 * kMiB);
+  for (int i = 0; i < 200; ++i) lab.call(second, first, 4'000);
+  CHECK(lab.answers_all(40s));
+  CHECK(lab.total(&Counters::accusations_signed) == accusations);
+}
