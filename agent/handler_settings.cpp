@@ -121,7 +121,8 @@ std::string_view handlers_doc() noexcept {
   return "Programs that the agent runs when something happens, a [[handler]] for each, 16 at most; scripts that were "
          "written for Serf run unchanged. docs/reference/handlers.md describes what a program gets, and when events "
          "are dropped. `on`: member-join, member-leave, member-failed, member-update, member-reap, user, user:NAME, * "
-         "for all of these, quorum:NAME for events that no member can cause alone, message:NAME, state:PREFIX, view, "
+         "for all of these, quorum:NAME for events that no member can cause alone, message:NAME, state:PREFIX, "
+         "call:NAME, view, "
          "leader, or any word that `quorumor events` prints. `command`: a program and its arguments; `shell` in its "
          "place: a line for /bin/sh. `timeout`: after it the program is killed, from 100ms to 1h. `pool`: the pools "
          "whose events it gets, or \"*\"; by default the first. SIGHUP applies changes.";

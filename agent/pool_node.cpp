@@ -448,6 +448,7 @@ void PoolNode::close_runtime() {
 }
 
 void PoolNode::on_event(const Report& event, WallTime at) {
+  if (event->kind == kCallNotice) return handlers_->on_event(event);
   const Sentence sentence = admin_->on_event(event, at);
   note(sentence.level, event_name(event->kind), sentence.text, event->name);
   if (read_only_) read_only_->announce();

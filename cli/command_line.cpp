@@ -50,6 +50,7 @@ void add_commands(CLI::App& app, Chosen& chosen, const Program& program) {
   add_client_commands(app, chosen);
   add_event_command(app, chosen);
   add_query_command(app, chosen);
+  add_call_command(app, chosen);
   add_send_command(app, chosen);
   add_state_commands(app, chosen);
   add_signers_command(app, chosen);
@@ -113,7 +114,7 @@ void group_commands(CLI::App& app) {
       {"Work with members", {"members", "sites", "tags", "forget", "view", "leader", "owners", "lead"}},
       {"Monitor a node", {"status", "check", "access", "metrics", "monitor", "events", "dashboard"}},
       {"Troubleshoot", {"why", "peers", "sync", "reachability", "rtt", "audit", "verify", "decode", "doctor", "debug"}},
-      {"Send and share data", {"event", "signers", "query", "send", "state", "payloads", "render"}},
+      {"Send and share data", {"event", "signers", "query", "call", "send", "state", "payloads", "render"}},
       {"Manage keys and admission", {"export", "apply", "keys", "evict", "authority", "root", "node"}},
       {"Get help", {"version", "help", "completion", "man-pages"}},
       {kFormerCommands, {"succeed"}}};

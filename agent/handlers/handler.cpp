@@ -76,6 +76,7 @@ Fallible<void> check_topic(const Trigger& trigger) {
 }  // namespace
 
 std::string_view serf_word(const Report& event) noexcept {
+  if (event->kind == kCallNotice) return kQuery;
   switch (event->kind) {
     case Event::Kind::joined:  // Serf tells a node's handlers of the node itself too
     case Event::Kind::member_recovered:
@@ -103,6 +104,7 @@ bool Trigger::matches(const Report& event, Vocabulary vocabulary) const {
     if (vocabulary == Vocabulary::serf || event->kind != declared->kind) return false;
     return declared->matches == nullptr || declared->matches(event, topic);
   }
+  if (event->kind == kCallNotice && event.large()) return false;  // handlers of queries rely on their size limit
   if (!topic.empty() && topic != event.topic()) return false;
   if (word == kQuorum) return event->kind == Delivery::Kind::user_event && event.delivery().needs_quorum;
   if (vocabulary != Vocabulary::serf && word == event_name(event->kind)) return true;

@@ -35,6 +35,12 @@ std::string how_it_ended(const ChildProcess& process, Duration timeout, SteadyCl
   return (process.exit_code() == 0 ? "done" : process.ending()) + " after " + std::to_string(ms.count()) + "ms";
 }
 
+// A handler that names calls gets a request's exact bytes. Other handlers get it like a query, with a final newline.
+std::string_view input_for(const Handler& handler, const Occasion& occasion) {
+  const bool is_exact = occasion.event->kind == kCallNotice && handler.wants(occasion.event, Vocabulary::own);
+  return is_exact ? as_text(occasion.event.delivery().data()) : occasion.standard_input();
+}
+
 }  // namespace
 
 struct HandlerRunner::Shared {
@@ -125,6 +131,7 @@ void HandlerRunner::Shared::report(HandlerReport::End end, std::string text, Que
   if (answer) {
     out.query = query->event;
     out.answer = std::move(*answer);
+    out.not_run = query->not_run;
   }
   tell(std::move(out));
 }
@@ -216,6 +223,15 @@ void HandlerRunner::Shared::start_what_waits() {
 
 void HandlerRunner::Shared::start_one(const std::shared_ptr<Lane>& lane, const Handler& handler, const Job& job) {
   std::string what = what_of(handler, job.occasion);
+  if (job.query && job.occasion.event->kind == kCallNotice) {
+    const std::lock_guard lock{mutex};
+    if (SteadyClock::now() >= job.query->deadline) {
+      ++counters.events_dropped;
+      report(HandlerReport::End::failed, what + ": not run, because the caller no longer waits", job.query.get());
+      return release(*lane);
+    }
+    job.query->not_run.reset();
+  }
   std::vector<std::string> environment = job.occasion.environment;
   if (const auto& own = job.occasion.own_environment) environment.insert(environment.end(), own->begin(), own->end());
   const Launch launch{.command = handler.command,
@@ -223,7 +239,7 @@ void HandlerRunner::Shared::start_one(const std::shared_ptr<Lane>& lane, const H
                       .deadlines = time_limit(handler.timeout),
                       .keeps_background_jobs = true,
                       .is_answer = job.query != nullptr};
-  auto process = ChildProcess::start(launch, job.occasion.standard_input());
+  auto process = ChildProcess::start(launch, input_for(handler, job.occasion));
   const std::lock_guard lock{mutex};
   if (!process) {
     ++counters.failures;
@@ -327,6 +343,7 @@ void HandlerRunner::drop_refused(FunctionRef<bool(Delivery&)> admits) {
       if (!waiting->event.is_delivery()) continue;
       Delivery& event = waiting->event.delivery();
       if (signatures_of(event) == nullptr || admits(event)) continue;
+      if (waiting->query && waiting->query->not_run) waiting->query->not_run = CallEnding::refused;
       refused.queue.splice(refused.queue.end(), lane->queue, waiting);
     }
     if (!refused.queue.empty())
@@ -400,8 +417,11 @@ bool HandlerRunner::offer(const Occasion& occasion) {
   const std::size_t wanted = takers.size();
   if (!occasion.is_about_member) {
     shared_->enqueue(takers, occasion);
-    if (occasion.event->kind == Delivery::Kind::query && !takers.empty()) {
-      const auto query = std::make_shared<Lane::Query>(Lane::Query{occasion.event.delivery(), QueryAnswer(wanted)});
+    const bool is_call = occasion.event->kind == kCallNotice;
+    if ((is_call || occasion.event->kind == Delivery::Kind::query) && !takers.empty()) {
+      const Delivery& asked = occasion.event.delivery();
+      const auto query = std::make_shared<Lane::Query>(
+          Lane::Query{asked, QueryAnswer(wanted, is_call), SteadyClock::now() + asked.ttl});
       for (std::size_t i = takers.size(); i < wanted; ++i) query->answer.on_end(false, {});  // these had no room
       for (Lane* const lane : takers) lane->queue.back().query = query;
     }

@@ -13,6 +13,7 @@
 #include "agent/handlers/query_answer.h"
 #include "agent/process/program_output.h"
 #include "base/function_ref.h"
+#include "services/calls/operations.h"
 
 #include <functional>
 #include <memory>
@@ -26,6 +27,7 @@ struct HandlerReport {
   // one byte, which tells the core to mark the answer as truncated.
   std::optional<Delivery> query = {};
   QueryAnswer::Said answer{AnswerStatus::failed, {}};
+  std::optional<CallEnding> not_run = {};  // replaces `answer` if `query` is a call that no handler has started
 };
 
 class HandlerRunner {

@@ -127,13 +127,29 @@ void Handlers::tell_reports() {
     const std::lock_guard lock{mutex_};
     reports.swap(reports_);
   }
-  for (const HandlerReport& report : reports) {
+  for (HandlerReport& report : reports) {
     tell_(report);
-    if (report.query) answer_(*report.query, report.answer.status, as_bytes(report.answer.text));
+    if (!report.query) continue;
+    if (report.query->kind == kCallNotice) {
+      const CallEnding ending =
+          report.answer.status == AnswerStatus::answered ? CallEnding::answered : CallEnding::failed;
+      runtime_.begin_if_open(AnswerCall{report.query->sequence, report.not_run.value_or(ending),
+                                        make_payload(std::move(report.answer.text))});
+    } else {
+      answer_(*report.query, report.answer.status, as_bytes(report.answer.text));
+    }
   }
 }
 
+void Handlers::on_call(const Report& call) {
+  const bool is_wanted = runner_.is_wanted(call);
+  if (is_wanted && offer(occasion_of(call, std::nullopt))) return;
+  runtime_.begin_if_open(
+      AnswerCall{call.delivery().sequence, is_wanted ? CallEnding::not_sent : CallEnding::no_handler});
+}
+
 void Handlers::on_event(const Report& event) {
+  if (event->kind == kCallNotice) return on_call(event);
   if (const NoticeType* const notice = declared_notice(event->kind);
       notice != nullptr && notice->backlog != Backlog::member) {
     if (notice->split == nullptr) return offer_if_wanted(event);

@@ -32,7 +32,7 @@ class Handlers {
   // See HandlerRunner. Call it before the runtime closes, because the next agent may then open the journal.
   Fallible<std::size_t> suspend() { return runner_.suspend(); }
 
-  // Answers queries too: with what a handler prints, or that none wants the query.
+  // Answers queries and calls too: with what a handler prints, or that none wants them.
   void on_event(const Report& event);
   // As in Serf, a new handler sees later changes only: it gets no member-join for the present members.
   void replace(std::vector<Handler> handlers);
@@ -48,6 +48,7 @@ class Handlers {
   void look(bool updates_roster);
   void look_within(Duration pause);
   bool offer(Occasion occasion);  // as HandlerRunner::offer
+  void on_call(const Report& call);
   void offer_if_wanted(const Report& event);
   const SharedEnvironment& environment();
   void tell_reports();

@@ -5,6 +5,7 @@
 #include "agent/handlers/occasion.h"
 #include "agent/handlers/pending_file.h"
 #include "agent/handlers/query_answer.h"
+#include "services/calls/operations.h"
 
 #include <list>
 #include <map>
@@ -14,9 +15,12 @@
 namespace quorumor {
 
 struct Lane {
+  // A query or a call.
   struct Query {
     Delivery event;
     QueryAnswer answer;
+    std::chrono::steady_clock::time_point deadline{};          // no handler of a call starts after it
+    std::optional<CallEnding> not_run = CallEnding::not_sent;  // a call's outcome until a handler has its turn
   };
   struct Job {
     Occasion occasion;

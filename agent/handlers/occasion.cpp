@@ -60,7 +60,7 @@ Occasion occasion_of(const Report& event, const std::optional<HandlerMember>& me
   out.environment.push_back("QUORUMOR_EVENT=" + std::string(event_name(event->kind)));
   out.environment.push_back("QUORUMOR_REASON=" + event_reason(event));
   const NoticeType* const notice = declared_notice(event->kind);
-  const bool is_query = event->kind == Delivery::Kind::query;
+  const bool is_query = event->kind == Delivery::Kind::query || event->kind == kCallNotice;
   if (is_query || event->kind == Delivery::Kind::user_event) {
     const Delivery& delivery = event.delivery();
     const std::string sent_at = std::to_string(delivery.sent_at.time_since_epoch().count());
@@ -84,7 +84,7 @@ Occasion occasion_of(const Report& event, const std::optional<HandlerMember>& me
 }
 
 std::string Occasion::description() const {
-  std::string out = name() + (event.topic().empty() ? "" : ":" + event.topic());
+  std::string out = (event->kind == kCallNotice ? "call" : name()) + (event.topic().empty() ? "" : ":" + event.topic());
   if (!event.is_delivery()) return out;
   const Delivery& data = event.delivery();
   const std::string pool = data.origin_pool.empty() ? "" : data.origin_pool + "/";

@@ -26,6 +26,7 @@ void add_member_commands(CLI::App& app, Chosen& chosen);                        
 void add_event_command(CLI::App& app, Chosen& chosen);                              // event
 void add_signers_command(CLI::App& app, Chosen& chosen);                            // signers
 void add_payloads_command(CLI::App& app, Chosen& chosen);                           // payloads
+void add_call_command(CLI::App& app, Chosen& chosen);                               // call
 void add_send_command(CLI::App& app, Chosen& chosen);                               // send
 void add_state_commands(CLI::App& app, Chosen& chosen);                             // state set | get | delete | ...
 void add_query_command(CLI::App& app, Chosen& chosen);                              // query

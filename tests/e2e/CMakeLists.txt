@@ -96,6 +96,7 @@ endif()
 # Events, data and handlers
 quorumor_e2e(events LABELS main)
 quorumor_e2e(queries LABELS main)
+quorumor_e2e(calls LABELS main)
 quorumor_e2e(data LABELS main)
 quorumor_e2e(data_handlers)
 quorumor_e2e(data_recipes)

@@ -133,7 +133,7 @@ TEST_CASE("a word that is no event is refused, with what was probably meant") {
   CHECK(says("member-fialed") == "is no event; did you mean \"member-failed\"?");
   CHECK(says("") ==
         "is no event; use \"*\", member-join, member-leave, member-failed, member-update, member-reap, user:NAME, "
-        "quorum:NAME, query:NAME, message:NAME, state:PREFIX, or a word of `quorumor events`");
+        "quorum:NAME, query:NAME, message:NAME, state:PREFIX, call:NAME, or a word of `quorumor events`");
   CHECK(says("dead:x").starts_with("takes no name; these do: user:NAME"));
   CHECK(says("state:a b").find("without spaces") != std::string::npos);
   CHECK(says("user:").find("1 to 64") != std::string::npos);

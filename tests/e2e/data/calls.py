@@ -1,0 +1,110 @@
+#!/usr/bin/env python3
+"""Calls among real agents: each outcome, large payloads, handlers that call back, and a member of release 0.5.
+
+    calls.py [OLD_QUORUMOR] PATH_TO_QUORUMOR
+
+scripts/upgrade-test gives the old program."""
+import json
+import os
+import sys
+
+from agents import end_well_on_signals, wait
+from data_cluster import PATIENCE, DataCluster
+
+CONFIGURATION = """
+[[handler]]
+on = "call:echo"
+shell = "cat"
+
+[[handler]]
+on = ["query:greet", "query:guarded"]
+shell = 'read -r word && echo "$SERF_EVENT $SERF_QUERY_NAME $word from $QUORUMOR_FROM"'
+
+[[handler]]
+on = "call:broken"
+shell = "echo no disk; exit 3"
+
+[[handler]]
+on = "call:back"
+shell = '"{program}" call "$QUORUMOR_FROM" echo returned'
+
+[[handler]]
+on = "call:held"
+shell = 'cd "$QUORUMOR_DIR/.."; cat >> held; until test -e go; do sleep 0.05; done; cat held'
+
+[[allow]]
+on = ["query:guarded"]
+from = ["role:keymaster"]
+"""
+
+
+def outcome(c, caller, *words):
+    done = c.at(caller, "call", "--json", *words)
+    result = json.loads(done.stdout)
+    assert done.returncode == (result["outcome"] != "answered"), done
+    return result["outcome"], result.get("code")
+
+
+def check_answers(c):
+    assert c.ok("n1", "call", "n2", "greet", "hello") == b"query greet hello from n1\n"
+    assert c.ok("n1", "call", "n1", "echo", "myself") == b"myself"
+    assert c.ok("n1", "call", "n2", "back") == b"returned"
+    for size in (0, 513, 16 << 20):
+        payload = os.urandom(size)
+        assert c.ok("n1", "call", "n2", "echo", "--file", "-", "--timeout", "1m", given=payload) == payload, size
+    status, body = c.request("n1", "POST", "/v1/call?member=n2&name=echo", b"hi")
+    assert (status, json.loads(body)) == (200, {"outcome": "answered", "payload": "hi", "payload_encoding": "text"})
+    assert not any(event.get("event") in ("call", "query") for _, event in c.readers["n2"].events)
+
+
+def check_failures(c):
+    broken = c.at("n1", "call", "n2", "broken")
+    assert (broken.returncode, broken.stdout) == (1, b"no disk\n") and b"has failed" in broken.stderr, broken
+    assert outcome(c, "n1", "n2", "other") == ("no_handler", "not_found")
+    assert outcome(c, "n1", "n2", "greet", "x" * 513) == ("no_handler", "not_found")
+    assert outcome(c, "n1", "n2", "guarded", "x") == ("answered", None)
+    assert outcome(c, "n2", "n1", "guarded", "x") == ("refused", "refused")
+    assert outcome(c, "n1", "n9", "echo") == ("not_sent", "not_found")
+
+
+def check_expired_call_does_not_start(c):
+    def time_out(payload):
+        assert outcome(c, "n1", "n2", "held", payload, "--timeout", "100ms") == ("may_have_run", "timed_out")
+
+    wait(lambda: time_out("a") or os.path.exists(c.path("held")), PATIENCE)
+    time_out("b")
+    c.ok("n1", "call", "n2", "echo")  # calls are ordered, so "b" has arrived
+    time_out("a")  # and its deadline has passed at n2 too
+    os.mkdir(c.path("go"))
+    assert c.ok("n1", "call", "n2", "held", "c").lstrip(b"a") == b"c"
+    wait(lambda: b"\nquorumor_calls_running 0\n" in c.request("n2", "GET", "/metrics")[1], PATIENCE)
+
+
+def check_old_member(c, old):
+    new, c.program, c.more = c.program, old, ["--preset", "local"]
+    c.launch("old")
+    c.program = new
+    wait(lambda: c.all_alive(c.names), PATIENCE)
+    c.ok("old", "send", "n2", "note", "x" * 2000)  # so n2 has a connection before its call, and n1 may have none
+    for caller in ("n1", "n2"):
+        assert outcome(c, caller, "old", "echo", "--timeout", "1h") == ("not_sent", "unsupported")
+    c.ok("n1", "send", "old", "note", "y" * 2000)
+
+
+def main():
+    end_well_on_signals()
+    *olds, program = map(os.path.abspath, sys.argv[1:])
+    c = DataCluster(program, preset="lan", config=CONFIGURATION.format(program=program))
+    try:
+        c.form(2)
+        check_answers(c)
+        check_failures(c)
+        check_expired_call_does_not_start(c)
+        for old in olds:
+            check_old_member(c, old)
+    finally:
+        c.close()
+
+
+if __name__ == "__main__":
+    main()
