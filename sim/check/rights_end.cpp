@@ -25,8 +25,8 @@ class RightsEnd final : public Checker {
 
   void on_event(const Stage& stage, const Recorded& r) override {
     const Delivery& event = r.delivery;
-    const bool is_data =
-        event.kind == Event::Kind::user_event || event.kind == Event::Kind::query || event.kind == kMessageNotice;
+    const bool is_data = event.kind == Event::Kind::user_event || event.kind == Event::Kind::query ||
+                         event.kind == kMessageNotice || event.kind == kCallNotice;
     if (!is_data || event.senders.empty() || !event.origin_pool.empty() || !stage.cast.is_honest(r.node)) return;
     const auto sender = stage.world.find(event.id);
     if (!sender) return;
@@ -39,7 +39,7 @@ class RightsEnd final : public Checker {
       needed.push_back(sent->second);
     } else if (const auto* const held = CoreAccess::impl(stage.world.peek(r.node))
                                             .events.store.find({event.id, {event.generation, event.sequence}});
-               held != nullptr && event.kind != kMessageNotice) {
+               held != nullptr && event.kind != kMessageNotice && event.kind != kCallNotice) {
       serial = held->serial;
     }
     check_signer(stage, r, 0, *sender, serial, needed);

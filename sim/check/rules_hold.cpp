@@ -29,8 +29,8 @@ class RulesHold final : public Checker {
   void on_event(const Stage& stage, const Recorded& r) override {
     const Delivery& event = r.delivery;
     const Guard guard = guard_of(event.topic);
-    const bool is_data =
-        event.kind == Event::Kind::user_event || event.kind == Event::Kind::query || event.kind == kMessageNotice;
+    const bool is_data = event.kind == Event::Kind::user_event || event.kind == Event::Kind::query ||
+                         event.kind == kMessageNotice || event.kind == kCallNotice;
     if (!is_data || guard == Guard::none || !has_rules(stage, r.node) || !stage.cast.is_honest(r.node)) return;
     const World::Index sender = stage.world.find(event.id).value_or(World::kNobody);
     in_force();

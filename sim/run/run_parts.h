@@ -5,6 +5,7 @@
 #include "sim/cast/audience.h"
 #include "sim/measure/measures.h"
 #include "sim/run/applications.h"
+#include "sim/run/call_traffic.h"
 #include "sim/run/casting.h"
 #include "sim/run/guarded_traffic.h"
 #include "sim/run/lease_jobs.h"
@@ -130,7 +131,8 @@ class Run : private Watcher {
   std::unique_ptr<FarPool> far_pool_;  // null in most runs
   Applications applications_;
   GuardedTraffic guarded_traffic_;
-  std::unique_ptr<LeaseJobs> lease_jobs_;  // in runs with views and a workload
+  std::unique_ptr<CallTraffic> call_traffic_;  // in runs with calls
+  std::unique_ptr<LeaseJobs> lease_jobs_;      // in runs with views and a workload
   Operator operator_{*this};
   const bool has_operations_ = scenario_.has_operations();
   Phase phase_ = Phase::warm_up;

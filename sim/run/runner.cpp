@@ -63,11 +63,16 @@ Run::Run(const Scenario& scenario, std::uint64_t seed, const RunOptions& options
     lease_jobs_ = std::make_unique<LeaseJobs>(stage_, seed);
     if (scenario_.check.safety) checkers_.push_back(lease_jobs_->make_checker());
   }
+  if (scenario_.has_calls) {
+    call_traffic_ = std::make_unique<CallTraffic>(stage_, seed);
+    if (scenario_.check.safety) checkers_.push_back(call_traffic_->make_checker());
+  }
   if (scenario_.check.liveness) liveness_ = liveness_checker(stage_);
   audience_.add(*this);
   audience_.add(applications_);
   audience_.add(guarded_traffic_);
   if (lease_jobs_) audience_.add(*lease_jobs_);
+  if (call_traffic_) audience_.add(*call_traffic_);
   if (far_pool_) audience_.add(*far_pool_);
   for (const auto& m : measures_) audience_.add(*m);
   for (const auto& c : checkers_) audience_.add(*c);

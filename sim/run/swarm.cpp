@@ -277,6 +277,13 @@ void draw_root_changes(std::uint64_t seed, Scenario& s) {
   }
 }
 
+// The last draws, with or without operations.
+void draw_common_parts(std::uint64_t seed, Scenario& s) {
+  draw_rules(seed, s);
+  draw_calls(seed, s);
+  draw_starvation(seed, s);
+}
+
 }  // namespace
 
 Picks one_member(std::size_t member) {
@@ -326,8 +333,7 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
     draw_workload(seed, s);
     draw_bursts(seed, s);
     draw_advertise(seed, s);
-    draw_rules(seed, s);
-    draw_starvation(seed, s);
+    draw_common_parts(seed, s);
     return s;
   }
   ClusterPart& c = s.cluster;
@@ -376,8 +382,7 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
   draw_zones(seed, s);
   if (options.views) draw_views(seed, s);
   if (has_all(c.parameters.features, kProtocol2) && versions.chance(60)) c.parameters.features = initial_features(3);
-  draw_rules(seed, s);
-  draw_starvation(seed, s);
+  draw_common_parts(seed, s);
   return s;
 }
 
@@ -393,6 +398,7 @@ std::string describe(const Scenario& s) {
   if (s.cluster.links_active != 0) out += ", keys of " + std::to_string(s.cluster.links_active) + " peers";
   if (s.cluster.config.rotate_interval > 0s) out += ", rotates";
   if (s.has_rules) out += ", rules";
+  if (s.has_calls) out += ", calls";
   if (s.workload) out += s.workload->has_bursts ? ", bursts of data" : ", data";
   if (s.workload && s.workload->has_far_pool) out += ", gateways";
   for (const NatPart& nat : s.nats) out += ", " + nat.who.text + " behind " + to_string(nat.kind) + " routers";

@@ -1,4 +1,5 @@
 // The swarm's simultaneous traffic, and the small events that keep `events-once` and `agreed-by-k` in force.
+#include "services/calls/call_limits.h"
 #include "sim/check/in_touch.h"
 #include "sim/run/swarm_draws.h"
 
@@ -69,6 +70,14 @@ void draw_bursts(std::uint64_t seed, Scenario& s) {
   // A gateway forwards the events of all members at the rate of one, so `events-once` would have no deadline.
   if (draw.chance(15) && !(s.workload && s.workload->has_far_pool)) draw_event_burst(draw, s);
   if (draw.chance(15) && has_all(s.cluster.parameters.features, kProtocol2)) draw_message_bursts(draw, s);
+}
+
+void draw_calls(std::uint64_t seed, Scenario& s) {
+  Draws draw(seed, "swarm calls");
+  s.has_calls = has_all(s.cluster.parameters.features, kProtocol2) && draw.chance(33);
+  if (!s.has_calls) return;
+  if (draw.chance(70)) kCallSlotsSetting.write(s.cluster.config, static_cast<std::int64_t>(draw.between(2, 16)));
+  if (draw.chance(50)) kCallRateSetting.write(s.cluster.config, static_cast<std::int64_t>(draw.between(50, 200)));
 }
 
 }  // namespace quorumor::sim

@@ -44,6 +44,8 @@ void draw_application_data(std::uint64_t seed, Scenario& scenario);
 // Brief events and a quorum event. In 15 % of the scenarios each, all members send a burst of events at once, and two
 // send each other a burst of messages.
 void draw_bursts(std::uint64_t seed, Scenario& scenario);
+// In a third of the scenarios of protocol 2: calls, mostly with limits that their floods reach.
+void draw_calls(std::uint64_t seed, Scenario& scenario);
 // A workload for a scenario of operations. A few small clusters also get a cut of more than five minutes.
 void draw_workload(std::uint64_t seed, Scenario& scenario);
 // In half of the scenarios with several zones: signed zones, distances between them, a lost zone, and a zone blocker.

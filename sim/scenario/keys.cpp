@@ -240,6 +240,9 @@ constexpr ScenarioKey kCluster[] = {
     {"cluster", "access_rules", "true or false",
      "Whether two of three members have [[allow]] rules, while all send guarded data and gain and lose roles.",
      [](Scenario& s, unsigned, V v) { return read_flag(v, s.has_rules); }},
+    {"cluster", "calls", "true or false",
+     "Whether members call each other at random, with floods, cancellations and handlers that call back.",
+     [](Scenario& s, unsigned, V v) { return read_flag(v, s.has_calls); }},
     {"cluster", "advertise", "a word",
      "The address that members behind routers advertise: their \"own\" (the default), that of their \"router\", or a "
      "\"wrong\" one.",

@@ -299,6 +299,7 @@ struct Scenario {
   std::vector<Action> actions;
   std::optional<Workload> workload;
   bool has_rules = false;  // cast/guards.h
+  bool has_calls = false;  // run/call_traffic.h
   std::vector<AdversaryPart> adversaries;
   CheckPart check;
   std::vector<Expectation> expect;             // if cluster.is_defended()

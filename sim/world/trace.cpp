@@ -76,7 +76,8 @@ void TraceWriter::event(const Recorded& r) {
   rest += " " + std::to_string(e.generation.value) + "." + std::to_string(e.incarnation.value);
   if (e.kind == Event::Kind::user_event)
     rest += " " + one_line(r.delivery.topic) + " " + std::to_string(r.delivery.sequence.value);
-  if (e.kind == Event::Kind::query || e.kind == kMessageNotice) rest += " " + one_line(r.delivery.topic);
+  if (e.kind == Event::Kind::query || e.kind == kMessageNotice || e.kind == kCallNotice)
+    rest += " " + one_line(r.delivery.topic);
   if (!e.reason.empty()) rest += " " + one_line(e.reason);
   line(r.at, "event", r.node, rest);
 }

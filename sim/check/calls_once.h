@@ -1,0 +1,73 @@
+// The invariant `calls-once`, for calls between honest members:
+//  * A call runs at most once, only at its receiver, and with its caller's id and bytes. Small calls of one process to
+//    one member run in the order in which they were made.
+//  * A call has one result, by its deadline. An answer is the handler's. A call that was not sent or refused never
+//  runs.
+//  * Between members that stay in touch (in_touch.h), a call with enough time is answered, unless the connection
+//    closes, the caller cancels, or a rule refuses it.
+//  * No caller, honest or not, has more running calls at a member than that member's limit allows.
+#pragma once
+
+#include "services/calls/operations.h"
+#include "sim/cast/application.h"
+#include "sim/check/checker.h"
+#include "sim/check/in_touch.h"
+
+#include <map>
+#include <tuple>
+
+namespace quorumor::sim {
+
+// Enough for the largest flood of run/call_traffic.h, at the lowest limits that the swarm draws.
+inline constexpr std::chrono::milliseconds kAmpleCallTimeout = std::chrono::seconds(40);
+
+struct TestCall {
+  Ticket ticket = kNoTicket;  // rises with each call of the run
+  World::Index from = 0, to = 0;
+  std::size_t request_size = 0, answer_size = 0;
+  std::chrono::milliseconds timeout = kAmpleCallTimeout;
+  bool is_guarded = false;  // by a rule (cast/guards.h)
+
+  std::string name() const { return (is_guarded ? "role-call-" : "call-") + std::to_string(ticket); }
+  static Ticket ticket_in(const Delivery& call);
+  std::string request() const { return TestData{ticket, request_size}.bytes(); }
+  std::string answer() const { return TestData{~ticket, answer_size}.bytes(); }
+};
+
+class CallChecker final : public Checker {
+ public:
+  std::string_view promise() const noexcept override { return "calls-once"; }
+
+  // Call each before the core hears of it.
+  void on_begin(const Stage& stage, const TestCall& call);
+  void on_handler_end(const Stage& stage, const TestCall& call);
+
+  void on_event(const Stage& stage, const Recorded& r) override;
+  void on_message_end(const Stage& stage, const OperationNews& news) override;
+  void on_second(const Stage& stage) override;
+  bool is_waiting(const Stage&) const override { return !open_.empty(); }
+
+ private:
+  struct Followed {
+    TestCall call{};
+    std::uint64_t boot = 0;  // of the caller
+    bool has_run = false;
+    std::optional<CallEnding> ending{};
+  };
+  struct Open {
+    InTouch in_touch{};
+    Duration awake{};  // the time for which the caller's process has run since the call
+  };
+  using Pair = std::tuple<World::Index, World::Index, std::uint64_t>;  // caller, receiver, and the boot of one
+
+  void check_slots(const Stage& stage, const TestCall& call);
+  void report(const Stage& stage, const TestCall& call, const std::string& what);
+
+  std::map<Ticket, Followed> followed_;
+  std::map<Ticket, Open> open_;
+  std::map<Pair, Ticket> last_small_;    // with the caller's boot
+  std::map<Pair, std::size_t> running_;  // with the receiver's boot
+  std::map<World::Index, std::size_t> made_;
+};
+
+}  // namespace quorumor::sim
