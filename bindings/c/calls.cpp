@@ -1,13 +1,10 @@
 // The functions of quorumor/quorumor.h that call one method of a running node.
+#include "bindings/c/arguments.h"
 #include "bindings/c/handles.h"
 #include "bindings/c/results.h"
 
-#include <span>
-
 namespace quorumor::c {
 namespace {
-
-using Milliseconds = std::chrono::milliseconds;
 
 // Stores what `get` returns as a result for C.
 template <class Struct, class Get>
@@ -17,30 +14,6 @@ quorumor_status give(quorumor_node* handle, const Struct** result, const Get& ge
     const Struct*& out = required(result, "result");
     out = make_result([&](Arena& arena) { return to_c(arena, arena.keep(get(node))); });
   });
-}
-
-template <class T>
-std::span<const T> span_from(const T* items, std::size_t count, const char* name) {
-  return count == 0 ? std::span<const T>() : std::span<const T>(&required(items, name), count);
-}
-
-std::string value_from(const quorumor_pair& pair) { return bytes_from(pair.value, pair.size, "value"); }
-
-Payload payload_from(const void* payload, std::size_t size) {
-  return std::make_shared<const std::string>(bytes_from(payload, size, "payload"));
-}
-
-QueryOptions query_options_from(std::uint32_t timeout_ms, const quorumor_filter* filter, bool large_answers) {
-  QueryOptions out{.timeout = Milliseconds(timeout_ms), .large_answers = large_answers};
-  if (filter == nullptr) return out;
-  for (const char* name : span_from(filter->names.items, filter->names.count, "names")) {
-    out.names.push_back(text_from(name, "names"));
-  }
-  for (const quorumor_pair& tag : span_from(filter->tags.items, filter->tags.count, "tags")) {
-    out.tags[text_from(tag.key, "key")].push_back(value_from(tag));
-  }
-  out.zone = optional_text(filter->zone);
-  return out;
 }
 
 }  // namespace
@@ -62,10 +35,7 @@ quorumor_status quorumor_renew(quorumor_node* node) {
 }
 
 quorumor_status quorumor_leave(quorumor_node* node, uint32_t timeout_ms) {
-  return with_open_node(node, [&](Node& self) {
-    if (self.leave(Milliseconds(timeout_ms))) return QUORUMOR_OK;
-    return report(QUORUMOR_TIMEOUT, "too few members have acknowledged the leave, so some may report a failure");
-  });
+  return with_open_node(node, [&](Node& self) { return report_leave(self.leave(Milliseconds(timeout_ms))); });
 }
 
 quorumor_status quorumor_get_members(quorumor_node* node, const quorumor_members** members) {
@@ -85,6 +55,24 @@ quorumor_status quorumor_set_tags(quorumor_node* node, const quorumor_pair* tags
     std::map<std::string, std::string> all;
     for (const quorumor_pair& tag : span_from(tags, count, "tags")) all[text_from(tag.key, "key")] = value_from(tag);
     self.set_tags(all);
+  });
+}
+
+quorumor_status quorumor_get_round_trip(quorumor_node* node, const char* member, const char* other,
+                                        const quorumor_round_trip** round_trip) {
+  return give(node, round_trip,
+              [&](Node& self) { return self.round_trip(optional_text(member), optional_text(other)); });
+}
+
+quorumor_status quorumor_get_nearest(quorumor_node* node, const char* member, const quorumor_near_members** members) {
+  return give(node, members, [&](Node& self) { return self.nearest(optional_text(member)); });
+}
+
+quorumor_status quorumor_set_allow(quorumor_node* node, const quorumor_rule* rules, size_t count) {
+  return with_open_node(node, [&](Node& self) {
+    std::vector<quorumor::Allow> all;
+    for (const quorumor_rule& rule : span_from(rules, count, "rules")) all.push_back(rule_from(rule));
+    self.set_allow(all);
   });
 }
 
@@ -131,14 +119,16 @@ quorumor_status quorumor_query(quorumor_node* node, const char* name, const void
   });
 }
 
-quorumor_status quorumor_change_state(quorumor_node* node, const quorumor_pair* changes, size_t count) {
-  return with_open_node(node, [&](Node& self) {
-    quorumor::StateChanges all;
-    for (const quorumor_pair& change : span_from(changes, count, "changes")) {
-      all[text_from(change.key, "key")] = change.value != nullptr ? std::optional(value_from(change)) : std::nullopt;
-    }
-    self.change_state(all);
+quorumor_status quorumor_call(quorumor_node* node, const char* member, const char* name, const void* payload,
+                              size_t size, uint32_t timeout_ms, const quorumor_call_result** result) {
+  return give(node, result, [&](Node& self) {
+    return self.call(text_from(member, "member"), text_from(name, "name"), bytes_from(payload, size, "payload"),
+                     Milliseconds(timeout_ms));
   });
+}
+
+quorumor_status quorumor_change_state(quorumor_node* node, const quorumor_pair* changes, size_t count) {
+  return with_open_node(node, [&](Node& self) { self.change_state(changes_from(changes, count)); });
 }
 
 quorumor_status quorumor_get_states(quorumor_node* node, const char* prefix, const quorumor_states** states) {

@@ -65,6 +65,16 @@ auto delivering_payload(const std::shared_ptr<Delivery>& to, std::uint32_t kind)
   };
 }
 
+// Delivers a query or a call, with what quorumor_reply needs.
+void deliver_request(Delivery& to, std::uint32_t kind, const UserEvent& request, const Payload& payload,
+                     const Reply& reply) {
+  to.deliver(kind, [&](Arena& arena, quorumor_item& item) {
+    item.event = &arena.keep(to_c(arena, arena.keep(request), *arena.keep(payload)));
+    arena.reply = reply;
+    arena.process = ::getpid();
+  });
+}
+
 Callbacks callbacks_for(const std::shared_ptr<Delivery>& to) {
   const auto wants = [kinds = to->receiver.kinds](std::uint32_t kind) { return (kinds & kind) != 0; };
   Callbacks out;
@@ -76,12 +86,12 @@ Callbacks callbacks_for(const std::shared_ptr<Delivery>& to) {
   if (wants(QUORUMOR_LOG)) out.on_log = delivering<LogEntry>(to, QUORUMOR_LOG, &quorumor_item::log);
   if (wants(QUORUMOR_QUERY)) {
     out.on_question = [to](const UserEvent& query, const Reply& reply) {
-      to->deliver(QUORUMOR_QUERY, [&](Arena& arena, quorumor_item& item) {
-        const UserEvent& kept = arena.keep(query);
-        item.event = &arena.keep(to_c(arena, kept, kept.payload));
-        arena.reply = reply;
-        arena.process = ::getpid();
-      });
+      deliver_request(*to, QUORUMOR_QUERY, query, std::make_shared<const std::string>(query.payload), reply);
+    };
+  }
+  if (wants(QUORUMOR_CALL)) {
+    out.on_call = [to](const UserEvent& call, const Payload& payload, const Reply& reply) {
+      deliver_request(*to, QUORUMOR_CALL, call, payload, reply);
     };
   }
   if (to->receiver.logger != nullptr) {
@@ -111,7 +121,7 @@ quorumor_status take_next(quorumor_node& handle, int timeout_ms, const quorumor_
     item = std::exchange(taken_item, nullptr);
     if (item != nullptr) return QUORUMOR_OK;
     if (!has_more) {
-      handle.is_closed = true;  // the node may have ended by itself
+      handle.operations->close();  // the node may have ended by itself
       return report(QUORUMOR_CLOSED, "this node is closed");
     }
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - Clock::now()).count();
@@ -143,7 +153,7 @@ quorumor_status quorumor_start(const quorumor_options* options, quorumor_node** 
 
 void quorumor_close(quorumor_node* node) {
   if (node == nullptr || node->process != ::getpid()) return;
-  node->is_closed = true;
+  node->operations->close();
   guarded([&] { node->node->close(); });
 }
 
@@ -170,7 +180,7 @@ quorumor_status quorumor_next(quorumor_node* node, int timeout_ms, const quorumo
 quorumor_status quorumor_reply(const quorumor_item* query, const void* payload, size_t size, bool failed) {
   return guarded([&] {
     const Arena& arena = arena_of(&required(query, "query"));
-    if (!arena.reply) return report(QUORUMOR_INVALID, "this item is not a query");
+    if (!arena.reply) return report(QUORUMOR_INVALID, "this item is not a query or a call");
     if (arena.process != ::getpid()) return report(QUORUMOR_FORKED, "this query belongs to the parent process");
     std::string bytes = bytes_from(payload, size, "payload");
     if (failed) {

@@ -51,6 +51,11 @@ quorumor_status restate(quorumor_status status) noexcept {
   return status;
 }
 
+quorumor_status report_leave(bool is_acknowledged) noexcept {
+  if (is_acknowledged) return QUORUMOR_OK;
+  return report(QUORUMOR_TIMEOUT, "too few members have acknowledged the leave, so some may report a failure");
+}
+
 std::string bytes_from(const void* bytes, std::size_t size, const char* name) {
   if (size == 0) return {};
   if (size > limits::kLargePayload) {

@@ -1,7 +1,6 @@
 // Keeps exceptions from crossing the C interface, and checks the pointers that C passes.
 #pragma once
 
-#include "node/embed/cancel_scope.h"
 #include "quorumor/node.h"
 #include "quorumor/quorumor.h"
 
@@ -18,6 +17,8 @@ quorumor_status report(quorumor_status status, std::string_view text) noexcept;
 quorumor_status report(quorumor_status status, const Error& error) noexcept;
 // Changes the status and the code of the last failure, and keeps its text.
 quorumor_status restate(quorumor_status status) noexcept;
+// The status for the result of Node::leave.
+quorumor_status report_leave(bool is_acknowledged) noexcept;
 
 // Runs `work`, which returns nothing or a status, and turns its exception into a status.
 template <class Work>
@@ -31,10 +32,8 @@ quorumor_status guarded(const Work& work) {
     }
   } catch (const UsageError& error) {
     return report(QUORUMOR_INVALID, error.what());
-  } catch (const Cancelled& error) {
-    return report(QUORUMOR_CANCELLED, error.what());
   } catch (const Error& error) {
-    return report(QUORUMOR_FAILED, error);
+    return report(error.code() == ErrorCode::cancelled ? QUORUMOR_CANCELLED : QUORUMOR_FAILED, error);
   } catch (const std::bad_alloc&) {
     return report(QUORUMOR_NO_MEMORY, "out of memory");
   } catch (const std::exception& error) {

@@ -2,10 +2,10 @@
 #pragma once
 
 #include "bindings/c/errors.h"
+#include "bindings/c/operations.h"
+#include "node/embed/cancel_scope.h"
 
 #include <unistd.h>
-
-#include <atomic>
 
 namespace quorumor::c {
 
@@ -32,7 +32,7 @@ struct quorumor_node {
   std::unique_ptr<quorumor::Node> node{};
   std::shared_ptr<quorumor::c::Delivery> delivery{};
   pid_t process = ::getpid();
-  std::atomic<bool> is_closed = false;
+  std::shared_ptr<quorumor::c::Operations> operations = std::make_shared<quorumor::c::Operations>();
 };
 
 struct quorumor_scope {
@@ -57,9 +57,9 @@ quorumor_status with_node(quorumor_node* handle, const Work& work) {
 template <class Work>
 quorumor_status with_open_node(quorumor_node* handle, const Work& work) {
   return with_node(handle, [&](Node& node) {
-    if (handle->is_closed) return report(QUORUMOR_CLOSED, "this node is closed");
+    if (handle->operations->is_closed()) return report(QUORUMOR_CLOSED, "this node is closed");
     const quorumor_status status = guarded([&] { return work(node); });
-    return status == QUORUMOR_FAILED && handle->is_closed ? restate(QUORUMOR_CLOSED) : status;
+    return status == QUORUMOR_FAILED && handle->operations->is_closed() ? restate(QUORUMOR_CLOSED) : status;
   });
 }
 

@@ -2,6 +2,7 @@
 #include "base/duration_text.h"
 #include "base/text.h"
 #include "base/typed_text.h"
+#include "bindings/c/arguments.h"
 #include "bindings/c/handles.h"
 
 #include <algorithm>
@@ -18,15 +19,6 @@ int choice_from(const std::string& name, const std::string& value, const std::ve
   const auto found = std::find(words.begin(), words.end(), word_from(value));
   if (found == words.end()) refuse_value(name, value, comma_list(words));
   return static_cast<int>(found - words.begin());
-}
-
-std::vector<std::string> split_at_commas(std::string_view text) {
-  std::vector<std::string> out;
-  for (std::size_t from = 0, end = 0; !trim(text).empty() && from <= text.size(); from = end + 1) {
-    end = std::min(text.find(',', from), text.size());
-    out.emplace_back(text.substr(from, end - from));
-  }
-  return out;
 }
 
 void set_option(NodeOptions& options, const std::string& name, const std::string& value) {
@@ -115,13 +107,13 @@ quorumor_status quorumor_options_set_pool_root(quorumor_options* options, const 
 quorumor_status quorumor_options_allow(quorumor_options* options, const char* on, const char* from, size_t signers) {
   return guarded([&] {
     auto& rules = required(options, "options").node.allow;
-    rules.push_back({split_at_commas(text_from(on, "on")), split_at_commas(text_from(from, "from")), signers});
+    rules.push_back(rule_from({on, from, signers}));
   });
 }
 
 quorumor_status quorumor_options_receive(quorumor_options* options, uint32_t kinds) {
   return guarded([&] {
-    if (kinds >= 2 * std::uint32_t{QUORUMOR_OVERFLOW}) {
+    if (kinds >= 2 * std::uint32_t{QUORUMOR_CALL}) {
       throw quorumor::UsageError("the argument 'kinds' has a bit that this release does not know");
     }
     required(options, "options").receiver.kinds = kinds;

@@ -38,27 +38,64 @@ std::int64_t to_milliseconds(std::chrono::system_clock::time_point time) {
   return std::chrono::floor<std::chrono::milliseconds>(time.time_since_epoch()).count();
 }
 
+quorumor_texts names_of_checks(Arena& arena, const MemberInfo& member, bool passes) {
+  std::vector<const char*> names;
+  for (const auto& [name, result] : member.checks) {
+    if (result == passes) names.push_back(name.c_str());
+  }
+  const auto& kept = arena.keep(std::move(names));
+  return {kept.size(), kept.data()};
+}
+
 }  // namespace
 
 quorumor_texts to_c(Arena& arena, const std::vector<std::string>& texts) {
   return {texts.size(), array_of(arena, texts, [](const std::string& text) { return text.c_str(); })};
 }
 
-quorumor_members to_c(Arena& arena, const std::vector<MemberInfo>& members) {
-  const auto convert = [&arena](const MemberInfo& member) {
-    return quorumor_member{.id = member.id.c_str(),
-                           .name = member.name.c_str(),
-                           .zone = member.zone.c_str(),
-                           .state = to_string(member.state),
-                           .path = member.path.c_str(),
-                           .endpoints = to_c(arena, member.endpoints),
-                           .tags = to_pairs(arena, member.tags),
-                           .generation = member.generation,
-                           .incarnation = member.incarnation,
-                           .self = member.self,
-                           .failed = member.failed,
-                           .superseded = member.superseded};
+quorumor_member to_c(Arena& arena, const MemberInfo& member) {
+  return {.id = member.id.c_str(),
+          .name = member.name.c_str(),
+          .zone = member.zone.c_str(),
+          .state = to_string(member.state),
+          .path = member.path.c_str(),
+          .endpoints = to_c(arena, member.endpoints),
+          .tags = to_pairs(arena, member.tags),
+          .generation = member.generation,
+          .incarnation = member.incarnation,
+          .self = member.self,
+          .failed = member.failed,
+          .superseded = member.superseded,
+          .roles = to_c(arena, member.roles),
+          .checks_passing = names_of_checks(arena, member, true),
+          .checks_failing = names_of_checks(arena, member, false)};
+}
+
+quorumor_round_trip to_c(Arena& /*arena*/, const std::optional<RoundTripInfo>& round_trip) {
+  if (!round_trip) return {};
+  return {.time_us = static_cast<std::uint64_t>(round_trip->time.count()),
+          .known = true,
+          .measured = round_trip->measured};
+}
+
+quorumor_near_members to_c(Arena& arena, const std::vector<NearMember>& members) {
+  const auto convert = [&arena](const NearMember& near) {
+    return quorumor_near_member{&arena.keep(to_c(arena, near.member)), &arena.keep(to_c(arena, near.round_trip))};
   };
+  return {members.size(), pointers_to(arena, members, convert)};
+}
+
+quorumor_call_result to_c(Arena& /*arena*/, const CallInfo& call) {
+  return {.status = static_cast<quorumor_call_status>(call.status),
+          .code = call.answered() ? QUORUMOR_ERROR_NONE : static_cast<quorumor_error_code>(call.code),
+          .reason = call.reason.c_str(),
+          .status_name = call.status_name(),
+          .payload = call.payload->c_str(),
+          .size = call.payload->size()};
+}
+
+quorumor_members to_c(Arena& arena, const std::vector<MemberInfo>& members) {
+  const auto convert = [&arena](const MemberInfo& member) { return to_c(arena, member); };
   return {members.size(), pointers_to(arena, members, convert)};
 }
 
@@ -70,7 +107,8 @@ quorumor_notice to_c(Arena& arena, const Notice& notice) {
           .reason = notice.reason.c_str(),
           .endpoint = notice.endpoint.c_str(),
           .cause = notice.cause.c_str(),
-          .accusers = to_c(arena, notice.accusers)};
+          .accusers = to_c(arena, notice.accusers),
+          .type = static_cast<quorumor_notice_kind>(notice.type)};
 }
 
 quorumor_event to_c(Arena& arena, const UserEvent& event, const std::string& payload) {
@@ -87,7 +125,8 @@ quorumor_event to_c(Arena& arena, const UserEvent& event, const std::string& pay
           .sequence = event.sequence,
           .signers = to_c(arena, event.signers),
           .member_roles = to_c(arena, event.member_roles),
-          .member_zone = event.member_zone.c_str()};
+          .member_zone = event.member_zone.c_str(),
+          .is_call = event.is_call};
 }
 
 quorumor_answers to_c(Arena& arena, const Answers& answers) {

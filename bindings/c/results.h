@@ -15,7 +15,7 @@ namespace quorumor::c {
 
 struct alignas(std::max_align_t) Arena {
   std::vector<std::shared_ptr<const void>> kept{};
-  std::optional<Reply> reply{};  // of a query item
+  std::optional<Reply> reply{};  // of a query or a call
   pid_t process = 0;             // that may use `reply`
 
   template <class T>
@@ -39,6 +39,10 @@ inline const Arena& arena_of(const void* result) { return *(static_cast<const Ar
 
 // Requires: the value lives as long as the arena.
 quorumor_texts to_c(Arena& arena, const std::vector<std::string>& texts);
+quorumor_member to_c(Arena& arena, const MemberInfo& member);
+quorumor_round_trip to_c(Arena& arena, const std::optional<RoundTripInfo>& round_trip);
+quorumor_near_members to_c(Arena& arena, const std::vector<NearMember>& members);
+quorumor_call_result to_c(Arena& arena, const CallInfo& call);
 quorumor_members to_c(Arena& arena, const std::vector<MemberInfo>& members);
 quorumor_notice to_c(Arena& arena, const Notice& notice);
 quorumor_event to_c(Arena& arena, const UserEvent& event, const std::string& payload);

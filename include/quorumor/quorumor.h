@@ -8,10 +8,10 @@
 // node is destroyed. Texts in results are never NULL unless stated otherwise. Bytes in results are followed by a NUL
 // that their size does not count. Everything that other members send is untrusted input.
 //
-// Threads. A node runs the protocol on threads of its own, which block all signals. Any thread may call any function,
-// also concurrently, with two exceptions: nothing else may use a node during or after quorumor_destroy, and only one
-// thread at a time may use a quorumor_options. By default, your code never runs on the node's thread: items wait in a
-// queue for quorumor_next. Close every node before the process exits.
+// Threads. A node runs the protocol on threads of its own, which block all signals except those of faults. Any thread
+// may call any function, also concurrently, with two exceptions: nothing else may use a node during or after
+// quorumor_destroy, and only one thread at a time may use a quorumor_options. By default, your code never runs on the
+// node's thread: items wait in a queue for quorumor_next. `exit` closes the nodes that are open.
 //
 // Fork. A node stays with the process that started it. In a child of fork(), its functions return QUORUMOR_FORKED,
 // and quorumor_close and quorumor_destroy do nothing. The child holds the node's ports and directory lock until it
@@ -34,11 +34,11 @@ typedef enum quorumor_status {
   QUORUMOR_OK = 0,
   QUORUMOR_INVALID = 1,  // an argument or an option can never work
   QUORUMOR_FAILED = 2,   // a port is in use, a member does not answer, the disk is full, ...
-  QUORUMOR_TIMEOUT = 3,  // only from quorumor_next and quorumor_leave
+  QUORUMOR_TIMEOUT = 3,  // only from quorumor_next, quorumor_next_outcome and a leave
   QUORUMOR_CLOSED = 4,
   QUORUMOR_FORKED = 5,
   QUORUMOR_NO_MEMORY = 6,
-  QUORUMOR_CANCELLED = 7,  // only after quorumor_scope_cancel
+  QUORUMOR_CANCELLED = 7,  // only after quorumor_cancel or quorumor_scope_cancel
 } quorumor_status;
 
 // The kind of a failure, in more detail than its status. quorumor/error_code.h explains each one.
@@ -69,7 +69,7 @@ const char* quorumor_error_code_name(quorumor_error_code code);  // such as "not
 // Frees a result of this library, with everything that it points to. NULL is allowed.
 void quorumor_free(const void* result);
 
-// --- Values. The layout of these four never changes. ---
+// --- Values. The layout of these five never changes. ---
 
 typedef struct quorumor_texts {
   size_t count;
@@ -94,6 +94,12 @@ typedef struct quorumor_filter {
   const char* zone;
 } quorumor_filter;
 
+// An [[allow]] table of an agent. `on` and `from` are lists with commas, as in quorumor_options_allow.
+typedef struct quorumor_rule {
+  const char *on, *from;
+  size_t signers;  // mostly 1
+} quorumor_rule;
+
 // --- Results ---
 
 typedef struct quorumor_member {
@@ -106,6 +112,9 @@ typedef struct quorumor_member {
   bool self;
   bool failed;      // stop using this member; this needs no quorum, so `state` may still be alive
   bool superseded;  // another member holds this name
+  // The authority has signed `name`, `zone` and these roles. A member chooses its own `tags`, so grant nothing by them.
+  quorumor_texts roles;
+  quorumor_texts checks_passing, checks_failing;  // the names of its health checks, by its own report
 } quorumor_member;
 
 typedef struct quorumor_members {
@@ -113,14 +122,79 @@ typedef struct quorumor_members {
   const quorumor_member* const* items;  // this node first
 } quorumor_members;
 
-// A change or a problem. quorumor/node.h lists the kinds: alive, failed, left, joined, error, stopped, ...
+// The time for a datagram to go from one member to another and back.
+typedef struct quorumor_round_trip {
+  uint64_t time_us;
+  bool known;     // false if there is no figure yet, or if one of the two members is gone
+  bool measured;  // by this node's own probes; otherwise it is estimated from network coordinates
+} quorumor_round_trip;
+
+typedef struct quorumor_near_member {
+  const quorumor_member* member;
+  const quorumor_round_trip* round_trip;
+} quorumor_near_member;
+
+typedef struct quorumor_near_members {
+  size_t count;
+  const quorumor_near_member* const* items;
+} quorumor_near_members;
+
+// quorumor/notices.h explains each kind. Later releases may add kinds.
+typedef enum quorumor_notice_kind {
+  QUORUMOR_NOTICE_OTHER = 0,
+  QUORUMOR_NOTICE_ALIVE = 1,
+  QUORUMOR_NOTICE_SUSPECT = 2,
+  QUORUMOR_NOTICE_UNREACHABLE = 3,
+  QUORUMOR_NOTICE_DEAD = 4,
+  QUORUMOR_NOTICE_LEFT = 5,
+  QUORUMOR_NOTICE_EVICTED = 6,
+  QUORUMOR_NOTICE_FAILED = 7,
+  QUORUMOR_NOTICE_RECOVERED = 8,
+  QUORUMOR_NOTICE_FORGOTTEN = 9,
+  QUORUMOR_NOTICE_CLONED = 10,
+  QUORUMOR_NOTICE_UPDATED = 11,
+  QUORUMOR_NOTICE_CHECKS = 12,
+  QUORUMOR_NOTICE_JOINED = 13,
+  QUORUMOR_NOTICE_JOIN_FAILED = 14,
+  QUORUMOR_NOTICE_JOIN_REFUSED = 15,
+  QUORUMOR_NOTICE_SEED_REFUSED = 16,
+  QUORUMOR_NOTICE_PEER_REFUSED = 17,
+  QUORUMOR_NOTICE_REFUTED = 18,
+  QUORUMOR_NOTICE_RENEWED = 19,
+  QUORUMOR_NOTICE_EPOCH_BEGAN = 20,
+  QUORUMOR_NOTICE_EPOCH_RETIRED = 21,
+  QUORUMOR_NOTICE_ECLIPSED = 22,
+  QUORUMOR_NOTICE_UNDELIVERABLE = 23,
+  QUORUMOR_NOTICE_AUTHORITY_ENDORSED = 24,
+  QUORUMOR_NOTICE_FOREIGN_CHAIN = 25,
+  QUORUMOR_NOTICE_CHAIN_ADOPTED = 26,
+  QUORUMOR_NOTICE_ADDRESS_CONFLICT = 27,
+  QUORUMOR_NOTICE_CLOCK_WARNING = 28,
+  QUORUMOR_NOTICE_CLONE_ALARM = 29,
+  QUORUMOR_NOTICE_REVOKED = 30,
+  QUORUMOR_NOTICE_LEAVE_DONE = 31,
+  QUORUMOR_NOTICE_VIEW_ALARM = 32,
+  QUORUMOR_NOTICE_ADMISSION = 33,
+  QUORUMOR_NOTICE_ADMISSION_REFUSED = 34,
+  QUORUMOR_NOTICE_ADMISSION_ALARM = 35,
+  QUORUMOR_NOTICE_TERM = 36,
+  QUORUMOR_NOTICE_TERM_ALARM = 37,
+  QUORUMOR_NOTICE_POOL_TERM = 38,
+  QUORUMOR_NOTICE_POOL_ALARM = 39,
+  QUORUMOR_NOTICE_NOTE = 40,
+  QUORUMOR_NOTICE_ERROR = 41,
+  QUORUMOR_NOTICE_STOPPED = 42,
+} quorumor_notice_kind;
+
+// A change or a problem.
 typedef struct quorumor_notice {
   int64_t time_ms;  // since 1970, as all times
   const char *kind, *member, *id, *reason, *endpoint, *cause;
   quorumor_texts accusers;
+  quorumor_notice_kind type;  // `kind` as an enumerator
 } quorumor_notice;
 
-// An event, a message or a query, signed by `member`.
+// An event, a message, a query or a call from `member`.
 typedef struct quorumor_event {
   int64_t sent_ms;  // by the sender's clock
   const char *name, *member, *id;
@@ -132,7 +206,26 @@ typedef struct quorumor_event {
   quorumor_texts signers;       // of an event that needed several
   quorumor_texts member_roles;  // from the sender's credential
   const char* member_zone;      // likewise
+  bool is_call;
 } quorumor_event;
+
+typedef enum quorumor_call_status {
+  QUORUMOR_CALL_ANSWERED = 0,
+  QUORUMOR_CALL_FAILED = 1,        // the member's handler has failed
+  QUORUMOR_CALL_REFUSED = 2,       // an allow rule of the member forbids the call
+  QUORUMOR_CALL_NO_HANDLER = 3,    // nothing at the member takes a call of this name and size
+  QUORUMOR_CALL_NOT_SENT = 4,      // the call has not run, so it is safe to repeat
+  QUORUMOR_CALL_MAY_HAVE_RUN = 5,  // a timeout, a cancellation or a closed connection came after the call was sent
+} quorumor_call_status;
+
+typedef struct quorumor_call_result {
+  quorumor_call_status status;
+  quorumor_error_code code;  // why the call was not answered
+  const char* reason;        // the same as one line
+  const char* status_name;   // such as "not_sent"
+  const char* payload;       // the answer, or what a failed handler said
+  size_t size;
+} quorumor_call_result;
 
 typedef struct quorumor_answer {
   const char *member, *pool;
@@ -222,15 +315,17 @@ enum quorumor_kind {
   QUORUMOR_VIEW = 32,
   QUORUMOR_LOG = 64,
   // The queue holds 65,536 items and 64 MiB of each kind, and further items were dropped here. Read the members, the
-  // states and the view again. You always get this kind.
+  // states and the view again. You always get this kind. Messages and calls are never dropped: their senders wait.
   QUORUMOR_OVERFLOW = 128,
+  // Answer it with quorumor_reply. Without this kind, calls of at most 512 bytes arrive as QUORUMOR_QUERY.
+  QUORUMOR_CALL = 256,
 };
 
 // What a node delivers to your program. Only the field of its kind is set.
 typedef struct quorumor_item {
   uint32_t kind;
   const quorumor_notice* notice;
-  const quorumor_event* event;  // also for a message and a query
+  const quorumor_event* event;  // also for a message, a query and a call
   const quorumor_state* state;
   const quorumor_view* view;
   const quorumor_log_entry* log;
@@ -273,14 +368,14 @@ quorumor_status quorumor_options_set_pool_root(quorumor_options* options, const 
 // Adds a rule, as an [[allow]] table of an agent. `on` and `from` are lists with commas: "user:deploy,query" and
 // "role:ops,name:web-*". `signers` is mostly 1. quorumor_start checks the rules.
 quorumor_status quorumor_options_allow(quorumor_options* options, const char* on, const char* from, size_t signers);
-// Chooses the kinds of items. The default is all except QUORUMOR_QUERY and QUORUMOR_LOG. Without QUORUMOR_QUERY, the
-// node declines queries.
+// Chooses the kinds of items. The default is all except QUORUMOR_QUERY, QUORUMOR_CALL and QUORUMOR_LOG. Without
+// QUORUMOR_QUERY, the node declines queries.
 quorumor_status quorumor_options_receive(quorumor_options* options, uint32_t kinds);
 
 // Passes items to `handler` on the node's thread, one at a time, in place of the queue. The first call may come before
 // quorumor_start returns. The handler owns each item. It must not block, throw or longjmp, and must not call
-// quorumor_leave, quorumor_query, quorumor_send, quorumor_ask_lease, quorumor_rotate_key, quorumor_succeed or
-// quorumor_wait_joined, which fail there.
+// quorumor_leave, quorumor_query, quorumor_send, quorumor_ask_lease, quorumor_rotate_key, quorumor_succeed,
+// quorumor_call or quorumor_wait_joined, which fail there. Their quorumor_begin_ forms work.
 typedef void (*quorumor_handler)(void* context, quorumor_node* node, const quorumor_item* item);
 quorumor_status quorumor_options_set_handler(quorumor_options* options, quorumor_handler handler, void* context);
 
@@ -302,7 +397,7 @@ quorumor_status quorumor_renew(quorumor_node* node);
 // Tells the other members that this node leaves. QUORUMOR_TIMEOUT: too few of them have acknowledged that.
 quorumor_status quorumor_leave(quorumor_node* node, uint32_t timeout_ms);
 // Stops the node and ends waiting calls. Without a leave, the other members see a failure. Afterwards, only
-// quorumor_descriptor and quorumor_next work, and the other functions return QUORUMOR_CLOSED. NULL is allowed.
+// the queues of items and outcomes work, and the other functions return QUORUMOR_CLOSED. NULL is allowed.
 void quorumor_close(quorumor_node* node);
 // Closes and frees the node. The handler is not called afterwards. NULL is allowed.
 void quorumor_destroy(quorumor_node* node);
@@ -314,7 +409,7 @@ quorumor_status quorumor_descriptor(quorumor_node* node, int* descriptor);
 // Takes the next item, and waits for `timeout_ms` at most; a negative value means for ever. QUORUMOR_TIMEOUT: no item
 // came in time, or a signal has ended the wait. QUORUMOR_CLOSED: the node has ended, and the queue is empty.
 quorumor_status quorumor_next(quorumor_node* node, int timeout_ms, const quorumor_item** item);
-// Answers a QUORUMOR_QUERY item, at any time before the asker's timeout. Only the first reply counts. A NULL payload
+// Answers a query or a call, at any time before the asker's timeout. Only the first reply counts. A NULL payload
 // declines the query, unless `failed` is set. If you free the item without a reply, the asker gets a failure.
 quorumor_status quorumor_reply(const quorumor_item* query, const void* payload, size_t size, bool failed);
 
@@ -325,8 +420,16 @@ quorumor_status quorumor_get_endpoints(quorumor_node* node, const quorumor_texts
 quorumor_status quorumor_get_stats(quorumor_node* node, const quorumor_stats** stats);
 // Replaces all tags of this node: at most 512 bytes of text.
 quorumor_status quorumor_set_tags(quorumor_node* node, const quorumor_pair* tags, size_t count);
+// These two send nothing. A member is given by its name or id, and NULL means this node. A member can lie about its own
+// position.
+quorumor_status quorumor_get_round_trip(quorumor_node* node, const char* member, const char* other,
+                                        const quorumor_round_trip** round_trip);
+// All members: this one first, then the others by their distance from it, then those without a figure.
+quorumor_status quorumor_get_nearest(quorumor_node* node, const char* member, const quorumor_near_members** members);
+// Replaces the rules of quorumor_options_allow, also for the items in the queue. An invalid rule changes nothing.
+quorumor_status quorumor_set_allow(quorumor_node* node, const quorumor_rule* rules, size_t count);
 
-// --- Events, messages and queries. A payload may be NULL if its size is 0. Times range from 1 ms to 1 h. ---
+// --- Events, messages, queries and calls. A payload may be NULL if its size is 0. Times range from 1 ms to 1 h. ---
 
 // Sends an event of at most 16 MiB to the members of `zone`, or to all members if `zone` is NULL.
 quorumor_status quorumor_broadcast(quorumor_node* node, const char* name, const void* payload, size_t size,
@@ -346,6 +449,10 @@ quorumor_status quorumor_send_async(quorumor_node* node, const char* member, con
 quorumor_status quorumor_query(quorumor_node* node, const char* name, const void* payload, size_t size,
                                uint32_t timeout_ms, const quorumor_filter* filter, bool large_answers,
                                const quorumor_answers** answers);
+// Asks one member, given by its name or id, and waits for the answer. Request and answer have at most 16 MiB. A call
+// runs at most once. QUORUMOR_OK only means that there is a result: check its `status`.
+quorumor_status quorumor_call(quorumor_node* node, const char* member, const char* name, const void* payload,
+                              size_t size, uint32_t timeout_ms, const quorumor_call_result** result);
 
 // --- Member state ---
 
@@ -393,12 +500,70 @@ quorumor_status quorumor_get_term(quorumor_node* node, const quorumor_term** ter
 // `quorumor root sign` has written.
 quorumor_status quorumor_succeed(quorumor_node* node, const void* order, size_t size);
 
-// --- Cancellation ---
+// --- Operations that do not wait ---
+
+// How an operation has ended: what its waiting form would have returned.
+typedef struct quorumor_outcome {
+  uint64_t operation;
+  void* context;
+  quorumor_status status;
+  quorumor_error_code code;
+  const char* error;  // as quorumor_last_error; empty after QUORUMOR_OK
+  // After QUORUMOR_OK, the field for the operation's result is set. It is freed with the outcome.
+  const quorumor_call_result* call;
+  const quorumor_answers* answers;
+  const quorumor_lease* lease;
+  uint64_t epoch;
+} quorumor_outcome;
+
+// Runs on the node's thread, under the rules of a quorumor_handler, perhaps before the function that began the
+// operation has returned. It owns the outcome. It is not called after quorumor_destroy.
+typedef void (*quorumor_done)(void* context, const quorumor_outcome* outcome);
+
+// These return at once. After QUORUMOR_OK, the operation has exactly one outcome, at the latest when the node closes.
+// The outcome goes to `done` or, if that is NULL, waits for quorumor_next_outcome. `operation` gets a number above 0,
+// and may be NULL. A node has at most 65,536 operations, including those whose outcomes wait.
+quorumor_status quorumor_begin_call(quorumor_node* node, const char* member, const char* name, const void* payload,
+                                    size_t size, uint32_t timeout_ms, quorumor_done done, void* context,
+                                    uint64_t* operation);
+quorumor_status quorumor_begin_send(quorumor_node* node, const char* member, const char* name, const void* payload,
+                                    size_t size, uint32_t timeout_ms, quorumor_done done, void* context,
+                                    uint64_t* operation);
+quorumor_status quorumor_begin_query(quorumor_node* node, const char* name, const void* payload, size_t size,
+                                     uint32_t timeout_ms, const quorumor_filter* filter, bool large_answers,
+                                     quorumor_done done, void* context, uint64_t* operation);
+quorumor_status quorumor_begin_change_state(quorumor_node* node, const quorumor_pair* changes, size_t count,
+                                            quorumor_done done, void* context, uint64_t* operation);
+quorumor_status quorumor_begin_ask_lease(quorumor_node* node, const char* role, const char* zone, quorumor_done done,
+                                         void* context, uint64_t* operation);
+quorumor_status quorumor_begin_rotate_key(quorumor_node* node, uint32_t timeout_ms, quorumor_done done, void* context,
+                                          uint64_t* operation);
+quorumor_status quorumor_begin_succeed(quorumor_node* node, const void* order, size_t size, quorumor_done done,
+                                       void* context, uint64_t* operation);
+quorumor_status quorumor_begin_renew(quorumor_node* node, quorumor_done done, void* context, uint64_t* operation);
+quorumor_status quorumor_begin_wait_joined(quorumor_node* node, uint32_t timeout_ms, quorumor_done done, void* context,
+                                           uint64_t* operation);
+quorumor_status quorumor_begin_leave(quorumor_node* node, uint32_t timeout_ms, quorumor_done done, void* context,
+                                     uint64_t* operation);
+quorumor_status quorumor_begin_close(quorumor_node* node, quorumor_done done, void* context, uint64_t* operation);
+
+// Ends an operation early, without waiting. Unless it ends first, its outcome is QUORUMOR_CANCELLED, or a call's result
+// with QUORUMOR_ERROR_CANCELLED. It may still take effect. A close and an ended operation ignore this.
+void quorumor_cancel(quorumor_node* node, uint64_t operation);
+// Takes the outcome of this operation, or of any if `operation` is 0. It waits for `timeout_ms` at most; a negative
+// value means for ever. Unread items never delay it. QUORUMOR_CLOSED: you have closed the node, and no outcome is left.
+// On the node's thread, the timeout must be 0.
+quorumor_status quorumor_next_outcome(quorumor_node* node, uint64_t operation, int timeout_ms,
+                                      const quorumor_outcome** outcome);
+// For poll, select or level-triggered epoll: readable while outcomes wait. Do not read or close it.
+quorumor_status quorumor_outcome_descriptor(quorumor_node* node, int* descriptor);
+
+// --- Cancel a waiting function ---
 
 // Between quorumor_scope_begin and quorumor_scope_end, another thread can cancel this thread's waits in quorumor_start,
 // quorumor_leave, quorumor_send, quorumor_query, quorumor_change_state, quorumor_ask_lease, quorumor_rotate_key,
-// quorumor_succeed and quorumor_wait_joined. They return QUORUMOR_CANCELLED. What the node has begun continues, as
-// after a timeout.
+// quorumor_succeed, quorumor_call and quorumor_wait_joined. They return QUORUMOR_CANCELLED. What the node has begun
+// continues, as after a timeout.
 typedef struct quorumor_scope quorumor_scope;
 
 // A thread has at most one scope.

@@ -12,6 +12,10 @@ from install_test import run
 from support import BUILD, LIBRARY, SOURCE
 
 
+def found(pattern, file):
+    return re.findall(pattern, (SOURCE / file).read_text().lower())
+
+
 class Symbols(support.Case):
     def test_the_library_exports_the_stored_list_and_nothing_else(self):
         stored = (SOURCE / "tests/bindings/symbols.txt").read_text().split()
@@ -22,9 +26,6 @@ class Symbols(support.Case):
         self.assertIn("[libquorumor-c.so.0]", run("readelf", "--dynamic", LIBRARY))
 
     def test_every_language_and_the_manual_have_the_same_error_codes(self):
-        def found(pattern, file):
-            return re.findall(pattern, (SOURCE / file).read_text().lower())
-
         codes = found(r"(\w+) = (\d+),", "include/quorumor/error_code.h")
         in_c = found(r"quorumor_error_(\w+) = (\d+),", "include/quorumor/quorumor.h")
         self.assertEqual(in_c, [("none", "0"), *codes])
@@ -32,6 +33,12 @@ class Symbols(support.Case):
         self.assertEqual(found(r' = "(\w+)"', "bindings/python/quorumor/_error_code.py"), names)
         self.assertEqual(found(r' = "(\w+)"', "bindings/go/error_code.go"), names)
         self.assertEqual(found(r"\n\| `(\w+)` \|", "docs/reference/errors.md"), names)
+
+    def test_every_language_has_the_same_kinds_of_notices(self):
+        kinds = found(r"(\w+) = (\d+),", "include/quorumor/notices.h")
+        self.assertEqual(found(r"quorumor_notice_(\w+) = (\d+),", "include/quorumor/quorumor.h"), kinds)
+        for file in ("bindings/python/quorumor/_notice_kind.py", "bindings/go/notice_kind.go"):
+            self.assertEqual(["other", *found(r' = "(\w+)"', file)], [name for name, _ in kinds])
 
 
 class Cycles(support.Case):
@@ -51,6 +58,11 @@ class Interface(support.Case):
         place.admit("first", "--role", "keymaster")
         place.admit("second")
         run(BUILD / "tests/bindings/c_interface", place.path("first"), place.path("second"))
+
+    def test_operations_and_a_node_that_is_open_at_exit(self):
+        with tempfile.TemporaryDirectory() as folder:
+            run(BUILD / "tests/bindings/c_operations", env=dict(os.environ, TMPDIR=folder))
+            self.assertEqual(os.listdir(folder), [])
 
 
 class Example(support.Case):

@@ -82,7 +82,7 @@ static void check_bad_options(const char* directory) {
   FAILS(quorumor_options_set(options, "bootstrap", "maybe"), QUORUMOR_INVALID, "true, false");
   FAILS(quorumor_options_set(options, "invitation_timeout", "soon"), QUORUMOR_INVALID, "1ms to 1h");
   FAILS(quorumor_options_set(options, "bind", NULL), QUORUMOR_INVALID, "'value' is NULL");
-  FAILS(quorumor_options_receive(options, 256), QUORUMOR_INVALID, "kinds");
+  FAILS(quorumor_options_receive(options, 512), QUORUMOR_INVALID, "kinds");
   CHECK(quorumor_start(options, &node) != QUORUMOR_OK && strstr(quorumor_last_error(), "the option bootstrap") != NULL);
   OK(quorumor_options_allow(options, "user:deploy,query", "role:ops", 1));
   OK(quorumor_options_accept_pool(options, "east", "00", "label", 1));

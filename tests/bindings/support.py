@@ -18,6 +18,12 @@ role = "db"
 [[handler]]
 on = "query:hello"
 shell = "printf 'hello '; cat"
+[[health_check]]
+name = "up"
+shell = "true"
+[[health_check]]
+name = "down"
+shell = "false"
 """
 
 
@@ -29,7 +35,7 @@ class Case(unittest.TestCase):
         return place
 
     def cluster(self):
-        """The agents n1 and n2, with agreed views. n2 has a tag, a key of state, and a query handler."""
+        """The agents n1 and n2, with agreed views. n2 has a tag, a key of state, a query handler and two checks."""
         place = self.place()
         Path(place.path("n1.toml")).write_text("[bootstrap]\nepoch_interval_min = '1s'\n")
         place.add("n1", more=["--views", "--config", place.path("n1.toml")])
