@@ -16,13 +16,13 @@ import quorumor
 
 async def answer_queries(node: quorumor.AsyncNode, directory: str) -> None:
     async for item in node:
-        match item:
-            case quorumor.Query(name="disk-free"):
+        if isinstance(item, quorumor.Query):
+            if item.name == "disk-free":
                 item.answer(str(shutil.disk_usage(directory).free))
-            case quorumor.Query():
+            else:
                 item.decline()
-            case quorumor.Notice(kind="revoked" | "clone_alarm"):
-                return  # this node sends nothing any more
+        elif isinstance(item, quorumor.Notice) and item.kind in ("revoked", "clone_alarm"):
+            return  # this node sends nothing any more
 
 
 async def survey(node: quorumor.AsyncNode, token: int) -> None:

@@ -74,6 +74,12 @@ class Blocking(unittest.TestCase):
         self.node.set_tags({"city": "Zürich"})
         eventually(lambda: {"city": "Zürich"} in [m["tags"] for m in json.loads(at("n1", "members", "--json"))])
 
+    def test_checks(self):
+        eventually(lambda: {"up": True, "down": False} in [member.checks for member in self.node.members()])
+
+    def test_a_call_to_a_handler(self):
+        self.assertEqual(self.node.call("n2", "hello", "you").strip(), b"hello you")
+
     def test_events_and_the_log(self):
         with self.assertLogs(self.logger, logging.INFO) as log:
             at("n1", "event", "deploy", "v2")
@@ -188,6 +194,13 @@ class Ending(unittest.TestCase):
         self.assertFalse(reader.is_alive())
         self.assertRaises(quorumor.ClosedError, node.members)
 
+    def test_a_node_that_a_command_has_ended_knows_that_it_has_left(self):
+        with quorumor.Node(dataclasses.replace(OPTIONS, admin_socket=True)) as node:
+            node.wait_joined()
+            at("py", "leave")
+            eventually(lambda: not os.path.exists(f"{PLACE}/py/agent.sock"))
+            self.assertTrue(node.leave())
+
 
 class Invited(unittest.TestCase):
     OPTIONS = quorumor.Options(f"{PLACE}/invited", bind=["127.0.0.1:0"], preset="local",
@@ -239,7 +252,7 @@ class Invited(unittest.TestCase):
 
 class NoticeKinds(unittest.TestCase):
     def test_they_are_those_of_the_header(self):
-        header = (Path(__file__).parents[2] / "include/quorumor/node.h").read_text()
+        header = (Path(__file__).parents[2] / "include/quorumor/notices.h").read_text()
         table = header[header.index("// A change or a problem that"):header.index("struct Notice {")]
         self.assertEqual(set(quorumor.NoticeKind), set(" ".join(re.findall(r"(?m)^//   (\w.*?)  ", table)).split()))
 

@@ -79,6 +79,7 @@ class Package(support.Case):
         page = support.first_block("library/python.md", "python")
         self.assertEqual(run(PYTHON, "-B", "-c", page, env=environment), "deploy from n2\n")
         run(PYTHON, "-B", SOURCE / "tests/bindings/python_first_steps.py", env=environment)
+        run(PYTHON, "-B", SOURCE / "tests/bindings/python_calls.py", env=environment)
 
     def test_addresses(self):
         """The default port is free only in a network namespace."""

@@ -1,4 +1,6 @@
 """Declares quorumor/quorumor.h for ctypes, and turns its statuses into exceptions."""
+from __future__ import annotations
+
 import contextlib
 import ctypes
 import math
@@ -8,10 +10,11 @@ from ctypes import POINTER, c_bool, c_char_p, c_int, c_int64, c_size_t, c_uint32
 from pathlib import Path
 from typing import Any
 
+from ._call_status import CallStatus
 from ._error_code import ErrorCode
 
-TIMEOUT = 3
-NOTICE, EVENT, MESSAGE, QUERY, STATE, VIEW, LOG, OVERFLOW = (1 << bit for bit in range(8))
+TIMEOUT, CLOSED = 3, 4
+NOTICE, EVENT, MESSAGE, QUERY, STATE, VIEW, LOG, OVERFLOW, CALL = (1 << bit for bit in range(9))
 
 
 class Error(Exception):
@@ -36,6 +39,13 @@ class ForkedError(Error):
     """The node belongs to the parent of this process."""
 
 
+class CallError(Error):
+    """A call was not answered. `status` says whether it may have run."""
+
+    status = CallStatus.MAY_HAVE_RUN
+    payload = b""  # what a failed handler said
+
+
 def struct(*groups: tuple[str, Any]) -> Any:
     """A ctypes structure. Each group has the names of consecutive fields, and their type."""
     fields = [(name, kind) for names, kind in groups for name in names.split()]
@@ -50,8 +60,13 @@ TEXTS = struct(("count", c_size_t), ("items", POINTER(c_char_p)))
 PAIR = struct(("key", c_char_p), ("value", POINTER(ctypes.c_char)), ("size", c_size_t))
 PAIRS = struct(("count", c_size_t), ("items", POINTER(PAIR)))
 FILTER = struct(("names", TEXTS), ("tags", PAIRS), ("zone", c_char_p))
-MEMBERS = struct(*pointers(struct(("id name zone state path", c_char_p), ("endpoints", TEXTS), ("tags", PAIRS),
-                                  ("generation incarnation", c_uint64), ("self failed superseded", c_bool))))
+RULE = struct(("on senders", c_char_p), ("signers", c_size_t))
+MEMBER = struct(("id name zone state path", c_char_p), ("endpoints", TEXTS), ("tags", PAIRS),
+                ("generation incarnation", c_uint64), ("self failed superseded", c_bool),
+                ("roles checks_passing checks_failing", TEXTS))
+MEMBERS = struct(*pointers(MEMBER))
+ROUND_TRIP = struct(("time_us", c_uint64), ("known measured", c_bool))
+NEAR_MEMBERS = struct(*pointers(struct(("member", POINTER(MEMBER)), ("round_trip", POINTER(ROUND_TRIP)))))
 ANSWERS = struct(*pointers(struct(("member pool", c_char_p), ("payload", c_void_p), ("size", c_size_t),
                                   ("failed truncated", c_bool))), ("missing", TEXTS))
 ONE_STATE = struct(("member id", c_char_p), ("values", PAIRS))
@@ -70,25 +85,33 @@ ITEM = struct(
                               ("accusers", TEXTS)))),
     ("event", POINTER(struct(("sent_ms", c_int64), ("name member id zone origin_pool gateway", c_char_p),
                              ("payload", c_void_p), ("size", c_size_t), ("generation sequence", c_uint64),
-                             ("signers member_roles", TEXTS), ("member_zone", c_char_p)))),
+                             ("signers member_roles", TEXTS), ("member_zone", c_char_p), ("is_call", c_bool)))),
     ("state", POINTER(ONE_STATE)),
     ("view", POINTER(ONE_VIEW)),
     ("log", POINTER(struct(("time_ms", c_int64), ("level kind member message", c_char_p)))),
     ("dropped", c_uint64))
+CALL_RESULT = struct(("status code", c_int), ("reason status_name", c_char_p), ("payload", c_void_p),
+                     ("size", c_size_t))
+OUTCOME = struct(("operation", c_uint64), ("context", c_void_p), ("status code", c_int), ("error", c_char_p),
+                 ("call", POINTER(CALL_RESULT)), ("answers", POINTER(ANSWERS)), ("lease", POINTER(LEASE)),
+                 ("epoch", c_uint64))
 
 # The parameters of each function. `p` is a handle, a struct or a place for a result; `s` is a text or bytes.
-_TYPES = {"p": c_void_p, "s": c_char_p, "z": c_size_t, "u": c_uint32, "i": c_int, "b": c_bool}
+_TYPES = {"p": c_void_p, "s": c_char_p, "z": c_size_t, "u": c_uint32, "q": c_uint64, "i": c_int, "b": c_bool}
 _WITH_STATUS = {
     "options_create": "p", "options_set": "pss", "options_set_tag": "pss", "options_accept_pool": "psssz",
-    "options_receive": "pu", "start": "pp", "join": "ps", "renew": "p", "leave": "pu", "descriptor": "pp",
-    "next": "pip", "reply": "pszb", "get_members": "pp", "get_endpoints": "pp", "get_stats": "pp", "set_tags": "ppz",
-    "broadcast": "psszus", "propose": "psszus", "send": "pssszu", "query": "psszupbp", "change_state": "ppz",
+    "options_set_pool_root": "pss", "options_allow": "pssz", "options_receive": "pu", "scope_begin": "p", "start": "pp",
+    "join": "ps", "descriptor": "pp", "next": "pip", "reply": "pszb", "set_tags": "ppz", "set_allow": "ppz",
+    "broadcast": "psszus", "propose": "psszus", "release_lease": "pss",
+    "get_members": "pp", "get_endpoints": "pp", "get_stats": "pp", "get_round_trip": "pssp", "get_nearest": "psp",
     "get_states": "psp", "get_view": "pp", "get_leader": "pssp", "get_owners": "pszzssp", "get_quorum": "pp",
-    "get_keys": "pp", "rotate_key": "pup", "ask_lease": "pssp", "release_lease": "pss", "scope_begin": "p",
-    "options_set_pool_root": "pss", "get_term": "pp", "succeed": "psz", "options_allow": "pssz", "wait_joined": "pu"}
+    "get_keys": "pp", "get_term": "pp", "next_outcome": "pqip", "outcome_descriptor": "pp",
+    "begin_call": "pssszuppp", "begin_send": "pssszuppp", "begin_query": "psszupbppp", "begin_change_state": "ppzppp",
+    "begin_ask_lease": "pssppp", "begin_rotate_key": "puppp", "begin_succeed": "pszppp", "begin_renew": "pppp",
+    "begin_wait_joined": "puppp", "begin_leave": "puppp"}
 _WITH_BOOL = {"holds_lease": "pssu"}
 _WITHOUT_RESULT = {"free": "p", "options_destroy": "p", "close": "p", "destroy": "p", "scope_cancel": "p",
-                   "scope_end": "p"}
+                   "scope_end": "p", "cancel": "pq"}
 _WITH_TEXT = {"version": "", "last_error": "", "error_code_name": "i"}
 _WITH_CODE = {"last_error_code": ""}
 
@@ -124,16 +147,21 @@ def library_version() -> str:
 def check(status: int) -> None:
     """Call it on the thread that got the status."""
     if status != 0:
-        raise _last_error(status)
+        raise to_error(status, c.quorumor_last_error_code(), c.quorumor_last_error())
 
 
-def _last_error(status: int) -> Exception:
-    kinds: dict[int, type[Exception]] = {1: UsageError, 4: ClosedError, 5: ForkedError, 6: MemoryError}
-    error = kinds.get(status, Error)(decode(c.quorumor_last_error()))
+def to_error(status: int, code: int, text: bytes) -> Exception:
+    kinds: dict[int, type[Exception]] = {1: UsageError, CLOSED: ClosedError, 5: ForkedError, 6: MemoryError}
+    error = kinds.get(status, Error)(decode(text))
     if isinstance(error, Error):
-        with contextlib.suppress(ValueError):  # a newer C library may have more codes
-            error.code = ErrorCode(decode(c.quorumor_error_code_name(c.quorumor_last_error_code())))
+        error.code = to_code(code)
     return error
+
+
+def to_code(code: int) -> ErrorCode:
+    with contextlib.suppress(ValueError):  # a newer C library may have more codes
+        return ErrorCode(decode(c.quorumor_error_code_name(code)))
+    return ErrorCode.FAILED
 
 
 def decode(text: bytes) -> str:

@@ -1,4 +1,6 @@
 """A node with blocking methods."""
+from __future__ import annotations
+
 import atexit
 import contextlib
 import ctypes
@@ -11,11 +13,12 @@ from concurrent import futures
 from typing import Any, TypeVar
 
 from . import _library as lib
+from . import _operations as operations
 from . import _values as values
 from ._cancel_scope import CancelScope
 from ._library import ClosedError, ForkedError, c, check, decode, encode, encode_optional, milliseconds, to_bytes
-from ._options import LOG_LEVELS, Options, c_options
-from ._values import Answers, Item, Keys, Lease, Member, Quorum, State, Term, View
+from ._options import LOG_LEVELS, Allow, Options, c_options, c_rule
+from ._values import Answers, Item, Keys, Lease, Member, NearMember, Quorum, RoundTrip, State, Term, View
 
 T = TypeVar("T")
 
@@ -39,12 +42,13 @@ class Node:
     """A member of a cluster. It starts at once, or when its invitation has admitted it, and joins in the background.
 
     The end of a `with` block leaves the cluster and closes the node. Any thread may call any method, and waiting
-    methods release the GIL. In a child of fork(), methods raise ForkedError.
+    methods release the GIL. Ctrl-C ends every wait. In a child of fork(), methods raise ForkedError.
     """
 
     def __init__(self, options: Options) -> None:
         self._logger = options.logger
         self._handle = ctypes.c_void_p()
+        self._interrupted: list[values.Result] = []  # items that `receive` took just before a KeyboardInterrupt
         # Other threads may still use the handle after `close`, so only the garbage collector destroys it.
         weakref.finalize(self, c.quorumor_destroy, self._handle).atexit = False
         try:
@@ -77,17 +81,19 @@ class Node:
         """Returns the next item, or None at the timeout. Raises ClosedError after the last item of a closed node."""
         deadline = time.monotonic() + (math.inf if timeout is None else timeout)
         while True:
-            result = values.Result(lib.ITEM)
-            # Python runs signal handlers only between calls.
-            wait = milliseconds(min(max(deadline - time.monotonic(), 0), 1))
-            status = c.quorumor_next(self._handle, wait, ctypes.byref(result.pointer))
-            if status == lib.TIMEOUT:
-                if time.monotonic() >= deadline:
+            try:
+                result = self._interrupted.pop(0)
+            except IndexError:
+                result = values.Result(lib.ITEM)
+            try:
+                if not result.pointer and not self._take_item(result, deadline):
                     return None
-                continue
-            check(status)
-            if result.pointer.contents.kind != lib.LOG:
-                return values.to_item(result)
+                if result.pointer.contents.kind != lib.LOG:
+                    return values.to_item(result)
+            except BaseException:
+                if result.pointer:
+                    self._interrupted.insert(0, result)
+                raise
             if self._logger is not None:
                 entry = result.pointer.contents.log.contents
                 self._logger.log(LOG_LEVELS[decode(entry.level)], "%s", decode(entry.message),
@@ -101,7 +107,7 @@ class Node:
 
     def wait_joined(self, timeout: float = 60) -> None:
         """Waits until this node is in its cluster and can send. Raises Error with the reason at the timeout."""
-        _run_interruptibly(lambda: check(c.quorumor_wait_joined(self._handle, milliseconds(timeout))))
+        operations.wait_joined(timeout).run(self._handle)
 
     def join(self, endpoint: str) -> None:
         """Also joins through this HOST[:PORT], in the background."""
@@ -109,14 +115,11 @@ class Node:
 
     def renew(self) -> None:
         """Adopts the credential that `quorumor apply` has put into the directory."""
-        check(c.quorumor_renew(self._handle))
+        operations.renew().run(self._handle)
 
     def leave(self, timeout: float = 6) -> bool:
         """Tells the other members that this node leaves. Returns whether enough of them have acknowledged that."""
-        status: int = c.quorumor_leave(self._handle, milliseconds(timeout))
-        if status != lib.TIMEOUT:
-            check(status)
-        return status != lib.TIMEOUT
+        return operations.leave(timeout).run(self._handle)
 
     def close(self) -> None:
         """Stops the node and ends waiting calls. Without a leave, the other members see a failure."""
@@ -137,6 +140,18 @@ class Node:
         """Replaces all tags of this node: at most 512 bytes."""
         check(c.quorumor_set_tags(self._handle, lib.pair_array(tags.items()), len(tags)))
 
+    def round_trip(self, member: str, other: str = "") -> RoundTrip | None:
+        """Between a member and `other`, by default this node. None without a figure. It sends nothing."""
+        return self._get(c.quorumor_get_round_trip, lib.ROUND_TRIP, values.to_round_trip, encode(member), encode(other))
+
+    def nearest(self, member: str = "") -> list[NearMember]:
+        """All members by their distance from this one, by default this node. A member can lie about its position."""
+        return self._get(c.quorumor_get_nearest, lib.NEAR_MEMBERS, values.to_near_members, encode(member))
+
+    def set_allow(self, rules: Sequence[Allow]) -> None:
+        """Replaces Options.allow, also for the items that wait for `receive`. An invalid rule changes nothing."""
+        check(c.quorumor_set_allow(self._handle, (lib.RULE * len(rules))(*map(c_rule, rules)), len(rules)))
+
     def broadcast(self, name: str, payload: bytes | str = b"", *, ttl: float = 60, zone: str | None = None) -> None:
         """Sends an event of at most 16 MiB to all members, or to those of one zone."""
         data = to_bytes(payload)
@@ -150,26 +165,24 @@ class Node:
 
     def send(self, member: str, name: str, payload: bytes | str = b"", *, timeout: float = 10) -> None:
         """Sends at most 16 MiB to one member, given by its name or id, and waits for the acknowledgment."""
-        data = to_bytes(payload)
-        check(c.quorumor_send(self._handle, encode(member), encode(name), data, len(data), milliseconds(timeout)))
+        operations.send(member, name, payload, timeout).run(self._handle)
+
+    def call(self, member: str, name: str, payload: bytes | str = b"", *, timeout: float = 10) -> bytes:
+        """Asks one member, given by its name or id, and returns its answer. Request and answer have at most 16 MiB.
+
+        A call runs at most once. Without an answer, it raises CallError.
+        """
+        return operations.call(member, name, payload, timeout).run(self._handle)
 
     def query(self, name: str, payload: bytes | str = b"", *, timeout: float = 10, names: Sequence[str] = (),
               tags: Mapping[str, Sequence[str]] | None = None, zone: str | None = None,
               large_answers: bool = False) -> Answers:
         """Asks the matching members, including this node, and waits for all answers or the timeout."""
-        data = to_bytes(payload)
-        asked = [encode(member) for member in lib.several(names)]
-        if tags and not all(value or isinstance(value, str) for value in tags.values()):
-            raise lib.UsageError("a tag of the query has no values, so no member can match; list at least one")
-        pairs = lib.pair_array((key, value) for key, some in (tags or {}).items() for value in lib.several(some))
-        chosen = lib.FILTER(lib.TEXTS(len(asked), (ctypes.c_char_p * len(asked))(*asked)), lib.PAIRS(len(pairs), pairs),
-                            encode_optional(zone))
-        return self._get(c.quorumor_query, lib.ANSWERS, values.to_answers, encode(name), data, len(data),
-                         milliseconds(timeout), ctypes.byref(chosen), large_answers)
+        return operations.query(name, payload, timeout, names, tags, zone, large_answers).run(self._handle)
 
     def change_state(self, changes: Mapping[str, bytes | str | None]) -> None:
         """Changes all of these keys or none, and returns when they are on disk. None deletes a key."""
-        check(c.quorumor_change_state(self._handle, lib.pair_array(changes.items()), len(changes)))
+        operations.change_state(changes).run(self._handle)
 
     def states(self, prefix: str = "") -> list[State]:
         """The keys that begin with `prefix`, of each member that has one. That includes failed members."""
@@ -200,7 +213,7 @@ class Node:
         Call it every 0.2 seconds or so: only a leader sends anything. A refusal does not shorten an earlier lease.
         Raises Error while this node has no view, and if no member matches.
         """
-        return self._get(c.quorumor_ask_lease, lib.LEASE, values.to_lease, encode(role), encode(zone))
+        return operations.ask_lease(role, zone).run(self._handle)
 
     def holds_lease(self, *, role: str = "", zone: str = "", margin: float = 0) -> bool:
         """Whether this node is open, and its lease is not released and lasts longer than `margin`. It never waits."""
@@ -215,22 +228,29 @@ class Node:
 
     def rotate_key(self, timeout: float = 60) -> int:
         """On a keymaster: gives the cluster a new key, and returns its epoch once every live member holds it."""
-        epoch = ctypes.c_uint64()
-        check(c.quorumor_rotate_key(self._handle, milliseconds(timeout), ctypes.byref(epoch)))
-        return epoch.value
+        return operations.rotate_key(timeout).run(self._handle)
 
     def term(self) -> Term:
         return self._get(c.quorumor_get_term, lib.TERM, values.to_term)
 
     def succeed(self, order: bytes | str) -> None:
         """Begins a new term for the whole cluster. `order` is the content of the file from `quorumor root sign`."""
-        data = to_bytes(order)
-        check(c.quorumor_succeed(self._handle, data, len(data)))
+        operations.succeed(order).run(self._handle)
 
     def _start(self, options: Options) -> None:
         with c_options(options) as converted:
             check(c.quorumor_start(converted, ctypes.byref(self._handle)))
         _nodes.add(self)
+
+    def _take_item(self, result: values.Result, deadline: float) -> bool:
+        while True:
+            wait = milliseconds(min(max(deadline - time.monotonic(), 0), 1))  # signal handlers run only between calls
+            status = c.quorumor_next(self._handle, wait, ctypes.byref(result.pointer))
+            if status != lib.TIMEOUT:
+                check(status)
+                return True
+            if time.monotonic() >= deadline:
+                return False
 
     def _get(self, function: Any, struct: Any, convert: Callable[[Any], T], *arguments: object) -> T:
         result = values.Result(struct)

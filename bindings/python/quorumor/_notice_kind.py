@@ -1,4 +1,4 @@
-"""The kinds of notices. quorumor/node.h explains each one."""
+"""The kinds of notices. quorumor/notices.h explains each one."""
 import enum
 
 

@@ -1,10 +1,14 @@
 """The options of a node, and their form for the C library."""
+from __future__ import annotations
+
 import contextlib
 import ctypes
+import dataclasses
 import logging
 import os
+import sys
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import KW_ONLY, dataclass, field
+from dataclasses import dataclass, field
 from typing import Literal
 
 from . import _library as lib
@@ -35,7 +39,8 @@ class Allow:
 class Options:
     """How a node starts. Addresses are HOST[:PORT] as for an agent, and port 0 in `bind` picks a free port."""
     directory: str | os.PathLike[str] = ""
-    _: KW_ONLY
+    if sys.version_info >= (3, 10):
+        _: dataclasses.KW_ONLY
     bind: Sequence[str] = ()  # empty: all addresses
     advertise: str | None = None
     join: Sequence[str] = ()
@@ -58,6 +63,11 @@ class Options:
     root: str = ""  # the fingerprint of the root that may replace the authority; empty: the one that it names
     allow: Sequence[Allow] = ()  # the first whose `on` matches decides
     test_cluster: str = ""  # in place of `directory`: this process's nodes with the same text form a throw-away cluster
+    calls: bool = False  # receive Call items; otherwise calls of at most 512 bytes count as queries
+
+
+def c_rule(rule: Allow) -> tuple[bytes, bytes, int]:
+    return encode(",".join(lib.several(rule.on))), encode(",".join(lib.several(rule.senders))), lib.count(rule.signers)
 
 
 def _named_values(options: Options) -> Iterator[tuple[str, str]]:
@@ -94,9 +104,8 @@ def c_options(options: Options) -> Iterator[ctypes.c_void_p]:
                                                  lib.count(pool.liars)))
             check(c.quorumor_options_set_pool_root(handle, encode(pool.name), encode(pool.root)))
         for rule in options.allow:
-            on, senders = (encode(",".join(lib.several(words))) for words in (rule.on, rule.senders))
-            check(c.quorumor_options_allow(handle, on, senders, lib.count(rule.signers)))
-        kinds = lib.NOTICE | lib.EVENT | lib.MESSAGE | lib.STATE | lib.VIEW
+            check(c.quorumor_options_allow(handle, *c_rule(rule)))
+        kinds = lib.NOTICE | lib.EVENT | lib.MESSAGE | lib.STATE | lib.VIEW | (lib.CALL if options.calls else 0)
         kinds |= (lib.QUERY if options.queries else 0) | (lib.LOG if options.logger else 0)
         check(c.quorumor_options_receive(handle, kinds))
         yield handle

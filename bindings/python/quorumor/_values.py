@@ -1,8 +1,11 @@
 """What a node reports, and the conversion from the C structs. Times are seconds since 1970, as from time.time()."""
+from __future__ import annotations
+
 import ctypes
-import weakref
+import functools
+import operator
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, Union
 
 from . import _library as lib
 from ._library import c, check, decode
@@ -23,6 +26,22 @@ class Member:
     is_self: bool
     failed: bool  # stop using this member; this needs no quorum, so `state` may still be alive
     superseded: bool = False  # another member holds this name
+    # The authority has signed `name`, `zone` and these roles. A member chooses its own `tags`, so do not trust them.
+    roles: list[str] = field(default_factory=list)
+    checks: dict[str, bool] = field(default_factory=dict)  # its own report of its health checks: True if one passes
+
+
+@dataclass(frozen=True)
+class RoundTrip:
+    """The time for a datagram to go from one member to another and back."""
+    time: float  # seconds
+    measured: bool  # by this node's own probes; otherwise it is estimated from network coordinates
+
+
+@dataclass(frozen=True)
+class NearMember:
+    member: Member
+    round_trip: RoundTrip | None  # None: no figure yet
 
 
 @dataclass(frozen=True)
@@ -51,8 +70,8 @@ class _Signed:
     generation: int
     sequence: int
     sent: float  # by the sender's clock
-    member_roles: list[str] = field(default_factory=list, kw_only=True)  # from the sender's credential
-    member_zone: str = field(default="", kw_only=True)
+    member_roles: list[str] = field(default_factory=list)  # from the sender's credential
+    member_zone: str = ""
 
 
 @dataclass(frozen=True)
@@ -68,7 +87,8 @@ class Message(_Signed):
 @dataclass(frozen=True)
 class Query(_Signed):
     """A member's question. Reply on any thread. Only the first reply counts, and a dropped query fails."""
-    _item: Any = field(repr=False, compare=False)
+    is_call: bool = False  # it comes from `call`, and only to this node
+    _item: Any = field(default=None, repr=False, compare=False)
 
     def answer(self, payload: bytes | str) -> None:
         self._reply(lib.to_bytes(payload), False)
@@ -82,6 +102,11 @@ class Query(_Signed):
 
     def _reply(self, payload: bytes | None, failed: bool) -> None:
         check(c.quorumor_reply(self._item.pointer, payload, len(payload or b""), failed))
+
+
+@dataclass(frozen=True)
+class Call(Query):
+    """A call to this node, of any size. It counts against its caller's limits until you reply to it or drop it."""
 
 
 @dataclass(frozen=True)
@@ -179,15 +204,20 @@ class Overflow:
     dropped: int
 
 
-Item = Notice | Event | Message | Query | StateUpdate | View | Overflow
+Item = Union[Notice, Event, Message, Query, Call, StateUpdate, View, Overflow]
 
 
 class Result:
     """Owns a result of the C library, and frees it when this object is collected."""
 
+    _free: Any = tuple  # does nothing, in case the constructor is interrupted
+
     def __init__(self, struct: Any) -> None:
         self.pointer = ctypes.POINTER(struct)()
-        weakref.finalize(self, c.quorumor_free, self.pointer).atexit = False  # a daemon thread may still read it
+        self._free = functools.partial(c.quorumor_free, self.pointer)
+
+    # This runs no Python code, because Python would ignore a KeyboardInterrupt that is raised in a finalizer.
+    __del__ = property(operator.attrgetter("_free"))
 
 
 def _elements(raw: Any) -> list[Any]:
@@ -203,10 +233,23 @@ def to_texts(raw: Any) -> list[str]:
     return [decode(text) for text in raw.items[:raw.count]]
 
 
+def _to_member(m: Any) -> Member:
+    checks = dict.fromkeys(to_texts(m.checks_passing), True) | dict.fromkeys(to_texts(m.checks_failing), False)
+    return Member(decode(m.name), decode(m.id), decode(m.zone), decode(m.state), decode(m.path), to_texts(m.endpoints),
+                  {key: decode(value) for key, value in _pairs(m.tags).items()}, m.generation, m.incarnation, m.self,
+                  m.failed, m.superseded, to_texts(m.roles), checks)
+
+
 def to_members(raw: Any) -> list[Member]:
-    return [Member(decode(m.name), decode(m.id), decode(m.zone), decode(m.state), decode(m.path), to_texts(m.endpoints),
-                   {key: decode(value) for key, value in _pairs(m.tags).items()}, m.generation, m.incarnation, m.self,
-                   m.failed, m.superseded) for m in _elements(raw)]
+    return [_to_member(member) for member in _elements(raw)]
+
+
+def to_round_trip(raw: Any) -> RoundTrip | None:
+    return RoundTrip(raw.time_us / 1e6, raw.measured) if raw.known else None
+
+
+def to_near_members(raw: Any) -> list[NearMember]:
+    return [NearMember(_to_member(n.member.contents), to_round_trip(n.round_trip.contents)) for n in _elements(raw)]
 
 
 def to_stats(raw: Any) -> dict[str, int]:
@@ -260,10 +303,12 @@ def to_item(result: Result) -> Item:
         return Overflow(raw.dropped)
     e = raw.event.contents
     fields = (decode(e.name), ctypes.string_at(e.payload, e.size), decode(e.member), decode(e.id), decode(e.zone),
-              decode(e.origin_pool), decode(e.gateway), to_texts(e.signers), e.generation, e.sequence, e.sent_ms / 1000)
-    roles, zone = to_texts(e.member_roles), decode(e.member_zone)
+              decode(e.origin_pool), decode(e.gateway), to_texts(e.signers), e.generation, e.sequence, e.sent_ms / 1000,
+              to_texts(e.member_roles), decode(e.member_zone))
     if raw.kind == lib.QUERY:
-        return Query(*fields, result, member_roles=roles, member_zone=zone)
+        return Query(*fields, e.is_call, result)
+    if raw.kind == lib.CALL:
+        return Call(*fields, e.is_call, result)
     if raw.kind == lib.EVENT:
-        return Event(*fields, member_roles=roles, member_zone=zone)
-    return Message(*fields, member_roles=roles, member_zone=zone)
+        return Event(*fields)
+    return Message(*fields)
