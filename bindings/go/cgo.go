@@ -26,7 +26,7 @@ var (
 	ErrClosed  = errors.New("quorumor: node is closed")
 )
 
-var errCancelled = errors.New("quorumor: cancelled") // checkContext replaces it
+var errCancelled = errors.New("quorumor: cancelled") // the context's error replaces it
 
 type failure struct {
 	kind error
@@ -44,10 +44,15 @@ func Version() string { return C.GoString(C.quorumor_version()) }
 func check(call func() C.quorumor_status) error {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
+	if status := call(); status != C.QUORUMOR_OK {
+		return toFailure(status, C.quorumor_last_error_code(), C.quorumor_last_error())
+	}
+	return nil
+}
+
+func toFailure(status C.quorumor_status, code C.quorumor_error_code, text *C.char) error {
 	kind := ErrFailed
-	switch call() {
-	case C.QUORUMOR_OK:
-		return nil
+	switch status {
 	case C.QUORUMOR_INVALID:
 		kind = ErrInvalid
 	case C.QUORUMOR_TIMEOUT:
@@ -57,11 +62,10 @@ func check(call func() C.quorumor_status) error {
 	case C.QUORUMOR_CANCELLED:
 		kind = errCancelled
 	}
-	code := ErrorCode(C.GoString(C.quorumor_error_code_name(C.quorumor_last_error_code())))
-	return &failure{kind, code, C.GoString(C.quorumor_last_error())}
+	return &failure{kind, ErrorCode(C.GoString(C.quorumor_error_code_name(code))), C.GoString(text)}
 }
 
-// checkContext runs a C function that may wait, and ends the wait when ctx is done. The call itself returns, so no
+// checkContext runs a C function that has no non-blocking form, and ends the wait when ctx is done. The call itself returns, so no
 // goroutine or thread stays behind.
 func checkContext(ctx context.Context, call func() C.quorumor_status) error {
 	if ctx.Done() == nil {
@@ -97,20 +101,14 @@ func checkContext(ctx context.Context, call func() C.quorumor_status) error {
 
 // arguments holds the C copies of a call's arguments, and the first error in converting them.
 type arguments struct {
-	ctx    context.Context // nil unless the call can be cancelled
 	blocks []unsafe.Pointer
 	err    error
 }
 
 // check runs the C function unless an earlier step has failed.
 func (a *arguments) check(call func() C.quorumor_status) {
-	if a.err != nil {
-		return
-	}
-	if a.ctx == nil {
+	if a.err == nil {
 		a.err = check(call)
-	} else {
-		a.err = checkContext(a.ctx, call)
 	}
 }
 

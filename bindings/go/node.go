@@ -18,13 +18,17 @@ import (
 	"unsafe"
 )
 
-// Node is a running member. Close it before the program exits.
+// Node is a running member.
 type Node struct {
-	mutex   sync.RWMutex // calls share it, and Close takes it to destroy the handle
-	handle  *C.quorumor_node
-	items   chan Item
-	closing chan struct{}
-	once    sync.Once
+	mutex      sync.RWMutex // calls share it, and Close takes it to destroy the handle
+	handle     *C.quorumor_node
+	unread     []*Message // what Close has saved from the queue of the destroyed handle
+	outcomes   *outcomes
+	briefCalls chan struct{} // a semaphore
+	receiving  sync.Once
+	items      chan Item
+	closing    chan struct{}
+	once       sync.Once
 }
 
 // EventOptions are the options of Broadcast and Propose.
@@ -57,47 +61,69 @@ func StartContext(ctx context.Context, options Options) (*Node, error) {
 	a.check(func() C.quorumor_status { return C.quorumor_options_create(&converted) })
 	defer C.quorumor_options_destroy(converted)
 	options.apply(&a, converted)
-	a.ctx = ctx
-	a.check(func() C.quorumor_status { return C.quorumor_start(converted, &handle) })
+	if a.err == nil {
+		a.err = checkContext(ctx, func() C.quorumor_status { return C.quorumor_start(converted, &handle) })
+	}
 	if err := a.finish(); err != nil {
 		return nil, err
 	}
-	n := &Node{handle: handle, items: make(chan Item), closing: make(chan struct{})}
-	go n.receive()
-	return n, nil
+	return &Node{
+		handle: handle, outcomes: collect(handle), briefCalls: make(chan struct{}, briefCallsMax),
+		items: make(chan Item), closing: make(chan struct{}),
+	}, nil
 }
 
-// Items returns the channel of everything that the node delivers. It is closed when the node has ended. Unread items
-// wait in a bounded queue: see Overflow.
-func (n *Node) Items() <-chan Item { return n.items }
+// Items returns the channel of everything that the node delivers. Unread items wait in a bounded queue: see Overflow.
+// The channel is closed when the node has ended and its last message has been read.
+func (n *Node) Items() <-chan Item {
+	n.receiving.Do(func() { go n.receive() })
+	return n.items
+}
 
 func (n *Node) receive() {
 	defer close(n.items)
 	for {
-		var item *C.quorumor_item
-		err := n.call(new(arguments), func(h *C.quorumor_node) C.quorumor_status { return C.quorumor_next(h, -1, &item) })
+		var raw *C.quorumor_item
+		err := n.call(new(arguments), func(h *C.quorumor_node) C.quorumor_status { return C.quorumor_next(h, -1, &raw) })
 		if errors.Is(err, ErrTimeout) {
 			continue // a signal
 		}
 		if err != nil {
-			return
+			break
+		}
+		item, discard := takeItem(raw), n.closing
+		if _, isMessage := item.(*Message); isMessage {
+			discard = nil // its sender has an acknowledgment
 		}
 		select {
-		case n.items <- takeItem(item):
-		case <-n.closing:
-			return
+		case n.items <- item:
+		case <-discard:
 		}
+	}
+	n.mutex.Lock()
+	unread := n.unread
+	n.unread = nil
+	n.mutex.Unlock()
+	for _, message := range unread {
+		n.items <- message
 	}
 }
 
-// Close stops the node, ends waiting calls and discards unread items. Without Leave, the other members see a failure.
-// It always returns nil.
+// Close stops the node and ends waiting calls. Unread messages stay available from Items, and other unread items may be
+// discarded. Without Leave, the other members see a failure. It always returns nil.
 func (n *Node) Close() error {
 	n.once.Do(func() {
 		close(n.closing)
 		C.quorumor_close(n.handle)
+		<-n.outcomes.ended
 		n.mutex.Lock()
 		defer n.mutex.Unlock()
+		var raw *C.quorumor_item
+		for C.quorumor_next(n.handle, 0, &raw) == C.QUORUMOR_OK {
+			if message, isMessage := takeItem(raw).(*Message); isMessage {
+				n.unread = append(n.unread, message)
+			}
+		}
 		C.quorumor_destroy(n.handle)
 		n.handle = nil
 	})
@@ -133,9 +159,11 @@ func (n *Node) WaitJoined(timeout time.Duration) error {
 
 // WaitJoinedContext is WaitJoined with a context.
 func (n *Node) WaitJoinedContext(ctx context.Context, timeout time.Duration) error {
-	a := arguments{ctx: ctx}
+	var a arguments
 	wait := a.milliseconds(timeout, time.Minute)
-	return n.call(&a, func(h *C.quorumor_node) C.quorumor_status { return C.quorumor_wait_joined(h, wait) })
+	return n.await(ctx, &a, nil, func(h *C.quorumor_node, operation *C.uint64_t) C.quorumor_status {
+		return C.quorumor_begin_wait_joined(h, wait, nil, nil, operation)
+	})
 }
 
 // Join also joins through this HOST[:PORT], in the background.
@@ -146,8 +174,13 @@ func (n *Node) Join(endpoint string) error {
 }
 
 // Renew adopts the credential that `quorumor apply` has put into the directory.
-func (n *Node) Renew() error {
-	return n.call(new(arguments), func(h *C.quorumor_node) C.quorumor_status { return C.quorumor_renew(h) })
+func (n *Node) Renew() error { return n.RenewContext(context.Background()) }
+
+// RenewContext is Renew with a context.
+func (n *Node) RenewContext(ctx context.Context) error {
+	return n.await(ctx, new(arguments), nil, func(h *C.quorumor_node, operation *C.uint64_t) C.quorumor_status {
+		return C.quorumor_begin_renew(h, nil, nil, operation)
+	})
 }
 
 // Leave tells the other members that this node leaves. It returns ErrTimeout if too few of them acknowledge that. The
@@ -158,9 +191,11 @@ func (n *Node) Leave(timeout time.Duration) error {
 
 // LeaveContext is Leave with a context. The node keeps leaving after a cancellation.
 func (n *Node) LeaveContext(ctx context.Context, timeout time.Duration) error {
-	a := arguments{ctx: ctx}
+	var a arguments
 	wait := a.milliseconds(timeout, 6*time.Second)
-	return n.call(&a, func(h *C.quorumor_node) C.quorumor_status { return C.quorumor_leave(h, wait) })
+	return n.await(ctx, &a, nil, func(h *C.quorumor_node, operation *C.uint64_t) C.quorumor_status {
+		return C.quorumor_begin_leave(h, wait, nil, nil, operation)
+	})
 }
 
 // Members returns all members, this node first.
@@ -195,6 +230,37 @@ func (n *Node) SetTags(tags map[string]string) error {
 	return n.call(&a, func(h *C.quorumor_node) C.quorumor_status { return C.quorumor_set_tags(h, items, count) })
 }
 
+// RoundTrip returns the time between two members, given by their names or ids. An empty text means this node. It sends
+// nothing, and a member can lie about its own position.
+func (n *Node) RoundTrip(member, other string) (RoundTrip, error) {
+	var a arguments
+	from, to := a.text(member), a.text(other)
+	return get(n, &a, toRoundTrip, func(h *C.quorumor_node, out **C.quorumor_round_trip) C.quorumor_status {
+		return C.quorumor_get_round_trip(h, from, to, out)
+	})
+}
+
+// Nearest returns all members by their distance from this one. An empty text means this node.
+func (n *Node) Nearest(member string) ([]NearMember, error) {
+	var a arguments
+	from := a.text(member)
+	return get(n, &a, toNearMembers, func(h *C.quorumor_node, out **C.quorumor_near_members) C.quorumor_status {
+		return C.quorumor_get_nearest(h, from, out)
+	})
+}
+
+// SetAllow replaces Options.Allow. The new rules also apply to the queued items, except the next one, which Items
+// already offers. An invalid rule changes nothing.
+func (n *Node) SetAllow(rules []Allow) error {
+	var a arguments
+	var converted []C.quorumor_rule
+	for _, rule := range rules {
+		converted = append(converted, a.rule(rule))
+	}
+	items, count := array(&a, converted)
+	return n.call(&a, func(h *C.quorumor_node) C.quorumor_status { return C.quorumor_set_allow(h, items, count) })
+}
+
 // Broadcast sends an event of at most 16 MiB.
 func (n *Node) Broadcast(name string, payload []byte, options EventOptions) error {
 	var a arguments
@@ -221,10 +287,10 @@ func (n *Node) Send(member, name string, payload []byte, timeout time.Duration) 
 
 // SendContext is Send with a context. The member may still get a cancelled message.
 func (n *Node) SendContext(ctx context.Context, member, name string, payload []byte, timeout time.Duration) error {
-	a := arguments{ctx: ctx}
+	var a arguments
 	to, text, wait := a.text(member), a.text(name), a.milliseconds(timeout, 10*time.Second)
-	return n.call(&a, func(h *C.quorumor_node) C.quorumor_status {
-		return C.quorumor_send(h, to, text, address(payload), C.size_t(len(payload)), wait)
+	return n.await(ctx, &a, nil, func(h *C.quorumor_node, operation *C.uint64_t) C.quorumor_status {
+		return C.quorumor_begin_send(h, to, text, address(payload), C.size_t(len(payload)), wait, nil, nil, operation)
 	})
 }
 
@@ -236,7 +302,7 @@ func (n *Node) Query(name string, payload []byte, options QueryOptions) (Answers
 // QueryContext is Query with a context. A node has at most 16 open queries, and a cancelled one counts until its
 // answers, its timeout or the context's deadline have come.
 func (n *Node) QueryContext(ctx context.Context, name string, payload []byte, options QueryOptions) (Answers, error) {
-	a := arguments{ctx: ctx}
+	var a arguments
 	wait := a.milliseconds(options.Timeout, 10*time.Second)
 	deadline, hasDeadline := ctx.Deadline()
 	if left := time.Until(deadline); hasDeadline && left < time.Duration(wait)*time.Millisecond {
@@ -262,8 +328,10 @@ func (n *Node) QueryContext(ctx context.Context, name string, payload []byte, op
 	filter.names.items, filter.names.count = array(&a, names)
 	filter.tags.items, filter.tags.count = array(&a, tags)
 	text, large := a.text(name), C.bool(options.LargeAnswers)
-	answers, err := get(n, &a, toAnswers, func(h *C.quorumor_node, out **C.quorumor_answers) C.quorumor_status {
-		return C.quorumor_query(h, text, address(payload), C.size_t(len(payload)), wait, &filter, large, out)
+	var answers Answers
+	use := func(outcome *C.quorumor_outcome) { answers = toAnswers(outcome.answers) }
+	err := n.await(ctx, &a, use, func(h *C.quorumor_node, operation *C.uint64_t) C.quorumor_status {
+		return C.quorumor_begin_query(h, text, address(payload), C.size_t(len(payload)), wait, &filter, large, nil, nil, operation)
 	})
 	if err == nil && hasDeadline && time.Until(deadline) <= 0 {
 		return Answers{}, context.DeadlineExceeded // the query may end just before the context notices its deadline
@@ -278,7 +346,7 @@ func (n *Node) ChangeState(changes map[string][]byte) error {
 
 // ChangeStateContext is ChangeState with a context. A cancelled change may still be stored.
 func (n *Node) ChangeStateContext(ctx context.Context, changes map[string][]byte) error {
-	a := arguments{ctx: ctx}
+	var a arguments
 	var pairs []C.quorumor_pair
 	for key, value := range changes {
 		pair := a.pair(key, string(value))
@@ -288,7 +356,9 @@ func (n *Node) ChangeStateContext(ctx context.Context, changes map[string][]byte
 		pairs = append(pairs, pair)
 	}
 	items, count := array(&a, pairs)
-	return n.call(&a, func(h *C.quorumor_node) C.quorumor_status { return C.quorumor_change_state(h, items, count) })
+	return n.await(ctx, &a, nil, func(h *C.quorumor_node, operation *C.uint64_t) C.quorumor_status {
+		return C.quorumor_begin_change_state(h, items, count, nil, nil, operation)
+	})
 }
 
 // States returns the keys that begin with prefix, of each member that has one. That includes failed members.
@@ -341,11 +411,14 @@ func (n *Node) AskLease(among Among) (Lease, error) {
 
 // AskLeaseContext is AskLease with a context.
 func (n *Node) AskLeaseContext(ctx context.Context, among Among) (Lease, error) {
-	a := arguments{ctx: ctx}
+	var a arguments
 	role, zone := a.text(among.Role), a.text(among.Zone)
-	return get(n, &a, toLease, func(h *C.quorumor_node, out **C.quorumor_lease) C.quorumor_status {
-		return C.quorumor_ask_lease(h, role, zone, out)
+	var lease Lease
+	use := func(outcome *C.quorumor_outcome) { lease = toLease(outcome.lease) }
+	err := n.await(ctx, &a, use, func(h *C.quorumor_node, operation *C.uint64_t) C.quorumor_status {
+		return C.quorumor_begin_ask_lease(h, role, zone, nil, nil, operation)
 	})
+	return lease, err
 }
 
 // HoldsLease reports whether this node's lease is not released and lasts longer than margin. It never waits, and is
@@ -385,11 +458,14 @@ func (n *Node) RotateKey(timeout time.Duration) (uint64, error) {
 // RotateKeyContext is RotateKey with a context. After a cancellation the new key keeps spreading, and the older
 // keys stay valid.
 func (n *Node) RotateKeyContext(ctx context.Context, timeout time.Duration) (uint64, error) {
-	a := arguments{ctx: ctx}
-	var epoch C.uint64_t
+	var a arguments
+	var epoch uint64
 	wait := a.milliseconds(timeout, time.Minute)
-	err := n.call(&a, func(h *C.quorumor_node) C.quorumor_status { return C.quorumor_rotate_key(h, wait, &epoch) })
-	return uint64(epoch), err
+	use := func(outcome *C.quorumor_outcome) { epoch = uint64(outcome.epoch) }
+	err := n.await(ctx, &a, use, func(h *C.quorumor_node, operation *C.uint64_t) C.quorumor_status {
+		return C.quorumor_begin_rotate_key(h, wait, nil, nil, operation)
+	})
+	return epoch, err
 }
 
 // Term returns this node's term, with its authority and root.
@@ -401,8 +477,11 @@ func (n *Node) Term() (Term, error) {
 
 // Succeed begins a new term for the whole cluster, and returns when this node is in it. The order is the content of
 // the file that `quorumor root sign` has written.
-func (n *Node) Succeed(order []byte) error {
-	return n.call(new(arguments), func(h *C.quorumor_node) C.quorumor_status {
-		return C.quorumor_succeed(h, address(order), C.size_t(len(order)))
+func (n *Node) Succeed(order []byte) error { return n.SucceedContext(context.Background(), order) }
+
+// SucceedContext is Succeed with a context. The term may still begin after a cancellation.
+func (n *Node) SucceedContext(ctx context.Context, order []byte) error {
+	return n.await(ctx, new(arguments), nil, func(h *C.quorumor_node, operation *C.uint64_t) C.quorumor_status {
+		return C.quorumor_begin_succeed(h, address(order), C.size_t(len(order)), nil, nil, operation)
 	})
 }

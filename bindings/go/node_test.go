@@ -132,6 +132,9 @@ func checkMembers(t *testing.T, node *Node) {
 	equal(t, self.Endpoints, must(node.Endpoints()))
 	equal(t, node.SetTags(map[string]string{"a": "1", "b": ""}), nil)
 	equal(t, must(node.Members())[0].Tags, map[string]string{"a": "1", "b": ""})
+	eventually(t, func() bool {
+		return reflect.DeepEqual(must(node.Nearest("n2"))[0].Checks, map[string]bool{"up": true, "down": false})
+	})
 	equal(t, errors.Is(node.Join("no port:x"), ErrInvalid), true)
 }
 

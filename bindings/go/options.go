@@ -38,6 +38,8 @@ type Options struct {
 	Allow []Allow // the first whose On matches decides
 
 	TestCluster string // in place of Directory: this process's nodes with the same text form a throw-away cluster
+
+	Calls bool // receive *Call items; otherwise calls of at most 512 bytes count as queries
 }
 
 // Allow says which members may send what to a node, as an [[allow]] table of an agent.
@@ -53,6 +55,14 @@ type AcceptedPool struct {
 	Authority, Label string // `quorumor authority show` prints them
 	Liars            int    // a quorum event from there needs more signers than this
 	Root             string // the fingerprint of its root: the node then follows it to a new authority
+}
+
+func (a *arguments) rule(rule Allow) C.quorumor_rule {
+	if rule.Signers == 0 {
+		rule.Signers = 1
+	}
+	on, from := a.text(strings.Join(rule.On, ",")), a.text(strings.Join(rule.From, ","))
+	return C.quorumor_rule{on: on, from: from, signers: a.count(rule.Signers)}
 }
 
 func (o *Options) apply(a *arguments, to *C.quorumor_options) {
@@ -94,15 +104,15 @@ func (o *Options) apply(a *arguments, to *C.quorumor_options) {
 		a.check(func() C.quorumor_status { return C.quorumor_options_set_pool_root(to, name, root) })
 	}
 	for _, rule := range o.Allow {
-		on, from, signers := a.text(strings.Join(rule.On, ",")), a.text(strings.Join(rule.From, ",")), a.count(rule.Signers)
-		if signers == 0 {
-			signers = 1
-		}
-		a.check(func() C.quorumor_status { return C.quorumor_options_allow(to, on, from, signers) })
+		r := a.rule(rule)
+		a.check(func() C.quorumor_status { return C.quorumor_options_allow(to, r.on, r.from, r.signers) })
 	}
 	var kinds C.uint32_t = C.QUORUMOR_NOTICE | C.QUORUMOR_EVENT | C.QUORUMOR_MESSAGE | C.QUORUMOR_STATE | C.QUORUMOR_VIEW
 	if o.Queries {
 		kinds |= C.QUORUMOR_QUERY
+	}
+	if o.Calls {
+		kinds |= C.QUORUMOR_CALL
 	}
 	if o.LogLevel != "" {
 		kinds |= C.QUORUMOR_LOG

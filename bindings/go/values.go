@@ -7,6 +7,7 @@ import "C"
 
 import (
 	"runtime"
+	"sync"
 	"time"
 	"unsafe"
 )
@@ -22,9 +23,26 @@ type Member struct {
 	Self                    bool
 	Failed                  bool // stop using this member; this needs no quorum, so State may still be alive
 	Superseded              bool // another member holds this name
+
+	// The authority has signed Name, Zone and these roles. A member chooses its own Tags, so grant nothing by them.
+	Roles  []string
+	Checks map[string]bool // its own report of its health checks: true if one passes
 }
 
-// Item is a *Notice, *Event, *Message, *Query, *State, *View, *LogEntry or *Overflow.
+// RoundTrip is the time for a datagram to go from one member to another and back.
+type RoundTrip struct {
+	Time     time.Duration
+	Known    bool // false if there is no figure yet, or if one of the two members is gone
+	Measured bool // by this node's own probes; otherwise it is estimated from network coordinates
+}
+
+// NearMember is a member with its distance.
+type NearMember struct {
+	Member
+	RoundTrip RoundTrip
+}
+
+// Item is a *Notice, *Event, *Message, *Query, *Call, *State, *View, *LogEntry or *Overflow.
 type Item interface{ isItem() }
 
 // Notice reports a change or a problem.
@@ -33,6 +51,7 @@ type Notice struct {
 	Kind                                string // alive, failed, recovered, left, joined, error, stopped, ...
 	Member, ID, Reason, Endpoint, Cause string
 	Accusers                            []string
+	Type                                NoticeKind // Kind, for comparison with constants such as NoticeFailed
 }
 
 // Event is an event from any member, including this node.
@@ -55,10 +74,22 @@ type Message struct{ Event }
 // Query is a member's question. Reply from any goroutine. Only the first reply counts.
 type Query struct {
 	Event
-	item *ownedItem
+	IsCall bool // it comes from Node.Call, and only to this node
+	item   *ownedItem
 }
 
-type ownedItem struct{ pointer *C.quorumor_item }
+// Call is a call to this node, of any size. Always reply: until then, it counts against its caller's limits.
+type Call struct{ Query }
+
+type ownedItem struct {
+	mutex   sync.Mutex
+	pointer *C.quorumor_item // nil after the reply
+}
+
+func (o *ownedItem) free() {
+	C.quorumor_free(unsafe.Pointer(o.pointer))
+	o.pointer = nil
+}
 
 // State is a member's state. As an Item it has only the keys that have changed, and nil for a deleted key.
 type State struct {
@@ -142,7 +173,7 @@ func (*View) isItem()     {}
 func (*LogEntry) isItem() {}
 func (*Overflow) isItem() {}
 
-// Answer replies with at most 900 bytes, or 16 MiB if the asker accepts large answers.
+// Answer replies with at most 900 bytes, or 16 MiB to a call or if the asker accepts large answers.
 func (q *Query) Answer(payload []byte) error { return q.reply(address(payload), len(payload), false) }
 
 // Fail replies with a failure.
@@ -152,10 +183,18 @@ func (q *Query) Fail(payload []byte) error { return q.reply(address(payload), le
 func (q *Query) Decline() error { return q.reply(nil, 0, false) }
 
 func (q *Query) reply(payload unsafe.Pointer, size int, failed bool) error {
-	defer runtime.KeepAlive(q.item)
-	return check(func() C.quorumor_status {
+	q.item.mutex.Lock()
+	defer q.item.mutex.Unlock()
+	if q.item.pointer == nil {
+		return nil
+	}
+	err := check(func() C.quorumor_status {
 		return C.quorumor_reply(q.item.pointer, payload, C.size_t(size), C.bool(failed))
 	})
+	if err == nil {
+		q.item.free()
+	}
+	return err
 }
 
 func convertAll[From, To any](items *From, count C.size_t, convert func(From) To) []To {
@@ -178,17 +217,36 @@ func toBytes(bytes *C.char, size C.size_t) []byte {
 }
 
 func toMembers(members *C.quorumor_members) []Member {
-	return convertAll(members.items, members.count, func(m *C.quorumor_member) Member {
-		tags := map[string]string{}
-		for _, tag := range unsafe.Slice(m.tags.items, m.tags.count) {
-			tags[toText(tag.key)] = toText(tag.value)
-		}
-		return Member{
-			Name: toText(m.name), ID: toText(m.id), Zone: toText(m.zone), State: toText(m.state), Path: toText(m.path),
-			Endpoints: toTexts(&m.endpoints), Tags: tags, Generation: uint64(m.generation),
-			Incarnation: uint64(m.incarnation), Self: bool(m.self), Failed: bool(m.failed),
-			Superseded: bool(m.superseded),
-		}
+	return convertAll(members.items, members.count, toMember)
+}
+
+func toMember(m *C.quorumor_member) Member {
+	checks := map[string]bool{}
+	for _, name := range toTexts(&m.checks_passing) {
+		checks[name] = true
+	}
+	for _, name := range toTexts(&m.checks_failing) {
+		checks[name] = false
+	}
+	tags := map[string]string{}
+	for _, tag := range unsafe.Slice(m.tags.items, m.tags.count) {
+		tags[toText(tag.key)] = toText(tag.value)
+	}
+	return Member{
+		Name: toText(m.name), ID: toText(m.id), Zone: toText(m.zone), State: toText(m.state), Path: toText(m.path),
+		Endpoints: toTexts(&m.endpoints), Tags: tags, Generation: uint64(m.generation),
+		Incarnation: uint64(m.incarnation), Self: bool(m.self), Failed: bool(m.failed),
+		Superseded: bool(m.superseded), Roles: toTexts(&m.roles), Checks: checks,
+	}
+}
+
+func toRoundTrip(r *C.quorumor_round_trip) RoundTrip {
+	return RoundTrip{time.Duration(r.time_us) * time.Microsecond, bool(r.known), bool(r.measured)}
+}
+
+func toNearMembers(members *C.quorumor_near_members) []NearMember {
+	return convertAll(members.items, members.count, func(n *C.quorumor_near_member) NearMember {
+		return NearMember{toMember(n.member), toRoundTrip(n.round_trip)}
 	})
 }
 
@@ -259,12 +317,16 @@ func toTerm(t *C.quorumor_term) Term {
 	return Term{Number: int(t.number), Authority: C.GoString(t.authority), Root: C.GoString(t.root)}
 }
 
-// takeItem converts and frees an item. A query keeps its item until the garbage collector finds it unused.
+// takeItem converts and frees an item. A query or a call keeps its item until the reply, or until the garbage collector
+// finds it unused.
 func takeItem(item *C.quorumor_item) Item {
-	if item.kind == C.QUORUMOR_QUERY {
-		owned := &ownedItem{item}
-		runtime.SetFinalizer(owned, func(o *ownedItem) { C.quorumor_free(unsafe.Pointer(o.pointer)) })
-		return &Query{toEvent(item.event), owned}
+	if item.kind == C.QUORUMOR_QUERY || item.kind == C.QUORUMOR_CALL {
+		query := Query{toEvent(item.event), bool(item.event.is_call), &ownedItem{pointer: item}}
+		runtime.SetFinalizer(query.item, (*ownedItem).free)
+		if item.kind == C.QUORUMOR_CALL {
+			return &Call{query}
+		}
+		return &query
 	}
 	defer C.quorumor_free(unsafe.Pointer(item))
 	switch item.kind {
@@ -273,6 +335,7 @@ func takeItem(item *C.quorumor_item) Item {
 		return &Notice{
 			Time: time.UnixMilli(int64(n.time_ms)), Kind: toText(n.kind), Member: toText(n.member), ID: toText(n.id),
 			Reason: toText(n.reason), Endpoint: toText(n.endpoint), Cause: toText(n.cause), Accusers: toTexts(&n.accusers),
+			Type: NoticeKind(toText(n.kind)),
 		}
 	case C.QUORUMOR_EVENT:
 		event := toEvent(item.event)

@@ -1,0 +1,100 @@
+package quorumor
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"os"
+	"testing"
+	"time"
+)
+
+// pair starts the nodes n1 and n2 of a test cluster.
+func pair(t *testing.T) (server, caller *Node) {
+	start := func() *Node {
+		node := must(Start(Options{TestCluster: t.Name(), Calls: true}))
+		t.Cleanup(func() { node.Close() })
+		equal(t, node.WaitJoined(0), nil)
+		return node
+	}
+	return start(), start()
+}
+
+func callError(_ []byte, err error) *CallError { return err.(*CallError) }
+
+func TestCalls(t *testing.T) {
+	server, caller := pair(t)
+	go func() {
+		for item := range server.Items() {
+			if call, ok := item.(*Call); ok {
+				if call.Name == "echo" {
+					call.Answer(call.Payload)
+				}
+				call.Fail([]byte("why")) // only the first reply counts
+			}
+		}
+	}()
+	large := bytes.Repeat([]byte{0, 1, 255}, 100_000)
+	equal(t, must(caller.Call("n1", "echo", large, patience)), large)
+	failed := callError(caller.Call("n1", "other", nil, patience))
+	equal(t, []any{failed.Status, failed.Payload, errors.Is(failed, ErrFailed)}, []any{CallFailed, []byte("why"), true})
+	unsent := callError(caller.Call("nobody", "echo", nil, patience))
+	equal(t, []any{unsent.Status, CodeOf(unsent)}, []any{CallNotSent, CodeNotFound})
+	equal(t, errors.Is(callError(caller.Call("n1", "", nil, 0)), ErrInvalid), true)
+
+	equal(t, server.SetAllow([]Allow{{On: []string{"query:echo"}, From: []string{"role:ops"}}}), nil)
+	equal(t, callError(caller.Call("n1", "echo", nil, patience)).Status, CallRefused)
+}
+
+func TestOpenCallsHoldNoThreads(t *testing.T) {
+	const calls = 100
+	server, caller := pair(t)
+	threads := func() int { return len(must(os.ReadDir("/proc/self/task"))) }
+	before := threads()
+	ctx, cancel := context.WithCancel(context.Background())
+	ended := make(chan *CallError)
+	var unanswered []*Call
+	open := func(ctx context.Context) {
+		go func() { ended <- callError(caller.CallContext(ctx, "n1", "slow", nil, time.Hour)) }()
+		unanswered = append(unanswered, next(t, server, func(*Call) bool { return true }))
+	}
+	open(context.Background())
+	for i := 0; i < calls; i++ {
+		open(ctx)
+	}
+	equal(t, threads() < before+calls/2, true)
+	cancel()
+	for i := 0; i < calls; i++ {
+		err := <-ended
+		equal(t, []any{err.Status, err.Err}, []any{CallMayHaveRun, context.Canceled})
+	}
+	caller.Close()
+	err := <-ended
+	equal(t, []any{err.Status, errors.Is(err, ErrClosed)}, []any{CallMayHaveRun, true})
+	for _, call := range unanswered {
+		equal(t, call.Decline(), nil)
+	}
+}
+
+func TestCloseKeepsAcknowledgedMessages(t *testing.T) {
+	server, caller := pair(t)
+	for _, name := range []string{"a", "b", "c", "d"} {
+		equal(t, caller.Send("n1", name, nil, patience), nil)
+	}
+	names := next(t, server, func(*Message) bool { return true }).Name
+	server.Close()
+	for item := range server.Items() {
+		if message, ok := item.(*Message); ok {
+			names += message.Name
+		}
+	}
+	equal(t, names, "abcd")
+}
+
+func TestRolesAndRoundTrips(t *testing.T) {
+	_, node := pair(t)
+	equal(t, next(t, node, func(n *Notice) bool { return n.Type == NoticeJoined }).Kind, "joined")
+	eventually(t, func() bool { return must(node.RoundTrip("n1", "")).Measured })
+	other := must(node.Nearest(""))[1]
+	equal(t, []any{other.Name, other.Roles, other.RoundTrip.Time > 0}, []any{"n1", []string{"keymaster", "voter"}, true})
+}
