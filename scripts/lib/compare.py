@@ -2,8 +2,8 @@
 
     compare.py PATH_TO_QUORUMOR [MEMBERS...] [--only PART,...]
 
-The default is 10 and 100 members, and all parts: start, idle, events, queries, rotation, leave, kill, lost, and leader,
-which compares failovers with etcd.
+The default is 10 and 100 members, and all parts: start, idle, events, queries, rotation, leave, kill, lost, leader,
+which compares failovers with etcd, and calls (compare_calls.py).
 
 Both clusters run at the same time, and each figure of one is taken together with the other's, or in turns with it: a busy
 machine changes both. So the ratios carry over to other machines, and the figures less so. Needs root, for namespaces and PSS.
@@ -21,9 +21,10 @@ import time
 from typing import Any, Callable, Iterable
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+import compare_calls  # noqa: E402
 from compare_clusters import Cluster, Electing, Etcd, Quorumor, QuorumorViews, QuorumorVoters, Serf  # noqa: E402
 from agents import Watchdog, cpu_seconds, end_well_on_signals  # noqa: E402
-from networks import Namespaces, Refused  # noqa: E402
+from networks import Namespaces, Refused, own_namespace  # noqa: E402
 
 SETTLE = 15   # seconds after the last join; by then both have told everybody everything
 IDLE = 30     # seconds
@@ -257,7 +258,7 @@ FAILOVERS = [(5, QuorumorViews, Electing.fail_over, "kill -9 of the leader: new 
 # The parts that need formed clusters, in the order in which they run.
 FORMED = {"idle": measure_idle, "events": measure_events, "queries": measure_queries, "rotation": measure_rotation,
           "leave": measure_leaves, "kill": measure_kills, "lost": measure_losses}
-PARTS = ["start", *FORMED, "leader"]
+PARTS = ["start", *FORMED, "leader", "calls"]
 ENDS = ["leave", "kill", "lost"]  # the part `ends`
 
 
@@ -319,7 +320,10 @@ def parse() -> argparse.Namespace:
     parser.add_argument("members", nargs="*", default=["10", "100"], help="cluster sizes (default: 10 100)")
     parser.add_argument("--only", metavar="PART,...", type=lambda text: text.split(","), default=PARTS,
                         help="measure only these parts: " + ", ".join(PARTS) + "; ends stands for " + ", ".join(ENDS))
+    compare_calls.add_options(parser)
     options = parser.parse_intermixed_args()
+    if not (1 <= options.runs <= 100 and 0.1 <= options.seconds <= 600):
+        refuse("--runs takes 1 to 100, and --seconds takes 0.1 to 600")
     for word in options.members:
         if not word.isdecimal() or not 8 <= int(word) <= 150:
             refuse(f"'{word}' is no number of members from 8 to 150")
@@ -347,7 +351,7 @@ def main():
     options = parse()
     program = options.program
     is_complete = True
-    if set(options.only) != {"leader"}:
+    if set(options.only) - {"leader", "calls"}:
         version = subprocess.run(["dpkg-query", "-W", "-f", "${Version}", "serf"], capture_output=True, text=True,
                                  check=True)
         print(f"Serf {version.stdout} and {os.path.basename(program)}, preset lan, encrypted, both at the same time")
@@ -364,6 +368,9 @@ def main():
         for count, *failover in FAILOVERS:
             is_complete &= run_and_print(
                 count, lambda network, folder: compare_leaders(program, network, folder, count, *failover))
+    if "calls" in options.only:
+        own_namespace()
+        compare_calls.compare(options)
     return 0 if is_complete else 1
 
 
