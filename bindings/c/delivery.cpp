@@ -4,6 +4,7 @@
 // runs one callback on the caller's thread, and returns the item that this callback has made.
 #include "bindings/c/handles.h"
 #include "bindings/c/results.h"
+#include "node/embed/facade.h"
 
 #include <poll.h>
 
@@ -147,6 +148,7 @@ quorumor_status quorumor_start(const quorumor_options* options, quorumor_node** 
     delivery->receiver = options->receiver;
     const std::lock_guard lock{delivery->mutex};
     handle->node = quorumor::Node::start(chosen, callbacks_for(delivery));
+    quorumor::report_results_directly(*handle->node);
     *node = delivery->node = handle.release();
   });
 }

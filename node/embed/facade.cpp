@@ -323,6 +323,8 @@ class Facade final : public Node {
     };
   }
 
+  void report_results_directly() const noexcept { host_->results_skip_mailbox_ = true; }
+
  private:
   std::shared_ptr<Host> shared_host() const noexcept { return host_; }
 
@@ -435,5 +437,7 @@ class Facade final : public Node {
 };
 
 std::unique_ptr<Node> make_node(std::shared_ptr<Host> host) { return std::make_unique<Facade>(std::move(host)); }
+
+void report_results_directly(Node& node) { dynamic_cast<Facade&>(node).report_results_directly(); }
 
 }  // namespace quorumor

@@ -11,4 +11,8 @@ namespace quorumor {
 // The node shares its host, because a callback may destroy the node while the host still runs.
 std::unique_ptr<Node> make_node(std::shared_ptr<Host> host);
 
+// From now on, the `done` of each operation runs on the node's thread, even if the node is polled. The C library needs
+// this for its own queue of outcomes. Requires: make_node has made the node.
+void report_results_directly(Node& node);
+
 }  // namespace quorumor

@@ -183,7 +183,7 @@ bool Host::invoke(const char* callback, FunctionRef<void()> work) {
 }
 
 void Host::tell_result(Work done) {
-  if (mailbox_) return mailbox_->push_result(std::move(done));
+  if (mailbox_ && !results_skip_mailbox_) return mailbox_->push_result(std::move(done));
   if (is_invoking_) return held_results_.push_back(std::move(done));
   invoke(kDoneName, done);
 }

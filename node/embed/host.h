@@ -92,6 +92,7 @@ class Host : public std::enable_shared_from_this<Host> {
   bool hyphenates_ = false;           // NodeOptions::hyphenated_notices
   std::shared_ptr<Mailbox> mailbox_;  // only with NodeOptions::polled
   bool is_review_due_ = false;        // of the mailbox
+  std::atomic<bool> results_skip_mailbox_ = false;
   std::atomic<bool> is_silent_ = false;
   bool is_invoking_ = false;
   std::list<Work> held_results_;  // of operations that ended while a callback ran, such as one that closed the node
