@@ -15,6 +15,7 @@ quorumor_bench(datagrams SOURCES datagrams/main.cpp datagrams ../support/labs/fi
 quorumor_bench(scale SOURCES scale/main.cpp LINKS quorumor_world quorumor_memo)
 quorumor_bench(insider SOURCES insider/main.cpp LINKS quorumor_world quorumor_node)
 quorumor_bench(syncs SOURCES syncs/main.cpp LINKS quorumor_world doctest::doctest)
+quorumor_bench(calls SOURCES calls/quorumor/main.cpp LINKS quorumor_embed)
 quorumor_bench(crowd SOURCES crowd crowd/main.cpp APART crowd/sockets.cpp LINKS quorumor_cli)
 if(TARGET products)
   add_dependencies(products quorumor-crowd)

@@ -1,5 +1,5 @@
 # Programs in C99 that use only the shared library.
-foreach(name cycles interface)
+foreach(name cycles interface operations)
   add_executable(c_${name} ${name}.c)
   set_target_properties(c_${name} PROPERTIES C_STANDARD 99 C_STANDARD_REQUIRED ON C_EXTENSIONS OFF)
   target_compile_options(c_${name} PRIVATE -Wpedantic)

@@ -180,6 +180,10 @@ quorumor_command_test(e2e_networks LABELS e2e COMMAND ${run} networks_test)
 quorumor_command_test(e2e_compare_test LABELS e2e COMMAND ${run} compare_test)
 
 # Size and load. Those with RUN_SERIAL measure what a machine gives.
+quorumor_program(calling_node COLD SOURCES data/calling_node.cpp LINKS quorumor_embed)
+add_dependencies(products calling_node)
+quorumor_e2e(full_speed_calls LABELS full WITH $<TARGET_FILE:calling_node> 60)
+set_tests_properties(e2e_full_speed_calls PROPERTIES RUN_SERIAL ON)
 if(QUORUMOR_BENCH)
   set(crowd ${scripts}/scale.py $<TARGET_FILE_DIR:quorumor-crowd>)
   quorumor_command_test(e2e_scale LABELS e2e COMMAND ${crowd} 100 --seconds 1)
