@@ -29,6 +29,8 @@ constexpr const char* kClassicalGroups = "X25519:P-256";
 // even at the cost of a round trip. OpenSSL before 3.5 refuses this list.
 constexpr const char* kPreferredGroups = "*X25519MLKEM768/*X25519:P-256";
 constexpr int kHybridGroupId = 0x11ec;  // IANA's number
+// SSL_OP_NO_RX_CERTIFICATE_COMPRESSION of OpenSSL 3.2, which may be newer than the headers. Earlier releases ignore it.
+constexpr std::uint64_t kNoCompressedCertificates = std::uint64_t{1} << 33;
 
 template <auto Free>
 struct Freed {
@@ -130,8 +132,8 @@ bool set_groups(SSL_CTX* context, const char* groups) noexcept {
 
 bool configure(SSL_CTX* context) noexcept {
   // A ticket or a cached session would let a stream begin without a fresh key exchange, and early data could be
-  // replayed. Renegotiation and compression do not exist in TLS 1.3.
-  SSL_CTX_set_options(context, SSL_OP_NO_TICKET | SSL_OP_NO_COMPRESSION);
+  // replayed. TLS 1.3 compresses only certificates, and a peer must not reach a decompressor before it authenticates.
+  SSL_CTX_set_options(context, SSL_OP_NO_TICKET | SSL_OP_NO_COMPRESSION | kNoCompressedCertificates);
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
   // Streams are many and mostly idle: buffers are held only while there is something in them.
   SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS);
