@@ -128,7 +128,7 @@ void read_accept(FederationTable& table, std::vector<AcceptSetting>& all) {
     const auto liars = value.kind == TomlValue::Kind::number ? parse_whole_number(value.text) : std::nullopt;
     if (!liars || *liars > kLiarsMax)
       return "takes a whole number from 0 to " + std::to_string(kLiarsMax) + ", without quotes";
-    out.liars = *liars;
+    out.liars = static_cast<std::size_t>(*liars);
     return {};
   });
   table.optional("root", [&out](const TomlValue& value) -> std::string {

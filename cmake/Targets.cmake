@@ -75,6 +75,9 @@ function(quorumor_compile target class)
     list(APPEND units ${unit})
     string(APPEND text_${unit} "#include \"${path}\"\n")
     set(seen_${unit} ${seen})
+    if(CMAKE_SIZEOF_VOID_P EQUAL 4 AND path MATCHES "^(sim|tests|fuzz)/")
+      set(warnings_${unit} -Wno-conversion -Wno-narrowing)  # this code draws small sizes as 64-bit random numbers
+    endif()
   endforeach()
 
   file(RELATIVE_PATH uncounted ${CMAKE_BINARY_DIR} ${PROJECT_SOURCE_DIR}/cmake/uncounted_edges.txt)
@@ -85,7 +88,8 @@ function(quorumor_compile target class)
     set(file ${PROJECT_BINARY_DIR}/units/${target}/${unit}.cpp)
     file(CONFIGURE OUTPUT ${file} CONTENT "${text_${unit}}" @ONLY)
     target_sources(${target} PRIVATE ${file})
-    set_property(SOURCE ${file} TARGET_DIRECTORY ${target} PROPERTY COMPILE_OPTIONS ${options${seen_${unit}}})
+    set_property(SOURCE ${file} TARGET_DIRECTORY ${target} PROPERTY COMPILE_OPTIONS
+      ${options${seen_${unit}}} ${warnings_${unit}})
   endforeach()
 endfunction()
 

@@ -20,6 +20,10 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   add_compile_options(--param=ggc-min-heapsize=524288)
 endif()
 add_compile_options(-fmacro-prefix-map=${PROJECT_SOURCE_DIR}=.)
+if(CMAKE_SIZEOF_VOID_P EQUAL 4)
+  # Otherwise stat and readdir fail on file systems with 64-bit inode numbers.
+  add_compile_definitions(_FILE_OFFSET_BITS=64)
+endif()
 
 include(Hardening)
 

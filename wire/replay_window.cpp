@@ -20,7 +20,7 @@ bool ReplayWindow::would_accept(std::uint64_t counter) const noexcept {
   const std::uint64_t below = highest_ - counter;
   if (below == 0 || below >= limits::kReplayWindow) return false;  // above the floor, the highest one was accepted
   if (few_[0] != kInBitmap) return std::find(few_.begin(), few_.end(), below) == few_.end();
-  return bits_ != nullptr && ((*bits_)[(counter / 64) % kWords] & bit_of(counter)) == 0;
+  return bits_ != nullptr && ((*bits_)[static_cast<std::size_t>(counter / 64 % kWords)] & bit_of(counter)) == 0;
 }
 
 void ReplayWindow::accept(std::uint64_t counter) {
@@ -30,7 +30,7 @@ void ReplayWindow::accept(std::uint64_t counter) {
     spread();
   }
   if (counter > highest_) slide(counter);
-  (*bits_)[(counter / 64) % kWords] |= bit_of(counter);
+  (*bits_)[static_cast<std::size_t>(counter / 64 % kWords)] |= bit_of(counter);
 }
 
 bool ReplayWindow::list(std::uint64_t counter) noexcept {
@@ -63,14 +63,16 @@ void ReplayWindow::slide(std::uint64_t counter) noexcept {
   if (to - from >= kWords) {
     bits_->fill(0);
   } else {
-    for (std::uint64_t word = from + 1; word <= to; ++word) (*bits_)[word % kWords] = 0;
+    for (std::uint64_t word = from + 1; word <= to; ++word) (*bits_)[static_cast<std::size_t>(word % kWords)] = 0;
   }
   highest_ = counter;
 }
 
 void ReplayWindow::spread() {
   bits_ = std::make_unique<Bitmap>();
-  const auto set = [&](std::uint64_t counter) { (*bits_)[(counter / 64) % kWords] |= bit_of(counter); };
+  const auto set = [&](std::uint64_t counter) {
+    (*bits_)[static_cast<std::size_t>(counter / 64 % kWords)] |= bit_of(counter);
+  };
   set(highest_);
   for (const std::uint16_t below : few_) {
     if (below != 0) set(highest_ - below);

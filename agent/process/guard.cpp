@@ -14,6 +14,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <iterator>
+#include <limits>
 #include <string_view>
 #include <utility>
 
@@ -133,8 +134,9 @@ class Guard {
   void wait_until(BootTime time) const {
     const auto seconds = std::chrono::floor<std::chrono::seconds>(time);
     itimerspec timer{};
-    timer.it_value.tv_sec = seconds.count();
-    timer.it_value.tv_nsec = (time - seconds).count();
+    timer.it_value.tv_sec =
+        static_cast<time_t>(std::min<std::int64_t>(seconds.count(), std::numeric_limits<time_t>::max()));
+    timer.it_value.tv_nsec = static_cast<long>((time - seconds).count());
     ::timerfd_settime(timer_.get(), TFD_TIMER_ABSTIME, &timer, nullptr);
     pollfd sources[] = {{timer_.get(), POLLIN, 0}, {children_.get(), POLLIN, 0}, {plan_.socket, POLLIN, 0}};
     ::poll(sources, std::size(sources), -1);

@@ -50,7 +50,8 @@ class Interrupt {
 
   // True if one came within `time`.
   bool wait(std::chrono::milliseconds time) const {
-    const timespec timeout{time.count() / 1000, std::chrono::nanoseconds(time % 1000).count()};
+    const timespec timeout{static_cast<time_t>(time.count() / 1000),
+                           static_cast<long>(std::chrono::nanoseconds(time % 1000).count())};
     return sigtimedwait(&set_, nullptr, &timeout) > 0;
   }
 

@@ -31,7 +31,7 @@ sigset_t only_hangup() {
 
 bool has_hangup_within(Duration pause) {
   const sigset_t hangup = only_hangup();
-  const timespec time{pause / 1s, std::chrono::nanoseconds(pause % 1s).count()};
+  const timespec time{static_cast<time_t>(pause / 1s), static_cast<long>(std::chrono::nanoseconds(pause % 1s).count())};
   return ::sigtimedwait(&hangup, nullptr, &time) == SIGHUP;
 }
 

@@ -119,14 +119,15 @@ Committee smallest_committee(const CommitteeProblem& p) {
     for (; !lost.is_rare(scale); ++safe) lost.raise_k();
     const bool more = stuck.is_rare(scale);
     if (more) ++reached;
-    if (safe <= reached) return {static_cast<std::size_t>(m), static_cast<std::size_t>(safe), p.liars};
+    if (safe <= reached)
+      return {static_cast<std::size_t>(m), static_cast<std::size_t>(safe), static_cast<std::size_t>(p.liars)};
     if (m == p.others) break;
     for (; drawn < std::min(spread * (m + 1) + p.slack, p.others); ++drawn) lost.draw_one_more();
     stuck.draw_one_more();
     if (!more) stuck.raise_k();
   }
   // Not reached: with all others drawn at least two thirds are honest, and more than `liars` never lie.
-  return {static_cast<std::size_t>(p.others), static_cast<std::size_t>(p.liars + 1), p.liars};
+  return {static_cast<std::size_t>(p.others), static_cast<std::size_t>(p.liars + 1), static_cast<std::size_t>(p.liars)};
 }
 
 namespace {

@@ -59,7 +59,7 @@ class SourceShares {
     ByteArray<17> text{};
     std::copy(source.address.begin(), source.address.end(), text.begin());
     text[16] = static_cast<std::byte>(source.family);
-    return siphash(secret_, text) % sources_.size();
+    return static_cast<std::size_t>(siphash(secret_, text) % sources_.size());
   }
 
   ByteArray<16> secret_;

@@ -38,7 +38,7 @@ bool is_named(const std::vector<ConfigError>& errors, std::string_view key) {
 }  // namespace
 
 std::int64_t ConfigKey::read(const Config& config) const noexcept {
-  constexpr std::size_t kMost = std::numeric_limits<std::int64_t>::max();
+  constexpr std::uint64_t kMost = std::numeric_limits<std::int64_t>::max();
   if (const auto* own = std::get_if<OfService>(&member)) {
     const auto given = config.of_services.find(name);
     return given != config.of_services.end() ? given->second : own->initial;
@@ -46,14 +46,14 @@ std::int64_t ConfigKey::read(const Config& config) const noexcept {
   if (const auto* m = std::get_if<Duration Config::*>(&member)) return (config.*(*m)).count();
   if (const auto* m = std::get_if<unsigned Config::*>(&member)) return config.*(*m);
   if (const auto* m = std::get_if<bool Config::*>(&member)) return config.*(*m) ? 1 : 0;
-  return static_cast<std::int64_t>(std::min(config.*std::get<std::size_t Config::*>(member), kMost));
+  return static_cast<std::int64_t>(std::min<std::uint64_t>(config.*std::get<WideCount Config::*>(member), kMost));
 }
 
 void ConfigKey::write(Config& config, std::int64_t value) const {
   if (std::holds_alternative<OfService>(member)) config.of_services[std::string(name)] = value;
   if (const auto* m = std::get_if<Duration Config::*>(&member)) config.*(*m) = Duration(value);
   if (const auto* m = std::get_if<unsigned Config::*>(&member)) config.*(*m) = static_cast<unsigned>(value);
-  if (const auto* m = std::get_if<std::size_t Config::*>(&member)) config.*(*m) = static_cast<std::size_t>(value);
+  if (const auto* m = std::get_if<WideCount Config::*>(&member)) config.*(*m) = static_cast<WideCount>(value);
   if (const auto* m = std::get_if<bool Config::*>(&member)) config.*(*m) = value != 0;
 }
 

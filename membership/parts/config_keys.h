@@ -18,7 +18,9 @@ struct ConfigKey {
     std::int64_t initial;
     bool is_duration;
   };
-  using Member = std::variant<Duration Config::*, unsigned Config::*, std::size_t Config::*, bool Config::*, OfService>;
+  // std::size_t on 64 bits. On 32 bits, std::size_t is unsigned, which Member must not list twice.
+  using WideCount = unsigned long;
+  using Member = std::variant<Duration Config::*, unsigned Config::*, WideCount Config::*, bool Config::*, OfService>;
   std::string_view name;
   Member member;
   std::int64_t least, most;  // nanoseconds if the member is a Duration; 0 and 1 if it is a bool
@@ -28,8 +30,7 @@ struct ConfigKey {
       : name(n), member(m), least(from.count()), most(to.count()), doc(d) {}
   constexpr ConfigKey(std::string_view n, unsigned Config::*m, std::int64_t from, std::int64_t to, std::string_view d)
       : name(n), member(m), least(from), most(to), doc(d) {}
-  constexpr ConfigKey(std::string_view n, std::size_t Config::*m, std::int64_t from, std::int64_t to,
-                      std::string_view d)
+  constexpr ConfigKey(std::string_view n, WideCount Config::*m, std::int64_t from, std::int64_t to, std::string_view d)
       : name(n), member(m), least(from), most(to), doc(d) {}
   constexpr ConfigKey(std::string_view n, bool Config::*m, std::string_view d)
       : name(n), member(m), least(0), most(1), doc(d) {}

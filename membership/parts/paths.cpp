@@ -10,8 +10,9 @@ namespace {
 // Appends the listed relays that this node can send to. Each sender starts at another relay, which spreads the load. A
 // full list includes a temporary relay, and is used in its given order.
 void add_relays(const PathNeeds& own, const Member& to, std::span<const NodeId> relays, bool needs_udp, Paths& out) {
-  const std::size_t first =
-      relays.empty() || relays.size() == Reach::kRelaysMax ? 0 : id_prefix(own.id()) % relays.size();
+  const std::size_t first = relays.empty() || relays.size() == Reach::kRelaysMax
+                                ? 0
+                                : static_cast<std::size_t>(id_prefix(own.id()) % relays.size());
   for (std::size_t i = 0; i < relays.size(); ++i) {
     const Member* const relay = own.table.find(relays[(first + i) % relays.size()]);
     if (relay == nullptr || relay == &to || !relay->is_live() || !has_direct_path(own, *relay)) continue;

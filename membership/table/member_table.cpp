@@ -23,7 +23,7 @@ void make_room(std::vector<T>& list, std::size_t most) {
 
 }  // namespace
 
-static_assert(sizeof(Member) == 56, "a simulated cluster has n * n of them");
+static_assert(sizeof(Member) <= 56, "a simulated cluster has n * n of them");
 
 // --- a member ------------------------------------------------------------------------------------------------------
 

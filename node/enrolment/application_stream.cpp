@@ -36,7 +36,7 @@ void ApplicationStream::on_resolved(const NameLookup::Answer& addresses) {
   const auto dial = [&]() -> Fallible<void> {
     if (!addresses) return addresses.error();
     SystemRng rng;
-    at_ = addresses.value()[rng.below(addresses.value().size())];
+    at_ = addresses.value()[static_cast<std::size_t>(rng.below(addresses.value().size()))];
     const auto deliver = [this](StreamId /*id*/, const StreamEvent& event) { on_event(event); };
     BOOST_OUTCOME_TRY(streams_, Streams::make(loop_, {}, counters_, deliver, [](const Endpoint&) { return false; }));
     streams_->carry_out({.action = StreamRequest::Action::dial, .id = kApplicationStream, .to = at_, .bytes = {}});

@@ -156,7 +156,7 @@ void Enrolment::begin(const PublicKey& identity) {
   applicant_.emplace(token_, identity_, name_);
   list_addresses();
   SystemRng rng;
-  turn_ = rng.below(addresses_.size());
+  turn_ = static_cast<std::size_t>(rng.below(addresses_.size()));
   attempt_after(Duration{});
 }
 

@@ -12,7 +12,7 @@ RecentRumors::Entry& RecentRumors::add(Entry entry) {
 
 RecentRumors::Entry* RecentRumors::find(RumorId id) noexcept {
   const auto found = ids_.find(id);
-  return found != ids_.end() ? &entries_[found->second - begin_] : nullptr;
+  return found != ids_.end() ? &entries_[static_cast<std::size_t>(found->second - begin_)] : nullptr;
 }
 
 void RecentRumors::withdraw(const NodeId& origin, RumorKind kind) {

@@ -50,7 +50,7 @@ class RecentRumors {
   std::size_t size() const noexcept { return ids_.size(); }
   Position begin() const noexcept { return begin_; }
   Position end() const noexcept { return begin_ + size(); }
-  const Entry& at(Position position) const noexcept { return entries_[position - begin_]; }
+  const Entry& at(Position position) const noexcept { return entries_[static_cast<std::size_t>(position - begin_)]; }
 
  private:
   void drop_oldest();

@@ -76,8 +76,9 @@ class PayloadSwarm final : public Payloads {
       {"payload_reconnects", "Connections for payloads that were replaced after an address change or a silence."},
       {"payloads_not_handed_over", "Large payloads that no other member had confirmed when this node left."},
   };
+  static constexpr std::int64_t kMemoryMax = std::int64_t{1} << (sizeof(std::size_t) > 4 ? 36 : 30);
   static constexpr ConfigKey kSettings[] = {
-      {"payload_memory", std::int64_t{128} << 20, std::int64_t{2} * limits::kLargePayload, std::int64_t{1} << 36,
+      {"payload_memory", std::int64_t{128} << 20, std::int64_t{2} * limits::kLargePayload, kMemoryMax,
        "Bytes of memory for payloads of more than 512 bytes, in events, messages and answers. This node's own payloads "
        "may use half. When it is full, the oldest payload of the member that uses the most is evicted. "
        "Calls have two separate budgets of this size: one for those that this node makes, and one for those it "

@@ -74,7 +74,7 @@ void ParcelFetcher::drop_slowest(Parcel::Kind kind) {
   // Fetches of this kind sort first, and among them the one with the fewest bytes a second.
   const auto slowest = std::ranges::min_element(fetches_, {}, [&](const Fetch& fetch) {
     const auto milliseconds = static_cast<std::size_t>((s_.now - fetch.began_at) / 1ms) + 1;
-    return std::pair(fetch.parcel.kind != kind, fetch.bytes.size() * 1000 / milliseconds);
+    return std::pair(fetch.parcel.kind != kind, std::uint64_t{fetch.bytes.size()} * 1000 / milliseconds);
   });
   report(slowest->from, false);
   fetches_.erase(slowest);

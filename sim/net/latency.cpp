@@ -3,13 +3,21 @@
 #include "sim/net/network_model.h"
 #include "sim/net/quantiles.h"
 
+#ifndef __SIZEOF_INT128__
+#include <boost/multiprecision/cpp_int.hpp>
+#endif
+
 #include <algorithm>
 #include <bit>
 
 namespace quorumor::sim {
 namespace {
 
+#ifdef __SIZEOF_INT128__
 __extension__ using Wide = unsigned __int128;
+#else
+using Wide = boost::multiprecision::uint128_t;
+#endif
 
 constexpr std::uint64_t kOne = std::uint64_t{1} << 31;  // of a quantile
 
