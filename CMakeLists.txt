@@ -3,6 +3,8 @@ cmake_minimum_required(VERSION 3.25)
 project(quorumor VERSION 0.5.0 LANGUAGES C CXX
   DESCRIPTION "Secure, Byzantine-hardened gossip membership")
 
+option(QUORUMOR_PROGRAMS "Build the programs quorumor and quorumor-sim" ${PROJECT_IS_TOP_LEVEL})
+option(QUORUMOR_INSTALL "In a subproject: build and install all targets with the parent" ${QUORUMOR_PROGRAMS})
 option(QUORUMOR_TESTS "Build tests" ${PROJECT_IS_TOP_LEVEL})
 option(QUORUMOR_BENCH "Build benchmarks" OFF)
 option(QUORUMOR_FUZZ "Build libFuzzer targets (clang)" OFF)
@@ -16,7 +18,13 @@ set(QUORUMOR_SANITIZE "" CACHE STRING "address,undefined | thread | empty")
 option(QUORUMOR_SMALL_UNITS "Compile each folder on its own, for quick rebuilds" OFF)
 option(QUORUMOR_WERROR "Warnings are errors" ${PROJECT_IS_TOP_LEVEL})
 
-list(APPEND CMAKE_MODULE_PATH ${CMAKE_CURRENT_SOURCE_DIR}/cmake)
+if(QUORUMOR_TESTS OR QUORUMOR_BENCH OR QUORUMOR_FUZZ)
+  set(QUORUMOR_PROGRAMS ON)
+elseif(NOT PROJECT_IS_TOP_LEVEL AND NOT QUORUMOR_INSTALL)
+  set_directory_properties(PROPERTIES EXCLUDE_FROM_ALL ON)  # the parent builds only what it links
+endif()
+
+list(PREPEND CMAKE_MODULE_PATH ${CMAKE_CURRENT_SOURCE_DIR}/cmake)  # a parent may have modules with the same names
 include(GNUInstallDirs)
 include(Toolchain)
 include(Dependencies)
@@ -41,13 +49,6 @@ quorumor_library(embed HOT SOURCES node/embed
   LINKS quorumor_node)
 quorumor_library(bindings HOT SOURCES bindings/c
   LINKS quorumor_embed)
-quorumor_library(toml COLD SOURCES agent/toml
-  LINKS quorumor_wire Toml::headers)
-quorumor_library(agent HOT SOURCES agent
-  LINKS quorumor_node quorumor_toml Msgpuck::headers Re2::re2 spdlog::spdlog_header_only fmt::fmt-header-only)
-quorumor_library(cli COLD SOURCES pki cli ${generated}/dashboard_page.cpp
-  APART pki/token/token_key.cpp  # pkcs11.h defines macros with common names
-  LINKS quorumor_agent CLI11::CLI11 Mustache::headers ${CMAKE_DL_LIBS})
 
 quorumor_library(memo HOT SOURCES sim/memo
   LINKS quorumor_wire)
@@ -59,36 +60,46 @@ quorumor_library(simulation HOT SOURCES sim/embed
   LINKS quorumor_embed quorumor_adversary quorumor_memo)
 quorumor_library(fuzz HOT SOURCES sim/fuzz
   LINKS quorumor_simulation)
-quorumor_library(sim_main COLD SOURCES sim/cli sim/cli/main.cpp sim/report ${generated}/scenarios.cpp
-    ${generated}/report_page.cpp
-  LINKS quorumor_sim quorumor_memo quorumor_cli)
-quorumor_library(sim HOT SOURCES sim
-  LINKS quorumor_adversary quorumor_toml)
-
-if(MaxMindDB_FOUND)
-  target_compile_definitions(quorumor_agent PUBLIC QUORUMOR_HAS_MAXMINDDB)
-  target_link_libraries(quorumor_agent PUBLIC MaxMindDB::MaxMindDB)
-endif()
-# p11-kit is opened at run time, so only its headers are needed. Without them, a token's URI is refused.
-if(QUORUMOR_P11_KIT_INCLUDE_DIR)
-  target_include_directories(quorumor_cli SYSTEM PRIVATE ${QUORUMOR_P11_KIT_INCLUDE_DIR})
-endif()
 # See sim/memo/memo.h. -u takes the wrappers in before the calls of them are seen.
 foreach(function crypto_sign_verify_detached crypto_sign_detached crypto_sign_seed_keypair
                  crypto_core_ed25519_is_valid_point crypto_scalarmult_curve25519 crypto_scalarmult_curve25519_base)
   target_link_options(quorumor_memo INTERFACE -Wl,--wrap=${function} -Wl,-u,__wrap_${function})
 endforeach()
 
-# The programs. Tests link quorumor_main into variants of the first.
-quorumor_library(main COLD SOURCES cli/main.cpp ${generated}/commit.cpp
-  LINKS quorumor_cli)
-add_dependencies(quorumor_main quorumor_commit)
-quorumor_program(quorumor COLD SOURCES ${generated}/empty.cpp LINKS quorumor_main
-  FIRST quorumor_wire quorumor_membership quorumor_core)
-set(cluster_libraries quorumor_wire quorumor_membership quorumor_core quorumor_world)  # what a simulated cluster runs
-quorumor_program(quorumor-sim COLD SOURCES ${generated}/empty.cpp LINKS quorumor_sim_main
-  FIRST ${cluster_libraries} quorumor_sim quorumor_adversary)
-set_target_properties(quorumor quorumor-sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
+if(QUORUMOR_PROGRAMS)
+  quorumor_library(toml COLD SOURCES agent/toml
+    LINKS quorumor_wire Toml::headers)
+  quorumor_library(agent HOT SOURCES agent
+    LINKS quorumor_node quorumor_toml Msgpuck::headers Re2::re2 spdlog::spdlog_header_only fmt::fmt-header-only)
+  quorumor_library(cli COLD SOURCES pki cli ${generated}/dashboard_page.cpp
+    APART pki/token/token_key.cpp  # pkcs11.h defines macros with common names
+    LINKS quorumor_agent CLI11::CLI11 Mustache::headers ${CMAKE_DL_LIBS})
+  quorumor_library(sim_main COLD SOURCES sim/cli sim/cli/main.cpp sim/report ${generated}/scenarios.cpp
+      ${generated}/report_page.cpp
+    LINKS quorumor_sim quorumor_memo quorumor_cli)
+  quorumor_library(sim HOT SOURCES sim
+    LINKS quorumor_adversary quorumor_toml)
+
+  if(MaxMindDB_FOUND)
+    target_compile_definitions(quorumor_agent PUBLIC QUORUMOR_HAS_MAXMINDDB)
+    target_link_libraries(quorumor_agent PUBLIC MaxMindDB::MaxMindDB)
+  endif()
+  # p11-kit is opened at run time, so only its headers are needed. Without them, a token's URI is refused.
+  if(QUORUMOR_P11_KIT_INCLUDE_DIR)
+    target_include_directories(quorumor_cli SYSTEM PRIVATE ${QUORUMOR_P11_KIT_INCLUDE_DIR})
+  endif()
+
+  # The programs. Tests link quorumor_main into variants of the first.
+  quorumor_library(main COLD SOURCES cli/main.cpp ${generated}/commit.cpp
+    LINKS quorumor_cli)
+  add_dependencies(quorumor_main quorumor_commit)
+  quorumor_program(quorumor COLD SOURCES ${generated}/empty.cpp LINKS quorumor_main
+    FIRST quorumor_wire quorumor_membership quorumor_core)
+  set(cluster_libraries quorumor_wire quorumor_membership quorumor_core quorumor_world)  # what a simulated cluster runs
+  quorumor_program(quorumor-sim COLD SOURCES ${generated}/empty.cpp LINKS quorumor_sim_main
+    FIRST ${cluster_libraries} quorumor_sim quorumor_adversary)
+  set_target_properties(quorumor quorumor-sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
+endif()
 
 include(Install)
 

@@ -11,6 +11,13 @@ set_target_properties(quorumor_schema PROPERTIES EXPORT_NAME schema)
 target_include_directories(quorumor_schema SYSTEM PUBLIC $<BUILD_INTERFACE:${generated}>)
 target_link_libraries(quorumor_schema PUBLIC CapnProto::capnp)
 
+# CMake wants a source file also for a target whose code all comes from archives.
+file(CONFIGURE OUTPUT ${generated}/empty.cpp CONTENT "")
+
+if(NOT QUORUMOR_PROGRAMS)
+  return()
+endif()
+
 # The commit. Only the program links it, so a new commit recompiles one line and relinks no test.
 add_custom_target(quorumor_commit BYPRODUCTS ${generated}/commit.cpp VERBATIM
   COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DOUT=${generated}/commit.cpp
@@ -39,6 +46,3 @@ configure_file(sim/cli/built_in.cpp.in ${generated}/scenarios.cpp @ONLY)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS sim/report/page.html.in)
 file(READ sim/report/page.html.in PAGE)
 configure_file(sim/report/page_template.cpp.in ${generated}/report_page.cpp)
-
-# CMake wants a source file also for a target whose code all comes from archives.
-file(CONFIGURE OUTPUT ${generated}/empty.cpp CONTENT "")

@@ -55,15 +55,19 @@ install(DIRECTORY include/quorumor DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPO
 install(EXPORT quorumorTargets NAMESPACE quorumor:: DESTINATION ${package_dir} COMPONENT development)
 
 configure_package_config_file(${CMAKE_CURRENT_LIST_DIR}/quorumorConfig.cmake.in
-  ${CMAKE_BINARY_DIR}/quorumorConfig.cmake INSTALL_DESTINATION ${package_dir})
+  ${PROJECT_BINARY_DIR}/quorumorConfig.cmake INSTALL_DESTINATION ${package_dir})
 # A release only adds, so it satisfies a request for any earlier one.
-write_basic_package_version_file(${CMAKE_BINARY_DIR}/quorumorConfigVersion.cmake COMPATIBILITY AnyNewerVersion)
+write_basic_package_version_file(${PROJECT_BINARY_DIR}/quorumorConfigVersion.cmake COMPATIBILITY AnyNewerVersion)
 install(FILES
-  ${CMAKE_BINARY_DIR}/quorumorConfig.cmake
-  ${CMAKE_BINARY_DIR}/quorumorConfigVersion.cmake
+  ${PROJECT_BINARY_DIR}/quorumorConfig.cmake
+  ${PROJECT_BINARY_DIR}/quorumorConfigVersion.cmake
   ${CMAKE_CURRENT_LIST_DIR}/FindSodium.cmake
   ${CMAKE_CURRENT_LIST_DIR}/FindCares.cmake
   DESTINATION ${package_dir} COMPONENT development)
+
+if(NOT QUORUMOR_PROGRAMS)
+  return()
+endif()
 
 install(FILES examples/agent.toml DESTINATION ${CMAKE_INSTALL_DATADIR}/quorumor/examples COMPONENT runtime)
 install(FILES packaging/systemd/agent.toml DESTINATION ${CMAKE_INSTALL_DATADIR}/quorumor COMPONENT runtime)

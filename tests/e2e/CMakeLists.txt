@@ -162,6 +162,7 @@ quorumor_e2e(hardening LABELS main WITH --build-type=$<CONFIG>)
 quorumor_command_test(e2e_install_test LABELS e2e COST 90 COMMAND ${run} install_test ${CMAKE_BINARY_DIR})
 set(consume ${PROJECT_SOURCE_DIR}/tests/packages/consume)
 quorumor_command_test(e2e_library_installed LABELS e2e COMMAND ${consume} installed ${CMAKE_BINARY_DIR})
+quorumor_command_test(e2e_library_subproject LABELS e2e COMMAND ${PROJECT_SOURCE_DIR}/tests/packages/subproject)
 quorumor_command_test(e2e_library_fetched LABELS e2e full TIMEOUT 1800 COMMAND ${consume} fetched ${CMAKE_BINARY_DIR})
 set_tests_properties(e2e_library_fetched PROPERTIES PROCESSORS 4)
 
