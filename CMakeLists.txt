@@ -102,6 +102,7 @@ if(QUORUMOR_PROGRAMS)
 endif()
 
 include(Install)
+include(Portable)
 
 if(QUORUMOR_TESTS)
   enable_testing()

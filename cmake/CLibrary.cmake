@@ -8,15 +8,7 @@ add_library(quorumor::c ALIAS quorumor_c)
 if(QUORUMOR_STATIC)
   # Our targets would add the distribution's archives, which are not position-independent. So this names
   # their files, and the shared libraries.
-  set(c_targets "")
-  quorumor_closure(quorumor_embed c_targets)
-  set(c_archives "")
-  foreach(target IN LISTS c_targets)
-    get_target_property(type ${target} TYPE)
-    if(type STREQUAL STATIC_LIBRARY)
-      list(APPEND c_archives $<TARGET_FILE:${target}>)
-    endif()
-  endforeach()
+  quorumor_archives(quorumor_embed c_archives)
   add_dependencies(quorumor_c quorumor_bindings)
   target_link_libraries(quorumor_c PRIVATE
     -Wl,--whole-archive $<TARGET_FILE:quorumor_bindings> -Wl,--no-whole-archive

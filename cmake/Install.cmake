@@ -25,6 +25,20 @@ function(quorumor_closure target result)
   set(${result} ${found} PARENT_SCOPE)
 endfunction()
 
+# The files of our static libraries that a target links, itself included.
+function(quorumor_archives root result)
+  set(targets "")
+  quorumor_closure(${root} targets)
+  set(archives "")
+  foreach(target IN LISTS targets)
+    get_target_property(type ${target} TYPE)
+    if(type STREQUAL STATIC_LIBRARY)
+      list(APPEND archives $<TARGET_FILE:${target}>)
+    endif()
+  endforeach()
+  set(${result} ${archives} PARENT_SCOPE)
+endfunction()
+
 include(CLibrary)
 
 # What the C++ targets pass on to a program.

@@ -100,6 +100,13 @@ function(quorumor_library name)
   quorumor_compile(quorumor_${name} ${ARGN})
 endfunction()
 
+# quorumor_link_first(<name> <library>...): links the libraries whole, before the target's own code.
+function(quorumor_link_first name)
+  foreach(library IN LISTS ARGN)
+    target_link_options(${name} PRIVATE -Wl,--whole-archive,$<TARGET_FILE:${library}>,--no-whole-archive)
+  endforeach()
+endfunction()
+
 # quorumor_program(<name> ... [FIRST <library>...]): a program in the current binary folder, with the arguments of
 # quorumor_compile.
 #
@@ -109,9 +116,7 @@ function(quorumor_program name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "" FIRST)
   add_executable(${name})
   quorumor_compile(${name} ${arg_UNPARSED_ARGUMENTS} LINKS ${arg_FIRST})
-  foreach(library IN LISTS arg_FIRST)
-    target_link_options(${name} PRIVATE -Wl,--whole-archive,$<TARGET_FILE:${library}>,--no-whole-archive)
-  endforeach()
+  quorumor_link_first(${name} ${arg_FIRST})
   # spdlog's package names the shared libfmt, which the programs do not use.
   target_link_options(${name} PRIVATE LINKER:--as-needed)
   if(QUORUMOR_STATIC)

@@ -1,0 +1,52 @@
+# Two targets that run on other distributions. scripts/package builds them on Debian 12.
+#   quorumor_static  portable/quorumor, the fully static program
+#   quorumor_wheel   portable/libquorumor-c.so.0, the library of the Python wheel
+#
+# Both link the ordinary objects with a later OpenSSL than they were compiled for. OpenSSL 3 keeps its ABI, and the node
+# looks for ML-KEM at run time. All other differences are in packaging/portable.
+set(QUORUMOR_PORTABLE_OPENSSL "" CACHE PATH "An unpacked libssl-dev of OpenSSL 3.5 or later; enables the portable targets")
+set(QUORUMOR_PORTABLE_GLIBC "" CACHE PATH "An unpacked libc6-dev for the static program; empty: the compiler's")
+if(NOT QUORUMOR_PORTABLE_OPENSSL)
+  return()
+endif()
+
+set(archive_folder usr/lib/${CMAKE_LIBRARY_ARCHITECTURE})
+# Debian's OpenSSL refers to these two.
+find_library(QUORUMOR_ZLIB_ARCHIVE libz.a REQUIRED)
+find_library(QUORUMOR_ZSTD_ARCHIVE libzstd.a REQUIRED)
+
+# quorumor_portable(<target> <our library> <source file>...): links the library's archives and the bundled OpenSSL.
+function(quorumor_portable target library)
+  target_sources(${target} PRIVATE packaging/portable/bundled_openssl.cpp ${ARGN})
+  quorumor_archives(${library} archives)
+  add_dependencies(${target} ${library})
+  set(openssl ${QUORUMOR_PORTABLE_OPENSSL}/${archive_folder})
+  target_link_libraries(${target} PRIVATE quorumor_flags -Wl,--start-group ${archives} -Wl,--end-group
+    ${openssl}/libssl.a ${openssl}/libcrypto.a ${QUORUMOR_ZLIB_ARCHIVE} ${QUORUMOR_ZSTD_ARCHIVE})
+  target_link_options(${target} PRIVATE LINKER:--wrap=CONF_modules_load_file_ex)
+  set_target_properties(${target} PROPERTIES SKIP_BUILD_RPATH ON
+    RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/portable LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/portable)
+endfunction()
+
+add_executable(quorumor_static)
+quorumor_portable(quorumor_static quorumor_main packaging/portable/builtin_resolver.cpp packaging/portable/no_tokens.cpp)
+quorumor_link_first(quorumor_static quorumor_wire quorumor_membership quorumor_core)
+target_link_libraries(quorumor_static PRIVATE CapnProto::capnp Sodium::sodium Cares::cares Re2::re2 MaxMindDB::MaxMindDB)
+set_target_properties(quorumor_static PROPERTIES OUTPUT_NAME quorumor)
+# With this property, CMake would add -pie, which overrides -static-pie.
+set_property(TARGET quorumor_static PROPERTY POSITION_INDEPENDENT_CODE)
+target_compile_options(quorumor_static PRIVATE -fPIE)
+target_link_options(quorumor_static PRIVATE -static-pie)
+if(QUORUMOR_PORTABLE_GLIBC)
+  set(glibc ${QUORUMOR_PORTABLE_GLIBC}/${archive_folder})
+  target_link_options(quorumor_static PRIVATE --sysroot=${QUORUMOR_PORTABLE_GLIBC} -B${glibc} -L${glibc})
+  set_target_properties(quorumor_static PROPERTIES LINK_DEPENDS ${glibc}/libc.a)
+endif()
+
+add_library(quorumor_wheel SHARED)
+quorumor_portable(quorumor_wheel quorumor_bindings packaging/portable/older_libstdcxx.cpp)
+quorumor_link_first(quorumor_wheel quorumor_bindings)
+target_link_libraries(quorumor_wheel PRIVATE -lcapnp -lkj -lsodium -lcares)
+# The version script also hides this OpenSSL from the one that Python loads.
+target_link_options(quorumor_wheel PRIVATE LINKER:--as-needed,--no-undefined,-z,nodelete,--version-script=${c_exports})
+set_target_properties(quorumor_wheel PROPERTIES OUTPUT_NAME quorumor-c SOVERSION 0 LINK_DEPENDS ${c_exports})
