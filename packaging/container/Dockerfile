@@ -12,7 +12,7 @@ RUN scripts/prepare
 COPY . .
 RUN cmake --preset release -DQUORUMOR_TESTS=OFF -DQUORUMOR_BENCH=OFF && \
     cmake --build --preset release --target quorumor && strip build/release/bin/quorumor && \
-    python3 scripts/lib/notices.py static >NOTICE
+    python3 scripts/lib/notices.py image >NOTICE
 
 # Debian instead of an empty base, because handlers need a shell.
 FROM ${BASE}

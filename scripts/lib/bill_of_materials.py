@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """Prints a CycloneDX 1.5 bill of materials for the packages that scripts/package has just built on this system.
 
-    bill_of_materials.py DEB... [WHEEL] [STATIC_TARBALL]
+    bill_of_materials.py DEB... [WHEEL | STATIC_RPM | STATIC_TARBALL]...
 
 It lists each package with its hash, the shared libraries that it needs, and the libraries that are compiled into it.
-Their versions are those of this system. The output depends only on these and on SOURCE_DATE_EPOCH.
+Their versions are those of this system, or of the unpacked packages that notices.py describes.
+The output depends only on these and on SOURCE_DATE_EPOCH.
 """
 import datetime
 import functools
@@ -18,9 +19,10 @@ import sys
 import urllib.parse
 import uuid
 
-from notices import CONTENTS, package_of
+from notices import CONTENTS, UNPACKED, package_of
 
 Component = dict[str, object]
+DISTRIBUTIONS = {"bookworm": "debian-12", "trixie": "debian-13"}
 
 
 def output(*words: str) -> str:
@@ -48,18 +50,34 @@ def providers() -> dict[str, list[str]]:
     return virtual | real
 
 
+def unpacked(package: str) -> tuple[list[str], str] | None:
+    """The same fields for an unpacked package, and its distribution."""
+    fields = "${Package} ${Version} ${Architecture} ${source:Package}\n"
+    for folder in UNPACKED:
+        for line in output("dpkg-query", f"--admindir={folder}", "--show", "--showformat", fields).splitlines():
+            if line.split()[0] == package:
+                return line.split(), DISTRIBUTIONS[pathlib.Path(folder, "suite").read_text().strip()]
+    return None
+
+
 def installed(package: str) -> Component:
     """A package of the distribution. Vulnerability scanners look it up by its source package, `upstream`."""
     system = platform.freedesktop_os_release()
-    name, version, architecture, source = providers()[package]
-    url = purl(system["ID"], name, version, arch=architecture, upstream=source,
-               distro=f"{system['ID']}-{system.get('VERSION_ID', 'unstable')}")
+    own_distribution = f"{system['ID']}-{system.get('VERSION_ID', 'unstable')}"
+    (name, version, architecture, source), distribution = unpacked(package) or (providers()[package], own_distribution)
+    url = purl(system["ID"], name, version, arch=architecture, upstream=source, distro=distribution)
     return {"type": "library", "bom-ref": name, "name": name, "version": version, "purl": url}
 
 
 def compiled_in(header: str, spdx_license: str) -> Component:
     owner = package_of(header)
     return installed(owner) | {"description": "Compiled in", "licenses": [{"license": {"id": spdx_license}}]}
+
+
+def contents(path: str) -> list[Component]:
+    kinds = {"quorumor-static*": "static", "*manylinux*.whl": "manylinux", "*.whl": "wheel", "lib*": "libraries"}
+    kind = next((kind for pattern, kind in kinds.items() if pathlib.Path(path).match(pattern)), "programs")
+    return [compiled_in(*entry) for entry in CONTENTS[kind].items()]
 
 
 def field(deb: str, name: str) -> str:
@@ -73,7 +91,7 @@ def own_file(path: str) -> Component:
 
 def built(deb: str) -> Component:
     name, version = field(deb, "Package"), field(deb, "Version")
-    return {"type": "application" if name == "quorumor" else "library", "bom-ref": name, "name": name,
+    return {"type": "library" if name.startswith("lib") else "application", "bom-ref": name, "name": name,
             "version": version, "purl": purl("quorumor", name, version, arch=field(deb, "Architecture")),
             **own_file(deb)}
 
@@ -83,8 +101,7 @@ def libraries(deb: str) -> list[Component]:
     names = [dependency.split()[0] for dependency in field(deb, "Depends").split(",")]
     shared = [installed(name) | {"description": "Loaded at run time; the version is that of the build"}
               for name in names if name.startswith("lib") and not name.startswith("libquorumor")]
-    headers = CONTENTS["programs" if field(deb, "Package") == "quorumor" else "libraries"]
-    return shared + [compiled_in(*entry) for entry in headers.items()]
+    return shared + contents(deb)
 
 
 def main(files: list[str]) -> None:
@@ -98,7 +115,7 @@ def main(files: list[str]) -> None:
         needs[field(deb, "Package")] = sorted(own + [str(each["bom-ref"]) for each in used])
     for path in sorted(set(files) - set(debs)):
         name = os.path.basename(path)
-        used = [compiled_in(*entry) for entry in CONTENTS["wheel" if name.endswith(".whl") else "static"].items()]
+        used = contents(path)
         components |= {str(each["bom-ref"]): each for each in used}
         components[name] = {"type": "file", "bom-ref": name, "name": name, **own_file(path)}
         needs["release"].append(name)

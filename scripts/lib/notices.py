@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
 """Prints the copyright notices and license texts of the third-party code in one kind of package.
 
-    notices.py libraries|programs|wheel|static
+    notices.py libraries|programs|wheel|manylinux|image|static
 
 The texts come from this system's Debian packages, so they match the code that was built. A missing text is an error.
 The package must also have the Apache License, to which some of them only refer.
+QUORUMOR_UNPACKED lists folders of scripts/lib/sysroot.sh, separated by colons, whose packages take precedence.
 """
+import os
 import pathlib
 import re
 import subprocess
@@ -17,10 +19,19 @@ IN_PROGRAMS = {"CLI/CLI.hpp": "BSD-3-Clause", "fmt/core.h": "MIT", "kainjow/must
                "msgpuck.h": "BSD-2-Clause", "re2/re2.h": "BSD-3-Clause", "spdlog/spdlog.h": "MIT",
                "toml++/toml.h": "MIT"}
 IN_WHEEL = {"ares.h": "MIT", "sodium.h": "ISC"}
-IN_STATIC = {"openssl/ssl.h": "Apache-2.0", "*maxminddb.h": "Apache-2.0",
-             "c++/*/cstddef": "GPL-3.0-with-GCC-exception"}
+OPENSSL = {"openssl/ssl.h": "Apache-2.0"}
+IN_IMAGE = {"*maxminddb.h": "Apache-2.0", "c++/*/cstddef": "GPL-3.0-with-GCC-exception"}
+WITH_BUNDLED_OPENSSL = {"zlib.h": "Zlib", "zstd.h": "BSD-3-Clause"}
 CONTENTS = {"libraries": IN_ALL, "programs": IN_ALL | IN_PROGRAMS, "wheel": IN_ALL | IN_WHEEL,
-            "static": IN_ALL | IN_PROGRAMS | IN_WHEEL | IN_STATIC}
+            "manylinux": IN_ALL | IN_WHEEL | OPENSSL | WITH_BUNDLED_OPENSSL,
+            "image": IN_ALL | IN_PROGRAMS | IN_WHEEL | OPENSSL | IN_IMAGE}
+CONTENTS["static"] = CONTENTS["image"] | WITH_BUNDLED_OPENSSL | {"stdio.h": "LGPL-2.1-or-later"}
+UNPACKED = [folder for folder in os.environ.get("QUORUMOR_UNPACKED", "").split(":") if folder]
+RELINKING = """This program contains the GNU C Library. Its source is Debian's package glibc,
+in the version that the bill of materials names. To link the program with a
+modified library, build quorumor's source as cmake/Portable.cmake describes.
+
+"""
 
 
 def package_of(header: str) -> str:
@@ -32,15 +43,19 @@ def package_of(header: str) -> str:
 
 def notice(header: str, spdx_license: str) -> str:
     package = package_of(header)
-    path = pathlib.Path("/usr/share/doc", package, "copyright")
+    paths = [pathlib.Path(root, "usr/share/doc", package, "copyright") for root in [*UNPACKED, "/"]]
+    path = next(filter(pathlib.Path.exists, paths), paths[-1])
     text = path.read_text(encoding="utf-8") if path.exists() else ""
     if header.startswith("boost/"):
         # Boost's list of authors has 2 MB, and its license does not require it for object code.
         text = "".join(re.findall(r"(?m)^License: BSL-1\.0\n(?: .*\n)+", text)[:1])
     if not text:
         sys.exit(f"quorumor: {path} is missing or has no license; install {package} again, with its documentation")
-    if spdx_license.startswith("GPL-3"):
-        text += "\n" + pathlib.Path("/usr/share/common-licenses/GPL-3").read_text(encoding="utf-8")
+    if spdx_license.startswith("LGPL"):
+        text = RELINKING + text
+    for name in ("GPL-3", "LGPL-2.1"):
+        if spdx_license.startswith(name):
+            text += "\n" + pathlib.Path("/usr/share/common-licenses", name).read_text(encoding="utf-8")
     return f"\n======== {package} ({spdx_license}) ========\n\n{text}"
 
 
