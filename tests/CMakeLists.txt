@@ -76,6 +76,13 @@ quorumor_unit_test(sim_embed sim/embed_test.cpp)
 quorumor_unit_test(sim_simulation sim/simulation_test.cpp LABELS slow)
 quorumor_test_program(sim LINKS quorumor_fuzz FIRST ${cluster_libraries} quorumor_sim quorumor_adversary)
 
+# For scripts/armv7-test: the tests of what a node sends and stores.
+if(CMAKE_CROSSCOMPILING)
+  file(GLOB format_tests CONFIGURE_DEPENDS wire/*/*.cpp node/io/store/*.cpp)
+  quorumor_program(format_tests COLD SOURCES ${format_tests} APART support/allocations.cpp
+    LINKS quorumor_test_main quorumor_node)
+endif()
+
 # The longest start first.
 set_tests_properties(services_keys services_joining services_events membership_detect PROPERTIES COST 30)
 
@@ -86,6 +93,7 @@ quorumor_command_test(crypto_vectors COMMAND vectors/generate_crypto.py --check)
 quorumor_command_test(first_frame_vector COMMAND vectors/generate_first_frame.py --check)
 
 quorumor_command_test(tidy COMMAND tidy.py ${PROJECT_SOURCE_DIR})
+quorumor_command_test(prepare COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/packages/unsupported)
 quorumor_command_test(stages COMMAND stages_test.py)
 
 # The simulator as people call it.

@@ -1,14 +1,13 @@
 #!/usr/bin/env python3
-"""One cluster of two native and two emulated agents. scripts/arm64-test runs it.
+"""One cluster of two native and two emulated agents. scripts/arm64-test runs it in tests/packages/sandbox.
 
-    two_architectures.py NATIVE_PROGRAM EMULATOR EMULATED_PROGRAM
+    two_architectures.py NATIVE_PROGRAM EMULATED_PROGRAM
 
 Each side signs, rotates and sends, and the other side must accept the result.
 """
 import json
 import os
 import pathlib
-import shlex
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "e2e/helpers"))
@@ -27,12 +26,9 @@ shell = 'cat > "$QUORUMOR_DIR.payload"'
 
 
 class Mixed(Place):
-    def __init__(self, native, emulator, emulated):
+    def __init__(self, native, emulated):
         super().__init__(native)
-        wrapper = pathlib.Path(self.path("emulated"))
-        wrapper.write_text(f'#!/bin/sh\nexec {shlex.join([emulator, emulated])} "$@"\n')
-        wrapper.chmod(0o700)
-        self.programs = {"native": native, "emulated": str(wrapper)}
+        self.programs = {"native": native, "emulated": emulated}
         pathlib.Path(self.path("agent.toml")).write_text(CONFIG)
 
     def on(self, name):
