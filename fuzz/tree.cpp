@@ -19,7 +19,7 @@ const Tree& listeners_tree(const sim::World& world) {
 }
 
 void say_to_tree(sim::World& world, Bytes payload) {
-  ByteArray<TreeMessage::kSizeMost> buffer;
+  ByteArray<TreeMessage::kSizeMax> buffer;
   if (auto message = decode_tree_message(payload)) {
     QUORUMOR_ASSERT(equal(encode_tree_message(*message, buffer), payload));
     const RecentRumors& recent = listeners_tree(world).recent();
@@ -50,7 +50,7 @@ FUZZ_TARGET(tree) {
     for (std::size_t i = 0; i <= said.again % 16U; ++i) say_to_tree(world, said.plain);
     world.run_for(20ms);
     for (const Neighbour& link : listeners_tree(world).links()) {
-      QUORUMOR_ASSERT(link.offers.size() <= Tree::kOffersMost && link.grafted.size() <= Tree::kOffersMost);
+      QUORUMOR_ASSERT(link.offers.size() <= Tree::kOffersMax && link.grafted.size() <= Tree::kOffersMax);
     }
   }
   QUORUMOR_ASSERT(world.run_until([&] { return std::ranges::min(deliveries) >= sent; }, 3s));

@@ -8,7 +8,7 @@ void make_tree_seeds() {
   using enum TreeMessage::Kind;
   const auto save_messages = [](const std::string& name, const std::vector<TreeMessage>& messages) {
     ByteVector out;
-    ByteArray<TreeMessage::kSizeMost> buffer;
+    ByteArray<TreeMessage::kSizeMax> buffer;
     for (const TreeMessage& message : messages) {
       append_said(out, {Said::Way::datagram, 2, encode_tree_message(message, buffer)});
     }

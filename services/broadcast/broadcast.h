@@ -12,7 +12,7 @@ inline constexpr MessageKind kTreeMessage{65};
 class Broadcast : public Service {
  public:
   static const ServiceDeclaration kDeclaration;
-  static constexpr std::size_t kChosenMost = 5;
+  static constexpr std::size_t kChosenMax = 5;
 
   struct Source {
     NodeId origin{};
@@ -29,7 +29,7 @@ class Broadcast : public Service {
   // Stops passing on an origin's rumors of one kind.
   virtual void withdraw(const NodeId& origin, RumorKind kind) = 0;
   // The live neighbours that this node has chosen in its zone. Liars cannot put themselves on this list.
-  virtual boost::container::static_vector<Member*, kChosenMost> chosen() = 0;
+  virtual boost::container::static_vector<Member*, kChosenMax> chosen() = 0;
 };
 
 }  // namespace quorumor

@@ -8,7 +8,7 @@
 namespace quorumor {
 
 // `refresh` adds the chosen ones before it drops the surplus.
-static_assert(2 * Broadcast::kChosenMost + Neighbours::kAcceptedMost <= LinkSet().size());
+static_assert(2 * Broadcast::kChosenMax + Neighbours::kAcceptedMax <= LinkSet().size());
 
 Neighbour* Neighbours::find(const NodeId& id) noexcept {
   const auto found = std::ranges::find_if(links_, [&id](const Neighbour& link) { return link.member->id() == id; });
@@ -47,7 +47,7 @@ const Neighbour* Neighbours::surplus(std::size_t kept) const {
 Neighbour* Neighbours::accept(Member& member, bool is_eager) {
   if (Neighbour* const link = find(member.id())) return link;
   if (!is_eligible(member)) return nullptr;
-  if (const Neighbour* const least = surplus(kAcceptedMost - 1)) {
+  if (const Neighbour* const least = surplus(kAcceptedMax - 1)) {
     if (s_.now - least->useful_at < (zones_.is_near(*least->member) ? kUnused : kUnusedFar)) return nullptr;
     remove(*least->member);
   }
@@ -103,7 +103,7 @@ void Neighbours::refresh() {
       choose(*member).is_drawn = true;
     }
   }
-  while (const Neighbour* const least = surplus(kAcceptedMost)) remove(*least->member);
+  while (const Neighbour* const least = surplus(kAcceptedMax)) remove(*least->member);
 }
 
 }  // namespace quorumor

@@ -2,7 +2,7 @@
 //
 // * A node chooses kDrawn members with its secret sampler, and the live member with the next higher id. The draws keep
 //   liars from surrounding it. The successors form a ring, so the first rumor reaches a member that nobody has drawn.
-// * It accepts kAcceptedMost members that send to it. When all places are taken, a newcomer replaces the link that has
+// * It accepts kAcceptedMax members that send to it. When all places are taken, a newcomer replaces the link that has
 //   brought nothing new for longest, if that is more than kUnused.
 // * A link ends when its member is gone or failed.
 // * With zones, a node chooses only members of its own. A link to another zone serves only grafts. It is the first to
@@ -34,22 +34,22 @@ struct Neighbour {
   Instant useful_at{};      // when it last brought a new rumor, or the link began
 
   RecentRumors::Position next_push = 0, next_id = 0;
-  std::vector<RumorId> grafted{};  // to send; at most Tree::kOffersMost
+  std::vector<RumorId> grafted{};  // to send; at most Tree::kOffersMax
   Gcra pace{};
   unsigned knocks = 0;  // unanswered
   Instant knock_at{};
 
-  std::map<RumorId, Offer> offers{};  // at most Tree::kOffersMost
+  std::map<RumorId, Offer> offers{};  // at most Tree::kOffersMax
   std::optional<Instant> graft_at{};
   Instant grafted_at{};
 };
 
 class Neighbours {
  public:
-  static constexpr std::size_t kDrawn = Broadcast::kChosenMost - 1;
-  static constexpr std::size_t kAcceptedMost = 16;
+  static constexpr std::size_t kDrawn = Broadcast::kChosenMax - 1;
+  static constexpr std::size_t kAcceptedMax = 16;
   static constexpr Duration kUnused = 60s, kUnusedFar = 2s;
-  static constexpr std::size_t kBacklog = TreeMessage::kIdsMost;  // recent ids that a new link gets
+  static constexpr std::size_t kBacklog = TreeMessage::kIdsMax;  // recent ids that a new link gets
 
   using Needs = quorumor::Needs<ReadsClock, ReadsSelf, ReadsRing, UsesTable, ReadsVerdicts, UsesSampler>;
 

@@ -3,7 +3,7 @@
 namespace quorumor {
 
 RecentRumors::Entry& RecentRumors::add(Entry entry) {
-  if (size() == kMost) drop_oldest();
+  if (size() == kRumorsMax) drop_oldest();
   entry.position = end();
   ids_.emplace(entry.id, entry.position);
   newest_[{entry.origin, entry.kind}] = entry.position;

@@ -1,7 +1,7 @@
 // The rumors that this node has passed on lately, in order of arrival. Each link of the tree reads them at its own
 // position, and grafts are answered from here.
 //
-// A rumor stays for kKept. Beyond kMost rumors, the oldest goes. An empty list allocates nothing.
+// A rumor stays for kKept. Beyond kRumorsMax rumors, the oldest goes. An empty list allocates nothing.
 #pragma once
 
 #include "base/time.h"
@@ -18,7 +18,7 @@ using LinkSet = std::bitset<32>;  // by Neighbour::slot
 class RecentRumors {
  public:
   static constexpr Duration kKept = 10s;
-  static constexpr std::size_t kMost = 8192;
+  static constexpr std::size_t kRumorsMax = 8192;
 
   using Position = std::uint64_t;  // counts all rumors that were ever added
   struct Entry {

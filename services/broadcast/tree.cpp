@@ -55,9 +55,9 @@ void Tree::spread(const Rumor& rumor, const Source& source) {
   keep_earlier(announce_at_, s_.now + s_.config.gossip_interval);
 }
 
-boost::container::static_vector<Member*, Broadcast::kChosenMost> Tree::chosen() {
+boost::container::static_vector<Member*, Broadcast::kChosenMax> Tree::chosen() {
   neighbours_.refresh();
-  boost::container::static_vector<Member*, kChosenMost> members;
+  boost::container::static_vector<Member*, kChosenMax> members;
   for (const Neighbour& link : neighbours_.all()) {
     if (neighbours_.is_chosen(link)) members.push_back(link.member);
   }
@@ -97,7 +97,7 @@ Duration Tree::patience(const Member& member) const { return std::max(patience()
 
 // For a far member: the time in which this zone sends kNotes pings to others.
 Duration Tree::noted_for(const Member& to) const {
-  if (zones_.is_near(to)) return kNotedAgeMost;
+  if (zones_.is_near(to)) return kPingIdAgeMax;
   constexpr std::int64_t kPeriods{kNotes * (Zones::kHomeProbes + Zones::kVisitLeast) / Zones::kVisitLeast};
   return s_.config.probe_interval * kPeriods / static_cast<std::int64_t>(zones_.size(zones_.own()));
 }
@@ -106,11 +106,11 @@ Duration Tree::noted_for(const Member& to) const {
 void Tree::fill_notes(const Member& to, MessageKind kind, Notes& notes) {
   if (kind != MessageKind::ping || recent_.empty() || s_.without.zone_repair || !zones_.is_on()) return;
   const Instant newest = s_.now - patience(to);
-  const Instant oldest = std::max(newest - noted_for(to), s_.now - kNotedAgeMost);
-  ByteArray<kNotedMost * sizeof(RumorId)> buffer;
+  const Instant oldest = std::max(newest - noted_for(to), s_.now - kPingIdAgeMax);
+  ByteArray<kPingIdsMax * sizeof(RumorId)> buffer;
   Writer ids(buffer);
   std::size_t count = 0;
-  for (auto at = recent_.end(); at > recent_.begin() && count < kNotedMost; --at) {
+  for (auto at = recent_.end(); at > recent_.begin() && count < kPingIdsMax; --at) {
     const RecentRumors::Entry& entry = recent_.at(at - 1);
     if (entry.arrived < oldest) break;
     if (entry.arrived > newest || entry.record.empty()) continue;
@@ -124,7 +124,7 @@ void Tree::on_frame(Member& sender, const std::optional<Endpoint>& /*from*/, con
   if (message.kind != MessageKind::ping || message.notes.empty() || !is_on()) return;
   Reader note(message.notes.find(NoteTag::tree_ids));
   TreeMessage missing{TreeMessage::Kind::ids};
-  while (note.left() >= sizeof(RumorId) && missing.ids.size() < kNotedMost) {
+  while (note.left() >= sizeof(RumorId) && missing.ids.size() < kPingIdsMax) {
     if (const RumorId id = note.u64(); recent_.find(id) == nullptr) missing.ids.push_back(id);
   }
   on_ids(sender, missing);
@@ -193,7 +193,7 @@ void Tree::on_ids(Member& sender, const TreeMessage& message) {
       if (link != nullptr) entry->holders[link->slot] = true;
     } else if (link == nullptr) {
       missing.ids.push_back(id);
-    } else if (link->offers.size() < kOffersMost) {
+    } else if (link->offers.size() < kOffersMax) {
       if (link->offers.empty()) link->graft_at.reset();
       link->offers.try_emplace(id, Neighbour::Offer{s_.now + patience(sender)});
       keep_earlier(link->graft_at, std::max(s_.now + patience(sender), link->grafted_at + kGraftPause));
@@ -211,7 +211,7 @@ void Tree::on_graft(Member& sender, const TreeMessage& message) {
   link->is_eager = true;
   for (const RumorId id : message.ids) {
     RecentRumors::Entry* const entry = recent_.find(id);
-    if (entry == nullptr || entry->resent_twice[link->slot] || link->grafted.size() == kOffersMost) continue;
+    if (entry == nullptr || entry->resent_twice[link->slot] || link->grafted.size() == kOffersMax) continue;
     (entry->resent[link->slot] ? entry->resent_twice : entry->resent)[link->slot] = true;
     link->grafted.push_back(id);
   }
@@ -274,7 +274,7 @@ void Tree::graft(Neighbour& link) {
 // --- out ---
 
 bool Tree::send(Member& to, const TreeMessage& message, const std::optional<Endpoint>& at) {
-  ByteArray<TreeMessage::kSizeMost> buffer;
+  ByteArray<TreeMessage::kSizeMax> buffer;
   Message& frame = sender_.blank(kTreeMessage);
   frame.payload = encode_tree_message(message, buffer);
   return sender_.send(to, frame, Sender::bare(at));
@@ -286,10 +286,10 @@ std::size_t Tree::room_for(Neighbour& link) {
   if (!path || !is_validated(s_, *link.member, *path)) {
     if (s_.now >= link.knock_at) {
       send(*link.member, {TreeMessage::Kind::knock});
-      link.knocks = std::min(link.knocks + 1, kKnocksMost + 1);
-      const auto pauses = Backoff::doubling(patience(*link.member), kKnocksMost + 1);
+      link.knocks = std::min(link.knocks + 1, kKnocksMax + 1);
+      const auto pauses = Backoff::doubling(patience(*link.member), kKnocksMax + 1);
       link.knock_at = s_.now + Backoff::after(link.knocks).pause(pauses);
-      if (link.knocks > kKnocksMost) neighbours_.draw_again(link);
+      if (link.knocks > kKnocksMax) neighbours_.draw_again(link);
     }
     keep_earlier(push_at_, link.knock_at);
     return 0;

@@ -11,7 +11,7 @@
 //   ids too. So any two honest members can repair, even if liars hold all of a node's links. A graft across zones
 //   leaves the link lazy.
 //
-// What a neighbour can cost: kOffersMost ids in memory; one graft in kGraftPause; each rumor three times. Frames to it
+// What a neighbour can cost: kOffersMax ids in memory; one graft in kGraftPause; each rumor three times. Frames to it
 // are paced well below its budget, so probes always have room.
 //
 // An attacker can still: delay a rumor by an exchange of ids and a few graft timeouts at each hop.
@@ -32,15 +32,15 @@ class Tree final : public Broadcast {
       {"tree_grafts", "Requests for announced rumors that the tree had not brought."},
       {"tree_prunes", "Requests to a neighbour to send only ids."},
   };
-  static constexpr std::size_t kOffersMost = 1024;          // of one link
+  static constexpr std::size_t kOffersMax = 1024;           // of one link
   static constexpr unsigned kTries = 3;                     // for one offer
   static constexpr Duration kGraftPause = 100ms;            // between grafts on one link
   static constexpr Rate kGrafts{20, 1s, 60};                // that a member may send
-  static constexpr unsigned kKnocksMost = 4;                // until another member is drawn
+  static constexpr unsigned kKnocksMax = 4;                 // until another member is drawn
   static constexpr std::chrono::milliseconds kFresh{5000};  // only rumors that were signed this close to now may prune
-  static constexpr std::size_t kNotedMost = 12;             // ids in one ping
+  static constexpr std::size_t kPingIdsMax = 12;            // ids in one ping
   static constexpr std::size_t kNotes = 12;                 // pings that leave a zone with one id, on average
-  static constexpr Duration kNotedAgeMost = RecentRumors::kKept / 2;  // a receiver must still remember what it has
+  static constexpr Duration kPingIdAgeMax = RecentRumors::kKept / 2;  // a receiver must still remember what it has
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, ReadsRing, UsesTable, ReadsContacts,
                                 ReadsVerdicts, UsesQuotas, ReadsAblation, ReadsSilent, UsesOutputs>;
@@ -50,7 +50,7 @@ class Tree final : public Broadcast {
   bool is_on() const noexcept override;
   void spread(const Rumor& rumor, const Source& source) override;
   void withdraw(const NodeId& origin, RumorKind kind) override { recent_.withdraw(origin, kind); }
-  boost::container::static_vector<Member*, kChosenMost> chosen() override;
+  boost::container::static_vector<Member*, kChosenMax> chosen() override;
 
   MessageResult on_message(Member& sender, const Endpoint& from, const Message& message) override;
   void on_member(const Member& member) override;

@@ -22,8 +22,8 @@ inline RumorId rumor_id(const Rumor& rumor) noexcept {
 }
 
 struct TreeMessage {
-  static constexpr std::size_t kIdsMost = 100;  // they fit a relayed datagram
-  static constexpr std::size_t kSizeMost = 1 + kIdsMost * sizeof(RumorId);
+  static constexpr std::size_t kIdsMax = 100;  // they fit a relayed datagram
+  static constexpr std::size_t kSizeMax = 1 + kIdsMax * sizeof(RumorId);
 
   enum class Kind : std::uint8_t {  // wire values; a receiver skips others
     push = 1,                       // here are rumors
@@ -33,10 +33,10 @@ struct TreeMessage {
     knock = 5                       // answer, so that the sender can validate the address
   };
   Kind kind = Kind::push;
-  boost::container::static_vector<RumorId, kIdsMost> ids{};
+  boost::container::static_vector<RumorId, kIdsMax> ids{};
 };
 
-inline Bytes encode_tree_message(const TreeMessage& message, ByteArray<TreeMessage::kSizeMost>& buffer) noexcept {
+inline Bytes encode_tree_message(const TreeMessage& message, ByteArray<TreeMessage::kSizeMax>& buffer) noexcept {
   Writer out(buffer);
   out.u8(static_cast<std::uint8_t>(message.kind));
   for (const RumorId id : message.ids) out.u64(id);
@@ -44,7 +44,7 @@ inline Bytes encode_tree_message(const TreeMessage& message, ByteArray<TreeMessa
 }
 
 inline std::optional<TreeMessage> decode_tree_message(Bytes payload) {
-  if (payload.size() > TreeMessage::kSizeMost || payload.size() % sizeof(RumorId) != 1) return std::nullopt;
+  if (payload.size() > TreeMessage::kSizeMax || payload.size() % sizeof(RumorId) != 1) return std::nullopt;
   Reader in(payload);
   TreeMessage message;
   message.kind = static_cast<TreeMessage::Kind>(in.u8());

@@ -20,8 +20,8 @@ namespace quorumor {
 class EventRepair {
  public:
   static constexpr unsigned kDifferences = 2;
-  static constexpr Duration kPauseMost = 32s;
-  static constexpr Backoff::Range kPauses{2s, kPauseMost};
+  static constexpr Duration kPauseMax = 32s;
+  static constexpr Backoff::Range kPauses{2s, kPauseMax};
 
   using Needs = quorumor::Needs<ReadsClock, ReadsJoined, ReadsQuotas, UsesEffects>;
 
@@ -36,7 +36,7 @@ class EventRepair {
       return;
     }
     differences_ = std::min(differences_ + 1, kDifferences);
-    const Duration pause = s_.quotas.is_flooded(s_.now) ? kPauseMost : backoff_.pause(kPauses);
+    const Duration pause = s_.quotas.is_flooded(s_.now) ? kPauseMax : backoff_.pause(kPauses);
     if (differences_ < kDifferences || (synced_at_ && s_.now < *synced_at_ + pause)) return;
     if (synced_at_) backoff_.grow(kPauses);
     differences_ = 0;

@@ -14,7 +14,7 @@ namespace quorumor {
 
 class ForeignAnswers {
  public:
-  static constexpr std::size_t kMembersMost = 65'536;
+  static constexpr std::size_t kMembersMax = 65'536;
   using Gateway = std::pair<std::string, NodeId>;  // its pool's name, and its id there
 
   // The query stays in this pool.
@@ -26,13 +26,13 @@ class ForeignAnswers {
     awaited_.erase(from);
     heard_.insert(from.first);
     for (const std::string& member : members) {
-      if (asked() < kMembersMost && !answered_.contains(key(from.first, member)))
+      if (asked() < kMembersMax && !answered_.contains(key(from.first, member)))
         silent_.insert(key(from.first, member));
     }
   }
   void add_answer(const std::string& pool, const std::string& member) {
     silent_.erase(key(pool, member));
-    if (asked() < kMembersMost) answered_.insert(key(pool, member));
+    if (asked() < kMembersMax) answered_.insert(key(pool, member));
   }
 
   bool is_done() const noexcept { return !is_blind_ && awaited_.empty() && silent_.empty(); }

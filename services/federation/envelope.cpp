@@ -159,7 +159,7 @@ ByteVector encode_roster(const std::vector<std::string>& names) {
 std::optional<std::vector<std::string>> decode_roster(Bytes bytes) {
   std::vector<std::string> out;
   for (Reader in(bytes); in.left() > 0;) {
-    if (out.size() == ForeignAnswers::kMembersMost) return std::nullopt;
+    if (out.size() == ForeignAnswers::kMembersMax) return std::nullopt;
     if (!is_valid_member_name(out.emplace_back(as_text(in.bytes8())))) return std::nullopt;
   }
   return out;

@@ -11,7 +11,7 @@ bool is_available(const Member& member) noexcept { return member.is_live() && !m
 
 // Long enough for a fetcher to connect and pass on its first chunk.
 Duration PayloadSwarm::crossing_timeout() const {
-  return kRetryLeast + kCrossingRoundTrips * zones_.longest_crossing_time();
+  return kRetryPauseMin + kCrossingRoundTrips * zones_.longest_crossing_time();
 }
 
 // Decides which chunks this node may request from other zones, and invites a source for them. If the owner is in this

@@ -126,7 +126,7 @@ void PayloadSwarm::on_chunk(const PayloadKey& key, Holding& holding, const Paylo
   holding.progress_at = s_.now;
   memory_.on_progress(s_.now, key);
   if (!key.sender) announce(key, holding);
-  if (!holding.content.is_complete()) return plan_retry(holding, kRetryLeast);
+  if (!holding.content.is_complete()) return plan_retry(holding, kRetryPauseMin);
   ++counters_["payloads_fetched"];
   completed_.emplace_back(key, holding.content.whole());
   wanted_.erase(key);

@@ -13,12 +13,12 @@ namespace quorumor {
 // nearly as fast as the fastest one (as in TCP Vegas).
 class RequestWindow {
  public:
-  static constexpr std::size_t kMost = 6;  // their chunks fit in a channel's queue
+  static constexpr std::size_t kSizeMax = 6;  // their chunks fit in a channel's queue
 
   std::size_t size() const noexcept { return size_; }
   // Requires: the chunk had the full size.
   void on_response(Duration took) noexcept {
-    if (took <= fastest_ + fastest_ / 4) size_ = std::min(size_ + 1, kMost);
+    if (took <= fastest_ + fastest_ / 4) size_ = std::min(size_ + 1, kSizeMax);
     if (took > fastest_ + fastest_ / 2) size_ = std::max<std::size_t>(size_ - 1, 1);
     fastest_ = has_sample_ ? std::min(fastest_, took) : took;
     has_sample_ = true;

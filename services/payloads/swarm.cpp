@@ -115,7 +115,7 @@ void PayloadSwarm::follow(const PayloadKey& key) {
   const bool starts = is_resident && downloads_.emplace(key, &holding).second;
   if (!is_new && !starts) return;
   holding.progress_at = s_.now;
-  plan_retry(holding, kRetryLeast);
+  plan_retry(holding, kRetryPauseMin);
   if (is_new) {
     wanted_[key] = &holding;
     note_source(key, holding);
@@ -242,7 +242,7 @@ Reading PayloadSwarm::on_channel_message(const Member& from, Bytes bytes) {
   if (message->type == PayloadMessage::Type::have) {
     on_have(from, *message);
   } else if (message->type == PayloadMessage::Type::request) {
-    if (peer.pending.size() < RequestWindow::kMost) peer.pending.push_back(*message);
+    if (peer.pending.size() < RequestWindow::kSizeMax) peer.pending.push_back(*message);
     serve(from, peer);
   } else if (message->type == PayloadMessage::Type::knock) {
     const auto download = downloads_.find({message->manifest, from.id()});
@@ -277,7 +277,7 @@ void PayloadSwarm::on_channel_closed(const NodeId& id) {
     const auto found = holding.partners.find(id);
     if (found == holding.partners.end()) continue;
     Partner& partner = found->second;
-    const bool was_running = s_.now < holding.progress_at + kRetryLeast;
+    const bool was_running = s_.now < holding.progress_at + kRetryPauseMin;
     if (was_running && !(partner.offered - holding.content.chunks()).empty()) plan_retry(holding, kRedialAfter);
     partner = {{}, partner.chunks_left, false, false, partner.is_banned};
     note_source(key, holding);
@@ -298,12 +298,12 @@ void PayloadSwarm::retry(const PayloadKey& key, Holding& holding) {
     // It waits for a slot or for memory, so more peers would not help.
     holding.progress_at = s_.now;
     holding.timeouts = 0;
-    return plan_retry(holding, kRetryLeast);
+    return plan_retry(holding, kRetryPauseMin);
   }
   // A private payload has one source, and mostly waits for a free connection. Its dials have their own rate limit.
-  const Duration most =
-      std::max(key.sender ? kRetryLeast : kRetryMost, kRetrySpacing * static_cast<Duration::rep>(wanted_.size()));
-  plan_retry(holding, std::clamp((s_.now - holding.progress_at) / 4, kRetryLeast, most));
+  const Duration most = std::max(key.sender ? kRetryPauseMin : kRetryPauseMax,
+                                 kRetrySpacing * static_cast<Duration::rep>(wanted_.size()));
+  plan_retry(holding, std::clamp((s_.now - holding.progress_at) / 4, kRetryPauseMin, most));
   begin(key, holding);
   if (holding.timeouts > 0) has_freed_chunks_ = true;  // more chunks may cross now
   if (!key.sender) invite_strangers(key, holding);

@@ -3,8 +3,8 @@
 //
 // Public payloads:
 //  * A node sends `have` to its chosen neighbours when it publishes or starts to fetch. It exchanges the payload with
-//    them and with every member that sends `have`. A `have` may arrive before its event, so the last kEarlyMost of each
-//    peer are kept for unknown payloads.
+//    them and with every member that sends `have`. A `have` may arrive before its event, so the last kEarlyHavesMax of
+//    each peer are kept for unknown payloads.
 //  * A new chunk is offered at once, at most every kTellPause, to the peers that lack it.
 //  * The rarest chunk is requested first, with random ties, and of one peer at a time (pacing.h has the numbers).
 //  * A peer that declines or times out is late until it delivers. A late peer has one open request at most, and that
@@ -26,7 +26,7 @@
 // TCP takes ten seconds to notice a lost address. So a connection is replaced when either end has a new address, or
 // when it stays silent with requests open (reconnect.cpp).
 //
-// A peer gets each payload kCopiesMost times at most for each lease and each kRenewAfter. Its offers are read at the
+// A peer gets each payload kCopiesMax times at most for each lease and each kRenewAfter. Its offers are read at the
 // rate kOffers. payload_memory.h bounds the memory.
 //
 // An attacker can still: delay a download by one timeout for each identity that is a neighbour; download every public
@@ -51,15 +51,15 @@ class PayloadSwarm final : public Payloads {
  public:
   static constexpr Duration kTellPause = 20ms;
   static constexpr Duration kSweepPause = 1s;  // between checks for ended leases and stalled downloads
-  static constexpr Duration kRetryLeast = 1s, kRetryMost = 4s;
-  static constexpr Duration kRetrySpacing = 15ms;  // with many stalled downloads, this extends kRetryMost
+  static constexpr Duration kRetryPauseMin = 1s, kRetryPauseMax = 4s;
+  static constexpr Duration kRetrySpacing = 15ms;  // with many stalled downloads, this extends kRetryPauseMax
   static constexpr Duration kRetryBatch = 50ms;    // between passes over the downloads
   static constexpr Duration kRouteCheckPause = 250ms;
   static constexpr Duration kSilenceMin = 2s, kSilenceMax = 60s;
   static constexpr Duration kRedialAfter = 100ms;
-  static constexpr std::size_t kEarlyMost = 64;
+  static constexpr std::size_t kEarlyHavesMax = 64;
   static constexpr std::size_t kPartnersKept = 64;  // of one payload; only connected peers exceed it
-  static constexpr std::size_t kCopiesMost = 2;
+  static constexpr std::size_t kCopiesMax = 2;
   static constexpr Duration kRenewAfter = 60s;
   static constexpr Rate kStrangers{1, 15s, 8};
   static constexpr Rate kOffers{2500, 1s, 2500};   // and other messages that carry or request no chunk
@@ -168,7 +168,7 @@ class PayloadSwarm final : public Payloads {
 
   // Requests that were open when a connection broke are made again.
   static std::size_t allowance(const Holding& holding) noexcept {
-    return kCopiesMost * chunk_count(holding.content.manifest().size) + RequestWindow::kMost;
+    return kCopiesMax * chunk_count(holding.content.manifest().size) + RequestWindow::kSizeMax;
   }
 
   // swarm.cpp: leases and timers

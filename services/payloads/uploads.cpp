@@ -53,7 +53,7 @@ void PayloadSwarm::on_have(const Member& from, const PayloadMessage& message) {
   auto& early = peers_[from.id()].early;
   if (holding == nullptr) {
     std::erase_if(early, [&](const PayloadMessage& old) { return old.manifest == message.manifest; });
-    if (early.size() == kEarlyMost) early.erase(early.begin());
+    if (early.size() == kEarlyHavesMax) early.erase(early.begin());
     early.push_back(message);
     return;
   }

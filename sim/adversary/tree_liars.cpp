@@ -86,7 +86,7 @@ class TreeFlooder : public Scheme {
     }));
   }
 
-  ByteArray<TreeMessage::kSizeMost> buffer_{};
+  ByteArray<TreeMessage::kSizeMax> buffer_{};
 };
 
 // Announces rumors that do not exist.
@@ -97,7 +97,7 @@ class IdFlooder final : public TreeFlooder {
  private:
   TreeMessage make_message(const Tree& /*own*/) override {
     TreeMessage message{TreeMessage::Kind::ids};
-    while (message.ids.size() < TreeMessage::kIdsMost) message.ids.push_back(rng().below(~RumorId{0}));
+    while (message.ids.size() < TreeMessage::kIdsMax) message.ids.push_back(rng().below(~RumorId{0}));
     return message;
   }
 };
@@ -111,7 +111,7 @@ class GraftFlooder final : public TreeFlooder {
   TreeMessage make_message(const Tree& own) override {
     TreeMessage message{TreeMessage::Kind::graft};
     const RecentRumors& recent = own.recent();
-    for (auto at = recent.end(); at > recent.begin() && message.ids.size() < TreeMessage::kIdsMost; --at) {
+    for (auto at = recent.end(); at > recent.begin() && message.ids.size() < TreeMessage::kIdsMax; --at) {
       message.ids.push_back(recent.at(at - 1).id);
     }
     return message;

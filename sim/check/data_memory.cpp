@@ -11,7 +11,7 @@ namespace {
 constexpr std::size_t kIndexEntry = 64;  // a map's own node, and an allocation's overhead
 constexpr std::size_t kTreeRumor = sizeof(RecentRumors::Entry) + kIndexEntry;
 constexpr std::size_t kTreeOffer = sizeof(RumorId) + sizeof(Neighbour::Offer) + kIndexEntry;
-constexpr std::size_t kTreeLinksMost = 2 * Broadcast::kChosenMost + Neighbours::kAcceptedMost;
+constexpr std::size_t kTreeLinksMost = 2 * Broadcast::kChosenMax + Neighbours::kAcceptedMax;
 constexpr std::size_t kHeldState = sizeof(StateStore::Held) + StateHead::kRecordSize + kIndexEntry;
 constexpr std::size_t kHeldKey = sizeof(StateEntry) + kIndexEntry;
 
@@ -49,18 +49,18 @@ std::size_t data_memory_bound_of(const NodeParts& node) {
   const Tree& tree = node.services.get<Tree>();
   return if_used(payload_bytes(node) > 0, payload_bytes_most(node)) +
          if_used(node.services.get<Messages>().open() > 0, Messages::kOpenMost * limits::kDatagram) +
-         if_used(!tree.recent().empty(), RecentRumors::kMost * (kTreeRumor + limits::kDatagram)) +
-         tree.links().size() * (sizeof(Neighbour) + Tree::kOffersMost * (kTreeOffer + sizeof(RumorId))) +
+         if_used(!tree.recent().empty(), RecentRumors::kRumorsMax * (kTreeRumor + limits::kDatagram)) +
+         tree.links().size() * (sizeof(Neighbour) + Tree::kOffersMax * (kTreeOffer + sizeof(RumorId))) +
          node.services.get<MemberStates>().store().all().size() * state;
 }
 
 void check_data_limits(const NodeParts& node, FunctionRef<void(const char*, std::size_t, std::size_t)> check) {
   const Tree& tree = node.services.get<Tree>();
-  check("tree's rumors", tree.recent().size(), RecentRumors::kMost);
+  check("tree's rumors", tree.recent().size(), RecentRumors::kRumorsMax);
   check("tree's links", tree.links().size(), kTreeLinksMost);
   for (const Neighbour& link : tree.links()) {
-    check("ids of one link", link.offers.size(), Tree::kOffersMost);
-    check("grafts of one link", link.grafted.size(), Tree::kOffersMost);
+    check("ids of one link", link.offers.size(), Tree::kOffersMax);
+    check("grafts of one link", link.grafted.size(), Tree::kOffersMax);
   }
   check("payloads' bytes", payload_bytes(node), payload_bytes_most(node));
   check("waiting downloads", node.services.get<PayloadSwarm>().memory().waiting(), PayloadMemory::kWaitingMax);

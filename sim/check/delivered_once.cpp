@@ -166,7 +166,7 @@ class DeliveredOnce final : public Checker {
 
   // The longest pause between two repairs, the time until a summary covers an event, and the probes and the sync.
   static Duration patience(const Stage& stage) {
-    return EventRepair::kPauseMost + 15s + 15 * stage.scenario.cluster.config.probe_interval;
+    return EventRepair::kPauseMax + 15s + 15 * stage.scenario.cluster.config.probe_interval;
   }
 
   // The part of `leave_linger` that the manual grants for passing data on.

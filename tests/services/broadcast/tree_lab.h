@@ -62,7 +62,7 @@ struct TreeLab {
     world.act(from, [&](NodeCore& core) {
       auto& i = CoreAccess::impl(core);
       i.begin(world.now());
-      ByteArray<TreeMessage::kSizeMost> buffer;
+      ByteArray<TreeMessage::kSizeMax> buffer;
       Message& frame = i.sender.blank(kTreeMessage);
       frame.payload = encode_tree_message(message, buffer);
       CHECK(i.sender.send(*i.state.table.find(world.id(to)), frame, Sender::bare()));

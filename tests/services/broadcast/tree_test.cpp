@@ -84,10 +84,10 @@ TEST_CASE("tree: invented ids take bounded memory and few grafts") {
   RumorId next = 1;
   for (int i = 0; i < 100; ++i) {
     TreeMessage ids{TreeMessage::Kind::ids};
-    while (ids.ids.size() < TreeMessage::kIdsMost) ids.ids.push_back(next++);
+    while (ids.ids.size() < TreeMessage::kIdsMax) ids.ids.push_back(next++);
     lab.say(1, 0, ids);
     lab.world.run_for(10ms);
-    for (const Neighbour& link : lab.tree(0).links()) REQUIRE(link.offers.size() <= Tree::kOffersMost);
+    for (const Neighbour& link : lab.tree(0).links()) REQUIRE(link.offers.size() <= Tree::kOffersMax);
   }
   CHECK(lab.counted(0, "tree_grafts") > 0);
   CHECK(lab.counted(0, "tree_grafts") <= 10);
@@ -113,9 +113,9 @@ TEST_CASE("tree: a node accepts a bounded number of links, and still grafts from
   lab.world.run_for(35s);
   for (TreeLab::Index from = 1; from < 32; ++from) lab.say(from, 0, {TreeMessage::Kind::ids, {from}});
   lab.world.run_for(20ms);
-  CHECK(lab.tree(0).links().size() == Neighbours::kAcceptedMost);
-  CHECK(lab.counted(0, "tree_grafts") == 31 - Neighbours::kAcceptedMost);
-  CHECK(lab.tree(0).chosen().size() == Broadcast::kChosenMost);
+  CHECK(lab.tree(0).links().size() == Neighbours::kAcceptedMax);
+  CHECK(lab.counted(0, "tree_grafts") == 31 - Neighbours::kAcceptedMax);
+  CHECK(lab.tree(0).chosen().size() == Broadcast::kChosenMax);
 }
 
 TEST_CASE("prune choice: the first rumor of a period, unless it follows the one before too closely") {
@@ -137,7 +137,7 @@ TEST_CASE("prune choice: the first rumor of a period, unless it follows the one 
 }
 
 TEST_CASE("tree message: ids are whole and bounded") {
-  ByteArray<TreeMessage::kSizeMost> buffer;
+  ByteArray<TreeMessage::kSizeMax> buffer;
   CHECK(to_hex(encode_tree_message({TreeMessage::Kind::graft, {0x0102}}, buffer)) == "030201000000000000");
   for (const std::size_t size : {0U, 2U, 8U, 10U, 809U}) CHECK_FALSE(decode_tree_message(ByteVector(size)));
   CHECK(decode_tree_message(ByteVector(801))->ids.size() == 100);

@@ -259,5 +259,5 @@ TEST_CASE("events once: a difference that no sync can end causes few syncs") {
   CHECK(lab.got[2].empty());
   CHECK(lab.syncs(2) - syncs <= 40);  // ten of its own, and those of members that probe it twice in a row
   lab.world.set_wall_offset_now(2, 0s);
-  CHECK(lab.gets_all_within(2, EventRepair::kPauseMost + 5s));
+  CHECK(lab.gets_all_within(2, EventRepair::kPauseMax + 5s));
 }

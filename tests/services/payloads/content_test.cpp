@@ -71,7 +71,7 @@ TEST_CASE("the window of requests opens on a long link, and stays shut on a busy
     busy.on_response(13ms * static_cast<int>(busy.size()));
     CHECK(busy.size() <= 2);
   }
-  CHECK(distant.size() == RequestWindow::kMost);
+  CHECK(distant.size() == RequestWindow::kSizeMax);
 }
 
 TEST_CASE("a few slow responses do not raise the timeout") {

@@ -191,14 +191,14 @@ TEST_CASE("repeated requests get two copies at most, also over new connections")
     lab.world.run_for(200ms);
     if (i % 20 == 19) sim::with_core(lab.world, 1, [&](auto& core) { core.connections.drop(lab.world.id(0)); });
   }
-  CHECK(lab.count(0, "chunks_sent") == PayloadSwarm::kCopiesMost * 4 + RequestWindow::kMost);
+  CHECK(lab.count(0, "chunks_sent") == PayloadSwarm::kCopiesMax * 4 + RequestWindow::kSizeMax);
 }
 
 TEST_CASE("manifests of payloads that nobody has cause few dials") {
   PayloadLab lab(20);
   for (std::uint8_t n = 0; n < 200; ++n) lab.fetch(2, {1000, {std::byte{n}}}, lab.lease(1));
   lab.world.run_for(20s);
-  CHECK(lab.state(2).services.channels().size() <= Broadcast::kChosenMost + PayloadSwarm::kStrangers.burst() + 2);
+  CHECK(lab.state(2).services.channels().size() <= Broadcast::kChosenMax + PayloadSwarm::kStrangers.burst() + 2);
   sim::with_core(lab.world, 2, [&](auto& core) { core.forget(lab.member(1, 2)); });
   lab.world.run_for(PayloadSwarm::kSweepPause);
   CHECK(lab.swarm(2).memory().empty());
