@@ -22,7 +22,7 @@ void PayloadSwarm::plan_crossing(const PayloadKey& key, Holding& holding) {
   if (!zones_.is_on() || holding.content.is_complete()) return;
   if (!s_.without.zone_repair && s_.now > holding.progress_at) {
     const auto timeouts = static_cast<std::size_t>((s_.now - holding.progress_at) / crossing_timeout());
-    holding.timeouts = std::max(holding.timeouts, timeouts);
+    holding.crossing_timeouts = std::max(holding.crossing_timeouts, timeouts);
   }
   FetcherRank place;
   const std::uint64_t own_score = fetcher_score(key.manifest.root, s_.id());
@@ -33,8 +33,9 @@ void PayloadSwarm::plan_crossing(const PayloadKey& key, Holding& holding) {
   }
   const Member* const owner = s_.table.find(memory_.owner_of(key));
   const bool is_owner_far = owner != nullptr && !zones_.is_near(*owner);
-  holding.may_cross =
-      is_owner_far || holding.timeouts > 0 ? chunks_to_fetch_across(chunks, place, holding.timeouts) : ChunkSet{};
+  holding.may_cross = is_owner_far || holding.crossing_timeouts > 0
+                          ? chunks_to_fetch_across(chunks, place, holding.crossing_timeouts)
+                          : ChunkSet{};
   if (!is_owner_far || (holding.may_cross - holding.content.chunks()).empty()) return;
   if (const Member* const source = source_in(zones_.of(*owner))) invite(key, holding, *source);
 }
@@ -42,9 +43,9 @@ void PayloadSwarm::plan_crossing(const PayloadKey& key, Holding& holding) {
 // The same member serves many payloads, because a connection costs more than a small payload.
 const Member* PayloadSwarm::source_in(Zones::Id zone) {
   const auto fits = [&](const Member& m) { return is_available(m) && zones_.of(m) == zone; };
-  const Member* source = s_.table.find(sources_[zone]);
+  const Member* source = s_.table.find(zone_sources_[zone]);
   if (source == nullptr || !fits(*source)) source = s_.sampler.draw_one(s_.table.all(), fits);
-  if (source != nullptr) sources_[zone] = source->id();
+  if (source != nullptr) zone_sources_[zone] = source->id();
   return source;
 }
 

@@ -1,5 +1,4 @@
-// Requests chunks from peers, and checks their responses. swarm.h has the rules. A payload is private if its key has
-// a `sender`, and public otherwise.
+// Requests chunks from peers, and checks their responses. swarm.h has the rules.
 #include "services/payloads/swarm.h"
 
 namespace quorumor {
@@ -31,11 +30,11 @@ void PayloadSwarm::request_from_all() {
 
 bool PayloadSwarm::request_one(const Member& member, Peer& peer, const PayloadKey& key, Holding& holding) {
   const auto partner = holding.partners.find(member.id());
-  if (partner == holding.partners.end() || (has_left(s_) && !key.sender)) return false;
+  if (partner == holding.partners.end() || (has_left(s_) && key.is_public())) return false;
   ChunkSet wanted = partner->second.offered - holding.content.chunks() - holding.reserved;
   peer.is_far = !zones_.is_near(member);
   peer.round_trip = zones_.crossing_time(member);
-  if (peer.is_far && !key.sender) wanted = wanted & holding.may_cross;
+  if (peer.is_far && key.is_public()) wanted = wanted & holding.may_cross;
   for (const Request& open : peer.requests) {
     if (open.key == key) wanted.remove(open.index);
   }
@@ -45,7 +44,7 @@ bool PayloadSwarm::request_one(const Member& member, Peer& peer, const PayloadKe
       SendResult::queued) {
     return false;
   }
-  const bool reserves = !key.sender && !is_late_[member];  // a private payload has no other source
+  const bool reserves = key.is_public() && !is_late_[member];  // a private payload has no other source
   if (reserves) holding.reserved.add(index);
   peer.requests.push_back({key, index, s_.now, reserves});
   peer.asked_last = key;
@@ -72,7 +71,7 @@ void PayloadSwarm::unreserve(Request& request) {
 
 std::optional<Instant> PayloadSwarm::timeout_at(const Peer& peer) const {
   if (s_.without.chunk_timeouts) return std::nullopt;
-  const Duration usual = (peer.is_far ? far_timeout_ : timeout_).get();
+  const Duration usual = (peer.is_far ? far_timeout_ : near_timeout_).get();
   for (const Request& request : peer.requests) {
     if (request.reserves) return request.at + std::max(usual, RequestTimeout::kFactor * peer.round_trip);
   }
@@ -97,7 +96,7 @@ void PayloadSwarm::on_response(const Member& from, const PayloadMessage& message
   unreserve(request);
   Holding* const holding = holding_of(request.key);
   if (holding == nullptr || !memory_.is_resident(request.key)) return request_from(from);
-  if (has_left(s_) && !request.key.sender) return;  // this node could not hand it over
+  if (has_left(s_) && request.key.is_public()) return;  // this node could not hand it over
 
   const bool is_valid_chunk =
       is_chunk && (s_.without.chunk_proofs || holding->content.verify(message.index, message.bytes, message.proof));
@@ -107,17 +106,17 @@ void PayloadSwarm::on_response(const Member& from, const PayloadMessage& message
     // A decline withdraws the peer's offer. A wrong chunk also bans the peer for this payload.
     Partner& partner = partner_of(*holding, from.id());
     partner.offered = {};
-    partner.has_spoken = false;
+    partner.has_sent_have = false;
     partner.is_banned = partner.is_banned || is_chunk;
-    note_source(request.key, *holding);
+    update_has_source(request.key, *holding);
     if (is_chunk) ++counters_["chunks_wrong"];
     return was_reserved ? request_from_all() : request_from(from);
   }
-  (peer.is_far ? far_timeout_ : timeout_).on_response(s_.now - request.at);
+  (peer.is_far ? far_timeout_ : near_timeout_).on_response(s_.now - request.at);
   if (message.bytes.size() == limits::kChunk) peer.window.on_response(s_.now - request.at);
-  silences_.own(from) = RequestTimeout::kFactor * (s_.now - request.at);
+  silence_timeouts_.own(from) = RequestTimeout::kFactor * (s_.now - request.at);
   if (!holding->content.chunks().has(message.index)) on_chunk(request.key, *holding, message);
-  if (!request.key.sender && holding->content.is_complete()) suppliers_.own(account_of(request.key)) = from.id();
+  if (request.key.is_public() && holding->content.is_complete()) suppliers_.own(owner_or_self(request.key)) = from.id();
   request_from(from);
 }
 
@@ -125,7 +124,7 @@ void PayloadSwarm::on_chunk(const PayloadKey& key, Holding& holding, const Paylo
   holding.content.store(chunk.index, chunk.bytes, chunk.proof);
   holding.progress_at = s_.now;
   memory_.on_progress(s_.now, key);
-  if (!key.sender) announce(key, holding);
+  if (key.is_public()) queue_haves(key, holding);
   if (!holding.content.is_complete()) return plan_retry(holding, kRetryPauseMin);
   ++counters_["payloads_fetched"];
   completed_.emplace_back(key, holding.content.whole());

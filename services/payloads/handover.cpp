@@ -10,7 +10,7 @@
 namespace quorumor {
 
 bool PayloadSwarm::needs_handover(const PayloadKey& key, const Holding& holding) const noexcept {
-  return s_.leaving && !key.sender && holding.content.is_complete() && holding.confirmations.count(s_.table) == 0;
+  return s_.leaving && key.is_public() && holding.content.is_complete() && holding.confirmations.count(s_.table) == 0;
 }
 
 bool PayloadSwarm::delays_leave(LeaveStep step) const noexcept {
@@ -18,11 +18,12 @@ bool PayloadSwarm::delays_leave(LeaveStep step) const noexcept {
   return std::ranges::any_of(holdings_, [this](const auto& held) { return needs_handover(held.first, held.second); });
 }
 
-// The neighbours are connected, and have most payloads already.
+// Asks the neighbours, which are connected and have most payloads already, and the newest heir.
 void PayloadSwarm::hand_over(Heirs heirs) {
   const auto ask = [this](const Member* member) {
     for (auto& [key, holding] : holdings_) {
-      if (needs_handover(key, holding) && !partner_of(holding, member->id()).is_banned) tell(key, holding, *member);
+      if (needs_handover(key, holding) && !partner_of(holding, member->id()).is_banned)
+        send_have(key, holding, *member);
     }
   };
   const auto neighbours = broadcast_.chosen();

@@ -9,7 +9,7 @@ namespace quorumor {
 PayloadMemory::Lane PayloadMemory::lane_of(const PayloadKey& key) noexcept {
   constexpr std::size_t kSmallMax = std::size_t{64} << 10, kMediumMax = std::size_t{1} << 20;
   const Lane size_class = key.manifest.size <= kSmallMax ? 0 : key.manifest.size <= kMediumMax ? 1 : 2;
-  return key.sender ? size_class : kSizeClasses + size_class;
+  return key.is_private() ? size_class : kSizeClasses + size_class;
 }
 
 PayloadMemory::QueuePosition PayloadMemory::queue_position_of(const PayloadKey& key, const Claim& claim) const {
@@ -120,7 +120,7 @@ bool PayloadMemory::set_source(const PayloadKey& key, bool has_source) {
 }
 
 void PayloadMemory::on_arrival(Instant now, const PayloadKey& key) {
-  complete(key, key.sender ? now : now + kSharedFor);
+  complete(key, key.is_private() ? now : now + kSharedFor);
   entries_.at(key).awaits_listeners = true;
 }
 

@@ -41,6 +41,9 @@ struct PayloadKey {
   Manifest manifest{};
   std::optional<NodeId> sender{};  // of a private payload; it may be this node
 
+  bool is_private() const noexcept { return sender.has_value(); }
+  bool is_public() const noexcept { return !is_private(); }
+
   friend bool operator==(const PayloadKey&, const PayloadKey&) = default;
   friend bool operator<(const PayloadKey& a, const PayloadKey& b) noexcept {
     const int order = std::memcmp(a.manifest.root.data(), b.manifest.root.data(), sizeof(Digest));

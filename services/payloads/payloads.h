@@ -12,7 +12,7 @@
 //  * content.h verifies and stores chunks, chunk_set.h is a set of them, and payload_message.h has the messages.
 //  * payload_memory.h decides which payloads are held, pacing.h how fast chunks are requested, and fetchers.h which
 //    members fetch from other zones.
-//  * payload_view.h describes a payload to operators.
+//  * payload_view.h describes a payload to operators, and operations.h has their routes.
 #pragma once
 
 #include "membership/parts/service.h"

@@ -26,7 +26,7 @@ bool PayloadSwarm::is_silent(const Member& member, const Peer& peer) const {
   const Connection* const connection = s_.services.channels().connection_to(member.id());
   if (connection == nullptr || !connection->is_open() || s_.services.channels().is_reopening(member.id())) return false;
   const Instant since = std::max(connection->heard_at, peer.requests.front().at);
-  return s_.now >= since + std::clamp(silences_[member], kSilenceMin, kSilenceMax);
+  return s_.now >= since + std::clamp(silence_timeouts_[member], kSilenceMin, kSilenceMax);
 }
 
 void PayloadSwarm::check_routes() {
@@ -38,7 +38,7 @@ void PayloadSwarm::check_routes() {
     if (note_addresses(*member, peer)) {
       broken.push_back(member);
     } else if (is_silent(*member, peer)) {
-      silences_.own(*member) = 2 * std::clamp(silences_[*member], kSilenceMin, kSilenceMax);
+      silence_timeouts_.own(*member) = 2 * std::clamp(silence_timeouts_[*member], kSilenceMin, kSilenceMax);
       broken.push_back(member);
     }
   }
@@ -50,8 +50,8 @@ void PayloadSwarm::reconnect(const Member& member) {
   std::vector<PayloadKey> unfinished;
   for (const auto& [key, holding] : holdings_) {
     const auto partner = holding.partners.find(member.id());
-    if (partner == holding.partners.end() || (!key.sender && !partner->second.is_listening)) continue;
-    const bool peer_lacks = !key.sender && partner->second.offered != holding.content.chunks();
+    if (partner == holding.partners.end() || (key.is_public() && !partner->second.is_subscribed)) continue;
+    const bool peer_lacks = key.is_public() && partner->second.offered != holding.content.chunks();
     if (peer_lacks || !holding.content.is_complete()) unfinished.push_back(key);
   }
   ++counters_["payload_reconnects"];

@@ -1,10 +1,17 @@
-// Leases and timers. uploads.cpp and downloads.cpp have the two sides of the exchange.
+// Creates and frees holdings as leases begin and end, dispatches the channel's messages, and retries stalled downloads.
+// swarm.h has the terms and the rules.
 #include "services/payloads/swarm.h"
 
 #include "membership/parts/sampler.h"
 #include "services/payloads/operations.h"
 
 namespace quorumor {
+namespace {
+
+// Keys sort by root first. One root may have a public holding and several private ones.
+PayloadKey first_key_with(const Digest& root) { return {{0, root}}; }
+
+}  // namespace
 
 constexpr ServiceDeclaration Payloads::kDeclaration{.name = "payloads",
                                                     .make = make_service<PayloadSwarm>,
@@ -25,10 +32,11 @@ PayloadSwarm::PayloadSwarm(const ServiceHost& host)
 std::optional<Manifest> PayloadSwarm::publish(const Payload& payload, const Lease& lease) {
   PayloadContent content(payload);
   const PayloadKey key{content.manifest(), lease.peer ? std::optional(s_.id()) : std::nullopt};
-  const bool is_pinned = lease.owner == s_.id() && lease.peer != s_.id();  // no other member waits for that one
+  // A payload that this node sends to itself may be evicted, because no other member waits for it.
+  const bool is_pinned = lease.owner == s_.id() && lease.peer != s_.id();
   const bool was_wanted = memory_.is_wanted(key);
   if (!memory_.hold(s_.now, key, lease.owner, lease.until, is_pinned)) {
-    follow_memory();
+    apply_memory_changes();
     return std::nullopt;
   }
   Holding& holding = holdings_.try_emplace(key, Holding{PayloadContent(key.manifest)}).first->second;
@@ -39,17 +47,17 @@ std::optional<Manifest> PayloadSwarm::publish(const Payload& payload, const Leas
   holding.is_own = true;
   if (lease.peer) {
     std::erase_if(holding.recipients, [&](const auto& entry) {
-      return entry.second.until <= s_.now || !memory_.is_claimed(key, entry.first.second);
+      return entry.second.until <= s_.now || !memory_.is_claimed(key, entry.first.owner);
     });
     Recipient& recipient = holding.recipients[{*lease.peer, lease.owner}];
     recipient.until = std::max(recipient.until, lease.until);
     recipient.chunks_left += allowance(holding);
   } else {
-    renew(holding);
-    begin(key, holding);
-    announce(key, holding);
+    refill_allowances(holding);
+    invite_first_partners(key, holding);
+    queue_haves(key, holding);
   }
-  follow_memory();
+  apply_memory_changes();
   return key.manifest;
 }
 
@@ -58,12 +66,12 @@ Payload PayloadSwarm::fetch(const Manifest& manifest, const Lease& lease) {
   Holding* const held = holding_of(key);
   Payload payload = held != nullptr ? held->content.whole() : nullptr;
   if (payload) {
-    renew(*held);
+    refill_allowances(*held);
     memory_.hold(s_.now, key, lease.owner, lease.until, false);
   } else {
-    memory_.want(s_.now, key, lease.owner, lease.until, key.sender.has_value());
+    memory_.want(s_.now, key, lease.owner, lease.until, key.is_private());
   }
-  follow_memory();
+  apply_memory_changes();
   if (Holding* const wanted = lease.asks_owner ? holding_of(key) : nullptr) wanted->asks_owner = true;
   return payload;
 }
@@ -73,22 +81,23 @@ void PayloadSwarm::knock(const Manifest& manifest, const Member& peer) {
 }
 
 // Peers may have dropped the payload at the end of an earlier lease or for lack of memory, and need it again.
-void PayloadSwarm::renew(Holding& holding) {
+void PayloadSwarm::refill_allowances(Holding& holding) {
   for (auto& [id, partner] : holding.partners) partner.chunks_left = allowance(holding);
   for (auto& [ids, recipient] : holding.recipients)
     recipient.chunks_left = std::max(recipient.chunks_left, allowance(holding));
-  holding.renew_at = s_.now + kRenewAfter;
+  holding.refill_at = s_.now + kRenewAfter;
 }
 
 void PayloadSwarm::release(const Digest& root, const NodeId& peer) {
   const NodeId self = s_.id();
-  for (auto it = holdings_.lower_bound({{0, root}}); it != holdings_.end() && it->first.manifest.root == root; ++it) {
+  for (auto it = holdings_.lower_bound(first_key_with(root)); it != holdings_.end() && it->first.manifest.root == root;
+       ++it) {
     auto& recipients = it->second.recipients;
     if (recipients.erase({peer, self}) == 0) continue;
-    const auto is_own = [&](const auto& entry) { return entry.first.second == self && entry.first.first != self; };
+    const auto is_own = [&](const auto& entry) { return entry.first.owner == self && entry.first.peer != self; };
     if (std::ranges::none_of(recipients, is_own)) memory_.drop(it->first, self);
   }
-  follow_memory();
+  apply_memory_changes();
 }
 
 void PayloadSwarm::on_member(const Member& member) {
@@ -96,20 +105,22 @@ void PayloadSwarm::on_member(const Member& member) {
 }
 
 // Starts the downloads that have a source and room, and frees the payloads that have lost their room.
-void PayloadSwarm::follow_memory() {
+void PayloadSwarm::apply_memory_changes() {
   do {
     has_new_sources_ = false;
     memory_.admit(s_.now);
-    for (const PayloadKey& key : memory_.take_changes()) follow(key);
+    for (const PayloadKey& key : memory_.take_changes()) update_holding(key);
   } while (has_new_sources_);
   counters_["payloads_evicted"] += memory_.take_evictions();
 }
 
-// A public payload has a holding while it waits too, which collects the offers of peers.
-void PayloadSwarm::follow(const PayloadKey& key) {
+// Creates, starts or frees one holding, as the memory has decided. A public payload already has a holding while it
+// waits for memory, to collect the offers of peers.
+void PayloadSwarm::update_holding(const PayloadKey& key) {
   const bool is_resident = memory_.is_resident(key), is_wanted = memory_.is_wanted(key);
+  // The last lease has ended, or a running download was evicted and loses its chunks.
   if (!is_resident && (!is_wanted || downloads_.contains(key))) forget(key);
-  if (!is_wanted || (key.sender && !is_resident)) return;
+  if (!is_wanted || (key.is_private() && !is_resident)) return;
   const auto [at, is_new] = holdings_.try_emplace(key, Holding{PayloadContent(key.manifest)});
   Holding& holding = at->second;
   const bool starts = is_resident && downloads_.emplace(key, &holding).second;
@@ -118,8 +129,8 @@ void PayloadSwarm::follow(const PayloadKey& key) {
   plan_retry(holding, kRetryPauseMin);
   if (is_new) {
     wanted_[key] = &holding;
-    note_source(key, holding);
-    return begin(key, holding);
+    update_has_source(key, holding);
+    return invite_first_partners(key, holding);
   }
   plan_crossing(key, holding);
   for (const auto& [id, partner] : holding.partners) {
@@ -128,23 +139,25 @@ void PayloadSwarm::follow(const PayloadKey& key) {
   }
 }
 
-void PayloadSwarm::note_source(const PayloadKey& key, const Holding& holding) {
-  if (key.sender || holding.content.is_complete()) return;
+void PayloadSwarm::update_has_source(const PayloadKey& key, const Holding& holding) {
+  if (key.is_private() || holding.content.is_complete()) return;
   if (memory_.set_source(key, holding.is_offered())) has_new_sources_ = true;
 }
 
-void PayloadSwarm::begin(const PayloadKey& key, Holding& holding) {
-  if (key.sender) {
+// Invites the sender of a private payload. For a public one, replays the early `have` messages and invites the
+// neighbours.
+void PayloadSwarm::invite_first_partners(const PayloadKey& key, Holding& holding) {
+  if (key.is_private()) {
     if (const Member* const sender = s_.table.find(*key.sender)) invite(key, holding, *sender);
     return;
   }
   plan_crossing(key, holding);
   for (auto& [id, peer] : peers_) {
-    const auto early = std::ranges::find(peer.early, key.manifest, &PayloadMessage::manifest);
+    const auto early = std::ranges::find(peer.early_haves, key.manifest, &PayloadMessage::manifest);
     const Member* const member = s_.table.find(id);
-    if (early == peer.early.end() || member == nullptr) continue;
+    if (early == peer.early_haves.end() || member == nullptr) continue;
     const PayloadMessage have = *early;
-    peer.early.erase(early);
+    peer.early_haves.erase(early);
     on_have(*member, have);
   }
   for (const Member* const member : broadcast_.chosen()) invite(key, holding, *member);
@@ -152,7 +165,7 @@ void PayloadSwarm::begin(const PayloadKey& key, Holding& holding) {
 
 void PayloadSwarm::forget(const PayloadKey& key) {
   for (auto& [id, peer] : peers_) {
-    peer.untold.erase(key);
+    peer.queued_haves.erase(key);
     for (Request& request : peer.requests) {
       if (request.key == key) request.reserves = false;
     }
@@ -167,11 +180,11 @@ PayloadSwarm::Holding* PayloadSwarm::holding_of(const PayloadKey& key) {
   return found != holdings_.end() ? &found->second : nullptr;
 }
 
-// A partner is kept after its connection, so that a new connection does not reset its ban and its count.
+// A partner is kept after its connection, so that a new connection does not reset its ban and its allowance.
 PayloadSwarm::Partner& PayloadSwarm::partner_of(Holding& holding, const NodeId& id) {
   auto& partners = holding.partners;
   if (partners.size() >= kPartnersKept && !partners.contains(id)) {
-    const auto idle = std::ranges::find_if(partners, [](const auto& p) { return !p.second.is_listening; });
+    const auto idle = std::ranges::find_if(partners, [](const auto& p) { return !p.second.is_subscribed; });
     if (idle != partners.end()) partners.erase(idle);
   }
   return partners.try_emplace(id, Partner{{}, allowance(holding)}).first->second;
@@ -180,7 +193,8 @@ PayloadSwarm::Partner& PayloadSwarm::partner_of(Holding& holding, const NodeId& 
 // --- views ---
 
 Payload PayloadSwarm::find(const Digest& root) const {
-  for (auto it = holdings_.lower_bound({{0, root}}); it != holdings_.end() && it->first.manifest.root == root; ++it) {
+  for (auto it = holdings_.lower_bound(first_key_with(root)); it != holdings_.end() && it->first.manifest.root == root;
+       ++it) {
     if (it->second.content.is_complete()) return it->second.content.whole();
   }
   return nullptr;
@@ -198,10 +212,11 @@ PayloadView PayloadSwarm::view_of(const PayloadKey& key, const Holding& holding)
           holding.is_own, holding.content.chunks().bytes(key.manifest.size), holding.uploaded.bytes(key.manifest.size)};
 }
 
-// Of several with this root, the one that has the most.
+// If several holdings have this root, describes the one with the most bytes.
 std::optional<PayloadView> PayloadSwarm::view(const Digest& root) const {
   std::optional<PayloadView> best;
-  for (auto it = holdings_.lower_bound({{0, root}}); it != holdings_.end() && it->first.manifest.root == root; ++it) {
+  for (auto it = holdings_.lower_bound(first_key_with(root)); it != holdings_.end() && it->first.manifest.root == root;
+       ++it) {
     if (!memory_.is_resident(it->first)) continue;
     PayloadView next = view_of(it->first, it->second);
     if (!best || next.held > best->held) best = std::move(next);
@@ -234,24 +249,25 @@ Reading PayloadSwarm::on_channel_message(const Member& from, Bytes bytes) {
   Peer& peer = peers_[from.id()];
   const bool is_transfer =
       message && (message->type == PayloadMessage::Type::request || message->type == PayloadMessage::Type::chunk);
-  if (!is_transfer && !peer.offers.take(s_.now, kOffers)) {
-    peer.resume_at = s_.now + kTellPause;
+  if (!is_transfer && !peer.offer_limit.take(s_.now, kOffers)) {
+    peer.resume_at = s_.now + kHavePause;
     return Reading::paused;
   }
   if (!message) return Reading::taken;
   if (message->type == PayloadMessage::Type::have) {
     on_have(from, *message);
   } else if (message->type == PayloadMessage::Type::request) {
-    if (peer.pending.size() < RequestWindow::kSizeMax) peer.pending.push_back(*message);
+    // An honest peer never has more requests open than its window.
+    if (peer.unserved.size() < RequestWindow::kSizeMax) peer.unserved.push_back(*message);
     serve(from, peer);
   } else if (message->type == PayloadMessage::Type::knock) {
     const auto download = downloads_.find({message->manifest, from.id()});
     if (download != downloads_.end()) invite(download->first, *download->second, from);
   } else {
     on_response(from, *message);
-    tell_listeners();
+    notify_listeners();
   }
-  if (has_new_sources_) follow_memory();
+  if (has_new_sources_) apply_memory_changes();
   return Reading::taken;
 }
 
@@ -260,7 +276,7 @@ void PayloadSwarm::on_channel_room(const Member& member) {
   peer.is_full = false;
   request_from(member);
   serve(member, peer);
-  tell_untold(member, peer);
+  send_queued_haves(member, peer);
 }
 
 void PayloadSwarm::on_channel_closed(const NodeId& id) {
@@ -271,7 +287,7 @@ void PayloadSwarm::on_channel_closed(const NodeId& id) {
     const Member* const member = s_.table.find(id);
     if (member != nullptr) is_late_.own(*member) = true;
     unreserve(request);
-    has_freed_chunks_ = true;
+    has_requestable_chunks_ = true;
   }
   for (auto& [key, holding] : holdings_) {
     const auto found = holding.partners.find(id);
@@ -279,8 +295,8 @@ void PayloadSwarm::on_channel_closed(const NodeId& id) {
     Partner& partner = found->second;
     const bool was_running = s_.now < holding.progress_at + kRetryPauseMin;
     if (was_running && !(partner.offered - holding.content.chunks()).empty()) plan_retry(holding, kRedialAfter);
-    partner = {{}, partner.chunks_left, false, false, partner.is_banned};
-    note_source(key, holding);
+    partner = {.offered = {}, .chunks_left = partner.chunks_left, .is_banned = partner.is_banned};
+    update_has_source(key, holding);
   }
 }
 
@@ -293,56 +309,67 @@ void PayloadSwarm::plan_retry(Holding& holding, Duration pause) {
   keep_earlier(retry_at_, holding.retry_at);
 }
 
+void PayloadSwarm::retry_stalled_downloads() {
+  retry_at_.reset();
+  for (const auto& [key, holding] : wanted_) {
+    if (s_.now >= holding->retry_at) retry(key, *holding);
+    keep_earlier(retry_at_, std::max(holding->retry_at, s_.now + kRetryBatch));
+  }
+}
+
 void PayloadSwarm::retry(const PayloadKey& key, Holding& holding) {
   if (!downloads_.contains(key) && holding.is_offered()) {
     // It waits for a slot or for memory, so more peers would not help.
     holding.progress_at = s_.now;
-    holding.timeouts = 0;
+    holding.crossing_timeouts = 0;
     return plan_retry(holding, kRetryPauseMin);
   }
   // A private payload has one source, and mostly waits for a free connection. Its dials have their own rate limit.
-  const Duration most = std::max(key.sender ? kRetryPauseMin : kRetryPauseMax,
-                                 kRetrySpacing * static_cast<Duration::rep>(wanted_.size()));
-  plan_retry(holding, std::clamp((s_.now - holding.progress_at) / 4, kRetryPauseMin, most));
-  begin(key, holding);
-  if (holding.timeouts > 0) has_freed_chunks_ = true;  // more chunks may cross now
-  if (!key.sender) invite_strangers(key, holding);
+  const Duration pause_max = std::max(key.is_private() ? kRetryPauseMin : kRetryPauseMax,
+                                      kRetrySpacing * static_cast<Duration::rep>(wanted_.size()));
+  plan_retry(holding, std::clamp((s_.now - holding.progress_at) / 4, kRetryPauseMin, pause_max));
+  invite_first_partners(key, holding);
+  if (holding.crossing_timeouts > 0) has_requestable_chunks_ = true;  // more chunks may cross now
+  if (key.is_public()) widen_search(key, holding);
 }
 
 // The payload's owner. This node stands in for forgotten members.
-const Member& PayloadSwarm::account_of(const PayloadKey& key) const {
+const Member& PayloadSwarm::owner_or_self(const PayloadKey& key) const {
   const Member* const owner = s_.table.find(memory_.owner_of(key));
   return owner != nullptr ? *owner : *s_.self;
 }
 
-void PayloadSwarm::invite_strangers(const PayloadKey& key, Holding& holding) {
-  const Member& owner = account_of(key);
-  const bool may_cross = (holding.timeouts > 0 || holding.asks_owner) && !holding.may_cross.empty();
+// Looks beyond the neighbours for a stalled public payload: first at likely holders that are connected, then by
+// dialling.
+void PayloadSwarm::widen_search(const PayloadKey& key, Holding& holding) {
+  const Member& owner = owner_or_self(key);
+  const bool may_cross = (holding.crossing_timeouts > 0 || holding.asks_owner) && !holding.may_cross.empty();
   const auto may_ask = [&](const Member& m) { return &m != s_.self && (may_cross || zones_.is_near(m)); };
   for (const NodeId& id : {owner.id(), suppliers_[owner]}) {
     const Member* const holder = peers_.contains(id) ? s_.table.find(id) : nullptr;
     if (holder != nullptr && may_ask(*holder)) invite(key, holding, *holder);
   }
-  if (!strangers_.own(owner).take(s_.now, kStrangers)) return;
+  if (!search_limits_.own(owner).take(s_.now, kStrangers)) return;
   const auto fits = [&](const Member& m) { return is_peer(s_, m) && may_ask(m); };
   if (const Member* const member = s_.sampler.draw_one(s_.table.all(), fits)) invite(key, holding, *member);
+  // The chance shrinks as the cluster grows, so that stalled members do not all dial the owner.
   const bool calls_owner = holding.asks_owner || s_.public_rng.below(s_.live + 1) <= kOwnerCallers;
   if (calls_owner && may_ask(owner)) invite(key, holding, owner);
   if (!may_cross || zones_.is_near(owner)) return;
-  sources_.erase(zones_.of(owner));  // it may be the cause
+  zone_sources_.erase(zones_.of(owner));  // that source may be the cause of the stall, so draw another
   if (const Member* const source = source_in(zones_.of(owner))) invite(key, holding, *source);
 }
 
-void PayloadSwarm::tell_listeners() {
+void PayloadSwarm::notify_listeners() {
   if (completed_.empty()) return;
   for (const auto& [key, payload] : std::exchange(completed_, {})) {
     for (const Listener& listener : listeners_) listener(key.manifest, payload);
     memory_.on_told(key);
   }
-  follow_memory();
+  apply_memory_changes();
 }
 
-void PayloadSwarm::watch(const NodeId& id, Peer& peer) {
+void PayloadSwarm::check_peer_timers(const NodeId& id, Peer& peer) {
   if (peer.resume_at && s_.now >= *peer.resume_at) {
     peer.resume_at.reset();
     s_.services.channels().resume(id, kPayloadChannel);
@@ -353,39 +380,33 @@ void PayloadSwarm::watch(const NodeId& id, Peer& peer) {
   if (const Member* const member = s_.table.find(id)) is_late_.own(*member) = true;
   peer.window.on_timeout();
   for (Request& request : peer.requests) unreserve(request);
-  has_freed_chunks_ = true;
+  has_requestable_chunks_ = true;
 }
 
 void PayloadSwarm::on_timer() {
   if (!memory_.empty() && s_.now >= sweep_at_) {
     sweep_at_ = s_.now + kSweepPause;
     memory_.expire(s_.now);
-    follow_memory();
+    apply_memory_changes();
   }
-  for (auto& [id, peer] : peers_) watch(id, peer);
+  for (auto& [id, peer] : peers_) check_peer_timers(id, peer);
   if (s_.now >= check_routes_at_) check_routes();
-  if (has_new_sources_) follow_memory();
-  if (std::exchange(has_freed_chunks_, false)) request_from_all();
-  if (retry_at_ && s_.now >= *retry_at_) {
-    retry_at_.reset();
-    for (const auto& [key, holding] : wanted_) {
-      if (s_.now >= holding->retry_at) retry(key, *holding);
-      keep_earlier(retry_at_, std::max(holding->retry_at, s_.now + kRetryBatch));
-    }
-  }
-  if (tell_at_ && s_.now >= *tell_at_) {
-    tell_at_.reset();
-    told_at_ = s_.now;
+  if (has_new_sources_) apply_memory_changes();
+  if (std::exchange(has_requestable_chunks_, false)) request_from_all();
+  if (retry_at_ && s_.now >= *retry_at_) retry_stalled_downloads();
+  if (haves_due_at_ && s_.now >= *haves_due_at_) {
+    haves_due_at_.reset();
+    haves_sent_at_ = s_.now;
     for (auto& [id, peer] : peers_) {
-      if (const Member* const member = s_.table.find(id)) tell_untold(*member, peer);
+      if (const Member* const member = s_.table.find(id)) send_queued_haves(*member, peer);
     }
   }
-  tell_listeners();
+  notify_listeners();
 }
 
 std::optional<Instant> PayloadSwarm::next_deadline() const {
-  if (has_freed_chunks_ || has_new_sources_ || !completed_.empty()) return s_.now;
-  std::optional<Instant> next = tell_at_;
+  if (has_requestable_chunks_ || has_new_sources_ || !completed_.empty()) return s_.now;
+  std::optional<Instant> next = haves_due_at_;
   keep_earlier(next, retry_at_);
   if (!memory_.empty()) keep_earlier(next, sweep_at_);
   for (const auto& [id, peer] : peers_) {

@@ -1,11 +1,22 @@
 // Moves large payloads between members in verified chunks (docs/protocol/payloads.md). Receivers pull, so each chunk
 // arrives about once, and a silent member delays one chunk and not a subtree.
 //
+// Terms, in addition to those of payloads.h:
+//   holding     what this node keeps for one payload: its chunks so far, and its partners
+//   peer        a member that is connected on the payload channel
+//   partner     a member with which this node exchanges one payload
+//   neighbours  the members that this node has chosen for the broadcast tree (Broadcast::chosen)
+//   have        the message that lists, and so offers, its sender's chunks. It subscribes the sender to updates.
+//   invite      to start the exchange of one payload with a member, which is dialled if necessary
+//   allowance   the number of chunks of one payload that a member may still get from this node
+//   resident    granted memory by payload_memory.h. Only resident payloads are downloaded.
+//   near, far   in this node's zone, or in another. A chunk from a far peer *crosses*.
+//
 // Public payloads:
 //  * A node sends `have` to its chosen neighbours when it publishes or starts to fetch. It exchanges the payload with
 //    them and with every member that sends `have`. A `have` may arrive before its event, so the last kEarlyHavesMax of
 //    each peer are kept for unknown payloads.
-//  * A new chunk is offered at once, at most every kTellPause, to the peers that lack it.
+//  * A new chunk is offered at once, at most every kHavePause, to the peers that lack it.
 //  * The rarest chunk is requested first, with random ties, and of one peer at a time (pacing.h has the numbers).
 //  * A peer that declines or times out is late until it delivers. A late peer has one open request at most, and that
 //    request does not keep this node from asking others. So an offer that is never served costs one timeout.
@@ -13,7 +24,7 @@
 //  * A wanted payload gets memory and a slot only once a peer offers a chunk (payload_memory.h).
 //  * A download without progress invites the neighbours again, one random member, and sometimes the owner. It always
 //    invites the owner, and the peer that completed the owner's last payload, if they are connected. The pause between
-//    such retries is a quarter of the time without progress. Each owner's downloads dial strangers at the rate
+//    such retries is a quarter of the time without progress. Each owner's downloads dial others at the rate
 //    kStrangers at most. The chunks stay when a connection breaks.
 //  * A leaving node asks its peers until one of them has all of each payload that it holds (handover.cpp).
 //  * Neighbours are in this node's zone. A node requests from other zones only the chunks that fetchers.h gives it, and
@@ -49,22 +60,22 @@ namespace quorumor {
 
 class PayloadSwarm final : public Payloads {
  public:
-  static constexpr Duration kTellPause = 20ms;
-  static constexpr Duration kSweepPause = 1s;  // between checks for ended leases and stalled downloads
+  static constexpr Duration kHavePause = 20ms;  // between rounds of `have` messages
+  static constexpr Duration kSweepPause = 1s;   // between checks for ended leases and stalled downloads
   static constexpr Duration kRetryPauseMin = 1s, kRetryPauseMax = 4s;
   static constexpr Duration kRetrySpacing = 15ms;  // with many stalled downloads, this extends kRetryPauseMax
   static constexpr Duration kRetryBatch = 50ms;    // between passes over the downloads
   static constexpr Duration kRouteCheckPause = 250ms;
   static constexpr Duration kSilenceMin = 2s, kSilenceMax = 60s;
-  static constexpr Duration kRedialAfter = 100ms;
+  static constexpr Duration kRedialAfter = 100ms;  // the retry pause when a source disconnects
   static constexpr std::size_t kEarlyHavesMax = 64;
   static constexpr std::size_t kPartnersKept = 64;  // of one payload; only connected peers exceed it
   static constexpr std::size_t kCopiesMax = 2;
-  static constexpr Duration kRenewAfter = 60s;
-  static constexpr Rate kStrangers{1, 15s, 8};
-  static constexpr Rate kOffers{2500, 1s, 2500};   // and other messages that carry or request no chunk
+  static constexpr Duration kRenewAfter = 60s;     // between refills of the allowances
+  static constexpr Rate kStrangers{1, 15s, 8};     // retries of one owner that may dial random members
+  static constexpr Rate kOffers{2500, 1s, 2500};   // one peer's messages other than `request` and `chunk`
   static constexpr std::size_t kOwnerCallers = 4;  // members that dial the owner in one round, if all are stalled
-  static constexpr int kCrossingRoundTrips = 8;
+  static constexpr int kCrossingRoundTrips = 8;    // part of crossing_timeout()
 
   static constexpr ServiceCounter kCounters[] = {
       {"payloads_fetched", "Large payloads that this node has downloaded completely."},
@@ -117,12 +128,16 @@ class PayloadSwarm final : public Payloads {
   // One member's part in one payload.
   struct Partner {
     ChunkSet offered;
-    std::size_t chunks_left = 0;  // that it may still get
-    bool is_listening = false;    // it gets news of this node's chunks
-    bool has_spoken = false;      // it has sent `have` on this connection
-    bool is_banned = false;
+    std::size_t chunks_left = 0;  // its allowance
+    bool is_subscribed = false;   // it gets a `have` when this node has new chunks
+    bool has_sent_have = false;   // on this connection, and has not declined since
+    bool is_banned = false;       // it has sent a wrong chunk
   };
-  // A private lease of `publish`.
+  struct RecipientKey {
+    NodeId peer{}, owner{};  // as in Lease
+    friend auto operator<=>(const RecipientKey&, const RecipientKey&) = default;
+  };
+  // A member that may download a private payload of this node.
   struct Recipient {
     Instant until;
     std::size_t chunks_left = 0;
@@ -130,15 +145,17 @@ class PayloadSwarm final : public Payloads {
   struct Holding {
     PayloadContent content;
     std::map<NodeId, Partner> partners{};
-    std::map<std::pair<NodeId, NodeId>, Recipient> recipients{};  // by peer and owner
-    ChunkSet reserved{};                                          // requested of a peer that is not late
-    ChunkSet uploaded{};
-    Instant progress_at{}, retry_at{}, renew_at{};
-    bool is_own = false;
-    bool asks_owner = false;  // see Lease
-    LeaveConfirmations confirmations{};
-    ChunkSet may_cross{};      // may be requested from other zones
-    std::size_t timeouts = 0;  // the longest time without progress, in crossing timeouts
+    std::map<RecipientKey, Recipient> recipients{};
+    ChunkSet reserved{};                 // requested of a peer that is not late
+    ChunkSet uploaded{};                 // known to have reached another member
+    Instant progress_at{};               // the last new chunk, or the start of the download
+    Instant retry_at{};                  // when more members are invited, unless a chunk arrives first
+    Instant refill_at{};                 // when the allowances are next refilled
+    bool is_own = false;                 // this node has published it
+    bool asks_owner = false;             // see Lease
+    LeaveConfirmations confirmations{};  // see handover.cpp
+    ChunkSet may_cross{};                // may be requested from other zones
+    std::size_t crossing_timeouts = 0;   // the longest time without progress, in crossing timeouts
 
     bool is_offered() const noexcept {
       return std::ranges::any_of(partners, [](const auto& entry) { return !entry.second.offered.empty(); });
@@ -147,26 +164,26 @@ class PayloadSwarm final : public Payloads {
   struct Request {
     PayloadKey key;
     std::uint16_t index = 0;
-    Instant at;
-    bool reserves = false;
+    Instant at;             // when it was sent
+    bool reserves = false;  // its chunk is in Holding::reserved, so no other peer is asked for it
   };
   // One connection.
   struct Peer {
-    std::vector<Request> requests;        // of this node, oldest first
-    std::vector<PayloadMessage> pending;  // its requests that wait for room in the channel
-    std::vector<PayloadMessage> early;    // its `have` for unknown payloads, oldest first
-    std::set<PayloadKey> untold;
+    std::vector<Request> requests;            // of this node, oldest first
+    std::vector<PayloadMessage> unserved;     // its requests that wait for room in the channel
+    std::vector<PayloadMessage> early_haves;  // its `have` for unknown payloads, oldest first
+    std::set<PayloadKey> queued_haves;        // the payloads for which it is owed a `have`
     RequestWindow window;
-    Gcra offers;
+    Gcra offer_limit;                              // enforces kOffers
     std::optional<Instant> resume_at;              // its channel is paused
     PayloadKey asked_last;                         // downloads take turns
     Duration round_trip{};                         // zero for a near peer
     std::optional<Endpoint> own_address, address;  // of the two ends, when the connection was last checked
     bool is_far = false;
-    bool is_full = false;  // until on_channel_room
+    bool is_full = false;  // the channel's queue has no room until on_channel_room
   };
 
-  // Requests that were open when a connection broke are made again.
+  // The extra window covers the requests that a peer repeats after its connection broke.
   static std::size_t allowance(const Holding& holding) noexcept {
     return kCopiesMax * chunk_count(holding.content.manifest().size) + RequestWindow::kSizeMax;
   }
@@ -175,18 +192,19 @@ class PayloadSwarm final : public Payloads {
   Holding* holding_of(const PayloadKey& key);
   static Partner& partner_of(Holding& holding, const NodeId& id);
   PayloadView view_of(const PayloadKey& key, const Holding& holding) const;
-  void renew(Holding& holding);
-  void follow_memory();
-  void follow(const PayloadKey& key);
-  void note_source(const PayloadKey& key, const Holding& holding);
-  void begin(const PayloadKey& key, Holding& holding);
+  void refill_allowances(Holding& holding);
+  void apply_memory_changes();
+  void update_holding(const PayloadKey& key);
+  void update_has_source(const PayloadKey& key, const Holding& holding);
+  void invite_first_partners(const PayloadKey& key, Holding& holding);
   void forget(const PayloadKey& key);
   void retry(const PayloadKey& key, Holding& holding);
-  void invite_strangers(const PayloadKey& key, Holding& holding);
-  const Member& account_of(const PayloadKey& key) const;
+  void widen_search(const PayloadKey& key, Holding& holding);
+  const Member& owner_or_self(const PayloadKey& key) const;
   void plan_retry(Holding& holding, Duration pause);
-  void watch(const NodeId& id, Peer& peer);
-  void tell_listeners();
+  void check_peer_timers(const NodeId& id, Peer& peer);
+  void retry_stalled_downloads();
+  void notify_listeners();
   SendResult send(const Member& to, const PayloadMessage& message);
 
   // handover.cpp
@@ -205,11 +223,11 @@ class PayloadSwarm final : public Payloads {
 
   // uploads.cpp
   void invite(const PayloadKey& key, Holding& holding, const Member& member);
-  void tell(const PayloadKey& key, Holding& holding, const Member& member);
-  void announce(const PayloadKey& key, const Holding& holding);
-  void tell_untold(const Member& member, Peer& peer);
+  void send_have(const PayloadKey& key, Holding& holding, const Member& member);
+  void queue_haves(const PayloadKey& key, const Holding& holding);
+  void send_queued_haves(const Member& member, Peer& peer);
   void on_have(const Member& from, const PayloadMessage& message);
-  std::pair<Holding*, std::size_t*> source_for(const NodeId& peer, const PayloadMessage& request);
+  std::pair<Holding*, std::size_t*> find_upload(const NodeId& peer, const PayloadMessage& request);
   void serve(const Member& member, Peer& peer);
 
   // downloads.cpp
@@ -227,22 +245,22 @@ class PayloadSwarm final : public Payloads {
   const Zones& zones_;
   Broadcast& broadcast_;
   PayloadMemory memory_;
-  std::map<PayloadKey, Holding> holdings_;    // the resident payloads, and the public ones that wait
-  std::map<PayloadKey, Holding*> wanted_;     // the incomplete holdings
-  std::map<PayloadKey, Holding*> downloads_;  // the incomplete holdings that are resident
-  std::map<NodeId, Peer> peers_;              // at most one for each channel connection
-  PerMember<bool> is_late_{s_.table};         // outlives the connection
-  PerMember<Gcra> strangers_{s_.table};       // of owners
-  PerMember<NodeId> suppliers_{s_.table};     // of owners: the peer that completed the last payload
-  PerMember<Duration> silences_{s_.table};    // how long a slow peer's connection may be silent
-  RequestTimeout timeout_, far_timeout_;
-  std::map<Zones::Id, NodeId> sources_;  // one for each zone at most
+  std::map<PayloadKey, Holding> holdings_;          // the resident payloads, and the public ones that wait
+  std::map<PayloadKey, Holding*> wanted_;           // the incomplete holdings
+  std::map<PayloadKey, Holding*> downloads_;        // the incomplete holdings that are resident
+  std::map<NodeId, Peer> peers_;                    // at most one for each channel connection
+  PerMember<bool> is_late_{s_.table};               // outlives the connection
+  PerMember<Gcra> search_limits_{s_.table};         // enforces kStrangers for each owner
+  PerMember<NodeId> suppliers_{s_.table};           // of owners: the peer that completed the last payload
+  PerMember<Duration> silence_timeouts_{s_.table};  // how long a slow peer's connection may be silent
+  RequestTimeout near_timeout_, far_timeout_;
+  std::map<Zones::Id, NodeId> zone_sources_;  // the member that this node asks in each other zone
   std::vector<Listener> listeners_;
   std::vector<std::pair<PayloadKey, Payload>> completed_;  // the listeners have not been told yet
-  Instant sweep_at_, told_at_, check_routes_at_;
+  Instant sweep_at_, haves_sent_at_, check_routes_at_;
   bool has_new_sources_ = false;  // waiting downloads may be able to start
-  std::optional<Instant> tell_at_, retry_at_;
-  bool has_freed_chunks_ = false;  // chunks may be requested that could not be before
+  std::optional<Instant> haves_due_at_, retry_at_;
+  bool has_requestable_chunks_ = false;  // chunks may be requested that could not be before
 };
 
 }  // namespace quorumor
