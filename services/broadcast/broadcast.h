@@ -1,4 +1,21 @@
-// The broadcast service: spreads other services' rumors along a tree (Plumtree). tree.h has the rules.
+// The broadcast service: spreads other services' rumors along a tree (Plumtree).
+// Start reading this folder here; docs/protocol/tree.md has the protocol.
+//
+// Terms:
+//   origin     the member that has signed a rumor
+//   link       this node's state for one *neighbour* in the tree (the type `Neighbour`). It is not a connection.
+//   eager      a link on which whole rumors are *pushed*. A *lazy* link only *announces* their ids.
+//   offer      an announced id whose rumor this node lacks
+//   graft      a request for offered rumors, which makes the link eager
+//   prune      the answer to a duplicate, which makes the link lazy
+//   knock      a short message whose answer validates a neighbour's address
+//   near, far  in this node's zone, or in another
+//   crossing   a link on which an origin pushes to another zone
+//
+// Files:
+//  * tree.h implements this interface and has the rules. tree_message.h has the messages.
+//  * neighbours.h chooses the links within a zone, and crossings.h those to other zones.
+//  * recent_rumors.h holds the rumors, and prune_choice.h decides whose duplicates prune.
 #pragma once
 
 #include "membership/parts/service.h"

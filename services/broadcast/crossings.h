@@ -20,7 +20,7 @@ class Crossings {
 
   struct Crossing {
     Neighbour link{};
-    unsigned copy = 0;  // less than kCopies
+    unsigned copy = 0;  // which copy it carries, from 0 to kCopies - 1
     Instant until{};
   };
 

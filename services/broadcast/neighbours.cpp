@@ -33,13 +33,15 @@ Neighbour& Neighbours::add(Member& member) {
 
 // The least useful accepted link, if there are more than `kept`.
 const Neighbour* Neighbours::surplus(std::size_t kept) const {
-  const auto use_of = [this](const Neighbour& link) { return std::pair(zones_.is_near(*link.member), link.useful_at); };
+  const auto usefulness = [this](const Neighbour& link) {
+    return std::pair(zones_.is_near(*link.member), link.useful_at);
+  };
   const Neighbour* least = nullptr;
   std::size_t accepted = 0;
   for (const Neighbour& link : links_) {
     if (is_chosen(link)) continue;
     ++accepted;
-    if (least == nullptr || use_of(link) < use_of(*least)) least = &link;
+    if (least == nullptr || usefulness(link) < usefulness(*least)) least = &link;
   }
   return accepted > kept ? least : nullptr;
 }
@@ -57,21 +59,21 @@ Neighbour* Neighbours::accept(Member& member, bool is_eager) {
 }
 
 void Neighbours::on_member(const Member& member) {
-  is_stale_ = true;
+  needs_refresh_ = true;
   if (!is_eligible(member)) remove(member);
 }
 
 void Neighbours::remove(const Member& member) {
   const auto link = std::ranges::find(links_, &member, &Neighbour::member);
   if (link == links_.end()) return;
-  is_stale_ = is_stale_ || is_chosen(*link);
+  needs_refresh_ = needs_refresh_ || is_chosen(*link);
   if (successor_ == &member) successor_ = nullptr;
   recent_.forget_link(link->slot);
   links_.erase(link);
 }
 
 void Neighbours::draw_again(Neighbour& link) noexcept {
-  if (std::exchange(link.is_drawn, false)) is_stale_ = true;
+  if (std::exchange(link.is_drawn, false)) needs_refresh_ = true;
 }
 
 Neighbour& Neighbours::choose(Member& member) {
@@ -81,10 +83,11 @@ Neighbour& Neighbours::choose(Member& member) {
 
 void Neighbours::refresh() {
   const bool has_new_zones = std::exchange(zones_version_, zones_.version()) != zones_.version();
-  if (!std::exchange(is_stale_, false) && !(has_new_zones && zones_.is_on())) return;
+  if (!std::exchange(needs_refresh_, false) && !(has_new_zones && zones_.is_on())) return;
   for (Neighbour& link : links_) link.is_drawn = link.is_drawn && zones_.is_near(*link.member);
   const auto may_choose = [this](const Member& member) { return is_eligible(member) && zones_.is_near(member); };
   const NodeId own = s_.id();
+  // Ids above this node's sort first, so the search wraps around only if there are none.
   const auto place_in_ring = [&own](const Member& member) { return std::pair(member.id() < own, member.id()); };
   Member* next = nullptr;
   for (Member* const member : s_.table.all()) {

@@ -22,26 +22,26 @@ namespace quorumor {
 struct Neighbour {
   // An id that the neighbour has announced and this node lacks.
   struct Offer {
-    Instant due{};
-    unsigned tries = 0;
+    Instant due{};       // when to graft it next
+    unsigned tries = 0;  // grafts so far
   };
 
   Member* member = nullptr;
-  std::size_t slot = 0;
-  bool is_drawn = false;
+  std::size_t slot = 0;   // its bit in a LinkSet
+  bool is_drawn = false;  // this node has chosen it at random
   bool is_eager = true;
   bool is_doubted = false;  // it has not answered a graft, and brought nothing new since
   Instant useful_at{};      // when it last brought a new rumor, or the link began
 
-  RecentRumors::Position next_push = 0, next_id = 0;
-  std::vector<RumorId> grafted{};  // to send; at most Tree::kOffersMax
-  Gcra pace{};
-  unsigned knocks = 0;  // unanswered
-  Instant knock_at{};
+  RecentRumors::Position next_push = 0, next_id = 0;  // the next rumors to push and to announce
+  std::vector<RumorId> grafted{};                     // requested and not sent yet; at most Tree::kOffersMax
+  Gcra pace{};                                        // limits the datagrams to it
+  unsigned knocks = 0;                                // unanswered
+  Instant knock_at{};                                 // the earliest time of the next knock
 
   std::map<RumorId, Offer> offers{};  // at most Tree::kOffersMax
-  std::optional<Instant> graft_at{};
-  Instant grafted_at{};
+  std::optional<Instant> graft_at{};  // when this node next looks for due offers
+  Instant grafted_at{};               // when this node last sent it a graft
 };
 
 class Neighbours {
@@ -83,7 +83,7 @@ class Neighbours {
   std::vector<Neighbour> links_;
   const Member* successor_ = nullptr;
   std::uint64_t zones_version_ = 0;
-  bool is_stale_ = true;
+  bool needs_refresh_ = true;
 };
 
 }  // namespace quorumor

@@ -47,8 +47,8 @@ class PruneChoice {
   std::int64_t period_of(WallTime at) const noexcept { return at.time_since_epoch() / period_; }
 
   std::chrono::milliseconds period_;
-  RumorId first_ = 0;
-  WallTime first_at_{}, previous_at_{};
+  RumorId first_ = 0;                    // the earliest rumor of the newest period
+  WallTime first_at_{}, previous_at_{};  // when it was signed, and the earliest one of the period before
   std::optional<Instant> decide_at_;
 };
 

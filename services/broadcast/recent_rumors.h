@@ -27,13 +27,13 @@ class RecentRumors {
     RumorKind kind = RumorKind::event;
     ByteVector record{}, payload{};  // no record: it was withdrawn
     Instant arrived{};
-    bool is_pushed = true;
-    bool is_own = false;  // this node takes it to the other zones (crossings.h)
+    bool is_pushed = true;  // see Broadcast::Source
+    bool is_own = false;    // this node takes it to the other zones (crossings.h)
     Position position = 0;
-    bool prunes = false;  // a duplicate of it prunes its link (prune_choice.h)
-    LinkSet holders{};    // have shown that they have it
-    LinkSet duplicates{};
-    LinkSet resent{}, resent_twice{};
+    bool prunes = false;               // a duplicate of it prunes its link (prune_choice.h)
+    LinkSet holders{};                 // the neighbours that are known to have it
+    LinkSet duplicates{};              // the links that brought it after the first copy
+    LinkSet resent{}, resent_twice{};  // the links that have grafted it; a third graft is ignored
 
     Rumor rumor() const noexcept { return {kind, record, payload}; }
     bool is_due_to(std::size_t slot) const noexcept { return !record.empty() && !holders[slot]; }

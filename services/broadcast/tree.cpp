@@ -11,7 +11,7 @@ namespace {
 constexpr MessageRule kTreeMessages[] = {{kTreeMessage}};
 constexpr Budget kTreeBudgets[] = {{"grafts", budgets::always<Tree::kGrafts>}};
 
-// Two fifths of the receiver's frame budget, and a frame for each further event of a raised rate.
+// 40 % of the receiver's frame budget, and a frame for each further event of a raised rate.
 Rate link_pace(const Crowd& crowd) { return {80 + crowd.more_events(), 1s, 100 + crowd.more_events()}; }
 
 }  // namespace
@@ -24,13 +24,13 @@ constexpr ServiceDeclaration Broadcast::kDeclaration{.name = "broadcast",
 
 Tree::Tree(const ServiceHost& host)
     : s_(host),
-      budget_(host.quotas.channel_of(kTreeBudgets[0])),
+      graft_budget_(host.quotas.channel_of(kTreeBudgets[0])),
       counters_(host.own_counters),
       sender_(host.sender),
       zones_(host.services.get<Zones>()),
       neighbours_(host, zones_, recent_),
       crossings_(host, zones_, neighbours_),
-      choice_(host.config.probe_interval) {}
+      prune_choice_(host.config.probe_interval) {}
 
 bool Tree::is_on() const noexcept { return has_all(cluster_features(s_), kProtocol2); }
 
@@ -50,7 +50,7 @@ void Tree::spread(const Rumor& rumor, const Source& source) {
   }
   const WallTime now = s_.wall_now();
   if (source.is_pushed && source.at > now - kFresh && source.at < now + kFresh) {
-    choice_.consider(id, source.at, s_.now + std::min(patience(), s_.config.probe_interval / 2));
+    prune_choice_.consider(id, source.at, s_.now + std::min(graft_timeout(), s_.config.probe_interval / 2));
   }
   keep_earlier(announce_at_, s_.now + s_.config.gossip_interval);
 }
@@ -85,28 +85,32 @@ void Tree::on_restart(const Member& member) {
 void Tree::on_round_trip(const Member& member, Duration round_trip) {
   if (!zones_.is_near(member)) return;
   round_trip = std::min(round_trip, s_.config.probe_timeout);
+  // A moving average with a gain of 1/8, as in TCP. The first sample is taken whole.
   round_trip_ += (round_trip - round_trip_) / (round_trip_ == Duration::zero() ? 1 : 8);
 }
 
 // How long the tree may take to bring a rumor that a neighbour already has.
-Duration Tree::patience() const noexcept { return std::max(s_.config.gossip_interval / 2, 3 * round_trip_); }
+Duration Tree::graft_timeout() const noexcept { return std::max(s_.config.gossip_interval / 2, 3 * round_trip_); }
 
-Duration Tree::patience(const Member& member) const { return std::max(patience(), 3 * zones_.crossing_time(member)); }
+Duration Tree::graft_timeout(const Member& member) const {
+  return std::max(graft_timeout(), 3 * zones_.crossing_time(member));
+}
 
 // --- ids in pings ---
 
-// For a far member: the time in which this zone sends kNotes pings to others.
-Duration Tree::noted_for(const Member& to) const {
+// How long pings to this member carry a rumor's id. For a far member, that is the time in which this zone sends
+// kPingsPerId pings to other zones.
+Duration Tree::ping_id_period(const Member& to) const {
   if (zones_.is_near(to)) return kPingIdAgeMax;
-  constexpr std::int64_t kPeriods{kNotes * (Zones::kHomeProbes + Zones::kVisitLeast) / Zones::kVisitLeast};
+  constexpr std::int64_t kPeriods{kPingsPerId * (Zones::kHomeProbes + Zones::kVisitLeast) / Zones::kVisitLeast};
   return s_.config.probe_interval * kPeriods / static_cast<std::int64_t>(zones_.size(zones_.own()));
 }
 
 // Lists the newest of the rumors that the tree has had time to bring.
 void Tree::fill_notes(const Member& to, MessageKind kind, Notes& notes) {
   if (kind != MessageKind::ping || recent_.empty() || s_.without.zone_repair || !zones_.is_on()) return;
-  const Instant newest = s_.now - patience(to);
-  const Instant oldest = std::max(newest - noted_for(to), s_.now - kPingIdAgeMax);
+  const Instant newest = s_.now - graft_timeout(to);
+  const Instant oldest = std::max(newest - ping_id_period(to), s_.now - kPingIdAgeMax);
   ByteArray<kPingIdsMax * sizeof(RumorId)> buffer;
   Writer ids(buffer);
   std::size_t count = 0;
@@ -120,6 +124,7 @@ void Tree::fill_notes(const Member& to, MessageKind kind, Notes& notes) {
   if (count > 0 && notes.add(NoteTag::tree_ids, ids.finish())) counters_["tree_ids"] += count;
 }
 
+// Treats the ids in a ping like an announcement.
 void Tree::on_frame(Member& sender, const std::optional<Endpoint>& /*from*/, const Message& message) {
   if (message.kind != MessageKind::ping || message.notes.empty() || !is_on()) return;
   Reader note(message.notes.find(NoteTag::tree_ids));
@@ -130,7 +135,7 @@ void Tree::on_frame(Member& sender, const std::optional<Endpoint>& /*from*/, con
   on_ids(sender, missing);
 }
 
-// --- in ---
+// --- receiving ---
 
 // Pushes and knocks from another zone make no link.
 Neighbour* Tree::link_of(Member& sender) {
@@ -140,12 +145,12 @@ Neighbour* Tree::link_of(Member& sender) {
 MessageResult Tree::on_message(Member& sender, const Endpoint& from, const Message& message) {
   const auto decoded = decode_tree_message(message.payload);
   if (!decoded) return MessageResult::unexpected;
-  if (!is_on()) return MessageResult::taken;  // the sender has heard of the switch first
+  if (!is_on()) return MessageResult::taken;  // the sender has heard first that protocol 2 is on
   switch (decoded->kind) {
     case TreeMessage::Kind::push: on_push(sender, message); break;
     case TreeMessage::Kind::ids: on_ids(sender, *decoded); break;
     case TreeMessage::Kind::graft:
-      if (!s_.quotas.take(s_.now, sender, budget_)) return MessageResult::over_limit;
+      if (!s_.quotas.take(s_.now, sender, graft_budget_)) return MessageResult::over_limit;
       on_graft(sender, *decoded);
       break;
     case TreeMessage::Kind::prune:
@@ -195,12 +200,13 @@ void Tree::on_ids(Member& sender, const TreeMessage& message) {
       missing.ids.push_back(id);
     } else if (link->offers.size() < kOffersMax) {
       if (link->offers.empty()) link->graft_at.reset();
-      link->offers.try_emplace(id, Neighbour::Offer{s_.now + patience(sender)});
-      keep_earlier(link->graft_at, std::max(s_.now + patience(sender), link->grafted_at + kGraftPause));
+      link->offers.try_emplace(id, Neighbour::Offer{s_.now + graft_timeout(sender)});
+      keep_earlier(link->graft_at, std::max(s_.now + graft_timeout(sender), link->grafted_at + kGraftPause));
     }
   }
   // Without a link nothing is remembered, so the request goes at once. It is no larger than the announcement.
-  if (!missing.ids.empty() && strangers_.own(sender).take(s_.now, Rate{1, kGraftPause, 1}) && send(sender, missing)) {
+  if (!missing.ids.empty() && unlinked_grafts_.own(sender).take(s_.now, Rate{1, kGraftPause, 1}) &&
+      send(sender, missing)) {
     ++counters_["tree_grafts"];
   }
 }
@@ -226,7 +232,7 @@ void Tree::prune(Member& member) {
 }
 
 void Tree::prune_if_decided() {
-  const auto chosen = choice_.decide(s_.now);
+  const auto chosen = prune_choice_.decide(s_.now);
   RecentRumors::Entry* const entry = chosen ? recent_.find(*chosen) : nullptr;
   if (entry == nullptr) return;
   has_duplicates_ = false;
@@ -236,7 +242,7 @@ void Tree::prune_if_decided() {
   }
 }
 
-// True while a trusted link has its first chance to bring the rumor.
+// True while a link that is not doubted has its first chance to bring the rumor.
 bool Tree::is_requested(RumorId id) const {
   return std::ranges::any_of(neighbours_.all(), [&](const Neighbour& link) {
     const auto offer = link.offers.find(id);
@@ -244,6 +250,7 @@ bool Tree::is_requested(RumorId id) const {
   });
 }
 
+// Requests the link's offers that are due. Each try waits longer, and an offer is dropped after kTries.
 void Tree::graft(Neighbour& link) {
   TreeMessage request{TreeMessage::Kind::graft};
   link.graft_at.reset();
@@ -256,10 +263,10 @@ void Tree::graft(Neighbour& link) {
         continue;
       }
       if (offer.tries == 0 && is_requested(at->first)) {
-        offer.due = s_.now + patience(*link.member);
+        offer.due = s_.now + graft_timeout(*link.member);
       } else if (request.ids.size() < request.ids.capacity()) {
         request.ids.push_back(at->first);
-        offer.due = s_.now + ++offer.tries * patience(*link.member);
+        offer.due = s_.now + ++offer.tries * graft_timeout(*link.member);
       }
     }
     keep_earlier(link.graft_at, std::max(offer.due, s_.now + kGraftPause));
@@ -271,7 +278,7 @@ void Tree::graft(Neighbour& link) {
   if (send(*link.member, request)) ++counters_["tree_grafts"];
 }
 
-// --- out ---
+// --- sending ---
 
 bool Tree::send(Member& to, const TreeMessage& message, const std::optional<Endpoint>& at) {
   ByteArray<TreeMessage::kSizeMax> buffer;
@@ -280,14 +287,15 @@ bool Tree::send(Member& to, const TreeMessage& message, const std::optional<Endp
   return sender_.send(to, frame, Sender::bare(at));
 }
 
-// The size of a datagram that the link may get now. If that is 0, `push_at_` says when to look again.
-std::size_t Tree::room_for(Neighbour& link) {
+// Charges one datagram to the link's pace, and returns its largest size. Returns 0 if the link must wait, and sets
+// `push_at_` to the next try. Knocks if the address is not validated.
+std::size_t Tree::reserve_datagram(Neighbour& link) {
   const auto path = path_to(s_, *link.member);
   if (!path || !is_validated(s_, *link.member, *path)) {
     if (s_.now >= link.knock_at) {
       send(*link.member, {TreeMessage::Kind::knock});
       link.knocks = std::min(link.knocks + 1, kKnocksMax + 1);
-      const auto pauses = Backoff::doubling(patience(*link.member), kKnocksMax + 1);
+      const auto pauses = Backoff::doubling(graft_timeout(*link.member), kKnocksMax + 1);
       link.knock_at = s_.now + Backoff::after(link.knocks).pause(pauses);
       if (link.knocks > kKnocksMax) neighbours_.draw_again(link);
     }
@@ -302,8 +310,8 @@ std::size_t Tree::room_for(Neighbour& link) {
   return 0;
 }
 
-// Moves the link's position to the next rumor to push.
-bool Tree::has_pushes(Neighbour& link) {
+// Moves the link's position to the next rumor to push. False if there is none.
+bool Tree::seek_next_push(Neighbour& link) {
   link.next_push =
       link.is_eager && zones_.is_near(*link.member) ? std::max(link.next_push, recent_.begin()) : recent_.end();
   for (; link.next_push < recent_.end(); ++link.next_push) {
@@ -313,13 +321,13 @@ bool Tree::has_pushes(Neighbour& link) {
   return false;
 }
 
-bool Tree::has_pushes(Crossings::Crossing& crossing) {
+bool Tree::seek_next_push(Crossings::Crossing& crossing) {
   Neighbour& link = crossing.link;
   if (!link.is_drawn) return false;  // it has answered no knock
   for (link.next_push = std::max(link.next_push, recent_.begin()); link.next_push < recent_.end(); ++link.next_push) {
     const RecentRumors::Entry& entry = recent_.at(link.next_push);
     if (!entry.is_own || !entry.is_pushed || entry.record.empty()) continue;
-    const Instant due = entry.arrived + crossing.copy * patience();
+    const Instant due = entry.arrived + crossing.copy * graft_timeout();
     if (due > s_.now) keep_earlier(push_at_, due);
     return due <= s_.now;
   }
@@ -339,7 +347,7 @@ void Tree::push(Neighbour& link, FunctionRef<bool()> has_more) {
     return has_more() ? &recent_.at(link.next_push) : nullptr;
   };
   while (next() != nullptr) {
-    const std::size_t room = room_for(link);
+    const std::size_t room = reserve_datagram(link);
     if (room == 0) break;
     Message& frame = sender_.blank(kTreeMessage);
     frame.payload = kPush;
@@ -371,21 +379,22 @@ bool Tree::announce(Neighbour& link) {
       if (s_.now - entry.arrived < s_.config.gossip_interval / 2) break;
       if (entry.is_due_to(link.slot)) message.ids.push_back(entry.id);
     }
-    if (!message.ids.empty() && room_for(link) == 0) return has_sent;
+    if (!message.ids.empty() && reserve_datagram(link) == 0) return has_sent;
     link.next_id = next;
     if (message.ids.empty()) return has_sent;
     if (send(*link.member, message)) counters_["tree_ids"] += message.ids.size();
   }
 }
 
+// Sends ids on one link: the next in turn that has any to get.
 void Tree::announce() {
   announce_at_.reset();
   if (s_.without.lazy_repair || recent_.empty()) return;
   neighbours_.refresh();
   std::vector<Neighbour>& links = neighbours_.all();
   for (std::size_t tried = 0; tried < links.size(); ++tried) {
-    turn_ = (turn_ + 1) % links.size();
-    if (announce(links[turn_])) break;
+    announce_turn_ = (announce_turn_ + 1) % links.size();
+    if (announce(links[announce_turn_])) break;
   }
   const auto has_more = [this](const Neighbour& link) { return link.next_id < recent_.end(); };
   if (std::ranges::any_of(links, has_more)) announce_at_ = s_.now + s_.config.gossip_interval;
@@ -408,15 +417,15 @@ void Tree::on_call_end() {
   call_begin_ = recent_.end();
   push_at_.reset();
   if (recent_.empty() || s_.silent) return;
-  for (Crossings::Crossing& crossing : crossings_.all()) push(crossing.link, [&] { return has_pushes(crossing); });
-  for (Neighbour& link : neighbours_.all()) push(link, [&] { return has_pushes(link); });
+  for (Crossings::Crossing& crossing : crossings_.all()) push(crossing.link, [&] { return seek_next_push(crossing); });
+  for (Neighbour& link : neighbours_.all()) push(link, [&] { return seek_next_push(link); });
 }
 
 std::optional<Instant> Tree::next_deadline() const {
   std::optional<Instant> earliest;
   if (announce_at_) earliest = *announce_at_ + s_.config.gossip_interval;
   // Without duplicates, the decision can wait: each duplicate comes in a call of its own.
-  if (has_duplicates_) keep_earlier(earliest, choice_.next_deadline());
+  if (has_duplicates_) keep_earlier(earliest, prune_choice_.next_deadline());
   keep_earlier(earliest, push_at_);
   for (const Neighbour& link : neighbours_.all()) {
     if (!link.offers.empty()) keep_earlier(earliest, link.graft_at);

@@ -1,4 +1,4 @@
-// Plumtree (Leitão, Pereira, Rodrigues 2007) among liars. docs/protocol/tree.md has the messages.
+// Plumtree (Leitão, Pereira, Rodrigues 2007) among liars. broadcast.h defines the terms.
 //
 // * A new rumor is pushed at once on all eager links. New links are eager, so the first rumor floods.
 // * A duplicate makes its link lazy at both ends (prune), if prune_choice.h has chosen the rumor.
@@ -33,13 +33,13 @@ class Tree final : public Broadcast {
       {"tree_prunes", "Requests to a neighbour to send only ids."},
   };
   static constexpr std::size_t kOffersMax = 1024;           // of one link
-  static constexpr unsigned kTries = 3;                     // for one offer
+  static constexpr unsigned kTries = 3;                     // grafts for one offer
   static constexpr Duration kGraftPause = 100ms;            // between grafts on one link
   static constexpr Rate kGrafts{20, 1s, 60};                // that a member may send
   static constexpr unsigned kKnocksMax = 4;                 // until another member is drawn
   static constexpr std::chrono::milliseconds kFresh{5000};  // only rumors that were signed this close to now may prune
   static constexpr std::size_t kPingIdsMax = 12;            // ids in one ping
-  static constexpr std::size_t kNotes = 12;                 // pings that leave a zone with one id, on average
+  static constexpr std::size_t kPingsPerId = 12;            // pings that leave a zone with one id, on average
   static constexpr Duration kPingIdAgeMax = RecentRumors::kKept / 2;  // a receiver must still remember what it has
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, ReadsRing, UsesTable, ReadsContacts,
@@ -77,31 +77,31 @@ class Tree final : public Broadcast {
   bool is_requested(RumorId id) const;
 
   void push(Neighbour& link, FunctionRef<bool()> has_more);
-  bool has_pushes(Neighbour& link);
-  bool has_pushes(Crossings::Crossing& crossing);
+  bool seek_next_push(Neighbour& link);
+  bool seek_next_push(Crossings::Crossing& crossing);
   Neighbour* link_of(Member& sender);
-  Duration noted_for(const Member& to) const;
+  Duration ping_id_period(const Member& to) const;
   void announce();
   bool announce(Neighbour& link);
-  std::size_t room_for(Neighbour& link);
+  std::size_t reserve_datagram(Neighbour& link);
   bool send(Member& to, const TreeMessage& message, const std::optional<Endpoint>& at = std::nullopt);
-  Duration patience() const noexcept;
-  Duration patience(const Member& member) const;
+  Duration graft_timeout() const noexcept;
+  Duration graft_timeout(const Member& member) const;
 
   Needs s_;
-  Channel budget_;
+  Channel graft_budget_;
   OwnCounters<kCounters> counters_;
   Sender& sender_;
   const Zones& zones_;
   RecentRumors recent_;
   Neighbours neighbours_;
   Crossings crossings_;
-  PruneChoice choice_;
-  PerMember<Gcra> strangers_{s_.table};    // paces grafts to members without a link
-  RecentRumors::Position call_begin_ = 0;  // later rumors have arrived in the present call
-  Duration round_trip_{};                  // smoothed, over the members of this zone
-  std::size_t turn_ = 0;                   // the link that gets ids next
-  bool has_duplicates_ = false;            // since the last decision of `choice_`
+  PruneChoice prune_choice_;
+  PerMember<Gcra> unlinked_grafts_{s_.table};  // paces grafts to members without a link
+  RecentRumors::Position call_begin_ = 0;      // later rumors have arrived in the present call
+  Duration round_trip_{};                      // smoothed, over the members of this zone
+  std::size_t announce_turn_ = 0;              // the index of the link that last had its turn to get ids
+  bool has_duplicates_ = false;                // since the last decision of `prune_choice_`
   std::optional<Instant> announce_at_, push_at_;
 };
 
