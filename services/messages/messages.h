@@ -37,13 +37,13 @@ inline constexpr MessageKind kLetterMessage{66};
 class Messages final : public Service {
  public:
   static const ServiceDeclaration kDeclaration;
-  static constexpr std::size_t kSlots = 256;      // open messages to one member
-  static constexpr std::size_t kOpenMost = 4096;  // to all members
-  static constexpr std::chrono::milliseconds kTimeoutMost = 1h;
-  static constexpr Duration kAgain = 200ms, kAgainMost = 2s;  // the pause between repetitions doubles
-  static constexpr Duration kFetchFor = 10s;                  // after the last datagram of a large message
-  static constexpr Duration kKeptFor = 60s;                   // a delivered large message, for clients of the API
-  static constexpr Rate kBudget{100, 1s, 320};                // datagrams from one member, with receipts
+  static constexpr std::size_t kSlots = 256;     // open messages to one member
+  static constexpr std::size_t kOpenMax = 4096;  // to all members
+  static constexpr std::chrono::milliseconds kTimeoutMax = 1h;
+  static constexpr Duration kAgain = 200ms, kAgainMax = 2s;  // the pause between repetitions doubles
+  static constexpr Duration kFetchFor = 10s;                 // after the last datagram of a large message
+  static constexpr Duration kKeptFor = 60s;                  // a delivered large message, for clients of the API
+  static constexpr Rate kBudget{100, 1s, 320};               // datagrams from one member, with receipts
   static constexpr Rate kKnocks{1, 1s, 8};
 
   static constexpr ServiceCounter kCounters[] = {

@@ -18,13 +18,13 @@ bool has_ended(const Member& member) noexcept {
 }
 
 Fallible<void> check_direct_message(const DirectMessage& message) {
-  static_assert(limits::kLargePayload == 16U << 20 && Messages::kTimeoutMost == 1h, "the messages below say so");
+  static_assert(limits::kLargePayload == 16U << 20 && Messages::kTimeoutMax == 1h, "the messages below say so");
   if (!is_event_name(message.name)) return misuse(std::string("a message's name must be ") + kEventNameRule);
   BOOST_OUTCOME_TRYV(check_application_name(message.name));
   if (const std::size_t size = bytes_of(message.payload).size(); size > limits::kLargePayload) {
     return misuse("the payload has " + std::to_string(size) + " bytes, and a message carries 16 MiB at most; split it");
   }
-  if (message.timeout() < 1ms || message.timeout() > Messages::kTimeoutMost) {
+  if (message.timeout() < 1ms || message.timeout() > Messages::kTimeoutMax) {
     return misuse("a message's timeout must be between 1ms and 1h");
   }
   const auto is_visible = [](char c) { return c > ' ' && c <= '~'; };
@@ -87,9 +87,9 @@ Fallible<void> Messages::open_message(Member& to, const DirectMessage& message, 
     return fail(ErrorCode::busy,
                 std::to_string(kSlots) + " messages to " + message.member + " are open; wait until some have ended");
   }
-  if (open_.size() == kOpenMost) {
+  if (open_.size() == kOpenMax) {
     return fail(ErrorCode::busy,
-                std::to_string(kOpenMost) + " messages of this node are open; wait until some have ended");
+                std::to_string(kOpenMax) + " messages of this node are open; wait until some have ended");
   }
   Open open{std::move(caller), to.id(), to.core->core.at.generation};
   Letter letter{.receiver = open.generation, .name = message.name};
@@ -152,7 +152,7 @@ void Messages::transmit(Member& to, const LetterId& id, Open& message) {
     message.due = s_.now + kAgain;
     return;
   }
-  constexpr Backoff::Range kPauses{kAgain, kAgainMost};
+  constexpr Backoff::Range kPauses{kAgain, kAgainMax};
   const Duration pause = message.backoff.pause(kPauses);
   // The receiver's dial fails while liars hold this node's accepted connections, or the receiver's dialled ones.
   if (message.manifest && pause > 2 * kAgain) payloads_.knock(*message.manifest, to);

@@ -48,7 +48,7 @@ std::size_t data_memory_bound_of(const NodeParts& node) {
   const auto if_used = [](bool is_used, std::size_t bytes) { return is_used ? bytes : 0; };
   const Tree& tree = node.services.get<Tree>();
   return if_used(payload_bytes(node) > 0, payload_bytes_most(node)) +
-         if_used(node.services.get<Messages>().open() > 0, Messages::kOpenMost * limits::kDatagram) +
+         if_used(node.services.get<Messages>().open() > 0, Messages::kOpenMax * limits::kDatagram) +
          if_used(!tree.recent().empty(), RecentRumors::kRumorsMax * (kTreeRumor + limits::kDatagram)) +
          tree.links().size() * (sizeof(Neighbour) + Tree::kOffersMax * (kTreeOffer + sizeof(RumorId))) +
          node.services.get<MemberStates>().store().all().size() * state;
@@ -64,7 +64,7 @@ void check_data_limits(const NodeParts& node, FunctionRef<void(const char*, std:
   }
   check("payloads' bytes", payload_bytes(node), payload_bytes_most(node));
   check("waiting downloads", node.services.get<PayloadSwarm>().memory().waiting(), PayloadMemory::kWaitingMax);
-  check("open direct messages", node.services.get<Messages>().open(), Messages::kOpenMost);
+  check("open direct messages", node.services.get<Messages>().open(), Messages::kOpenMax);
   const auto& states = node.services.get<MemberStates>().store().all();
   check("members' states", states.size(), node.table.size());
   for (const auto& [owner, held] : states) {
