@@ -51,7 +51,8 @@ bool PayloadSwarm::request_one(const Member& member, Peer& peer, const PayloadKe
   return true;
 }
 
-// Counts the offers of all chunks at once, a word at a time. Peers that offer all wanted chunks change no rank.
+// Draws one of the wanted chunks that the fewest partners offer. The offers of all chunks are counted at once, in bit
+// sets. A partner that offers all wanted chunks is skipped, because it makes none rarer than another.
 std::size_t PayloadSwarm::rarest(const Holding& holding, const ChunkSet& wanted) {
   std::array<ChunkSet, 4> more_than;  // [n]: the wanted chunks that more than n peers offer
   for (const auto& [id, partner] : holding.partners) {
@@ -69,6 +70,7 @@ void PayloadSwarm::unreserve(Request& request) {
   if (std::exchange(request.reserves, false)) holdings_.at(request.key).reserved.remove(request.index);
 }
 
+// When the peer becomes late. Only requests that reserve a chunk time out, because the others hold up nothing.
 std::optional<Instant> PayloadSwarm::timeout_at(const Peer& peer) const {
   if (s_.without.chunk_timeouts) return std::nullopt;
   const Duration usual = (peer.is_far ? far_timeout_ : near_timeout_).get();

@@ -58,6 +58,7 @@ PayloadMemory::Claim& PayloadMemory::add_claim(Instant now, const PayloadKey& ke
   return at->second;
 }
 
+// Admits an existing claim.
 void PayloadMemory::start(Instant now, const PayloadKey& key, const NodeId& owner, bool is_pinned) {
   Entry& entry = entries_.at(key);
   Claim& claim = entry.claims.at(owner);
@@ -178,6 +179,7 @@ void PayloadMemory::admit(Instant now) {
   }
 }
 
+// True for a stalled download, and for a complete payload that has had its time to be shared.
 bool PayloadMemory::is_idle(Instant now, const PayloadKey& key) const {
   const Entry& entry = entries_.at(key);
   return now >= entry.idle_at || (!entry.is_complete && !entry.has_source);
@@ -224,6 +226,7 @@ bool PayloadMemory::make_room(Instant now, const PayloadKey& key, const NodeId& 
     for (const auto& [number, download] : accounts_[owner].downloads) downloading += download.manifest.size;
     const bool is_greedy = !is_pinned && cost > kCostMin && downloading >= 2 * limits::kLargePayload;
     const std::size_t own_use = is_pinned ? 0 : accounts_[owner].used + cost;
+    // The victim comes from the largest account that has one. The new claim counts towards its own account.
     const PayloadKey* victim = nullptr;
     NodeId victim_owner{};
     std::size_t largest = 0;

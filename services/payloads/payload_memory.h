@@ -98,20 +98,22 @@ class PayloadMemory {
   struct Claim {
     std::uint64_t number = 0;  // orders claims by age
     Instant until{};
-    Instant start_at{};  // while it waits
+    Instant start_at{};  // a waiting claim is not admitted earlier
     Backoff backoff{};   // grows with each eviction
     bool is_admitted = false, is_pinned = false;
   };
+  // One payload.
   struct Entry {
     std::map<NodeId, Claim> claims;
-    std::size_t admitted = 0;
-    Instant idle_at;  // from then on it no longer counts as running, and is evicted first
+    std::size_t admitted = 0;  // the number of admitted claims
+    Instant idle_at;           // from then on it no longer counts as running, and is evicted first
     bool is_complete = false, awaits_listeners = false, has_source = true;
   };
   using Claims = std::map<std::uint64_t, PayloadKey>;  // by number
   using Lane = unsigned;
   static constexpr Lane kSizeClasses = 3, kLanes = 2 * kSizeClasses, kWithoutSource = kLanes;
   using QueuePosition = std::tuple<Lane, Instant, std::uint64_t>;  // in a lane, by start_at and number
+  // One owner's claims.
   struct Account {
     std::size_t used = 0;  // by the claims in `admitted`
     Claims admitted;       // without pinned ones
@@ -133,7 +135,8 @@ class PayloadMemory {
   bool make_room(Instant now, const PayloadKey& key, const NodeId& owner, bool is_pinned);
 
   std::size_t limit_;
-  std::size_t used_ = 0, pinned_ = 0, waiting_ = 0, evictions_ = 0;
+  std::size_t used_ = 0, pinned_ = 0;        // bytes
+  std::size_t waiting_ = 0, evictions_ = 0;  // claims
   std::uint64_t next_number_ = 0;
   std::map<PayloadKey, Entry> entries_;
   std::map<NodeId, Account> accounts_;  // empty ones stay until `expire`
