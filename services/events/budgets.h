@@ -1,12 +1,12 @@
 // Rate limits of events and queries.
 //
-//  * events, by origin: above it they are dropped unverified, and fetched later (events.h). All members share 50 a
-//    second in the long run, so that it does not matter how many of them flood; a member of a small cluster has 10. Its
-//    own node allows less, because jitter on the way makes bursts.
-//  * answers, by the peer that answers a query, or confirms an answer: above it they are dropped, and sent again. An
-//    honest peer answers each of this node's queries twice, and confirms two answers to each of its own.
-//  * knocks, by the member that asks: short answers to an address that it claims and has not proven. A thousand members
-//    that answer a liar's queries send 16 KB a second to an address that is not its own.
+//  * events, for each origin: events above the limit are dropped unverified, and fetched later (events.h). All members
+//    share 50 events a second, so the load does not depend on how many of them flood. One member gets at most 10.
+//  * own_events: the lower limit that an origin applies to itself, because network jitter bunches its events.
+//  * answers, for each peer that answers a query or confirms an answer: messages above the limit are dropped, and sent
+//    again. An honest peer answers each of this node's queries twice, and confirms two answers to each of its own.
+//  * knocks, for each asker: a knock is a short answer to an address that the asker claims and has not proven. The
+//    limit bounds reflection: 1,000 members that answer a liar's queries send its victim 16 KB a second.
 #pragma once
 
 #include "membership/parts/budgets.h"
@@ -21,21 +21,23 @@ inline constexpr Rate kKnocks{1, 10s, 4};
 constexpr std::uint32_t at_event_rate(std::uint32_t figure, const Crowd& c) {
   return figure * c.event_rate / kEventRateDefault;
 }
+// The factor by which backlogs and the shares of the store grow at a high event rate.
 constexpr std::uint32_t backlog_scale(const Crowd& c) { return std::max(c.event_rate / 250, 1U); }
-constexpr std::int64_t sharing(const Crowd& c) { return std::max<std::int64_t>(c.over(1, 500), 5); }
+// The number of equal shares of the cluster's event rate: one for each live member, but from 5 to 500.
+constexpr std::int64_t event_shares(const Crowd& c) { return std::max<std::int64_t>(c.over(1, 500), 5); }
 
 constexpr Rate events(const Crowd& c) {
-  return {at_event_rate(50, c), Duration{1s} * sharing(c), at_event_rate(100, c)};
+  return {at_event_rate(50, c), Duration{1s} * event_shares(c), at_event_rate(100, c)};
 }
 constexpr Rate own_events(const Crowd& c) {
-  return {at_event_rate(40, c), Duration{1s} * sharing(c), at_event_rate(50, c)};
+  return {at_event_rate(40, c), Duration{1s} * event_shares(c), at_event_rate(50, c)};
 }
 constexpr Rate answers(const Crowd& c) { return {at_event_rate(32, c), 1s, at_event_rate(200, c)}; }
 // The rate of `events`, with a burst of what that rate allows in the longest TTL. No more can be live at once than an
 // origin has room for in the store (services/events/event_store.h).
 constexpr Rate event_backlog(const Crowd& c) {
-  const std::int64_t in_an_hour = at_event_rate(100, c) + std::int64_t{at_event_rate(50, c)} * 3600 / sharing(c);
-  return {at_event_rate(50, c), Duration{1s} * sharing(c),
+  const std::int64_t in_an_hour = at_event_rate(100, c) + std::int64_t{at_event_rate(50, c)} * 3600 / event_shares(c);
+  return {at_event_rate(50, c), Duration{1s} * event_shares(c),
           static_cast<std::uint32_t>(std::min(in_an_hour, std::int64_t{4608} * backlog_scale(c)))};
 }
 // Events that syncs send to one peer: enough for the backlogs of four busy origins at once.

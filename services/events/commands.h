@@ -26,8 +26,8 @@ struct AskQuery {
   std::optional<BroadcastError> apply(const Services& services) const;
 };
 
-// This node's answer to a query that it was told of (Event::query): `received` or `working` first, and after `working`
-// once more. The asker gets the first limits::kAnswer bytes, and may fetch up to limits::kLargePayload.
+// This node's answer to a query that it was told of (Event::query): `received` or `working` first. A final answer
+// follows `working`. The asker gets the first limits::kAnswer bytes, and may fetch up to limits::kLargePayload.
 struct AnswerQuery {
   const Delivery& query;
   AnswerStatus status;

@@ -8,7 +8,7 @@ bool EventGate::deliver(Delivery event) {
   if (!event.zone.empty() && event.zone != s_.self->credential->credential.zone) return false;
   if (!access.judge_senders(event)) return false;
   if (is_own_name(event.topic) || !rules.admits(event)) {
-    keep_back(std::move(event));
+    handle_internally(std::move(event));
     return false;
   }
   if (!access.admits(event)) {
@@ -19,7 +19,8 @@ bool EventGate::deliver(Delivery event) {
   return true;
 }
 
-void EventGate::keep_back(Delivery event) {
+// Takes an event or a query whose name is reserved, or is refused by the node's EventRules.
+void EventGate::handle_internally(Delivery event) {
   if (!is_own_name(event.topic)) ++refused_;
   if (event.kind == Delivery::Kind::query) return answer_itself(event);
   if (forwarding != nullptr && !event.needs_quorum) forwarding->on_reserved_event(event);

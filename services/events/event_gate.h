@@ -38,7 +38,7 @@ class EventGate {
   Forwarding* forwarding = nullptr;                           // null without the federation service
 
  private:
-  void keep_back(Delivery event);
+  void handle_internally(Delivery event);
 
   Needs s_;
   std::uint64_t refused_ = 0;

@@ -11,23 +11,25 @@ void EventHandover::on_ack(std::uint8_t summary) {
   spread_before_ = matches ? s_.wall_now() - 2 * EventStore::kSkew - EventStore::kSlot : WallTime{};
 }
 
-bool EventHandover::stays(const NodeId& id) const noexcept { return id != s_.id() && is_staying(s_.table.find(id)); }
+bool EventHandover::is_other_staying(const NodeId& id) const noexcept {
+  return id != s_.id() && is_staying(s_.table.find(id));
+}
 
 void EventHandover::on_added(const EventHeader& event) {
   spread_before_ = std::min(spread_before_, event.at);
-  if (s_.leaving) heard_.insert(event.origin);
-  if (!s_.leaving || !stays(event.origin)) confirmations_.on_change();
+  if (s_.leaving) origins_heard_.insert(event.origin);
+  if (!s_.leaving || !is_other_staying(event.origin)) confirmations_.on_change();
 }
 
 // A peer that has left takes no events, and says so in the sync.
 void EventHandover::on_stream_ended(const StreamEnded& ended) {
   if (ended.purpose == StreamPurpose::probe) return;
   if (ended.inbound) {
-    if (heard_.erase(ended.peer) == 0) return;
-    inherited_.insert(ended.peer);
+    if (origins_heard_.erase(ended.peer) == 0) return;
+    origins_inherited_.insert(ended.peer);
     return confirmations_.on_change();
   }
-  if (ended.succeeded && !inherited_.contains(ended.peer)) confirmations_.on_confirmed(ended.peer, ended.began);
+  if (ended.succeeded && !origins_inherited_.contains(ended.peer)) confirmations_.on_confirmed(ended.peer, ended.began);
 }
 
 // Without another live member, the node's own events wait in the snapshot for the next start.
@@ -39,7 +41,7 @@ std::size_t EventHandover::unconfirmed_since(WallTime sent) const noexcept {
   };
   std::size_t count = 0;
   for (const auto& [id, origin] : store_.all()) {
-    if (!stays(id) || inherited_.contains(id))
+    if (!is_other_staying(id) || origins_inherited_.contains(id))
       count += static_cast<std::size_t>(std::ranges::count_if(origin.events, is_unconfirmed));
   }
   return count;

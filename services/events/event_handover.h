@@ -26,12 +26,14 @@ class EventHandover {
   void on_ack(std::uint8_t summary);
   void on_added(const EventHeader& event);
   void on_stream_ended(const StreamEnded& ended);
+  // The number of live events that still need a confirmation.
   std::size_t unconfirmed() const noexcept { return unconfirmed_since(WallTime::min()); }
   void hand_over(Heirs heirs);
+  // Warns the operator of events that may be lost with this node.
   void report();
 
  private:
-  bool stays(const NodeId& id) const noexcept;
+  bool is_other_staying(const NodeId& id) const noexcept;
   std::size_t unconfirmed_since(WallTime sent) const noexcept;
 
   Needs s_;
@@ -40,7 +42,8 @@ class EventHandover {
   LeaveConfirmations confirmations_;
   WallTime spread_before_;  // the last ack showed that its sender held the events that were sent earlier
   // Both are empty until the leave, and hold only origins of the store.
-  std::set<NodeId> heard_, inherited_;  // origins of events during the leave; the second have synced with this node
+  std::set<NodeId> origins_heard_;      // their events have arrived during the leave
+  std::set<NodeId> origins_inherited_;  // they have then begun a sync with this node, so they may be leaving too
 };
 
 }  // namespace quorumor

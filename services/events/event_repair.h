@@ -6,8 +6,7 @@
 // * Every ack carries a summary of its sender's store (EventStore::summary). Only acks to this node's own probes count,
 //   so liars can neither cause syncs nor hide a difference more often than they are probed.
 // * After kDifferences such acks in a row differ, this node syncs with the sender of the last. The sync exchanges
-// events
-//   in both directions. One member that lags therefore starts the sync itself, and the others do not.
+//   events in both directions. One member that lags therefore starts the sync itself, and the others do not.
 // * The pause between these syncs doubles within kPauses until an ack matches. While members flood this node, it is the
 //   longest one. Why: a flooder, or a clock that is far off, causes a difference that no sync ends.
 #pragma once

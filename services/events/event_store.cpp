@@ -17,7 +17,7 @@ static_assert(EventStore::kSlots << kHashBits == 256);
 constexpr Duration kOpenFor = 60s;
 
 // What an event adds to the sum of a slot.
-std::uint64_t term(const EventStore::Held& event, std::uint64_t slot) noexcept {
+std::uint64_t slot_summand(const EventStore::Held& event, std::uint64_t slot) noexcept {
   const WallTime begins = WallTime{} + static_cast<std::int64_t>(slot) * EventStore::kSlot;
   if (event.at + EventStore::kSkew > begins || event.ends < begins + EventStore::kSlot) return 0;
   ByteArray<16> salt{};
@@ -152,12 +152,13 @@ void EventStore::add(Origin& origin, const EventHeader& event, const Rumor& rumo
   held.serial = event.serial;
   held.at = event.at;
   held.ends = event.at + event.ttl;
+  // The clamp keeps a wrong wall clock from holding the event much longer than its TTL.
   held.until = s_.now + std::clamp(held.ends + kSkew - s_.wall_now(), -kSkew, event.ttl + 2 * kSkew);
   held.hash = siphash(ByteArray<16>{}, rumor.content());
   held.policy = event.policy;
   ++size_;
   bytes_ += held.record.size() + held.payload.size();
-  for (Sum& sum : sums_) sum.value += sum.slot ? term(held, *sum.slot) : 0;
+  for (Sum& sum : sums_) sum.value += sum.slot ? slot_summand(held, *sum.slot) : 0;
   origin.first_end = std::min(origin.first_end, held.until);
   origin.events.emplace(at, std::move(held));
 }
@@ -167,7 +168,7 @@ EventStore::Place EventStore::erase(const NodeId& id, Origin& origin, Place at) 
   if (listener_) listener_({id, at->first}, held);
   --size_;
   bytes_ -= held.record.size() + held.payload.size();
-  for (Sum& sum : sums_) sum.value -= sum.slot ? term(held, *sum.slot) : 0;
+  for (Sum& sum : sums_) sum.value -= sum.slot ? slot_summand(held, *sum.slot) : 0;
   return origin.events.erase(at);
 }
 
@@ -229,6 +230,7 @@ void EventStore::prune(const NodeId& id, Origin& origin) {
     open(member->credential);
   }
   const PublicKey& key = origin.credential->credential.identity;
+  // Any eviction of this key covers the lowest serial.
   const bool has_verdict = s_.verdicts.is_evicted(id, key, Serial{1});
   if (!has_verdict && s_.now <= origin.first_end) return;
   origin.first_end = Instant::max();
@@ -268,12 +270,13 @@ std::uint8_t EventStore::summary_of(std::uint64_t slot) const {
   if (sum.slot != slot) {
     sum = {slot, 0};
     for (const auto& [id, origin] : origins_) {
-      for (const auto& [at, held] : origin.events) sum.value += term(held, slot);
+      for (const auto& [at, held] : origin.events) sum.value += slot_summand(held, slot);
     }
   }
   return static_cast<std::uint8_t>((slot % kSlots) << kHashBits | (1 + sum.value % kHashValues));
 }
 
+// The summary names its slot only modulo kSlots. This takes the matching slot that is nearest to this node's clock.
 bool EventStore::matches(std::uint8_t summary) const {
   const std::uint64_t earliest = slot_now() - kSlots / 2;
   const std::uint64_t named = summary >> kHashBits;

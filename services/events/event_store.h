@@ -47,14 +47,15 @@ class EventStore {
   static constexpr std::chrono::milliseconds kSlot{4000};
   static constexpr std::size_t kSlots = 8;
 
-  // How far the sequencer has come with a complete event. The store keeps a waiting one beyond its TTL.
+  // How far the sequencer has come with an event whose payload is here (event_sequencer.h). The store keeps a
+  // waiting event beyond its TTL.
   enum class Turn : std::uint8_t { none, waiting, passed };
 
   struct Held {
     ByteVector record, payload;
-    Serial serial;
-    WallTime at, ends;  // as signed
-    Instant until;
+    Serial serial;           // of the credential that signed it
+    WallTime at, ends;       // when it was sent and when its TTL ends, as signed
+    Instant until;           // `ends` plus kSkew, on the monotonic clock
     std::uint64_t hash = 0;  // of the signed content
     EventPolicy policy = EventPolicy::origin_signed;
     Turn turn = Turn::none;
@@ -134,6 +135,7 @@ class EventStore {
  private:
   using Origins = std::map<NodeId, Origin>;
   using Place = std::map<EventPosition, Held>::iterator;
+  // The sum of the events' hashes for one slot, from which its summary is taken.
   struct Sum {
     std::optional<std::uint64_t> slot;
     std::uint64_t value = 0;

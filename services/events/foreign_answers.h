@@ -20,11 +20,12 @@ class ForeignAnswers {
   // The query stays in this pool.
   ForeignAnswers() = default;
   // The query is forwarded. Without a known gateway, it lasts until its timeout.
-  explicit ForeignAnswers(std::set<Gateway> gateways) : awaited_(std::move(gateways)), is_blind_(awaited_.empty()) {}
+  explicit ForeignAnswers(std::set<Gateway> gateways)
+      : awaited_(std::move(gateways)), knows_no_gateway_(awaited_.empty()) {}
 
   void add_roster(const Gateway& from, const std::vector<std::string>& members) {
     awaited_.erase(from);
-    heard_.insert(from.first);
+    pools_heard_.insert(from.first);
     for (const std::string& member : members) {
       if (asked() < kMembersMax && !answered_.contains(key(from.first, member)))
         silent_.insert(key(from.first, member));
@@ -35,14 +36,14 @@ class ForeignAnswers {
     if (asked() < kMembersMax) answered_.insert(key(pool, member));
   }
 
-  bool is_done() const noexcept { return !is_blind_ && awaited_.empty() && silent_.empty(); }
+  bool is_done() const noexcept { return !knows_no_gateway_ && awaited_.empty() && silent_.empty(); }
   std::size_t asked() const noexcept { return answered_.size() + silent_.size(); }
   const std::set<std::string>& silent() const noexcept { return silent_; }  // each "POOL/MEMBER"
   // The pools of which no awaited gateway has sent a roster, each as "POOL/*".
   std::set<std::string> unheard() const {
     std::set<std::string> out;
     for (const Gateway& gateway : awaited_) {
-      if (!heard_.contains(gateway.first)) out.insert(key(gateway.first, "*"));
+      if (!pools_heard_.contains(gateway.first)) out.insert(key(gateway.first, "*"));
     }
     return out;
   }
@@ -50,10 +51,10 @@ class ForeignAnswers {
  private:
   static std::string key(const std::string& pool, const std::string& member) { return pool + "/" + member; }
 
-  std::set<Gateway> awaited_;
-  bool is_blind_ = false;
+  std::set<Gateway> awaited_;  // gateways that have sent no roster yet
+  bool knows_no_gateway_ = false;
   std::set<std::string> answered_, silent_;
-  std::set<std::string> heard_;  // of the accepted pools
+  std::set<std::string> pools_heard_;  // pools that have sent a roster; bounded by the accepted pools
 };
 
 }  // namespace quorumor

@@ -16,7 +16,7 @@ bool LargeEvents::complete(Delivery& delivery) {
   if (!delivery.zone.empty() && delivery.zone != s_.self->credential->credential.zone) return true;
   delivery.large = std::move(payload);
   if (!delivery.large) return false;
-  // The zone's name may have left no room for a small payload.
+  // A small payload travels by manifest if the zone's name leaves it no room. The application still gets it inline.
   if (!delivery.zone.empty() && delivery.manifest.size <= limits::kEventPayload) {
     delivery.payload = to_vector(bytes_of(delivery.large));
     delivery.large = nullptr;
@@ -32,7 +32,7 @@ Payload LargeEvents::await(const Delivery& delivery, const Manifest& manifest) {
   const bool is_for_own_zone = !delivery.zone.empty() && delivery.zone == s_.self->credential->credential.zone;
   if (Payload payload = payloads_.fetch(manifest, {key.origin, std::nullopt, held->until, is_for_own_zone}))
     return payload;
-  if (waiting_.empty()) look_at_ = s_.now + kLookEvery;
+  if (waiting_.empty()) recheck_at_ = s_.now + kRecheckEvery;
   waiting_.emplace(manifest.root, key);
   return nullptr;
 }
@@ -46,8 +46,8 @@ void LargeEvents::on_payload(const Digest& root) {
 }
 
 void LargeEvents::on_timer() {
-  if (waiting_.empty() || s_.now < look_at_) return;
-  look_at_ = s_.now + kLookEvery;
+  if (waiting_.empty() || s_.now < recheck_at_) return;
+  recheck_at_ = s_.now + kRecheckEvery;
   for (const auto& [root, key] : std::exchange(waiting_, {})) on_ready_(key);
 }
 

@@ -17,7 +17,7 @@ namespace quorumor {
 
 class LargeEvents {
  public:
-  static constexpr Duration kLookEvery = 2s;  // for events that have ended, and fetches that had no room
+  static constexpr Duration kRecheckEvery = 2s;  // for events that have ended, and fetches that had no room
 
   // `on_ready` gets a waiting event when its payload may be there, and calls `complete` again. It also gets a waiting
   // event that has ended, once.
@@ -32,7 +32,7 @@ class LargeEvents {
   // The same for any payload that the delivery depends on. Null while it is missing.
   Payload await(const Delivery& delivery, const Manifest& manifest);
   void on_timer();
-  std::optional<Instant> next_deadline() const { return waiting_.empty() ? std::nullopt : std::optional(look_at_); }
+  std::optional<Instant> next_deadline() const { return waiting_.empty() ? std::nullopt : std::optional(recheck_at_); }
 
  private:
   void on_payload(const Digest& root);
@@ -42,7 +42,7 @@ class LargeEvents {
   const EventStore& store_;
   std::function<void(const EventKey&)> on_ready_;
   std::set<std::pair<Digest, EventKey>> waiting_;  // by the payload's root
-  Instant look_at_;
+  Instant recheck_at_;
 };
 
 }  // namespace quorumor

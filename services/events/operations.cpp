@@ -79,7 +79,8 @@ std::optional<std::string> own_event_refusal(const EventGate& gate, std::string_
   return rule ? std::optional(allow_rule_name(*rule)) : std::nullopt;
 }
 
-// `before` waited just before the event was sent. If the event has left that list, it has completed its count.
+// `before` lists the events that waited for signers just before this one was sent. If an equal event waited then and
+// no longer does, this one has completed the count. If none waited then or waits now, this one is a repetition.
 api::SignerCount count_signers(const Services& services, const SendUserEvent& sent,
                                const std::vector<CosignedEvents::Waiting>& before) {
   const auto is_sent = [&](const CosignedEvents::Waiting& one) {

@@ -11,6 +11,7 @@ void Restarts::on_restart(const Member& member) {
   restarts_.own(member) = restart;
 }
 
+// The sequence of the former process's last event, if this node may still get events of that process; otherwise 0.
 Sequence Restarts::last_outstanding(const Member& member) const {
   constexpr Sequence kUnknown{std::numeric_limits<std::uint64_t>::max()};
   // An even earlier process may have events outstanding.

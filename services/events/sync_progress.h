@@ -4,6 +4,8 @@
 // The state begins at a start, a change of term or a resume. It ends after syncs with three different peers, or with
 // all, or one wait after the first sync. A resumed node may need no sync, so it waits for the first one only that long.
 //
+// One *wait* is EventSequencer::wait_max.
+//
 // "All" is judged at each use. A first peer that has just started may know no other member, so the state returns if
 // more members appear within the wait.
 #pragma once
@@ -61,8 +63,8 @@ class SyncProgress final : public Service {
 
   Needs<ReadsClock, ReadsConfig> s_;
   const Transitions& transitions_;
-  std::size_t under_way_ = 0;
-  UsesSyncs::List peers_;
+  std::size_t under_way_ = 0;  // the number of running syncs
+  UsesSyncs::List peers_;      // synced with since the state began
   Instant until_ = Instant::max();
 };
 

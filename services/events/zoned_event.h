@@ -1,5 +1,5 @@
 // An event for the members of one zone. It travels as an ordinary event with a reserved name, so all members store it
-// and pass it on, and its signature covers the zone. Only the zone's members fetch a large payload and deliver it.
+// and pass it on, and its signature covers the zone. Only the zone's members deliver it.
 //
 //   zone str8 | name str8 | 0 | payload
 //   zone str8 | name str8 | 1 | manifest
