@@ -12,8 +12,8 @@ struct AddSeeds {
   void apply(const Services& services) const;
 };
 
-// Replaces the seeds that come from names: `endpoints` is what all names resolve to now, with a fair share for each
-// name; `news` is what is new (node/io/dns/seed_resolver.h).
+// Replaces the seeds that come from DNS: `endpoints` is what all names resolve to now, with a fair share for each
+// name; `news` is the newly found addresses (node/io/dns/seed_resolver.h).
 struct SetNamedSeeds {
   std::span<const Endpoint> endpoints, news;
   void apply(const Services& services) const;
@@ -23,7 +23,7 @@ struct SetNamedSeeds {
 enum class NoSync : std::uint8_t { ending, not_joined, itself, unknown, evicted, no_address, busy };
 const char* to_string(NoSync why) noexcept;  // one phrase for a person
 
-// Begins a sync with this member, whenever the last one was. ReadSyncs reports it under `stream` once it is over.
+// Begins a sync with this member, however recent the last one. ReadSyncs reports it under `stream` once it is over.
 struct BeginSync {
   NodeId member;
   StreamId& stream;

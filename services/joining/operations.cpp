@@ -39,11 +39,11 @@ RouteAnswer GetSyncs::serve(const RouteContext& context) {
 std::string syncs_json(const std::deque<SyncReport>& syncs, Instant now) {
   api::Syncs out;
   for (auto sync = syncs.rbegin(); sync != syncs.rend(); ++sync) {
-    const bool is_met = sync->peer != NodeId{};
+    const bool is_authenticated = sync->peer != NodeId{};
     out.syncs.push_back({{.stream = api::U64(sync->stream),
                           .cause = to_string(sync->cause),
-                          .member = api::only_if(is_met, sync->name),
-                          .id = api::only_if(is_met, to_hex(sync->peer)),
+                          .member = api::only_if(is_authenticated, sync->name),
+                          .id = api::only_if(is_authenticated, to_hex(sync->peer)),
                           .address = sync->endpoint.to_string(),
                           .ago_ms = api::to_ms(now - sync->ended),
                           .took_ms = api::to_ms(sync->ended - sync->began),

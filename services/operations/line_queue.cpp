@@ -53,14 +53,14 @@ void LineQueue::push(Line line) {
   lines_.push_back(std::move(line));
 }
 
-std::string LineQueue::take(std::size_t most) {
-  const std::size_t piece_most = (most / 3 + 1) * 3;  // so that base64 has no padding between pieces
+std::string LineQueue::take(std::size_t size_hint) {
+  const std::size_t piece_max = (size_hint / 3 + 1) * 3;  // so that base64 has no padding between pieces
   std::string out;
-  while (!lines_.empty() && out.size() < most) {
+  while (!lines_.empty() && out.size() < size_hint) {
     const Line& line = lines_.front();
     if (taken_ == 0) out += line.head;
     const Bytes rest = bytes_of(line.payload).subspan(taken_);
-    const Bytes piece = rest.first(std::min(rest.size(), piece_most));
+    const Bytes piece = rest.first(std::min(rest.size(), piece_max));
     if (line.is_text) {
       append_escaped(out, as_text(piece));
     } else {

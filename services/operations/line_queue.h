@@ -27,8 +27,8 @@ class LineQueue {
   // From now on at most `more` bytes may wait in addition to those that wait now.
   void limit_growth(std::size_t more) noexcept { limit_ = waiting_ + more; }
 
-  // The next bytes, each line with its newline; about `most` of them, or none if none wait.
-  std::string take(std::size_t most);
+  // The next bytes, each line with its newline; about `size_hint` of them, or none if none wait.
+  std::string take(std::size_t size_hint);
   bool is_empty() const noexcept { return lines_.empty(); }
   bool is_over() const noexcept { return is_over_; }  // no line will be added
   bool has_overflowed() const noexcept { return has_overflowed_; }

@@ -20,7 +20,7 @@
 //
 //   Fallible<void> set_up(const Services&) const;         runs first, in a call of its own, so that its writes are done
 //                                                         before the operation; its changes stay after an error
-//   std::string if_dropped() const;                       begins the note if a deferred call fails and has no sink
+//   std::string if_dropped() const;                       begins the warning if a deferred call fails without a sink
 #pragma once
 
 #include "base/failure.h"
@@ -58,7 +58,8 @@ struct OperationInfo {
   std::string_view content_type = "application/json";
   Wait wait = Wait::nothing;
   std::string_view form{};  // replaces the errors about a body's keys and types
-  // Begins the error if a write with before_sending fails in the call, and says what holds then. Empty: no error.
+  // The first words of the error message if a write that must precede sending (Persist::before_sending) fails in the
+  // call. They say what has taken effect. If this is empty, such a failure is not an error.
   std::string_view without_disk{};
   // A driver reports success only when this file is on disk. If that write fails, `without_disk` begins the error.
   std::optional<Persist::What> awaited_file{};
@@ -93,7 +94,7 @@ Fallible<NoResult> apply_command(const Command& command, const Services& service
   return NoResult{};
 }
 
-// An operation that changes something, without its type.
+// An operation that changes something, with its type erased so that a driver can queue it.
 class AnyOperation {
  public:
   template <class Operation>

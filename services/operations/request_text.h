@@ -40,7 +40,7 @@ const char* type_rule(std::string_view name, const boost::json::value& given) {
   return api::IsKeyed<T> && !given.is_object() ? "must be an object" : "must have lists of strings";
 }
 
-// Fails with one of the two messages. Without `wrong_type`, the message names the field.
+// `unknown_key` and `wrong_type` are the error messages. If `wrong_type` is empty, the message names the field.
 template <class Body>
 Fallible<Body> parse_body(std::string_view body, const std::string& unknown_key, const std::string& wrong_type = {}) {
   BOOST_OUTCOME_TRY(const boost::json::object object, parse_body_object(body));

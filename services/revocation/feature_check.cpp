@@ -31,7 +31,8 @@ Fallible<void> check_members_support(const RouteContext& context, Bytes order) {
   const Stats stats = context.stats();
   const Features added = decoded.value().features & ~stats.features;
   if (added == 0) return success();
-  if (stats.joined && !is_protocol(added) && !has_all(stats.features, kProtocol2)) return success();  // refused too
+  // `enable` also refuses any other feature before protocol 2.
+  if (stats.joined && !is_protocol(added) && !has_all(stats.features, kProtocol2)) return success();
   if (!stats.joined)
     return fail(ErrorCode::not_joined,
                 "this node has not joined, so it cannot check the members' versions; use another node");

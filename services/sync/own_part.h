@@ -1,6 +1,6 @@
 // Builds this side's part of a session, one chunk at a time (docs/protocol/sync.md, "Turns"). The order is revocations,
 // ring, members, differences, accusations, events. So the peer knows the revoked members before it gets the ring's
-// keys, and each accuser before its accusations.
+// keys, and each accuser before its accusations. README.md defines the terms.
 #pragma once
 
 #include "base/gcra.h"
@@ -16,7 +16,7 @@ namespace quorumor {
 // What a session has found out about the differences between its two sides.
 struct Comparison {
   // By this value two sides compare their live events. The key is the session's, so nobody can sign two events that
-  // have the same.
+  // have the same digest.
   std::uint64_t event_digest(Bytes record) const { return siphash(tree_key, record); }
   // Accusations are compared in the same list as events, where older releases ignore them. The first digest says "I
   // hold this accusation of the subject", and the second "I hold a death quorum against its present claim".
@@ -24,7 +24,7 @@ struct Comparison {
   std::uint64_t quorum_digest(const Member& subject) const;
 
   std::optional<Reconciliation> differences;  // set once either side describes its tree
-  DigestTree::Key tree_key{};                 // set then
+  DigestTree::Key tree_key{};                 // set together with `differences`
   std::vector<std::uint64_t> peer_events;     // the digests of the peer's live events and accusations
   bool is_peer_told = false;                  // the peer has told all that this side lacks, as far as it knows
 };
@@ -55,6 +55,7 @@ class OwnPart {
   bool describe(ByteVector& out, std::size_t& size);
   void list_accusations(std::vector<std::uint64_t>& digests) const;
   bool peer_holds(std::uint64_t digest) const;
+  // Collects the accusations and events that end this part.
   void sum_up();
   void add_accusations(StreamMessage& chunk, std::size_t& size);
   void add_events(StreamMessage& chunk, std::size_t size);
@@ -69,17 +70,17 @@ class OwnPart {
   std::size_t verdicts_told_ = 0, members_told_ = 0;
   bool is_ring_told_ = false;
   bool is_hybrid_ = false;
-  std::vector<std::uint64_t>
-      renewed_;  // members with a credential that no leaf covers yet; prefixes of ids, last first
-  std::vector<std::uint64_t> members_;  // likewise
-  bool describes_ = false;              // this turn describes branches: the peer may still turn out to lack members
-  bool asks_ = false;                   // this turn needs an answer
+  // The members that are still to be sent, as prefixes of their ids. The next one is at the back.
+  std::vector<std::uint64_t> renewed_;  // those with a credential that no leaf covers yet
+  std::vector<std::uint64_t> members_;
+  bool describes_ = false;  // this turn describes branches: the peer may still turn out to lack members
+  bool asks_ = false;       // this turn needs an answer
   std::optional<std::vector<std::uint64_t>> unlisted_;  // digests that the peer is yet to be shown
   bool is_summed_up_ = false;                           // accusations and events are being told, or have been
-  std::vector<NodeId> accused_;
-  std::set<std::uint64_t> accusations_told_;  // by digest of the record; no more than the table holds
-  std::vector<EventKey> events_;              // last first
-  std::set<NodeId> origins_;                  // whose events have been sent, after a credential if necessary
+  std::vector<NodeId> accused_;                         // the subjects whose accusations are still to be sent
+  std::set<std::uint64_t> accusations_told_;            // by digest of the record; no more than the table holds
+  std::vector<EventKey> events_;                        // still to be sent; the next one is at the back
+  std::set<NodeId> origins_;                            // whose events have been sent, after a credential if necessary
 };
 
 // Appends the answer to a probe: this side's belief of the client, so that a client that is wrong about itself hears
