@@ -20,13 +20,13 @@ bool is_carrier_only(const Message& message) noexcept {
 
 }  // namespace
 
-void Pacer::Mirror::follow(Instant now, const Crowd& crowd, const MemberTable& table) {
+void Pacer::Mirror::resize(Instant now, const Crowd& crowd, const MemberTable& table) {
   const Rate rate = budget_->rate(crowd);
-  const int shares = is_half_ ? 2 : 1;
+  const int shares = is_bulk_ ? 2 : 1;
   const Credit capacity_before = capacity_;
-  capacity_ = std::max(kMessage, kMessage * rate.burst() * 3 / 4 / shares);
+  capacity_ = std::max(kMessage, kMessage * rate.burst() * 3 / 4 / shares);  // 75 % of the burst
   if (capacity_ < capacity_before) limit_debts(now, table);
-  const Duration refill_time = rate.time_of(1) * shares * 5 / 4;
+  const Duration refill_time = rate.time_of(1) * shares * 5 / 4;  // 80 % of the rate
   if (refill_time == refill_time_) return;
   if (refill_time_ != Duration::zero()) counted_ = earned(now);
   counted_at_ = now;
@@ -35,17 +35,17 @@ void Pacer::Mirror::follow(Instant now, const Crowd& crowd, const MemberTable& t
 
 // The burst has shrunk, and a receiver counts no more than the new one.
 void Pacer::Mirror::limit_debts(Instant now, const MemberTable& table) {
-  if (earned(now) < capacity_ / 3 - capacity_) restart(now);
+  if (earned(now) < -debt_at_restart()) restart(now);
   const Credit empty = earned(now) + capacity_;
   for (const Member* const member : table.all()) {
     if (spent_[*member] > empty) spent_.own(*member) = empty;
   }
 }
 
-// A third of the mirror is 25 % of the budget's burst.
+// A negative total puts all buckets in debt at once.
 void Pacer::Mirror::restart(Instant at) noexcept {
   counted_at_ = at;
-  counted_ = capacity_ / 3 - capacity_;
+  counted_ = -debt_at_restart();
 }
 
 // Whole messages are counted apart, to avoid an overflow.
@@ -79,7 +79,7 @@ const Budget* Pacer::budget_of(MessageKind kind) const noexcept {
 }
 
 // Counting the members that are gone takes a pass over them, so the crowd shrinks only once in a period.
-void Pacer::follow_crowd() {
+void Pacer::update_crowd() {
   Crowd crowd = s_.quotas.crowd();
   if (s_.now >= recount_at_) {
     recount_at_ = s_.now + crowd.period;
@@ -90,15 +90,15 @@ void Pacer::follow_crowd() {
   crowd.live = std::max(crowd_.live, crowd.live + gone_lately_ + kMembersUnheardOf);
   if (crowd.live == crowd_.live && crowd.event_rate == crowd_.event_rate) return;
   crowd_ = crowd;
-  for (Mirror& mirror : mirrors_) mirror.follow(s_.now, crowd_, s_.table);
+  for (Mirror& mirror : mirrors_) mirror.resize(s_.now, crowd_, s_.table);
 }
 
-Pacer::Mirror& Pacer::mirror_of(const Budget& budget, bool is_half) {
+Pacer::Mirror& Pacer::mirror_of(const Budget& budget, bool is_bulk) {
   for (Mirror& mirror : mirrors_) {
-    if (mirror.stands_for(budget, is_half)) return mirror;
+    if (mirror.stands_for(budget, is_bulk)) return mirror;
   }
-  Mirror& made = mirrors_.emplace_front(s_.table, budget, is_half);
-  made.follow(s_.now, crowd_, s_.table);
+  Mirror& made = mirrors_.emplace_front(s_.table, budget, is_bulk);
+  made.resize(s_.now, crowd_, s_.table);
   if (restarted_at_) made.restart(*restarted_at_);
   return made;
 }
@@ -111,7 +111,7 @@ void Pacer::assume_earlier_process() noexcept {
 Instant Pacer::ready_at(const Member& to, MessageKind kind, SendPriority priority) {
   Instant ready = s_.now;
   if (priority == SendPriority::probe || s_.quotas.is_lifted()) return ready;
-  follow_crowd();
+  update_crowd();
   const bool keeps_reserve = priority != SendPriority::normal;
   const bool keeps_frames_reserve = keeps_reserve && priority != SendPriority::reply;
   if (is_service_kind(kind) || kind == MessageKind::answer)
@@ -127,7 +127,7 @@ bool Pacer::holds_back(const Member& to, const Message& message, SendPriority pr
 }
 
 void Pacer::on_sent(const Member& to, const Message& message, SendPriority priority) {
-  follow_crowd();
+  update_crowd();
   mirror_of(membership_budget(Channel::frames)).charge(s_.now, to);
   const Budget* const budget = is_carrier_only(message) ? nullptr : budget_of(message.kind);
   if (budget == nullptr) return;

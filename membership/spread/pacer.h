@@ -40,7 +40,7 @@ enum class SendPriority : std::uint8_t {
 
 class Pacer {
  public:
-  static constexpr std::size_t kMembersUnheardOf = 2;
+  static constexpr std::size_t kMembersUnheardOf = 2;  // newcomers that a receiver may know before this node does
 
   using Needs = quorumor::Needs<ReadsClock, ReadsTable, ReadsQuotas, ReadsServices>;
 
@@ -58,17 +58,19 @@ class Pacer {
 
  private:
   // The buckets of one budget at all members. They count messages and not time, as a Gcra would, so that their content
-  // keeps its meaning when the budget's rate changes.
+  // keeps its meaning when the budget's rate changes. All buckets share one rising total, `earned`. A bucket's
+  // *debt*, which it lacks to be full, is its `spent_` minus that total. So refilling touches no bucket.
   class Mirror {
    public:
-    // `is_half`: the mirror of bulk messages.
-    Mirror(const MemberTable& table, const Budget& budget, bool is_half)
-        : budget_(&budget), is_half_(is_half), spent_(table) {}
+    // `is_bulk`: an extra mirror for bulk messages, with half of the rate and the burst.
+    Mirror(const MemberTable& table, const Budget& budget, bool is_bulk)
+        : budget_(&budget), is_bulk_(is_bulk), spent_(table) {}
 
-    bool stands_for(const Budget& budget, bool is_half) const noexcept {
-      return budget_ == &budget && is_half_ == is_half;
+    bool stands_for(const Budget& budget, bool is_bulk) const noexcept {
+      return budget_ == &budget && is_bulk_ == is_bulk;
     }
-    void follow(Instant now, const Crowd& crowd, const MemberTable& table);
+    // Adopts the budget's rate and burst for this crowd: the cluster's size and event rate.
+    void resize(Instant now, const Crowd& crowd, const MemberTable& table);
     void restart(Instant at) noexcept;
     Instant ready_at(Instant now, const Member& to, bool keeps_reserve) const noexcept;
     void charge(Instant now, const Member& to);
@@ -77,12 +79,14 @@ class Pacer {
     using Credit = std::int64_t;  // in thousandths of a message
     static constexpr Credit kMessage = 1000;
 
+    // A new process begins with a third of the mirror, which is 25 % of the budget's burst.
+    Credit debt_at_restart() const noexcept { return capacity_ - capacity_ / 3; }
     void limit_debts(Instant now, const MemberTable& table);
     Credit earned(Instant now) const noexcept;
 
     const Budget* budget_;
-    bool is_half_;
-    Duration refill_time_{};  // of one message; zero until the first `follow`
+    bool is_bulk_;
+    Duration refill_time_{};  // of one message; zero until the first `resize`
     Credit capacity_ = 0;
     Instant counted_at_;
     Credit counted_ = 0;       // what each bucket had earned at `counted_at_`
@@ -90,8 +94,8 @@ class Pacer {
   };
 
   const Budget* budget_of(MessageKind kind) const noexcept;
-  Mirror& mirror_of(const Budget& budget, bool is_half = false);
-  void follow_crowd();
+  Mirror& mirror_of(const Budget& budget, bool is_bulk = false);
+  void update_crowd();
 
   Needs s_;
   Crowd crowd_;                  // the largest that a receiver may assume

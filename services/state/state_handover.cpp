@@ -40,22 +40,24 @@ void StateHandover::on_request(const Member& peer, const StateRequest& request) 
   ++counters_["state_pulls"];
 }
 
-bool StateHandover::is_crowded() const {
+bool StateHandover::is_inbound_full() const {
   const Channels& channels = s_.services.channels();
-  const std::size_t share = std::max<std::size_t>(1, s_.config.streams_max / 4);
+  const std::size_t inbound_max = std::max<std::size_t>(1, s_.config.streams_max / 4);
   const auto has_dialled = [&channels](const Member* member) {
     const Connection* const connection = channels.connection_to(member->id());
     return connection != nullptr && connection->is_inbound();
   };
-  return channels.size() >= share && std::cmp_greater_equal(std::ranges::count_if(s_.table.all(), has_dialled), share);
+  return channels.size() >= inbound_max &&
+         std::cmp_greater_equal(std::ranges::count_if(s_.table.all(), has_dialled), inbound_max);
 }
 
 void StateHandover::on_probe_acked(const Member& member) {
-  if (!holds_newest(member) && is_crowded()) offer(member);
+  if (!holds_newest(member) && is_inbound_full()) offer(member);
 }
 
-// A node that is alone has nobody to wait for, and its state is on its disk. The results of checks end with the leave.
+// A node that is alone has nobody to wait for, and its state is on its disk.
 bool StateHandover::is_unconfirmed() const noexcept {
+  // A state with only the results of health checks needs no handover, because they end with the leave.
   if (own_.has_checks() && own_.accepted().last() == 0) return false;
   const bool is_unsigned = own_.needs_head() || own_.accepted().last() != own_.image().last();
   if (!is_unsigned && store_.find(s_.id()) == nullptr) return false;
@@ -68,7 +70,7 @@ bool StateHandover::is_unconfirmed() const noexcept {
 void StateHandover::report() {
   if (!is_unconfirmed()) return;
   // When all members stop together, none confirms again what it already holds.
-  const auto has_held = [this](const Member* m) { return peers_[*m].held_tag == store_.rank(s_.id()).tag_low; };
+  const auto has_held = [this](const Member* m) { return holds_newest(*m); };
   const bool is_signed = !own_.needs_head() && own_.accepted().last() == own_.image().last();
   if (is_signed && std::ranges::any_of(s_.table.all(), has_held)) return;
   ++counters_["state_not_handed_over"];

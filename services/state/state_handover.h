@@ -1,4 +1,5 @@
-// Brings this node's newest state to other members when they cannot be left to pull it.
+// Brings this node's newest state to other members before a leave, or when they cannot dial this node to pull it.
+// member_state.h defines the terms. A head's *tag* is a part of its hash (StateRank).
 //
 //  * An offer is a request for this node's own head. The answer shows whether the member holds that head, and a member
 //    that lacks it pulls it over the same connection.
@@ -17,7 +18,7 @@ namespace quorumor {
 
 class StateHandover {
  public:
-  static constexpr Rate kOffers{1, 2s, 2};  // followed from one member
+  static constexpr Rate kOffers{1, 2s, 2};  // offers of one member that cause a pull
 
   StateHandover(const ServiceHost& host, const StateStore& store, const OwnState& own, StateRequests& requests)
       : s_(host), counters_(host.own_counters), store_(store), own_(own), requests_(requests) {}
@@ -33,7 +34,9 @@ class StateHandover {
   void on_probe_acked(const Member& member);
 
   void offer(const Member& peer);
+  // True while a leave should wait for another member to confirm the newest state.
   bool is_unconfirmed() const noexcept;
+  // Warns the operator if this node leaves with a state that no other member is known to hold.
   void report();
 
  private:
@@ -41,13 +44,13 @@ class StateHandover {
       quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsTable, ReadsLeaving, UsesOutputs, UsesServices>;
   struct Peer {
     Gcra offers;
-    std::uint64_t held_tag = 0;  // of this node's head
+    std::uint64_t held_tag = 0;  // of this node's head that the peer holds; 0 if none is known
   };
 
   bool holds_newest(const Member& member) const noexcept {
     return peers_[member].held_tag == store_.rank(s_.id()).tag_low;
   }
-  bool is_crowded() const;
+  bool is_inbound_full() const;
 
   Needs s_;
   StateCounters counters_;

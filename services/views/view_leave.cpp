@@ -25,7 +25,8 @@ void ViewLeave::on_reply(const Member& sender, const ViewNumber& held, const Vie
     confirmations_.on_confirmed(sender.id());
 }
 
-bool ViewLeave::lacks_answers() const {
+// A former voter needs f + 1 confirmations, so that one is honest. A node that may still be added needs a quorum.
+bool ViewLeave::lacks_confirmations() const {
   const auto is_other_staying = [this](const ViewVoter& voter) {
     return voter.id != s_.id() && is_staying(s_.table.find(voter.id));
   };
@@ -40,17 +41,19 @@ bool ViewLeave::is_needed(const Situation& situation) const {
   if (!is_going()) return false;
   if (situation.in_touch && situation.is_deciding) return true;
   // Voters that are out of reach may return at any moment, and complete a change that adds this node.
-  if (!is_listed_voter()) return lacks_answers();
+  if (!is_listed_voter()) return lacks_confirmations();
   const auto is_other_staying = [this](const Member* member) { return member != s_.self && is_staying(member); };
   return situation.in_touch && std::ranges::any_of(s_.table.all(), is_other_staying);
 }
 
-bool ViewLeave::is_relieved() const { return is_retiring_ && has_begun() && !is_listed_voter() && !lacks_answers(); }
+bool ViewLeave::is_relieved() const {
+  return is_retiring_ && has_begun() && !is_listed_voter() && !lacks_confirmations();
+}
 
 // Named voters keep their vote by design.
 void ViewLeave::warn_if_still_voter() {
   if (view_->voting == Voting::named || s_.table.size() == 1) return;
-  if (!is_listed_voter() && (was_voter_ || !lacks_answers())) return;
+  if (!is_listed_voter() && (was_voter_ || !lacks_confirmations())) return;
   const char* const what = is_listed_voter()
                                ? "this node could not hand over its vote, and is still a voter of view "
                                : "no quorum has answered this node's leave, so it may get a vote after view ";

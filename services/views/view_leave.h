@@ -1,4 +1,5 @@
-// Keeps a node that leaves or retires running until the views no longer need it.
+// Keeps a node that leaves or retires running until the views no longer need it. To *retire* is to give up the
+// vote. views.h defines the other terms.
 //
 //  * A voter in the view's member list stays while others do, because they need its vote to remove it or to add a
 //    successor. Any voter stays while it is part of an undecided change.
@@ -6,8 +7,8 @@
 //  * A node that may be about to become a voter stays until a quorum has answered its leave. A voter does not answer
 //    while an undecided change adds the node, and supports no such change afterwards.
 //
-// Both count replies by the rule of membership/parts/leave_confirmations.h, for which each new view is a change.
-// A voter without a quorum in reach does not wait. A leave ends after `leave_linger` in any case.
+// The last two count replies by the rule of membership/parts/leave_confirmations.h, for which each new view is a
+// change. A voter without a quorum in reach does not wait. A leave ends after `leave_linger` in any case.
 #pragma once
 
 #include "membership/parts/leave_confirmations.h"
@@ -18,7 +19,7 @@ namespace quorumor {
 class ViewLeave {
  public:
   struct Situation {
-    bool in_touch = false;
+    bool in_touch = false;     // this node can reach a quorum of the voters
     bool is_deciding = false;  // this node has voted on a change that is still open
   };
 
@@ -41,13 +42,15 @@ class ViewLeave {
 
  private:
   bool is_listed_voter() const;
-  bool lacks_answers() const;
+  bool lacks_confirmations() const;
 
   Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsTable, ReadsLeaving, UsesOutputs> s_;
   const ViewPtr& view_;
   ViewOutbox& outbox_;
-  bool is_retiring_ = false, has_begun_ = false, was_voter_ = false;
-  Instant ask_at_;
+  bool is_retiring_ = false;
+  bool has_begun_ = false;            // `advance` has seen the leave or the retirement
+  bool was_voter_ = false;            // is_listed_voter() has been true since then
+  Instant ask_at_;                    // when the voters get the next check
   LeaveConfirmations confirmations_;  // of voters that hold a view without this node
 };
 

@@ -6,6 +6,9 @@
 namespace quorumor {
 namespace {
 
+// Between introductions to a member without a proven address, which may not know this node yet.
+constexpr Duration kViewIntroductionPause = 10s;
+
 // A check without a reply counts towards its member's removal, so it must go. The replies to a backlog of checks must
 // leave room for votes.
 SendPriority priority_of_view_message(const ViewMessage& message) {
@@ -56,7 +59,8 @@ void ViewOutbox::transmit(const Queued& queued) {
   Sender::Options options = Sender::bare(queued.priority.value_or(SendPriority::normal));
   options.is_paced = queued.priority.has_value();
   const Contact& contact = s_.contacts[*to];
-  options.introduce = !contact.proven && (!contact.introduced_at || s_.now >= *contact.introduced_at + 10s);
+  options.introduce =
+      !contact.proven && (!contact.introduced_at || s_.now >= *contact.introduced_at + kViewIntroductionPause);
   // Voters need the signed leave sooner than gossip brings it.
   options.with_own_core = s_.leaving || has_retired(*s_.self);
   if (sender_.send(*to, message, options)) counters_["view_bytes_out"] += queued.bytes->size();
