@@ -24,7 +24,9 @@ class Agreed final : public QuorumChecker {
     const bool is_twice = std::adjacent_find(signers.begin(), signers.end()) != signers.end();
     const bool has_honest = std::any_of(signers.begin(), signers.end(), [&](const std::string& name) {
       for (World::Index i = 0; i < stage.world.size(); ++i) {
-        if (stage.cast.is_honest(i) && stage.world.credential(i).credential.name == name) return true;
+        // A signer that has lost its name to a replacement is listed by its id.
+        const bool is_signer = name == stage.world.credential(i).credential.name || name == to_hex(stage.world.id(i));
+        if (is_signer && stage.cast.is_honest(i)) return true;
       }
       return false;
     });
