@@ -199,8 +199,8 @@ class BasicAsioNode {
         open->fail(error, CallInfo::Status::not_sent);
       }
     };
-    using Signature = typename asio_detail::Signature<T>::Type;
-    return boost::asio::async_initiate<Token, Signature>(std::move(initiation), token, std::move(begin));
+    using HandlerSignature = typename asio_detail::Signature<T>::Type;
+    return boost::asio::async_initiate<Token, HandlerSignature>(std::move(initiation), token, std::move(begin));
   }
 
   // The same for `method` with copies of these arguments.
@@ -218,7 +218,7 @@ class BasicAsioNode {
   using Timeout = std::chrono::milliseconds;
 
   // Starts a node, and throws as Node::start does. It sets NodeOptions::polled and Callbacks::on_ready itself. A test
-  // passes the `start` of a simulated cluster.
+  // may pass a `start` that returns a test double.
   BasicAsioNode(const Executor& executor, NodeOptions options, Callbacks callbacks = {},
                 const Start& start = &Node::start)
       : dispatcher_(std::make_shared<asio_detail::Dispatcher<Executor>>(executor)) {

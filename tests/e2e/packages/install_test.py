@@ -89,7 +89,7 @@ def admit(quorumor, folder, name, *roles):
 def check_headers(prefix):
     """A program includes nothing of ours but include/quorumor."""
     headers = sorted(str(p.relative_to(prefix)) for p in prefix.rglob("*.h"))
-    if headers != [f"include/quorumor/{name}.h" for name in ("error_code", "fuzz", "node", "quorumor", "version")]:
+    if headers != sorted(str(p.relative_to(SOURCE)) for p in SOURCE.glob("include/quorumor/*.h")):
         raise Failed(f"unexpected headers installed: {headers}")
 
 
@@ -101,6 +101,15 @@ def check_page(quorumor, node):
                   env=dict(os.environ, PATH=f"{quorumor.parent}:{os.environ['PATH']}"))
     if not documents.same(block.shown, printed):
         raise Failed(f"{page}:{block.line} shows\n{block.shown}but this is printed:\n{printed}")
+
+
+def check_simulation(prefix, tool, folder):
+    """The first example of the page, in place of the cache's test."""
+    source = shutil.copytree(SOURCE / "examples" / "cache", folder / "simulation")
+    (source / "test.cpp").write_text(documents.read("docs/library/simulation.md").split("```cpp\n")[1].split("```")[0])
+    run("cmake", *tool, "-S", source, "-B", source / "build", f"-DCMAKE_PREFIX_PATH={prefix}")
+    run("cmake", "--build", source / "build", "--target", "cache_test")
+    run(source / "build" / "cache_test")
 
 
 def check_first_example(prefix, tool, folder):
@@ -173,6 +182,7 @@ def main():
             run("cmake", "--build", folder / name)
         run(prefix / "bin" / "quorumor", "--version")
         check_first_example(prefix, tool, folder)
+        check_simulation(prefix, tool, folder)
         check_cluster(folder / "embed" / "embed", prefix / "bin" / "quorumor", folder)
         if shutil.which("clang++"):  # scripts/test --ci installs it
             run("cmake", *tool, "-S", SOURCE / "examples" / "fuzz", "-B", folder / "fuzz", f"-DCMAKE_PREFIX_PATH={prefix}",
