@@ -2,6 +2,8 @@
 #include "sim/run/swarm_draws.h"
 #include "sim/world/world.h"
 
+#include <algorithm>
+
 namespace quorumor::sim {
 namespace {
 
@@ -48,6 +50,14 @@ void draw_starved_mass_loss(Draws& draw, Scenario& s) {
   add_at(s, Action::What::crash, random_members(lost), at);
 }
 
+// A round trip above the probe timeout is a fault like packet loss: it causes further pings at any load.
+void limit_delay(LinkProfile& network, Duration one_way_max) {
+  if (!network.latency) return;
+  Duration& latency_max = network.latency->most;
+  latency_max = std::min<Duration>(latency_max, one_way_max - 1ms);  // a reordering needs some delay
+  if (network.reorder_delay) network.reorder_delay = std::min(*network.reorder_delay, one_way_max - latency_max);
+}
+
 }  // namespace
 
 void draw_starvation(std::uint64_t seed, Scenario& s) {
@@ -65,6 +75,7 @@ bool has_small_host(std::uint64_t seed) { return Draws(seed, "swarm has small ho
 void draw_small_host(std::uint64_t seed, std::size_t nodes_most, Scenario& s) {
   Draws draw(seed, "swarm small host");
   s.network.loss_ppm.reset();
+  limit_delay(s.network, s.cluster.config.probe_timeout / 2);
   s.cluster.links_active = 0;
   s.cluster.joins_by = 3;
   if (draw.chance(50)) return draw_starved_growth(draw, s);
