@@ -62,13 +62,14 @@ void NodeCore::Impl::begin(Instant now) {
 // This process did not run when it should have: it was stopped, or its machine was. What it did not hear meanwhile
 // waits in its sockets, so nothing is concluded from it: probes are forgotten, windows start again.
 // The probes of an overloaded node outwait its stalls instead. If each stall ended them, it would detect no crash.
+// It also keeps the nacks that it owes as a relay. Without them, the last probes of others would all be extended.
 void NodeCore::Impl::on_gap(Duration delay) {
   ++state.counters.gaps;
   state.services.get<SyncProgress>().on_stall(delay);
   if (delay >= state.services.get<Overload>().patience()) return forget_silence();
   each(*this, []<class Machine>(Machine& m) {
-    constexpr bool kDetects =
-        std::is_same_v<Machine, Probes> || std::is_same_v<Machine, Watch> || std::is_same_v<Machine, Transitions>;
+    constexpr bool kDetects = std::is_same_v<Machine, Probes> || std::is_same_v<Machine, Relayer> ||
+                              std::is_same_v<Machine, Watch> || std::is_same_v<Machine, Transitions>;
     if constexpr (!kDetects && requires { m.on_gap(); }) m.on_gap();
   });
 }

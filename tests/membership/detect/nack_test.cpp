@@ -1,4 +1,5 @@
 // A relay's side of an indirect probe: whom it tells that no answer came, and when.
+#include "membership/spread/overload.h"
 #include "support/labs/detector_lab.h"
 
 #include <functional>
@@ -50,6 +51,16 @@ TEST_CASE("nack: an answer that was passed on in time leaves nothing to say; ano
   std::set<std::uint64_t> sequences;
   for (const Heard& h : nacks) sequences.insert(h.sequence.value);
   CHECK(sequences == std::set<std::uint64_t>{78, 79});
+}
+
+TEST_CASE("nack: an overloaded relay still sends it after a stall") {
+  NackLab lab;
+  for (int stall = 0; stall < 2; ++stall) lab.impl.state.services.get<Overload>().on_late(1s);
+  lab.ask(1, 3, 78);
+  lab.f.advance(2s);
+  lab.pass(1s);
+  CHECK(lab.counters().gaps == 1);
+  CHECK(lab.said(MessageKind::nack).size() == 1);
 }
 
 TEST_CASE("nack: after a gap nothing is awaited any more") {
