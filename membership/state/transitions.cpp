@@ -208,7 +208,8 @@ void Transitions::plan(Member& member, const Tally& tally) {
     if (d.probe_at < s_.now) d.probe_at = s_.now;
     if (tally.condemned) timers_.push({d.probe_at, member.id()});
   }
-  timers_.push({std::max(d.until, s_.now), member.id()});
+  // Nothing is due for an Unreachable member until a quorum accuses it.
+  if (member.state == MemberState::suspect || tally.condemned) timers_.push({std::max(d.until, s_.now), member.id()});
   step(member, &tally);
 }
 
@@ -271,7 +272,7 @@ void Transitions::end_window(Member& member, const Tally& tally) {
     // As long as it is accused by enough, probe again.
     d.probe = LastProbe::none;
     d.probe_at = d.until = s_.now + window_min();
-    timers_.push({d.probe_at, member.id()});
+    if (tally.condemned) timers_.push({d.probe_at, member.id()});
   }
 }
 
@@ -384,11 +385,16 @@ void Transitions::set(Member& member, MemberState state, const std::string& reas
 }
 
 void Transitions::on_timer() {
-  while (!timers_.empty() && timers_.top().at <= s_.now) {
-    const Timer due = timers_.top();
+  while (!timers_.empty()) {
+    const Timer next = timers_.top();
+    Member* const member = s_.table.find(next.id);
+    const Doubt* const d = member != nullptr ? doubt(*member) : nullptr;
+    const bool is_due = next.at <= s_.now;
+    // Each accusation that shortens a window leaves a stale timer, which must not wake the process.
+    const bool is_stale = d == nullptr || (next.at != d->until && next.at != d->probe_at);
+    if (!is_due && !is_stale) return;
     timers_.pop();
-    Member* member = s_.table.find(due.id);
-    if (member != nullptr && doubt(*member) != nullptr) step(*member);
+    if (is_due && d != nullptr) step(*member);
   }
 }
 

@@ -141,7 +141,7 @@ class Transitions {
   Causes causes_{s_};
   PerMember<std::unique_ptr<Doubt>> doubts_{s_.table};  // from Suspect on, until the core moves
   PerMember<std::vector<Transition>> history_{s_.table};
-  std::priority_queue<Timer> timers_;  // stale ones are dropped when they are due
+  std::priority_queue<Timer> timers_;  // stale ones are dropped when they reach the top
   mutable std::vector<NodeId> muted_;  // scratch
   UsesSyncs::List confirmed_by_;
   std::uint64_t recoveries_ = 0;
