@@ -1,17 +1,12 @@
 #include "membership/detect/accuser.h"
 
 #include "membership/parts/budgets.h"
-#include "membership/spread/overload.h"
+#include "membership/spread/triage.h"
 #include "membership/table/suspicion.h"
 
 #include <algorithm>
 
 namespace quorumor {
-namespace {
-
-constexpr int kTriageBatchPeriods = 8;
-
-}  // namespace
 
 bool Accuser::owes(const Member& subject) const {
   if (!subject.core || &subject == s_.self || !may_accuse_now(subject)) return false;
@@ -36,8 +31,9 @@ bool Accuser::may_accuse_now(const Member& subject) const {
 // Every member verifies and forwards every record, so in triage the findings of several periods share one.
 Instant Accuser::next_flush() const {
   const Instant soon = s_.now + std::min(kBatch, s_.config.gossip_interval);
-  if (!s_.services.get<Overload>().is_in_triage()) return soon;
-  return std::max(soon, flush_at_ + kTriageBatchPeriods * s_.config.probe_interval);
+  if (!s_.services.get<Triage>().is_on()) return soon;
+  const Duration window = suspicion_timeout_min(s_.config.suspicion_mult, s_.live, s_.config.probe_interval);
+  return std::max(soon, flush_at_ + window * 3 / 4);
 }
 
 void Accuser::accuse(const Member& subject) {

@@ -2,14 +2,13 @@
 
 #include "membership/parts/sampler.h"
 #include "membership/spread/overload.h"
+#include "membership/spread/triage.h"
 
 #include <algorithm>
 #include <utility>
 
 namespace quorumor {
 namespace {
-
-constexpr std::size_t kTriageChecksPerPeriod = 2;
 
 bool can_fail(const Member& member) noexcept {
   return member.core && (member.is_live() || member.state == MemberState::unreachable);
@@ -92,17 +91,23 @@ void FailureWatch::on_gap() {
   widen_sweep();
 }
 
-// A quarter of the probes stays free for the cycle and for last probes. On a saturated host deaths come late, so
-// every survivor would check every lost member kMisses times, and those checks would delay the deaths further.
+// A quarter of the probes stays free for the cycle and for last probes.
 bool FailureWatch::may_probe() const {
-  const Overload& overload = s_.services.get<Overload>();
-  const std::size_t limit = overload.is_rationing() ? kTriageChecksPerPeriod : kProbesPerPeriod;
-  return probes_begun_ < limit && probes_.has_room() && probes_.running() < Probes::kProbesMost * 3 / 4;
+  return probes_begun_ < kProbesPerPeriod && !s_.services.get<Triage>().is_budget_spent() && probes_.has_room() &&
+         probes_.running() < Probes::kProbesMost * 3 / 4;
+}
+
+// True if a last probe is about to decide. If it brings no death, the member becomes Unreachable and checks resume.
+bool FailureWatch::is_death_near(const Member& member) const {
+  const Doubt* const doubt = transitions_.doubt(member);
+  if (doubt == nullptr) return false;
+  return doubt->probe == LastProbe::due || (member.state == MemberState::suspect && doubt->condemned_at);
 }
 
 // A member without an address or a key cannot be probed, which counts as a miss.
 void FailureWatch::probe(Watched& watched, Member& member) {
   if (probes_.is_running(watched.id, ProbeKind::check)) return;
+  if ((s_.services.get<Triage>().is_on() && is_death_near(member)) || !probes_.admit(member)) return;
   ++probes_begun_;
   if (!probes_.begin(member, ProbeKind::check)) count_miss(watched, member);
 }
@@ -117,8 +122,8 @@ void FailureWatch::on_period() {
     const bool is_overdue = m->state == MemberState::suspect && s_.now >= m->state_since + patience;
     if ((is_overdue || m->state == MemberState::unreachable) && !m->is_failed() && is_unheard(*m)) watch(*m);
   }
-  // Rationed checks go round the members, so that the first ones cannot use them all.
-  const std::uint64_t first_turn = s_.services.get<Overload>().is_rationing() ? next_turn_ : 0;
+  // In triage, checks go round the members, so that the first ones cannot use them all.
+  const std::uint64_t first_turn = s_.services.get<Triage>().is_on() ? next_turn_ : 0;
   for (auto it = watched_.begin(); it != watched_.end();) {
     Watched& watched = it->second;
     Member* const member = s_.table.find(watched.id);

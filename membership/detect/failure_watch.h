@@ -23,8 +23,8 @@
 // members are failed.
 //
 // An attacker can still: make a member fail at this node by blocking all paths between the two, or by flooding either.
-// Bound: one entry per member; kProbesPerPeriod probes and kRecalls pings per period. A saturated node in triage
-// (overload.h) probes less.
+// Bound: one entry per member; kProbesPerPeriod probes and kRecalls pings per period. In triage (triage.h) these
+// probes have a smaller budget, and also serve as verifications.
 #pragma once
 
 #include "membership/detect/probes.h"
@@ -77,6 +77,7 @@ class FailureWatch {
   bool is_address_overdue(const Member& member) const;
   void count_miss(Watched& watched, Member& member);
   bool may_probe() const;
+  bool is_death_near(const Member& member) const;
   void probe(Watched& watched, Member& member);
   void widen_sweep();
   void sweep();
@@ -89,7 +90,7 @@ class FailureWatch {
   Instant period_at_;                         // when the last period began
   std::size_t probes_begun_ = 0;              // in this period
   unsigned cycle_credit_ = kCycleCreditMax;   // an answered cycle probe adds two, and each period uses one
-  std::uint64_t next_turn_ = 0;               // the least Member::number that a rationed check may go to
+  std::uint64_t next_turn_ = 0;               // the least Member::number that a check may go to in triage
   std::size_t sweep_left_ = 0;
   // Unused probes of the sweep expire at `sweep_until_`. The next wide sweep may begin at `widen_at_`.
   Instant sweep_until_, widen_at_;

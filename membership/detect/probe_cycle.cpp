@@ -2,6 +2,7 @@
 
 #include "membership/parts/sampler.h"
 #include "membership/spread/overload.h"
+#include "membership/spread/triage.h"
 #include "membership/spread/zones.h"
 
 #include <algorithm>
@@ -102,7 +103,8 @@ void ProbeCycle::ping_a_lost_one() {
 }
 
 bool ProbeCycle::ask_somebody(Message& question) {
-  const auto fits = [this](const Member& m) { return is_peer(s_, m); };
+  const Triage& triage = s_.services.get<Triage>();
+  const auto fits = [&](const Member& m) { return is_peer(s_, m) && !triage.avoids(m); };
   Member* const whom = s_.sampler.draw_one(s_.sampler.partners(1, fits), fits);
   return whom != nullptr && sender_.send(*whom, question, Sender::bare(SendPriority::bulk));
 }

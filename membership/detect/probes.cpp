@@ -3,6 +3,7 @@
 #include "membership/parts/detour.h"
 #include "membership/parts/sampler.h"
 #include "membership/spread/overload.h"
+#include "membership/spread/triage.h"
 #include "membership/spread/zones.h"
 #include "membership/state/local_health.h"
 
@@ -18,9 +19,7 @@ constexpr unsigned kInVain = 2;  // of them: so many must have tried without an 
 // Once a last probe goes on: relays beside each ping, and tries of relays that must have been in vain.
 constexpr unsigned kRelaysAgain = 2;
 constexpr unsigned kInVainLater = 6;
-constexpr int kTriesPerPatience = 8;    // of an extended last probe, in triage
-constexpr int kAwaitingRelaysMax = 12;  // last probes that no relay has answered yet, in triage
-constexpr int kGoodPaths = 14;          // of 16 answered probes, those whose first ping was enough
+constexpr int kGoodPaths = 14;  // of 16 answered probes, those whose first ping was enough
 constexpr int kFairPaths = 12;
 constexpr std::uint64_t kNewcomersProbes = 10;  // cycle probes; a node has found its own reach by then
 // An accusation beside a sealed ping that may hold one too: both must fit one datagram.
@@ -58,8 +57,15 @@ bool Probes::ping(Member& to, const Sender::Options& options) {
 }
 
 bool Probes::is_running(const NodeId& target, ProbeKind kind) const noexcept {
-  return std::any_of(probes_.begin(), probes_.end(),
-                     [&](const Flight& l) { return l.target == target && l.kind == kind; });
+  const bool is_shared = (kind == ProbeKind::verify || kind == ProbeKind::check) && s_.services.get<Triage>().is_on();
+  return std::ranges::any_of(probes_, [&](const Flight& probe) {
+    return probe.target == target && (probe.kind == kind || (is_shared && probe.kind != ProbeKind::crash));
+  });
+}
+
+bool Probes::admit(const Member& target) {
+  Triage& triage = s_.services.get<Triage>();
+  return !triage.is_on() || (!is_running(target.id(), ProbeKind::verify) && triage.admit_probe(target));
 }
 
 bool Probes::begin(Member& target, ProbeKind kind) {
@@ -97,7 +103,10 @@ bool Probes::begin(Member& target, ProbeKind kind) {
   probe.second_sent = is_urgent(kind);
   probes_.push_back(std::move(probe));
   if (has_detour(s_, target)) try_elsewhere(probes_.back());  // the direct path may work again
-  if (!is_urgent(kind)) return true;
+  if (!is_urgent(kind)) {
+    if (s_.services.get<Triage>().is_overdue(target)) try_all_paths(target, probes_.back());
+    return true;
+  }
   ask_relays(target, probes_.back(), kLastProbeRelays);
   wait_for_relays(probes_.back());
   try_elsewhere(probes_.back());
@@ -107,17 +116,23 @@ bool Probes::begin(Member& target, ProbeKind kind) {
 bool Probes::has_room(ProbeKind kind) const noexcept {
   if (probes_.size() >= kProbesMost || !s_.out.room()) return false;
   if (kind != ProbeKind::last) return true;
-  // A congestion window. With more requests waiting at the relays, their nacks would come after the patience, and each
-  // last probe would be extended at several times its cost.
-  const auto awaits_relays = [](const Flight& probe) {
-    return probe.kind == ProbeKind::last && !probe.asked.empty() &&
-           std::ranges::all_of(probe.asked, [](const Asked& a) { return a.word == Word::none; });
-  };
-  if (s_.services.get<Overload>().is_in_triage() && std::ranges::count_if(probes_, awaits_relays) >= kAwaitingRelaysMax)
-    return false;
   const auto last =
       std::count_if(probes_.begin(), probes_.end(), [](const Flight& l) { return l.kind == ProbeKind::last; });
   return static_cast<std::size_t>(last) < kLastMost;
+}
+
+// An earlier ping has gone unanswered, so the ping that began this probe counts as its second.
+void Probes::try_all_paths(Member& target, Flight& probe) {
+  probe.second_sent = true;
+  ask_relays(target, probe, s_.config.indirect_probes);
+  wait_for_relays(probe);
+  probe.stream_tried ? try_elsewhere(probe) : third_try(probe);
+}
+
+void Probes::third_try(Flight& probe) {
+  probe.fails_at += s_.services.get<Overload>().patience() / 3;
+  try_elsewhere(probe);
+  try_stream(probe);
 }
 
 // The second ping keeps the first one's sequence: any answer will do.
@@ -178,11 +193,13 @@ void Probes::ask(Member& relay, Member& target, Flight& probe) {
 // Spread over networks: the path that failed may be that of a whole network.
 void Probes::ask_relays(Member& target, Flight& probe, unsigned more) {
   const std::size_t count = std::min<std::size_t>(more, probe.asked.capacity() - probe.asked.size());
+  const Triage& triage = s_.services.get<Triage>();
   bool has_spared = false;
   const auto relays = s_.sampler.draw_spread(s_.table.all(), count, [&](const Member& m) {
     if (!may_relay(m, target) || (probe.kind == ProbeKind::crash && m.is_failed())) return false;
     if (std::ranges::any_of(probe.asked, [&](const Asked& a) { return a.relay == m.id(); })) return false;
-    const bool has_room = sender_.pacer().allows(m, MessageKind::relay);
+    // A relay that triage avoids counts as spared, so a last probe does not end for lack of relays.
+    const bool has_room = !triage.avoids(m) && sender_.pacer().allows(m, MessageKind::relay);
     has_spared = has_spared || !has_room;
     return has_room;
   });
@@ -205,7 +222,8 @@ void Probes::try_stream(Flight& probe) {
   if (probe.kind == ProbeKind::cycle) s_.effects.post(ProbeResult{probe.kind, probe.target, probe.at, false, false});
   const Member* target = s_.table.find(probe.target);
   // A tunnel would only repeat the pings.
-  const bool may_dial = target != nullptr && s_.config.stream_probe && !has_relays(*target);
+  const bool may_dial = target != nullptr && s_.config.stream_probe && !has_relays(*target) &&
+                        (probe.kind == ProbeKind::last || !s_.services.get<Triage>().has_dialled(*target));
   const auto endpoint = may_dial ? endpoint_of(s_, *target) : std::nullopt;
   const bool dialled =
       endpoint && streams_.dial_probe(*endpoint, probe.fails_at - s_.now, probe.kind == ProbeKind::last);
@@ -303,10 +321,7 @@ Instant Probes::Flight::due() const noexcept {
 bool Probes::outwaits_overload(Flight& probe) {
   const Member* const target = s_.table.find(probe.target);
   if (target == nullptr || probe.kind == ProbeKind::crash) return false;
-  const Overload& overload = s_.services.get<Overload>();
-  // A failed member has had the patience already. It gets it again before it is declared dead.
-  if (overload.is_in_triage() && target->is_failed() && probe.kind != ProbeKind::last) return false;
-  const Duration patience = overload.patience_with(*target);
+  const Duration patience = s_.services.get<Triage>().patience_with(*target);
   if (patience == Duration::zero()) return false;
   const Instant until = std::clamp(probe.asked_at + patience, s_.now, s_.now + s_.config.probe_interval);
   // A step that is taken late keeps its time. A last probe repeats its step, so it would never end that way.
@@ -320,11 +335,7 @@ bool Probes::is_over(Flight& probe) {
   if (s_.now >= probe.due() && outwaits_overload(probe)) return false;
   if (is_urgent(probe.kind)) return is_urgent_probe_over(probe);
   if (!probe.second_sent && s_.now >= probe.second_at) second_try(probe);
-  if (!probe.stream_tried && s_.now >= probe.stream_at) {
-    probe.fails_at += s_.services.get<Overload>().patience() / 3;
-    try_elsewhere(probe);
-    try_stream(probe);
-  }
+  if (!probe.stream_tried && s_.now >= probe.stream_at) third_try(probe);
   return s_.now >= probe.fails_at;
 }
 
@@ -370,15 +381,10 @@ void Probes::probe_again(Member& target, Flight& probe) {
   sender_.send(target, sender_.blank(MessageKind::ping, probe.sequence), options);
   ++probe.pings;
   if (!probe.extended) return;
-  // The nacks that would end this probe come late. In triage it makes as many tries, but leaves time for their answers.
-  if (const Overload& overload = s_.services.get<Overload>(); overload.is_in_triage()) {
-    const Duration wait = overload.patience() / kTriesPerPatience;
-    probe.again_at += wait;
-    probe.fails_at += wait;
-  }
   if (!probe.stream_tried) try_stream(probe);
   const auto relays = s_.sampler.draw_spread(s_.table.all(), kRelaysAgain, [&](const Member& m) {
-    return may_relay(m, target) && sender_.pacer().allows(m, MessageKind::relay);
+    return may_relay(m, target) && !s_.services.get<Triage>().avoids(m) &&
+           sender_.pacer().allows(m, MessageKind::relay);
   });
   for (Member* const relay : relays) ask(*relay, target, probe);
 }
@@ -387,7 +393,8 @@ void Probes::probe_again(Member& target, Flight& probe) {
 // probe ends like a first probe if all relays were silent too: it accuses nobody, and the member is probed again.
 void Probes::on_timer() {
   const auto is_inconclusive = [this](const Flight& probe) {
-    const bool may_accuse = probe.kind == ProbeKind::cycle || probe.kind == ProbeKind::verify;
+    const bool may_accuse = probe.kind == ProbeKind::cycle || probe.kind == ProbeKind::verify ||
+                            (probe.kind == ProbeKind::check && s_.services.get<Triage>().is_on());
     if (!may_accuse || s_.counters.probes > kNewcomersProbes || probe.asked.empty()) return false;
     const Member* const target = s_.table.find(probe.target);
     return target != nullptr && has_relays(*target) &&

@@ -70,6 +70,9 @@ class Probes {
   // False if there is no room, if the target cannot be reached (no address, no key), or if a probe of this kind is
   // already running for it.
   bool begin(Member& target, ProbeKind kind);
+  // False if triage postpones a verification or a check of this member. Otherwise the probe is charged to its budget.
+  bool admit(const Member& target);
+  // In triage, any probe of the target except a crash probe counts as a verification and as a check.
   bool is_running(const NodeId& target, ProbeKind kind) const noexcept;
   bool has_room(ProbeKind kind = ProbeKind::cycle) const noexcept;
   std::size_t running() const noexcept { return probes_.size(); }
@@ -140,6 +143,8 @@ class Probes {
     }
   };
   void second_try(Flight& probe);
+  void try_all_paths(Member& target, Flight& probe);
+  void third_try(Flight& probe);
   void try_elsewhere(Flight& probe);
   void ask_relays(Member& target, Flight& probe, unsigned more);
   void wait_for_relays(Flight& probe);

@@ -31,7 +31,7 @@ bool Silence::step(Silent& silent) {
     transitions_.on_unheard(*member);
     return true;
   }
-  if (s_.now < silent.probe_at || probes_.running() >= Probes::kProbesMost / 2) return false;
+  if (s_.now < silent.probe_at || probes_.running() >= Probes::kProbesMost / 2 || !probes_.admit(*member)) return false;
   silent.probe_at = s_.now + window;
   // Without an address there is nothing to probe: that is what a probe would find.
   const bool probes = probes_.begin(*member, ProbeKind::verify) || probes_.is_running(silent.id, ProbeKind::verify);

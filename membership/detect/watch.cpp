@@ -1,17 +1,19 @@
 #include "membership/detect/watch.h"
 
-#include "membership/spread/overload.h"
+#include "membership/spread/triage.h"
 
 #include <algorithm>
+#include <bit>
 
 namespace quorumor {
 namespace {
 
-// In triage, periodic work about a member is done once in this many periods.
+// In triage, accusations are requested once in this many periods. The same holds for other periodic work about a
+// member, if more than kSweptAtOnceMax members are unsettled.
 constexpr std::uint64_t kTriageRoundPeriods = 4;
-// Postponed last probes begin at one per period for this many members, so they end in bounded time at any size.
-constexpr std::size_t kMembersPerPostponedProbe = 512;
-constexpr int kUnheardWindows = 2;  // shortest suspicion windows
+constexpr std::size_t kSweptAtOnceMax = 128;
+constexpr unsigned kRollCallsPerPeriod = 32;
+constexpr std::uint64_t kAccusationWantPauseMax = 16;  // periods
 
 }  // namespace
 
@@ -25,12 +27,6 @@ bool Watch::awaits_last_probe(const Member& member) const {
   return doubt != nullptr && doubt->probe == LastProbe::due;
 }
 
-// This member's death is not urgent: applications have stopped using it, and it no longer counts as an observer.
-bool Watch::is_postponed(const Member& member) const {
-  return member.state == MemberState::unreachable && member.is_failed() && awaits_last_probe(member) &&
-         s_.services.get<Overload>().is_in_triage();
-}
-
 void Watch::begin_last_probe(Member& member) {
   transitions_.on_probing(member);
   // Nobody to ask and no address to ask at: that is what a probe would find.
@@ -42,26 +38,7 @@ void Watch::begin_last_probes() {
   while (!last_probes_.empty() && probes_.has_room(ProbeKind::last)) {
     Member* member = s_.table.find(last_probes_.front());
     last_probes_.pop_front();
-    if (member != nullptr && awaits_last_probe(*member) && !is_postponed(*member)) begin_last_probe(*member);
-  }
-}
-
-// A postponed probe has left the queue, and is found by its doubt. The probes of a round begin together, because they
-// then share their wake-ups.
-void Watch::begin_postponed_probes() {
-  const std::size_t per_period = std::max<std::size_t>(s_.table.size() / kMembersPerPostponedProbe, 1);
-  const bool is_round_due = (id_prefix(s_.id()) + period_number_) % kTriageRoundPeriods == 0;
-  std::uint64_t left = is_round_due ? kTriageRoundPeriods * per_period : 0;
-  const auto& open = s_.table.unsettled();
-  for (std::size_t i = 0; i < open.size(); ++i) {
-    Member& member = *open[i];
-    if (!awaits_last_probe(member)) continue;
-    if (is_postponed(member)) {
-      if (left == 0) continue;
-      --left;
-    }
-    if (!probes_.has_room(ProbeKind::last)) return;
-    begin_last_probe(member);
+    if (member != nullptr && awaits_last_probe(*member)) begin_last_probe(*member);
   }
 }
 
@@ -96,8 +73,12 @@ void Watch::follow(const ProbeResult& result) {
   if (result.kind != ProbeKind::last && transitions_.awaits(*target)) return;
   if (!result.answered && target->core->core.at != result.at) return;  // it has moved on: that silence was another's
   if (!result.over) return target->is_live() ? hint_observers(*target) : void();
-  if (!result.answered) failures_.on_missed(*target, result);
-  if (result.kind == ProbeKind::check) return;
+  Triage& triage = s_.services.get<Triage>();
+  if (!result.answered) {
+    triage.on_missed(*target, result);
+    failures_.on_missed(*target, result);
+  }
+  if (result.kind == ProbeKind::check && !triage.is_on()) return;
   if (result.kind == ProbeKind::last) return transitions_.on_probed(*target, result.answered);
   if (result.answered) return;
   transitions_.standing().on_failed_probe(*target);
@@ -126,7 +107,7 @@ void Watch::hint_observers(const Member& subject) {
         std::any_of(witnesses.begin(), witnesses.end(), [&](const Witness& w) { return w.accuser == id; });
     Member* observer = s_.table.find(id);
     if (said || observer == nullptr || observer->state != MemberState::alive) continue;
-    if (!s_.contacts[*observer].proven) continue;
+    if (!s_.contacts[*observer].proven || s_.services.get<Triage>().avoids(*observer)) continue;
     Message& hint = sender_.blank(MessageKind::hint);
     hint.peer = subject.id();
     hint.generation = subject.core->core.at.generation;
@@ -172,9 +153,12 @@ bool Watch::on_hint(Member& from, const Endpoint& from_endpoint, const Message& 
 }
 
 void Watch::verify(Member& subject) {
-  if (!s_.policy->probes_itself() || !s_.joined || s_.leaving || verifications_ >= kVerificationsPerPeriod) return;
+  if (!s_.policy->probes_itself() || !s_.joined || s_.leaving) return;
+  const bool is_verified = s_.services.get<Triage>().has_dialled(subject) && !transitions_.awaits(subject);
+  if (!is_verified && verifications_ >= kVerificationsPerPeriod) return;
   if (subject.state == MemberState::left || subject.state == MemberState::evicted || !accuser_.owes(subject)) return;
-  if (probes_.is_running(subject.id(), ProbeKind::verify)) return;
+  if (is_verified) return accuser_.accuse(subject);
+  if (probes_.is_running(subject.id(), ProbeKind::verify) || !probes_.admit(subject)) return;
   if (!probes_.begin(subject, ProbeKind::verify)) {
     // It was not heard for a longest window, and nobody can say where it is: a probe would find no more than that.
     const bool is_lost = subject.state == MemberState::unreachable || subject.state == MemberState::dead;
@@ -195,10 +179,11 @@ void Watch::on_timer() {
   transitions_.standing().on_period();
   transitions_.names().on_period();
   s_.table.settle();
-  Overload& overload = s_.services.get<Overload>();
-  overload.count_losses(s_.table);
-  begin_postponed_probes();
-  if (overload.is_rationing()) verify_unheard();
+  s_.services.get<Triage>().on_period([this](const Member& m) {
+    const Doubt* const doubt = transitions_.doubt(m);
+    return doubt != nullptr && doubt->probe != LastProbe::none;
+  });
+  call_roll();
   sweep();
   silence_.on_period();
   if (!s_.leaving) failures_.on_period();
@@ -212,20 +197,29 @@ bool Watch::has_no_address(const Member& member) const {
 }
 
 bool Watch::is_swept_now(const Member& member) const {
-  if (!s_.services.get<Overload>().is_in_triage()) return true;
+  if (s_.table.unsettled().size() <= kSweptAtOnceMax || !s_.services.get<Triage>().is_on()) return true;
   return (member.number + period_number_) % kTriageRoundPeriods == 0 && !awaits_last_probe(member);
 }
 
-// Hints come from probe cycles, and a cycle that waits the patience finds only a few lost members in a minute. An
-// observer that probes all of its subjects at once finds them sooner, and accuses them under few signatures.
-void Watch::verify_unheard() {
-  const Duration silence_min = kUnheardWindows * transitions_.window_min();
-  for (Member* const m : s_.table.all()) {
-    if (verifications_ >= kVerificationsPerPeriod) return;
-    if (m == s_.self || m->state != MemberState::alive || !m->met || !m->core || !is_swept_now(*m)) continue;
-    const Instant heard = s_.contacts[*m].last_heard;
-    const bool is_unheard = m->is_failed() || heard == Instant{} || s_.now >= heard + silence_min;
-    if (is_unheard && intake_.may_probe_now(*m)) verify(*m);
+// Hints come from probe cycles, and a cycle that waits the patience finds only a few lost members in a minute.
+// The roll call covers the members that this node may come to observe, so its cost does not grow with the cluster.
+void Watch::call_roll() {
+  Triage& triage = s_.services.get<Triage>();
+  if (!triage.is_on() || !s_.policy->probes_itself() || s_.leaving) return;
+  const auto& all = s_.table.all();
+  const auto first = static_cast<std::size_t>(s_.secret_rng.below(all.size()));
+  unsigned calls = 0;
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    Member& m = *all[(first + i) % all.size()];
+    if (&m == s_.self || !m.is_live() || !m.met || !m.core || !is_swept_now(m)) continue;
+    if (triage.is_overdue(m)) {
+      if (!m.is_failed()) failures_.watch(m);
+      if (intake_.may_probe_now(m)) verify(m);
+    } else if (calls < kRollCallsPerPeriod && triage.needs_roll_call(m) && s_.policy->is_near(m.id(), s_.id()) &&
+               probes_.ping(m, Sender::bare())) {
+      ++calls;
+      triage.on_roll_call(m);
+    }
   }
 }
 
@@ -274,15 +268,26 @@ void Watch::ask_suspect(std::size_t first) {
 void Watch::probe_lapsed(Member& member) {
   if (member.state == MemberState::unreachable && (member.lapsed || member.is_failed())) {
     transitions_.reconsider(member);
-    hint_observers(member);  // an observer that needs fewer accusers may have declared the death without accusing
+    // An observer that needs fewer accusers may have declared the death without accusing.
+    if (!s_.services.get<Triage>().is_on()) hint_observers(member);
   }
   if (member.lapsed && !member.is_live()) verify(member);
+}
+
+// The pause grows with the time since the last news about the member, because a quorum may never come. Pauses are
+// powers of two, so that the members share their requests.
+bool Watch::is_want_due(const Member& member) const {
+  Instant news_at = member.state_since;
+  for (const Witness& w : member.evidence().witnesses()) news_at = std::max(news_at, w.heard_at);
+  const auto quiet_periods = static_cast<std::uint64_t>((s_.now - news_at) / s_.config.probe_interval);
+  const std::uint64_t pause_min = s_.services.get<Triage>().is_on() ? kTriageRoundPeriods : 1;
+  return period_number_ % std::clamp(std::bit_floor(quiet_periods / 2), pause_min, kAccusationWantPauseMax) == 0;
 }
 
 void Watch::want_accusations() {
   Message* question = nullptr;
   for (const Member* m : s_.table.unsettled()) {
-    if (m->state != MemberState::unreachable || m->lapsed || !is_swept_now(*m) || transitions_.judge(*m).condemned)
+    if (m->state != MemberState::unreachable || m->lapsed || !is_want_due(*m) || transitions_.judge(*m).condemned)
       continue;
     if (question == nullptr) question = &sender_.blank(MessageKind::want);
     question->wants.push_back({RumorKind::accusation, m->id(), 0});

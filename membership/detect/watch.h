@@ -7,11 +7,11 @@
 //  * An observer that gets a hint or a valid accusation probes for itself, and accuses only if its own probe fails. If
 //    it already holds its own accusation, it answers the hint with that.
 //  * Once a period, a node that has come to rank for an accused member (because other observers are dead or unreachable
-//    now) probes it unprompted, and a random member is asked for missing accusations of Unreachable members.
+//    now) probes it unprompted, and a random member is asked for missing accusations of Unreachable members. The
+//    pause between these requests grows while they bring nothing.
 //  * A suspect that is neither refuted nor condemned within the shortest window is pinged, one a period: perhaps the
 //    suspect does not know of the accusation, or its refutation was lost.
-//  * In triage (overload.h), an observer verifies its silent subjects without a hint, each doubted member is judged
-//    only once in a few periods, and the last probes of members that are already Unreachable and failed are paced.
+//  * In triage (triage.h), a node calls the roll, and an observer verifies its silent subjects without a hint.
 #pragma once
 
 #include "membership/detect/accuser.h"
@@ -61,16 +61,15 @@ class Watch {
   void hint_observers(const Member& subject);
   void verify(Member& subject);
   bool awaits_last_probe(const Member& member) const;
-  bool is_postponed(const Member& member) const;
   void begin_last_probe(Member& member);
   void begin_last_probes();
-  void begin_postponed_probes();
   bool is_swept_now(const Member& member) const;
-  void verify_unheard();
+  void call_roll();
   bool has_no_address(const Member& member) const;
   void sweep();
   void probe_lapsed(Member& member);
   void ask_suspect(std::size_t first);
+  bool is_want_due(const Member& member) const;
   void want_accusations();
 
   Needs s_;

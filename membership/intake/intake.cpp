@@ -4,6 +4,7 @@
 #include "membership/parts/twins.h"
 #include "membership/spread/overload.h"
 #include "membership/spread/purpose.h"
+#include "membership/spread/triage.h"
 #include "membership/state/local_health.h"
 #include "membership/state/signed_by.h"
 #include "membership/table/keymasters.h"
@@ -493,7 +494,7 @@ void Intake::believe(Member& member, const Member& accuser, Bearer& bearer) {
     using Purpose = RumorQueue::Purpose;
     const Purpose purpose = purpose_of(s_, accuser, Channel::accusations);
     // A quorum needs only about half of the observers, so a member can afford to miss some of their accusations.
-    if (purpose == Purpose::news && &accuser != s_.self && s_.services.get<Overload>().is_in_triage()) {
+    if (purpose == Purpose::news && &accuser != s_.self && s_.services.get<Triage>().is_on()) {
       s_.queue.push(bearer.key, rumor, Purpose::again, triage_gossip_end(s_.now, s_.quotas.crowd().period));
     } else {
       s_.queue.push(bearer.key, rumor, purpose);

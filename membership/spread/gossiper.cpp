@@ -2,6 +2,7 @@
 
 #include "membership/spread/overload.h"
 #include "membership/spread/rumor_queue.h"
+#include "membership/spread/triage.h"
 #include "membership/spread/zones.h"
 
 #include <algorithm>
@@ -82,8 +83,8 @@ void Gossiper::on_timer() {
   const Instant tick_before = std::exchange(last_tick_, s_.now);
   if (was_quiet && s_.queue.hurried_bytes() == 0) return;
   const std::uint64_t before = s_.counters.gossip_bytes_out;
-  const Overload& overload = s_.services.get<Overload>();
-  const auto fits = [&](const Member& m) { return is_peer(s_, m) && overload.is_worth_gossip(m); };
+  const Triage& triage = s_.services.get<Triage>();
+  const auto fits = [&](const Member& m) { return is_peer(s_, m) && !triage.avoids(m); };
   auto peers = s_.services.get<Zones>().draw_gossip_partners(s_.config.gossip_fanout, fits);
   const bool is_calm = s_.queue.hurried_bytes() > 0 && !is_backlog(s_.queue.bytes()) && !s_.quotas.is_flooded(s_.now);
   if (is_calm && s_.config.view_max == 0 && peers.size() < peers.capacity()) {

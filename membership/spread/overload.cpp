@@ -36,18 +36,6 @@ void Overload::count_stalled_period(Duration delay) noexcept {
   if (stalled_periods_ >= (is_saturated() ? 2 : kSaturation)) saturated_until_ = s_.now + periods(kSaturationMemory);
 }
 
-void Overload::count_losses(const MemberTable& table) noexcept {
-  if (!saturated_until_) return;
-  const int aftermath = is_in_triage_ ? std::min(static_cast<int>(table.size()), kAftermathMax) : 0;
-  is_in_triage_ = false;
-  if (s_.now >= *saturated_until_ + periods(aftermath)) return;
-  const auto is_undecided = [](const Member* m) {
-    const bool is_doubted = m->state == MemberState::suspect || m->state == MemberState::unreachable;
-    return !m->lapsed && (is_doubted || (m->state == MemberState::alive && m->is_failed()));
-  };
-  is_in_triage_ = static_cast<std::size_t>(std::ranges::count_if(table.all(), is_undecided)) >= kTriageLossesMin;
-}
-
 void Overload::on_late(Duration delay) noexcept {
   if (delay < s_.config.probe_timeout / kLateDivisor) return;
   ++s_.counters.stalls;
@@ -91,11 +79,10 @@ Duration Overload::patience_with(const Member& member) const noexcept {
 
 // A node that has not joined cannot count the new processes.
 bool Overload::is_crowded() const noexcept {
-  const bool is_mass_start = starters_.size() == kStartsMin && !has_paused();
   // A new process has had too few timers to notice a stall.
-  if (is_mass_start && s_.now < started_at_ + periods(kUnmeasured)) return true;
+  if (is_mass_start() && s_.now < started_at_ + periods(kUnmeasured)) return true;
   if (!stalled_at_ || s_.now >= *stalled_at_ + periods(kMemory)) return false;
-  return !s_.joined || patience() >= periods(1) || is_mass_start;
+  return !s_.joined || patience() >= periods(1) || is_mass_start();
 }
 
 }  // namespace quorumor

@@ -16,15 +16,11 @@
 // Their records spread by introductions and syncs, which cost less than gossip.
 //
 // A node is *saturated* after stalls in kSaturation periods in quick succession, and until kSaturationMemory periods
-// have passed without two such stalls. It starts *triage* if it is saturated while kTriageLossesMin members are failed
-// or doubted, and not yet dead. Every survivor pays for every lost member, so triage does the urgent work first and in
-// batches (docs/protocol/overload.md lists what changes). Triage ends when fewer members are left. It can outlast the
-// saturation by a period for each known member, up to kAftermathMax, because the postponed work would otherwise bring
-// the overload back.
+// have passed without two such stalls.
 //
-// Outside triage, an attacker that uses up this node's CPU can delay its detection of a crash by at most 120 periods: a
-// probe waits 28 periods at most, and no verdict needs more than four in a row. Triage adds up to 1.5 periods for each
-// silent member. A stall of kPatienceMax periods is always a pause.
+// Outside triage (triage.h), an attacker that uses up this node's CPU can delay its detection of a crash by at most 120
+// periods: a probe waits 28 periods at most, and no verdict needs more than four in a row. A stall of kPatienceMax
+// periods is always a pause.
 #pragma once
 
 #include "membership/parts/service.h"
@@ -41,10 +37,10 @@ class Overload final : public Service {
   static const ServiceDeclaration kDeclaration;
   static constexpr int kLateDivisor = 20;  // a stall is a call that comes probe_timeout / kLateDivisor late
   static constexpr std::size_t kLagsMin = 8, kMembersPerLag = 8;
-  static constexpr std::size_t kStartsMin = 16, kTriageLossesMin = 16;
+  static constexpr std::size_t kStartsMin = 16;
   // In probe periods.
   static constexpr int kMemory = 60, kHalfLife = 2, kPatienceMax = 12, kPause = 15, kYouth = 120, kUnmeasured = 3;
-  static constexpr int kSaturation = 8, kSaturationMemory = 30, kAftermathMax = 1024;
+  static constexpr int kSaturation = 8, kSaturationMemory = 30;
 
   explicit Overload(const ServiceHost& host) : s_(host) {}
 
@@ -58,18 +54,10 @@ class Overload final : public Service {
   // The usual timeout, or the patience if that is longer.
   Duration patience(Duration usual = {}) const noexcept;
   Duration patience_with(const Member& member) const noexcept;
+  bool is_mass_start() const noexcept { return starters_.size() == kStartsMin && !has_paused(); }
   bool is_crowded() const noexcept;
   bool is_young(const Member& member) const noexcept;  // its process is less than kYouth periods old
   bool is_saturated() const noexcept { return saturated_until_ && s_.now < *saturated_until_; }
-  bool is_in_triage() const noexcept { return is_in_triage_; }
-  // The strictest part of triage, which limits checks and gossip.
-  bool is_rationing() const noexcept { return is_in_triage_ && is_saturated(); }
-  // False if gossip to this member would probably be lost, and this node cannot afford that.
-  bool is_worth_gossip(const Member& to) const noexcept {
-    return !is_rationing() || (to.state == MemberState::alive && !to.is_failed());
-  }
-  // Starts or ends triage. Called once in each period.
-  void count_losses(const MemberTable& table) noexcept;
 
   // The core was called this long after its deadline.
   void on_late(Duration delay) noexcept;
@@ -96,7 +84,6 @@ class Overload final : public Service {
   int stalled_periods_ = 0;    // in the present series, up to kSaturation
   Instant stalled_period_at_;  // the stall that was counted last
   std::optional<Instant> saturated_until_;
-  bool is_in_triage_ = false;
 };
 
 }  // namespace quorumor

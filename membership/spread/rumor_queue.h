@@ -58,7 +58,7 @@ class RumorQueue {
   // members ask for the events that they miss. `again`: a claim that only raises the incarnation of a member which
   // this node holds for Alive. Such a claim begins as if half of its transmissions were over, so it goes out half as
   // often, and after the first half of what is new. Why: on a bad network members refute so often that such claims
-  // would fill their whole class. A node in triage (overload.h) also forwards accusations with this purpose.
+  // would fill their whole class. A node in triage (triage.h) also forwards accusations with this purpose.
   enum class Purpose : std::uint8_t { news, refutation, excess, again };
 
   RumorQueue();

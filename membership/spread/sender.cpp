@@ -4,6 +4,7 @@
 #include "membership/parts/service.h"
 #include "membership/spread/overload.h"
 #include "membership/spread/rumor_queue.h"
+#include "membership/spread/triage.h"
 #include "membership/spread/zones.h"
 #include "membership/table/suspicion.h"
 
@@ -113,7 +114,7 @@ bool Sender::add_rumors(Member& to, Message& message, std::size_t budget, const 
   const Bytes accusation = accusation_of(to, budget);
   if (!accusation.empty()) add({RumorKind::accusation, accusation, {}});
   if (!options.gossip || s_.queue.empty() || used >= budget) return true;
-  if (!s_.services.get<Overload>().is_worth_gossip(to)) return true;
+  if (s_.services.get<Triage>().avoids(to)) return true;
   s_.queue.take(budget - used, retransmit_limit(s_.config.retransmit_mult, s_.live), to.id(), message.rumors);
   return true;
 }

@@ -3,6 +3,8 @@
 #include "base/backoff.h"
 #include "membership/detect/probes.h"
 #include "membership/parts/sampler.h"
+#include "membership/spread/overload.h"
+#include "membership/spread/triage.h"
 #include "membership/spread/zones.h"
 #include "membership/streams/channels.h"
 #include "services/crashes/crash_hint.h"
@@ -22,6 +24,8 @@ constexpr Budget kCrashBudgets[] = {{"crash_hints", budgets::always<kCrashHintsR
 constexpr MessageRule kCrashMessages[] = {{kCrashHintMessage, &kCrashBudgets[0]}};
 // Anybody can forge an ICMP error, and finding its member costs a pass over the table.
 constexpr Rate kLookupsRate{20, 1s, 64};
+// A node with a lag starts no inquiry while this many inquiries and probes are under way.
+constexpr std::size_t kLaggingProbesMax = 3;
 
 // Liars must not make this node exceed a member's limits on pings or relays, or its probes would go unanswered.
 Rate inquiry_rate(const Config& config) { return {1, 60 * config.probe_interval, 3}; }
@@ -152,6 +156,11 @@ Member* Crashes::subject_of(const Inquiry& inquiry) const {
 }
 
 bool Crashes::may_inquire(const Member& member) {
+  // After a mass crash, each inquiry asks crashed relays, whose refusals start more inquiries. On a node with a lag,
+  // that burst causes a stall, which cancels them all.
+  const bool is_busy =
+      s_.services.get<Triage>().is_on() || inquiries_.size() + s_.services.probes().running() >= kLaggingProbesMax;
+  if (is_busy && s_.services.get<Overload>().patience() > s_.config.probe_timeout) return false;
   const Process& process = process_of(member);
   return (process.udp_address.is_ip() || process.tcp_address.is_ip()) && !process.is_rejected &&
          inquiries_.size() < kInquiriesMax && inquiry_about(member.id()) == nullptr &&

@@ -2,6 +2,7 @@
 
 #include "membership/parts/sampler.h"
 #include "membership/spread/overload.h"
+#include "membership/spread/triage.h"
 #include "membership/spread/zones.h"
 #include "membership/table/suspicion.h"
 #include "services/keys/foreign_chains.h"
@@ -253,7 +254,8 @@ void Joiner::seek_the_lost() {
   const auto& open = s_.table.unsettled();
   const auto lost = std::count_if(open.begin(), open.end(), [&](const Member* m) { return is_lost(*m); });
   std::size_t dials = 0;
-  for (std::size_t i = 0; i < kLostDialled; ++i) {
+  const std::size_t dials_max = s_.services.get<Triage>().is_on() ? 1 : kLostDialled;
+  for (std::size_t i = 0; i < dials_max; ++i) {
     dials += s_.secret_rng.below(s_.live) < static_cast<std::uint64_t>(lost) ? 1 : 0;
   }
   for (const Member* m : s_.sampler.draw(open, dials, is_lost)) {
@@ -297,7 +299,7 @@ std::optional<Instant> Joiner::sync_at() const {
   const Duration introductions = Duration{1s} * static_cast<std::int64_t>(s_.live) / s_.config.proving_pings;
   const Duration wait = usual + (overload.is_crowded() ? introductions : Duration{}) + 2 * overload.patience();
   const Instant since = last_sync_ ? std::max(*differs_since, *last_sync_) : *differs_since;
-  return since + (s_.quotas.is_flooded(s_.now) ? most : std::min(wait, most));
+  return since + (s_.quotas.is_flooded(s_.now) || s_.services.get<Triage>().is_on() ? most : std::min(wait, most));
 }
 
 // With a member that chance picks, not with whoever showed the difference, and with each at most once an interval.
@@ -305,9 +307,10 @@ void Joiner::sync_with_somebody() {
   last_sync_ = s_.now;
   const SyncCause cause = needs_syncs() ? SyncCause::joined : SyncCause::digests;
   const Overload& overload = s_.services.get<Overload>();
+  const Triage& triage = s_.services.get<Triage>();
   const auto fits = [&](const Member& m) {
     const bool recently = synced_at_[m] && s_.now - *synced_at_[m] < s_.config.sync_interval;
-    return is_peer(s_, m) && !recently && dial_address_of(s_, m);
+    return is_peer(s_, m) && !triage.avoids(m) && !recently && dial_address_of(s_, m);
   };
   Member* const whom = cause == SyncCause::joined ? s_.sampler.draw_one(s_.table.all(), fits)
                                                   : s_.services.get<Zones>().draw_sync_partner(fits);

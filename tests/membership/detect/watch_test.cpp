@@ -342,6 +342,22 @@ TEST_CASE("watch: of an Unreachable member the missing accusations are asked for
   CHECK(lab.counters().wants_for_accusations == wants);  // there is nothing missing
 }
 
+TEST_CASE("watch: requests for accusations back off until a new accusation arrives") {
+  WatchLab lab;
+  const std::size_t subject = lab.subject(false);
+  lab.answers.erase(subject);
+  const auto observers = lab.observers_of(subject);
+  lab.accuse(observers[0], subject);
+  REQUIRE(lab.pass_until([&] { return lab.state(subject) == MemberState::unreachable; }, 60s));
+  lab.pass(32s);
+  const auto before = lab.counters().wants_for_accusations;
+  lab.pass(32s);
+  CHECK(lab.counters().wants_for_accusations == before + 2);
+  lab.accuse(observers[1], subject);
+  lab.pass(3s);
+  CHECK(lab.counters().wants_for_accusations == before + 5);
+}
+
 TEST_CASE("watch: of the dead, what lapses with its epoch is replaced by who ranks, and nobody is woken") {
   WatchLab lab(6);
   lab.answers.erase(5);

@@ -110,29 +110,6 @@ TEST_CASE("overload: short stalls are counted, shown after the lag has ended, an
   CHECK(world.core(0).stats().recent_lag == 0ms);
 }
 
-TEST_CASE("overload: triage needs both saturation and a mass loss, and ends with the deaths") {
-  constexpr std::size_t kBeforeLoss = 60, kSurvivors = 24;
-  for (const bool is_starved : {false, true}) {
-    sim::World world(70);
-    start_formed(world, kBeforeLoss, Config::lan());
-    const auto run = [&](Duration time) { is_starved ? starve(world, time, kBeforeLoss) : void(world.run_for(time)); };
-    run(20s);
-    CHECK(overload_of(world, 0).is_saturated() == is_starved);
-    CHECK(!overload_of(world, 0).is_in_triage());
-    for (std::size_t i = kSurvivors; i < kBeforeLoss; ++i) world.crash(i);
-    bool has_triaged = false;
-    const auto dead = [&] { return world.core(0).stats().by_state[static_cast<std::size_t>(MemberState::dead)]; };
-    for (int second = 0; second < 180 && dead() < kBeforeLoss - kSurvivors; ++second) {
-      run(1s);
-      has_triaged = has_triaged || overload_of(world, 0).is_in_triage();
-    }
-    CHECK(dead() == kBeforeLoss - kSurvivors);
-    CHECK(has_triaged == is_starved);
-    run(2s);
-    CHECK(!overload_of(world, 0).is_in_triage());
-  }
-}
-
 TEST_CASE("overload: a sync after a mass loss does not repeat the accusations that the peer holds") {
   // Too few are left for a death quorum in the second case, so the accusations are compared one by one.
   for (const std::size_t survivors : {18U, 3U}) {

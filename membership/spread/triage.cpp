@@ -1,0 +1,135 @@
+#include "membership/spread/triage.h"
+
+#include "membership/spread/overload.h"
+#include "membership/table/suspicion.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+
+namespace quorumor {
+namespace {
+
+// A mass loss is the loss of one member in kMembersPerLoss. That threshold stays within these limits.
+constexpr std::size_t kMembersPerLoss = 16, kLossThresholdMin = 3, kLossThresholdMax = 16;
+// Losses can continue, so a member is called again after this many shortest suspicion windows without a frame.
+constexpr int kRollCallWindows = 4;
+constexpr std::chrono::seconds kSameAge{5};  // processes whose starts are this close
+
+}  // namespace
+
+constexpr ServiceDeclaration Triage::kDeclaration{.name = "triage", .make = make_service<Triage>};
+
+Duration Triage::window_min() const noexcept {
+  return suspicion_timeout_min(s_.config.suspicion_mult, s_.live, s_.config.probe_interval);
+}
+
+// --- silence ---
+
+// The time of the oldest ping that no frame has followed.
+std::optional<Instant> Triage::unanswered_since(const Member& member) const noexcept {
+  const Contact& contact = s_.contacts[member];
+  std::optional<Instant> since;
+  if (called_at_[member] > contact.last_heard) since = called_at_[member];
+  if (contact.unanswered_since >= contact.last_heard) keep_earlier(since, contact.unanswered_since);
+  return since;
+}
+
+bool Triage::is_silent(const Member& member) const noexcept {
+  return member.state != MemberState::alive || member.is_failed() || unanswered_since(member);
+}
+
+// A new process gets more patience because its join gives it more work than this node has. That reason does not hold
+// for a member that has run for as long as this node.
+Duration Triage::patience_in_triage(const Member& member) const noexcept {
+  const Overload& overload = s_.services.get<Overload>();
+  const auto start_of = [](const Member& m) { return began_at(m.core->core.at.generation); };
+  const bool may_be_joining =
+      overload.is_mass_start() || !member.met || !member.core || start_of(member) > start_of(*s_.self) + kSameAge;
+  return may_be_joining ? overload.patience_with(member) : overload.patience();
+}
+
+Duration Triage::patience_with(const Member& member) const noexcept {
+  return is_on() ? patience_in_triage(member) : s_.services.get<Overload>().patience_with(member);
+}
+
+bool Triage::has_outlasted_patience(const Member& member) const noexcept {
+  const auto since = unanswered_since(member);
+  return since && s_.now >= *since + std::max(s_.config.probe_timeout, patience_in_triage(member));
+}
+
+bool Triage::is_overdue(const Member& member) const noexcept { return is_on() && has_outlasted_patience(member); }
+
+bool Triage::needs_roll_call(const Member& member) const noexcept {
+  if (!since_ || unanswered_since(member)) return false;
+  return s_.contacts[member].last_heard < std::max(*since_, s_.now - kRollCallWindows * window_min());
+}
+
+// --- start and end ---
+
+// A member that is Unreachable and failed causes no more work, unless a quorum accuses it.
+bool Triage::awaits_verdict(const Member& member, MemberTest has_last_probe) const {
+  if (!member.met || member.lapsed) return false;
+  if (member.state == MemberState::alive) return member.is_failed() || has_outlasted_patience(member);
+  if (member.state != MemberState::unreachable) return member.state == MemberState::suspect;
+  return !member.is_failed() || has_last_probe(member);
+}
+
+bool Triage::is_mass_loss(MemberTest has_last_probe) const {
+  const auto count =
+      std::ranges::count_if(s_.table.all(), [&](const Member* m) { return awaits_verdict(*m, has_last_probe); });
+  return static_cast<std::size_t>(count) >= std::clamp(s_.live / kMembersPerLoss, kLossThresholdMin, kLossThresholdMax);
+}
+
+// Triage itself can remove the lag, so a recent lag is enough to continue.
+void Triage::on_period(MemberTest has_last_probe) {
+  const Overload& overload = s_.services.get<Overload>();
+  if ((is_on() || overload.is_on()) && overload.was_slowed() && is_mass_loss(has_last_probe)) {
+    until_ = s_.now + kHold * s_.config.probe_interval;
+    if (!since_) since_ = s_.now;
+  }
+  if (s_.now >= until_) since_.reset();
+
+  // Additive increase and multiplicative decrease, as in TCP. A burst of probes would lengthen the lag, and with it
+  // every timeout.
+  if (!is_on() || overload.patience() > s_.config.probe_interval) {
+    budget_ /= 2;
+  } else if (is_budget_spent()) {
+    budget_ += kDialCost;
+  }
+  budget_left_ = budget_ = std::clamp(budget_, kBudgetMin, kBudgetMax);
+}
+
+// --- probes ---
+
+// Returns nullptr if the member was heard, or has made a new claim, since its last miss.
+const Triage::Miss* Triage::miss_of(const Member& member) const noexcept {
+  const Miss& miss = misses_[member];
+  const auto since = unanswered_since(member);
+  return since && *since < miss.at && member.core && miss.claim == member.core->core.at ? &miss : nullptr;
+}
+
+void Triage::on_missed(const Member& member, const ProbeResult& result) {
+  if (result.kind == ProbeKind::first) return;  // such a probe must not lead to an accusation
+  Miss miss{.claim = result.at, .at = s_.now};
+  if (const Miss* const earlier = miss_of(member)) miss.dialled_at = earlier->dialled_at;
+  if (result.by_stream) miss.dialled_at = s_.now;
+  misses_.own(member) = miss;
+}
+
+bool Triage::has_dialled(const Member& member) const noexcept {
+  const Miss* const miss = is_on() ? miss_of(member) : nullptr;
+  return miss != nullptr && miss->dialled_at && s_.now < *miss->dialled_at + kDialMemory * s_.config.probe_interval;
+}
+
+bool Triage::admit_probe(const Member& member) noexcept {
+  if (!is_on()) return true;
+  if (is_budget_spent()) return false;
+  if (unanswered_since(member) && !is_overdue(member)) return false;  // its answer may still come
+  const Miss* const miss = miss_of(member);
+  if (miss != nullptr && s_.now < miss->at + window_min()) return false;
+  budget_left_ -= has_dialled(member) ? 1 : kDialCost;
+  return true;
+}
+
+}  // namespace quorumor
