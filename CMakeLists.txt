@@ -36,10 +36,10 @@ include(Generated)
 quorumor_library(json HOT SOURCES base/json
   LINKS $<BUILD_INTERFACE:Boost::headers>)  # no installed header includes Boost
 quorumor_library(wire HOT SOURCES base crypto wire
-  LINKS quorumor_json Sodium::sodium OpenSSL::Crypto)
+  LINKS $<BUILD_INTERFACE:Boost::headers> Sodium::sodium OpenSSL::Crypto)
 target_link_libraries(quorumor_wire PRIVATE quorumor_schema)
 quorumor_library(membership HOT SOURCES membership defense
-  LINKS quorumor_wire)
+  LINKS quorumor_wire quorumor_json)
 quorumor_library(core HOT SOURCES services node/core
   APART node/core/service_list.cpp  # a test links another list in its place
   LINKS quorumor_membership)

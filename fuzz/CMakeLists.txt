@@ -5,7 +5,7 @@ set(fuzz_targets
   "envelope|quorumor_memo"
   "links|quorumor_memo"
   "ring|quorumor_wire"
-  "message|quorumor_core"
+  "message|quorumor_wire"
   "introduction|quorumor_wire"
   "stream|quorumor_wire"
   "payloads|quorumor_core"
