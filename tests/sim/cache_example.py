@@ -13,7 +13,7 @@ def run(*arguments, **variables):
 
 
 def main():
-    correct = run(QUORUMOR_SIM_TWICE="1")
+    correct = run(QUORUMOR_SIM_SEEDS="3", QUORUMOR_SIM_TWICE="1")
     assert correct.returncode == 0, correct.stderr
     used = resource.getrusage(resource.RUSAGE_CHILDREN)
     speed = int(correct.stdout.split()[1]) / (used.ru_utime + used.ru_stime)
