@@ -35,7 +35,8 @@ Fallible<void> try_node_addresses(const RuntimeOptions& options) {
   std::vector<HostPort> named_seeds;
   BOOST_OUTCOME_TRYV(sort_seeds(options.join, seeds, named_seeds));
   boost::asio::io_context unused{1};
-  BOOST_OUTCOME_TRY(const std::vector<Binding> bindings, bind_all(unused, options.bind));
+  std::vector<std::string> missing;
+  BOOST_OUTCOME_TRY(const std::vector<Binding> bindings, bind_available(unused, options.bind, missing));
   std::vector<Endpoint> bound(bindings.size());
   std::ranges::transform(bindings, bound.begin(), &Binding::at);
   if (options.advertise) return try_advertised_version(*options.advertise, bound);

@@ -96,7 +96,8 @@ struct OwnSockets {
 };
 
 CheckResult look_at_port(boost::asio::io_context& loop, const AgentSettings& settings, OwnSockets& out) {
-  const auto bound = bind_all(loop, settings.bind);
+  std::vector<std::string> missing;
+  const auto bound = bind_available(loop, settings.bind, missing);
   if (!bound) {
     for (const Endpoint& any : {Endpoint::v4(0, 0, 0, 0, 0), Endpoint::v6({}, 0)}) {
       auto socket = std::make_shared<UdpSocket>(loop);
@@ -110,6 +111,7 @@ CheckResult look_at_port(boost::asio::io_context& loop, const AgentSettings& set
     out.udp.push_back(binding.udp);
     out.bound.push_back(binding.at);
   }
+  if (!missing.empty()) return CheckResult::warning("port", where + " is free, but " + missing.front() + " is missing");
   return {"port", true, where + " is free, for UDP and TCP"};
 }
 

@@ -4,6 +4,8 @@
 #include "node/io/runtime/boot.h"
 #include "node/io/udp/binding.h"
 
+#include <algorithm>
+#include <iterator>
 #include <utility>
 
 namespace quorumor {
@@ -29,15 +31,16 @@ Fallible<void> Reservation::take_ports(boost::asio::io_context& loop, const Runt
   std::vector<Endpoint> seeds, bound;
   std::vector<HostPort> named_seeds;
   BOOST_OUTCOME_TRYV(sort_seeds(options.join, seeds, named_seeds));
-  BOOST_OUTCOME_TRY(std::vector<Binding> bindings, bind_all(loop, options.bind));
+  std::vector<std::string> missing;
+  BOOST_OUTCOME_TRY(std::vector<Binding> bindings, bind_available(loop, options.bind, missing));
+  std::ranges::transform(bindings, std::back_inserter(bound), &Binding::at);
+  BOOST_OUTCOME_TRYV(choose_advertised(options.advertise, bound, seeds));
   for (Binding& binding : bindings) {
-    bound.push_back(binding.at);
     // Another applicant may have this node's address in its `join` list, and must not wait for a handshake.
     const auto hang_up = [](boost::asio::ip::tcp::socket /*closed*/) {};
     listeners_.push_back(Listener<boost::asio::ip::tcp>::start(std::move(binding.acceptor), hang_up));
     ports_.push_back(std::make_shared<Binding>(std::move(binding)));
   }
-  BOOST_OUTCOME_TRYV(choose_advertised(options.advertise, bound, seeds));
   return success();
 }
 

@@ -86,7 +86,7 @@ void Runtime::follow_addresses() {
     follow_routes();
   }
   // TCP would retransmit from a lost address for minutes.
-  streams_->end_if([](const Endpoint& local) { return !is_own_address(local); });
+  streams_->end_if([](const Endpoint& local, const Endpoint& /*peer*/) { return !is_own_address(local); });
 }
 
 void Runtime::follow_routes() {
@@ -97,20 +97,27 @@ void Runtime::follow_routes() {
     } else if (known->address != source.address) {
       const Endpoint former = std::exchange(*known, source);
       if (core_->stats().network.is_hidden) former_addresses_.add(clock_.now(), former);
-      streams_->end_if([&former](const Endpoint& local) { return is_on_same_uplink(local, former); });
+      streams_->end_if([&former](const Endpoint& local, const Endpoint& peer) {
+        const auto routed = is_on_same_uplink(local, former) ? preferred_source(peer) : std::nullopt;
+        return routed && routed->address != former.address && routed->address != local.address;
+      });
     }
   }
 }
 
 void Runtime::follow_interface(const std::string& bind) {
   std::vector<Endpoint>& bound = interfaces_.at(bind);
-  const std::string name = parse_host_port(bind, "--bind").value().host;
+  const HostPort name = parse_host_port(bind, "--bind").value();
+  auto addresses = interface_addresses(name.host, route_targets(), bound).value_or(std::vector<Endpoint>{});
+  if (is_numeric(name)) {  // it was missing at the start
+    if (const auto numeric = resolve(name)) addresses = numeric.value();
+  }
   const auto is_pinned = [this](const Endpoint& at) {
     return has_fixed_advertise_ && std::ranges::count(advertised_, at) > 0 && is_own_address(at);
   };
-  for (Endpoint wanted : interface_addresses(name, route_targets(), bound).value_or(std::vector<Endpoint>{})) {
+  for (Endpoint wanted : addresses) {
     if (closed_) return;
-    wanted.port = bound.front().port;
+    wanted.port = bound.empty() ? name.port : bound.front().port;
     const auto same_version = std::ranges::find(bound, wanted.family, &Endpoint::family);
     const bool is_new_version = same_version == bound.end();
     if (is_new_version ? listening_.size() == kBindingsMax : wanted == *same_version || is_pinned(*same_version))

@@ -80,7 +80,12 @@ Runtime::Runtime(asio::io_context& loop, Clock clock, Boot& booted, EventSink on
       on_error_(std::move(on_error)) {}
 
 Fallible<void> Runtime::open(const RuntimeOptions& options, Boot& booted) {
-  BOOST_OUTCOME_TRY(std::vector<Binding> bindings, bind_all(loop_, options.bind));
+  std::vector<std::string> missing;
+  BOOST_OUTCOME_TRY(std::vector<Binding> bindings, bind_available(loop_, options.bind, missing));
+  for (const std::string& text : missing) {
+    interfaces_.try_emplace(text);
+    booted.notes.push_back("not listening on " + text + " until this machine has that interface or address");
+  }
   std::vector<Endpoint> bound(bindings.size());
   std::ranges::transform(bindings, bound.begin(), &Binding::at);
   watches_refusals_ = fails_early(*booted.config);

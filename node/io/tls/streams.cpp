@@ -149,11 +149,11 @@ void Streams::carry_out(const StreamRequest& request) {
   stream->send(request.bytes);
 }
 
-void Streams::end_if(const std::function<bool(const Endpoint& local)>& is_lost) {
+void Streams::end_if(const std::function<bool(const Endpoint& local, const Endpoint& peer)>& is_lost) {
   std::vector<std::shared_ptr<TlsStream>> lost;
   for (const auto& [id, entry] : streams_) {
     const auto local = entry.stream->local();
-    if (local && is_lost(*local)) lost.push_back(entry.stream);
+    if (local && is_lost(*local, entry.stream->peer())) lost.push_back(entry.stream);
   }
   for (const auto& stream : lost) stream->finish();
 }

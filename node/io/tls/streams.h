@@ -44,7 +44,7 @@ class Streams final : public std::enable_shared_from_this<Streams>, private Stre
   void require_hybrid(bool is_required = true);
   void carry_out(const StreamRequest& request);
   // Ends the streams whose local address `is_lost`. Delivers `closed` for each before it returns.
-  void end_if(const std::function<bool(const Endpoint& local)>& is_lost);
+  void end_if(const std::function<bool(const Endpoint& local, const Endpoint& peer)>& is_lost);
   // Why the last dial of this address failed; nullptr if it did not, or if that is no longer known.
   const DialFailure* dial_failure(const Endpoint& to) const;
   // Closes everything at once; no event is delivered afterwards.

@@ -72,6 +72,7 @@ class TlsStream : public std::enable_shared_from_this<TlsStream> {
   void finish();                                   // ends at once, for any cause: the owner gets `closed`
   void abandon();                                  // closes at once, without further calls to the owner
   std::optional<Endpoint> local();                 // empty until TCP has chosen an address
+  const Endpoint& peer() const noexcept { return peer_; }
 
  private:
   using Error = boost::system::error_code;

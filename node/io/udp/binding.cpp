@@ -101,6 +101,14 @@ bool has_ipv6(asio::io_context& loop) {
   return error != asio::error::address_family_not_supported;
 }
 
+// An interface that does not exist yet looks like a host name without a dot.
+bool may_be_link(const std::string& text) {
+  const auto name = parse_host_port(text, "--bind");
+  if (!name) return false;
+  const std::string& host = name.value().host;
+  return is_numeric(name.value()) || host.find('.') == std::string::npos || interface_addresses(host);
+}
+
 }  // namespace
 
 Fallible<Binding> bind_endpoint(asio::io_context& loop, const Endpoint& where) {
@@ -157,6 +165,22 @@ Fallible<std::vector<Binding>> bind_all(asio::io_context& loop, const std::vecto
     }
   }
   return out;
+}
+
+Fallible<std::vector<Binding>> bind_available(asio::io_context& loop, const std::vector<std::string>& bind,
+                                              std::vector<std::string>& missing) {
+  auto all = bind_all(loop, bind);
+  if (all || all.error().code != ErrorCode::unavailable || bind.size() == 1) return all;
+  std::vector<std::string> present;
+  for (const std::string& text : bind) {
+    const auto one = bind_all(loop, {text});
+    const bool is_missing = !one && one.error().code == ErrorCode::unavailable && may_be_link(text);
+    (is_missing ? missing : present).push_back(text);
+  }
+  if (present.empty()) return all;
+  BOOST_OUTCOME_TRY(std::vector<Binding> some, bind_all(loop, present));
+  if (some.front().at.is_loopback()) return all;  // the first address would make this a loopback cluster
+  return some;
 }
 
 Fallible<std::vector<Endpoint>> choose_advertised(const std::optional<std::string>& advertise,

@@ -22,6 +22,10 @@ struct Binding {
 // Each address is HOST:PORT or INTERFACE:PORT. A later [::] is left out if the kernel has no IPv6. On error nothing
 // stays bound, and the message names the address.
 Fallible<std::vector<Binding>> bind_all(boost::asio::io_context& loop, const std::vector<std::string>& bind);
+// The same for a machine with several links, of which one is enough. If an address other than loopback can be bound,
+// the interfaces and numeric addresses that are unavailable go to `missing` instead of causing an error.
+Fallible<std::vector<Binding>> bind_available(boost::asio::io_context& loop, const std::vector<std::string>& bind,
+                                              std::vector<std::string>& missing);
 Fallible<Binding> bind_endpoint(boost::asio::io_context& loop, const Endpoint& where);
 // The advertised endpoints: `advertise` (port 0 there means the bound port), else the bound addresses. A wildcard
 // stands for the address that own_address finds. Ensures: 1 to kBindingsMax endpoints, each usable.

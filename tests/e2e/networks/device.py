@@ -76,6 +76,15 @@ class LateNetwork(DeviceTest):
                 self.set_hosts(f"{self.network.host(name)} {name}.test")
                 self.wait_until_listed("seed", name, self.network.address(name))
 
+    def test_one_of_several_links_is_enough(self):
+        self.network.add("links")
+        self.cluster.node("links", roles=["keymaster"])
+        status = self.boot("links", "--bootstrap", "--bind", "wwan0", "--bind", "eth0", "--bind", "10.200.0.5")
+        self.assertEqual(status["listening"], [self.network.address("links")])
+        self.network.ip("links", "link add wwan0 up type veth peer name stub", "addr add 10.200.0.4/32 dev wwan0",
+                        "addr add 10.200.0.5/32 dev lo")
+        wait(lambda: len(self.status("links")["advertised"]) == 3, 20)
+
     def test_a_waiting_agent_holds_its_directory_and_can_be_stopped(self):
         self.network.add("held")
         self.network.unplug("held")
