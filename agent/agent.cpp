@@ -80,6 +80,7 @@ class Agent {
   Fallible<void> open_http();
   void on_http_obstacle(const Obstacle& obstacle);
   Fallible<void> open_http_or_wait();
+  void wait_for_http(const std::string& obstacle);
   void note_http();
   AdminAnswer answer_http(const AdminRequest& request);
   Fallible<void> connect_pools();
@@ -164,20 +165,30 @@ Fallible<void> Agent::open_http() {
 
 // The nodes do not wait for the address of this port.
 Fallible<void> Agent::open_http_or_wait() {
-  const auto look = [address = options_.settings.http] { return find_port_obstacle("--http", address); };
-  const Obstacle obstacle = look();
+  const Obstacle obstacle = find_port_obstacle("--http", options_.settings.http);
   if (!obstacle) return open_http();
+  wait_for_http(*obstacle);
+  return success();
+}
+
+// Once the nodes run, a busy port is no reason to stop them, so every failure counts as an obstacle.
+void Agent::wait_for_http(const std::string& obstacle) {
+  const auto look = [address = options_.settings.http]() -> Obstacle {
+    if (Obstacle found = find_port_obstacle("--http", address)) return found;
+    asio::io_context unused{1};
+    const auto opened = HttpPort::open(unused, address, {});
+    return opened ? Obstacle() : opened.error().message;
+  };
   on_http_obstacle(obstacle);
   http_wait_ =
-      std::make_unique<StartWait>(loop_, *obstacle, look, [this](const Obstacle& next) { on_http_obstacle(next); });
-  return success();
+      std::make_unique<StartWait>(loop_, obstacle, look, [this](const Obstacle& next) { on_http_obstacle(next); });
 }
 
 void Agent::on_http_obstacle(const Obstacle& obstacle) {
   if (obstacle) return note(LogLevel::warning, "start", "waiting to serve " + *obstacle);
   http_wait_.reset();
   if (has_ended()) return;
-  if (const auto opened = open_http(); !opened) note(LogLevel::error, "start", opened.error().message);
+  if (const auto opened = open_http(); !opened) wait_for_http(opened.error().message);
   note_http();
 }
 

@@ -81,24 +81,29 @@ Fallible<void> PoolNode::open(bool bootstrap, const std::string& release) {
   release_ = release;
   bootstrap_ = bootstrap;
   const EnrolmentOptions invited = enrolment_options(settings_, bootstrap);
-  const Obstacle obstacle = obstacle_finder()();
-  std::vector<std::string> introducers;
   if (needs_admission(invited)) {
     BOOST_OUTCOME_TRYV(reserve_for_applicant(invited));
-  } else if (obstacle) {
-    BOOST_OUTCOME_TRY(introducers, reserve_for_member());
-  } else {
-    return start(options_to_start());
   }
+  if (const Obstacle obstacle = obstacle_finder()()) {
+    BOOST_OUTCOME_TRYV(wait_if_unavailable(fail(ErrorCode::unavailable, *obstacle)));
+  } else {
+    BOOST_OUTCOME_TRYV(wait_if_unavailable(enrolment_ ? apply_for_admission() : start(options_to_start())));
+  }
+  if (has_started()) return success();
   BOOST_OUTCOME_TRYV(Handlers::check_stored(reservation_->directory()));
-  if (obstacle) {
-    note(LogLevel::warning, "start", "waiting to start: " + *obstacle);
-    start_wait_ = std::make_unique<StartWait>(loop_, *obstacle, obstacle_finder(introducers),
-                                              [this](const Obstacle& next) { on_obstacle(next); });
-  } else {
-    BOOST_OUTCOME_TRYV(apply_for_admission());
-  }
   return open_waiting_socket();
+}
+
+// The start itself can also fail in this way, because a link may come and go while its router boots.
+Fallible<void> PoolNode::wait_if_unavailable(const Fallible<void>& result) {
+  if (result || result.error().code != ErrorCode::unavailable || runtime_) return result;
+  if (!reservation_) {
+    BOOST_OUTCOME_TRYV(reserve_for_member());
+  }
+  note(LogLevel::warning, "start", "waiting to start: " + result.error().message);
+  start_wait_ = std::make_unique<StartWait>(loop_, result.error().message, obstacle_finder(),
+                                            [this](const Obstacle& next) { on_obstacle(next); });
+  return success();
 }
 
 Fallible<void> PoolNode::open_serf() {
@@ -108,9 +113,9 @@ Fallible<void> PoolNode::open_serf() {
 }
 
 // The result holds copies, because it runs on another thread.
-std::function<Obstacle()> PoolNode::obstacle_finder(const std::vector<std::string>& introducers) const {
+std::function<Obstacle()> PoolNode::obstacle_finder() const {
   RuntimeOptions options = runtime_options(settings_, bootstrap_);
-  options.join.insert(options.join.end(), introducers.begin(), introducers.end());
+  options.join.insert(options.join.end(), introducers_.begin(), introducers_.end());
   return [options, serf_address = settings_.serf_rpc] {
     if (Obstacle found = find_network_obstacle(options)) return found;
     if (Obstacle found = find_port_obstacle("--serf-rpc", serf_address)) return found;
@@ -119,7 +124,7 @@ std::function<Obstacle()> PoolNode::obstacle_finder(const std::vector<std::strin
 }
 
 // A mistake in the directory ends the start now, and not when the network comes.
-Fallible<std::vector<std::string>> PoolNode::reserve_for_member() {
+Fallible<void> PoolNode::reserve_for_member() {
   const RuntimeOptions options = options_to_start();
   BOOST_OUTCOME_TRY(HeldDirectory held, hold_directory(options));
   BOOST_OUTCOME_TRY(const Boot booted, boot_dry_run(held.directory, options, Clock::wall_now()));
@@ -127,7 +132,8 @@ Fallible<std::vector<std::string>> PoolNode::reserve_for_member() {
   label_ = booted.label;
   member_name_ = booted.core.credential.credential.name;
   reservation_.emplace(std::move(held));
-  return booted.introducers;
+  introducers_ = booted.introducers;
+  return success();
 }
 
 void PoolNode::on_obstacle(const Obstacle& obstacle) {
@@ -205,10 +211,10 @@ void PoolNode::on_enrolment_over(const Fallible<std::optional<Bundle>>& result) 
 }
 
 void PoolNode::end_wait(std::string_view log_key, const Fallible<void>& result) {
-  if (!result) {
+  if (const auto outcome = wait_if_unavailable(result); !outcome) {
     enrolment_.reset();
-    log_.write_last(LogLevel::error, log_key, result.error().message);
-    end(exit_code_of(result.error()));
+    log_.write_last(LogLevel::error, log_key, outcome.error().message);
+    end(exit_code_of(outcome.error()));
   }
   hooks_.on_waiting();
 }

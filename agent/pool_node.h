@@ -71,11 +71,12 @@ class PoolNode {
 
  private:
   RuntimeOptions options_to_start() const;
-  std::function<Obstacle()> obstacle_finder(const std::vector<std::string>& introducers = {}) const;
+  std::function<Obstacle()> obstacle_finder() const;
   Fallible<void> open_serf();
   Fallible<void> reserve_for_applicant(const EnrolmentOptions& invited);
-  // Returns the introducers in the member's bundle.
-  Fallible<std::vector<std::string>> reserve_for_member();
+  Fallible<void> reserve_for_member();
+  // Waits after a failure with the code `unavailable`, and returns any other result.
+  Fallible<void> wait_if_unavailable(const Fallible<void>& result);
   Fallible<void> open_waiting_socket();
   void on_obstacle(const Obstacle& obstacle);
   Fallible<void> apply_for_admission();
@@ -111,6 +112,7 @@ class PoolNode {
   bool bootstrap_ = false;
   ClusterId cluster_{};
   std::string label_, member_name_;
+  std::vector<std::string> introducers_;  // of a waiting member
   std::unique_ptr<StartWait> start_wait_;
   std::optional<Reservation> reservation_;
   std::unique_ptr<Enrolment> enrolment_;

@@ -1,13 +1,14 @@
 #include "agent/start_wait.h"
 
+#include "node/io/blocked_signals.h"
 #include "node/io/runtime/boot.h"
 #include "node/io/store/writability.h"
 #include "node/io/udp/binding.h"
 #include "node/io/udp/own_addresses.h"
 
-#include <boost/asio/post.hpp>
-
 #include <algorithm>
+#include <system_error>
+#include <thread>
 #include <utility>
 
 namespace quorumor {
@@ -39,9 +40,14 @@ Fallible<void> try_node_addresses(const RuntimeOptions& options) {
   BOOST_OUTCOME_TRY(const std::vector<Binding> bindings, bind_available(unused, options.bind, missing));
   std::vector<Endpoint> bound(bindings.size());
   std::ranges::transform(bindings, bound.begin(), &Binding::at);
-  if (options.advertise) return try_advertised_version(*options.advertise, bound);
-  BOOST_OUTCOME_TRYV(find_advertised(bound, seeds));
-  return success();
+  const auto chosen = choose_advertised(options.advertise, bound, seeds);
+  if (chosen) return success();
+  if (!options.advertise || !chosen.error().is_usage()) return chosen.error();
+  // Until the machine has an address, systemd resolves its host name to a loopback address.
+  if (!own_address(Endpoint::Family::v4, {}) && !own_address(Endpoint::Family::v6, {})) {
+    return fail(ErrorCode::unavailable, "this machine has no address yet, and " + chosen.error().message);
+  }
+  return try_advertised_version(*options.advertise, bound);
 }
 
 Fallible<void> try_port_address(const std::string& address) {
@@ -69,25 +75,34 @@ Obstacle find_disk_obstacle(const std::filesystem::path& directory) {
 
 StartWait::StartWait(boost::asio::io_context& loop, std::string first, std::function<Obstacle()> look,
                      std::function<void(const Obstacle&)> on_change)
-    : loop_(loop), obstacle_(std::move(first)), look_(std::move(look)), on_change_(std::move(on_change)) {
-  look_later();
+    : obstacle_(std::move(first)), look_(std::move(look)), on_change_(std::move(on_change)), timer_(loop) {
+  after(backoff_.next(kPauses), &StartWait::begin_look);
 }
 
-void StartWait::look_later() {
-  timer_.expires_after(backoff_.next(kPauses));
-  timer_.async_wait([this, alive = std::weak_ptr(alive_)](boost::system::error_code cancelled) {
-    if (cancelled || alive.expired()) return;
-    helper_.run([this, alive] {
-      boost::asio::post(loop_, [this, alive, found = look_()] {
-        if (!alive.expired()) on_looked(found);
-      });
-    });
+void StartWait::after(Duration pause, void (StartWait::*step)()) {
+  timer_.expires_after(pause);
+  timer_.async_wait([this, step, alive = std::weak_ptr(alive_)](boost::system::error_code cancelled) {
+    if (!cancelled && !alive.expired()) (this->*step)();
   });
 }
 
-void StartWait::on_looked(const Obstacle& found) {
+void StartWait::begin_look() {
+  std::packaged_task<Obstacle()> task(look_);
+  result_ = task.get_future();
+  try {
+    const BlockedSignals blocked;
+    std::thread(std::move(task)).detach();
+  } catch (const std::system_error&) {  // the limit on threads is reached
+    return after(kPauses.longest, &StartWait::begin_look);
+  }
+  after(kResultPoll, &StartWait::take_result);
+}
+
+void StartWait::take_result() {
+  if (result_.wait_for(0s) != std::future_status::ready) return after(kResultPoll, &StartWait::take_result);
+  const Obstacle found = result_.get();
   if (!found) return std::exchange(on_change_, nullptr)(found);
-  look_later();
+  after(backoff_.next(kPauses), &StartWait::begin_look);
   if (std::exchange(obstacle_, *found) != *found) on_change_(found);
 }
 

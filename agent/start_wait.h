@@ -4,12 +4,12 @@
 #pragma once
 
 #include "base/backoff.h"
-#include "node/io/helper_thread.h"
 #include "node/io/runtime/runtime.h"
 
 #include <boost/asio/steady_timer.hpp>
 
 #include <functional>
+#include <future>
 #include <memory>
 #include <optional>
 #include <string>
@@ -25,7 +25,7 @@ Obstacle find_disk_obstacle(const std::filesystem::path& directory);
 
 class StartWait {
  public:
-  // Repeats `look` on a thread of its own, so that a silent DNS server delays no other pool and no watchdog. Calls
+  // Repeats `look` on a detached thread, so that a silent DNS server delays no other pool and no shutdown. Calls
   // `on_change` on the loop for each new obstacle, and finally with none. That call may destroy this object.
   StartWait(boost::asio::io_context& loop, std::string first, std::function<Obstacle()> look,
             std::function<void(const Obstacle&)> on_change);
@@ -35,17 +35,19 @@ class StartWait {
  private:
   static constexpr Backoff::Range kPauses{100ms, 2s};
 
-  void look_later();
-  void on_looked(const Obstacle& found);
+  static constexpr Duration kResultPoll = 50ms;
 
-  boost::asio::io_context& loop_;
+  void after(Duration pause, void (StartWait::*step)());
+  void begin_look();
+  void take_result();
+
   std::string obstacle_;
   std::function<Obstacle()> look_;
   std::function<void(const Obstacle&)> on_change_;
   Backoff backoff_;
-  boost::asio::steady_timer timer_{loop_};
+  boost::asio::steady_timer timer_;
   std::shared_ptr<char> alive_ = std::make_shared<char>();
-  HelperThread helper_;  // last, so that its job ends before the other members do
+  std::future<Obstacle> result_;
 };
 
 }  // namespace quorumor

@@ -62,18 +62,21 @@ class LateNetwork(DeviceTest):
                                     ("interface", ["--bind", "eth0"], "has no address"),
                                     ("vpn", ["--bind", "wg0"], "no interface has that name"),
                                     ("dns", ["--advertise", "dns.test"], "cannot resolve 'dns.test'"),
+                                    ("own", ["--advertise", "own.test"], "no address yet"),
                                     ("new", ["--invitation", invitation, "--name", "new"], "has no address that")):
             with self.subTest(name):
                 self.network.add(name)
                 self.network.unplug(name)
+                self.set_hosts("127.0.0.2 own.test")
                 self.assertIn(reason, self.boot(name, "--join", seed, *flags)["waiting_for"])
                 self.assertIn(reason, self.cluster.log(name))
                 for command in ("status", "check", "members"):
                     self.assertRegex(self.cluster.command(name, command).stderr, "waiting to start: .*" + reason)
-                self.network.move(name, "10.200.0.1" if name == "number" else None)
+                host = "10.200.0.1" if name == "number" else self.network.host(name)
+                self.set_hosts(f"{host} {name}.test")
+                self.network.move(name, host)
                 if name == "vpn":
                     self.network.ip(name, "link set eth0 down", "link set eth0 name wg0 up")
-                self.set_hosts(f"{self.network.host(name)} {name}.test")
                 self.wait_until_listed("seed", name, self.network.address(name))
 
     def test_one_of_several_links_is_enough(self):
