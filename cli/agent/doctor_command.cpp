@@ -115,10 +115,16 @@ CheckResult look_at_port(boost::asio::io_context& loop, const AgentSettings& set
   return {"port", true, where + " is free, for UDP and TCP"};
 }
 
+// The conditions that need neither a credential nor a passphrase. An invited agent makes a missing directory.
+Fallible<void> check_place(const std::string& directory) {
+  BOOST_OUTCOME_TRYV(admin_socket_path(directory));
+  std::filesystem::path existing = directory;
+  while (!may_exist(existing) && existing != folder_of(existing)) existing = folder_of(existing);
+  return check_directory_writable(existing);
+}
+
 // Reads the directory with the code of the agent's start. Returns the notes that the agent would log.
 Fallible<std::vector<std::string>> rehearse_start(const StateDirectory& directory, const RuntimeOptions& options) {
-  BOOST_OUTCOME_TRYV(admin_socket_path(directory.path().string()));
-  BOOST_OUTCOME_TRYV(check_directory_writable(directory.path()));
   if (may_exist(directory.path() / "lock") && !is_held(directory.path())) {
     BOOST_OUTCOME_TRYV(directory.for_dry_run().lock());
   }
@@ -240,6 +246,9 @@ std::vector<CheckResult> examine_node(const AgentSettings& settings, bool bootst
   } else {
     findings.push_back(look_at_directory(settings));
     findings.push_back(look_at_credential(settings, now));
+  }
+  if (const auto place = check_place(settings.dir); !place && !settings.dir.empty()) {
+    findings.push_back({"directory", false, place.error().message});
   }
   findings.push_back(look_at_clock(now));
   findings.push_back(look_at_limits());

@@ -60,6 +60,7 @@ struct Persister::Disk {
   // One for each file: the loop never waits for a write of another kind.
   std::vector<std::mutex> mutexes{file_slots()};
   StateDirectory directory;
+  bool is_remote = is_served_remotely(directory.path());
   std::vector<std::uint64_t> written = std::vector<std::uint64_t>(file_slots());
   std::vector<std::function<Fallible<void>()>> before{file_slots()};
 
@@ -129,6 +130,7 @@ DiskTrouble Persister::examine(Duration patience) const {
     if (!slots_[kind].busy || std::chrono::steady_clock::now() < slots_[kind].busy_since + patience) continue;
     return failing("a write of " + (directory / stored_name(kind)).string() + " hangs; check the disk");
   }
+  if (disk_->is_remote) return trouble_;  // this runs on the event loop
   const auto writable = check_directory_writable(directory);
   return writable ? trouble_ : failing(writable.error().message);
 }
