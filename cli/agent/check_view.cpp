@@ -112,7 +112,7 @@ CheckResult reachable_of(const api::Status& status) {
 
 CheckResult clock_of(const api::Status& status) {
   const auto& warning = status.clock_warning;
-  if (!warning) return {"clock", true, "no clock problem was seen"};
+  if (!warning) return {"clock", true, "no problem with this machine's clock was seen"};
   const std::int64_t age = warning->age_ms;
   return {"clock", age > kClockDoubted, (age > 0 ? format_age(age) + " ago: " : "") + text(warning->message)};
 }

@@ -4,6 +4,7 @@
 #include "base/duration_text.h"
 #include "services/clocks/own_clock.h"
 #include "services/keys/epoch_rules.h"
+#include "services/operations/interface.h"
 #include "wire/records.h"
 
 #include <algorithm>
@@ -14,9 +15,30 @@ namespace {
 // Clamped, so that no difference of two times overflows.
 WallTime read_stated_time(Reader& note) { return std::clamp(wall_from_millis(note.i64()), WallTime{}, kRecordTimeMax); }
 
+boost::json::value member_clock_json(const Services& services) {
+  const auto problem = services.get<ClockWatch>().problem_of_others();
+  return problem ? boost::json::value(*problem) : boost::json::value();
+}
+
+std::string member_clock_line(const boost::json::value& section) {
+  return section.is_string() ? std::string(section.get_string()) : std::string();
+}
+
+CheckResult member_clock_check(const boost::json::value& section) {
+  return CheckResult::warning("clocks", member_clock_line(section));
+}
+
+const ServiceInterface& clock_watch_interface() {
+  static const ServiceInterface offered{
+      .status = {{"member_clock_warning", member_clock_json, "clocks", member_clock_line, member_clock_check}}};
+  return offered;
+}
+
 }  // namespace
 
-constexpr ServiceDeclaration ClockWatch::kDeclaration{.name = "clocks", .make = make_service<ClockWatch>};
+constexpr ServiceDeclaration ClockWatch::kDeclaration{.name = "clocks",
+                                                      .make = make_service<ClockWatch>,
+                                                      .interface = clock_watch_interface};
 
 void ClockWatch::fill_notes(const Member& to, MessageKind kind, Notes& notes) {
   ByteArray<16> buffer{};
@@ -56,11 +78,25 @@ void ClockWatch::on_answer(const Member& sender, WallTime asked_at, WallTime sta
   if (ask_back_ == sender.id()) ask_back_.reset();
   if (stated < asked_at - kSkewMax || stated > now + kSkewMax) return on_skewed(sender, stated);
   drop_reading(sender);
+  add_vote(sender, true);
+}
+
+void ClockWatch::add_vote(const Member& member, bool agrees) {
+  const auto is_earlier = [&member](const ClockVote& vote) { return vote.member == member.id(); };
+  votes_.erase(std::remove_if(votes_.begin(), votes_.end(), is_earlier), votes_.end());
+  if (votes_.size() == kVotesMax) votes_.erase(votes_.begin());
+  votes_.push_back({member.id(), agrees});
+}
+
+// This node counts as one more vote.
+bool ClockWatch::is_with_majority() const {
+  return std::ranges::count(votes_, true, &ClockVote::agrees) >= std::ranges::count(votes_, false, &ClockVote::agrees);
 }
 
 void ClockWatch::on_skewed(const Member& member, WallTime stated) {
   const bool is_news = std::ranges::count(readings_, member.id(), &ClockReading::member) == 0;
   drop_reading(member);
+  add_vote(member, false);
   if (readings_.size() == kSkewedMax) readings_.erase(readings_.begin());
   readings_.push_back({member.id(), stated, s_.now});
   if (is_news && notices_.take(s_.now, kNoticeRate))
@@ -90,14 +126,22 @@ std::string ClockWatch::describe(const ClockReading& reading) const {
          ": set the clock that is wrong; until then events between the two can be dropped";
 }
 
+std::optional<std::string> ClockWatch::describe_skewed() const {
+  const auto still_holds = [this](const ClockReading& reading) { return is_skewed(reading); };
+  const auto first = std::ranges::find_if(readings_, still_holds);
+  if (first == readings_.end()) return std::nullopt;
+  const auto count = std::ranges::count_if(readings_, still_holds);
+  return describe(*first) +
+         (count > 1 ? " (at least " + std::to_string(count) + " members differ from this machine)" : "");
+}
+
+std::optional<std::string> ClockWatch::problem_of_others() const {
+  return is_with_majority() ? describe_skewed() : std::nullopt;
+}
+
 std::optional<std::string> ClockWatch::problem() const {
   if (auto doubt = doubt_of_own_clock(s_)) return doubt;
-  const auto still_holds = [this](const ClockReading& reading) { return is_skewed(reading); };
-  if (const auto first = std::ranges::find_if(readings_, still_holds); first != readings_.end()) {
-    const auto count = std::ranges::count_if(readings_, still_holds);
-    return describe(*first) +
-           (count > 1 ? " (at least " + std::to_string(count) + " members differ from this machine)" : "");
-  }
+  if (auto skew = describe_skewed(); skew && !is_with_majority()) return skew;
   const Keyring::Entry* const newest = s_.ring.newest_with_key();
   if (newest == nullptr || ahead_of_clock(s_, newest->announcement.announcement) == Duration::zero())
     return std::nullopt;

@@ -10,12 +10,16 @@
 //  * A question with a wrong time makes its receiver ask back, so both sides warn.
 //  * A member is no longer skewed when the clocks agree, when it restarts (as it does after a step of its clock) or is
 //    gone, and after kSkewLifetime without a new reading.
+//  * If most of the last kVotesMax members to answer agree with this node, the fault is with the skewed members, and
+//    `quorumor check` only warns here. Otherwise one wrong clock would fail the check on every member.
 //
 // A reading changes no clock and no decision. A liar can only cause a warning that names the liar.
 #pragma once
 
 #include "base/gcra.h"
 #include "membership/parts/service.h"
+
+#include <boost/container/static_vector.hpp>
 
 #include <optional>
 #include <string>
@@ -35,12 +39,15 @@ class ClockWatch final : public Service {
   static constexpr unsigned kFirstAnswers = 3;
   static constexpr unsigned kFirstQuestionsMax = 16;  // members of earlier releases never answer
   static constexpr std::size_t kSkewedMax = 8;
+  static constexpr std::size_t kVotesMax = 8;
   static constexpr Rate kNoticeRate{1, 20min, 3};
 
   explicit ClockWatch(const ServiceHost& host) : s_(host) {}
 
-  // For the operator: what is wrong with a clock at present. Empty if nothing is.
+  // For the operator: why this machine's clock is in doubt at present. Empty if it is not.
   std::optional<std::string> problem() const;
+  // The same for the clocks of other members, if most members agree with this machine.
+  std::optional<std::string> problem_of_others() const;
   // The member has stated this time just now, and it differs from this node's by more than kSkewMax.
   void on_skewed(const Member& member, WallTime stated);
 
@@ -56,20 +63,28 @@ class ClockWatch final : public Service {
     WallTime stated;
     Instant taken_at;
   };
+  struct ClockVote {
+    NodeId member;
+    bool agrees;
+  };
   struct OpenQuestion {
     NodeId asker;
     WallTime stated;
   };
 
   void on_answer(const Member& sender, WallTime asked_at, WallTime stated);
+  void add_vote(const Member& member, bool agrees);
+  bool is_with_majority() const;
+  std::optional<std::string> describe_skewed() const;
   void drop_reading(const Member& member);
   std::chrono::milliseconds lead_of(const ClockReading& reading) const;  // negative if the member is behind
   bool is_skewed(const ClockReading& reading) const;
   std::string describe(const ClockReading& reading) const;
 
   Needs<ReadsClock, ReadsSelf, ReadsRing, ReadsTable, UsesOutputs> s_;
-  std::vector<ClockReading> readings_;    // of skewed members; oldest first
-  std::optional<OpenQuestion> question_;  // in the frame that is being answered
+  std::vector<ClockReading> readings_;                           // of skewed members; oldest first
+  boost::container::static_vector<ClockVote, kVotesMax> votes_;  // one for each member; oldest first
+  std::optional<OpenQuestion> question_;                         // in the frame that is being answered
   std::optional<NodeId> ask_back_;
   unsigned questions_ = 0, answers_ = 0;  // since the start or a step of the clock, up to their limits
   Instant ask_at_;

@@ -211,7 +211,7 @@ epoch_interval_min = "1s"
             print(f"day {day}: `check` passes after {time.monotonic() - corrected:.1f} s")
             cluster.run("event", f"open-{day}-", "--dir", cluster.path("shop"))
             wait(lambda: any(f"open-{day}-" in json.dumps(event) for _, event in list(cluster.events["k2"])), 20)
-            wait(lambda: not self.status("k1")["clock_warning"], 20)
+            wait(lambda: "clock of shop" not in json.dumps(self.status("k1")), 20)
         self.assertNotIn("broken", cluster.states("shop"))
         self.assertGreater(int(self.status("shop")["epoch"]), 5)
 

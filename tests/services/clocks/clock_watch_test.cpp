@@ -16,7 +16,8 @@ void form_with_notes(sim::World& world, std::size_t members) {
 }
 
 std::string clock_problem(sim::World& world, std::size_t node) {
-  return world.peek(node).services().get<ClockWatch>().problem().value_or("");
+  const ClockWatch& clocks = world.peek(node).services().get<ClockWatch>();
+  return clocks.problem().value_or(clocks.problem_of_others().value_or(""));
 }
 
 bool clock_problem_has(sim::World& world, std::size_t node, const std::string& part) {
@@ -39,6 +40,8 @@ TEST_CASE("clocks: both sides name a wrong clock until it is set, or its member 
         20s));
     world.run_for(ClockWatch::kSkewLifetime + 1min);
     CHECK(clock_problem_has(world, 3, "3 members differ"));
+    CHECK(world.peek(3).services().get<ClockWatch>().problem());
+    CHECK_FALSE(world.peek(0).services().get<ClockWatch>().problem());
     CHECK(world.count(Event::Kind::clock_warning) == 6);  // once for each side of each pair
 
     if (is_ahead) {
