@@ -54,7 +54,7 @@ TEST_CASE("check: a node that is well") {
         "ok      keymasters  this agent does not report them\n"
         "ok      credential  valid for 90 days, until 2027-03-01T00:00:00.000Z\n"
         "ok      disk        5.0 GB free\n"
-        "ok      clock       no clock problem was seen\n"
+        "ok      clock       no problem with this machine's clock was seen\n"
         "ok      kernel      dropped 0 of 1000 datagrams\n");
 }
 

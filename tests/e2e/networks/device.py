@@ -66,7 +66,7 @@ class LateNetwork(DeviceTest):
                                     ("new", ["--invitation", invitation, "--name", "new"], "has no address that")):
             with self.subTest(name):
                 self.network.add(name)
-                self.network.unplug(name)
+                self.network.ip(name, "link set eth0 down", "addr flush dev eth0")
                 self.set_hosts("127.0.0.2 own.test")
                 self.assertIn(reason, self.boot(name, "--join", seed, *flags)["waiting_for"])
                 self.assertIn(reason, self.cluster.log(name))
@@ -74,6 +74,7 @@ class LateNetwork(DeviceTest):
                     self.assertRegex(self.cluster.command(name, command).stderr, "waiting to start: .*" + reason)
                 host = "10.200.0.1" if name == "number" else self.network.host(name)
                 self.set_hosts(f"{host} {name}.test")
+                self.network.ip(name, "link set eth0 up")
                 self.network.move(name, host)
                 if name == "vpn":
                     self.network.ip(name, "link set eth0 down", "link set eth0 name wg0 up")
@@ -195,7 +196,7 @@ epoch_interval_min = "1s"
         self.network.add_behind("router", "shop")
         self.switch_on(0)
         cluster.settle()
-        cluster.crash("broken")
+        cluster.agents["broken"].kill()
         wait(lambda: cluster.states("shop")["broken"]["lapsed"], 30)
 
         for day in range(14):

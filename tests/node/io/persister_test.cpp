@@ -235,7 +235,7 @@ TEST_CASE("the trouble of a write that nobody repeats ends with its cause") {
   const auto persister = p.make(5ms);
   std::filesystem::create_directories(p.path / "ring" / "in the way");
   REQUIRE_FALSE(persister->write_now(What::ring, as_bytes("one")).has_value());
-  run_for(p.loop, 50ms);
+  test::run_for(p.loop, 50ms);
   CHECK(persister->examine().failing);
   std::filesystem::remove_all(p.path / "ring");
   CHECK(run_until(p.loop, [&] { return !persister->examine().failing; }));
