@@ -82,13 +82,15 @@ class OpenHandler {
 
   void complete(Expected<T> result) { boost::asio::dispatch(work_.get_executor(), bind(std::move(result))); }
 
-  // Never invokes the handler inside this function. Only a call has a `status`.
+  // These two never invoke the handler before they return.
+  void post(Expected<T> result) { boost::asio::post(work_.get_executor(), bind(std::move(result))); }
+  // Only a call has a `status`.
   void fail(const Error& error, [[maybe_unused]] CallInfo::Status status) {
     if constexpr (std::is_same_v<T, CallInfo>) {
       CallInfo result{status, std::make_shared<const std::string>(), error.code(), error.what()};
-      boost::asio::post(work_.get_executor(), bind(std::move(result)));
+      post(std::move(result));
     } else {
-      boost::asio::post(work_.get_executor(), bind(error));
+      post(error);
     }
   }
 
@@ -152,10 +154,22 @@ class Dispatcher : public std::enable_shared_from_this<Dispatcher<Executor>> {
 
   const Executor& executor() const noexcept { return executor_; }
 
-  void start(std::function<bool()> dispatch) {
-    dispatch_ = std::move(dispatch);
+  void start(Node& node) {
+    node_ = &node;
+    dispatch_ = node.dispatcher();
     has_started_ = true;
     schedule();
+  }
+  // Calls a non-blocking method of the node. Throws Error after `forget_node`.
+  template <class Begin, class Done>
+  Cancellation begin(const Begin& method, Done done) {
+    const std::lock_guard lock{mutex_};
+    if (node_ == nullptr) throw Error(ErrorCode::closed, "this node has been destroyed");
+    return method(*node_, std::move(done));
+  }
+  void forget_node() {
+    const std::lock_guard lock{mutex_};
+    node_ = nullptr;
   }
   void schedule() {
     if (!has_started_) return;
@@ -171,6 +185,8 @@ class Dispatcher : public std::enable_shared_from_this<Dispatcher<Executor>> {
   Executor executor_;
   boost::asio::executor_work_guard<Executor> work_;
   std::function<bool()> dispatch_;
+  std::mutex mutex_;  // guards `node_`
+  Node* node_ = nullptr;
   std::atomic<bool> has_started_ = false, has_ended_ = false;
 };
 
@@ -180,22 +196,21 @@ template <class Executor>
 class BasicAsioNode {
   // `begin` calls a non-blocking method of the node. A deferred token may run it after the node is gone. This function
   // comes first, because the operations deduce their return types from it.
-  template <class T, class Token, class Begin>
+  template <class T, bool kIsClose = false, class Token, class Begin>
   auto initiate(Token token, std::string* reason, Begin begin) {
-    auto initiation = [weak = std::weak_ptr(node_), executor = get_executor(), reason](auto handler, const Begin& run) {
+    auto initiation = [dispatcher = dispatcher_, reason](auto handler, const Begin& run) {
       std::shared_ptr<asio_detail::CancellationLink> link;
       if (auto slot = boost::asio::get_associated_cancellation_slot(handler); slot.is_connected()) {
         link = std::make_shared<asio_detail::CancellationLink>();
         slot.assign([link](boost::asio::cancellation_type type) { link->request(type); });
       }
       using Open = asio_detail::OpenHandler<T, decltype(handler), Executor>;
-      const auto open = std::make_shared<Open>(std::move(handler), executor, reason);
+      const auto open = std::make_shared<Open>(std::move(handler), dispatcher->executor(), reason);
       try {
-        const std::shared_ptr<Node> target = weak.lock();
-        if (!target) throw Error(ErrorCode::closed, "this node has been destroyed");
-        Cancellation begun = run(*target, [open](Expected<T> result) { open->complete(std::move(result)); });
+        Cancellation begun = dispatcher->begin(run, [open](Expected<T> result) { open->complete(std::move(result)); });
         if (link) link->connect(std::move(begun));
       } catch (const Error& error) {
+        if constexpr (kIsClose) return open->post({});  // the node has ended before
         open->fail(error, CallInfo::Status::not_sent);
       }
     };
@@ -226,14 +241,16 @@ class BasicAsioNode {
     callbacks.on_ready = [weak = std::weak_ptr(dispatcher_)] {
       if (const auto dispatcher = weak.lock()) dispatcher->schedule();
     };
-    node_ = start(options, std::move(callbacks));
-    dispatcher_->start(node_->dispatcher());
+    owned_ = start(options, std::move(callbacks));
+    node_ = owned_.get();
+    dispatcher_->start(*node_);
   }
   BasicAsioNode(const BasicAsioNode&) = delete;
   BasicAsioNode& operator=(const BasicAsioNode&) = delete;
   // Closes the node. Open operations then complete with ErrorCode::closed.
   ~BasicAsioNode() {
-    node_.reset();
+    dispatcher_->forget_node();
+    owned_.reset();
     dispatcher_->end_work();
   }
 
@@ -241,7 +258,7 @@ class BasicAsioNode {
 
   // For the methods that do not wait for the network, such as `members`, `owners` and `broadcast`.
   Node& node() const noexcept { return *node_; }
-  Node* operator->() const noexcept { return node_.get(); }
+  Node* operator->() const noexcept { return node_; }
 
   // The error code is set only for an invalid argument. CallInfo describes all other failures, and a cancellation.
   template <class Token>
@@ -315,7 +332,7 @@ class BasicAsioNode {
   // It cannot be cancelled.
   template <class Token>
   auto async_close(Token&& token) {
-    return initiate<void>(std::forward<Token>(token), nullptr, [](Node& target, OnDone<> done) {
+    return initiate<void, true>(std::forward<Token>(token), nullptr, [](Node& target, OnDone<> done) {
       target.begin_close(std::move(done));
       return Cancellation();
     });
@@ -323,7 +340,8 @@ class BasicAsioNode {
 
  private:
   std::shared_ptr<asio_detail::Dispatcher<Executor>> dispatcher_;
-  std::shared_ptr<Node> node_;
+  std::unique_ptr<Node> owned_;
+  Node* node_ = nullptr;  // stays set while the destructor waits for a callback on another thread
 };
 
 using AsioNode = BasicAsioNode<boost::asio::any_io_executor>;

@@ -15,7 +15,8 @@ namespace quorumor {
 
 // Callbacks should not throw. If one does, the node continues: an application's error must not end its member.
 // on_notice receives the exception as an `error`, each text at most once in five minutes; "callback_failures" in
-// stats() counts all exceptions. A callback that holds the node's thread for over 500 ms is named in a `note`.
+// stats() counts all exceptions. A callback that holds the node's thread for over 500 ms is named in a `note` once it
+// returns.
 struct Callbacks {
   std::function<void(const Notice&)> on_notice{};
   // Events of one member arrive in the order in which it sent them. A missing event holds back later ones for a few
@@ -47,7 +48,7 @@ struct Callbacks {
   std::function<void(std::uint64_t dropped)> on_overflow{};
   // A member calls this node (Node::call), with a Payload of any size, which is never null. Without this callback,
   // on_question or on_query gets the calls of at most 512 bytes. A call counts against its caller's limits until the
-  // Reply is used or destroyed.
+  // Reply is used or destroyed. A polled node skips a call whose timeout has ended in the queue.
   std::function<void(const UserEvent&, const Payload&, Reply)> on_call{};
   // Only with NodeOptions::polled, in place of Node::descriptor: callbacks are waiting. It runs on the node's thread,
   // perhaps before Node::start returns, or at the end of a `dispatch` that has left some. It must only arrange for one

@@ -54,7 +54,8 @@ class Cancellation {
   Cancellation() = default;
   explicit Cancellation(std::function<void()> request) : request_(std::move(request)) {}
 
-  // Never waits. Unless the operation ends first, its result is ErrorCode::cancelled. It may still take effect.
+  // Never waits. Unless the operation ends first, its result is ErrorCode::cancelled. It may still take effect, and
+  // a message or a query counts against the node's limits until it ends by itself.
   void cancel() const {
     if (request_) request_();
   }

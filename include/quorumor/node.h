@@ -211,9 +211,9 @@ class Node {
   // The non-blocking forms of the methods that wait. They do not even wait for the node's thread, so a callback may
   // call them. Operations begin in the order of these calls. A null Payload counts as empty.
   //
-  // They throw Error only if the node has ended. Otherwise `done` runs exactly once, as a callback, and never inside
-  // the method. It may be empty. Closing the node ends open operations with ErrorCode::closed. A `done` that would run
-  // after the node's destructor is destroyed instead.
+  // They throw Error only if the node has ended (`closed`), or has 16,384 open operations (`busy`). Otherwise `done`
+  // runs exactly once, as a callback, and never inside the method. It may be empty. `close` ends open operations with
+  // ErrorCode::closed. The destructor and `exit` destroy their `done` without calling it.
 
   virtual Cancellation begin_call(const std::string& member, const std::string& name, const Payload& payload,
                                   std::chrono::milliseconds timeout, OnDone<CallInfo> done);

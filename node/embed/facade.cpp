@@ -40,6 +40,7 @@ class Facade final : public Node {
   explicit Facade(std::shared_ptr<Host> host) : host_(std::move(host)), driver_(host_->driver()) {}
   ~Facade() override {
     if (host_->is_in_forked_child()) return;  // the thread's reference to the host remains, so nothing is destroyed
+    host_->drops_results_ = true;
     host_->close();
     host_->silence();
   }
@@ -109,6 +110,7 @@ class Facade final : public Node {
 
   void send_async(const std::string& member, const std::string& name, const Payload& payload, const SendDone& done,
                   std::chrono::milliseconds timeout) override {
+    host_->run([] {});  // a loop of these calls must not outrun the node's thread
     const auto task = operation_task(DirectMessage{member, name, payload, timeout});
     launch<void>(task, [&host = *host_, name, done](const Expected<void>& result) {
       if (host.driver().is_closed()) return;
@@ -205,7 +207,7 @@ class Facade final : public Node {
     if (const auto host = host_; !host->is_in_forked_child()) host->close();
   }
 
-  void begin_close(OnDone<> done) override { begin(close_task(), std::move(done)); }
+  void begin_close(OnDone<> done) override { begin(close_task(), std::move(done), Limit::none); }
 
   std::vector<MemberInfo> members() const override {
     return ask([this] { return members_of(driver_.core()); });
@@ -326,21 +328,26 @@ class Facade final : public Node {
   void report_results_directly() const noexcept { host_->results_skip_mailbox_ = true; }
 
  private:
+  enum class Limit : std::uint8_t { none, open_tasks };  // a method that waits limits itself
+
   std::shared_ptr<Host> shared_host() const noexcept { return host_; }
 
   template <class T>
-  Cancellation launch(const SharedTask<T>& task, OnDone<T> report) const {
+  Cancellation launch(const SharedTask<T>& task, OnDone<T> report, Limit limit = Limit::none) const {
+    host_->check_process();
+    if (limit == Limit::open_tasks) host_->check_room_for_task();
     task->report_to(std::move(report));
     return shared_host()->begin(task);
   }
 
   // The non-blocking form of a method: the result goes to a callback.
   template <class T>
-  Cancellation begin(const SharedTask<T>& task, OnDone<T> done) const {
-    return launch<T>(task, [&host = *host_, kept = std::move(done)](Expected<T> result) mutable {
+  Cancellation begin(const SharedTask<T>& task, OnDone<T> done, Limit limit = Limit::open_tasks) const {
+    auto report = [&host = *host_, kept = std::move(done)](Expected<T> result) mutable {
       if (!kept) return;
       host.tell_result([tell = std::move(kept), told = std::move(result)]() mutable { tell(std::move(told)); });
-    });
+    };
+    return launch<T>(task, std::move(report), limit);
   }
 
   // The waiting form: the result goes straight to this thread. Not from a callback. Every task ends by itself, so only

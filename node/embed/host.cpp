@@ -22,6 +22,8 @@ namespace quorumor {
 namespace {
 
 constexpr const char* kDoneName = "an operation's `done`";
+// Twice what the services keep open. The rest wait for the node's thread, and delay its probes.
+constexpr std::size_t kTasksMax = 16'384;
 
 }  // namespace
 
@@ -67,6 +69,7 @@ class Host::OpenCall {
   OpenCall& operator=(const OpenCall&) = delete;
   ~OpenCall() {
     try {
+      if (source_ && source_->is_skipped) end(CallEnding::not_sent, {});
       end(source_ && source_->is_dropped ? CallEnding::refused : CallEnding::failed, {});
     } catch (const std::exception&) {
       // Out of memory: the caller's timeout ends the call.
@@ -132,6 +135,11 @@ void Host::silence() {
   if (mailbox_) mailbox_->discard();
 }
 
+void Host::mute() {
+  is_silent_ = true;
+  if (mailbox_) mailbox_->mute();
+}
+
 // The child has no node thread, and may have inherited a locked mutex.
 void Host::check_process() const {
   if (is_in_forked_child()) throw Error("this node belongs to the parent process; start nodes after fork()");
@@ -139,8 +147,14 @@ void Host::check_process() const {
 
 // --- tasks ---
 
+void Host::check_room_for_task() {
+  const std::lock_guard lock{tasks_mutex_};
+  if (tasks_.size() < kTasksMax) return;
+  throw Error(ErrorCode::busy,
+              std::to_string(kTasksMax) + " operations of this node are open; wait until some have ended");
+}
+
 Cancellation Host::begin(const std::shared_ptr<Task>& task) {
-  check_process();
   {
     const std::lock_guard lock{tasks_mutex_};
     if (has_finished_) throw NodeEnded();
@@ -183,6 +197,7 @@ bool Host::invoke(const char* callback, FunctionRef<void()> work) {
 }
 
 void Host::tell_result(Work done) {
+  if (drops_results_) return;
   if (mailbox_ && !results_skip_mailbox_) return mailbox_->push_result(std::move(done));
   if (is_invoking_) return held_results_.push_back(std::move(done));
   invoke(kDoneName, done);
@@ -311,6 +326,12 @@ void Host::tell_question(const Delivery& query) {
 
 // Released programs rely on the size limit of a query, so a large call reaches only on_call.
 void Host::tell_call(const Delivery& call, std::shared_ptr<QueuedData> source) {
+  if (source) {
+    source->has_expired = [weak = weak_from_this(), deadline = boot_time() + call.ttl] {
+      const auto host = weak.lock();
+      return !host || host->boot_time() >= deadline;
+    };
+  }
   Reply reply([open = std::make_shared<OpenCall>(weak_from_this(), call.sequence, std::move(source))](Answer answer) {
     if (!answer.payload) return open->end(CallEnding::no_handler, {});
     open->end(answer.failed ? CallEnding::failed : CallEnding::answered, std::move(*answer.payload));

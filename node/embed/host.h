@@ -51,6 +51,7 @@ class Host : public std::enable_shared_from_this<Host> {
   void finish();  // once the driver is closed: ends the open operations and the mailbox; idempotent
   // No callback starts after this. Waits for a polled callback that runs on another thread.
   void silence();
+  void mute();  // the node itself calls the program no more, but `dispatch` still works; never waits
 
   // Passes an event of the core to the program, and answers it if it is a query or a call.
   void tell(const Report& report, WallTime at);
@@ -83,7 +84,8 @@ class Host : public std::enable_shared_from_this<Host> {
   void plan_review();
   void review_mailbox();
 
-  // These three work on any thread.
+  // These work on any thread.
+  void check_room_for_task();                             // throws Error
   Cancellation begin(const std::shared_ptr<Task>& task);  // throws Error after `finish`
   void cancel(std::uint64_t task_number);
   void forget(std::uint64_t task_number);
@@ -94,11 +96,12 @@ class Host : public std::enable_shared_from_this<Host> {
   bool is_review_due_ = false;        // of the mailbox
   std::atomic<bool> results_skip_mailbox_ = false;
   std::atomic<bool> is_silent_ = false;
+  std::atomic<bool> drops_results_ = false;  // the Node is being destroyed, so a `done` could not use it
   bool is_invoking_ = false;
   std::list<Work> held_results_;  // of operations that ended while a callback ran, such as one that closed the node
 
   std::mutex tasks_mutex_;                                // guards the next three
-  std::map<std::uint64_t, std::shared_ptr<Task>> tasks_;  // only the program's own calls add to it
+  std::map<std::uint64_t, std::shared_ptr<Task>> tasks_;  // see check_room_for_task
   std::uint64_t tasks_begun_ = 0;
   bool has_finished_ = false;
 

@@ -194,6 +194,10 @@ void Mailbox::run_calls(std::size_t most) {
   for (; most > 0; --most) {
     const std::optional<Call> call = pop();
     if (!call) break;
+    if (call->source && call->source->has_expired && call->source->has_expired()) {
+      call->source->is_skipped = true;
+      continue;
+    }
     call->lane == Lane::gap ? tell_gap(call->dropped) : call->run(call->source.get());
   }
 }
@@ -210,7 +214,7 @@ bool Mailbox::end_dispatch(bool has_thrown) {
 // Tells the program to call `dispatch`.
 void Mailbox::announce(std::unique_lock<std::mutex> lock) {
   update_descriptor();
-  if (!program_.on_ready || is_discarded_ || std::exchange(is_announced_, true)) return;
+  if (!program_.on_ready || is_discarded_ || is_muted_ || std::exchange(is_announced_, true)) return;
   lock.unlock();
   program_.on_ready();
 }

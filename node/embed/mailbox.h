@@ -45,6 +45,7 @@ class Mailbox {
   std::size_t review(const Services& services);
   void end();      // no further call will be queued
   void discard();  // the same, and drops the waiting calls, and waits for one that runs on another thread
+  void mute() noexcept { is_muted_ = true; }  // on_ready runs no more
 
   int descriptor() const noexcept { return descriptor_; }  // -1 with Callbacks::on_ready
   bool dispatch(std::size_t most);                         // as Node::dispatch
@@ -77,6 +78,7 @@ class Mailbox {
   Callbacks program_;
   int descriptor_;
   Turn dispatching_;
+  std::atomic<bool> is_muted_ = false;
   std::shared_ptr<QueuedData> source_;
 
   std::mutex mutex_;  // guards the members below

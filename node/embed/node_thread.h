@@ -18,6 +18,7 @@ class NodeThread {
    public:
     virtual ~Body() = default;
     virtual void run_loop() = 0;
+    virtual void on_exit() = 0;                  // the program's objects may be gone, so no callback may start
     virtual bool stop_loop(Duration limit) = 0;  // true if `run_loop` has finished within the limit
   };
 

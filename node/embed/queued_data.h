@@ -3,6 +3,7 @@
 
 #include "services/access/signatory.h"
 
+#include <functional>
 #include <memory>
 #include <optional>
 
@@ -14,7 +15,9 @@ struct QueuedData {
   Delivery event{};                  // without its payload
   std::optional<Signatory> owner{};  // of state and checks; empty if the node no longer listed it
   bool is_reviewed = false;
-  bool is_dropped = false;  // by a review
+  bool is_dropped = false;              // by a review
+  std::function<bool()> has_expired{};  // only for a call: its caller waits no more
+  bool is_skipped = false;              // because it had expired
 
   // Null if the event is not a member's event, query, call, message, state or checks.
   static std::shared_ptr<QueuedData> of(const Delivery& given, const Services& services);

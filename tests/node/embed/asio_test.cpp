@@ -43,7 +43,7 @@ asio::awaitable<void> use_every_operation(AsioNode& node) {
   co_await node.async_ask_lease(all, into_code);
   CHECK(code == ErrorCode::unsupported);
   co_await node.async_leave(60s, asio::use_awaitable);
-  co_await node.async_close(asio::use_awaitable);
+  for (int i = 0; i < 2; ++i) co_await node.async_close(asio::use_awaitable);
   co_await node.async_renew(into_code);
   CHECK(code == ErrorCode::closed);
 }
@@ -89,6 +89,26 @@ TEST_CASE("a handler runs on its own executor after a cancellation, or after the
   loop.run_for(kPatience);
   CHECK(loop.stopped());
   CHECK(codes == std::vector<error_code>{asio::error::operation_aborted, ErrorCode::closed, ErrorCode::closed});
+}
+
+TEST_CASE("a callback may use its node while another thread destroys it") {
+  asio::io_context loop;
+  std::promise<void> inside;
+  AsioNode* node = nullptr;
+  const auto on_event = [&](const UserEvent& /*event*/) {
+    inside.set_value();
+    CHECK((*node)->call("n1", "waits-for-the-close", "", 1h).code == ErrorCode::closed);
+    CHECK((*node)->members().size() == 1);
+  };
+  const Callbacks callbacks{.on_event = on_event, .on_query = [](const UserEvent&) { return ""; }};
+  auto owner = std::make_unique<AsioNode>(loop.get_executor(), in_test_cluster("destroying"), callbacks);
+  node = owner.get();
+  (*node)->wait_joined();
+  (*node)->broadcast("e", "");
+  std::thread runner([&] { loop.run(); });
+  inside.get_future().wait();
+  owner.reset();
+  runner.join();
 }
 
 TEST_CASE("a callback's exception leaves the loop, and later callbacks still run") {

@@ -15,7 +15,14 @@ TEST_CASE("exit closes the nodes that are open, also from a callback") {
       static Node* const exiting =
           Embedded().start_first({.on_event = [](const UserEvent&) { std::exit(0); }}).release();
       ::setenv("TMPDIR", folder.path().c_str(), 1);
-      [[maybe_unused]] static Node* const open[] = {start_joined("exit").release(), start_joined("exit").release()};
+      static Node* const open[] = {start_joined("exit").release(), start_joined("exit").release()};
+      open[1]->send("n1", "m", "");
+      start_joined("silent", {.on_question =
+                                  [kept = std::vector<Reply>()](const UserEvent&, Reply reply) mutable {
+                                    kept.push_back(std::move(reply));
+                                  }})
+          .release()
+          ->begin_query("q", "", {.timeout = 1h}, [](const auto& /*answers*/) { ::_exit(2); });
       if (from_callback) exiting->broadcast("e", "");
       std::exit(0);
       // NOLINTEND(concurrency-mt-unsafe)

@@ -125,6 +125,30 @@ TEST_CASE("new rules refuse a call that waits for dispatch") {
   CHECK(status == CallStatus::refused);
 }
 
+TEST_CASE("a call whose timeout has ended in the queue does not run") {
+  const auto node =
+      start_joined("expired", {.on_question = [](const UserEvent& asked, const Reply&) { CHECK_FALSE(asked.is_call); }},
+                   true);
+  CHECK(node->call("n1", "q", "", 20ms).code == ErrorCode::timed_out);
+  node->query("q", "", {.timeout = 50ms});  // lets the deadline pass at the receiver too
+  node->dispatch();
+}
+
+TEST_CASE("operations that wait for a busy node are limited") {
+  std::promise<void> release;
+  const auto node = start_joined("limited");
+  node->begin_wait_joined(1s, [&](const auto& /*joined*/) {
+    release.get_future().wait();
+    node->close();
+  });
+  const auto flood = [&] {
+    for (int i = 0; i < 20'000; ++i) node->begin_wait_joined(1s, {});
+  };
+  CHECK_THROWS_WITH(flood(), doctest::Contains("operations of this node are open"));
+  release.set_value();
+  node->close();
+}
+
 TEST_CASE("members have their signed roles, and notices an enumerator") {
   Embedded e;
   const auto first = e.start_first(Embedded::into(e.log_a));
