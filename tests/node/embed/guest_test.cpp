@@ -89,7 +89,7 @@ TEST_CASE("no callback follows the one that has destroyed its node") {
       node.reset();
     };
     std::vector<Reply> unanswered;
-    node = start_joined("destroyed",
+    node = start_joined(polled ? "polled" : "threaded",  // the first node may still be closing
                         {.on_event = destroy,
                          .on_question = [&](const UserEvent&, Reply reply) { unanswered.push_back(std::move(reply)); }},
                         polled);
