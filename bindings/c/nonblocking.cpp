@@ -35,6 +35,9 @@ struct Finish {
 
   template <class T>
   void operator()(Expected<T> result) const {
+    if constexpr (std::is_same_v<T, bool>) {  // as in quorumor_leave, a close makes a leave unacknowledged
+      if (!result && result.error().code() == ErrorCode::closed) result = false;
+    }
     OwnedOutcome outcome(make_result([&](Arena& arena) {
       quorumor_outcome out{};
       out.operation = number;

@@ -5,6 +5,7 @@ import "C"
 
 import (
 	"context"
+	"errors"
 	"time"
 )
 
@@ -46,10 +47,13 @@ func (n *Node) CallContext(ctx context.Context, member, name string, payload []b
 	err := n.await(ctx, &a, use, func(h *C.quorumor_node, operation *C.uint64_t) C.quorumor_status {
 		return C.quorumor_begin_call(h, to, text, address(payload), C.size_t(len(payload)), wait, nil, nil, operation)
 	})
-	if err != nil {
-		return nil, &CallError{Status: CallNotSent, Err: err}
+	if err == nil {
+		return answer, unanswered
 	}
-	return answer, unanswered
+	if hasBegun := a.err == nil; hasBegun && !errors.Is(err, ErrInvalid) {
+		return nil, &CallError{Status: CallMayHaveRun, Err: err}
+	}
+	return nil, &CallError{Status: CallNotSent, Err: err}
 }
 
 func toCallAnswer(ctx context.Context, result *C.quorumor_call_result) ([]byte, error) {

@@ -82,7 +82,9 @@ func TestCloseKeepsAcknowledgedMessages(t *testing.T) {
 		equal(t, caller.Send("n1", name, nil, patience), nil)
 	}
 	names := next(t, server, func(*Message) bool { return true }).Name
+	earlier := server.Items()
 	server.Close()
+	equal(t, <-earlier, nil) // no goroutine waits for a reader
 	for item := range server.Items() {
 		if message, ok := item.(*Message); ok {
 			names += message.Name
@@ -97,4 +99,13 @@ func TestRolesAndRoundTrips(t *testing.T) {
 	eventually(t, func() bool { return must(node.RoundTrip("n1", "")).Measured })
 	other := must(node.Nearest(""))[1]
 	equal(t, []any{other.Name, other.Roles, other.RoundTrip.Time > 0}, []any{"n1", []string{"keymaster", "voter"}, true})
+}
+
+func TestIgnoredMessagesAreNotQueued(t *testing.T) {
+	node := must(Start(Options{TestCluster: t.Name(), IgnoreMessages: true}))
+	defer node.Close()
+	equal(t, node.WaitJoined(0), nil)
+	equal(t, node.Send("n1", "job", nil, patience), nil)
+	node.Close()
+	equal(t, len(node.Items()), 0)
 }

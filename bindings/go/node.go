@@ -22,10 +22,10 @@ import (
 type Node struct {
 	mutex      sync.RWMutex // calls share it, and Close takes it to destroy the handle
 	handle     *C.quorumor_node
-	unread     []*Message // what Close has saved from the queue of the destroyed handle
 	outcomes   *outcomes
 	briefCalls chan struct{} // a semaphore
-	receiving  sync.Once
+	unread     chan Item     // the messages that were left at Close
+	drained    chan struct{} // closed once `unread` is set, and receive no longer uses the handle
 	items      chan Item
 	closing    chan struct{}
 	once       sync.Once
@@ -67,63 +67,72 @@ func StartContext(ctx context.Context, options Options) (*Node, error) {
 	if err := a.finish(); err != nil {
 		return nil, err
 	}
-	return &Node{
+	n := &Node{
 		handle: handle, outcomes: collect(handle), briefCalls: make(chan struct{}, briefCallsMax),
-		items: make(chan Item), closing: make(chan struct{}),
-	}, nil
+		items: make(chan Item), closing: make(chan struct{}), drained: make(chan struct{}),
+	}
+	go n.receive()
+	return n, nil
 }
 
-// Items returns the channel of everything that the node delivers. Unread items wait in a bounded queue: see Overflow.
-// The channel is closed when the node has ended and its last message has been read.
+// Items returns the channel of everything that the node delivers. It is closed when the node has ended. Unread items
+// wait in a bounded queue: see Overflow. After Close, Items returns a new channel with the unread messages.
 func (n *Node) Items() <-chan Item {
-	n.receiving.Do(func() { go n.receive() })
-	return n.items
+	select {
+	case <-n.drained:
+		return n.unread
+	default:
+		return n.items
+	}
 }
 
+// receive moves items from the C library's queue to the channel. From Close on, it only saves the messages, because
+// their senders have an acknowledgment.
 func (n *Node) receive() {
-	defer close(n.items)
+	var unread []Item
 	for {
 		var raw *C.quorumor_item
-		err := n.call(new(arguments), func(h *C.quorumor_node) C.quorumor_status { return C.quorumor_next(h, -1, &raw) })
-		if errors.Is(err, ErrTimeout) {
+		status := C.quorumor_next(n.handle, -1, &raw)
+		if status == C.QUORUMOR_TIMEOUT {
 			continue // a signal
 		}
-		if err != nil {
+		if status != C.QUORUMOR_OK {
 			break
 		}
-		item, discard := takeItem(raw), n.closing
-		if _, isMessage := item.(*Message); isMessage {
-			discard = nil // its sender has an acknowledgment
-		}
-		select {
-		case n.items <- item:
-		case <-discard:
+		item := takeItem(raw)
+		isDelivered := len(unread) == 0 && n.offer(item) // nothing overtakes a saved message
+		if _, isMessage := item.(*Message); isMessage && !isDelivered {
+			unread = append(unread, item)
 		}
 	}
-	n.mutex.Lock()
-	unread := n.unread
-	n.unread = nil
-	n.mutex.Unlock()
+	n.unread = make(chan Item, len(unread))
 	for _, message := range unread {
-		n.items <- message
+		n.unread <- message
+	}
+	close(n.unread)
+	close(n.drained)
+	close(n.items)
+}
+
+func (n *Node) offer(item Item) (isTaken bool) {
+	select {
+	case n.items <- item:
+		return true
+	case <-n.closing:
+		return false
 	}
 }
 
-// Close stops the node and ends waiting calls. Unread messages stay available from Items, and other unread items may be
-// discarded. Without Leave, the other members see a failure. It always returns nil.
+// Close stops the node, ends waiting calls and discards unread items, except messages: see Items. Without Leave, the
+// other members see a failure. It always returns nil.
 func (n *Node) Close() error {
 	n.once.Do(func() {
 		close(n.closing)
 		C.quorumor_close(n.handle)
 		<-n.outcomes.ended
+		<-n.drained
 		n.mutex.Lock()
 		defer n.mutex.Unlock()
-		var raw *C.quorumor_item
-		for C.quorumor_next(n.handle, 0, &raw) == C.QUORUMOR_OK {
-			if message, isMessage := takeItem(raw).(*Message); isMessage {
-				n.unread = append(n.unread, message)
-			}
-		}
 		C.quorumor_destroy(n.handle)
 		n.handle = nil
 	})
@@ -193,9 +202,16 @@ func (n *Node) Leave(timeout time.Duration) error {
 func (n *Node) LeaveContext(ctx context.Context, timeout time.Duration) error {
 	var a arguments
 	wait := a.milliseconds(timeout, 6*time.Second)
-	return n.await(ctx, &a, nil, func(h *C.quorumor_node, operation *C.uint64_t) C.quorumor_status {
+	// The node's thread enforces the timeout, but a stalled disk can block that thread.
+	limited, cancel := context.WithTimeout(ctx, time.Duration(wait)*time.Millisecond+cancelWait)
+	defer cancel()
+	err := n.await(limited, &a, nil, func(h *C.quorumor_node, operation *C.uint64_t) C.quorumor_status {
 		return C.quorumor_begin_leave(h, wait, nil, nil, operation)
 	})
+	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
+		return &failure{ErrTimeout, CodeTimedOut, "the leave has not ended in time, so some members may report a failure"}
+	}
+	return err
 }
 
 // Members returns all members, this node first.

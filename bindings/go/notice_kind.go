@@ -47,4 +47,7 @@ const (
 	NoticeNote              NoticeKind = "note"
 	NoticeError             NoticeKind = "error"
 	NoticeStopped           NoticeKind = "stopped"
+	NoticeAccessRefused     NoticeKind = "access_refused"
+	NoticeSignersAwaited    NoticeKind = "signers_awaited"
+	NoticeRotationOverdue   NoticeKind = "rotation_overdue"
 )

@@ -10,6 +10,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"time"
 	"unsafe"
 )
 
@@ -47,6 +48,9 @@ func collect(handle *C.quorumor_node) *outcomes {
 	return o
 }
 
+// A cancelled operation's outcome comes with the next turn of the node's thread, but a stalled disk can block that.
+const cancelWait = 250 * time.Millisecond
+
 // await begins an operation and waits for its outcome. It cancels the operation when ctx is done. After a success, it
 // passes the outcome to use, which may be nil.
 func (n *Node) await(ctx context.Context, a *arguments, use func(*C.quorumor_outcome),
@@ -63,12 +67,9 @@ func (n *Node) await(ctx context.Context, a *arguments, use func(*C.quorumor_out
 	select {
 	case outcome = <-arrives:
 	case <-ctx.Done():
-		// This fails only if the node is closed, which also ends the operation.
-		_ = n.callBriefly(new(arguments), func(h *C.quorumor_node) C.quorumor_status {
-			C.quorumor_cancel(h, operation)
-			return C.QUORUMOR_OK
-		})
-		outcome = <-arrives
+		if outcome = n.cancel(operation, arrives); outcome == nil {
+			return ctx.Err()
+		}
 	}
 	defer C.quorumor_free(unsafe.Pointer(outcome))
 	if outcome.status != C.QUORUMOR_OK {
@@ -82,6 +83,25 @@ func (n *Node) await(ctx context.Context, a *arguments, use func(*C.quorumor_out
 		use(outcome)
 	}
 	return nil
+}
+
+// cancel returns the operation's outcome, or nil if that does not arrive soon.
+func (n *Node) cancel(operation C.uint64_t, arrives <-chan *C.quorumor_outcome) *C.quorumor_outcome {
+	// This fails only if the node is closed, which also ends the operation.
+	_ = n.callBriefly(new(arguments), func(h *C.quorumor_node) C.quorumor_status {
+		C.quorumor_cancel(h, operation)
+		return C.QUORUMOR_OK
+	})
+	select {
+	case outcome := <-arrives:
+		return outcome
+	case <-time.After(cancelWait):
+		go func() {
+			late := <-arrives
+			C.quorumor_free(unsafe.Pointer(late))
+		}()
+		return nil
+	}
 }
 
 // Go starts a thread for each goroutine that is delayed in C, so a burst of operations enters C a few at a time.

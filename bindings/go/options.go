@@ -25,7 +25,7 @@ type Options struct {
 	RefusedEvents  []string
 	AcceptedPools  []AcceptedPool
 	AdminSocket    bool   // commands such as `quorumor members` work on this node
-	Queries        bool   // receive *Query items; otherwise the node declines queries
+	Queries        bool   // receive *Query items, and reply to each; otherwise the node declines queries
 	LogLevel       string // debug, info, warning or error: receive *LogEntry items from this level up
 	Voters         bool   // with Bootstrap and Views: only members with the role "voter" vote
 
@@ -40,6 +40,8 @@ type Options struct {
 	TestCluster string // in place of Directory: this process's nodes with the same text form a throw-away cluster
 
 	Calls bool // receive *Call items; otherwise calls of at most 512 bytes count as queries
+	// Acknowledge and discard messages. Set this if you never read Items, or senders wait once the queue is full.
+	IgnoreMessages bool
 }
 
 // Allow says which members may send what to a node, as an [[allow]] table of an agent.
@@ -110,6 +112,9 @@ func (o *Options) apply(a *arguments, to *C.quorumor_options) {
 	var kinds C.uint32_t = C.QUORUMOR_NOTICE | C.QUORUMOR_EVENT | C.QUORUMOR_MESSAGE | C.QUORUMOR_STATE | C.QUORUMOR_VIEW
 	if o.Queries {
 		kinds |= C.QUORUMOR_QUERY
+	}
+	if o.IgnoreMessages {
+		kinds &^= C.QUORUMOR_MESSAGE
 	}
 	if o.Calls {
 		kinds |= C.QUORUMOR_CALL

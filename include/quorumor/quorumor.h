@@ -184,6 +184,9 @@ typedef enum quorumor_notice_kind {
   QUORUMOR_NOTICE_NOTE = 40,
   QUORUMOR_NOTICE_ERROR = 41,
   QUORUMOR_NOTICE_STOPPED = 42,
+  QUORUMOR_NOTICE_ACCESS_REFUSED = 43,
+  QUORUMOR_NOTICE_SIGNERS_AWAITED = 44,
+  QUORUMOR_NOTICE_ROTATION_OVERDUE = 45,
 } quorumor_notice_kind;
 
 // A change or a problem.
@@ -517,7 +520,8 @@ typedef struct quorumor_outcome {
 } quorumor_outcome;
 
 // Runs on the node's thread, under the rules of a quorumor_handler, perhaps before the function that began the
-// operation has returned. It owns the outcome. It is not called after quorumor_destroy.
+// operation has returned. It owns the outcome. It is not called after quorumor_destroy, so destroying a node on its own
+// thread drops the outcomes of open operations. There, call quorumor_begin_close, and destroy the node in its `done`.
 typedef void (*quorumor_done)(void* context, const quorumor_outcome* outcome);
 
 // These return at once. After QUORUMOR_OK, the operation has exactly one outcome, at the latest when the node closes.

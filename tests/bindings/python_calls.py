@@ -105,6 +105,12 @@ class Blocking(Case):
             self.assertRaises(KeyboardInterrupt, list, receiver)
         self.assertEqual(next_of(receiver, quorumor.Message).payload, b"input")
 
+    def test_ignored_messages_are_not_queued(self):
+        node = self.start(ignore_messages=True)
+        node.send("n1", "job")
+        node.close()
+        self.assertNotIn(quorumor.Message, map(type, node))
+
     def test_nodes_and_calls_may_be_open_at_exit(self):
         program = """if True:
             import contextlib, threading, quorumor

@@ -25,6 +25,7 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 # Further messages wait here for their turn. In the node, they would fail as `busy` or time out behind the others.
+MESSAGES_MAX = 1024
 MESSAGES_TO_MEMBER_MAX = 32
 
 
@@ -73,6 +74,7 @@ class AsyncNode:
         self._node = start.result()
         # Python 3.9 binds a lock to the loop that is current when the lock is made.
         self._receiving = asyncio.Lock()  # a loop allows one reader for each descriptor
+        self._sending = asyncio.Semaphore(MESSAGES_MAX)
         self._operations = operations.LoopOperations(self._node._handle, self._node)
         return self
 
@@ -124,11 +126,14 @@ class AsyncNode:
         await self._run(operations.renew())
 
     async def leave(self, timeout: float = 6) -> bool:
-        return await self._run(operations.leave(timeout))
+        with contextlib.suppress(asyncio.TimeoutError):
+            return await asyncio.wait_for(self._run(operations.leave(timeout)), timeout + operations.STALL_MARGIN)
+        return False
 
     async def send(self, member: str, name: str, payload: bytes | str = b"", *, timeout: float = 10) -> None:
+        self._started()
         message = operations.send(member, name, payload, timeout)
-        async with self._sending_to.setdefault(member, asyncio.Semaphore(MESSAGES_TO_MEMBER_MAX)):
+        async with self._sending_to.setdefault(member, asyncio.Semaphore(MESSAGES_TO_MEMBER_MAX)), self._sending:
             await self._run(message)
 
     async def call(self, member: str, name: str, payload: bytes | str = b"", *, timeout: float = 10) -> bytes:

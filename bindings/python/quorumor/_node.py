@@ -85,13 +85,14 @@ class Node:
                 result = self._interrupted.pop(0)
             except IndexError:
                 result = values.Result(lib.ITEM)
+            is_new = not result.pointer
             try:
-                if not result.pointer and not self._take_item(result, deadline):
+                if is_new and not self._take_item(result, deadline):
                     return None
                 if result.pointer.contents.kind != lib.LOG:
                     return values.to_item(result)
             except BaseException:
-                if result.pointer:
+                if is_new and result.pointer:  # only once, so that a lasting error blocks no later item
                     self._interrupted.insert(0, result)
                 raise
             if self._logger is not None:
@@ -119,7 +120,9 @@ class Node:
 
     def leave(self, timeout: float = 6) -> bool:
         """Tells the other members that this node leaves. Returns whether enough of them have acknowledged that."""
-        return operations.leave(timeout).run(self._handle)
+        with contextlib.suppress(operations.Overdue):
+            return operations.leave(timeout).run(self._handle, timeout + operations.STALL_MARGIN)
+        return False
 
     def close(self) -> None:
         """Stops the node and ends waiting calls. Without a leave, the other members see a failure."""
@@ -170,7 +173,7 @@ class Node:
     def call(self, member: str, name: str, payload: bytes | str = b"", *, timeout: float = 10) -> bytes:
         """Asks one member, given by its name or id, and returns its answer. Request and answer have at most 16 MiB.
 
-        A call runs at most once. Without an answer, it raises CallError.
+        A call runs at most once. Without an answer, it raises CallError, or ClosedError if this node was closed before.
         """
         return operations.call(member, name, payload, timeout).run(self._handle)
 

@@ -46,6 +46,9 @@ class NoticeKind(str, enum.Enum):
     NOTE = "note"
     ERROR = "error"
     STOPPED = "stopped"
+    ACCESS_REFUSED = "access_refused"
+    SIGNERS_AWAITED = "signers_awaited"
+    ROTATION_OVERDUE = "rotation_overdue"
 
     def __str__(self) -> str:
         return str.__str__(self)

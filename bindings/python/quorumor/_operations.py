@@ -6,6 +6,8 @@ from __future__ import annotations
 
 import asyncio
 import ctypes
+import math
+import time
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any, Generic, TypeVar
 
@@ -20,6 +22,11 @@ T = TypeVar("T")
 SIGNAL_CHECK_MS = 100  # Python runs signal handlers only between calls into C
 CANCEL_WAIT_MS = 1000  # the outcome of a cancelled operation comes with the next turn of the node's thread
 OUTCOMES_IN_TURN_MAX = 256  # so that other tasks run in between
+STALL_MARGIN = 0.25  # seconds; the node's thread enforces a leave's timeout, but a stalled disk can block that thread
+
+
+class Overdue(Exception):
+    """An operation has not ended within the limit of `Operation.run`."""
 
 
 class Operation(Generic[T]):
@@ -33,14 +40,16 @@ class Operation(Generic[T]):
     def begin(self, node: ctypes.c_void_p) -> None:
         check(self._function(node, *self._arguments, None, None, ctypes.byref(self.number)))
 
-    def run(self, node: ctypes.c_void_p) -> T:
+    def run(self, node: ctypes.c_void_p, limit: float = math.inf) -> T:
         """Waits on this thread. An exception from a signal handler, such as KeyboardInterrupt, cancels the wait."""
         outcome = Result(lib.OUTCOME)
+        deadline = time.monotonic() + limit
         place = ctypes.byref(outcome.pointer)
         try:
             self.begin(node)
             while (status := c.quorumor_next_outcome(node, self.number, SIGNAL_CHECK_MS, place)) == lib.TIMEOUT:
-                pass
+                if time.monotonic() > deadline:
+                    raise Overdue
             check(status)
         finally:
             if self.number and not outcome.pointer:

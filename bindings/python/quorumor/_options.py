@@ -64,6 +64,7 @@ class Options:
     allow: Sequence[Allow] = ()  # the first whose `on` matches decides
     test_cluster: str = ""  # in place of `directory`: this process's nodes with the same text form a throw-away cluster
     calls: bool = False  # receive Call items; otherwise calls of at most 512 bytes count as queries
+    ignore_messages: bool = False  # acknowledge and discard messages; otherwise their senders wait for a full queue
 
 
 def c_rule(rule: Allow) -> tuple[bytes, bytes, int]:
@@ -105,7 +106,8 @@ def c_options(options: Options) -> Iterator[ctypes.c_void_p]:
             check(c.quorumor_options_set_pool_root(handle, encode(pool.name), encode(pool.root)))
         for rule in options.allow:
             check(c.quorumor_options_allow(handle, *c_rule(rule)))
-        kinds = lib.NOTICE | lib.EVENT | lib.MESSAGE | lib.STATE | lib.VIEW | (lib.CALL if options.calls else 0)
+        kinds = lib.NOTICE | lib.EVENT | lib.STATE | lib.VIEW
+        kinds |= (0 if options.ignore_messages else lib.MESSAGE) | (lib.CALL if options.calls else 0)
         kinds |= (lib.QUERY if options.queries else 0) | (lib.LOG if options.logger else 0)
         check(c.quorumor_options_receive(handle, kinds))
         yield handle
