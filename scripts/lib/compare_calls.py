@@ -239,4 +239,6 @@ def compare(options: argparse.Namespace) -> None:
             clients = Pairs(stack, quorumor, route).start_all()
             for row in rows:
                 measure(clients, row, options.runs, options.seconds)
+    if ROWS["many"] in chosen:
+        print("\nA figure above call_rate includes its burst. `--row many --seconds 20` shows the sustained rate.")
     print(f"\nin {time.monotonic() - begun:.0f} s")
