@@ -1,6 +1,7 @@
 // simulation::simulate: chooses the seeds, runs a test for each, and says how to repeat a failure.
 #include "base/text.h"
 #include "base/typed_text.h"
+#include "node/embed/start_override.h"
 #include "quorumor/simulation.h"
 #include "sim/embed/simulated_cluster.h"
 #include "sim/memo/memo.h"
@@ -32,6 +33,11 @@ void apply_environment(Options& options) {
 }
 
 sim::Journal run_seed(const std::function<void(Cluster&)>& test, const Options& options, std::uint64_t seed) {
+  // Each simulated process has its own override. Elsewhere, a node would use the real disk and network.
+  const StartOverride::Start refuse = [](const NodeOptions&, const Callbacks&) -> std::unique_ptr<Node> {
+    throw UsageError("Node::start was called outside a simulated process; call it in Cluster::start or Process::post");
+  };
+  const StartOverride outside_processes(refuse);
   sim::Journal journal(options);
   {
     sim::SimulatedCluster cluster(seed, options.time_limit, journal);

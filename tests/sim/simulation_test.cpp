@@ -300,6 +300,11 @@ TEST_CASE("simulation: mistakes in a test give an error instead of a hang or a c
   CHECK(failure_of(spins).starts_with("at 0.000 s: p keeps running tasks"));
 }
 
+TEST_CASE("simulation: the test's own code cannot start a real node") {
+  const std::string failure = failure_of([](Cluster&) { Node::start({}, {}); });
+  CHECK(failure.find("outside a simulated process") != std::string::npos);
+}
+
 asio::awaitable<Time> time_of_sleep(Time delay) {
   const auto executor = co_await asio::this_coro::executor;
   const SteadyTime began = steady_now(executor);
