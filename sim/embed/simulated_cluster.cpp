@@ -131,7 +131,8 @@ void SimulatedCluster::add(const std::string& name, MakeProgram make, const simu
 
 void SimulatedCluster::crash(const std::string& name, simulation::Crash kind) {
   SimulatedProcess& victim = process(name);
-  if (victim.is_busy()) throw UsageError(name + " is in a task or a callback; crash it after `run_until` has returned");
+  if (victim.is_busy())
+    throw UsageError(name + " is in a task, a callback or a waiting method; crash it after that has returned");
   const bool is_machine = kind == simulation::Crash::machine;
   note((is_machine ? "crash the machine of " : "crash ") + name);
   victim.crash_node(is_machine ? Ending::machine : Ending::process);

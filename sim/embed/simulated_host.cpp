@@ -67,6 +67,10 @@ void SimulatedHost::log(const Notice& about_process) {
 void SimulatedHost::wait(Latch& latch, Duration limit) {
   if (latch.is_set()) return;  // as it always is once the node is closed
   if (thread_->is_paused()) throw UsageError("this node is paused, so the wait would never end; resume it first");
+  const auto alive = shared_from_this();  // a callback may destroy the node
+  const auto end_wait = [](std::size_t* count) { --*count; };
+  const std::unique_ptr<std::size_t, decltype(end_wait)> until_return(&waits_, end_wait);
+  ++waits_;
   scheduler_.run_until([&] { return latch.is_set(); }, limit);
 }
 

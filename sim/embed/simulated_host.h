@@ -22,6 +22,7 @@ class SimulatedHost final : public Host, public Driver {
   void start(bool bootstrap);
   // Closes the node without any further callback, and destroys the callbacks. Requires: none is running.
   void crash(Ending ending);
+  bool is_waiting() const noexcept { return waits_ > 0; }  // a waiting method is on the stack
 
  private:
   Driver& driver() override { return *this; }
@@ -59,6 +60,7 @@ class SimulatedHost final : public Host, public Driver {
   World::Index machine_;
   Endpoint endpoint_;
   std::uint64_t meddler_ = 0;  // reads the core's outputs
+  std::size_t waits_ = 0;
   bool has_callbacks_ = false;
   std::vector<Report> early_reports_;  // from before `set_callbacks`
   std::vector<NodeLog> logs_;

@@ -76,6 +76,12 @@ void SimulatedProcess::set_paused(bool paused) {
   shared_.scheduler.wake();
 }
 
+// The test may call a method of the program directly, and that method may wait.
+bool SimulatedProcess::is_busy() const {
+  const auto host = host_.lock();
+  return program_thread_->is_busy() || node_thread_->is_busy() || (host && host->is_waiting());
+}
+
 Node* SimulatedProcess::node() const { return shared_.world.is_running(machine_) ? node_ : nullptr; }
 
 simulation::SteadyTime SimulatedProcess::now() const {

@@ -39,8 +39,8 @@ class SimulatedProcess final : public simulation::Process {
   void start(const std::function<std::any(Process&)>& make);
   void crash_node(Ending ending);
   void set_paused(bool paused);
-  bool is_busy() const { return program_thread_->is_busy() || node_thread_->is_busy(); }
-  Node* node() const;  // null unless it is open
+  bool is_busy() const;  // its code may be on the stack
+  Node* node() const;    // null unless it is open
   const std::any& program() const { return program_; }
 
   const std::string& name() const override { return context_.name; }

@@ -305,6 +305,15 @@ TEST_CASE("simulation: the test's own code cannot start a real node") {
   CHECK(failure.find("outside a simulated process") != std::string::npos);
 }
 
+TEST_CASE("simulation: a program is not destroyed while the test waits in it") {
+  simulate([](Cluster& cluster) {
+    start_echoes(cluster, {"a", "b"});
+    cluster.process("b").post([&] { CHECK_THROWS_AS(cluster.crash("a"), UsageError); });
+    CHECK(cluster.node("a").call("b", "echo", "").answered());
+    cluster.crash("a");
+  });
+}
+
 asio::awaitable<Time> time_of_sleep(Time delay) {
   const auto executor = co_await asio::this_coro::executor;
   const SteadyTime began = steady_now(executor);
