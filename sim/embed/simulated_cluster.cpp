@@ -102,6 +102,12 @@ simulation::Names SimulatedCluster::names() const {
   return out;
 }
 
+// Checks also run while a program's constructor waits, and must be able to skip that member.
+bool SimulatedCluster::is_running(const std::string& name) const {
+  const auto& started = machines_[index_of(name)].process;
+  return started && started->program().has_value();
+}
+
 SimulatedProcess& SimulatedCluster::process(const std::string& name) {
   const auto& running = machines_[index_of(name)].process;
   if (!running) throw UsageError(name + " has crashed; restart it first");

@@ -30,7 +30,7 @@ class SimulatedCluster final : public simulation::Cluster {
   void pause(const std::string& name) override;
   void resume(const std::string& name) override;
   simulation::Names names() const override;
-  bool is_running(const std::string& name) const override { return machines_[index_of(name)].process != nullptr; }
+  bool is_running(const std::string& name) const override;
   SimulatedProcess& process(const std::string& name) override;
   Node& node(const std::string& name) override;
 

@@ -314,6 +314,17 @@ TEST_CASE("simulation: a program is not destroyed while the test waits in it") {
   });
 }
 
+TEST_CASE("simulation: a member is running only once its program is made") {
+  simulate([](Cluster& cluster) {
+    start_echoes(cluster, {"a"});
+    cluster.always([&] {
+      if (cluster.is_running("b")) cluster.program<Echo>("b");
+    });
+    start_echoes(cluster, {"b"});
+    CHECK(cluster.is_running("b"));
+  });
+}
+
 asio::awaitable<Time> time_of_sleep(Time delay) {
   const auto executor = co_await asio::this_coro::executor;
   const SteadyTime began = steady_now(executor);
