@@ -33,8 +33,9 @@ class Client {
         const std::string value = std::to_string(++last_value_);
         if (run_on(cluster_, member, store.put(key, value))) allowed.clear();
         allowed.insert(value);
-      } else if (const auto value = run_on(cluster_, member, store.get(key)); value && !allowed.contains(*value)) {
-        throw std::runtime_error(member + " has read the stale value '" + *value + "' of " + key);
+      } else if (const auto value = run_on(cluster_, member, store.get(key))) {
+        if (!allowed.contains(*value)) throw std::runtime_error(member + " has read a stale value of " + key);
+        ++values_read;
       }
     }
   }
@@ -60,7 +61,7 @@ class Client {
     }
   }
 
-  std::size_t keys_checked = 0;
+  std::size_t keys_checked = 0, values_read = 0;
 
  private:
   Cluster& cluster_;
@@ -94,6 +95,7 @@ void test_cache(Cluster& cluster, bool has_planted_bug) {
   client.work_for(10s);
   client.check_placement();
   if (client.keys_checked == 0) throw std::runtime_error("no write has succeeded");
+  if (client.values_read == 0) throw std::runtime_error("no read has succeeded");
 }
 
 }  // namespace

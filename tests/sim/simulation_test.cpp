@@ -105,7 +105,10 @@ TEST_CASE("simulation: the lease moves away from a leader that is cut off, and n
     std::ptrdiff_t holders_max = 0;
     cluster.always([&] { holders_max = std::max(holders_max, std::ranges::count_if(cluster.names(), holds)); });
     cluster.run_until([&] { return holds("a"); });
-    CHECK(cluster.node("a").ask_lease().until - cluster.process("a").now().time_since_epoch() <= 5s);
+    const auto until = cluster.node("a").ask_lease().until;
+    const Time left = until - cluster.process("a").now().time_since_epoch();
+    CHECK(left > 0s);
+    CHECK(left <= 5s);
     cluster.partition({"a"});
     cluster.run_until([&] { return holds("b") || holds("c") || holds("d"); });
     CHECK(holders_max == 1);
