@@ -40,6 +40,7 @@ constexpr ServiceDeclaration ClockWatch::kDeclaration{.name = "clocks",
                                                       .make = make_service<ClockWatch>,
                                                       .interface = clock_watch_interface};
 
+// Adds the answer to an ack, or a question to a ping if one is due. Both end with this node's time.
 void ClockWatch::fill_notes(const Member& to, MessageKind kind, Notes& notes) {
   ByteArray<16> buffer{};
   Writer note(buffer);
@@ -49,9 +50,9 @@ void ClockWatch::fill_notes(const Member& to, MessageKind kind, Notes& notes) {
   } else {
     std::erase_if(readings_, [this](const ClockReading& reading) { return !is_skewed(reading); });
     const bool is_starting = answers_ < kFirstAnswers && questions_ < kFirstQuestionsMax;
-    if (!is_starting && readings_.empty() && ask_back_ != to.id() && s_.now < ask_at_) return;
+    if (!is_starting && readings_.empty() && ask_back_ != to.id() && s_.now < next_question_at_) return;
     if (is_starting) ++questions_;
-    ask_at_ = s_.now + kAskInterval;
+    next_question_at_ = s_.now + kAskInterval;
   }
   note.i64(unix_millis(s_.wall_now()));
   notes.add(kClockNote, note.finish());
@@ -82,13 +83,13 @@ void ClockWatch::on_answer(const Member& sender, WallTime asked_at, WallTime sta
 }
 
 void ClockWatch::add_vote(const Member& member, bool agrees) {
-  const auto is_earlier = [&member](const ClockVote& vote) { return vote.member == member.id(); };
-  votes_.erase(std::remove_if(votes_.begin(), votes_.end(), is_earlier), votes_.end());
+  const auto is_by_member = [&member](const ClockVote& vote) { return vote.member == member.id(); };
+  votes_.erase(std::remove_if(votes_.begin(), votes_.end(), is_by_member), votes_.end());
   if (votes_.size() == kVotesMax) votes_.erase(votes_.begin());
   votes_.push_back({member.id(), agrees});
 }
 
-// This node counts as one more vote.
+// This node votes for its own clock, so it wins a tie among the others.
 bool ClockWatch::is_with_majority() const {
   return std::ranges::count(votes_, true, &ClockVote::agrees) >= std::ranges::count(votes_, false, &ClockVote::agrees);
 }
@@ -99,7 +100,7 @@ void ClockWatch::on_skewed(const Member& member, WallTime stated) {
   add_vote(member, false);
   if (readings_.size() == kSkewedMax) readings_.erase(readings_.begin());
   readings_.push_back({member.id(), stated, s_.now});
-  if (is_news && notices_.take(s_.now, kNoticeRate))
+  if (is_news && notice_limiter_.take(s_.now, kNoticeRate))
     s_.event(Event::Kind::clock_warning, member, describe(readings_.back()));
 }
 
@@ -107,21 +108,21 @@ void ClockWatch::drop_reading(const Member& member) {
   std::erase_if(readings_, [&member](const ClockReading& reading) { return reading.member == member.id(); });
 }
 
-std::chrono::milliseconds ClockWatch::lead_of(const ClockReading& reading) const {
+std::chrono::milliseconds ClockWatch::offset_of(const ClockReading& reading) const {
   return reading.stated + std::chrono::floor<std::chrono::milliseconds>(s_.now - reading.taken_at) - s_.wall_now();
 }
 
 bool ClockWatch::is_skewed(const ClockReading& reading) const {
   const Member* const member = s_.table.find(reading.member);
   return member != nullptr && member->is_live() && s_.now < reading.taken_at + kSkewLifetime &&
-         std::chrono::abs(lead_of(reading)) > kSkewMax;
+         std::chrono::abs(offset_of(reading)) > kSkewMax;
 }
 
 // Requires: the member is in the table.
 std::string ClockWatch::describe(const ClockReading& reading) const {
-  const auto lead = std::chrono::round<std::chrono::seconds>(lead_of(reading));
+  const auto offset = std::chrono::round<std::chrono::seconds>(offset_of(reading));
   return "the clock of " + std::string(s_.table.find(reading.member)->credential->credential.name) + " is " +
-         to_text(Duration{std::chrono::abs(lead)}) + (lead > 0s ? " ahead of" : " behind") +
+         to_text(Duration{std::chrono::abs(offset)}) + (offset > 0s ? " ahead of" : " behind") +
          " this machine's clock, which says " + to_text(s_.wall_now()) +
          ": set the clock that is wrong; until then events between the two can be dropped";
 }
@@ -142,6 +143,7 @@ std::optional<std::string> ClockWatch::problem_of_others() const {
 std::optional<std::string> ClockWatch::problem() const {
   if (auto doubt = doubt_of_own_clock(s_)) return doubt;
   if (auto skew = describe_skewed(); skew && !is_with_majority()) return skew;
+  // An epoch that was signed in the future shows that this clock is behind, or that the keymaster's was ahead.
   const Keyring::Entry* const newest = s_.ring.newest_with_key();
   if (newest == nullptr || ahead_of_clock(s_, newest->announcement.announcement) == Duration::zero())
     return std::nullopt;

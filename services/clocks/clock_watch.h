@@ -1,10 +1,13 @@
 // Compares this node's wall clock with those of other members, and warns for as long as they differ
 // (docs/protocol/probes.md, "Clocks"). Events between two such members are dropped, and nothing else would show why.
-// own_clock.h covers a clock that is too wrong to join with.
+// This is the file to start with. own_clock.h covers a clock that is too wrong to join with.
 //
-// A *question* is a note in a ping, with the sender's time. The *answer* in the ack repeats that time, and adds the
-// peer's. As in NTP, the peer has read its clock between the question and the answer's arrival. Only a difference from
+// A *question* is a note (an optional field) in a ping, with the sender's time. The *answer* in the ack repeats that
+// time, and adds the peer's.
+//
+// As in NTP, the peer has read its clock between the question and the answer's arrival. Only a difference from
 // that whole interval counts, so a delay cannot cause a warning. A member is *skewed* if it differs by over kSkewMax.
+// A *reading* is the last time that a skewed member has stated. A *vote* records whether a member's clock agreed.
 //
 //  * A node asks once in kAskInterval. It asks in every ping until it has kFirstAnswers, and while a member is skewed.
 //  * A question with a wrong time makes its receiver ask back, so both sides warn.
@@ -77,7 +80,7 @@ class ClockWatch final : public Service {
   bool is_with_majority() const;
   std::optional<std::string> describe_skewed() const;
   void drop_reading(const Member& member);
-  std::chrono::milliseconds lead_of(const ClockReading& reading) const;  // negative if the member is behind
+  std::chrono::milliseconds offset_of(const ClockReading& reading) const;  // negative if the member is behind
   bool is_skewed(const ClockReading& reading) const;
   std::string describe(const ClockReading& reading) const;
 
@@ -85,10 +88,10 @@ class ClockWatch final : public Service {
   std::vector<ClockReading> readings_;                           // of skewed members; oldest first
   boost::container::static_vector<ClockVote, kVotesMax> votes_;  // one for each member; oldest first
   std::optional<OpenQuestion> question_;                         // in the frame that is being answered
-  std::optional<NodeId> ask_back_;
+  std::optional<NodeId> ask_back_;                               // its question had a wrong time
   unsigned questions_ = 0, answers_ = 0;  // since the start or a step of the clock, up to their limits
-  Instant ask_at_;
-  Gcra notices_;
+  Instant next_question_at_;
+  Gcra notice_limiter_;
 };
 
 }  // namespace quorumor

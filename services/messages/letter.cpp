@@ -7,7 +7,8 @@ namespace quorumor {
 
 ByteVector encode_letter(const Letter& letter) {
   using Type = Letter::Type;
-  ByteVector out(1 + 8 + 8 + 1 + 8 + 1 + letter.name.size() + letter.payload.size() + Manifest::kEncodedSize);
+  constexpr std::size_t kHeaderSizeMax = 1 + 8 + 8 + 1 + 8 + 1;  // the fields up to the name's length (letter.h)
+  ByteVector out(kHeaderSizeMax + letter.name.size() + letter.payload.size() + Manifest::kEncodedSize);
   Writer writer(out);
   writer.u8(static_cast<std::uint8_t>(letter.type));
   writer.u64(letter.id.generation.value);

@@ -1,4 +1,4 @@
-// The datagrams of direct messages (docs/protocol/payloads.md). Each has exactly one encoding.
+// The datagrams of direct messages (messages.h defines the terms). Each has exactly one encoding.
 //
 //   type u8 | sender's generation u64 | number u64 | slot u8 | ...
 //   1 small     receiver's generation u64 | name, after a u8 length | payload, at most 512 bytes
@@ -25,7 +25,7 @@ struct Letter {
   enum class Type : std::uint8_t {
     small = 1,
     large,
-    knock,  // short enough for an address that is not proven; it only asks for a receipt
+    knock,  // short enough for an address that is not validated; it only asks for a receipt
     receipt
   };
   enum class Status : std::uint8_t {

@@ -48,13 +48,13 @@ MessageResult Messages::on_message(Member& sender, const Endpoint& from, const M
     on_receipt(sender, *letter);
     return MessageResult::prove_sender;
   }
-  // Otherwise a thief could name a late generation, and block the slots after the owner's restart. An honest
-  // letter gets here too, if it crosses the claim of its sender's new generation.
+  // Only the generation in the sender's claim counts. Otherwise the thief of a key could name a future generation, and
+  // block the slots after the owner's restart. This also drops an honest letter that overtakes the new claim.
   if (!sender.core || letter->id.generation != sender.core->core.at.generation) return MessageResult::taken;
   Letter receipt{Letter::Type::receipt, letter->id, letter->slot};
   const bool was_fetching = is_fetching(sender, *letter);
   if (letter->type != Letter::Type::knock) receipt.status = receive(sender, *letter);
-  // The letter that starts a download gets its receipt when the download ends.
+  // The letter that starts a fetch gets its receipt when the fetch ends.
   if (!was_fetching && is_fetching(sender, *letter)) return MessageResult::taken;
   if (letter->type == Letter::Type::large) {
     receipt.chunks = static_cast<std::uint16_t>(payloads_.fetched(letter->manifest, sender.id()));
@@ -68,6 +68,8 @@ bool Messages::is_fetching(const Member& from, const Letter& letter) const {
   return fetch != fetches_.end() && fetch->second.id == letter.id;
 }
 
+// Delivers the message, or fetches its payload, unless its slot has a result already. Returns the status for the
+// receipt.
 Letter::Status Messages::receive(const Member& from, const Letter& letter) {
   if (letter.receiver != s_.generation) return Letter::Status::restarted;
   std::vector<Slot>& slots = slots_.own(from);
@@ -84,7 +86,7 @@ Letter::Status Messages::receive(const Member& from, const Letter& letter) {
   Payload payload;
   if (letter.type == Letter::Type::small) {
     payload = make_payload(letter.payload);
-  } else if (admits(from, letter.name) || letter.name == kForwardedAnswerName) {
+  } else if (would_accept(from, letter.name) || letter.name == kForwardedAnswerName) {
     const Instant until = s_.now + kFetchFor;
     payload = payloads_.fetch(letter.manifest, {from.id(), from.id(), until});
     if (!payload) {
@@ -97,19 +99,21 @@ Letter::Status Messages::receive(const Member& from, const Letter& letter) {
   return slot.status;
 }
 
-// The gate's answer in advance, so that no payload is fetched in vain.
-bool Messages::admits(const Member& from, std::string_view name) const {
+// Predicts whether `deliver` accepts this name from this member, so that no payload is fetched in vain.
+bool Messages::would_accept(const Member& from, std::string_view name) const {
   return !is_own_name(name) && gate_.rules.rule_of(name) == EventRules::Rule::any_member &&
          !gate_.access.clearance_of(from).refusing(AllowKind::message, name);
 }
 
+// Hands the message to the application. `payload` is null for a large message that was not fetched because its name is
+// refused.
 Letter::Status Messages::deliver(const Member& from, Signatory sender, const LetterId& id, std::string_view name,
                                  const Payload& payload, const Manifest& manifest) {
   if (name == kForwardedAnswerName && gate_.forwarding != nullptr && payload) {
     gate_.forwarding->on_answer_message(payload);
     return Letter::Status::delivered;
   }
-  if (is_own_name(name)) return Letter::Status::refused;
+  if (is_own_name(name)) return Letter::Status::refused;  // the name is reserved for quorumor itself
   Delivery event;
   event.kind = kMessageNotice;
   event.id = from.id();
@@ -125,7 +129,10 @@ Letter::Status Messages::deliver(const Member& from, Signatory sender, const Let
   } else {
     event.payload = to_vector(bytes_of(payload));
   }
-  if (has_room_ && !has_room_(event, delivered_in_call_ + 1) && admits(from, name)) return Letter::Status::pending;
+  // A message that will be refused need not wait for room.
+  if (has_room_ && !has_room_(event, delivered_in_call_ + 1) && would_accept(from, name))
+    return Letter::Status::pending;
+  // The payload is complete, so this only extends its lease.
   if (event.large && &from != s_.self) payloads_.fetch(manifest, {from.id(), from.id(), s_.now + kKeptFor});
   if (!gate_.deliver(std::move(event))) return Letter::Status::refused;
   ++counters_["direct_messages_delivered"];
@@ -133,14 +140,14 @@ Letter::Status Messages::deliver(const Member& from, Signatory sender, const Let
   return Letter::Status::delivered;
 }
 
+// A fetch is complete: delivers and acknowledges each message that has waited for this payload.
 void Messages::on_payload(const Manifest& manifest, const Payload& payload) {
   std::erase_if(fetches_, [&](const auto& entry) {
+    const auto& [sender_id, slot] = entry.first;
     const Fetch& fetch = entry.second;
-    // Another member's download of the same bytes does not count: a receipt would reveal it.
-    if (fetch.manifest != manifest || payloads_.fetched(manifest, entry.first.first) < chunk_count(manifest.size))
-      return false;
-    Member* const from = s_.table.find(entry.first.first);
-    const std::uint8_t slot = entry.first.second;
+    // Another member's fetch of the same bytes does not count: a receipt would reveal it.
+    if (fetch.manifest != manifest || payloads_.fetched(manifest, sender_id) < chunk_count(manifest.size)) return false;
+    Member* const from = s_.table.find(sender_id);
     if (from == nullptr || from->state == MemberState::evicted || slots_[*from].size() <= slot) return true;
     Letter receipt{Letter::Type::receipt, fetch.id, slot};
     receipt.status = deliver(*from, fetch.sender, fetch.id, fetch.name, payload, manifest);
@@ -161,7 +168,8 @@ void Messages::on_timer() {
   }
 }
 
-// A silent node runs no timers. Members close their channels to a node once its claim says that it leaves.
+// Fails all open messages once they cannot end otherwise. A node that has stopped sending (`silent`) runs no timers,
+// and members close their channels to a node once its claim says that it leaves.
 void Messages::on_call_end() {
   delivered_in_call_ = 0;
   if (open_.empty() || (!s_.silent && !s_.self->core->core.leaving)) return;

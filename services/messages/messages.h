@@ -1,5 +1,16 @@
 // Acknowledged messages from one member's application to another's (docs/protocol/payloads.md).
 //
+// Terms:
+//   letter    any datagram of this service: a message, a knock or a receipt
+//   receipt   the receiver's answer. It is *final* unless its status is `pending`.
+//   open      a message whose sender still waits for a final receipt
+//   large     a message whose letter has only the *manifest*: the size and hash of the payload (services/payloads)
+//   slot      a number that an open message occupies, by which the receiver detects repetitions
+//   knock     a short letter that only asks for a receipt (the glossary's address knock)
+//
+// This is the file to start with. sending.cpp is the sending side, messages.cpp the receiving side, letter.h has the
+// wire format, operations.h has what applications can ask, and commands.h lets them apply backpressure.
+//
 //  * A message is one datagram, which is repeated until a final receipt comes or the timeout ends. Messages are not
 //    ordered.
 //  * A payload of more than limits::kEventPayload bytes travels as a manifest, and the receiver fetches it privately.
@@ -12,7 +23,7 @@
 //    its result. So it delivers a message once, with bounded memory, and a slow message delays no other.
 //  * A message names the receiver's generation. A restarted receiver has lost its slots, so it does not deliver it.
 //  * A message also names the sender's generation, and is not repeated in a later one: it could be delivered twice.
-//  * An address that is not proven gets only short datagrams, at the rate kKnocks. The receipt leads to its proof.
+//  * An address that is not validated gets only short datagrams, at kKnockRate. A receipt starts its validation.
 //  * A message for which the receiver's application has no room stays pending (commands.h).
 //  * The receiver's rules for event names apply. A message has one signer, so a name that needs a quorum is refused.
 //
@@ -40,11 +51,12 @@ class Messages final : public Service {
   static constexpr std::size_t kSlots = 256;     // open messages to one member
   static constexpr std::size_t kOpenMax = 4096;  // to all members
   static constexpr std::chrono::milliseconds kTimeoutMax = 1h;
-  static constexpr Duration kAgain = 200ms, kAgainMax = 2s;  // the pause between repetitions doubles
-  static constexpr Duration kFetchFor = 10s;                 // after the last datagram of a large message
-  static constexpr Duration kKeptFor = 60s;                  // a delivered large message, for clients of the API
-  static constexpr Rate kBudget{100, 1s, 320};               // datagrams from one member, with receipts
-  static constexpr Rate kKnocks{1, 1s, 8};
+  // The pause between two repetitions of a message doubles from the first value to the second.
+  static constexpr Duration kRepeatPause = 200ms, kRepeatPauseMax = 2s;
+  static constexpr Duration kFetchFor = 10s;    // a fetch continues this long after the last letter
+  static constexpr Duration kKeptFor = 60s;     // a delivered large message, for clients of the API
+  static constexpr Rate kBudget{100, 1s, 320};  // datagrams from one member, with receipts
+  static constexpr Rate kKnockRate{1, 1s, 8};
 
   static constexpr ServiceCounter kCounters[] = {
       {"direct_messages_sent", "Messages that this node's application has sent to one member."},
@@ -74,53 +86,57 @@ class Messages final : public Service {
                                 ReadsRing, ReadsVerdicts, ReadsJoined, ReadsLeaving, ReadsSilent, UsesOutputs>;
 
   enum class Ending : std::uint8_t {
-    delivered,  // the member's application has it
-    refused,    // by the member's rules for names
-    timed_out,  // no receipt came in time; the member may have it
-    gone,       // the member has restarted, left or died, or is evicted or forgotten; it may have the message
-    outlived    // this node has begun a new generation; the member may have the message
+    delivered,      // the member's application has it
+    refused,        // by the member's rules for names
+    timed_out,      // no receipt came in time; the member may have it
+    receiver_gone,  // restarted, left, dead, evicted or forgotten; the member may have the message
+    sender_reset    // this node has begun a new generation or term; the member may have the message
   };
   struct Caller {
     Ticket ticket = kNoTicket;
     std::string member{};  // the receiver, as the caller has named it
   };
-  struct Open {
-    std::optional<Caller> caller{};  // empty: the application has not sent it
+  struct OpenMessage {
+    std::optional<Caller> caller{};  // empty for a forwarded answer, whose result nobody awaits
     NodeId to{};
     Generation generation{};  // of the receiver
     std::uint8_t slot = 0;
-    ByteVector letter{};
-    std::optional<Manifest> manifest{};
+    ByteVector letter{};                 // encoded; empty once the message must not be repeated
+    std::optional<Manifest> manifest{};  // only for a large message
     Duration timeout{};
     Backoff backoff{};
-    Instant until{}, due{};
-    std::optional<Instant> knocked_at{};
-    std::size_t chunks = 0;  // that the receiver has reported
+    Instant expires_at{}, send_at{};
+    std::optional<Instant> knocked_at{};  // when the last unanswered knock was sent
+    std::size_t chunks_fetched = 0;       // according to the receipts
   };
-  using OpenMap = std::map<LetterId, Open>;
+  using OpenMap = std::map<LetterId, OpenMessage>;
+  // The sender's state for one receiver.
   struct Outbox {
-    std::bitset<kSlots> used;
+    std::bitset<kSlots> used_slots;
     Gcra knocks;
   };
+  // The receiver's record of the newest message in one of a sender's slots.
   struct Slot {
     LetterId id{};
     Letter::Status status = Letter::Status::pending;
   };
+  // A large message to this node whose payload is still being fetched.
   struct Fetch {
     LetterId id{};
     std::string name{};
     Manifest manifest{};
     Instant until{};
-    Signatory sender{};  // when the letter first arrived
+    Signatory sender{};  // the sender's rights when the letter first arrived
   };
 
   // sending.cpp
   Fallible<Member*> find_receiver(const std::string& name);
+  Fallible<void> send_to_self(const DirectMessage& message, const Caller& caller);
   Fallible<void> open_message(Member& to, const DirectMessage& message, std::optional<Caller> caller);
-  std::optional<Ending> advance(const LetterId& id, Open& message);
-  void transmit(Member& to, const LetterId& id, Open& message);
+  std::optional<Ending> advance(const LetterId& id, OpenMessage& message);
+  void transmit(Member& to, const LetterId& id, OpenMessage& message);
   void on_receipt(const Member& from, const Letter& receipt);
-  void on_progress(const NodeId& to);
+  void restart_large_timeouts(const NodeId& to);
   OpenMap::iterator finish(OpenMap::iterator message, Ending result);
   void report(const Caller& caller, Ending result);
 
@@ -128,7 +144,7 @@ class Messages final : public Service {
   bool send_letter(Member& to, Bytes letter, const Sender::Options& options);
   bool is_fetching(const Member& from, const Letter& letter) const;
   Letter::Status receive(const Member& from, const Letter& letter);
-  bool admits(const Member& from, std::string_view name) const;
+  bool would_accept(const Member& from, std::string_view name) const;
   Letter::Status deliver(const Member& from, Signatory sender, const LetterId& id, std::string_view name,
                          const Payload& payload, const Manifest& manifest);
   void on_payload(const Manifest& manifest, const Payload& payload);
@@ -138,8 +154,8 @@ class Messages final : public Service {
   Sender& sender_;
   Payloads& payloads_;
   EventGate& gate_;
-  LimitMessages::HasRoom has_room_;  // empty: the application takes every message
-  std::size_t delivered_in_call_ = 0;
+  LimitMessages::HasRoom has_room_;    // empty: the application takes every message
+  std::size_t delivered_in_call_ = 0;  // in the present call into the core (commands.h)
   OpenMap open_;
   std::uint64_t next_number_ = 1;
   PerMember<Outbox> outboxes_{s_.table};

@@ -42,14 +42,19 @@ Fallible<void> Messages::send(const DirectMessage& message, Ticket ticket) {
   if (!s_.joined) return to_failure(BroadcastError::not_joined);
   BOOST_OUTCOME_TRY(Member* const to, find_receiver(message.member));
   const Caller caller{ticket, message.member};
-  if (to != s_.self) return open_message(*to, message, caller);
+  return to == s_.self ? send_to_self(message, caller) : open_message(*to, message, caller);
+}
+
+// Delivers at once, without a letter or a slot.
+Fallible<void> Messages::send_to_self(const DirectMessage& message, const Caller& caller) {
+  const Member& self = *s_.self;
   Manifest manifest;
   if (bytes_of(message.payload).size() > limits::kEventPayload) {
     const auto kept = payloads_.publish(message.payload, {s_.id(), s_.id(), s_.now + kKeptFor});
     manifest = kept ? *kept : PayloadContent(message.payload).manifest();
   }
-  const auto status = deliver(*to, gate_.access.rights.signatory_of(*to), {s_.generation, next_number_++}, message.name,
-                              message.payload, manifest);
+  const auto status = deliver(self, gate_.access.rights.signatory_of(self), {s_.generation, next_number_++},
+                              message.name, message.payload, manifest);
   if (status == Letter::Status::pending) {
     return fail(ErrorCode::busy, "this node's own queue of messages is full; wait until some have been handled");
   }
@@ -83,7 +88,7 @@ Fallible<Member*> Messages::find_receiver(const std::string& name) {
 }
 
 Fallible<void> Messages::open_message(Member& to, const DirectMessage& message, std::optional<Caller> caller) {
-  if (outboxes_[to].used.all()) {
+  if (outboxes_[to].used_slots.all()) {
     return fail(ErrorCode::busy,
                 std::to_string(kSlots) + " messages to " + message.member + " are open; wait until some have ended");
   }
@@ -91,25 +96,26 @@ Fallible<void> Messages::open_message(Member& to, const DirectMessage& message, 
     return fail(ErrorCode::busy,
                 std::to_string(kOpenMax) + " messages of this node are open; wait until some have ended");
   }
-  Open open{std::move(caller), to.id(), to.core->core.at.generation};
+  OpenMessage open{std::move(caller), to.id(), to.core->core.at.generation};
   Letter letter{.receiver = open.generation, .name = message.name};
   if (bytes_of(message.payload).size() <= limits::kEventPayload) {
     letter.payload = bytes_of(message.payload);
   } else {
+    // The payload lease has no end, because `finish` releases it.
     open.manifest = payloads_.publish(message.payload, {s_.id(), to.id(), Instant::max()});
     if (!open.manifest) return to_failure(BroadcastError::payloads_full);
     letter.type = Letter::Type::large;
     letter.manifest = *open.manifest;
   }
-  auto& used = outboxes_.own(to).used;
+  auto& used = outboxes_.own(to).used_slots;
   while (used[open.slot]) ++open.slot;
   used.set(open.slot);
   letter.id = {s_.generation, next_number_++};
   letter.slot = open.slot;
   open.letter = encode_letter(letter);
   open.timeout = message.timeout();
-  open.until = s_.now + open.timeout;
-  open.due = s_.now;
+  open.expires_at = s_.now + open.timeout;
+  open.send_at = s_.now;
   if (open.caller) ++counters_["direct_messages_sent"];
   const auto at = open_.emplace(letter.id, std::move(open)).first;
   if (const auto result = advance(at->first, at->second)) finish(at, *result);
@@ -117,22 +123,22 @@ Fallible<void> Messages::open_message(Member& to, const DirectMessage& message, 
 }
 
 // Does what is due, and plans the next call. Returns the result if the message has ended.
-std::optional<Messages::Ending> Messages::advance(const LetterId& id, Open& message) {
-  if (s_.now >= std::min(message.due, message.until)) {
+std::optional<Messages::Ending> Messages::advance(const LetterId& id, OpenMessage& message) {
+  if (s_.now >= std::min(message.send_at, message.expires_at)) {
     Member* const to = s_.table.find(message.to);
     if (to == nullptr || has_ended(*to) || to->core->core.at.generation != message.generation) {
-      return Ending::gone;
+      return Ending::receiver_gone;
     }
-    if (message.letter.empty()) return Ending::outlived;
-    if (s_.now >= message.until) return Ending::timed_out;
+    if (message.letter.empty()) return Ending::sender_reset;
+    if (s_.now >= message.expires_at) return Ending::timed_out;
     if (id.generation == s_.generation) {
       transmit(*to, id, message);
     } else {  // the receiver would drop a repetition, but it may still fetch and acknowledge
       message.letter.clear();
-      message.due = s_.now + (message.manifest ? kFetchFor : kAgain);
+      message.send_at = s_.now + (message.manifest ? kFetchFor : kRepeatPause);
     }
   }
-  keep_earlier(wake_at_, std::min(message.due, message.until));
+  keep_earlier(wake_at_, std::min(message.send_at, message.expires_at));
   return std::nullopt;
 }
 
@@ -141,27 +147,30 @@ void Messages::on_term(const Succession& /*succession*/) {
   for (auto& entry : open_) entry.second.letter.clear();
 }
 
-void Messages::transmit(Member& to, const LetterId& id, Open& message) {
+// Sends the letter if the rate limits allow it, and sets the time of the next attempt.
+void Messages::transmit(Member& to, const LetterId& id, OpenMessage& message) {
   const Sender::Options options = Sender::bare(SendPriority::bulk);
-  message.due = sender_.pacer().ready_at(to, kLetterMessage, options.priority);
-  if (message.due > s_.now) return;
+  message.send_at = sender_.pacer().ready_at(to, kLetterMessage, options.priority);
+  if (message.send_at > s_.now) return;
   const auto path = path_to(s_, to);
-  const bool is_proven = path && is_validated(s_, to, *path);
+  const bool is_path_validated = path && is_validated(s_, to, *path);
   Outbox& outbox = outboxes_.own(to);
-  if (!is_proven && !outbox.knocks.take(s_.now, kKnocks)) {
-    message.due = s_.now + kAgain;
+  if (!is_path_validated && !outbox.knocks.take(s_.now, kKnockRate)) {
+    message.send_at = s_.now + kRepeatPause;
     return;
   }
-  constexpr Backoff::Range kPauses{kAgain, kAgainMax};
+  constexpr Backoff::Range kPauses{kRepeatPause, kRepeatPauseMax};
   const Duration pause = message.backoff.pause(kPauses);
-  // The receiver's dial fails while liars hold this node's accepted connections, or the receiver's dialled ones.
-  if (message.manifest && pause > 2 * kAgain) payloads_.knock(*message.manifest, to);
+  // After two repetitions this node dials too (a payload knock). The receiver's own dial fails while attackers occupy
+  // this node's accepted connections, or the receiver's dialled ones.
+  if (message.manifest && pause > 2 * kRepeatPause) payloads_.knock(*message.manifest, to);
   // Receipts report progress, so several must fit in one timeout.
-  message.due = s_.now + std::min(pause, std::max(message.timeout / 4, kAgain / 4));
-  if (send_letter(to, message.letter, options) || is_proven) {
+  message.send_at = s_.now + std::min(pause, std::max(message.timeout / 4, kRepeatPause / 4));
+  if (send_letter(to, message.letter, options) || is_path_validated) {
     message.backoff.grow(kPauses);
     return;
   }
+  // The letter may have been too long for an address that is not validated.
   message.knocked_at = s_.now;
   send_letter(to, encode_letter({Letter::Type::knock, id, message.slot}), options);
 }
@@ -169,35 +178,37 @@ void Messages::transmit(Member& to, const LetterId& id, Open& message) {
 void Messages::on_receipt(const Member& from, const Letter& receipt) {
   const auto found = open_.find(receipt.id);
   if (found == open_.end() || found->second.to != from.id()) return;
-  Open& message = found->second;
-  if (message.manifest && receipt.status == Letter::Status::delivered) on_progress(message.to);
+  OpenMessage& message = found->second;
+  if (message.manifest && receipt.status == Letter::Status::delivered) restart_large_timeouts(message.to);
   switch (receipt.status) {
     case Letter::Status::delivered: finish(found, Ending::delivered); return;
     case Letter::Status::refused: finish(found, Ending::refused); return;
-    case Letter::Status::restarted: finish(found, Ending::gone); return;
+    case Letter::Status::restarted: finish(found, Ending::receiver_gone); return;
     case Letter::Status::pending: break;
   }
   if (const auto knocked_at = std::exchange(message.knocked_at, std::nullopt)) {
-    // The proof of the address takes one more round trip.
-    message.due = std::min(message.due, s_.now + 2 * (s_.now - *knocked_at) + 5ms);
-    keep_earlier(wake_at_, message.due);
+    // The knock has measured one round trip, and validating the address takes another. Repeat the letter after that.
+    message.send_at = std::min(message.send_at, s_.now + 2 * (s_.now - *knocked_at) + 5ms);
+    keep_earlier(wake_at_, message.send_at);
   }
-  if (message.manifest && receipt.chunks > message.chunks && receipt.chunks <= chunk_count(message.manifest->size)) {
-    message.chunks = receipt.chunks;
-    on_progress(message.to);
+  if (message.manifest && receipt.chunks > message.chunks_fetched &&
+      receipt.chunks <= chunk_count(message.manifest->size)) {
+    message.chunks_fetched = receipt.chunks;
+    restart_large_timeouts(message.to);
   }
 }
 
-void Messages::on_progress(const NodeId& to) {
+// Large messages to one member may wait for each other, so the progress of one counts for all.
+void Messages::restart_large_timeouts(const NodeId& to) {
   for (auto& [id, message] : open_) {
-    if (message.manifest && message.to == to) message.until = s_.now + message.timeout;
+    if (message.manifest && message.to == to) message.expires_at = s_.now + message.timeout;
   }
 }
 
 Messages::OpenMap::iterator Messages::finish(OpenMap::iterator message, Ending result) {
-  const Open ended = std::move(message->second);
+  const OpenMessage ended = std::move(message->second);
   const auto next = open_.erase(message);
-  if (const Member* const to = s_.table.find(ended.to)) outboxes_.own(*to).used.reset(ended.slot);
+  if (const Member* const to = s_.table.find(ended.to)) outboxes_.own(*to).used_slots.reset(ended.slot);
   const auto shares_lease = [&](const auto& other) {
     return other.second.manifest == ended.manifest && other.second.to == ended.to;
   };
@@ -215,7 +226,7 @@ void Messages::report(const Caller& caller, Ending result) {
     code = ErrorCode::refused;
     why = " refuses this message; see its [[allow]] rules and [events] settings";
   }
-  if (result == Ending::outlived) {
+  if (result == Ending::sender_reset) {
     why =
         " did not acknowledge the message before this node began a new generation or term, and may or may not have got "
         "it";
