@@ -9,7 +9,7 @@ namespace quorumor {
 namespace {
 
 constexpr StreamId kApplicationStream = 1;
-constexpr Duration kApplicationPatience = 6s;  // for each step; longer than a member waits for a keymaster
+constexpr Duration kApplicationStepTimeout = 6s;  // longer than a member waits for a keymaster
 
 }  // namespace
 
@@ -22,8 +22,9 @@ ApplicationStream::ApplicationStream(boost::asio::io_context& loop, Applicant& a
   } else if (is_numeric(name.value())) {
     on_resolved(resolve(name.value()));
   } else {
+    // This is the result if the timer fires before the lookup answers.
     failure_ = fail("cannot resolve '" + name.value().host + "': no answer in time");
-    finish_within(kApplicationPatience);
+    finish_within(kApplicationStepTimeout);
     lookup_.ask(name.value(), [this](const NameLookup::Answer& addresses) { on_resolved(addresses); });
   }
 }
@@ -36,15 +37,15 @@ void ApplicationStream::on_resolved(const NameLookup::Answer& addresses) {
   const auto dial = [&]() -> Fallible<void> {
     if (!addresses) return addresses.error();
     SystemRng rng;
-    at_ = addresses.value()[static_cast<std::size_t>(rng.below(addresses.value().size()))];
+    peer_ = addresses.value()[static_cast<std::size_t>(rng.below(addresses.value().size()))];
     const auto deliver = [this](StreamId /*id*/, const StreamEvent& event) { on_event(event); };
     BOOST_OUTCOME_TRY(streams_, Streams::make(loop_, {}, counters_, deliver, [](const Endpoint&) { return false; }));
-    streams_->carry_out({.action = StreamRequest::Action::dial, .id = kApplicationStream, .to = at_, .bytes = {}});
+    streams_->carry_out({.action = StreamRequest::Action::dial, .id = kApplicationStream, .to = peer_, .bytes = {}});
     return success();
   };
   const Fallible<void> dialled = dial();
   failure_ = dialled ? std::nullopt : std::optional(dialled.error());
-  finish_within(dialled ? kApplicationPatience : Duration{});
+  finish_within(dialled ? kApplicationStepTimeout : Duration{});
 }
 
 void ApplicationStream::on_event(const StreamEvent& event) {
@@ -53,13 +54,14 @@ void ApplicationStream::on_event(const StreamEvent& event) {
     const ByteVector application = applicant_.on_connected(event.exporter);
     streams_->carry_out(
         {.action = StreamRequest::Action::send, .id = kApplicationStream, .to = {}, .bytes = application});
-    return finish_within(kApplicationPatience);
+    return finish_within(kApplicationStepTimeout);
   }
   if (event.kind == StreamEvent::Kind::data) applicant_.on_data(event.data);
   if (event.kind == StreamEvent::Kind::closed || (is_connected_ && applicant_.is_answered())) finish_within(Duration{});
 }
 
-// Always by the timer, so that `done` never runs inside the stream or the lookup that it destroys.
+// Replaces the attempt's deadline. Even an immediate end goes through the timer, so that `done` never runs inside the
+// stream or the lookup that it destroys.
 void ApplicationStream::finish_within(Duration time) {
   timer_.expires_after(time);
   timer_.async_wait([this, alive = std::weak_ptr(alive_)](boost::system::error_code cancelled) {
@@ -71,7 +73,7 @@ void ApplicationStream::finish_within(Duration time) {
 Fallible<void> ApplicationStream::result() const {
   if (is_connected_) return success();
   if (failure_) return *failure_;
-  const DialFailure* const failure = streams_->dial_failure(at_);
+  const DialFailure* const failure = streams_->dial_failure(peer_);
   return fail(failure != nullptr ? failure->message : "no answer in time");
 }
 

@@ -1,4 +1,5 @@
 // Carries one attempt of an Applicant over TLS, before this node has a core. It only dials, so it works behind NAT.
+// An *application* is an invited node's request for a credential. enrolment.h decides when and where to send it.
 #pragma once
 
 #include "base/failure.h"
@@ -44,10 +45,10 @@ class ApplicationStream {
   NameLookup lookup_;
   DriverCounters counters_;
   std::shared_ptr<Streams> streams_;
-  Endpoint at_;
+  Endpoint peer_;
   std::optional<Failure> failure_;  // before the dial
   bool is_connected_ = false;
-  std::shared_ptr<char> alive_ = std::make_shared<char>();
+  std::shared_ptr<char> alive_ = std::make_shared<char>();  // tells a queued timer handler that this object exists
 };
 
 }  // namespace quorumor

@@ -19,13 +19,14 @@ namespace quorumor {
 namespace {
 
 constexpr Backoff::Range kAttemptPauses{100ms, 3s, Backoff::Growth::by_half};
-constexpr std::size_t kInvitationIdShown = 12;  // digits, as in the authority's list
-constexpr const char* kAskAgain =
+constexpr std::size_t kInvitationIdDigitsShown = 12;  // as in the authority's list
+constexpr const char* kNewInvitationAdvice =
     "; write a new one with `quorumor authority invite --authority DIR --introduce HOST:PORT --out FILE`";
 
 Fallible<InvitationToken> read_invitation(const std::string& place) {
-  // Messages about a file would put the secret into the log.
-  if (place.size() > 200 && place.find(std::string(kInvitationPrefix) + "-") != std::string::npos) {
+  // Catches the invitation itself in place of a path. An error about that path would put the secret into the log.
+  constexpr std::size_t kLikelyPathSizeMax = 200;
+  if (place.size() > kLikelyPathSizeMax && place.find(std::string(kInvitationPrefix) + "-") != std::string::npos) {
     return misuse(node_option("invitation") +
                   " takes a file, not the invitation's line; write the line to a file, or give '-' and pipe it");
   }
@@ -33,7 +34,8 @@ Fallible<InvitationToken> read_invitation(const std::string& place) {
   BOOST_OUTCOME_TRY(const auto bytes,
                     read_token_line(kInvitationPrefix, place, kInvitationTokenMax, Privacy::provided));
   auto token = decode_invitation(bytes.view());
-  if (!token) return fail(input_name(place) + " is not an invitation that its authority has signed" + kAskAgain);
+  if (!token)
+    return fail(input_name(place) + " is not an invitation that its authority has signed" + kNewInvitationAdvice);
   return std::move(*token);
 }
 
@@ -49,12 +51,13 @@ Fallible<void> check_invited_name(const Grant& grant, const std::string& name, b
 }
 
 // The node cannot verify the member's term, so it keeps waiting, and takes a new invitation from its file.
-std::string unsigned_reason(std::uint32_t own_term, std::uint32_t members_term) {
+std::string signature_refusal_reason(std::uint32_t own_term, std::uint32_t members_term) {
   if (members_term <= own_term) return "it does not accept the invitation's signatures";
   return "the invitation belongs to the former term " + std::to_string(own_term) + ", and the authority of term " +
-         std::to_string(members_term) + " has taken over" + kAskAgain;
+         std::to_string(members_term) + " has taken over" + kNewInvitationAdvice;
 }
 
+// Says why the last attempt brought no credential. In these texts, "it" is the member that was asked.
 std::string waiting_reason(const Applicant& applicant, const InvitationToken& token, const std::string& name) {
   if (const auto refusal = applicant.refusal()) {
     if (*refusal == Refusal::could_not_open) return "it belongs to another cluster than the invitation";
@@ -62,7 +65,7 @@ std::string waiting_reason(const Applicant& applicant, const InvitationToken& to
     return "it is busy";
   }
   switch (applicant.outcome().value_or(Outcome::admitted)) {
-    case Outcome::admitted: break;
+    case Outcome::admitted: break;  // no outcome, or an admission without a valid bundle
     case Outcome::used_up: return "one keymaster's share of the invitation is used up";
     case Outcome::closed: return "one keymaster's share of the invitation is closed";
     case Outcome::expired: return "the invitation has expired by its clock; check the clocks";
@@ -76,7 +79,8 @@ std::string waiting_reason(const Applicant& applicant, const InvitationToken& to
     case Outcome::needs_protocol_2:
       return "invitations need the feature protocol-2; switch it on with `quorumor authority enable protocol-2 "
              "--authority DIR --out FILE`";
-    case Outcome::not_signed: return unsigned_reason(token.authorities().term().number, applicant.members_term());
+    case Outcome::not_signed:
+      return signature_refusal_reason(token.authorities().term().number, applicant.members_term());
     case Outcome::busy: return "it is busy, or has not joined yet";
   }
   return "it gave no valid answer";
@@ -94,13 +98,14 @@ WallTime expiry_of(const InvitationToken& token) {
   return decode_grant(token.grants.front()).value_or(Grant{}).expires;
 }
 
-std::optional<Failure> find_expiry(const InvitationToken& token) {
+std::optional<Failure> failure_if_expired(const InvitationToken& token) {
   if (Clock::wall_now() <= expiry_of(token)) return std::nullopt;
-  return fail("the invitation expired at " + to_text(expiry_of(token)) + ", by this machine's clock" + kAskAgain);
+  return fail("the invitation expired at " + to_text(expiry_of(token)) + ", by this machine's clock" +
+              kNewInvitationAdvice);
 }
 
 std::string shown_id(const InvitationToken& token) {
-  return to_hex(invitation_id(token.key.public_key())).substr(0, kInvitationIdShown);
+  return to_hex(invitation_id(token.key.public_key())).substr(0, kInvitationIdDigitsShown);
 }
 
 }  // namespace
@@ -146,7 +151,7 @@ Fallible<std::unique_ptr<Enrolment>> Enrolment::make(boost::asio::io_context& lo
   }
   std::string name = options.name.empty() ? own_host_name() : member_name_from(options.name);
   BOOST_OUTCOME_TRY(InvitationToken token, read_invitation_for(options, name));
-  if (const auto expired = find_expiry(token)) return *expired;
+  if (const auto expired = failure_if_expired(token)) return *expired;
   return std::unique_ptr<Enrolment>(
       new Enrolment(loop, std::move(options), join, std::move(hooks), std::move(token), std::move(name)));
 }
@@ -154,9 +159,9 @@ Fallible<std::unique_ptr<Enrolment>> Enrolment::make(boost::asio::io_context& lo
 void Enrolment::begin(const PublicKey& identity) {
   identity_ = identity;
   applicant_.emplace(token_, identity_, name_);
-  list_addresses();
+  add_new_addresses();
   SystemRng rng;
-  turn_ = static_cast<std::size_t>(rng.below(addresses_.size()));
+  next_address_ = static_cast<std::size_t>(rng.below(addresses_.size()));
   attempt_after(Duration{});
 }
 
@@ -166,7 +171,7 @@ void Enrolment::reread_invitation() {
   auto read = read_invitation_for(options_, name_);
   const bool is_new = read && read.value().key.public_key() != token_.key.public_key();
   std::string problem = read ? "" : read.error().message;
-  if (const auto expired = is_new ? find_expiry(read.value()) : std::nullopt) problem = expired->message;
+  if (const auto expired = is_new ? failure_if_expired(read.value()) : std::nullopt) problem = expired->message;
   if (is_new && hooks_.is_other_pool(read.value().cluster())) problem = "it is for the cluster of another pool";
   if (std::exchange(file_problem_, problem) != problem && !problem.empty()) {
     hooks_.note(LogLevel::warning, "keeps the invitation " + shown_id(token_) + ", because " + options_.invitation +
@@ -176,13 +181,13 @@ void Enrolment::reread_invitation() {
   token_ = std::move(read).value();
   applicant_.emplace(token_, identity_, name_);
   addresses_.clear();
-  answer_.clear();
+  refusal_.clear();
   backoff_.reset();
-  list_addresses();
+  add_new_addresses();
   hooks_.note(LogLevel::info, "applies with the new invitation " + shown_id(token_) + " from " + options_.invitation);
 }
 
-void Enrolment::list_addresses() {
+void Enrolment::add_new_addresses() {
   for (const std::vector<std::string>& list : {token_.told().addresses, join_}) {
     for (const std::string& address : list) {
       if (std::ranges::find(addresses_, address, &api::Seed::address) != addresses_.end()) continue;
@@ -191,9 +196,11 @@ void Enrolment::list_addresses() {
   }
 }
 
+// Empty while a further attempt with this invitation can succeed.
 std::optional<Failure> Enrolment::final_refusal() const {
-  if (!applicant_->is_over()) return find_expiry(token_);
-  return fail(std::string("the invitation is ") + (applicant_->has_met_closure() ? "closed" : "used up") + kAskAgain);
+  if (!applicant_->is_over()) return failure_if_expired(token_);
+  return fail(std::string("the invitation is ") + (applicant_->has_met_closure() ? "closed" : "used up") +
+              kNewInvitationAdvice);
 }
 
 void Enrolment::attempt_after(Duration pause) {
@@ -204,11 +211,11 @@ void Enrolment::attempt_after(Duration pause) {
 }
 
 void Enrolment::attempt() {
-  if (!needs_admission(options_)) return finish(std::optional<Bundle>());
+  if (!needs_admission(options_)) return finish(std::optional<Bundle>());  // an operator gave a credential
   reread_invitation();
   if (const auto refusal = final_refusal()) return finish(*refusal);
-  list_addresses();
-  const std::string address = addresses_[turn_++ % addresses_.size()].address;
+  add_new_addresses();
+  const std::string address = addresses_[next_address_++ % addresses_.size()].address;
   stream_ =
       std::make_unique<ApplicationStream>(loop_, *applicant_, address,
                                           [this, address](const Fallible<void>& sent) { on_attempted(address, sent); });
@@ -220,21 +227,27 @@ void Enrolment::on_attempted(const std::string& address, const Fallible<void>& s
   const std::optional<Outcome> outcome = sent ? applicant_->outcome() : std::nullopt;
   if (outcome == Outcome::used_up || outcome == Outcome::closed) return attempt_after(Duration{});  // the next grant
   const std::string why = sent ? waiting_reason(*applicant_, token_, name_) : sent.error().message;
-  if (outcome || address == answered_by_) {
-    answer_ = outcome ? why : "";
-    answered_by_ = address;
+  if (outcome || address == refused_by_) {
+    refusal_ = outcome ? why : "";
+    refused_by_ = address;
   }
   api::Seed& seed = *std::ranges::find(addresses_, address, &api::Seed::address);
   const bool is_news = std::exchange(seed.failure, why) != why;
   seed.failed_at = to_text_ms(Clock::wall_now());
   hooks_.note(is_news ? LogLevel::warning : LogLevel::debug, "not admitted yet by " + address + ": " + why);
+  retry_after_backoff(outcome.has_value());
+}
+
+// Waits for a random 50 to 100 % of the backoff's pause. The pause grows after each answer, and after each pass over
+// all addresses.
+void Enrolment::retry_after_backoff(bool was_answered) {
   SystemRng rng;
   const Duration pause = backoff_.pause(kAttemptPauses);
   const auto jitter = static_cast<Duration::rep>(rng.below(static_cast<std::uint64_t>(pause.count())));
   // Addresses without an answer share one pause, so that they do not delay a live one for long.
-  const auto shares = static_cast<Duration::rep>(outcome ? 1 : addresses_.size());
+  const auto shares = static_cast<Duration::rep>(was_answered ? 1 : addresses_.size());
   attempt_after((pause + Duration{jitter}) / 2 / shares);
-  if (outcome || turn_ % addresses_.size() == 0) backoff_.grow(kAttemptPauses);
+  if (was_answered || next_address_ % addresses_.size() == 0) backoff_.grow(kAttemptPauses);
 }
 
 void Enrolment::finish(const Fallible<std::optional<Bundle>>& result) {
@@ -243,7 +256,7 @@ void Enrolment::finish(const Fallible<std::optional<Bundle>>& result) {
 
 // A member's answer says more than another address's silence.
 std::string Enrolment::reason() const {
-  if (!answer_.empty()) return answered_by_ + ": " + answer_;
+  if (!refusal_.empty()) return refused_by_ + ": " + refusal_;
   const auto failed = std::ranges::max_element(addresses_, {}, &api::Seed::failed_at);
   if (failed->failure) return failed->address + ": " + *failed->failure;
   return failed->address + ": no answer yet";

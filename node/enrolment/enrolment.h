@@ -1,5 +1,6 @@
-// The first start with an invitation, of an agent or an embedded node: applies until it is admitted or is refused for
-// good. It runs on the caller's loop and never blocks it.
+// Gets a credential for an agent or an embedded node that starts with only an invitation
+// (docs/protocol/invitations.md). The node applies to members until it is admitted or is refused for good. This runs on
+// the caller's loop and never blocks it. application_stream.h carries one attempt.
 //
 // It applies to the invitation's introducers and to the `join` addresses in turn, one at a time. It reads the
 // invitation's file again before each attempt and before it gives up, so a new invitation needs no restart.
@@ -43,7 +44,8 @@ class Enrolment {
  public:
   // All are called from the loop.
   struct Hooks {
-    std::function<void(LogLevel level, const std::string& line)> note;  // also whenever `reason` changes
+    std::function<void(LogLevel level, const std::string& line)> note;  // logs; also called when `reason` changes
+    // True if another pool of this agent is in that cluster. A new invitation for it is then ignored.
     std::function<bool(const ClusterId& cluster)> is_other_pool;
     // Called once, and may destroy the enrolment. No bundle: an operator has installed a credential meanwhile.
     std::function<void(const Fallible<std::optional<Bundle>>& result)> on_over;
@@ -71,11 +73,12 @@ class Enrolment {
   Enrolment(boost::asio::io_context& loop, EnrolmentOptions options, const std::vector<std::string>& join, Hooks hooks,
             InvitationToken token, std::string name);
   void reread_invitation();
-  void list_addresses();
+  void add_new_addresses();
   std::optional<Failure> final_refusal() const;
   void attempt_after(Duration pause);
   void attempt();
   void on_attempted(const std::string& address, const Fallible<void>& sent);
+  void retry_after_backoff(bool was_answered);
   void finish(const Fallible<std::optional<Bundle>>& result);
 
   boost::asio::io_context& loop_;
@@ -88,13 +91,13 @@ class Enrolment {
   std::optional<Applicant> applicant_;
   std::unique_ptr<ApplicationStream> stream_;  // null between attempts
   std::vector<api::Seed> addresses_;           // at most kIntroducersMax + kSeedsMax
-  std::string answer_;                         // the last refusal of a member, until it stops answering
-  std::string answered_by_;
-  std::string file_problem_;  // why the file's present content is not used
-  std::size_t turn_ = 0;
+  std::string refusal_;                        // the last refusal of a member, until it stops answering
+  std::string refused_by_;
+  std::string file_problem_;      // why the file's present content is not used
+  std::size_t next_address_ = 0;  // modulo the number of addresses
   Backoff backoff_;
   boost::asio::steady_timer timer_;
-  std::shared_ptr<char> alive_ = std::make_shared<char>();
+  std::shared_ptr<char> alive_ = std::make_shared<char>();  // tells a queued timer handler that this object exists
 };
 
 }  // namespace quorumor
