@@ -17,6 +17,7 @@
 
 namespace quorumor {
 
+// What a listener does when accepting fails.
 struct AcceptFailures {
   std::chrono::milliseconds pause{100};
   std::function<void()> report{};  // called for each failure
@@ -28,11 +29,11 @@ class Listener : public std::enable_shared_from_this<Listener<Protocol>> {
  public:
   using Acceptor = typename Protocol::acceptor;
   using Socket = typename Protocol::socket;
-  using Take = std::function<void(Socket)>;
+  using OnAccept = std::function<void(Socket)>;
 
-  // Requires: `listening` is open and listens. `take` gets each connection on the loop, and may release the listener.
-  static std::shared_ptr<Listener> start(Acceptor listening, Take take, AcceptFailures failures = {}) {
-    std::shared_ptr<Listener> out(new Listener(std::move(listening), std::move(take), std::move(failures)));
+  // Requires: `listening` is open and listens. `on_accept` runs on the loop, and may release the listener.
+  static std::shared_ptr<Listener> start(Acceptor listening, OnAccept on_accept, AcceptFailures failures = {}) {
+    std::shared_ptr<Listener> out(new Listener(std::move(listening), std::move(on_accept), std::move(failures)));
     out->accept();
     return out;
   }
@@ -45,10 +46,10 @@ class Listener : public std::enable_shared_from_this<Listener<Protocol>> {
  private:
   using Error = boost::system::error_code;
 
-  Listener(Acceptor listening, Take take, AcceptFailures failures)
+  Listener(Acceptor listening, OnAccept on_accept, AcceptFailures failures)
       : acceptor_(std::move(listening)),
-        pause_(acceptor_.get_executor()),
-        take_(std::move(take)),
+        pause_timer_(acceptor_.get_executor()),
+        on_accept_(std::move(on_accept)),
         failures_(std::move(failures)) {}
 
   void accept() {
@@ -58,7 +59,7 @@ class Listener : public std::enable_shared_from_this<Listener<Protocol>> {
       if (error && error != boost::asio::error::connection_aborted) return self->pause();
       if (!error) {
         close_on_exec(socket);
-        self->take_(std::move(socket));
+        self->on_accept_(std::move(socket));
       }
       self->accept();
     });
@@ -66,15 +67,15 @@ class Listener : public std::enable_shared_from_this<Listener<Protocol>> {
 
   void pause() {
     if (failures_.report) failures_.report();
-    pause_.expires_after(failures_.pause);
-    pause_.async_wait([weak = this->weak_from_this()](Error /*cancelled*/) {
+    pause_timer_.expires_after(failures_.pause);
+    pause_timer_.async_wait([weak = this->weak_from_this()](Error /*cancelled*/) {
       if (const auto self = weak.lock()) self->accept();
     });
   }
 
   Acceptor acceptor_;
-  boost::asio::steady_timer pause_;
-  Take take_;
+  boost::asio::steady_timer pause_timer_;
+  OnAccept on_accept_;
   AcceptFailures failures_;
 };
 

@@ -10,7 +10,7 @@
 
 namespace quorumor {
 
-// Handlers and cores hold only weak pointers to it.
+// Queued handlers and the cores hold only weak pointers to the state, so their calls do nothing after `close`.
 struct Gateway::State : std::enable_shared_from_this<State> {
   static constexpr Duration kTick = 1s;
 
@@ -18,19 +18,21 @@ struct Gateway::State : std::enable_shared_from_this<State> {
       : loop(its_loop), timer(its_loop), pools(std::move(its_pools)), on_note(std::move(sink)) {}
 
   void start(const std::vector<ForwardRule>& rules) {
-    std::vector<Forwarder::Pool> sides;
+    std::vector<Forwarder::Pool> forwarder_pools;
     for (const Pool& pool : pools) {
-      sides.push_back({pool.name, [runtime = pool.runtime](FunctionRef<void(Federation&)> step) {
-                         // The runtime reports a failed write itself, and a closed one has nothing to forward.
-                         runtime->call(GatewayStep{step});
-                       }});
+      forwarder_pools.push_back({pool.name, [runtime = pool.runtime](FunctionRef<void(Federation&)> step) {
+                                   // The runtime reports a failed write itself, and a closed one has nothing to
+                                   // forward.
+                                   runtime->call(GatewayStep{step});
+                                 }});
     }
+    // A core calls this when it has something to forward. Cores are not reentrant, so the work is posted.
     const auto wake = [&on = loop, weak = weak_from_this()] {
       boost::asio::post(on, [weak] {
         if (const auto state = weak.lock()) state->forwarder->forward(Clock::wall_now());
       });
     };
-    forwarder.emplace(std::move(sides), rules, wake, [this](const std::string& line) {
+    forwarder.emplace(std::move(forwarder_pools), rules, wake, [this](const std::string& line) {
       if (on_note && limiter.admit(line, pools.front().runtime->now())) on_note(line);
     });
     plan_tick();

@@ -11,13 +11,13 @@ namespace quorumor {
 
 class LagWatch {
  public:
-  static constexpr Duration kEvery = 1min;
+  static constexpr Duration kLogInterval = 1min;
 
   // Returns the line to log, if one is due. Called every few seconds, so it also reports a lag that has ended since.
   std::optional<std::string> look(Instant now, const Overload& overload) {
     const Duration lag = overload.recent_lag();
-    if (now < next_ || !overload.was_slowed() || overload.stalls() == stalls_logged_) return std::nullopt;
-    next_ = now + kEvery;
+    if (now < next_log_at_ || !overload.was_slowed() || overload.stalls() == stalls_logged_) return std::nullopt;
+    next_log_at_ = now + kLogInterval;
     stalls_logged_ = overload.stalls();
     return "this node is overloaded: repeated stalls caused a lag of up to " +
            std::to_string(std::chrono::ceil<std::chrono::milliseconds>(lag).count()) +
@@ -25,7 +25,7 @@ class LagWatch {
   }
 
  private:
-  Instant next_;
+  Instant next_log_at_;
   std::uint64_t stalls_logged_ = 0;
 };
 

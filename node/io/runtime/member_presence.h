@@ -1,5 +1,6 @@
-// Decides which member stands for each name, and whether it is up. The handlers' member events and the members' field
-// `usable` both follow from this, so they agree. agent/handlers/member_roster.h has the rules.
+// Decides which member stands for each name, and whether it is up. Several ids can have one name, for example after a
+// machine was reinstalled. The handlers' member events and the members' field `usable` both follow from this decision,
+// so they agree. agent/handlers/member_roster.h has the rules.
 #pragma once
 
 #include "membership/parts/stats.h"
@@ -12,6 +13,7 @@
 
 namespace quorumor {
 
+// `unconfirmed`: listed, but this process has not met the member yet.
 enum class Presence : std::uint8_t { unconfirmed, failed, left, up };
 
 struct PresentMember {
@@ -32,12 +34,15 @@ inline Presence presence_of(const MemberView& member, Presence own) noexcept {
 // `table` calls its argument with every member. The views are valid until the next call into the core.
 template <class Table, class StatusOf>
 PresentMembers present_members(const Table& table, const StatusOf& status_of) {
+  // The highest rank stands for the name. In this order: a confirmed member, one that need not yield to the holder of
+  // the name, the newest process, the highest id.
   const auto rank = [](const PresentMember& p) {
     const bool must_yield = p.view.superseded && p.status == Presence::up;
     return std::tuple(p.status != Presence::unconfirmed, !must_yield, p.view.at.generation, p.view.id);
   };
-  // An older process that is up may have crashed unnoticed, and been replaced by the newer one that is down now.
-  const auto outlives = [](const PresentMember& older, const PresentMember& newer) {
+  // If the newer process is down, an older one that is up takes over, provided that it was heard more recently (`heard`
+  // is an age). Otherwise the older one may have crashed unnoticed before the newer one replaced it.
+  const auto takes_over = [](const PresentMember& older, const PresentMember& newer) {
     const bool is_heard_later =
         older.view.self || !newer.view.heard || older.view.heard.value_or(Duration::max()) < *newer.view.heard;
     return older.status == Presence::up && !older.view.superseded && newer.status != Presence::up && is_heard_later;
@@ -52,7 +57,7 @@ PresentMembers present_members(const Table& table, const StatusOf& status_of) {
   });
   std::sort(others.begin(), others.end(), [&](const auto& a, const auto& b) { return rank(b) < rank(a); });
   for (const PresentMember& other : others) {
-    if (PresentMember& held = names.at(other.view.name); outlives(other, held)) held = other;
+    if (PresentMember& held = names.at(other.view.name); takes_over(other, held)) held = other;
   }
   return names;
 }

@@ -1,5 +1,5 @@
 // Logs the members to which this node has no direct path, with advice (path_advice.h). A fault is logged once, when two
-// looks in a row have found it.
+// *looks* (scans of the member table) in a row have found it.
 #pragma once
 
 #include "node/core/core.h"
@@ -15,31 +15,33 @@ namespace quorumor {
 
 class PathWatch {
  public:
-  static constexpr Duration kEvery = 1min;
-  static constexpr unsigned kFirstLooks = 4;   // these are not kEvery apart: most faults exist from the start
+  static constexpr Duration kLookInterval = 1min;
+  static constexpr unsigned kFirstLooks = 4;   // these come sooner: most faults exist from the start
   static constexpr std::size_t kLinesMax = 3;  // of one look
 
   // Called every few seconds.
-  void look(Instant now, const NodeCore& core, const std::function<void(const std::string& line)>& tell) {
-    if (now < next_) return;
+  void look(Instant now, const NodeCore& core, const std::function<void(const std::string& line)>& log_line) {
+    if (now < next_look_at_) return;
     std::map<std::string, bool> found;
     std::vector<std::string> lines;
-    bool is_new = false;
-    for (std::string& advice : gather(core)) {
-      const auto before = told_.find(advice);
-      const bool is_due = before != told_.end() && !before->second && lines.size() < kLinesMax;
-      is_new = is_new || before == told_.end();
+    bool has_new_fault = false;
+    for (std::string& advice : gather_advice(core)) {
+      const auto before = is_logged_.find(advice);
+      const bool was_found = before != is_logged_.end();
+      const bool was_logged = was_found && before->second;
+      const bool is_due = was_found && !was_logged && lines.size() < kLinesMax;
+      has_new_fault = has_new_fault || !was_found;
       if (is_due) lines.push_back(advice);
-      found.emplace(std::move(advice), is_due || (before != told_.end() && before->second));
+      found.emplace(std::move(advice), is_due || was_logged);
     }
-    told_ = std::move(found);
+    is_logged_ = std::move(found);
     looks_ = std::min(looks_ + 1, kFirstLooks);
-    next_ = is_new || looks_ < kFirstLooks ? now : now + kEvery;
-    for (const std::string& line : lines) tell(line);
+    next_look_at_ = has_new_fault || looks_ < kFirstLooks ? now : now + kLookInterval;
+    for (const std::string& line : lines) log_line(line);
   }
 
  private:
-  static std::vector<std::string> gather(const NodeCore& core) {
+  static std::vector<std::string> gather_advice(const NodeCore& core) {
     std::vector<std::string> out;
     const NetworkView network = core.stats().network;
     if (network.is_hidden && network.relays.empty()) out.emplace_back(kNoRelayAdvice);
@@ -61,9 +63,9 @@ class PathWatch {
     return out;
   }
 
-  std::map<std::string, bool> told_;  // the last look's advice, and whether it was logged; one for each member at most
+  std::map<std::string, bool> is_logged_;  // by the last look's advice; one entry for each member at most
   unsigned looks_ = 0;
-  Instant next_;
+  Instant next_look_at_;
 };
 
 }  // namespace quorumor

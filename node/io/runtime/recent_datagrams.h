@@ -1,5 +1,5 @@
-// Counts the datagrams of the last one to two kWindow. With the totals, one burst of losses would fail `quorumor check`
-// for days, and months without losses would hide a new one.
+// Counts the datagrams of the present and the previous window, so of the last five to ten minutes. With totals since
+// the start, one burst of losses would fail `quorumor check` for days, and months without losses would hide a new one.
 #pragma once
 
 #include "base/time.h"

@@ -34,6 +34,7 @@ Fallible<void> Reservation::take_ports(boost::asio::io_context& loop, const Runt
   std::vector<std::string> missing;
   BOOST_OUTCOME_TRY(std::vector<Binding> bindings, bind_available(loop, options.bind, missing));
   std::ranges::transform(bindings, std::back_inserter(bound), &Binding::at);
+  // Only the error matters here. The runtime chooses again when it starts.
   BOOST_OUTCOME_TRYV(choose_advertised(options.advertise, bound, seeds));
   for (Binding& binding : bindings) {
     // Another applicant may have this node's address in its `join` list, and must not wait for a handshake.

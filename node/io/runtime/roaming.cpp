@@ -26,12 +26,13 @@ std::string address_list(const std::vector<Endpoint>& endpoints) {
 
 // TCP may use a temporary IPv6 address, which shares only its 64-bit prefix with the stable one.
 bool is_on_same_uplink(const Endpoint& a, const Endpoint& b) {
-  const std::size_t compared = a.family == Endpoint::Family::v6 ? 8 : 4;
-  return a.family == b.family && equal(Bytes(a.address).first(compared), Bytes(b.address).first(compared));
+  const std::size_t prefix_bytes = a.family == Endpoint::Family::v6 ? 8 : 4;
+  return a.family == b.family && equal(Bytes(a.address).first(prefix_bytes), Bytes(b.address).first(prefix_bytes));
 }
 
 }  // namespace
 
+// Passes the binding's datagrams, ICMP errors (refusals) and TCP connections to the core from now on.
 void Runtime::listen(Binding binding) {
   listening_.push_back(binding.at);
   if (!binding.interface.empty()) interfaces_[binding.interface].push_back(binding.at);
@@ -56,6 +57,7 @@ void Runtime::watch_addresses() {
   address_watch_->start();
 }
 
+// The seeds whose routes choose this node's address. Loopback seeds count only for a node that advertises loopback.
 // Many systems resolve their own host name to a loopback address, which says nothing about the way to other members.
 std::vector<Endpoint> Runtime::route_targets() const {
   std::vector<Endpoint> out = numeric_seeds_;
@@ -89,6 +91,7 @@ void Runtime::follow_addresses() {
   streams_->end_if([](const Endpoint& local, const Endpoint& /*peer*/) { return !is_own_address(local); });
 }
 
+// If the route to the seeds has another source address now, moves the traffic off the former one.
 void Runtime::follow_routes() {
   for (const Endpoint& source : route_sources()) {
     const auto known = std::ranges::find(route_sources_, source.family, &Endpoint::family);
@@ -97,6 +100,7 @@ void Runtime::follow_routes() {
     } else if (known->address != source.address) {
       const Endpoint former = std::exchange(*known, source);
       if (core_->stats().network.is_hidden) former_addresses_.add(clock_.now(), former);
+      // Ends the streams on the former uplink that a new dial would route over another one.
       streams_->end_if([&former](const Endpoint& local, const Endpoint& peer) {
         const auto routed = is_on_same_uplink(local, former) ? preferred_source(peer) : std::nullopt;
         return routed && routed->address != former.address && routed->address != local.address;
@@ -105,11 +109,12 @@ void Runtime::follow_routes() {
   }
 }
 
+// Keeps one binding for each IP version at the best address of `bind`, which is one value of --bind.
 void Runtime::follow_interface(const std::string& bind) {
   std::vector<Endpoint>& bound = interfaces_.at(bind);
   const HostPort name = parse_host_port(bind, "--bind").value();
   auto addresses = interface_addresses(name.host, route_targets(), bound).value_or(std::vector<Endpoint>{});
-  if (is_numeric(name)) {  // it was missing at the start
+  if (is_numeric(name)) {  // not an interface, but an address that the machine did not have at the start
     if (const auto numeric = resolve(name)) addresses = numeric.value();
   }
   const auto is_pinned = [this](const Endpoint& at) {
@@ -120,11 +125,11 @@ void Runtime::follow_interface(const std::string& bind) {
     wanted.port = bound.empty() ? name.port : bound.front().port;
     const auto same_version = std::ranges::find(bound, wanted.family, &Endpoint::family);
     const bool is_new_version = same_version == bound.end();
-    if (is_new_version ? listening_.size() == kBindingsMax : wanted == *same_version || is_pinned(*same_version))
-      continue;
+    if (is_new_version && listening_.size() == kBindingsMax) continue;
+    if (!is_new_version && (wanted == *same_version || is_pinned(*same_version))) continue;
     auto binding = bind_endpoint(loop_, wanted);
     if (!binding) {
-      // An IPv6 address cannot be bound during duplicate address detection. Its end is another change.
+      // An IPv6 address cannot be bound during duplicate address detection. The watch reports its end.
       if (is_own_address(wanted)) note(binding.error().message);
       continue;
     }

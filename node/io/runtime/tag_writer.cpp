@@ -15,6 +15,7 @@ void TagWriter::change(TagChanges changes, Done done) {
 }
 
 Fallible<void> TagWriter::configure(const Tags& configured) {
+  // A running write will replace `tags_` with `next_`, so both must take the configured tags, or neither.
   std::optional<OwnTags> next = next_;
   if (next) {
     BOOST_OUTCOME_TRYV(next->configure(configured));

@@ -15,6 +15,7 @@
 namespace quorumor {
 
 Fallible<void> mark_applicant(const std::filesystem::path& directory, const PublicKey& key, std::string_view name);
+// True if the file says that `key` was generated for a name other than `name`.
 Fallible<bool> is_key_of_other_applicant(const std::filesystem::path& directory, const PublicKey& key,
                                          std::string_view name);
 void unmark_applicant(const std::filesystem::path& directory);

@@ -37,7 +37,7 @@ bool read_first_windows(Reader& r, std::vector<SnapshotWindow>& out) {
 }  // namespace
 
 std::filesystem::path copy_before_migration(std::filesystem::path file) {
-  file += ".ca616dc";
+  file += ".ca616dc";  // the commit of release 0.1
   return file;
 }
 

@@ -1,4 +1,4 @@
-// What a node directory of release ca616dc needs in order to work with this release.
+// What a node directory of the first release, 0.1, needs in order to work with this release.
 //
 // Two of its files have older formats: `ring` (QRING3, see crypto/keys/keyring.h) and `members` (QSNAP2, below).
 // Commands that only read leave them unchanged. An agent converts each at its start (StateDirectory::migrate): it

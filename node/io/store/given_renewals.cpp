@@ -18,11 +18,12 @@ Fallible<void> add_given_renewals(const std::filesystem::path& directory, const 
   BOOST_OUTCOME_TRY(const auto guard, FileLock::acquire(directory / "renewals.lock",
                                                         "another `quorumor apply` runs on this node; try again"));
   BOOST_OUTCOME_TRY(const ByteVector file, read_given_renewals(directory));
-  RenewalList before = decode_renewals(file).value_or(RenewalList{});
-  if (before.cluster != list.cluster) before = {};
+  RenewalList stored = decode_renewals(file).value_or(RenewalList{});
+  if (stored.cluster != list.cluster) stored = {};
   RenewalList merged{list.cluster};
   std::map<NodeId, std::pair<Serial, Bytes>> newest;
-  for (const RenewalList* const from : {&list, &std::as_const(before)}) {
+  // The new list comes first, so its records have priority when a limit is reached.
+  for (const RenewalList* const from : {&list, &std::as_const(stored)}) {
     for (const Bytes record : from->endorsements) {
       const bool is_held = std::ranges::any_of(merged.endorsements, [&](Bytes held) { return equal(held, record); });
       if (!is_held && merged.endorsements.size() < kEndorsedMax) merged.endorsements.push_back(record);
@@ -30,10 +31,10 @@ Fallible<void> add_given_renewals(const std::filesystem::path& directory, const 
     for (const Bytes record : from->credentials) {
       const auto decoded = decode_credential(content_of(record));
       if (!decoded || check_validity(decoded.value(), now) == Validity::expired) continue;
-      const Credential& c = decoded.value();
-      const auto held = newest.find(c.id);
-      if (held != newest.end() ? held->second.first < c.serial : newest.size() < kRenewalsMax) {
-        newest[c.id] = {c.serial, record};
+      const Credential& credential = decoded.value();
+      const auto held = newest.find(credential.id);
+      if (held != newest.end() ? held->second.first < credential.serial : newest.size() < kRenewalsMax) {
+        newest[credential.id] = {credential.serial, record};
       }
     }
   }

@@ -16,6 +16,7 @@ Fallible<void> keep_introducers(const std::filesystem::path& directory, const Bu
 
 Introducers introducers_of(const std::filesystem::path& directory, const Bundle& bundle) {
   Introducers told = bundle.told();
+  // In the first term, no former bundle exists.
   if (!told.empty() || bundle.authorities().term().number == 1) return told;
   const auto bytes = read_file(directory / kIntroducerFile, kBundleMax, Privacy::secret);
   const auto former = bytes && bytes.value() ? decode_bundle(*bytes.value()) : CredentialError::malformed;

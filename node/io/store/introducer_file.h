@@ -11,7 +11,7 @@ namespace quorumor {
 
 // Call it before `former` is replaced by a bundle of another term.
 Fallible<void> keep_introducers(const std::filesystem::path& directory, const Bundle& former);
-// What the bundle tells. If that is nothing, the addresses that were kept; a damaged file has none.
+// The bundle's introducers. If it has none, the addresses that were kept; a damaged file has none.
 Introducers introducers_of(const std::filesystem::path& directory, const Bundle& bundle);
 
 }  // namespace quorumor

@@ -33,10 +33,11 @@ Fallible<void> check_directory_writable(const std::filesystem::path& directory) 
 
 bool is_served_remotely(const std::filesystem::path& directory) {
   // NFS, FUSE, CIFS, SMB2, Ceph and 9P. Older kernel headers do not name all of them.
-  constexpr std::array<std::uint32_t, 6> kTypes{0x6969, 0x65735546, 0xff534d42, 0xfe534d42, 0x00c36400, 0x01021997};
+  constexpr std::array<std::uint32_t, 6> kRemoteTypes{0x6969,     0x65735546, 0xff534d42,
+                                                      0xfe534d42, 0x00c36400, 0x01021997};
   struct statfs volume {};
   return ::statfs(directory.c_str(), &volume) == 0 &&
-         std::ranges::count(kTypes, static_cast<std::uint32_t>(volume.f_type)) > 0;
+         std::ranges::count(kRemoteTypes, static_cast<std::uint32_t>(volume.f_type)) > 0;
 }
 
 }  // namespace quorumor

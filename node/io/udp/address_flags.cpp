@@ -23,13 +23,14 @@ bool peek_netlink(Bytes from, Header& out) {
 // Messages and attributes are padded to four bytes.
 Bytes skip_netlink(Bytes from, std::size_t size) { return from.subspan(std::min(from.size(), (size + 3) / 4 * 4)); }
 
+// `body` is one RTM_NEWADDR message without its header: an ifaddrmsg, then attributes (rtnetlink(7)).
 void add_ipv6_flags(Bytes body, std::map<Endpoint, AddressFlags>& out) {
-  ifaddrmsg about{};
-  if (!peek_netlink(body, about) || about.ifa_family != AF_INET6) return;
-  const AddressFlags flags{.is_tentative = (about.ifa_flags & (IFA_F_TENTATIVE | IFA_F_DADFAILED)) != 0,
-                           .is_deprecated = (about.ifa_flags & IFA_F_DEPRECATED) != 0,
-                           .is_temporary = (about.ifa_flags & IFA_F_TEMPORARY) != 0};
-  Bytes rest = skip_netlink(body, sizeof(about));
+  ifaddrmsg info{};
+  if (!peek_netlink(body, info) || info.ifa_family != AF_INET6) return;
+  const AddressFlags flags{.is_tentative = (info.ifa_flags & (IFA_F_TENTATIVE | IFA_F_DADFAILED)) != 0,
+                           .is_deprecated = (info.ifa_flags & IFA_F_DEPRECATED) != 0,
+                           .is_temporary = (info.ifa_flags & IFA_F_TEMPORARY) != 0};
+  Bytes rest = skip_netlink(body, sizeof(info));
   for (rtattr attribute{}; peek_netlink(rest, attribute) && attribute.rta_len >= sizeof(attribute);
        rest = skip_netlink(rest, attribute.rta_len)) {
     ByteArray<16> address{};
@@ -43,7 +44,7 @@ void add_ipv6_flags(Bytes body, std::map<Endpoint, AddressFlags>& out) {
 std::map<Endpoint, AddressFlags> read_ipv6_flags() {
   std::map<Endpoint, AddressFlags> out;
   // The kernel prepares each part of its reply during the call before, so no read has to wait.
-  const Descriptor link(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE));
+  const Descriptor netlink(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE));
   struct {
     nlmsghdr header;
     ifaddrmsg body;
@@ -52,11 +53,11 @@ std::map<Endpoint, AddressFlags> read_ipv6_flags() {
   request.header.nlmsg_type = RTM_GETADDR;
   request.header.nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
   request.body.ifa_family = AF_INET6;
-  if (!link.is_open() || ::send(link.get(), &request, sizeof(request), 0) < 0) return out;
+  if (!netlink.is_open() || ::send(netlink.get(), &request, sizeof(request), 0) < 0) return out;
 
   ByteVector reply(kNetlinkReplyMax);
   for (;;) {
-    const ssize_t size = ::recv(link.get(), reply.data(), reply.size(), 0);
+    const ssize_t size = ::recv(netlink.get(), reply.data(), reply.size(), 0);
     if (size <= 0) return out;
     Bytes rest = Bytes(reply).first(static_cast<std::size_t>(size));
     for (nlmsghdr header{}; peek_netlink(rest, header); rest = skip_netlink(rest, header.nlmsg_len)) {

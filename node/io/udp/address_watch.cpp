@@ -12,7 +12,7 @@
 namespace quorumor {
 namespace {
 
-constexpr int kNetlinkBatch = 4096;  // a router's route updates must not block the event loop
+constexpr int kNetlinkBatchMax = 4096;  // a router's route updates must not block the event loop
 
 // Returns -1 if netlink is not allowed.
 int open_route_netlink() {
@@ -37,14 +37,14 @@ void AddressWatch::start() {
     netlink_.assign(descriptor, error);
     if (error) ::close(descriptor);
   }
-  report_after(kSettle);  // an address may have changed before the subscription
+  report_after(kSettleDelay);  // an address may have changed before the subscription
 }
 
 void AddressWatch::wait() {
-  if (!netlink_.is_open()) return report_after(kPoll);
+  if (!netlink_.is_open()) return report_after(kPollInterval);
   netlink_.async_wait(boost::asio::posix::stream_descriptor::wait_read,
                       [self = shared_from_this()](const boost::system::error_code& error) {
-                        if (!self->is_closed_) self->report_after(error ? kPoll : kSettle);
+                        if (!self->is_closed_) self->report_after(error ? kPollInterval : kSettleDelay);
                       });
 }
 
@@ -58,9 +58,10 @@ void AddressWatch::report_after(Duration delay) {
   });
 }
 
+// Discards the queued messages: reading one byte drops a whole message. ENOBUFS only says that some were lost.
 void AddressWatch::drain() {
   char discarded = 0;
-  for (int i = 0; i < kNetlinkBatch && netlink_.is_open(); ++i) {
+  for (int i = 0; i < kNetlinkBatchMax && netlink_.is_open(); ++i) {
     if (::recv(netlink_.native_handle(), &discarded, 1, 0) >= 0 || errno == ENOBUFS) continue;
     if (errno == EAGAIN) return;
     boost::system::error_code ignored;

@@ -1,7 +1,7 @@
 // Reports that this machine's addresses or routes may have changed.
 //
 // The kernel's netlink messages are only a signal. They are not parsed: the owner looks up its addresses again, so a
-// lost or forged message cannot cause a wrong address. Where netlink is not allowed, the watch reports every kPoll.
+// lost or forged message cannot cause a wrong address. Where netlink is not allowed, the watch polls.
 #pragma once
 
 #include "base/time.h"
@@ -17,8 +17,8 @@ namespace quorumor {
 class AddressWatch : public std::enable_shared_from_this<AddressWatch> {
  public:
   // One change is several messages: link, address, routes. This delay merges them, and limits the rate of reports.
-  static constexpr Duration kSettle = 200ms;
-  static constexpr Duration kPoll = 1s;
+  static constexpr Duration kSettleDelay = 200ms;
+  static constexpr Duration kPollInterval = 1s;
 
   AddressWatch(boost::asio::io_context& loop, std::function<void()> on_change);
 

@@ -1,4 +1,4 @@
-// Moves a hidden node's traffic off a link that it has left, but that still works, such as a metered backup link.
+// Moves a hidden node's traffic off a network link that it has left, but that still works, such as a metered backup.
 //
 // A relay keeps a client's path for as long as the client answers there, because an attacker can forge a new source
 // address (membership/paths/carrier.h). So the node ignores datagrams to its former address for kIgnoredFor, as if the

@@ -41,8 +41,8 @@ void for_each_address(const Visit& visit) {
   }
 }
 
-// An address in the documentation ranges of RFC 5737 and RFC 3849.
-Endpoint foreign_address(Endpoint::Family family) {
+// An address in the documentation ranges of RFC 5737 and RFC 3849, which no machine should have.
+Endpoint documentation_address(Endpoint::Family family) {
   return Endpoint::parse(family == Endpoint::Family::v4 ? "203.0.113.1:9" : "[2001:db8::1]:9").value_or(Endpoint{});
 }
 
@@ -51,9 +51,10 @@ bool is_refused_by_bind(Endpoint at) {
   const udp::endpoint local = to_asio<udp>(at);
   const int probe = ::socket(local.protocol().family(), SOCK_DGRAM | SOCK_CLOEXEC, 0);
   if (probe < 0) return false;
-  const bool is_lost = ::bind(probe, local.data(), static_cast<socklen_t>(local.size())) != 0 && errno == EADDRNOTAVAIL;
+  const bool is_refused =
+      ::bind(probe, local.data(), static_cast<socklen_t>(local.size())) != 0 && errno == EADDRNOTAVAIL;
   ::close(probe);
-  return is_lost;
+  return is_refused;
 }
 
 bool is_unique_local(const Endpoint& at) { return (at.address[0] & std::byte{0xfe}) == std::byte{0xfc}; }  // fc00::/7
@@ -92,6 +93,7 @@ std::optional<Endpoint> preferred_source(const Endpoint& to) {
   if (probe < 0) return std::nullopt;
   prefer_stable_source(probe);
   auto size = static_cast<socklen_t>(at.size());
+  // Connecting a UDP socket sends nothing, but makes the kernel choose the source, which then overwrites `at`.
   const bool has_route = ::connect(probe, at.data(), size) == 0 && ::getsockname(probe, at.data(), &size) == 0;
   ::close(probe);
   const Endpoint source = from_asio(at);
@@ -114,10 +116,11 @@ std::optional<std::vector<Endpoint>> interface_addresses(std::string_view name, 
 
 bool may_bind(const Endpoint& at) { return !is_refused_by_bind(at); }
 
-// With the sysctl ip_nonlocal_bind, bind() accepts every address (ip(7)). The interfaces decide then.
+// With the sysctl ip_nonlocal_bind, bind() accepts every address (ip(7)). A documentation address that can
+// be bound reveals this, and the list of interfaces decides then.
 bool is_own_address(Endpoint at) {
   if (is_refused_by_bind(at)) return false;
-  if (at.is_loopback() || !is_advertisable(to_asio<udp>(at)) || is_refused_by_bind(foreign_address(at.family)))
+  if (at.is_loopback() || !is_advertisable(to_asio<udp>(at)) || is_refused_by_bind(documentation_address(at.family)))
     return true;
   bool is_listed = false, has_any = false;
   for_each_address([&](std::string_view /*of*/, const Endpoint& own) {
@@ -130,7 +133,7 @@ bool is_own_address(Endpoint at) {
 std::optional<Endpoint> own_address(Endpoint::Family family, std::span<const Endpoint> seeds,
                                     std::span<const Endpoint> current) {
   std::vector<Endpoint> targets(seeds.begin(), seeds.end());
-  targets.push_back(foreign_address(family));  // only the default route leads there
+  targets.push_back(documentation_address(family));  // only the default route leads there
   for (const Endpoint& target : targets) {
     if (target.family != family) continue;
     if (const auto source = preferred_source(target)) return source;
