@@ -23,6 +23,7 @@ api::Ability ability_for(const AllowRules& rules, const AllowTarget& target, con
           .reason = reach.rule ? allow_rule_name(*reach.rule) : "no rule"};
 }
 
+// Adds an ability for each of the trigger's targets, and one for the notices that also run the handler.
 void add_handler_abilities(const HandlerTrigger& trigger, const EventGate& gate, const Principal& member,
                            std::vector<api::Ability>& out) {
   const std::vector<AllowTarget> targets = targets_of(trigger);
@@ -31,6 +32,8 @@ void add_handler_abilities(const HandlerTrigger& trigger, const EventGate& gate,
     ability.handler = trigger.handler;
     if (trigger.word == "quorum") ability.on.replace(0, ability.on.find(':'), "quorum");
     if (trigger.word == "quorum" || !is_open_to_one(gate.rules, target)) {
+      // One member is not enough, whatever the rules say. Only a user event can have a quorum, so other kinds are
+      // refused.
       const bool is_refused = target.kind != AllowKind::user ||
                               (!target.is_prefix && gate.rules.rule_of(target.name) == EventRules::Rule::refused);
       ability.signers = is_refused ? std::optional<api::Count>(0) : std::nullopt;
@@ -46,17 +49,16 @@ void add_handler_abilities(const HandlerTrigger& trigger, const EventGate& gate,
                  .reason = "no rule limits notices, such as those of joins, leaves and tags"});
 }
 
-// One for each state prefix and check that a rule names, and one for all others.
+// Adds an ability for each state prefix and check that a rule names, and one for all others.
 void add_data_abilities(const AllowRules& rules, AllowKind kind, const Principal& member,
                         std::vector<api::Ability>& out) {
   const std::size_t before = out.size();
   for (const AllowRule& rule : rules.all()) {
     for (const AllowTarget& target : rule.on) {
-      if (target.kind != kind || target.name.empty() ||
-          std::ranges::count(out.begin() + static_cast<std::ptrdiff_t>(before), out.end(), target.text(),
-                             &api::Ability::on) > 0)
-        continue;
-      out.push_back(ability_for(rules, target, member));
+      if (target.kind != kind || target.name.empty()) continue;
+      const auto added = out.begin() + static_cast<std::ptrdiff_t>(before);
+      const bool is_listed = std::ranges::count(added, out.end(), target.text(), &api::Ability::on) > 0;
+      if (!is_listed) out.push_back(ability_for(rules, target, member));
     }
   }
   api::Ability rest = ability_for(rules, {kind, kAnyOtherName, false}, member);
@@ -64,6 +66,7 @@ void add_data_abilities(const AllowRules& rules, AllowKind kind, const Principal
   out.push_back(std::move(rest));
 }
 
+// The abilities of an imagined member of another pool that matches only `term`.
 // Gateways forward only events and queries. Signers are counted only within one quorum event.
 api::ForwardedSender forwarded_sender(const AllowTerm& term, std::span<const HandlerTrigger> triggers,
                                       const EventGate& gate) {
@@ -94,7 +97,7 @@ api::ForwardedSender forwarded_sender(const AllowTerm& term, std::span<const Han
   return out;
 }
 
-// One for all members of the pool, and one for each term that names the pool.
+// Adds a sender for all members of the pool, and one for each term that names the pool.
 void add_forwarded_senders(const std::string& pool, std::span<const HandlerTrigger> triggers, const EventGate& gate,
                            std::vector<api::ForwardedSender>& out) {
   out.push_back(forwarded_sender({AllowTerm::Field::name, pool, "*"}, triggers, gate));
@@ -117,6 +120,7 @@ bool patterns_overlap(std::string_view a, std::string_view b) {
          (tail(a).ends_with(tail(b)) || tail(b).ends_with(tail(a)));
 }
 
+// Warns of each rule that refuses the member, but accepts another name that its open invitation admits.
 void warn_of_other_names(const AllowRules& rules, const Grant& grant, const Principal& member, api::Texts& out) {
   for (std::size_t i = 0; i < rules.all().size(); ++i) {
     const AllowRule& rule = rules.all()[i];
@@ -127,6 +131,14 @@ void warn_of_other_names(const AllowRules& rules, const Grant& grant, const Prin
     out.push_back("its invitation admits any name like " + grant.pattern + ", so its thief can also pass name:" +
                   term->value + " in " + allow_rule_name(i) + "; close the invitation");
   }
+}
+
+// The scopes in which an agreed view can make this member the leader.
+api::Texts leadable_scopes(const Principal& member) {
+  api::Texts out{"the cluster"};
+  for (const std::string& role : member.roles) out.push_back("the role " + role);
+  if (!member.zone.empty()) out.push_back("the zone " + member.zone);
+  return out;
 }
 
 api::Texts find_rule_warnings(const AllowRules& rules, const NodeContext& c) {
@@ -183,11 +195,7 @@ Fallible<api::GetAccess::Result> api::GetAccess::serve(const NodeContext& c) con
   }
   for (const AllowKind kind : {AllowKind::state, AllowKind::check})
     add_data_abilities(rules, kind, member, out.abilities);
-  if (has_all(c.core.stats().features, kViews)) {
-    out.leads.emplace_back("the cluster");
-    for (const std::string& role : member.roles) out.leads.push_back("the role " + role);
-    if (!member.zone.empty()) out.leads.push_back("the zone " + member.zone);
-  }
+  if (has_all(c.core.stats().features, kViews)) out.leads = leadable_scopes(member);
   if (is_evicted) {
     for (api::Ability& ability : out.abilities) ability = {ability.handler, ability.on, 0, false, "its eviction"};
     out.leads.clear();

@@ -1,4 +1,11 @@
 // Answers "what if this member is stolen?" for one node: what its [[allow]] rules leave to that member's credential.
+// This is the answer to `quorumor access` (docs/guide/access.md).
+//
+// Terms (the types are in services/access/allow_rules.h):
+//   target     an entry of a rule's `on`: a kind of data, with a name or a prefix
+//   term       here, an entry of a rule's `from`, such as `role:ops`
+//   principal  the name, roles, zone and pool of a member, which terms test
+//   ability    one line of the report: whether the member can run a handler, or have its data accepted
 #pragma once
 
 #include "services/access/allow_rules.h"
@@ -11,13 +18,13 @@ namespace quorumor {
 
 class NodeContext;
 
-// One entry of a handler's `on`.
+// One entry of a handler's `on`. In `user:deploy`, the word is `user` and the topic is `deploy`.
 struct HandlerTrigger {
   std::string handler, word, topic;
 };
 // The data that runs the handler. Empty if only notices do.
 std::vector<AllowTarget> targets_of(const HandlerTrigger& trigger);
-// False if [events] keeps all of these names from a single member.
+// True if the [events] settings accept the target from a single member. False if they refuse it or require a quorum.
 bool is_open_to_one(const EventRules& events, const AllowTarget& target);
 
 namespace api {

@@ -19,8 +19,8 @@ namespace {
 using HttpTcp = boost::asio::ip::tcp;
 
 constexpr HttpLimits kHttpLimits{.body = 1024, .connections = kHttpConnectionsMax, .idle = std::chrono::seconds{5}};
-constexpr std::string_view kReusedPaths[] = {"/metrics", "/healthz", "/readyz"};
-constexpr std::chrono::milliseconds kAnswerReuse{100};
+constexpr std::string_view kCachedPaths[] = {"/metrics", "/healthz", "/readyz"};
+constexpr std::chrono::milliseconds kCachedAnswerLifetime{100};
 constexpr std::string_view kAnyHost = "0.0.0.0";
 
 Fallible<void> listen_for_http(HttpTcp::acceptor& acceptor, const std::string& address) {
@@ -36,20 +36,24 @@ Fallible<void> listen_for_http(HttpTcp::acceptor& acceptor, const std::string& a
               "; give a free port at an address of this machine");
 }
 
-// Only answers for kReusedPaths are kept, so clients cannot make the map grow. The status does not identify a probe: a
-// node that waits for admission answers every path with 503.
-HttpHandler answering_probes(AdminHandler handler) {
+// Wraps `handler` with the rules in http_port.h. Only answers for kCachedPaths are cached, so clients cannot make the
+// cache grow. The answer's status could not decide that: a node that waits for admission answers every path with 503.
+HttpHandler make_probe_handler(AdminHandler handler) {
   using Steady = std::chrono::steady_clock;
-  std::map<std::string, std::pair<Steady::time_point, AdminAnswer>> empty;
-  return [ask = std::move(handler), kept = std::move(empty)](const ServedRequest& request) mutable {
+  struct CachedAnswer {
+    Steady::time_point expires_at;
+    AdminAnswer answer;
+  };
+  std::map<std::string, CachedAnswer> empty;
+  return [ask = std::move(handler), cache = std::move(empty)](const ServedRequest& request) mutable {
     const std::string_view method = request.method == "HEAD" ? "GET" : request.method;
     const std::string path(request.target.substr(0, request.target.find('?')));
-    const bool is_reused = method == "GET" && std::ranges::count(kReusedPaths, path) != 0;
-    const auto found = is_reused ? kept.find(path) : kept.end();
-    if (found != kept.end() && Steady::now() < found->second.first) return found->second.second;
+    const bool is_cached = method == "GET" && std::ranges::count(kCachedPaths, path) != 0;
+    const auto found = is_cached ? cache.find(path) : cache.end();
+    if (found != cache.end() && Steady::now() < found->second.expires_at) return found->second.answer;
     AdminAnswer out = ask({method, path, request.body, {}, Entrance::http_port});
     if (out.allow == "GET") out.allow = "GET, HEAD";
-    if (is_reused) kept[path] = {Steady::now() + kAnswerReuse, out};
+    if (is_cached) cache[path] = {Steady::now() + kCachedAnswerLifetime, out};
     return out;
   };
 }
@@ -64,7 +68,7 @@ Fallible<std::string> complete_http_address(const std::string& text, const std::
 }
 
 HttpPort::HttpPort(boost::asio::io_context& loop, AdminHandler handler)
-    : http_(loop, {.limits = kHttpLimits}, answering_probes(std::move(handler))) {}
+    : http_(loop, {.limits = kHttpLimits}, make_probe_handler(std::move(handler))) {}
 
 Fallible<std::unique_ptr<HttpPort>> HttpPort::open(boost::asio::io_context& loop, const std::string& address,
                                                    AdminHandler handler) {

@@ -2,9 +2,9 @@
 // not authenticated, and the port shares the protocol's thread. So:
 //  * Every request is marked as Entrance::http_port, and the table of commands (admin_api.cpp) offers it only probes.
 //  * A connection carries one request, limited in size and time. The admin socket has its own connections.
-//  * If all places are taken, a new connection replaces the oldest one of the address that holds the most. So slow
+//  * At kHttpConnectionsMax, a new connection replaces the oldest one of the address that holds the most. So slow
 //    clients cannot lock out a probe, which a refusal of new connections would allow.
-//  * An answer is reused for a moment, because counting a large member table costs much more than asking for it.
+//  * An answer is cached for a moment, because counting a large member table costs much more than asking for it.
 //  * HEAD is answered like GET, and a query is ignored: load balancers and Prometheus send both.
 #pragma once
 

@@ -54,12 +54,12 @@ struct MemberListing {
     });
     const std::string array = std::move(out).finish();
     if (text.size() > 1 && array != "[]") text += ',';
-    text.append(array, 1, array.size() - 2);
+    text.append(array, 1, array.size() - 2);  // without the brackets
   }
 
   MemberSelection selection;
-  std::vector<NodeId> usable;      // at the request
-  std::vector<std::uint64_t> ids;  // prefixes
+  std::vector<NodeId> usable;      // sorted; as of the request
+  std::vector<std::uint64_t> ids;  // the id_prefix of each member to list
   std::size_t written = 0;
   std::string text = "[";
 };
@@ -80,7 +80,8 @@ std::string array_of(const LineRing& lines) {
 
 // --- probes ---
 
-// A probe gets the node as const, and no parameter (docs/adr/0124).
+// Makes a route of an HTTP probe, such as an orchestrator's. Its clients are not authenticated, so a probe gets the
+// node as const, and no parameter (docs/adr/0124).
 template <class Probe>
 struct Probed {
   static constexpr OperationInfo kInfo = Probe::kInfo;
@@ -134,13 +135,13 @@ struct Readiness {
 
 bool MemberSelection::matches(bool usable, const CheckResults& checks) const {
   const auto is_passing = [&checks](const std::string& name) { return checks.contains(name) && checks.at(name); };
-  return (usable || !is_usable) && std::ranges::all_of(healthy, is_passing);
+  return (usable || !only_usable) && std::ranges::all_of(healthy, is_passing);
 }
 
 namespace api {
 
 Fallible<void> GetMembers::validate() {
-  selection.is_usable = usable || healthy;
+  selection.only_usable = usable || healthy;
   if (usable.value_or("true") != "true") return misuse("write usable=true, or leave it out");
   if (!healthy) return success();
   const std::string& names = *healthy;

@@ -10,8 +10,9 @@ namespace quorumor {
 
 class NodeContext;
 
+// The filter of GET /v1/members.
 struct MemberSelection {
-  bool is_usable = false;
+  bool only_usable = false;
   std::vector<std::string> healthy{};  // these checks must be passing
 
   bool matches(bool usable, const CheckResults& checks) const;
