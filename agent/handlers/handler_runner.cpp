@@ -41,6 +41,16 @@ std::string_view input_for(const Handler& handler, const Occasion& occasion) {
   return is_exact ? as_text(occasion.event.delivery().data()) : occasion.standard_input();
 }
 
+// Waiting calls are limited by their callers' slots. They do not count here, or one caller could fill the queue.
+bool is_full_for(const Lane& lane, Event::Kind kind) {
+  const bool is_query = kind == Delivery::Kind::query;
+  const std::size_t waiting = lane.queue.size() - (is_query ? 0 : lane.topic_runs.size());
+  const std::size_t limit = is_query ? HandlerRunner::kWaitingBeforeQuery : HandlerRunner::kWaiting;
+  if (kind == kCallNotice || waiting < limit) return false;
+  const auto is_call = [](const Lane::Waiting& one) { return one.event->kind == kCallNotice; };
+  return waiting - static_cast<std::size_t>(std::ranges::count_if(lane.queue, is_call)) >= limit;
+}
+
 }  // namespace
 
 struct HandlerRunner::Shared {
@@ -296,10 +306,7 @@ void HandlerRunner::Shared::enqueue(std::vector<Lane*>& takers, const Occasion& 
     for (Lane* const lane : takers) lane->add({event, occasion.own_environment});
     return;
   }
-  std::erase_if(takers, [&event](const Lane* lane) {
-    if (event->kind == Delivery::Kind::query) return lane->queue.size() >= kWaitingBeforeQuery;
-    return lane->queue.size() - lane->topic_runs.size() >= kWaiting;
-  });
+  std::erase_if(takers, [&event](const Lane* lane) { return is_full_for(*lane, event->kind); });
   if (takers.empty()) return;
   if (!budget.has_room(event->id, event.large())) {
     tell({HandlerReport::End::failed, "queue: " + occasion.name() + ":" + event.topic() + " of " + event->name +
