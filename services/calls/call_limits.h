@@ -6,18 +6,19 @@
 
 namespace quorumor {
 
-inline constexpr std::size_t kOpenCallsMax = 4096;  // that one node has made
+inline constexpr std::size_t kOpenCallsMax = 8192;      // that one node has made
+inline constexpr std::size_t kCallsToMemberMax = 2048;  // so that a member that never answers cannot use them all
 // Of all callers together. A caller with no running call is exempt, so that others cannot lock it out.
 inline constexpr std::size_t kRunningCallsMax = 16'384;
 static_assert(kOpenCallsMax < kRunningCallsMax, "handlers that wait for calls of their own must not fill the node");
 
 inline constexpr Rate kRefusedCallRate{100, 1s, 320};  // for each caller; the same as the budget of messages
-// A connection closes if a payload stops arriving for this long, or if the caller stops reading its answers.
+// The deadline for progress, while a payload arrives or answers wait to be read.
 inline constexpr Duration kCallStallMax = 30s;
 inline constexpr Duration kCallSweepInterval = 500ms;  // between checks for stalls and unused entries
 
 inline constexpr ConfigKey kCallSlotsSetting{
-    "call_slots", 256, 1, std::int64_t{kOpenCallsMax},
+    "call_slots", 256, 1, 4096,
     "How many calls of one member may be with this node's handlers at once. Further calls wait. Lower it if each call "
     "needs much memory."};
 inline constexpr ConfigKey kCallRateSetting{
@@ -32,7 +33,7 @@ inline constexpr ServiceCounter kCallCounters[] = {
     {"calls_refused", "Calls to this node that a rule has refused."},
     {"calls_expired", "Calls to this node whose deadline passed before they had their turn."},
     {"calls_delayed", "Times that this node has stopped reading a member's calls because of a limit."},
-    {"call_answers_dropped", "Large answers that did not fit in payload_memory."},
+    {"call_answers_dropped", "Large answers that did not fit in payload_memory, or were not read in time."},
     {"call_connections_closed", "Connections that were closed for a stalled transfer or a malformed call."},
 };
 

@@ -45,10 +45,10 @@ class CallMemoryQueue {
   void leave(const NodeId& member) {
     if (std::erase(waiting_, member) > 0) last_state_ = {};
   }
-  // The first member, if the queue or the memory in use has changed since the last call.
-  std::optional<NodeId> next_to_wake(std::size_t used) {
+  // The first member, if the queue or the free memory has changed since the last call.
+  std::optional<NodeId> next_to_wake(std::size_t room) {
     const std::optional<NodeId> first = waiting_.empty() ? std::nullopt : std::optional(waiting_.front());
-    const std::pair state(first, used);
+    const std::pair state(first, room);
     return std::exchange(last_state_, state) != state ? first : std::nullopt;
   }
 

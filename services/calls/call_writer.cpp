@@ -57,11 +57,15 @@ bool CallWriter::remove(std::uint64_t key) {
   return true;
 }
 
-void CallWriter::remove_expired(Instant now) {
+std::vector<CallId> CallWriter::remove_due(Instant time) {
+  std::vector<CallId> removed;
   for (auto next = items_.begin(); next != items_.end();) {
     const auto item = next++;
-    if (item->second.deadline <= now) remove(item->first);
+    if (item->second.deadline > time) continue;
+    removed.push_back(item->second.id);
+    remove(item->first);
   }
+  return removed;
 }
 
 void CallWriter::rewind() noexcept {

@@ -28,7 +28,8 @@ class CallWriter {
   void write(Channels& channels, const Member& to, Instant now);
   // False if the item is completely written. Otherwise the member never gets all of it.
   bool remove(std::uint64_t key);
-  void remove_expired(Instant now);
+  // Removes the items whose deadline is not after `time`, and returns their ids.
+  std::vector<CallId> remove_due(Instant time);
   // The connection has closed, so a partly written item starts again.
   void rewind() noexcept;
   void forget_last_request() noexcept { last_request_at_.reset(); }

@@ -29,7 +29,8 @@ IncomingCalls::IncomingCalls(const ServiceHost& host, std::size_t memory_max, Ou
 
 IncomingCalls::Caller& IncomingCalls::caller_of(const NodeId& id) {
   Caller& caller = callers_[id];
-  caller.memory.parent = &memory_;
+  caller.requests.parent = &requests_;
+  caller.answers.parent = &answers_;
   return caller;
 }
 
@@ -51,10 +52,22 @@ Instant IncomingCalls::Inbox::note_arrival(const CallMessage& request, Instant n
 
 bool IncomingCalls::has_room(const Caller& caller, std::size_t size) const noexcept {
   if (caller.small_answers.size() + caller.large_answers.size() >= slots_) return false;
-  if (needs_pieces(size) && caller.memory.used > 0 && caller.memory.used + size > memory_max_ / 4) return false;
+  const std::size_t memory = caller.memory_used();
+  if (needs_pieces(size) && memory > 0 && memory + size > memory_max_ / 4) return false;
   const std::size_t used = caller.running + (caller.arriving ? 1 : 0);
-  if (used < slots_) return used == 0 || running_.size() < kRunningCallsMax;
-  return !running_.empty() && running_.size() <= outgoing_.nested();
+  const std::size_t reserve = caller.has_reserve && outgoing_.nested() > 0 ? kCallsToMemberMax : 0;
+  return used == 0 || (used < slots_ + reserve && running_.size() < kRunningCallsMax);
+}
+
+std::size_t IncomingCalls::room_for_requests() const noexcept {
+  return std::min(memory_max_ / 2 - requests_.used, memory_max_ - memory_used());
+}
+
+// The handlers may wait for the caller itself, or each for another member that in turn waits for the caller.
+void IncomingCalls::update_reserve(const NodeId& id, Caller& caller) const {
+  const bool may_wait = outgoing_.has_nested_call_to(id) || outgoing_.nested() >= std::min(caller.running, slots_);
+  const bool has_stalled = !std::exchange(caller.has_progress, false) && caller.running >= slots_;
+  caller.has_reserve = caller.running > 0 && may_wait && (caller.has_reserve || has_stalled);
 }
 
 // True if the request may be read now. Otherwise `resume_waiting` has it offered again.
@@ -67,7 +80,7 @@ bool IncomingCalls::take_turn(const NodeId& id, Caller& caller, std::size_t size
     return false;
   }
   if (is_large) {
-    if (!memory_queue_.has_turn(id, memory_.used + size <= memory_max_ / 2)) return false;
+    if (!memory_queue_.has_turn(id, size <= room_for_requests())) return false;
     memory_queue_.leave(id);
   }
   return caller.calls.take(s_.now, rate_);
@@ -75,7 +88,7 @@ bool IncomingCalls::take_turn(const NodeId& id, Caller& caller, std::size_t size
 
 void IncomingCalls::resume_waiting() {
   Channels& channels = s_.services.channels();
-  if (const auto member = memory_queue_.next_to_wake(memory_.used)) resume_call_channels(channels, *member);
+  if (const auto member = memory_queue_.next_to_wake(room_for_requests())) resume_call_channels(channels, *member);
   resume_at_.reset();
   std::erase_if(paused_, [&](const auto& entry) {
     const auto& [id, is_large] = entry;
@@ -104,6 +117,8 @@ std::optional<Reading> IncomingCalls::on_message(const Member& from, const CallM
   if (needs_pieces(message.size) && caller.arriving) return std::nullopt;
   s_.services.channels().keep_for_calls(from.id());
   Inbox& inbox = needs_pieces(message.size) ? caller.large_requests : caller.small_requests;
+  // Only a request on a wrong channel can pass the waiting one. The two could then resume each other without end.
+  if (inbox.waiting_size.value_or(message.size) != message.size) return std::nullopt;
   const Instant deadline = inbox.note_arrival(message, s_.now) + message.timeout;
   if (!take_turn(from.id(), caller, message.size)) {
     if (!std::exchange(inbox.waiting_size, message.size)) ++counters_["calls_delayed"];
@@ -119,7 +134,7 @@ void IncomingCalls::on_request(const Member& from, Caller& caller, const CallMes
   Delivery delivery = delivery_from(from, message.name);
   if (!admit(caller, request, delivery)) return;
   if (needs_pieces(message.size)) {
-    caller.arriving.emplace(ArrivingRequest{request, std::move(delivery), {message, caller.memory, s_.now}});
+    caller.arriving.emplace(ArrivingRequest{request, std::move(delivery), {message, caller.requests, s_.now}});
     return;
   }
   if (message.size > limits::kEventPayload) {
@@ -150,7 +165,7 @@ void IncomingCalls::on_own_call(CallId id, const CallMember& call) {
   Caller& caller = caller_of(s_.id());
   const Request request{s_.id(), id, s_.now + call.timeout()};
   const Bytes data = bytes_of(call.payload);
-  if (caller.running >= kOpenCallsMax || (needs_pieces(data.size()) && memory_.used + data.size() > memory_max_)) {
+  if (caller.running >= kCallsToMemberMax || (needs_pieces(data.size()) && data.size() > room_for_requests())) {
     return reply(caller, request, CallEnding::not_sent);
   }
   Delivery delivery = delivery_from(*s_.self, call.name);
@@ -194,8 +209,9 @@ void IncomingCalls::deliver(Caller& caller, const Request& request, Delivery del
   delivery.sent_at = s_.wall_now();
   delivery.ttl = std::chrono::ceil<std::chrono::milliseconds>(request.deadline - s_.now);
   running_.emplace_hint(running_.end(), last_number_,
-                        Running{request, caller.connection, {caller.memory, delivery.data().size()}});
+                        Running{request, caller.connection, {caller.requests, delivery.data().size()}});
   ++caller.running;
+  caller.has_progress = true;
   ++counters_["calls_delivered"];
   s_.out.push(std::move(delivery));
 }
@@ -210,6 +226,7 @@ void IncomingCalls::answer(const AnswerCall& given) {
   const bool is_connected = found->second.connection == caller.connection;
   running_.erase(found);
   --caller.running;
+  caller.has_progress = true;
   if (!is_connected) return;
   if (!has_payload(given.ending)) return reply(caller, request, given.ending);
   if (bytes_of(given.payload).size() > limits::kLargePayload) {
@@ -221,14 +238,14 @@ void IncomingCalls::answer(const AnswerCall& given) {
 void IncomingCalls::reply(Caller& caller, const Request& request, CallEnding ending, Payload payload) {
   if (request.from == s_.id()) return outgoing_.on_answer(request.from, request.id, ending, std::move(payload));
   std::size_t size = bytes_of(payload).size();
-  if (needs_pieces(size) && (memory_.used + size > memory_max_ || caller.memory.used + size > memory_max_ / 4 * 3)) {
+  if (needs_pieces(size) && (memory_used() + size > memory_max_ || caller.memory_used() + size > memory_max_ / 2)) {
     ++counters_["call_answers_dropped"];
     ending = CallEnding::may_have_run;
     payload = nullptr;
     size = 0;
   }
   CallWriter& writer = needs_pieces(size) ? caller.large_answers : caller.small_answers;
-  writer.add(++last_number_, {request.id, request.deadline, {}, ending, std::move(payload), {caller.memory, size}},
+  writer.add(++last_number_, {request.id, request.deadline, {}, ending, std::move(payload), {caller.answers, size}},
              s_.now);
   write(request.from);
 }
@@ -266,11 +283,15 @@ void IncomingCalls::on_closed(const NodeId& member) {
 void IncomingCalls::sweep(std::set<NodeId>& stalled) {
   for (auto& [id, caller] : callers_) {
     if (caller.arriving && s_.now >= caller.arriving->payload.moved_at() + kCallStallMax) stalled.insert(id);
-    for (CallWriter* const writer : {&caller.small_answers, &caller.large_answers}) {
-      if (writer->stalled_for(s_.now) >= kCallStallMax) stalled.insert(id);
-    }
+    if (caller.small_answers.stalled_for(s_.now) >= kCallStallMax) stalled.insert(id);
     if (caller.arriving && s_.now >= caller.arriving->request.deadline) caller.arriving.reset();
-    caller.large_answers.remove_expired(s_.now);
+    // An honest caller may lack the memory to read a large answer, so its connection stays open.
+    const bool is_unread = caller.large_answers.stalled_for(s_.now) >= kCallStallMax;
+    for (const CallId call : caller.large_answers.remove_due(is_unread ? Instant::max() : s_.now)) {
+      ++counters_["call_answers_dropped"];
+      reply(caller, {id, call}, CallEnding::may_have_run);
+    }
+    update_reserve(id, caller);
     if (caller.is_busy()) s_.services.channels().keep_for_calls(id);
   }
   std::erase_if(callers_, [this](const auto& entry) {

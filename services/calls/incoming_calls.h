@@ -2,12 +2,12 @@
 //
 //  * A caller has call_slots slots. Only AnswerCall frees one, so a caller gains nothing by cancelling or reconnecting.
 //    Its rate limits outlive the connection too.
-//  * If every running handler may be waiting for a call of this node, one more request gets a slot. Otherwise the calls
-//    of two full nodes' handlers would wait behind the requests that wait for those handlers. kOpenCallsMax bounds
-//    this.
+//  * The calls that two full nodes' handlers make would wait behind requests that wait for those handlers. So a caller
+//    gets a *reserve* of slots if its handlers have stalled while they may be waiting for calls of this node. The
+//    reserve covers all calls that an honest caller can have open.
 //  * A caller that leaves call_slots answers unread gets no further slot.
-//  * Large requests and unsent large answers share payload_memory. A request is read only while they use less than
-//    half, and the caller's own less than a quarter. The rest is for answers, whose size is not known in advance.
+//  * Large requests and unsent large answers share payload_memory. Requests may use half of it, and so may one caller.
+//    A caller's requests are read only up to a quarter, which leaves room for answers of unknown size.
 //  * The rules are applied before memory is reserved, and again when a large request is complete.
 #pragma once
 
@@ -40,7 +40,7 @@ class IncomingCalls {
   bool is_unused() const noexcept { return callers_.empty(); }
   bool owes_answers() const noexcept;
   std::size_t running() const noexcept { return running_.size(); }
-  std::size_t memory_used() const noexcept { return memory_.used; }
+  std::size_t memory_used() const noexcept { return requests_.used + answers_.used; }
 
  private:
   // What an answer needs to know of its request.
@@ -67,19 +67,24 @@ class IncomingCalls {
     Instant note_arrival(const CallMessage& request, Instant now);
   };
   struct Caller {
-    CallAccount memory;
+    CallAccount requests, answers;
     std::size_t running = 0;
+    bool has_progress = false;  // a handler has begun or ended since the last sweep
+    bool has_reserve = false;
     Gcra calls, refusals;
     std::uint64_t connection = 0;  // counts closed connections: an id means nothing on the next one
     Inbox small_requests, large_requests;
     std::optional<ArrivingRequest> arriving;
     CallWriter small_answers{kAnswerChannel}, large_answers{kLargeAnswerChannel};
 
+    std::size_t memory_used() const noexcept { return requests.used + answers.used; }
     bool is_busy() const noexcept;
   };
 
   Caller& caller_of(const NodeId& id);
   bool has_room(const Caller& caller, std::size_t size) const noexcept;
+  std::size_t room_for_requests() const noexcept;
+  void update_reserve(const NodeId& id, Caller& caller) const;
   bool take_turn(const NodeId& id, Caller& caller, std::size_t size);
   void on_request(const Member& from, Caller& caller, const CallMessage& message, Instant deadline);
   std::optional<Reading> on_piece(Caller& caller, Bytes piece);
@@ -94,7 +99,7 @@ class IncomingCalls {
   OutgoingCalls& outgoing_;
   std::size_t slots_, memory_max_;
   Rate rate_;
-  CallAccount memory_;
+  CallAccount requests_, answers_;
   CallMemoryQueue memory_queue_;
   std::map<NodeId, Caller> callers_;          // has the caller of each running call; only `sweep` removes entries
   std::map<std::uint64_t, Running> running_;  // by Delivery::sequence

@@ -21,7 +21,7 @@ CallNews news_of_call_answer(const std::string& member, CallEnding ending, Paylo
       return {ending, nullptr, ErrorCode::busy, member + " is busy or leaving, and has not run the call; try again"};
     case CallEnding::may_have_run:
       return {ending, nullptr, ErrorCode::busy,
-              member + " has run the call, but had no memory for the answer; ask for fewer large answers at once"};
+              member + " has run the call, but could not keep the answer; ask for fewer large answers at once"};
   }
   return {ending, std::move(payload)};
 }
@@ -43,15 +43,30 @@ Fallible<const Member*> OutgoingCalls::find_callee(const CallMember& call) const
     return not_found("several members are named '" + call.member +
                      "'; give the id of one, from `quorumor members --detailed`");
   }
-  if (open_.size() >= kOpenCallsMax) {
-    return fail(ErrorCode::busy,
-                std::to_string(kOpenCallsMax) + " calls of this node are open; wait until some have ended");
-  }
-  const std::size_t size = bytes_of(call.payload).size();
-  if (needs_pieces(size) && requests_.used + size > memory_max_ / 2) {
-    return fail(ErrorCode::busy, "unsent requests use half of payload_memory; wait until some calls have ended");
-  }
+  BOOST_OUTCOME_TRYV(check_room(found->id(), bytes_of(call.payload).size()));
   return found;
+}
+
+Fallible<void> OutgoingCalls::check_room(const NodeId& to, std::size_t size) const {
+  const auto busy = [](const std::string& why) {
+    return fail(ErrorCode::busy, why + "; wait until some calls have ended");
+  };
+  if (open_.size() >= kOpenCallsMax) return busy(std::to_string(kOpenCallsMax) + " calls of this node are open");
+  if (needs_pieces(size) && requests_.used + size > memory_max_) return busy("unsent requests fill payload_memory");
+  const auto found = callees_.find(to);
+  if (found == callees_.end()) return success();
+  const Callee& callee = found->second;
+  if (callee.open >= kCallsToMemberMax)
+    return busy(std::to_string(callee.open) + " calls to " + callee.name + " are open");
+  if (needs_pieces(size) && callee.requests.used + size > memory_max_ / 2) {
+    return busy("unsent requests to " + callee.name + " use half of payload_memory");
+  }
+  return success();
+}
+
+bool OutgoingCalls::has_nested_call_to(const NodeId& member) const {
+  const auto found = callees_.find(member);
+  return found != callees_.end() && found->second.nested > 0;
 }
 
 std::optional<CallId> OutgoingCalls::begin(const CallMember& call, Ticket ticket, bool may_be_nested) {
@@ -69,13 +84,16 @@ std::optional<CallId> OutgoingCalls::begin(const CallMember& call, Ticket ticket
   nested_ += may_be_nested ? 1 : 0;
   Callee& callee = callees_[to.id()];
   if (callee.name.empty()) callee.name = reported_name(to);
+  callee.requests.parent = &requests_;
   ++callee.open;
+  callee.nested += may_be_nested ? 1 : 0;
   if (&to == s_.self) return id;
   const std::size_t size = bytes_of(call.payload).size();
   CallWriter& writer = needs_pieces(size) ? callee.large : callee.small;
-  writer.add(id,
-             {.id = id, .deadline = deadline, .name = call.name, .payload = call.payload, .charge = {requests_, size}},
-             s_.now);
+  writer.add(
+      id,
+      {.id = id, .deadline = deadline, .name = call.name, .payload = call.payload, .charge = {callee.requests, size}},
+      s_.now);
   write(to.id());
   return std::nullopt;
 }
@@ -118,7 +136,7 @@ std::optional<Reading> OutgoingCalls::on_message(const Member& from, const CallM
     return callee != callees_.end() ? on_piece(from.id(), callee->second, message.data) : Reading::taken;
   }
   if (!needs_pieces(message.size)) {
-    on_answer(from.id(), message.id, message.ending, make_payload(message.data));
+    if (is_open(from.id(), message.id)) on_answer(from.id(), message.id, message.ending, make_payload(message.data));
     return Reading::taken;
   }
   if (is_open(from.id(), message.id)) {
@@ -144,7 +162,7 @@ std::optional<Reading> OutgoingCalls::on_piece(const NodeId& from, Callee& calle
 }
 
 void OutgoingCalls::resume_waiting() {
-  if (const auto member = memory_queue_.next_to_wake(answers_.used))
+  if (const auto member = memory_queue_.next_to_wake(memory_max_ / 2 - answers_.used))
     resume_call_channels(s_.services.channels(), *member);
 }
 
@@ -165,6 +183,7 @@ void OutgoingCalls::finish(OpenMap::iterator call, CallNews news) {
     if (callee.open == 0) writer->forget_last_request();
   }
   if (callee.arriving && callee.arriving->id == id) callee.arriving.reset();
+  callee.nested -= call->second.may_be_nested ? 1 : 0;
   nested_ -= call->second.may_be_nested ? 1 : 0;
   deadlines_.erase({call->second.deadline, id});
   report(call->second.ticket, std::move(news));

@@ -3,7 +3,8 @@
 //  * A request stays here until the connection is open and its channel has room. Until its last byte is in the channel,
 //    the call can end as `not_sent`. No request is sent twice.
 //  * Small answers are always read. A large one waits only for other large answers to arrive, never for a handler.
-//  * Unsent large requests may use half of payload_memory, and arriving large answers the other half.
+//  * Unsent large requests may use payload_memory, and those to one member half of it. Arriving large answers have
+//    a separate half.
 #pragma once
 
 #include "services/calls/call_limits.h"
@@ -41,6 +42,7 @@ class OutgoingCalls {
   bool is_unused() const noexcept { return callees_.empty(); }
   std::size_t open() const noexcept { return open_.size(); }
   std::size_t nested() const noexcept { return nested_; }
+  bool has_nested_call_to(const NodeId& member) const;
   std::size_t memory_used() const noexcept { return requests_.used + answers_.used; }
 
  private:
@@ -59,7 +61,8 @@ class OutgoingCalls {
   };
   struct Callee {
     std::string name;
-    std::size_t open = 0;
+    std::size_t open = 0, nested = 0;
+    CallAccount requests;
     CallWriter small{kRequestChannel}, large{kLargeRequestChannel};
     std::optional<ArrivingAnswer> arriving;
 
@@ -67,6 +70,7 @@ class OutgoingCalls {
   };
 
   Fallible<const Member*> find_callee(const CallMember& call) const;
+  Fallible<void> check_room(const NodeId& to, std::size_t size) const;
   bool is_open(const NodeId& to, CallId id) const;
   std::optional<Reading> on_piece(const NodeId& from, Callee& callee, Bytes piece);
   void give_up(OpenMap::iterator call, ErrorCode code, std::string_view why);

@@ -21,18 +21,22 @@ Ticket TestCall::ticket_in(const Delivery& call) {
 void CallChecker::on_begin(const Stage& stage, const TestCall& call) {
   followed_[call.ticket] = {call, stage.world.boot(call.from)};
   open_[call.ticket] = {InTouch(stage, call.from)};
-  ++made_[call.from];
 }
 
 void CallChecker::on_handler_end(const Stage& stage, const TestCall& call) {
   --running_[{call.from, call.to, stage.world.boot(call.to)}];
 }
 
-// Each call that the receiver itself has made may have added a slot, and so may a large request that was arriving.
+// A large request has got its slot earlier, when the receiver may have had a call open.
 void CallChecker::check_slots(const Stage& stage, const TestCall& call) {
   const std::size_t running = ++running_[{call.from, call.to, stage.world.boot(call.to)}];
   const auto slots = static_cast<std::size_t>(kCallSlotsSetting.read(stage.world.spec(call.to).config));
-  if (call.from != call.to && running > std::max(slots, made_[call.to] + 2)) report(stage, call, "runs without a slot");
+  if (running <= slots || call.from == call.to || needs_pieces(call.request_size)) return;
+  const auto is_open_at_receiver = [&](const auto& entry) {
+    const Followed& other = entry.second;
+    return other.call.from == call.to && other.boot == stage.world.boot(call.to) && !other.ending;
+  };
+  if (std::ranges::none_of(followed_, is_open_at_receiver)) report(stage, call, "runs without a slot");
 }
 
 void CallChecker::on_event(const Stage& stage, const Recorded& r) {

@@ -5,7 +5,7 @@
 //  runs.
 //  * Between members that stay in touch (in_touch.h), a call with enough time is answered, unless the connection
 //    closes, the caller cancels, or a rule refuses it.
-//  * No caller, honest or not, has more running calls at a member than that member's limit allows.
+//  * No caller, honest or not, has more running calls at a member than call_slots, unless that member has a call open.
 #pragma once
 
 #include "services/calls/operations.h"
@@ -67,7 +67,6 @@ class CallChecker final : public Checker {
   std::map<Ticket, Open> open_;
   std::map<Pair, Ticket> last_small_;    // with the caller's boot
   std::map<Pair, std::size_t> running_;  // with the receiver's boot
-  std::map<World::Index, std::size_t> made_;
 };
 
 }  // namespace quorumor::sim

@@ -175,25 +175,45 @@ TEST_CASE("calls wait for their rate, and refused calls for a lower one") {
   CHECK(lab.outcome(lab.call(0, 2, 8, 60s, "role-get")) == "answered");  // a keymaster
 }
 
-TEST_CASE("two full nodes whose handlers call back do not deadlock") {
-  CallLab lab(2, {{"call_slots", 2}});
+TEST_CASE("full nodes whose handlers call each other do not deadlock") {
+  std::size_t nodes = 2, workers = 100;  // on each node
+  SUBCASE("two nodes") {}
+  SUBCASE("one handler at a time") { workers = 1; }
+  SUBCASE("a ring") { nodes = 3; }
+  CallLab lab(nodes, {{"call_slots", 2}});
   lab.echoes = false;
-  for (Site::Index i = 0; i < 40; ++i) lab.call(i % 2, 1 - i % 2, 8, 60s, "outer");
-  std::map<Ticket, std::size_t> waiting;  // for each call back, the delivery that it answers
-  for (std::size_t step = 0, next = 0; step < 200; ++step) {
+  for (Site::Index i = 0; i < 40; ++i) lab.call(i % nodes, (i + 1) % nodes, 8, 60s, "outer");
+  std::vector<std::map<std::size_t, Ticket>> waiting(nodes);  // each outer delivery, and the call of its handler
+  for (std::size_t step = 0, next = 0; step < 400; ++step) {
     for (const std::size_t end = lab.delivered_after(10ms); next < end; ++next) {
-      const Site::Index node = lab.delivered[next].node;
       if (lab.delivered[next].delivery.topic == "outer") {
-        waiting[lab.call(node, 1 - node)] = next;
+        waiting[lab.delivered[next].node][next] = kNoTicket;
       } else {
         lab.echo(next);
       }
     }
-    for (const auto& [ticket, outer] : waiting) {
-      if (lab.results.contains(ticket)) lab.echo(outer);
+    for (Site::Index node = 0; node < nodes; ++node) {
+      std::size_t busy = 0;
+      for (auto& [outer, ticket] : waiting[node]) {
+        if (lab.results.contains(ticket)) {
+          lab.echo(outer);
+        } else if (++busy <= workers && ticket == kNoTicket) {
+          ticket = lab.call(node, (node + 1) % nodes);
+        }
+      }
     }
   }
   CHECK(lab.answers_all(1s));
+}
+
+TEST_CASE("a member that does not answer leaves room for calls to others") {
+  CallLab lab(3, {{"payload_memory", 32 * kMiB}});
+  lab.world.set_pause(1, true);
+  lab.call(0, 1, limits::kLargePayload);
+  CHECK(lab.outcome(lab.call(0, 1, 100'000)) == "not_sent busy");
+  for (std::size_t i = 0; i < kCallsToMemberMax; ++i) lab.call(0, 1);
+  CHECK(lab.outcome(lab.tickets) == "not_sent busy");
+  CHECK(lab.outcome(lab.call(0, 2, 100'000)) == "answered");
 }
 
 TEST_CASE("a request that stalls holds its memory only until the deadline for progress") {
@@ -205,6 +225,9 @@ TEST_CASE("a request that stalls holds its memory only until the deadline for pr
   CHECK(lab.outcome(lab.call(2, 1)) == "answered");
   CHECK(lab.outcome(large) == "open");
   SUBCASE("silence") { lab.world.run_for(kCallStallMax); }
+  SUBCASE("a request on a wrong channel") {
+    lab.forge(0, 1, kRequestChannel, {.size = 100'000, .timeout = 1h, .name = "put", .data = piece});
+  }
   SUBCASE("a short piece") {
     lab.forge(0, 1, kLargeRequestChannel, {.type = CallMessage::Type::request_piece, .data = as_bytes("x")});
   }
@@ -213,15 +236,18 @@ TEST_CASE("a request that stalls holds its memory only until the deadline for pr
 }
 
 TEST_CASE("answers that a caller does not read stay within its share of memory") {
-  CallLab lab(2, {{"payload_memory", 32 * kMiB}});
+  CallLab lab(3, {{"payload_memory", 32 * kMiB}});
   lab.echoes = false;
   for (int i = 0; i < 40; ++i) lab.call(0, 1);
   REQUIRE(lab.delivered_after(1s) == 40);
   lab.world.set_pause(0, true);
   const Payload answer = sample_payload(kMiB);
   for (std::size_t i = 0; i < 40; ++i) lab.answer(i, CallEnding::answered, answer);
-  CHECK(lab.calls(1).incoming.memory_used() == 24 * kMiB);
-  CHECK(lab.count(1, "call_answers_dropped") == 16);
+  CHECK(lab.calls(1).incoming.memory_used() == 16 * kMiB);
+  CHECK(lab.count(1, "call_answers_dropped") == 24);
+  lab.call(2, 1, 100'000);
+  CHECK(lab.delivered_after(1s) == 41);
+  lab.echo(40);
   lab.world.run_for(kCallStallMax + 1s);
   CHECK(lab.calls(1).incoming.memory_used() == 0);
 }
