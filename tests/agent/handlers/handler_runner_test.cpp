@@ -136,6 +136,17 @@ TEST_CASE("a flood of events into a program that hangs: the caller never waits, 
   CHECK(std::chrono::steady_clock::now() - began < 20s);
 }
 
+TEST_CASE("waiting calls leave room for a query") {
+  Lab lab({shell("query", "sleep 1000")});
+  Delivery asked = user_news("load", "");
+  asked.kind = kCallNotice;
+  asked.ttl = 1h;
+  for (std::size_t i = 0; i < 2 * HandlerRunner::kWaitingBeforeQuery; ++i) CHECK(lab.offer(asked));
+  asked.kind = Event::Kind::query;
+  CHECK(lab.offer(asked));
+  lab.runner.finish(Duration{});
+}
+
 TEST_CASE("events about members that wait become one run of each kind, in order; user events keep runs of their own") {
   const auto directory = fresh_directory();
   const std::string go = (directory / "go").string(), log = (directory / "log").string();

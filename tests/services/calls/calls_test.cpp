@@ -225,14 +225,20 @@ TEST_CASE("a request that stalls holds its memory only until the deadline for pr
   CHECK(lab.outcome(lab.call(2, 1)) == "answered");
   CHECK(lab.outcome(large) == "open");
   SUBCASE("silence") { lab.world.run_for(kCallStallMax); }
-  SUBCASE("a request on a wrong channel") {
-    lab.forge(0, 1, kRequestChannel, {.size = 100'000, .timeout = 1h, .name = "put", .data = piece});
-  }
   SUBCASE("a short piece") {
     lab.forge(0, 1, kLargeRequestChannel, {.type = CallMessage::Type::request_piece, .data = as_bytes("x")});
   }
   CHECK(lab.outcome(large) == "answered");
   CHECK(lab.count(1, "call_connections_closed") == 1);
+}
+
+TEST_CASE("a request that passes a waiting one on another channel closes the connection") {
+  CallLab lab(2, {{"call_slots", 1}});
+  lab.echoes = false;
+  for (int i = 0; i < 2; ++i) lab.call(0, 1);
+  lab.world.run_for(1s);
+  lab.forge(0, 1, kAnswerChannel, {.timeout = 1h, .name = "get"});
+  CHECK(lab.outcome(lab.tickets) == "may_have_run interrupted");
 }
 
 TEST_CASE("answers that a caller does not read stay within its share of memory") {
