@@ -304,11 +304,12 @@ void Channels::on_timer() {
   if (s_.now < check_at_) return;
   check_at_ = s_.now + kCheckInterval;
   // Few at a time, because each takes a handshake and a second connection.
-  std::size_t turns = std::max<std::size_t>(1, s_.config.streams_max / 8);
+  std::size_t turns = s_.now >= reopen_at_ ? std::max<std::size_t>(1, s_.config.streams_max / 8) : 0;
   for (auto it = peers_.begin(); it != peers_.end();) {
     const NodeId id = it->first;
     if (turns > 0 && it->second.reopening == Reopening::wanted && it->second.connection->is_open()) {
       --turns;
+      reopen_at_ = check_at_;
       begin_ending(it->second);
     }
     serve(id, it->second);

@@ -145,6 +145,7 @@ class Channels final : private ConnectionUser {
   PerMember<Gcra> dials_{s_.table};
   PerMember<Instant> waits_until_{s_.table};  // for the connection that its refused dial frees
   Instant check_at_;
+  Instant reopen_at_;  // of the next few connections; unlike a check, `resume` does not bring it forward
 };
 
 }  // namespace quorumor
