@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """A cluster of the static program, in a root directory with only a shell, resolv.conf and hosts.
 
-    sandbox PROCESSOR python3 bare_root.py PROGRAM
+    sandbox PROCESSOR python3 bare_root.py PROCESSOR PROGRAM
 
-The root has no /proc, no /dev and no libraries. The test runs its own DNS server on the sandbox's loopback.
+The root has no /dev and no libraries. It has /proc only for an emulated program, because qemu before 8.0 lacks the
+system call execveat. The test runs its own DNS server on the sandbox's loopback.
 """
 import json
 import os
@@ -38,22 +39,24 @@ FOREIGN_FILES = {
 class BareRoot(Place):
     """The nodes' directories have the same paths inside the root and outside."""
 
-    def __init__(self, program, system):
+    def __init__(self, processor, program, system):
         super().__init__(program)
         self.system = pathlib.Path(system)
         self.add_files({"etc/resolv.conf": "nameserver 127.0.0.1\n", "etc/hosts": "127.0.0.1 in-hosts\n"})
         (self.system / "bin").mkdir()
         shutil.copy(program, self.system / "bin/quorumor")
         shutil.copy("/bin/busybox", self.system / "bin/sh")
-        self.mount_point = system + self.root
-        subprocess.run(["mount", "--mkdir", "--bind", self.root, self.mount_point], check=True)
+        shared = [self.root] if processor == os.uname().machine else [self.root, "/proc"]
+        self.mount_points = [system + path for path in shared]
+        for path in shared:
+            subprocess.run(["mount", "--mkdir", "--rbind", path, system + path], check=True)
         self.program = self.path("in-root")
         pathlib.Path(self.program).write_text(f'#!/bin/sh\nexec chroot {shlex.quote(system)} /bin/quorumor "$@"\n')
         os.chmod(self.program, 0o700)
         pathlib.Path(self.path("agent.toml")).write_text(CONFIG)
 
     def close(self):
-        subprocess.run(["umount", "--lazy", self.mount_point], check=True)
+        subprocess.run(["umount", "--lazy", *self.mount_points], check=True)
         super().close()
 
     def add_files(self, files):
@@ -128,7 +131,7 @@ def report_mistakes(place):
 
 def main():
     with tempfile.TemporaryDirectory() as system:
-        place = BareRoot(sys.argv[1], system)
+        place = BareRoot(*sys.argv[1:], system)
         try:
             for step in (form, run_handlers, rotate, ignore_foreign_files, report_mistakes):
                 step(place)
