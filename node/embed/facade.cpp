@@ -21,17 +21,14 @@
 
 namespace quorumor {
 
-namespace {
-
-// The result of a task, for the thread that waits for it.
+// The result of a task, for the thread that waits for it. In an anonymous namespace, g++ would warn about the lambdas
+// of Facade::await that capture it.
 template <class T>
 struct AwaitedResult {
   Expected<T> result;
   std::atomic<bool> is_known = false;
   Latch wakes;  // also set by a CancelScope
 };
-
-}  // namespace
 
 // A callback may destroy the node while the method that has caused it is still running. So methods copy `host_` before
 // they hand over work, and use no member afterwards.
