@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <utility>
 
 namespace quorumor {
 
@@ -199,7 +200,7 @@ void Probes::ask_relays(Member& target, Flight& probe, unsigned more) {
     if (!may_relay(m, target) || (probe.kind == ProbeKind::crash && m.is_failed())) return false;
     if (std::ranges::any_of(probe.asked, [&](const Asked& a) { return a.relay == m.id(); })) return false;
     // A relay that triage avoids counts as spared, so a last probe does not end for lack of relays.
-    const bool has_room = !triage.avoids(m) && sender_.pacer().allows(m, MessageKind::relay);
+    const bool has_room = !triage.avoids_relay(m, probe.kind) && sender_.pacer().allows(m, MessageKind::relay);
     has_spared = has_spared || !has_room;
     return has_room;
   });
@@ -290,7 +291,8 @@ void Probes::on_nack(const Member& relay, Sequence sequence) {
 // nothing put it in doubt. Without relays the missing ack itself does, unless the pace has kept this node from them.
 void Probes::fail(const Flight& probe) {
   const Member* const target = s_.table.find(probe.target);
-  if (target != nullptr) s_.contacts.own(*target).answers = AnswerPath::none;
+  if (target != nullptr && std::exchange(s_.contacts.own(*target).answers, AnswerPath::none) == AnswerPath::stream)
+    s_.services.get<Triage>().on_stream_lost(*target);
   if (probe.kind != ProbeKind::cycle) return;
   ++s_.counters.probes_failed;
   if (target != nullptr) conflicts_.on_silent(*target);
@@ -383,7 +385,7 @@ void Probes::probe_again(Member& target, Flight& probe) {
   if (!probe.extended) return;
   if (!probe.stream_tried) try_stream(probe);
   const auto relays = s_.sampler.draw_spread(s_.table.all(), kRelaysAgain, [&](const Member& m) {
-    return may_relay(m, target) && !s_.services.get<Triage>().avoids(m) &&
+    return may_relay(m, target) && !s_.services.get<Triage>().avoids_relay(m, probe.kind) &&
            sender_.pacer().allows(m, MessageKind::relay);
   });
   for (Member* const relay : relays) ask(*relay, target, probe);

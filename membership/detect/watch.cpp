@@ -154,7 +154,7 @@ bool Watch::on_hint(Member& from, const Endpoint& from_endpoint, const Message& 
 
 void Watch::verify(Member& subject) {
   if (!s_.policy->probes_itself() || !s_.joined || s_.leaving) return;
-  const bool is_verified = s_.services.get<Triage>().has_dialled(subject) && !transitions_.awaits(subject);
+  const bool is_verified = s_.services.get<Triage>().is_verified(subject) && !transitions_.awaits(subject);
   if (!is_verified && verifications_ >= kVerificationsPerPeriod) return;
   if (subject.state == MemberState::left || subject.state == MemberState::evicted || !accuser_.owes(subject)) return;
   if (is_verified) return accuser_.accuse(subject);
@@ -208,6 +208,11 @@ void Watch::call_roll() {
   if (!triage.is_on() || !s_.policy->probes_itself() || s_.leaving) return;
   const auto& all = s_.table.all();
   const auto first = static_cast<std::size_t>(s_.secret_rng.below(all.size()));
+  const auto needs_call = [&](const Member& m) {
+    if (!triage.needs_roll_call(m, /*is_subject=*/true) || !s_.policy->is_near(m.id(), s_.id())) return false;
+    if (triage.needs_roll_call(m, /*is_subject=*/false)) return true;
+    return intake_.may_probe_now(m) && accuser_.owes(m);  // last, because it ranks the member's observers
+  };
   unsigned calls = 0;
   for (std::size_t i = 0; i < all.size(); ++i) {
     Member& m = *all[(first + i) % all.size()];
@@ -215,8 +220,7 @@ void Watch::call_roll() {
     if (triage.is_overdue(m)) {
       if (!m.is_failed()) failures_.watch(m);
       if (intake_.may_probe_now(m)) verify(m);
-    } else if (calls < kRollCallsPerPeriod && triage.needs_roll_call(m) && s_.policy->is_near(m.id(), s_.id()) &&
-               probes_.ping(m, Sender::bare())) {
+    } else if (calls < kRollCallsPerPeriod && needs_call(m) && probes_.ping(m, Sender::bare())) {
       ++calls;
       triage.on_roll_call(m);
     }

@@ -13,7 +13,8 @@ namespace {
 // A mass loss is the loss of one member in kMembersPerLoss. That threshold stays within these limits.
 constexpr std::size_t kMembersPerLoss = 16, kLossThresholdMin = 3, kLossThresholdMax = 16;
 // Losses can continue, so a member is called again after this many shortest suspicion windows without a frame.
-constexpr int kRollCallWindows = 4;
+constexpr int kRollCallWindows = 12, kSubjectCallWindows = 1;
+constexpr int kVerifiedWindows = 2;
 constexpr std::chrono::seconds kSameAge{5};  // processes whose starts are this close
 
 }  // namespace
@@ -36,7 +37,17 @@ std::optional<Instant> Triage::unanswered_since(const Member& member) const noex
 }
 
 bool Triage::is_silent(const Member& member) const noexcept {
-  return member.state != MemberState::alive || member.is_failed() || unanswered_since(member);
+  return member.state != MemberState::alive || member.is_failed() || has_outlasted_patience(member) ||
+         miss_of(member) != nullptr;
+}
+
+bool Triage::is_answering(const Member& member) const noexcept {
+  const Instant heard = s_.contacts[member].last_heard;
+  return heard != Instant{} && s_.now < heard + window_min() && !unanswered_since(member);
+}
+
+bool Triage::avoids_relay(const Member& relay, ProbeKind kind) const noexcept {
+  return avoids(relay) && (kind != ProbeKind::last || relay.is_failed() || miss_of(relay) != nullptr);
 }
 
 // A new process gets more patience because its join gives it more work than this node has. That reason does not hold
@@ -60,16 +71,17 @@ bool Triage::has_outlasted_patience(const Member& member) const noexcept {
 
 bool Triage::is_overdue(const Member& member) const noexcept { return is_on() && has_outlasted_patience(member); }
 
-bool Triage::needs_roll_call(const Member& member) const noexcept {
-  if (!since_ || unanswered_since(member)) return false;
-  return s_.contacts[member].last_heard < std::max(*since_, s_.now - kRollCallWindows * window_min());
+bool Triage::needs_roll_call(const Member& member, bool is_subject) const noexcept {
+  if (!since_ || !has_cause_ || unanswered_since(member)) return false;
+  const int windows = is_subject ? kSubjectCallWindows : kRollCallWindows;
+  return s_.contacts[member].last_heard < std::max(*since_, s_.now - windows * window_min());
 }
 
 // --- start and end ---
 
 // A member that is Unreachable and failed causes no more work, unless a quorum accuses it.
 bool Triage::awaits_verdict(const Member& member, MemberTest has_last_probe) const {
-  if (!member.met || member.lapsed) return false;
+  if (!member.met || member.lapsed || is_answering(member)) return false;
   if (member.state == MemberState::alive) return member.is_failed() || has_outlasted_patience(member);
   if (member.state != MemberState::unreachable) return member.state == MemberState::suspect;
   return !member.is_failed() || has_last_probe(member);
@@ -84,7 +96,8 @@ bool Triage::is_mass_loss(MemberTest has_last_probe) const {
 // Triage itself can remove the lag, so a recent lag is enough to continue.
 void Triage::on_period(MemberTest has_last_probe) {
   const Overload& overload = s_.services.get<Overload>();
-  if ((is_on() || overload.is_on()) && overload.was_slowed() && is_mass_loss(has_last_probe)) {
+  has_cause_ = (is_on() || overload.is_on()) && overload.was_slowed() && is_mass_loss(has_last_probe);
+  if (has_cause_) {
     until_ = s_.now + kHold * s_.config.probe_interval;
     if (!since_) since_ = s_.now;
   }
@@ -111,7 +124,7 @@ const Triage::Miss* Triage::miss_of(const Member& member) const noexcept {
 
 void Triage::on_missed(const Member& member, const ProbeResult& result) {
   if (result.kind == ProbeKind::first) return;  // such a probe must not lead to an accusation
-  Miss miss{.claim = result.at, .at = s_.now};
+  Miss miss{.claim = result.at, .at = s_.now, .stream_lost_at = misses_[member].stream_lost_at};
   if (const Miss* const earlier = miss_of(member)) miss.dialled_at = earlier->dialled_at;
   if (result.by_stream) miss.dialled_at = s_.now;
   misses_.own(member) = miss;
@@ -119,12 +132,17 @@ void Triage::on_missed(const Member& member, const ProbeResult& result) {
 
 bool Triage::has_dialled(const Member& member) const noexcept {
   const Miss* const miss = is_on() ? miss_of(member) : nullptr;
-  return miss != nullptr && miss->dialled_at && s_.now < *miss->dialled_at + kDialMemory * s_.config.probe_interval;
+  if (miss == nullptr || miss->stream_lost_at > s_.contacts[member].last_heard) return false;
+  return miss->dialled_at && s_.now < *miss->dialled_at + kDialMemory * s_.config.probe_interval;
+}
+
+bool Triage::is_verified(const Member& member) const noexcept {
+  return has_dialled(member) && s_.now < misses_[member].at + kVerifiedWindows * window_min();
 }
 
 bool Triage::admit_probe(const Member& member) noexcept {
   if (!is_on()) return true;
-  if (is_budget_spent()) return false;
+  if (is_budget_spent() || is_answering(member)) return false;
   if (unanswered_since(member) && !is_overdue(member)) return false;  // its answer may still come
   const Miss* const miss = miss_of(member);
   if (miss != nullptr && s_.now < miss->at + window_min()) return false;

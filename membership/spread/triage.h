@@ -2,8 +2,8 @@
 // dials on each lost member, and sends most of its gossip and relay requests to other lost members. On a busy host that
 // work delays the verdicts that would end it.
 //
-// A member is *silent* if it is not Alive, has failed, or has sent no frame since this node pinged it. It is *overdue*
-// once that ping is older than the patience. Triage starts when a node with a lag has many members that await a
+// A member is *overdue* if it has sent no frame for the patience after a ping. It is *silent* if it is overdue, has
+// missed a probe, has failed or is not Alive. Triage starts when a node with a lag has many members that await a
 // verdict, and ends some periods after few are left. It has three rules:
 //
 //  1. Spend nothing but probes on silent members. A *roll call* of single pings shows which members are silent.
@@ -40,30 +40,38 @@ class Triage final : public Service {
   // True if a verification or a check of the member may begin, which is then charged. Always true outside triage.
   bool admit_probe(const Member& member) noexcept;
 
-  // These five are false outside triage.
+  // These are false outside triage.
   bool avoids(const Member& member) const noexcept { return is_on() && is_silent(member); }
+  // Stricter for a last probe: liars must not become its relays because honest members are slow or lose a ping.
+  bool avoids_relay(const Member& relay, ProbeKind kind) const noexcept;
   bool is_budget_spent() const noexcept { return is_on() && budget_left_ <= 0; }
-  bool needs_roll_call(const Member& member) const noexcept;
+  // `is_subject`: this node observes the member, and so calls it more often.
+  bool needs_roll_call(const Member& member, bool is_subject) const noexcept;
   bool is_overdue(const Member& member) const noexcept;
   // A recent probe with a dial got no answer, and the member has sent neither a frame nor a newer claim since.
   bool has_dialled(const Member& member) const noexcept;
+  // The same, and the last miss is recent enough to support an accusation.
+  bool is_verified(const Member& member) const noexcept;
 
   // Starts or ends triage, and renews the budget. `has_last_probe` tells whether that probe is due or running.
   using MemberTest = FunctionRef<bool(const Member&)>;
   void on_period(MemberTest has_last_probe);
   void on_roll_call(const Member& member) { called_at_.own(member) = s_.now; }
+  // The member's last answer came by stream, so every probe dials until it is heard again.
+  void on_stream_lost(const Member& member) { misses_.own(member).stream_lost_at = s_.now; }
   // A probe of the member got no answer.
   void on_missed(const Member& member, const ProbeResult& result);
 
  private:
   struct Miss {
     Coordinate claim{};
-    Instant at{};
+    Instant at{}, stream_lost_at{};
     std::optional<Instant> dialled_at{};  // the end of the last probe of this silence that dialled
   };
   std::optional<Instant> unanswered_since(const Member& member) const noexcept;
   Duration patience_in_triage(const Member& member) const noexcept;
   bool has_outlasted_patience(const Member& member) const noexcept;
+  bool is_answering(const Member& member) const noexcept;
   bool is_silent(const Member& member) const noexcept;
   bool awaits_verdict(const Member& member, MemberTest has_last_probe) const;
   bool is_mass_loss(MemberTest has_last_probe) const;
@@ -75,6 +83,7 @@ class Triage final : public Service {
   PerMember<Instant> called_at_{s_.table};
   std::optional<Instant> since_;
   Instant until_;
+  bool has_cause_ = false;  // false while triage only outlasts its cause
   int budget_ = 0, budget_left_ = 0;
 };
 

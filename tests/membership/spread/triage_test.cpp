@@ -30,7 +30,7 @@ struct TriageLab : DetectorLab {
   void enter_triage() {
     lag_for(2);
     lose_most();
-    lag_for(2);
+    for (int period = 0; period < 10 && !triage().is_on(); ++period) lag_for(1);
     REQUIRE(triage().is_on());
     forget();
   }
@@ -74,10 +74,49 @@ TEST_CASE("triage: without a quorum, all lost members fail after about one dial 
 TEST_CASE("triage: silent members get nothing but pings") {
   TriageLab lab;
   lab.enter_triage();
+  lab.lag_for(3);
+  lab.forget();
   lab.lag_for(20);
   CHECK(!lab.said(MessageKind::relay).empty());
   const auto is_wasted = [](const Heard& h) { return h.to >= TriageLab::kSurvivors && h.kind != MessageKind::ping; };
   CHECK(std::ranges::count_if(lab.heard, is_wasted) == 0);
+}
+
+TEST_CASE("triage: a slow member remains a relay, and for last probes until it misses a whole probe") {
+  TriageLab lab;
+  lab.enter_triage();
+  const Member& slow = lab.member(2);
+  lab.f.advance(1ms);
+  lab.say(1, lab.blank(MessageKind::want));
+  lab.triage().on_roll_call(slow);
+  CHECK(!lab.triage().avoids_relay(slow, ProbeKind::verify));
+  lab.contact(2).last_heard = lab.f.now() - 4s;
+  lab.contact(2).unanswered_since = lab.f.now() - 3s;
+  CHECK(lab.triage().avoids_relay(slow, ProbeKind::verify));
+  CHECK(!lab.triage().avoids_relay(slow, ProbeKind::last));
+}
+
+TEST_CASE("triage: a member that answered by stream is dialled in every probe, and old misses accuse nobody") {
+  TriageLab lab;
+  lab.lag_for(2);
+  lab.contact(20).answers = AnswerPath::stream;
+  lab.answers.erase(20);
+  lab.enter_triage();
+  lab.lag_for(25);
+  CHECK(!lab.triage().has_dialled(lab.member(20)));
+  REQUIRE(lab.triage().has_dialled(lab.member(21)));
+  lab.f.advance(15s);
+  lab.say(1, lab.blank(MessageKind::want));
+  CHECK(lab.triage().has_dialled(lab.member(21)));
+  CHECK(!lab.triage().is_verified(lab.member(21)));
+}
+
+TEST_CASE("triage: a member that was just heard takes nothing from the budget") {
+  TriageLab lab;
+  lab.enter_triage();
+  lab.triage().on_period([](const Member&) { return false; });
+  lab.say(2, lab.blank(MessageKind::want));
+  CHECK(!lab.triage().admit_probe(lab.member(2)));
 }
 
 TEST_CASE("triage: a long lag keeps probes at the smallest budget") {
