@@ -79,6 +79,7 @@ void Leases::follow_view() {
   // A new era may have a shorter lease than the one before, and a time without views may lie between them.
   longest_lease_ = std::max<Duration>(longest_lease_, view_->lease);
   wait_until_ = std::max(wait_until_, s_.now + with_drift(longest_lease_));
+  // Only an era's first view can come from a succession, and term 1 has had none.
   const bool may_follow_succession = s_.authorities.term().number > 1 && view_->number.count == 1;
   if (may_follow_succession) {
     awaits_term_quorum_ = true;
@@ -128,7 +129,7 @@ void Leases::add_own_scopes() {
   }
   const auto add = [this](const Among& among) {
     if (find(among) == nullptr && scopes_.size() < kScopesMax) {
-      scopes_.emplace_back(among).on_view(*view_, false, wait_until_);
+      scopes_.emplace_back(among).on_view(*view_, /*is_consecutive=*/false, wait_until_);
     }
   };
   add({});
@@ -285,6 +286,7 @@ void Leases::answer_requests(Scope& scope, std::size_t requests, Outcome outcome
 
 // The voter's side of a round. Returns true, and records the time, if this node agrees that `leader` leads the scope.
 bool Leases::try_agree(const LeaseLeader& leader, const Among& among) {
+  // `voter()` is null at a node that does not vote.
   // This is the view that the voter has last precommitted, or the present view if it has precommitted none.
   const AgreedView* const next = views_.voter() != nullptr ? views_.voter()->precommitted() : nullptr;
   if (next == nullptr || next->voters != view_->voters || next->tolerated != view_->tolerated) return false;
@@ -345,6 +347,7 @@ void Leases::forget_agreements() {
 
 // The view must be on disk. Otherwise this voter could restart in the view before, and agree to the predecessor again.
 std::optional<std::chrono::milliseconds> Leases::age_of_agreement(const Among& among) const {
+  // An age beyond one lease would shorten no wait, so the result is capped there.
   if (view_ != views_.view() || !views_.is_on_disk()) return std::nullopt;
   const auto last = agreed_at_.find({among.role, among.zone});
   const Duration age = s_.now - std::max(agreements_since_, last != agreed_at_.end() ? last->second : Instant{});
@@ -357,7 +360,7 @@ void Leases::ask_for_ages(Scope& scope) {
   if (const auto age = age_of_agreement(scope.among())) on_age(scope, self(), *age);
   for (const ViewVoter& voter : previous_view_->voters) {
     if (!scope.stated_ends.contains(voter.id) && s_.out.room())
-      send(voter.id, {LeaseMessage::Kind::ask_age, 0, view_->digest, view_->lease, scope.among()});
+      send(voter.id, {LeaseMessage::Kind::ask_age, /*nonce=*/0, view_->digest, view_->lease, scope.among()});
   }
 }
 

@@ -21,6 +21,7 @@ Fallible<void> check_holder(std::string_view holder) {
 
 }  // namespace
 
+// `check_among` and `among_of` validate and read a request's `role` and `zone`.
 Fallible<void> AskLease::validate() const {
   BOOST_OUTCOME_TRYV(check_among(*this));
   return holder ? check_holder(*holder) : success();

@@ -13,6 +13,7 @@ namespace {
 constexpr Budget kLetterBudgets[] = {{"messages", budgets::always<Messages::kBudget>}};
 constexpr MessageRule kLetterRules[] = {{kLetterMessage, &kLetterBudgets[0]}};
 
+// kFrames is the budget for all datagrams of one member.
 static_assert(Messages::kBudget.burst() < budgets::kFrames.burst(), "probes must still get through");
 
 }  // namespace
@@ -83,12 +84,13 @@ Letter::Status Messages::receive(const Member& from, const Letter& letter) {
   const auto earlier = fetches_.extract(key);
   const bool is_repeated = earlier && earlier.mapped().id == letter.id;
   Signatory sender = is_repeated ? earlier.mapped().sender : gate_.access.rights.signatory_of(from);
+  // If this node lacks a large payload, `fetch` returns null, and `on_payload` gets it later.
   Payload payload;
   if (letter.type == Letter::Type::small) {
     payload = make_payload(letter.payload);
   } else if (would_accept(from, letter.name) || letter.name == kForwardedAnswerName) {
     const Instant until = s_.now + kFetchFor;
-    payload = payloads_.fetch(letter.manifest, {from.id(), from.id(), until});
+    payload = payloads_.fetch(letter.manifest, {/*owner=*/from.id(), /*peer=*/from.id(), until});
     if (!payload) {
       fetches_[key] = {letter.id, std::string(letter.name), letter.manifest, until, std::move(sender)};
       keep_earlier(wake_at_, until);
@@ -101,6 +103,7 @@ Letter::Status Messages::receive(const Member& from, const Letter& letter) {
 
 // Predicts whether `deliver` accepts this name from this member, so that no payload is fetched in vain.
 bool Messages::would_accept(const Member& from, std::string_view name) const {
+  // `any_member`: the name is not refused, and needs no quorum of signers.
   return !is_own_name(name) && gate_.rules.rule_of(name) == EventRules::Rule::any_member &&
          !gate_.access.clearance_of(from).refusing(AllowKind::message, name);
 }
@@ -109,6 +112,7 @@ bool Messages::would_accept(const Member& from, std::string_view name) const {
 // refused.
 Letter::Status Messages::deliver(const Member& from, Signatory sender, const LetterId& id, std::string_view name,
                                  const Payload& payload, const Manifest& manifest) {
+  // An answer for another pool goes to the federation service instead of the application.
   if (name == kForwardedAnswerName && gate_.forwarding != nullptr && payload) {
     gate_.forwarding->on_answer_message(payload);
     return Letter::Status::delivered;
@@ -133,7 +137,8 @@ Letter::Status Messages::deliver(const Member& from, Signatory sender, const Let
   if (has_room_ && !has_room_(event, delivered_in_call_ + 1) && would_accept(from, name))
     return Letter::Status::pending;
   // The payload is complete, so this only extends its lease.
-  if (event.large && &from != s_.self) payloads_.fetch(manifest, {from.id(), from.id(), s_.now + kKeptFor});
+  if (event.large && &from != s_.self)
+    payloads_.fetch(manifest, {/*owner=*/from.id(), /*peer=*/from.id(), s_.now + kKeptFor});
   if (!gate_.deliver(std::move(event))) return Letter::Status::refused;
   ++counters_["direct_messages_delivered"];
   ++delivered_in_call_;

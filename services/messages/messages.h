@@ -69,7 +69,8 @@ class Messages final : public Service {
 
   // Exactly one OperationNews follows. On error nothing has changed.
   Fallible<void> send(const DirectMessage& message, Ticket ticket);
-  // Sends a message under kForwardedAnswerName (forwarding.h), without OperationNews. False if there is no room now.
+  // For a gateway: sends a query's answer for another pool, under the reserved name kForwardedAnswerName. No
+  // OperationNews follows. Returns false if there is no room now.
   bool send_forwarded_answer(const NodeId& to, const Payload& payload, std::chrono::milliseconds timeout);
   std::size_t open() const noexcept { return open_.size(); }
   void limit(LimitMessages::HasRoom has_room) { has_room_ = std::move(has_room); }
@@ -153,7 +154,7 @@ class Messages final : public Service {
   OwnCounters<kCounters> counters_;
   Sender& sender_;
   Payloads& payloads_;
-  EventGate& gate_;
+  EventGate& gate_;  // applies the rules for event names and senders, and passes deliveries to the application
   LimitMessages::HasRoom has_room_;    // empty: the application takes every message
   std::size_t delivered_in_call_ = 0;  // in the present call into the core (commands.h)
   OpenMap open_;

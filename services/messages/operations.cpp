@@ -30,6 +30,7 @@ NoticeType message_notice() {
           .level = LogLevel::info,
           .sentence = sentence,
           .json = [](const Report& event) { return api::to_json(user_event_of(event.delivery(), "message")); },
+          // A handler selects these by `on = "message"` or `on = "message:NAME"`.
           .triggers = {{"message", has_name, "NAME", check_trigger_name}},
           .backlog = Backlog::stored,
           .fill_input = fill_input};

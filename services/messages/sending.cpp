@@ -50,7 +50,9 @@ Fallible<void> Messages::send_to_self(const DirectMessage& message, const Caller
   const Member& self = *s_.self;
   Manifest manifest;
   if (bytes_of(message.payload).size() > limits::kEventPayload) {
-    const auto kept = payloads_.publish(message.payload, {s_.id(), s_.id(), s_.now + kKeptFor});
+    // Clients of the API read a large payload from the payload service. If that has no room, the message is delivered
+    // anyway.
+    const auto kept = payloads_.publish(message.payload, {/*owner=*/s_.id(), /*peer=*/s_.id(), s_.now + kKeptFor});
     manifest = kept ? *kept : PayloadContent(message.payload).manifest();
   }
   const auto status = deliver(self, gate_.access.rights.signatory_of(self), {s_.generation, next_number_++},
@@ -66,7 +68,9 @@ Fallible<void> Messages::send_to_self(const DirectMessage& message, const Caller
 bool Messages::send_forwarded_answer(const NodeId& to, const Payload& payload, std::chrono::milliseconds timeout) {
   Member* const member = s_.table.find(to);
   if (member == nullptr || has_ended(*member)) return true;  // nobody waits for it
-  return open_message(*member, {"", std::string(kForwardedAnswerName), payload, timeout}, std::nullopt).has_value();
+  return open_message(*member, {/*member=*/"", std::string(kForwardedAnswerName), payload, timeout},
+                      /*caller=*/std::nullopt)
+      .has_value();
 }
 
 Fallible<Member*> Messages::find_receiver(const std::string& name) {
@@ -102,7 +106,7 @@ Fallible<void> Messages::open_message(Member& to, const DirectMessage& message, 
     letter.payload = bytes_of(message.payload);
   } else {
     // The payload lease has no end, because `finish` releases it.
-    open.manifest = payloads_.publish(message.payload, {s_.id(), to.id(), Instant::max()});
+    open.manifest = payloads_.publish(message.payload, {/*owner=*/s_.id(), /*peer=*/to.id(), Instant::max()});
     if (!open.manifest) return to_failure(BroadcastError::payloads_full);
     letter.type = Letter::Type::large;
     letter.manifest = *open.manifest;

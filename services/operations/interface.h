@@ -14,7 +14,7 @@ namespace quorumor {
 
 class LineRing;     // node/api/log_ring.h
 struct MemberView;  // membership/parts/stats.h
-struct Stats;
+struct Stats;       // the node's counters, sizes and features, also in stats.h
 
 // The answer to a request that has succeeded. One of the four forms is set.
 struct RouteAnswer {
@@ -22,7 +22,7 @@ struct RouteAnswer {
   Payload raw{};
   std::shared_ptr<LineQueue> lines{};
   const LineRing* ring = nullptr;  // the notices or the log, from the line `follow` on
-  std::uint64_t follow = 0;
+  std::uint64_t follow = 0;        // the number of the first line to send
 };
 // A usage failure becomes the status 400. OperationInfo has the statuses of other failures.
 using Respond = std::function<void(const Fallible<RouteAnswer>&)>;
@@ -48,7 +48,7 @@ class RouteContext {
   virtual Fallible<void> check_features(std::string_view needed_by, Features features) const = 0;
   // The member with this name or id; this node if `member` is empty. Fails with `not_found`.
   virtual Fallible<Named> find_member(const std::string& member) const = 0;
-  // As Driver::begin.
+  // Starts the operation in the core. Unless that fails at once, `sink` gets the result.
   virtual Fallible<void> begin(AnyOperation operation, Sink sink) const = 0;
   // The same for an operation with several results. `write` gets each, until the client has dropped the lines.
   virtual Fallible<void> stream(AnyOperation operation, const std::shared_ptr<LineQueue>& lines,
@@ -100,7 +100,7 @@ struct CheckResult {
   bool is_warning = false;  // well, but the operator should read it
 
   static CheckResult warning(std::string subject, std::string text) {
-    return {std::move(subject), true, std::move(text), true};
+    return {std::move(subject), /*is_well=*/true, std::move(text), /*is_warning=*/true};
   }
 };
 

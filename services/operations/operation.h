@@ -57,7 +57,7 @@ struct OperationInfo {
   unsigned not_found_status = 404;  // of a failure with the code `not_found`
   std::string_view content_type = "application/json";
   Wait wait = Wait::nothing;
-  std::string_view form{};  // replaces the errors about a body's keys and types
+  std::string_view form{};  // describes a valid body; replaces errors about its keys and types
   // The first words of the error message if a write that must precede sending (Persist::before_sending) fails in the
   // call. They say what has taken effect. If this is empty, such a failure is not an error.
   std::string_view without_disk{};

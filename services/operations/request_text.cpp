@@ -64,6 +64,7 @@ Fallible<void> read_parameter(const UrlQuery& query, const std::string& name,
                               api::Omittable<std::chrono::milliseconds>& out) {
   const auto found = query.find(name);
   if (found == query.end()) return success();
+  // Text that is no number becomes 0, which is refused.
   const std::chrono::milliseconds time{parse_unsigned<std::uint32_t>(found->second).value_or(0)};
   if (time < 1ms || time > 1h) return misuse(name + " must be a whole number from 1 to 3600000");
   out = time;

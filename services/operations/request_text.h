@@ -16,7 +16,7 @@
 
 namespace quorumor {
 
-// Corrects the spelling of a member's name or id, as typed in the parameter `name`.
+// Trims a member's name or id and puts it in lower case. `name` is the parameter that the error message names.
 Fallible<void> read_member_name(const std::string& name, std::string& member);
 
 // --- JSON bodies ---
@@ -26,7 +26,7 @@ inline constexpr const char* kMillisecondsRule = "must be a whole number of mill
 Fallible<boost::json::object> parse_body_object(std::string_view body);
 // Accepts an empty body or {}.
 Fallible<void> parse_empty(std::string_view body);
-// A text, unless `is_text` is false and the argument is JSON.
+// Converts a command line argument. The result is a string, unless `is_text` is false and the argument parses as JSON.
 boost::json::value argument_value(const std::string& argument, bool is_text);
 std::string unknown_key_text(const std::vector<std::string>& known);
 

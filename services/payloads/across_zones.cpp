@@ -11,6 +11,7 @@ bool is_available(const Member& member) noexcept { return member.is_live() && !m
 
 // Long enough for a fetcher to connect and pass on its first chunk.
 Duration PayloadSwarm::crossing_timeout() const {
+  // `longest_crossing_time` is the round trip to the farthest zone.
   return kRetryPauseMin + kCrossingRoundTrips * zones_.longest_crossing_time();
 }
 

@@ -30,6 +30,7 @@ void PayloadSwarm::request_from_all() {
 
 bool PayloadSwarm::request_one(const Member& member, Peer& peer, const PayloadKey& key, Holding& holding) {
   const auto partner = holding.partners.find(member.id());
+  // Once this node's claim announces its leave, it could no longer hand a public payload over.
   if (partner == holding.partners.end() || (has_left(s_) && key.is_public())) return false;
   ChunkSet wanted = partner->second.offered - holding.content.chunks() - holding.reserved;
   peer.is_far = !zones_.is_near(member);

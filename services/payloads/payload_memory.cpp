@@ -170,8 +170,8 @@ void PayloadMemory::admit(Instant now) {
       // The lane's first claim is due if its `start_at` is not after now.
       const bool is_due = first != account.waiting.end() && first->first < QueuePosition{lane, now + Duration{1}, 0};
       const PayloadKey key = is_due ? first->second : PayloadKey{};
-      if (is_due && make_slot(now, owner, lane) && make_room(now, key, owner, false)) {
-        start(now, key, owner, false);
+      if (is_due && make_slot(now, owner, lane) && make_room(now, key, owner, /*is_pinned=*/false)) {
+        start(now, key, owner, /*is_pinned=*/false);
       } else {
         ++lane;
       }
@@ -189,7 +189,7 @@ void PayloadMemory::evict(Instant now, PayloadKey key, NodeId owner) {
   ++evictions_;
   Entry& entry = entries_.at(key);
   if (entry.is_complete) return drop(key, owner);
-  constexpr Backoff::Range kRestartPauses = Backoff::doubling(kStalledAfter, 8);
+  constexpr Backoff::Range kRestartPauses = Backoff::doubling(kStalledAfter, /*times=*/8);
   Claim& claim = entry.claims.at(owner);
   remove_from_account(key, owner, claim);
   claim.is_admitted = false;

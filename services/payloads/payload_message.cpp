@@ -6,6 +6,7 @@ namespace quorumor {
 
 ByteVector encode_payload_message(const PayloadMessage& message) {
   const Bytes bitmap = message.chunks.bitmap(chunk_count(message.manifest.size));
+  // This is enough for any type: the type byte, the manifest, `asks` or the index, and the variable parts.
   ByteVector out(1 + Manifest::kEncodedSize + 2 + bitmap.size() + message.proof.size() + message.bytes.size());
   Writer writer(out);
   writer.u8(static_cast<std::uint8_t>(message.type));

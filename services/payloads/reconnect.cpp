@@ -24,6 +24,7 @@ bool PayloadSwarm::note_addresses(const Member& member, Peer& peer) const {
 bool PayloadSwarm::is_silent(const Member& member, const Peer& peer) const {
   if (peer.requests.empty() || s_.without.chunk_timeouts) return false;
   const Connection* const connection = s_.services.channels().connection_to(member.id());
+  // A connection that is being reopened is silent for a bounded time, which is no fault.
   if (connection == nullptr || !connection->is_open() || s_.services.channels().is_reopening(member.id())) return false;
   const Instant since = std::max(connection->heard_at, peer.requests.front().at);
   return s_.now >= since + std::clamp(silence_timeouts_[member], kSilenceMin, kSilenceMax);

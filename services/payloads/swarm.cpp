@@ -9,7 +9,7 @@ namespace quorumor {
 namespace {
 
 // Keys sort by root first. One root may have a public holding and several private ones.
-PayloadKey first_key_with(const Digest& root) { return {{0, root}}; }
+PayloadKey first_key_with(const Digest& root) { return {{/*size=*/0, root}}; }
 
 }  // namespace
 
@@ -67,9 +67,9 @@ Payload PayloadSwarm::fetch(const Manifest& manifest, const Lease& lease) {
   Payload payload = held != nullptr ? held->content.whole() : nullptr;
   if (payload) {
     refill_allowances(*held);
-    memory_.hold(s_.now, key, lease.owner, lease.until, false);
+    memory_.hold(s_.now, key, lease.owner, lease.until, /*is_pinned=*/false);
   } else {
-    memory_.want(s_.now, key, lease.owner, lease.until, key.is_private());
+    memory_.want(s_.now, key, lease.owner, lease.until, /*has_source=*/key.is_private());
   }
   apply_memory_changes();
   if (Holding* const wanted = lease.asks_owner ? holding_of(key) : nullptr) wanted->asks_owner = true;
@@ -187,7 +187,7 @@ PayloadSwarm::Partner& PayloadSwarm::partner_of(Holding& holding, const NodeId& 
     const auto idle = std::ranges::find_if(partners, [](const auto& p) { return !p.second.is_subscribed; });
     if (idle != partners.end()) partners.erase(idle);
   }
-  return partners.try_emplace(id, Partner{{}, allowance(holding)}).first->second;
+  return partners.try_emplace(id, Partner{/*offered=*/{}, allowance(holding)}).first->second;
 }
 
 // --- views ---

@@ -87,6 +87,7 @@ class PayloadSwarm final : public Payloads {
       {"payload_reconnects", "Connections for payloads that were replaced after an address change or a silence."},
       {"payloads_not_handed_over", "Large payloads that no other member had confirmed when this node left."},
   };
+  // 64 GiB, or 1 GiB on a 32-bit system.
   static constexpr std::int64_t kMemoryMax = std::int64_t{1} << (sizeof(std::size_t) > 4 ? 36 : 30);
   static constexpr ConfigKey kSettings[] = {
       {"payload_memory", std::int64_t{128} << 20, std::int64_t{2} * limits::kLargePayload, kMemoryMax,
@@ -114,7 +115,7 @@ class PayloadSwarm final : public Payloads {
   void on_channel_closed(const NodeId& id) override;
   void on_member(const Member& member) override;
   // An event outlives its origin's entry in the table, so newcomers still need its payload.
-  void on_erase(const Member& member) override { memory_.end_leases(member.id(), true); }
+  void on_erase(const Member& member) override { memory_.end_leases(member.id(), /*keeps_complete=*/true); }
   bool delays_leave(LeaveStep step) const noexcept override;
   void hand_over(Heirs heirs) override;
   void on_leave_step(LeaveStep step) override;
