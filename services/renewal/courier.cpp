@@ -38,7 +38,7 @@ Bytes RenewalCourier::renewal_of(const Credential& expired) const {
     consider(member->credential->record);
     if (member->renewal() != nullptr) consider(member->renewal()->record);
   }
-  consider(s_.floors.credential_of(expired.id));
+  consider(s_.floors.credential_of(expired.id));  // kept for a forgotten member
   return best;
 }
 
@@ -147,7 +147,8 @@ void RenewalCourier::deliver() {
     const bool is_owner = member != nullptr && member->credential->credential.identity == next.to.identity;
     const bool is_renewed = is_owner && is_heard(*member) && !has_expired(*member);
     if (is_renewed || sent_at_.contains(next.to.id) || std::ranges::any_of(under_way_, is_same)) continue;
-    if (const Connection* const dialled = connections_.dial(next.at, *this, false)) under_way_[dialled->id] = next;
+    if (const Connection* const dialled = connections_.dial(next.at, *this, /*may_tunnel=*/false))
+      under_way_[dialled->id] = next;
   }
 }
 
@@ -156,7 +157,8 @@ void RenewalCourier::on_connected(Connection& connection) {
   Delivery& delivery = under_way_.at(connection.id);
   const Bytes renewal = renewal_of(delivery.to);
   if (renewal.empty()) return connections_.close(connection);
-  append_first_frame(show_renewal(s_, renewal), s_.cluster, false, connection.exporter, connection.out);
+  // `show_renewal` builds the message with the credential. The TLS exporter binds the frame to this connection.
+  append_first_frame(show_renewal(s_, renewal), s_.cluster, /*from_server=*/false, connection.exporter, connection.out);
   connections_.send(connection);
   delivery.is_sent = true;
   sent_at_[delivery.to.id] = s_.now;

@@ -22,6 +22,7 @@
 
 namespace quorumor {
 
+// As the RenewalDesk, it is called by the handshake when a peer's credential has expired.
 class RenewalCourier final : private ConnectionUser, private RenewalDesk {
  public:
   static constexpr Rate kFeedRate{20, 1s, 64};

@@ -37,6 +37,7 @@ bool awaits_narrower_view(const Services& services, const Member& member, const 
   const ViewPtr& view = services.get<Views>().view();
   const ViewMember* const entry = view ? view->find(member.id()) : nullptr;
   return entry != nullptr && std::ranges::any_of(lost, [&](const std::string& role) {
+           // `is_named_vote`: the role is `voter`, and the view has named voters.
            return !is_named_vote(role, view->voting) && std::ranges::count(entry->roles, role) > 0;
          });
 }
@@ -69,6 +70,7 @@ boost::json::value lost_roles_section(const Services& services) {
   });
   if (out.members.empty()) return nullptr;
   std::ranges::sort(out.members, [](const api::DemotedMember& a, const api::DemotedMember& b) {
+    // Active members come first.
     return std::tie(b.active, a.name, a.id) < std::tie(a.active, b.name, b.id);
   });
   const std::size_t listed = std::min(out.members.size(), kDemotedListedMax);
@@ -88,10 +90,10 @@ std::string lost_roles_line(const boost::json::value& section) {
   return comma_list(parts);
 }
 
-// The command names the id, because the name would also revoke the member's namesakes.
+// The suggested command names the id, because the name would also revoke the member's namesakes.
 CheckResult check_lost_roles(const boost::json::value& section) {
   const auto lost = api::from_json<api::LostRoles>(section);
-  if (lost.members.empty()) return {"roles", true, "no member uses a role that it has lost"};
+  if (lost.members.empty()) return {"roles", /*is_well=*/true, "no member uses a role that it has lost"};
   const api::DemotedMember& first = lost.members.front();
   const std::string cure = "revoke " + first.name + " and close its grants with `quorumor authority revoke " +
                            first.id + " --reason demoted --from EXPORT --authority DIR --out FILE`, and apply FILE";
@@ -104,7 +106,7 @@ CheckResult check_lost_roles(const boost::json::value& section) {
   if (std::ranges::any_of(lost.members, &api::DemotedMember::awaits_view)) {
     text += "; the agreed view lists such a role until a quorum removes it, which voters of 0.5 or older cannot do";
   }
-  return {"roles", false, text};
+  return {"roles", /*is_well=*/false, text};
 }
 
 }  // namespace

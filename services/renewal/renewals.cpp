@@ -12,11 +12,13 @@ namespace quorumor {
 
 Renewals::Renewals(const ServiceHost& host)
     : s_(host),
+      // Nothing depends on the result of a write, so it is not awaited.
       file_(host, host.own_slot, {.is_awaited = false, .delay = kWritePause}),
       sender_(host.sender),
       counters_(host.own_counters) {
   host.services.get<Access>().set_renewals(*this);
   const auto stored = decode_renewals(host.own_file);
+  // The file names its term, because the renewals of a former term are void.
   if (!stored || stored->cluster != s_.authorities.term_id()) return;
   for (const Bytes record : stored->credentials) {
     const auto credential = decode_credential(content_of(record));
@@ -132,6 +134,7 @@ MessageResult Renewals::on_message(Member& sender, const Endpoint& /*from*/, con
 // --- the exchange ---
 
 void Renewals::ask(const Member& peer, RenewalMessage::Type type) {
+  // A member that has used up its budget of forgeries is not asked.
   if (!rate_limits_[peer].asks.allows(s_.now, kAskRate) || !s_.quotas.allows(s_.now, peer, Channel::forgeries)) return;
   const ByteVector message = encode_renewal_message({type, store_.digests()});
   if (s_.services.channels().send(peer, kChannel, message) != SendResult::queued) return;
@@ -154,6 +157,7 @@ void Renewals::on_channel_closed(const NodeId& peer) {
 void Renewals::on_ask(const Member& peer, const RenewalMessage& message) {
   if (!rate_limits_.own(peer).answers.take(s_.now, kAnswerRate)) return;
   const auto [differing, wanted] = RenewalBuckets::compare(store_.digests(), message.digests);
+  // An `ask_back` is never asked back, so the exchange ends.
   answers_[peer.id()] = {.buckets = differing, .asks_back = wanted.any() && message.type == RenewalMessage::Type::ask};
   answer(peer);
 }

@@ -31,6 +31,7 @@
 
 namespace quorumor {
 
+// As HeldRenewals, it shows the access service which roles a renewal has removed.
 class Renewals final : public Service, private HeldRenewals {
  public:
   static constexpr Duration kQuietPause = 30s;

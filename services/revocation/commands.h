@@ -7,7 +7,7 @@
 
 namespace quorumor {
 
-// The `without_disk` (OperationInfo) of a record that the authority has signed.
+// Begins the error message if an order of the authority cannot be written (OperationInfo::without_disk).
 inline constexpr const char* kInForce =
     "it is in force and is told to others, but a restart of this node would forget it";
 

@@ -17,6 +17,7 @@ std::string eviction_reason(const Rumor& record) {
   if (record.record.empty()) return "banned: a former term has evicted its key";
   if (record.kind == RumorKind::proof) {
     const auto proof = decode_proof(record.content());
+    // `misdeed` gives a phrase such as "two claims at one coordinate".
     return std::string(kProven) + " " + misdeed(proof ? proof.value() : Proof{});
   }
   if (record.kind == kClosureRumor) return kVoided;
@@ -32,6 +33,7 @@ std::string way_back_of_revoked(const std::string& name, const NodeId& id, std::
            name + " --replace FILE";
   }
   if (reason.find(kVoided) != std::string_view::npos) return "start it with a new invitation and an empty directory";
+  // The authority writes this reason when it gives the name to another machine (pki/member_names.cpp).
   if (reason.find("replaced by ") != std::string_view::npos) {
     return "another machine now has its name; to use this machine again, make a new identity (quorumor node init "
            "--dir NEWDIR), and have the authority admit it under another name";
@@ -51,6 +53,7 @@ std::optional<std::string> own_eviction(const Authorities& authorities, const Ve
     return "the authority has revoked the credential of this node, '" + own.name + "'" +
            (reason.empty() ? "" : " (" + reason + ")") + "; " + way_back_of_revoked(own.name, own.id, reason);
   }
+  // Only the credential of an invited node has `admitted`: its invitation, and its number there.
   if (held.kind == kClosureRumor && own.admitted) {
     const auto closure = decode_closure(rumor.content());
     if (!closure || !closure.value().voids(*own.admitted)) return std::nullopt;

@@ -11,7 +11,7 @@
 
 namespace quorumor {
 
-// `record`: the result of Verdicts::eviction_of.
+// `record`: the revocation, proof or closure that evicts the member. It is empty for a ban.
 std::string eviction_reason(const Rumor& record);
 // What the operator of an evicted node can do. `reason` is that of its eviction. A pardon names the
 // id, because the authority refuses a name that several members have had.

@@ -11,6 +11,7 @@ namespace {
 constexpr std::size_t kNamedMax = 20;  // members in one message
 
 // A member that this node has not heard since its start, or cannot reach, may still be running.
+// The states up to `unreachable` are unknown, alive and suspect.
 bool may_be_running(MemberState state) noexcept { return state <= MemberState::unreachable; }
 
 std::string sorted_name_list(std::vector<std::string> names) {
@@ -26,12 +27,12 @@ std::string sorted_name_list(std::vector<std::string> names) {
 Fallible<void> check_members_support(const RouteContext& context, Bytes order) {
   if (!is_record_size(RumorKind::features, order.size())) return success();
   const auto decoded = decode_feature_order(content_of(order));
-  // `enable` itself refuses these orders, and --force would not help.
+  // Publishing refuses these orders with a better message, because --force would not help.
   if (!decoded || !has_all(kSupportedFeatures, decoded.value().features)) return success();
   const Stats stats = context.stats();
   const Features added = decoded.value().features & ~stats.features;
   if (added == 0) return success();
-  // `enable` also refuses any other feature before protocol 2.
+  // Until protocol 2 is on, publishing also refuses any feature other than a protocol version.
   if (stats.joined && !is_protocol(added) && !has_all(stats.features, kProtocol2)) return success();
   if (!stats.joined)
     return fail(ErrorCode::not_joined,
@@ -42,6 +43,7 @@ Fallible<void> check_members_support(const RouteContext& context, Bytes order) {
     const bool has_claim = member.at != Coordinate{};
     if (!has_claim || !may_be_running(member.state) || has_all(member.features, added)) return;
     std::string version = member.protocol == 0 ? "version unknown" : "protocol " + std::to_string(member.protocol);
+    // This member's release is new enough, so only its TLS library can lack the post-quantum key exchange.
     if (member.protocol >= limits::kVersion && (added & ~member.features) == kPostQuantum) version = "its OpenSSL";
     too_old.push_back(std::string(member.name) + " (" + version + ")");
   });

@@ -20,7 +20,7 @@ class FurtherVerdicts {
   // Operators publish these orders like revocations. Returns the order's key, or why this node cannot publish it. Empty
   // if the record is not one of them. Checks no signature.
   virtual std::optional<Result<RumorKey, VerdictError>> key_of_order(Bytes record) const = 0;
-  // Notes what these verdicts say about the member's credential.
+  // Applies the held verdicts of these kinds to the member's credential, and records the result in the member.
   virtual void bind(Member& member) = 0;
   // The result for a proof that must not evict. Empty for any other proof. Checks no signature.
   virtual std::optional<IntakeResult> screen(const Proof& proof) const = 0;

@@ -17,7 +17,9 @@ inline constexpr std::size_t kCheckNameMax = 32;  // characters
 inline constexpr std::size_t kCheckResultsSizeMax = kChecksMax * (1 + kCheckNameMax + 1);
 
 inline constexpr const char* kCheckNameRule = "1 to 32 characters of a-z, 0-9, '.', '_' and '-'";
-constexpr bool is_check_name(std::string_view name) noexcept { return is_valid_name(name, false, kCheckNameMax); }
+constexpr bool is_check_name(std::string_view name) noexcept {
+  return is_valid_name(name, /*slash_allowed=*/false, kCheckNameMax);
+}
 
 inline constexpr const char* kChecksNeedProtocol3 =
     "health checks are not published, because they need protocol-3; upgrade all members, then switch it on with "

@@ -41,6 +41,7 @@ void DepartedStates::on_digest(const Member& sender, std::uint64_t theirs) {
   ByteArray<16> digests{};
   store_le(digests.data(), own);
   store_le(digests.data() + 8, theirs);
+  // The digests are hashed as SipHash's key, with an empty message.
   const DifferenceHash difference = members_hash + siphash(digests, {});
   if (members_hash == 0 || difference == peers_[sender].exhausted) return;
   if (candidates_.empty()) request_at_ = s_.now + kRequestDelay;
@@ -50,14 +51,14 @@ void DepartedStates::on_digest(const Member& sender, std::uint64_t theirs) {
 void DepartedStates::on_missing_claim(const NodeId& owner) {
   const Member* const member = s_.table.find(owner);
   if (member == nullptr || !is_departed(*member) || missing_claims_.size() == missing_claims_.capacity()) return;
-  missing_claims_.push_back({RumorKind::core, owner, 0});
+  missing_claims_.push_back({RumorKind::core, owner, /*coordinate=*/0});
 }
 
 void DepartedStates::on_answer_end(const Member& peer, bool is_complete) {
   const DifferenceHash asked = peers_[peer].in_request;
   if (asked == kNoDifference) return;
   if (!missing_claims_.empty()) {
-    // If the pace holds the request back, a later comparison must find these claims again.
+    // If the pacer holds the request back, a later comparison must find these claims again.
     is_complete = is_complete && sender_.pacer().allows(peer, MessageKind::want);
     Message& question = sender_.blank(MessageKind::want);
     question.wants = std::exchange(missing_claims_, {});
@@ -72,7 +73,7 @@ void DepartedStates::on_returned(const Member& member) {
 
 std::optional<Instant> DepartedStates::next_deadline() const noexcept {
   if (candidates_.empty() || !s_.joined) return std::nullopt;
-  return std::max(request_at_, request_limit_.ready_at(kRequestRate, 1));
+  return std::max(request_at_, request_limit_.ready_at(kRequestRate, /*units=*/1));
 }
 
 void DepartedStates::on_timer() {
@@ -99,7 +100,8 @@ bool DepartedStates::ask(const Member& peer, DifferenceHash difference) {
     holdings.pop_back();
   }
   std::ranges::sort(holdings, {}, &StateHolding::owner);
-  if (holdings.empty() || requests_.send(peer, {}, std::move(holdings)) != StateRequests::Sent::yes) return false;
+  if (holdings.empty() || requests_.send(peer, /*buckets=*/{}, std::move(holdings)) != StateRequests::Sent::yes)
+    return false;
   peers_.own(peer).in_request = lists_all ? difference : kNoDifference;
   return true;
 }

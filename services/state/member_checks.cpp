@@ -41,7 +41,7 @@ void MemberChecks::note_refusals(const Member& member) {
   for (const auto& result : unfiltered_results(member)) {
     if (const auto rule = clearance.refusing(AllowKind::check, result.first)) {
       access_.note_refusal(member.id(), std::string(member.credential->credential.name),
-                           {AllowKind::check, result.first, false}, *rule);
+                           {AllowKind::check, result.first, /*is_prefix=*/false}, *rule);
     }
   }
 }

@@ -136,7 +136,7 @@ void MemberStates::on_written(bool on_disk) {
 
 void MemberStates::publish() {
   if (!own_.sign_if_due()) return;
-  spread(s_.id(), nullptr);
+  spread(s_.id(), /*from=*/nullptr);
   checks_.mark_dirty(s_.id());
 }
 
@@ -196,11 +196,12 @@ IntakeResult MemberStates::on_rumor(RumorOffer& offer) {
   const bool is_wanted = pull != nullptr && pull->wanted.rank == rank;
   // The head is verified already, and this copy has no delta either. Its sender is one more source for the pull.
   if (is_wanted && rumor.payload.empty()) {
-    pulls_.want(pull->wanted, offer.sender, true);
+    pulls_.want(pull->wanted, offer.sender, /*is_rumor=*/true);
     return IntakeResult::known;
   }
   // The rate limit is only tested here. It is charged after the signature check.
-  if (!is_wanted && !s_.quotas.admits(s_.now, owner, budget_, 1, false)) return IntakeResult::known;
+  if (!is_wanted && !s_.quotas.admits(s_.now, owner, budget_, /*units=*/1, /*is_proven=*/false))
+    return IntakeResult::known;
   SignedHead verified;
   const IntakeResult result = store_.verify(*head, rumor.record, verified);
   return result == IntakeResult::accepted ? on_verified_rumor(verified, rumor.payload, offer.sender) : result;
@@ -218,7 +219,7 @@ IntakeResult MemberStates::on_verified_rumor(const SignedHead& head, Bytes delta
   const bool is_charged = pull != nullptr && pull->wanted.rank == head.rank;
   const bool is_newest = pull == nullptr || pull->wanted.rank < head.rank;
   const bool is_applied = apply(head, delta, from != nullptr ? *from : owner) == StateStore::Applied::yes;
-  if (!is_applied) pulls_.want(head, from, true);
+  if (!is_applied) pulls_.want(head, from, /*is_rumor=*/true);
   if (!is_charged && (is_applied || is_newest)) s_.quotas.take(s_.now, *s_.table.find(owner), budget_);
   return is_applied || is_newest ? IntakeResult::accepted : IntakeResult::known;
 }
@@ -254,6 +255,7 @@ Reading MemberStates::on_channel_message(const Member& peer, Bytes bytes) {
   auto message = decode_state_message(bytes);
   if (!message) return Reading::taken;
   if (message->type == StateMessage::Type::request) {
+    // A leaving node must not confirm an offer, so it answers without the head.
     if (s_.leaving && StateHandover::is_offer(peer, message->request)) message->request.holdings.clear();
     server_.on_request(peer, message->request);
     handover_.on_request(peer, message->request);
@@ -285,7 +287,7 @@ void MemberStates::on_answered_state(const Member& peer, const StateRequests::St
   const StatePulls::Pull* const pull = pulls_.find(owner);
   const StateStore::Applied applied = apply(head, step.delta, pull != nullptr ? pull->rumor_from : std::nullopt);
   if (applied == StateStore::Applied::yes) return repair_.on_applied_from(source);
-  pulls_.want(head, pull == nullptr ? &source : nullptr, false);
+  pulls_.want(head, pull == nullptr ? &source : nullptr, /*is_rumor=*/false);
   if (applied == StateStore::Applied::mismatch) pulls_.on_mismatch(owner, source);
 }
 

@@ -19,7 +19,7 @@ Fallible<StateChangeList> decode_changes(const ChangeStateKeys& given) {
   return api::list_of(values, [](const auto& entry) { return StateChange{entry.first, entry.second}; });
 }
 
-// A value's key may be any bytes here, and an error must be valid JSON.
+// Quotes a requested key for an error message. The key may be any bytes, and the error must be valid JSON.
 std::string key_for_error(const std::string& key) {
   return std::string_view(payload_encoding(as_bytes(key))) == "text" ? "'" + key + "'" : "of these bytes";
 }
@@ -33,7 +33,8 @@ void add_state_line(LineQueue& lines, const std::string& member, const NodeId& i
   lines.add(api::json_text(out), "value", change.value, encoding);
 }
 
-// Values are the application's, and a change may have thousands of keys.
+// Summarizes a change for the log. It omits the values, which are the application's data, and names only the first
+// keys, because there may be thousands.
 api::ChangedKeys changed_keys_of(const Report& event) {
   constexpr std::size_t kNamed = 8;
   const auto& changes = event.delivery().details<StateChangeList>();
@@ -73,6 +74,7 @@ NoticeType state_notice() {
           .level = LogLevel::debug,
           .sentence = sentence,
           .json = [](const Report& event) { return api::to_json(changed_keys_of(event)); },
+          // A handler selects these by `on = "state"` or `on = "state:PREFIX"`.
           .triggers = {{"state", has_prefix, "PREFIX", check_key_prefix}},
           .backlog = Backlog::newest_by_topic,
           .split = split,
@@ -194,7 +196,7 @@ std::shared_ptr<LineQueue> ListState::open(const std::vector<StateView>& current
     for (const auto& [key, value] : state.values) add_state_line(*lines, state.member, state.id, {key, value});
   }
   if (watch) {
-    lines->add(api::json_text(api::StateCurrent{true}));
+    lines->add(api::json_text(api::StateCurrent{/*current=*/true}));
     lines->limit_growth(kBacklog);
   } else {
     lines->end();

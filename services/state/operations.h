@@ -25,7 +25,7 @@ inline constexpr std::string_view kEndedDuringWrite =
     "this node has ended during the write, so the change may or may not be stored";
 
 // Sets and deletes keys of this node's state, all or none. The change takes effect, and the operation ends, when it is
-// on disk. The error has `usage` if a key or the size is wrong.
+// on disk. It is a usage error if a key or the size is wrong.
 struct ChangeState {
   StateChangeList changes{};
   using Result = NoResult;
@@ -45,7 +45,7 @@ struct ReadStates {
 };
 
 // Replaces the results of this node's health checks. They are published as soon as the rate limit allows, and not
-// before the cluster has protocol-3. The error has `usage` if a name is wrong, or there are too many results.
+// before the cluster has protocol-3. It is a usage error if a name is wrong, or there are too many results.
 struct SetChecks {
   CheckResults results{};
   using Result = NoResult;

@@ -22,6 +22,7 @@ Fallible<StateImage> OwnState::plan(std::span<const StateChange> changes) const 
                   " bytes of keys and values, and state_max is " + std::to_string(state_max(s_.config)) +
                   "; delete keys, or raise that setting on all nodes");
   };
+  // The limit lets one call delete all keys and set as many new ones.
   if (changes.size() > 2 * kStateKeysMax) return misuse("one call changes at most 2048 keys of the state");
   std::size_t added = 0;
   for (const StateChange& change : changes) {
@@ -54,7 +55,7 @@ Fallible<void> OwnState::change(std::span<const StateChange> changes) {
 }
 
 void OwnState::write(StateImage image) {
-  s_.out.push(Persist{file_slot_, false, encode_state_file(s_.cluster, image)});
+  s_.out.push(Persist{file_slot_, /*before_sending=*/false, encode_state_file(s_.cluster, image)});
   writing_ = std::move(image);
 }
 
@@ -85,6 +86,7 @@ Payload OwnState::checks_to_publish() const noexcept {
 
 OwnState::Due OwnState::due() const noexcept {
   const Payload checks = checks_to_publish();
+  // While a later generation is being written, this process must sign no head.
   if ((!has_state_ && !checks) || !s_.joined || s_.silent || claim_.awaits_generation()) return Due::nothing;
   const StateStore::Held* const held = store_.find(s_.id());
   const bool is_current = held != nullptr && held->image.last() == image_.last() &&
@@ -126,7 +128,7 @@ void OwnState::sign_head() {
   head.root = image.root();
   // The first head of a process carries the whole state if that fits a datagram. Otherwise its delta is empty, because
   // members may hold the state from before the restart.
-  const std::uint64_t first_start = image.delta_size(0) <= kStateInlineMax ? 0 : image_.last();
+  const std::uint64_t first_start = image.delta_size(/*after=*/0) <= kStateInlineMax ? 0 : image_.last();
   store_.put_own({head, rank_of(head), sign_state_head(s_.identity, s_.cluster, head), s_.identity.public_key()},
                  std::move(image), held != nullptr ? held->image.last() : first_start);
   next_head_cost_ = 1;

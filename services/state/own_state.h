@@ -57,6 +57,7 @@ class OwnState {
   Payload checks_to_publish() const noexcept;
   void write(StateImage image);
   void sign_head();
+  // The argument is a Crowd. These rates use only its member count, and ignore its probe interval.
   Rate check_rate() const noexcept { return budgets::own_check_heads({1s, s_.live}); }
   Rate rate() const noexcept { return budgets::own_state_heads({1s, s_.live}); }
 

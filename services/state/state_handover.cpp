@@ -16,13 +16,14 @@ void StateHandover::on_answer(const Member& holder, const StateRank& rank) {
   if (rank.tag_low == offered_tag_) confirmations_.on_confirmed(holder.id());
 }
 
-void StateHandover::on_lost(const Member& member) { on_held(member, {}); }
+void StateHandover::on_lost(const Member& member) { on_held(member, /*rank=*/{}); }
 
 void StateHandover::offer(const Member& peer) {
   if (store_.find(s_.id()) == nullptr) return;  // the first change is still being written
   const StateRank newest = store_.rank(s_.id());
   if (std::exchange(offered_tag_, newest.tag_low) != newest.tag_low) confirmations_.on_change();
-  const auto sent = requests_.send(peer, {}, {StateHolding{s_.id(), {}, newest.version}});
+  // With a rank of zero, the answer has any head that the peer holds. `after` tells the peer the newest version.
+  const auto sent = requests_.send(peer, /*buckets=*/{}, {StateHolding{s_.id(), {}, newest.version}});
   if (s_.leaving && sent == StateRequests::Sent::yes) confirmations_.on_asked(peer, s_.now);
 }
 
@@ -35,13 +36,14 @@ void StateHandover::on_request(const Member& peer, const StateRequest& request) 
   const StateRank held = store_.rank(peer.id());
   if (held.generation == peer.core->core.at.generation && held.version >= request.holdings[0].after) return;
   if (!peers_[peer].offers.allows(s_.now, kOffers)) return;
-  if (requests_.send(peer, {}, {store_.holding(peer.id())}) != StateRequests::Sent::yes) return;
+  if (requests_.send(peer, /*buckets=*/{}, {store_.holding(peer.id())}) != StateRequests::Sent::yes) return;
   peers_.own(peer).offers.take(s_.now, kOffers);
   ++counters_["state_pulls"];
 }
 
 bool StateHandover::is_inbound_full() const {
   const Channels& channels = s_.services.channels();
+  // This is the share of connections that Channels accepts from other members.
   const std::size_t inbound_max = std::max<std::size_t>(1, s_.config.streams_max / 4);
   const auto has_dialled = [&channels](const Member* member) {
     const Connection* const connection = channels.connection_to(member->id());

@@ -56,7 +56,7 @@ Payload StateImage::find(std::string_view key) const {
 
 StateImage StateImage::with_checks(Payload checks) const {
   StateImage image = *this;
-  image.checks_ = checks ? make_entry({}, 0, std::move(checks)) : nullptr;
+  image.checks_ = checks ? make_entry(/*key=*/{}, /*version=*/0, std::move(checks)) : nullptr;
   return image;
 }
 
@@ -168,7 +168,7 @@ std::optional<StateImage> StateImage::patched(Bytes delta) const {
     // Only the first entry may be the results of the health checks, which have the empty key and no version.
     const bool is_first = newer.empty() && !checks;
     if (is_first && key.empty() && version == 0 && size <= kCheckResultsSizeMax && !reader.failed()) {
-      checks = make_entry({}, 0, make_payload(value));
+      checks = make_entry(/*key=*/{}, /*version=*/0, make_payload(value));
       continue;
     }
     const bool is_in_order = newer.empty() || newer.back()->key < key;
@@ -191,7 +191,7 @@ std::optional<std::uint64_t> state_delta_start(Bytes delta) noexcept {
 }
 
 ByteVector encode_state_file(const ClusterId& cluster, const StateImage& image) {
-  const ByteVector all = image.delta(0);
+  const ByteVector all = image.delta(/*after=*/0);
   ByteVector out(kContainerOverhead + cluster.size() + all.size());
   ContainerWriter writer(out, kStateMagic);
   writer.raw(cluster);

@@ -94,7 +94,8 @@ void StatePulls::ask(const NodeId& source, std::span<Pull* const> pulls) {
     if (pull->needs_all_entries) holdings.back().after = 0;
   }
   const Member* const peer = s_.table.find(source);
-  const auto sent = peer != nullptr ? requests_.send(*peer, {}, std::move(holdings)) : StateRequests::Sent::failed;
+  const auto sent =
+      peer != nullptr ? requests_.send(*peer, /*buckets=*/{}, std::move(holdings)) : StateRequests::Sent::failed;
   if (sent == StateRequests::Sent::yes) ++counters_["state_pulls"];
   for (Pull* const pull : pulls) {
     if (sent == StateRequests::Sent::yes) pull->requested_rank = pull->wanted.rank;

@@ -41,7 +41,7 @@ bool StateStore::is_compared(const NodeId& owner) const noexcept {
 
 IntakeResult StateStore::screen(const StateHead& head, const StateRank& rank, WantItem& missing) {
   const auto orphan = [&](RumorKind kind) {
-    missing = {kind, head.owner, 0};
+    missing = {kind, head.owner, /*coordinate=*/0};
     return IntakeResult::orphaned;
   };
   // The forwarder may not know of the eviction yet.
@@ -105,7 +105,7 @@ StateStore::Applied StateStore::apply(const SignedHead& offered, Bytes delta, st
 }
 
 void StateStore::put_own(SignedHead head, StateImage image, std::uint64_t start) {
-  put({std::move(head), std::move(image), false, start});
+  put({std::move(head), std::move(image), /*is_too_large=*/false, start});
 }
 
 void StateStore::put(Held held) {

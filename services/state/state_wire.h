@@ -99,6 +99,7 @@ struct StateRequest {
 // many `more` as its delta needs.
 struct StateMessage {
   enum class Type : std::uint8_t { request = 1, begin = 2, more = 3, done = 4 };
+  // A `begin` also has the type byte, the head and the delta's size.
   static constexpr std::size_t kPartMax = kChannelMessageMax - 1 - StateHead::kRecordSize - 4;
 
   Type type = Type::done;
@@ -108,6 +109,7 @@ struct StateMessage {
   Bytes part{};                  // begin, more: the next bytes of the delta
 };
 
+// A request has the type byte, the buckets and `size_max` before its holdings.
 static_assert(1 + 4 + 4 + StateRequest::kHoldingsMax * StateHolding::kEncodedSize <= kChannelMessageMax);
 
 // Requires: at most kHoldingsMax holdings and kPartMax bytes in `part`.

@@ -34,7 +34,8 @@ class OwnPart {
   using Needs = quorumor::Needs<ReadsClock, ReadsSelf, ReadsRing, UsesTable, ReadsContacts, ReadsFloors, ReadsVerdicts,
                                 ReadsForeign, ReadsProvisional, ReadsSoftware, ReadsQuotas>;
 
-  // `events_sent` holds budgets::events_synced for each peer. Requires: the references outlive this object.
+  // `events_sent` limits the rate at which syncs send events to each peer. Requires: the references outlive this
+  // object.
   OwnPart(const Needs& needs, const Intake& intake, const EventStore& store, PerMember<Gcra>& events_sent,
           Comparison& comparison, const NodeId& peer)
       : s_(needs), intake_(intake), store_(store), events_sent_(events_sent), comparison_(comparison), peer_(peer) {}
@@ -51,6 +52,7 @@ class OwnPart {
  private:
   bool add_verdicts(StreamMessage& chunk, std::size_t& size);
   void add_members(StreamMessage& chunk, std::size_t& size);
+  // True if the member has changed since the comparison. The peer has then just told it, or gossip will.
   bool is_retold(const Member& member) const;
   bool describe(ByteVector& out, std::size_t& size);
   void list_accusations(std::vector<std::uint64_t>& digests) const;
