@@ -65,7 +65,8 @@ void Bans::enforce() {
   for (const Ban& ban : bans_) {
     const Conviction conviction{.id = ban.id, .key = ban.key, .serial = ban.serial, .is_invited = true};
     if (ban.authority != s_.authorities.term().authority) continue;
-    if (s_.verdicts.judge(conviction) == Verdicts::Fit::news) s_.verdicts.add(conviction, {});
+    if (s_.verdicts.judge(conviction) == Verdicts::Fit::news) s_.verdicts.add(conviction, /*proof=*/{});
+    // This extends the conviction of the key to the listed credential's serial.
     s_.verdicts.note_credential(ban.id, ban.key, ban.serial);
   }
 }
@@ -76,7 +77,7 @@ bool Bans::is_out(const Succession::Listed& listed, WallTime proposed_at) const 
   const Bytes known = known_credential(s_, listed.id);
   const auto held = is_signed_record(known) ? decode_credential(content_of(known)) : CredentialError::malformed;
   const bool has_key = held && held.value().identity == listed.identity;
-  if (has_key && s_.verdicts.is_void(held.value())) return true;
+  if (has_key && s_.verdicts.is_void(held.value())) return true;  // a closure has voided its admission
   const Serial through = s_.verdicts.revoked_through(listed.id);
   if (through == Serial{} || (has_key && held.value().serial > through)) return false;
   // The authority may have readmitted the member by a renewal that this node has missed. In that case the order was
@@ -96,7 +97,7 @@ std::vector<Ban> Bans::bans_for(const Succession& order) const {
   if (!std::ranges::all_of(skipped, &SuccessionOrder::is_planned)) return out;
   for (const Succession::Listed& listed : order.members()) {
     if (listed.id == s_.id() || !is_out(listed, order.order().at)) continue;
-    out.push_back({order.term().authority, listed.id, listed.identity, listed.serial, false,
+    out.push_back({order.term().authority, listed.id, listed.identity, listed.serial, /*is_settled=*/false,
                    decode_credential(content_of(listed.record)).value().name});
   }
   return out;
@@ -107,7 +108,7 @@ bool Bans::prepare(const Succession& order) {
   std::erase_if(both, [this](const Ban& ban) { return ban.authority != s_.authorities.term().authority; });
   for (Ban& ban : bans_for(order)) both.push_back(std::move(ban));
   if (both == bans_) return false;
-  s_.out.push(Persist{slot_, true, encode(s_.cluster, both)});
+  s_.out.push(Persist{slot_, /*before_sending=*/true, encode(s_.cluster, both)});
   prepared_ = std::move(both);
   return true;
 }
@@ -151,7 +152,7 @@ void Bans::settle() {
     });
     is_changed = is_changed || ban.is_settled;
   }
-  if (is_changed && !prepared_) s_.out.push(Persist{slot_, false, encode(s_.cluster, bans_)});
+  if (is_changed && !prepared_) s_.out.push(Persist{slot_, /*before_sending=*/false, encode(s_.cluster, bans_)});
 }
 
 std::string Bans::trouble() const {

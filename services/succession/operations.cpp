@@ -41,12 +41,14 @@ boost::json::value term_section(const Services& services) {
 
 CheckResult check_term(const boost::json::value& section) {
   const auto term = api::from_json<api::TermStatus>(section);
-  if (term.reason) return {"root", false, *term.reason};
+  if (term.reason) return {"root", /*is_well=*/false, *term.reason};
   if (!term.root) {
-    return {"root", true, "not named; a root could replace a leaked authority key: see `quorumor root --help`"};
+    return {"root", /*is_well=*/true,
+            "not named; a root could replace a leaked authority key: see `quorumor root --help`"};
   }
   if (term.other_root_count > 0) {
-    return {"root", false, "another root is obeyed by " + names_text(term.other_root, term.other_root_count)};
+    return {"root", /*is_well=*/false,
+            "another root is obeyed by " + names_text(term.other_root, term.other_root_count)};
   }
   std::string said = term.root->substr(0, 16);
   if (term.root_threshold > 0) {
@@ -58,7 +60,8 @@ CheckResult check_term(const boost::json::value& section) {
   }
   if (term.awaited_count > 0) said += "; not yet in this term: " + names_text(term.awaited, term.awaited_count);
   if (term.lacks_pinned_signature) said += "; this node still waits for the order that shows its root's signature";
-  return {"root", true, said, term.lacking_root_count + term.awaited_count > 0 || term.lacks_pinned_signature};
+  return {"root", /*is_well=*/true, said,
+          /*is_warning=*/term.lacking_root_count + term.awaited_count > 0 || term.lacks_pinned_signature};
 }
 
 std::string term_line(const boost::json::value& section) {
@@ -93,6 +96,7 @@ api::TermStatus GetTerm::read(const Services& services) const {
                       .open_bans =
                           api::list_of(services.get<Bans>().open_ids(), [](const NodeId& id) { return to_hex(id); })};
   if (const auto root = terms.authorities().trusted_root()) out.root = to_hex(*root);
+  // If the setting `root` differs from the term's root, this node knows only the fingerprint of the root that it obeys.
   if (terms.authorities().pinned_root()) return out;
   out.root_threshold = term.root.threshold;
   out.root_keys = api::list_of(term.root.keys, [](const PublicKey& key) { return to_hex(key); });

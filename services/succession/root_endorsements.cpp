@@ -8,6 +8,7 @@ std::vector<ByteVector> verified_root_endorsements(const SuccessionHead& head, B
   if (list.empty() || list.size() % kEndorsementRecord != 0) return {};
   Authorities first(head.first.authority, head.cluster());
   for (; !list.empty(); list = list.subspan(kEndorsementRecord)) {
+    // `endorse` verifies and adds one record. Any result but `news` means that it was not added.
     if (first.endorse(list.first(kEndorsementRecord)) != Authorities::Fit::news) return {};
   }
   if (!first.verify(SignDomain::term, encode_term(head.first), head.first_signature)) return {};
@@ -43,13 +44,14 @@ void RootEndorsements::take(const SuccessionHead& head, Bytes offered) {
   auto& revocations = s_.services.get<Revocations>();
   const std::size_t known = s_.authorities.endorsed().size();
   // `endorse` returns an error, or nothing on success.
-  if (!revocations.endorse(records) && s_.authorities.endorsed().size() > known) revocations.persist(true);
+  if (!revocations.endorse(records) && s_.authorities.endorsed().size() > known)
+    revocations.persist(/*before_sending=*/true);
 }
 
 // A failed write does not hold up the change of term, because other members have the list too.
 void RootEndorsements::store(Bytes verified) {
   list_ = to_vector(verified);
-  s_.out.push(Persist{slot_, true, list_});
+  s_.out.push(Persist{slot_, /*before_sending=*/true, list_});
 }
 
 }  // namespace quorumor

@@ -52,6 +52,7 @@ void TermCourier::remember(const Member& member) {
 void TermCourier::on_term() {
   entered_at_ = s_.now;
   if (key_seen_at_ && s_.now >= *key_seen_at_ + kAloneAfter) key_seen_at_.reset();  // it was a former term's key
+  // The dials last as long as the truce, in which the detector waits for members to enter the term.
   pushes_until_ = s_.now + Transitions::kTrucePeriods * s_.config.probe_interval;
   dialed_at_.clear();
   std::erase_if(remembered_, [this](const auto& one) {

@@ -39,6 +39,7 @@ class TermCourier {
   void on_unanswered(const NodeId& member);
   void on_effect(const OtherAuthority& other) { on_other_authority(other.at); }
   void on_effect(const ProbeResult& result) {
+    // The probe has ended without an answer, and has not dialed its target. A dial would have shown a refusal.
     if (!result.answered && result.over && !result.by_stream) on_unanswered(result.target);
   }
   // Keeps the address of a listed member. Call before the change of term removes that member from the table.

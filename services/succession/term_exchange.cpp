@@ -26,9 +26,10 @@ std::size_t TermExchange::count(bool inbound) const noexcept {
 
 bool TermExchange::dial(const Endpoint& to, bool is_seed) {
   const auto is_same = [&to](const auto& entry) { return entry.second.outcome.dialed == to; };
-  if (!to.is_ip() || count(false) >= (is_seed ? 2 : 1) * kPerDirectionMax || std::ranges::any_of(exchanges_, is_same))
+  if (!to.is_ip() || count(/*inbound=*/false) >= (is_seed ? 2 : 1) * kPerDirectionMax ||
+      std::ranges::any_of(exchanges_, is_same))
     return false;
-  Connection* const connection = connections_.dial(to, *this, false);
+  Connection* const connection = connections_.dial(to, *this, /*may_tunnel=*/false);
   if (connection == nullptr) return false;
   connection->has_no_hellos = true;
   exchanges_[connection->id] = {connection, {.dialed = to}};
@@ -37,7 +38,7 @@ bool TermExchange::dial(const Endpoint& to, bool is_seed) {
 
 // The oldest connection gives way, unless it carries the body to a listed key.
 bool TermExchange::make_inbound_room() {
-  if (count(true) < kPerDirectionMax) return true;
+  if (count(/*inbound=*/true) < kPerDirectionMax) return true;
   const auto oldest = std::ranges::find_if(exchanges_, [](const auto& entry) {
     return !entry.second.outcome.dialed && !entry.second.given && !entry.second.outcome.has_taken;
   });
@@ -47,6 +48,7 @@ bool TermExchange::make_inbound_room() {
 }
 
 void TermExchange::greet(Connection& connection) {
+  // The proof covers this side's role and the TLS exporter, so it cannot be reflected or used on another connection.
   const auto proven = session_proof_content(connection.is_inbound(), connection.exporter);
   const ByteVector greeting =
       encode_term_greeting({.term = s_.authorities.term_id(),
@@ -82,7 +84,7 @@ bool TermExchange::on_petition(Connection& connection, std::span<const Rumor> re
   exchange.is_greeted = true;
   exchange.outcome.peer = *peer;
   connection.has_no_hellos = true;
-  connection.reader.set_cap(limits::kStreamMessage);
+  connection.reader.set_cap(limits::kStreamMessage);  // the body's frames exceed the limit for a first frame
   if (connection.is_inbound()) greet(connection);
   if (peer->term != s_.authorities.term_id() || !peer->has_order) exchange.shown = terms_.present();
   append_term_frame({TermFrame::Type::head, exchange.shown ? exchange.shown->encoded_head() : Bytes{}},
@@ -194,7 +196,7 @@ bool TermExchange::on_want(Exchange& exchange) {
     return true;
   }
   exchange.given = 0;
-  exchange.connection->deadline = s_.now + s_.config.sync_deadline;
+  exchange.connection->deadline = s_.now + s_.config.sync_deadline;  // a body gets as long as a sync
   return true;
 }
 
@@ -228,7 +230,7 @@ bool TermExchange::on_body(Exchange& exchange, Bytes part) {
 
 // Sends the next batch, or closes the connection when both sides are done.
 void TermExchange::on_drained(Connection& connection) {
-  if (connection.is_draining) return;
+  if (connection.is_draining) return;  // the last batch is still being sent
   Exchange& exchange = exchanges_.at(connection.id);
   if (exchange.given && !exchange.outcome.has_given) {
     const Bytes rest = exchange.shown->body().subspan(*exchange.given);

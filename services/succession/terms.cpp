@@ -109,10 +109,11 @@ Fallible<void> Terms::name_root(std::span<const ByteVector> chain) {
         "FILE`");
   }
   auto& revocations = s_.services.get<Revocations>();
+  // `endorse` verifies and takes the records, including the one that names the root. It returns an error, or nothing.
   if (revocations.endorse(chain) || s_.authorities.term().root != named->root) {
     return fail("this cluster's authority has not signed this order");
   }
-  revocations.persist(true);
+  revocations.persist(/*before_sending=*/true);
   return success();
 }
 
@@ -125,12 +126,14 @@ IntakeResult Terms::on_rumor(RumorOffer& offer) {
   const auto& pinned = s_.authorities.pinned_root();
   if (!named || (pinned && *pinned != named->root.fingerprint())) return IntakeResult::refused;
   const bool is_taken = s_.authorities.endorse(offer.rumor.record) == Authorities::Fit::news;
+  // `note_check` counts the signature check, and returns `forged` for a failed one.
   if (const auto check = note_check(s_.counters, is_taken); !is_taken) return check;
-  s_.services.get<Revocations>().note_change();
+  s_.services.get<Revocations>().note_change();  // the root is stored in the file of verdicts
   return IntakeResult::accepted;
 }
 
 Terms::StatedRoot Terms::root_stated_by(const Member& member) const {
+  // A body without optional fields cannot state a root. One that does has the first bytes of the fingerprint.
   if (!member.body || member.body->fields_size == 0 || member.has_former_claim()) return StatedRoot::unknown;
   const Bytes stated = member.body->fields().root;
   if (stated.empty()) return StatedRoot::none;
@@ -225,13 +228,13 @@ Fallible<void> Terms::take(SuccessionPtr succession) {
     if (s_.leaving || (s_.silent && !is_waiting_))
       return fail(ErrorCode::closed, "this node is about to end; start it again");
   }
-  s_.out.push(Persist{slot_, true, to_vector(succession->file())});
+  s_.out.push(Persist{slot_, /*before_sending=*/true, to_vector(succession->file())});
   (is_present ? present_ : next_) = std::move(succession);
   apply_pin();
   if (is_present && lacks_pinned_signature()) s_.event(kTermAlarm, *s_.self, unsigned_term_text(present_->term()));
   if (is_present && claimed_root_ != s_.authorities.trusted_root()) {
     claimed_root_ = s_.authorities.trusted_root();
-    self_claim_.advance();
+    self_claim_.advance();  // issues a new claim, which states that root
   }
   return success();
 }
@@ -292,7 +295,8 @@ void Terms::raise_alarm(const std::string& text) {
 void Terms::on_written(bool on_disk) {
   // If the present order cannot be written back, the file is emptied, so that the next start does not obey the failed
   // order. A member sends the present one again.
-  if (std::exchange(restores_order_, false) && !on_disk) return s_.out.push(Persist{slot_, true, {}});
+  if (std::exchange(restores_order_, false) && !on_disk)
+    return s_.out.push(Persist{slot_, /*before_sending=*/true, {}});
   if (!next_ || writes_credential_) return;
   if (on_disk) return write_credential();
   is_from_operator_ = false;  // the file is as it was
@@ -301,13 +305,14 @@ void Terms::on_written(bool on_disk) {
 
 void Terms::write_credential() {
   s_.services.get<RootEndorsements>().keep_own(next_->head());
-  if (!s_.services.get<Bans>().prepare(*next_)) on_bans_written(true);
+  if (!s_.services.get<Bans>().prepare(*next_)) on_bans_written(/*on_disk=*/true);
 }
 
 void Terms::on_bans_written(bool on_disk) {
   if (!on_disk) return abandon_next_term("the bans are not on disk, so this node stays in its term");
   const Bytes own = next_->find(s_.id(), s_.identity.public_key())->record;
-  s_.out.push(Persist{Persist::What::credential, true, encode_renewal(own, {next_->head().term_record()})});
+  s_.out.push(
+      Persist{Persist::What::credential, /*before_sending=*/true, encode_renewal(own, {next_->head().term_record()})});
   writes_credential_ = true;
 }
 
@@ -323,7 +328,7 @@ void Terms::abandon_next_term(const char* reason) {
   next_ = nullptr;
   if (std::exchange(is_from_operator_, false)) {
     restores_order_ = present_ != nullptr;
-    s_.out.push(Persist{slot_, true, present_ ? to_vector(present_->file()) : ByteVector{}});
+    s_.out.push(Persist{slot_, /*before_sending=*/true, present_ ? to_vector(present_->file()) : ByteVector{}});
   }
   const Ticket ticket = std::exchange(ticket_, kNoTicket);
   if (ticket != kNoTicket) s_.out.push(OperationNews{.ticket = ticket, .failure = fail(reason)});
@@ -352,6 +357,7 @@ Terms::Status Terms::status() const {
   const bool awaits_order = pin_ && !present_ && s_.authorities.term().number > 1;
   out.lacks_pinned_signature = awaits_order || lacks_pinned_signature();
   if (out.trouble.empty() && lacks_pinned_signature()) out.trouble = unsigned_term_text(present_->term());
+  // A generation contains the time at which it began.
   if (out.trouble.empty() && awaits_order && s_.self->core &&
       s_.wall_now() >= began_at(s_.self->core->core.at.generation) + kOrderAwaitedFor) {
     out.trouble =

@@ -11,6 +11,7 @@ namespace quorumor {
 // True if the announcement continues the key chain that this node was on. Requires: `tip_` is set.
 bool ForkWatch::descends_from_tip(const Announcement& announcement) const {
   for (const Announcement* link = &announcement; link != nullptr; link = s_.ring.predecessor_of(*link)) {
+    // An EntryName is an epoch's number and a short hash of its key, which tells rival epochs of one number apart.
     if (link->epoch <= tip_->epoch) return EntryName{link->epoch, commitment_prefix(link->commitment)} == *tip_;
   }
   return false;

@@ -101,7 +101,7 @@ struct TakeViewOrder {
   Fallible<Result> run(const Services& services) const;
 };
 
-// Does nothing without named voters, because a leave gives up the vote there. The result follows at the end of the
+// Does nothing where everybody votes, because a leave gives up the vote there. The result follows at the end of the
 // call.
 struct RetireVote {
   QUORUMOR_FIELDS(RetireVote, (bool, force));

@@ -76,7 +76,7 @@ void ParcelFetcher::drop_slowest(Parcel::Kind kind) {
     const auto milliseconds = static_cast<std::size_t>((s_.now - fetch.began_at) / 1ms) + 1;
     return std::pair(fetch.parcel.kind != kind, std::uint64_t{fetch.bytes.size()} * 1000 / milliseconds);
   });
-  report(slowest->from, false);
+  report(slowest->from, /*is_useful=*/false);
   fetches_.erase(slowest);
 }
 
@@ -113,7 +113,7 @@ std::optional<Instant> ParcelFetcher::start_next(Parcel::Kind kind) {
 std::optional<Instant> ParcelFetcher::advance() {
   for (auto fetch = fetches_.begin(); fetch != fetches_.end();) {
     if (s_.now >= fetch->ask_at && fetch->tries >= kTriesMax) {
-      report(fetch->from, false);
+      report(fetch->from, /*is_useful=*/false);
       fetch = fetches_.erase(fetch);
       continue;
     }

@@ -54,7 +54,7 @@ void ViewEvidence::track(const Member& member) {
 
 void ViewEvidence::track_all() {
   for (const Member* const member : s_.table.all()) {
-    if (is_open(member->id(), {}, member) || !member->evidence().witnesses().empty()) track(*member);
+    if (is_open(member->id(), /*record=*/{}, member) || !member->evidence().witnesses().empty()) track(*member);
   }
   for (const ViewMember& entry : view_->members) {
     if (s_.table.find(entry.id) == nullptr) records_.try_emplace(entry.id);
@@ -75,9 +75,10 @@ void ViewEvidence::note_accusers(Record& record, const Member& member) const {
       if (accusers.size() >= kWitnessesHeld) continue;
       place = accusers.emplace(place);
     }
-    *place = {witness.accuser, witness.generation, witness.epochs, nullptr, s_.now};
+    *place = {witness.accuser, witness.generation, witness.epochs, /*record=*/nullptr, /*heard_at=*/s_.now};
   }
-  record.is_accused = s_.policy->judge(member.id(), accusers, {}).condemned;
+  // `condemned`: the accusers include a death quorum of the member's observers.
+  record.is_accused = s_.policy->judge(member.id(), accusers, /*muted=*/{}).condemned;
 }
 
 bool ViewEvidence::on_view_stated(const Member& member, const ViewNumber& held) {
@@ -152,7 +153,7 @@ void ViewEvidence::age_record(const NodeId& id, Record& record, const Member& me
   // The accusations of a member that is out and gone change nothing, and there may be thousands of such members.
   if (member.is_live() || view_->find(id) != nullptr) note_accusers(record, member);
   if (std::erase_if(record.accusers, [&](const Witness& witness) { return witness.heard_at < recent_since; }) != 0) {
-    record.is_accused = !record.accusers.empty() && s_.policy->judge(id, record.accusers, {}).condemned;
+    record.is_accused = !record.accusers.empty() && s_.policy->judge(id, record.accusers, /*muted=*/{}).condemned;
   }
   if (record.is_quarantined) {
     const bool is_troubled = !is_answering(member) || std::popcount(record.missed) >= kMissedToStayOut ||
@@ -192,6 +193,7 @@ void ViewEvidence::watch_leaders() {
 
 bool ViewEvidence::needs_check(const Record& record, const Member& member) const {
   if (&member == s_.self || departure_of(member.id(), &member)) return false;
+  // After a change of term, a member is awaited until both it and this node have entered that term.
   if (transitions_.awaits(member) || s_.ring.newest() == nullptr) return false;  // no check could be answered
   if (view_->find(member.id()) == nullptr) return is_answering(member) && (record.is_quarantined || !record.has_view);
   if (record.is_accused || member.state == MemberState::dead || is_superseded(s_, member)) return true;
@@ -206,6 +208,7 @@ bool ViewEvidence::is_open(const NodeId& id, const Record& record, const Member*
   if (member == nullptr) return entry != nullptr;
   if (!record.accusers.empty() || record.removals != 0 || record.pardoned_at) return true;
   if (entry == nullptr) return member->is_live();
+  // `is_refusing`: the member's host has refused this node, and the inquiry into a crash is under way.
   return record.is_checked || record.failed_at || member->is_failed() || crashes_.is_refusing(*member) ||
          member->state != MemberState::alive || gives_cause_for_check(*member) || is_superseded(s_, *member) ||
          departure_of(id, member) || is_outdated(*entry, *member);
@@ -313,6 +316,7 @@ std::optional<RemovalReason> ViewEvidence::failure_of(const Record& record, cons
   const int silent = is_proposing ? kSilentToPropose : kSilentToAccept;
   if (view_->voting == Voting::named && record.has_missed_last(silent)) return RemovalReason::silent;
   // These removals need no check. Voters without protocol 3 would refuse them.
+  // A displaced member that is gone or has failed is left to the checks below.
   const bool is_gone = crashes_.has_crashed(member) || (is_displaced(member) && may_answer(member));
   if (is_gone && has_all(cluster_features(s_), kProtocol3)) return RemovalReason::silent;
   if (record.has_missed_last(2)) {

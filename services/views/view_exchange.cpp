@@ -26,7 +26,7 @@ bool Views::check_for_fork(const Member& sender, const ViewNumber& held, Bytes d
     forks_.on_erase(sender);
     return false;
   }
-  on_other_view(sender, false);
+  on_other_view(sender, /*is_orphaned=*/false);
   return true;
 }
 
@@ -43,7 +43,8 @@ void Views::on_frame(Member& sender, const std::optional<Endpoint>& /*from*/, co
   if (!held) return;
   if (const auto state = decode_view_state_note(message.notes.find(NoteTag::view_state)); state && view()) {
     if (able_.on_note(sender, state->is_disk_failing)) on_member(sender);
-    if (state->is_orphaned && view()->number.era == 1 && !log_.is_orphaned()) return on_other_view(sender, true);
+    if (state->is_orphaned && view()->number.era == 1 && !log_.is_orphaned())
+      return on_other_view(sender, /*is_orphaned=*/true);
     check_for_fork(sender, *held, state->digest);
   }
   on_view_stated(sender, *held);
@@ -61,7 +62,7 @@ void Views::on_view_stated(const Member& sender, const ViewNumber& held) {
   // A node without a view adopts an order only while a member still holds the order's view. Later, the disks of its
   // voters may have been discarded, and could sign another history.
   if (pending_order_.view && held == pending_order_.view->number && pending_order_.view->lists(s_.id()))
-    adopt_order(ViewOrder(pending_order_), true);
+    adopt_order(ViewOrder(pending_order_), /*is_current=*/true);
   const ViewNumber own = view() ? view()->number : ViewNumber{};
   if (held.era == own.era && (log_.is_orphaned() || forks_.is_other_side(sender.id()))) return;
   if (view() && evidence_.on_view_stated(sender, held)) on_member(sender);
@@ -73,7 +74,7 @@ void Views::on_view_stated(const Member& sender, const ViewNumber& held) {
   if (held.era == own.era && view()) {
     fetcher_.offer(sender.id(), {Parcel::Kind::step, own.next()});
   } else if (held.era >= kOrderedEraMin) {
-    fetcher_.offer(sender.id(), {Parcel::Kind::order, {held.era, 1}});
+    fetcher_.offer(sender.id(), {Parcel::Kind::order, {held.era, /*count=*/1}});
   } else {
     return;
   }
@@ -112,11 +113,13 @@ bool Views::dispatch(const Member& sender, const ViewMessage& message) {
 }
 
 void Views::on_check(const Member& sender, const ViewMessage::Check& check) {
-  // See view_leave.h and view_poll.h.
+  // A leaving member gets no reply while an undecided change may add it, so that it stays (view_leave.h).
   if (check.ticket == kLeaveTicket && voter_ && voter_->may_add(sender.id())) return;
   // The reply lets the member go, and its signed leave may have been lost. So it must not count as a new voter,
   // even if an earlier reply arrives after this check.
-  if (check.ticket == kLeaveTicket && view() && !view()->lists(sender.id())) able_.on_note(sender, true);
+  if (check.ticket == kLeaveTicket && view() && !view()->lists(sender.id()))
+    able_.on_note(sender, /*is_disk_failing=*/true);
+  // Only a member that its own view lists is a witness in a poll (view_poll.h).
   if (!view() || log_.is_orphaned() || (check.ticket == kPollTicket && !view()->lists(s_.id()))) {
     return outbox_.send_without_view(sender.id(), ViewMessage::Reply{check.ticket});
   }
@@ -214,7 +217,7 @@ Views::ParcelResult Views::take_fetched_step(const Member& sender, const ViewNum
                                              Bytes bytes) {
   auto step = decode_view_step(bytes);
   ViewPtr next = step ? follow_step(*view(), *step, s_.cluster) : nullptr;
-  if (step && !next) on_other_view(sender, false);  // the step may be valid on the other side of a fork
+  if (step && !next) on_other_view(sender, /*is_orphaned=*/false);  // the step may be valid on the other side of a fork
   if (!next) return ParcelResult::forged;
   if (!has_known_signers(*step)) return ParcelResult::unproven;
   const bool is_current = held.era == parcel.number.era && held.count <= parcel.number.count + kViewsBehindMax;
@@ -232,7 +235,7 @@ Views::ParcelResult Views::take_fetched_view(const Parcel& parcel, Bytes bytes) 
   // A view with few holders may be a liar's. If it listed this newcomer, the newcomer would become a witness for it.
   if (!before && poll_.had_few_holders() && witnessed->lists(s_.id())) return ParcelResult::unproven;
   log_.begin(std::move(witnessed));
-  on_adopted(before, false);
+  on_adopted(before, /*is_current=*/false);
   return ParcelResult::taken;
 }
 

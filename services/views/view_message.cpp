@@ -101,7 +101,7 @@ std::optional<ViewMessage::Body> read_body(std::uint8_t type, Reader& in) noexce
 }  // namespace
 
 ByteVector encode_view_message(const ViewMessage& message) {
-  ByteArray<limits::kPlain> space;
+  ByteArray<limits::kPlain> space;  // the most plaintext that fits a datagram
   Writer out(space);
   out.u8(static_cast<std::uint8_t>(message.body.index() + 1));
   write_number(out, message.held);

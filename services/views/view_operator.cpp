@@ -127,7 +127,7 @@ Fallible<void> Views::give_up_vote(bool is_forced) {
     }
   }
   leave_.retire();
-  self_claim_.retire();
+  self_claim_.retire();  // announces the retirement in this node's claim
   has_news_ = true;
   return success();
 }
@@ -137,7 +137,7 @@ ByteVector Views::export_chain() const {
   if (!view()) return {};
   ViewChain chain = log_.chain();
   chain.confirmations = {{s_.id(), ViewStatement::confirming(*view()).sign(s_.identity, s_.cluster)}};
-  chain.endorsements = evidence_chain(s_.authorities);
+  chain.endorsements = evidence_chain(s_.authorities);  // the records of the term and of its standby authorities
   std::set<NodeId> signers{s_.id()};
   ViewPtr before = chain.first;
   for (const ViewStep& step : chain.steps) {
@@ -175,7 +175,7 @@ Fallible<void> Views::take_order(Bytes encoded) {
   const std::uint32_t era = order->view->number.era;
   if (!view() || view()->number.era < era) {
     is_write_urgent_ = true;
-    adopt_order(*order, true);
+    adopt_order(*order, /*is_current=*/true);
     return success();
   }
   if (view()->number.era > era || !(log_.order().empty() || equal(log_.order(), encoded))) {

@@ -38,7 +38,9 @@ bool ViewPoll::must_answer(const Member& member) const {
 
 // This is B. Liars could hide members from a new node, so it follows from the largest known size of the cluster.
 std::size_t ViewPoll::liars_assumed() const {
+  // The signer of an epoch may lie, so its census is capped at the largest possible cluster.
   const std::size_t census = std::min(s_.ring.newest()->announcement.announcement.census, Census::kMost);
+  // `basis` is the cluster size for which the death quorum is computed. It survives a restart.
   const std::size_t members = std::max({s_.live, s_.policy->basis(), census});
   if (voting() == Voting::everybody) return std::max(tolerated_liars(members, beta_ppm()), view_ ? view_->liars : 0);
   const auto is_counted = [](const Member* member) { return holds_vote(*member); };
@@ -162,7 +164,7 @@ std::optional<Instant> ViewPoll::advance(bool in_touch) {
     count_at_.reset();
     if (const auto found = find_witnessed_view(in_touch)) {
       for (const auto& [id, answer] : answers_) {
-        if (answer == *found) fetcher_.offer(id, {Parcel::Kind::view, found->number, 0, found->digest});
+        if (answer == *found) fetcher_.offer(id, {Parcel::Kind::view, found->number, /*round=*/0, found->digest});
       }
     }
   }

@@ -49,7 +49,7 @@ std::string agreed_views_line(const boost::json::value& section) {
 CheckResult check_views(const boost::json::value& section) {
   const auto views = api::from_json<api::AgreedViews>(section);
   if (!views.view || !views.in_touch || views.reason)
-    return {"views", false, views.reason.value_or("this node has no view")};
+    return {"views", /*is_well=*/false, views.reason.value_or("this node has no view")};
   const std::string summary = "view " + *views.view + ", led by " + views.leader.value_or("?") + "; " +
                               std::to_string(views.voters_reachable) + " of " + std::to_string(views.voters) +
                               (views.voters == 1 ? " voter" : " voters") + " reachable, " +
@@ -62,7 +62,7 @@ CheckResult check_views(const boost::json::value& section) {
   if (views.voters_reachable == views.quorum && views.voters > 1) {
     return CheckResult::warning("views", summary + "; one more failure stops them");
   }
-  return {"views", true, summary};
+  return {"views", /*is_well=*/true, summary};
 }
 
 Fallible<void> check_in_view(const Services& services) {
@@ -74,7 +74,7 @@ Fallible<void> check_in_view(const Services& services) {
 std::vector<Gauge> view_gauges(const Services& services) {
   const ViewStatus status = ReadViewStatus{}.read(services);
   const api::AgreedViews views = agreed_views_of(status);
-  const ViewNumber number = status.view ? status.view->number : ViewNumber{0, 0};
+  const ViewNumber number = status.view ? status.view->number : ViewNumber{/*era=*/0, /*count=*/0};
   const bool is_leader = status.is_confirmed && leader_of(*status.told)->id == status.self;
   return {{"agreed_views", "1 if the cluster agrees on views.", status.is_on ? 1U : 0U},
           {"agreed_view_era", "The era of this node's view; 0: it has none.", number.era},

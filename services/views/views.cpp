@@ -69,7 +69,8 @@ bool Views::is_on() const noexcept { return view() || pending_order_.view || has
 void Views::on_start() {
   is_started_ = true;
   // A bootstrap ended before its epoch was on disk, so no other node has seen this view.
-  if (view() && view()->number == ViewNumber{1, 1} && s_.ring.newest() == nullptr) log_ = ViewLog(s_.cluster);
+  if (view() && view()->number == ViewNumber{/*era=*/1, /*count=*/1} && s_.ring.newest() == nullptr)
+    log_ = ViewLog(s_.cluster);
   // After a succession, the file keeps the former term's views until the new term has one, so they are dropped here. A
   // valid order also shows that this term has views, because it may reach the disk before the feature does.
   if (s_.authorities.term().number > 1 && view()) {
@@ -82,7 +83,7 @@ void Views::on_start() {
   orphan_if_fork_lost();
   begin_voting();
   begin_confirmation();
-  report(nullptr);
+  report(/*before=*/nullptr);
 }
 
 void Views::drop_views() {
@@ -97,13 +98,13 @@ void Views::drop_views() {
 
 // A new authority ends all views and votes of the former one. Its succession may bring the first view of a new era.
 void Views::on_term(const Succession& succession) {
-  if (view()) votes_.file.write(encode_vote_file(s_.cluster, {}), true);
+  if (view()) votes_.file.write(encode_vote_file(s_.cluster, {}), /*before_sending=*/true);
   drop_views();
   has_news_ = true;
   const auto order = open_view_order(succession.first_view(), s_.authorities);
   if (!order) return;
   is_write_urgent_ = true;
-  if (is_started_) return adopt_order(*order, false);
+  if (is_started_) return adopt_order(*order, /*is_current=*/false);
   log_.begin(*order);
   file_.mark_changed();
 }
@@ -140,12 +141,12 @@ void Views::begin_first_era_if_founder() {
   const auto periods = std::chrono::ceil<std::chrono::milliseconds>(kLeasePeriods * s_.config.probe_interval);
   const auto lease =
       has_all(first.parameters.features, kProtocol3) ? std::clamp(periods, kLeaseDefault, kLeaseMax) : kLeaseDefault;
-  ViewPtr founded = first_view(1, first.parameters.beta_ppm, epoch->seed,
+  ViewPtr founded = first_view(/*era=*/1, first.parameters.beta_ppm, epoch->seed,
                                {ViewMember::of(s_.self->credential->whole())}, voting, lease);
   if (!founded) return;
   log_.begin(std::move(founded));
   is_write_urgent_ = true;
-  on_adopted(nullptr, true);
+  on_adopted(/*before=*/nullptr, /*is_current=*/true);
 }
 
 void Views::on_member(const Member& member) {
@@ -213,11 +214,11 @@ void Views::advance() {
     keep_earlier(due_, leave_.advance(situation()));
     advance_voter();
     advance_confirmation();
-    keep_earlier(due_, leave_.advance(situation()));
+    keep_earlier(due_, leave_.advance(situation()));  // again, because the voter may have adopted a view
     keep_earlier(due_, evidence_.repeat_checks());
     keep_earlier(due_, able_.advance());
   }
-  if (view() && file_.is_due()) file_.write(log_.encode(), std::exchange(is_write_urgent_, false));
+  if (view() && file_.is_due()) file_.write(log_.encode(), /*before_sending=*/std::exchange(is_write_urgent_, false));
   advance_readiness();
   if (!view() && is_on() && s_.joined) poll_.ask();
   // A sole voter that does not vote was restored from a backup: its votes are ahead of its view. The poll must then not
@@ -304,7 +305,7 @@ void Views::advance_voter() {
     keep_earlier(due_, planner_.advance());
     auto decided = voter_->advance(file_.is_on_disk(), !out_of_touch_since_);
     if (!decided) return keep_earlier(due_, voter_->next_deadline());
-    adopt_step(std::move(decided->step), std::move(decided->view), true);
+    adopt_step(std::move(decided->step), std::move(decided->view), /*is_current=*/true);
   }
 }
 
@@ -396,7 +397,7 @@ void Views::report(const ViewPtr& before) {
   event.id = leader.id;
   event.name = leader.name;
   event.reason = "view " + to_string(view()->number);
-  event.detail = NewView{view(), before, leader.id == s_.id()};
+  event.detail = NewView{view(), before, /*is_leader=*/leader.id == s_.id()};
   event.is_unconfirmed = !is_confirmed();
   if (is_confirmed()) reported_view_ = view();
   s_.out.push(std::move(event));

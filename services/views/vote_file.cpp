@@ -30,7 +30,7 @@ void write_vote(Writer& out, const std::optional<agreement::Vote>& vote) noexcep
 std::optional<agreement::Vote> read_vote(Reader& in, agreement::Phase phase) noexcept {
   const auto read = read_backed(in);
   if (!read) return std::nullopt;
-  return agreement::Vote{0, read->round, phase, value_or_nil(read->value)};
+  return agreement::Vote{/*voter=*/0, read->round, phase, value_or_nil(read->value)};
 }
 
 }  // namespace

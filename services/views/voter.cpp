@@ -136,7 +136,7 @@ bool ViewVoting::on_proposal(const Member& sender, const ViewMessage::Proposal& 
   const agreement::Intake intake = machine_.on_proposal({proposal.round, proposal.value, std::nullopt});
   if (intake == agreement::Intake::kContradiction) raise_alarm(sender, proposal.round);
   if (intake == agreement::Intake::kHeld) proposals_[proposal.round] = proposal.value;
-  const Parcel parcel{Parcel::Kind::change, view_->number.next(), 0, proposal.value};
+  const Parcel parcel{Parcel::Kind::change, view_->number.next(), /*round=*/0, proposal.value};
   if (!needs(parcel)) return true;
   if (!proposal.change.empty()) return take(parcel, proposal.change);
   parts_.fetcher.offer(sender.id(), parcel);
@@ -157,7 +157,7 @@ bool ViewVoting::on_vote(const Member& sender, const ViewMessage::Vote& message)
   if (intake == agreement::Intake::kContradiction) raise_alarm(sender, vote.round);
   if (intake == agreement::Intake::kHeld) signed_votes_[*index].push_back({vote, message.signature});
   // A voter that votes for a change has it, so a proposer cannot withhold it from some.
-  const Parcel parcel{Parcel::Kind::change, view_->number.next(), 0, message.value};
+  const Parcel parcel{Parcel::Kind::change, view_->number.next(), /*round=*/0, message.value};
   if (needs(parcel)) parts_.fetcher.offer(sender.id(), parcel);
   return true;
 }
@@ -282,7 +282,7 @@ void ViewVoting::forget_unneeded() {
 }
 
 void ViewVoting::write() {
-  VoteFile file{view_->number.next(), view_->digest, state(), {}, backing_};
+  VoteFile file{view_->number.next(), view_->digest, state(), /*proposed=*/{}, backing_};
   if (state().proposal) file.proposed = find({.kind = Parcel::Kind::change, .digest = state().proposal->value});
   parts_.file.write(encode_vote_file(parts_.node.cluster, file));
 }

@@ -14,6 +14,7 @@ HeadVerdict judge_with_pin(const SuccessionHead& head, Authorities held, const s
                            const SuccessionHead* followed, bool takes_named_root) {
   if (!pin || head.newest() == held.term()) return judge_succession(head, held, takes_named_root);
   const bool is_term_signed = followed != nullptr && has_signed_in(*followed, *pin);
+  // Forget the held term, and judge as a node that knows only the founding key.
   if (followed != nullptr && !is_term_signed) held = Authorities(held.root(), held.cluster());
   held.pin_root(is_term_signed ? std::nullopt : pin);
   const HeadVerdict verdict = judge_succession(head, held, takes_named_root);

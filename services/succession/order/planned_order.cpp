@@ -22,6 +22,7 @@ std::set<NodeId> candidate_ids(const AgreedView& view) {
 // True if the member was renewed after the proposal, with other rights or another key. The listed serial is above all
 // that were issued before the proposal, so a lower one means that there was no such renewal.
 bool has_changed_since(const Credential& listed, const Credential& held) {
+  // Under a shared secret a member signs its own credential, so its serial shows no renewal by the authority.
   if (held.serial < listed.serial || held.has_role(kSharedSecretRole)) return false;
   return !std::ranges::is_permutation(held.roles, listed.roles) || held.zone != listed.zone ||
          held.identity != listed.identity;
@@ -45,11 +46,13 @@ ViewPtr continued_view(const AgreedView& held, std::uint32_t era,
       view.retained.push_back({entry->id, entry->identity});
     }
   }
-  // As in apply_change, each candidate that is gone for good lowers the number of liars by one.
+  // As in any change of a view, each candidate (a member that may vote, or a retained voter) that is gone for good
+  // lowers the number of liars by one. Named voters derive it from their count alone. It stays below a third of the
+  // candidates.
   const std::size_t candidates = view.candidates(), gone = held.candidates() - std::min(held.candidates(), candidates);
   const std::size_t kept = held.voting == Voting::named ? 0 : held.liars - std::min(held.liars, gone);
   view.liars = std::max<std::size_t>(tolerated_liars(candidates, held.beta_ppm), std::min(kept, (candidates - 1) / 3));
-  return seal_view(std::move(view));
+  return seal_view(std::move(view));  // derives the digest and the voters
 }
 
 std::vector<NodeId> voters_missing_for_quorum(const AgreedView& view, const std::set<NodeId>& running) {
@@ -63,6 +66,7 @@ std::vector<NodeId> voters_missing_for_quorum(const AgreedView& view, const std:
 
 OrderConflicts find_conflicts(const Succession& order, const KnownCluster& known, WallTime now) {
   // An order for a feature may have been signed before the proposal and published after it, so its time says nothing.
+  // kVoters describes only the bootstrap's views, so an order may drop it.
   OrderConflicts out{.lost_features = known.features & kSupportedFeatures & ~kVoters & ~order.term().features};
   for (const Succession::Listed& member : order.members()) {
     const Credential listed = decode_credential(content_of(member.record)).value();

@@ -88,6 +88,7 @@ bool Succession::check_members() const {
   const Authorities authorities = head_.authorities();
   if (!first_view_.empty()) {
     const auto order = open_view_order(first_view_, authorities);
+    // `open_view_order` has verified the signature. The view may name only members that stay.
     const auto is_listed = [this](const ViewMember& member) { return find(member.id, member.identity) != nullptr; };
     if (!order || !std::ranges::all_of(order->view->members, is_listed)) return false;
   }

@@ -15,6 +15,8 @@ static_assert(kSuccessionOrderMax <= kSignedContentMax);
 // The byte `defense` is 0 for off, 1 for on, and this value if the defense also assumes an on-path attacker.
 constexpr std::uint8_t kOnPathDefenseByte = 2;
 
+// These are the cipher suite, the settings of the death quorum, the least time between two epochs, and the lowest value
+// that this time may be set to.
 void write_parameters(Writer& out, const ClusterParameters& parameters) noexcept {
   out.u8(static_cast<std::uint8_t>(parameters.suite));
   out.u8(parameters.path_attacker ? kOnPathDefenseByte : static_cast<std::uint8_t>(parameters.defense));
@@ -43,7 +45,8 @@ std::optional<ClusterParameters> read_parameters(Reader& in) {
 
 std::optional<SuccessionOrder> read_order(Reader& in, const Root& signers) {
   auto term = read_term(in);
-  if (!term || !has_all(term->features, initial_features(3))) return std::nullopt;
+  // Every later term has at least the features of protocol 3.
+  if (!term || !has_all(term->features, initial_features(/*protocol=*/3))) return std::nullopt;
   SuccessionOrder order{.term = std::move(*term), .previous = in.array<32>()};
   const std::uint8_t planned = in.u8();
   const std::int64_t at = in.i64();
@@ -118,7 +121,7 @@ ByteVector SuccessionHead::term_record() const { return join_record(encode_term(
 
 Authorities SuccessionHead::authorities() const {
   Authorities out(first.authority, cluster());
-  out.carry(term_record());
+  out.carry(term_record());  // enters the newest term, on the strength of that record's own signature
   return out;
 }
 

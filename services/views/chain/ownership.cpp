@@ -30,7 +30,7 @@ std::vector<const ViewMember*> owners_of(const AgreedView& view, Bytes key, std:
   std::vector<Bid> bids;
   bids.reserve(view.members.size());
   for (const ViewMember& member : view.members) {
-    if (among.matches(member)) bids.push_back({0, siphash(hash_key, member.id), &member});
+    if (among.matches(member)) bids.push_back({/*place_in_zone=*/0, siphash(hash_key, member.id), &member});
   }
   // The first sort is by score alone, because all places are still 0. That gives each member its place in its zone. The
   // second sort then puts the best member of every zone first, then the second best of every zone, and so on.

@@ -94,7 +94,7 @@ ViewPtr seal_view(AgreedView view) {
 ViewPtr first_view(std::uint32_t era, std::uint32_t beta_ppm, const Digest& seed, std::vector<ViewMember> members,
                    Voting voting, std::chrono::milliseconds lease) {
   if (members.empty()) return nullptr;
-  AgreedView view{.number = {era, 1},
+  AgreedView view{.number = {era, /*count=*/1},
                   .seed = seed,
                   .beta_ppm = beta_ppm,
                   .members = std::move(members),

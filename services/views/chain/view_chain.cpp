@@ -106,6 +106,7 @@ std::optional<ViewChain> decode_view_chain(Bytes encoded) {
 }
 
 Fallible<CheckedChain> check_view_chain(const ViewChain& chain, const PublicKey& authority) {
+  // Starting from the trusted key, the endorsements give the term and the standby authorities.
   BOOST_OUTCOME_TRY(const Authorities authorities, trust_evidence_chain(authority, chain.cluster, chain.endorsements));
   const std::uint32_t term = authorities.term().number;
   // A thief of an earlier authority's key may have ordered views, which honest members then signed. So signatures of
@@ -117,7 +118,7 @@ Fallible<CheckedChain> check_view_chain(const ViewChain& chain, const PublicKey&
     return fail("this authority has not signed view " + to_string(chain.first->number) + "; " +
                 wrong_authority_advice(term));
   }
-  CheckedChain checked{.views = {entry_of(*chain.first, 0, 0)},
+  CheckedChain checked{.views = {entry_of(*chain.first, /*signers=*/0, /*voters=*/0)},
                        .last = chain.first,
                        .term = term,
                        .is_ordered = chain.order.has_value()};

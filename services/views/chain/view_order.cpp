@@ -30,6 +30,7 @@ std::optional<ViewOrder> read_view_order(Bytes encoded, const Authorities* autho
 
 bool is_era_of_term(std::uint32_t era, const Authorities& authorities) noexcept {
   const Term& term = authorities.term();
+  // Neither the term nor this node's setting names a root.
   if (term.root.empty() && !authorities.pinned_root()) return true;
   return era >= first_era_of(term.number) && era < first_era_of(term.number + 1);
 }
@@ -54,7 +55,7 @@ std::optional<ViewOrder> open_view_order(Bytes encoded, const Authorities& autho
   return read_view_order(encoded, &authorities);
 }
 
-std::optional<ViewOrder> decode_view_order(Bytes encoded) { return read_view_order(encoded, nullptr); }
+std::optional<ViewOrder> decode_view_order(Bytes encoded) { return read_view_order(encoded, /*authorities=*/nullptr); }
 
 bool is_ordered_view(const AgreedView& view, const Signature& signature, const Authorities& authorities) noexcept {
   return begins_ordered_era(view) && is_era_of_term(view.number.era, authorities) &&

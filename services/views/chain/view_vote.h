@@ -26,7 +26,7 @@ struct ViewStatement {
   std::uint32_t valid_round = kNoRound;  // of a proposal: an earlier round in which a quorum prevoted the value
 
   static ViewStatement confirming(const AgreedView& view) noexcept {
-    return {Kind::confirmation, view.number, 0, view.digest};
+    return {Kind::confirmation, view.number, /*round=*/0, view.digest};
   }
   Signature sign(const SigningKey& key, const ClusterId& cluster) const noexcept;
   bool is_signed_by(const PublicKey& key, const ClusterId& cluster, const Signature& signature) const noexcept;

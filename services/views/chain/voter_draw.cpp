@@ -43,6 +43,8 @@ void draw_voters(AgreedView& view) {
 
   VoterCount count{candidates.size(), view.liars};
   if (candidates.size() > kDrawnVotersMin) {
+    // The smallest sample of c voters with c >= 3f + 1, where f is the number of liars that such a sample must
+    // tolerate.
     count = smallest_voter_count(candidates.size(), view.liars, kDrawnVotersMin);
     assign_turns(candidates, view.seed);
     std::ranges::sort(candidates, {}, [](const Candidate& c) { return std::tie(c.turn, c.lot, c.voter.id); });
