@@ -115,7 +115,8 @@ bool Access::review(Delivery& event) const { return judge_senders(event) && !rul
 bool Access::admits(const Delivery& event) {
   const auto rule = rules_.refusing(event);
   if (!rule) return true;
-  note_refusal(event.id, event.name, {allow_kind_of(event), event.topic, false}, *rule, event.origin_pool);
+  note_refusal(event.id, event.name, {allow_kind_of(event), event.topic, /*is_prefix=*/false}, *rule,
+               event.origin_pool);
   return false;
 }
 
@@ -145,12 +146,14 @@ void Access::on_credential(Member& member, bool /*is_restored*/) {
   note_change();
 }
 
+// During a change of term, keep_credentials has already kept the credential, with the authority that signed it.
 void Access::on_erase(const Member& member) {
   if (!is_changing_term_) rights.keep_former(member.credential);
 }
 
 void Access::on_effect(const Effect& effect) {
   if (std::holds_alternative<MemberEvicted>(effect) || std::holds_alternative<RevocationHeld>(effect)) note_change();
+  // Any effect is an occasion to notice that this node's own credential was renewed.
   if (!own_credential_ || own_credential_->credential.serial == s_.self->credential->credential.serial) return;
   rights.keep_former(std::exchange(own_credential_, s_.self->credential), &*s_.self->credential);
   note_change();

@@ -208,7 +208,7 @@ AllowRules::Reach AllowRules::reach(const AllowTarget& wanted, const Principal& 
       earlier.push_back(&target);
     }
   }
-  return {1, std::nullopt};
+  return {/*signers=*/1, /*rule=*/std::nullopt};
 }
 
 std::vector<std::string> AllowRules::hidden() const {

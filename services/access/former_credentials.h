@@ -16,7 +16,7 @@ namespace quorumor {
 
 class FormerCredentials {
  public:
-  static constexpr std::size_t kCredentialsMax = kLinksMax;
+  static constexpr std::size_t kCredentialsMax = kLinksMax;  // as many as a node can have peer links
   static constexpr std::size_t kOfMemberMax = 8;
 
   struct Entry {

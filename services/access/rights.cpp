@@ -55,6 +55,7 @@ bool Rights::judge(const SignedUnder& under, Principal& rights) const {
     if (has_other_key && check_validity(newer, s_.wall_now()) != Validity::not_yet) stands = false;
   });
   const Member* const member = s_.table.find(under.id);
+  // The signer loses its name if another member now holds that name.
   if (member != nullptr ? member->superseded : s_.table.find_name(rights.name) != nullptr) rights.name.clear();
   return stands;
 }
@@ -79,6 +80,7 @@ bool Rights::carry_into_term(SignedUnder& under, Principal& rights) const {
 bool Rights::has_verdict(const SignedUnder& under) const {
   if (s_.verdicts.is_evicted(under.id, under.key.value_or(PublicKey{}), under.serial)) return true;
   if (!under.admitted) return false;
+  // `is_void` looks for a closure of the admission, and needs no other field.
   Credential invited;
   invited.admitted = under.admitted;
   return s_.verdicts.is_void(invited);

@@ -72,7 +72,7 @@ class Rights {
 
   // These are set before the first input.
   const HeldRenewals* renewals = nullptr;
-  const std::shared_ptr<const Succession>* present_order = nullptr;  // Terms::present
+  const std::shared_ptr<const Succession>* present_order = nullptr;  // the root's latest order, if there is one
   const ForeignOrders* foreign = nullptr;                            // null without the federation service
 
  private:

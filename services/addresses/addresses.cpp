@@ -112,7 +112,7 @@ void Addresses::try_addresses(Member& member, const Endpoints& addresses) {
   for (const Endpoint& address : addresses) {
     s_.services.probes().ping(member, Sender::bare(address));
     const bool has_dialled =
-        dials && dials_.take(s_.now, kAddressDials) && s_.services.probes().dial(address, 4 * timeout);
+        dials && dials_.take(s_.now, kAddressDials) && s_.services.probes().dial(address, /*deadline=*/4 * timeout);
     if (address == known.at && (has_dialled || (!dials && is_plainly_reached(s_, member)))) known.rechecked_at = s_.now;
   }
   known.due = s_.now + Backoff::after(known.tries).pause(Backoff::doubling(timeout, kAddressTriesMax - 1));

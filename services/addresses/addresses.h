@@ -40,6 +40,7 @@ class Addresses final : public Service {
   using Stored = std::vector<std::pair<NodeId, Endpoint>>;
   static constexpr Duration kFresh = 2min;
   static constexpr std::size_t kStoredMax = 65'536;
+  // The sum follows the layout above. An endpoint takes at most 19 bytes.
   static constexpr std::size_t kBytesMax = kContainerOverhead + 32 + 4 + kStoredMax * (16 + 19);
   static const ServiceDeclaration kDeclaration;
 

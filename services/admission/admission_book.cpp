@@ -13,6 +13,7 @@ ByteArray<16> name_digest(std::string_view name) noexcept {
   return Reader(hash("quorumor admitted name", {as_bytes(name)})).array<16>();
 }
 
+// Accepts times up to the year 2200, the bound that endorsements have too.
 bool read_book_time(Reader& r, WallTime& out) noexcept {
   const std::int64_t seconds = r.i64();
   if (r.failed() || seconds < 0 || seconds > unix_seconds(kEndorsementTimeMax)) return false;

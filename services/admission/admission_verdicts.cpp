@@ -70,6 +70,7 @@ std::optional<Result<RumorKey, VerdictError>> AdmissionVerdicts::key_of_order(By
   const auto decoded = decode_closure(content_of(record));
   if (!decoded) return std::nullopt;
   if (admits_protocol_1(s_)) return VerdictError::needs_protocol_2;
+  // A node does not publish the closure that evicts it.
   if (decoded.value().voids(s_.self->credential->whole().admitted.value_or(Admitted{}))) return VerdictError::own;
   return closure_key({kClosureRumor, record, {}});
 }
@@ -99,6 +100,8 @@ bool AdmissionVerdicts::cluster_lacks(Features feature) const noexcept {
   return !revocations_.is_restoring() && (feature == kProtocol2 ? admits_protocol_1(s_) : lacks_protocol_3(s_));
 }
 
+// Here and below, a `judge` function says whether the record is new and has room. `admit` then verifies it with the
+// given function, or otherwise as an order of the authority.
 IntakeResult AdmissionVerdicts::take_closure(const Rumor& rumor) {
   const auto decoded = decode_closure(rumor.content());
   if (!decoded || cluster_lacks(kProtocol2)) return IntakeResult::refused;
@@ -110,7 +113,7 @@ IntakeResult AdmissionVerdicts::take_closure(const Rumor& rumor) {
   for (Member* const member : s_.table.all()) {
     if (!member->credential->credential.is_invited) continue;
     revocations_.bind(*member);
-    revocations_.apply(*member);
+    revocations_.apply(*member);  // evicts the member if `bind` has found a verdict against it
   }
   return IntakeResult::accepted;
 }

@@ -35,8 +35,11 @@ class AdmissionVerdicts final : public Service, private FurtherVerdicts {
   using Needs = quorumor::Needs<ReadsClock, ReadsAuthorities, ReadsSelf, ReadsRing, UsesTable, UsesVerdicts, UsesQueue,
                                 UsesCounters, ReadsJoined, UsesOutputs>;
 
+  // For a closure that an operator publishes: its key in the gossip queue, or why this node cannot publish it. Empty
+  // for any other record.
   std::optional<Result<RumorKey, VerdictError>> key_of_order(Bytes record) const override;
   void bind(Member& member) override;
+  // The result for a proof that must not evict anybody. Empty for any other proof.
   std::optional<IntakeResult> screen(const Proof& proof) const override;
 
   IntakeResult take_closure(const Rumor& rumor);

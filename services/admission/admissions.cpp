@@ -95,7 +95,7 @@ void Admissions::notify_if_refused(const Application& application, Outcome outco
   const std::string reason(refusal_reason(application, outcome));
   if (reason.empty()) return;
   const std::string invitation = invitation_text(application.grant.invitation);
-  refusals_.collect(s_.now);
+  refusals_.collect(s_.now);  // forgets the limits whose minute is over
   if (!refusals_.admit(outcome == Outcome::not_signed ? reason : invitation + reason, s_.now)) return;
   notify(kAdmissionRefusedNotice, application.name,
          "did not admit " + application.name + " with the invitation " + invitation + ": " + reason);
@@ -140,7 +140,7 @@ std::optional<Decision> Admissions::serve(Connection& connection, const Applicat
     return Decision{Outcome::no_keymaster, digest};
   }
   Waiting& waiting = waiting_[connection.id];
-  waiting = {&connection, to_vector(record), digest, application.grant, keymaster->id(), {}, 0};
+  waiting = {&connection, to_vector(record), digest, application.grant, keymaster->id(), /*resend_at=*/{}, /*sends=*/0};
   forward(waiting);
   return std::nullopt;
 }
@@ -243,6 +243,7 @@ Account Admissions::account() const {
     if (listed.insert(credential.id).second) out.push_back({mark, std::move(admission->record)});
   };
   for (const Member* const member : s_.table.all()) {
+    // A member that this node has not probed yet counts as answering.
     const bool answers = member->is_live() && may_answer(*member);
     const ByteVector record = to_vector(member->credential->record);
     add(answers ? Mark::answers : Mark::member, record);

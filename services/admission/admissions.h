@@ -46,7 +46,8 @@ class Admissions final : public Service, private ConnectionUser {
   // Once a grant is used up, a node whose answer was lost may still need its keymaster.
   static constexpr Rate kUsedUpGrantRate{2, 1s, 16};
   static constexpr Rate kForwarderRate{100, 1s, 300};  // applications that one member forwards to this node
-  static constexpr RateLimiter::Rule kRefusalNotices{5, 1min, 16, true};  // for each invitation and outcome
+  // Five notices a minute for each invitation and outcome. Pairs beyond `keys_max` share the last limit.
+  static constexpr RateLimiter::Rule kRefusalNotices{5, 1min, /*keys_max=*/16, /*shares_last=*/true};
   static constexpr std::size_t kTrackedGrantsMax = 256;
   static constexpr Duration kResendAfter = 500ms;
   static constexpr unsigned kSendsMax = 6;  // of one application to its keymaster

@@ -94,7 +94,7 @@ Decision Admitter::decide(const Application& application, Bytes record) {
     file_.mark_changed();
     ++admitted_;
   }
-  if (!file_.is_on_disk()) file_.write(book_.encode(s_.cluster), true);
+  if (!file_.is_on_disk()) file_.write(book_.encode(s_.cluster), /*before_sending=*/true);
   // An application that is sent again is signed with its stored number and time, so it gets the same credential.
   ByteVector credential = sign_admission(s_.identity, s_.cluster, record, entry->number, entry->at);
   if (is_new) {

@@ -32,7 +32,7 @@ ByteVector Applicant::on_connected(const ByteArray<32>& exporter) {
   }
   message.rumors.push_back({kApplicationRecord, application, {}});
   ByteVector out;
-  append_first_frame(message, token_.cluster(), false, exporter, out);
+  append_first_frame(message, token_.cluster(), /*from_server=*/false, exporter, out);
   return out;
 }
 
@@ -42,8 +42,8 @@ void Applicant::on_data(Bytes data) {
   is_answered_ = next.status != StreamReader::Status::need_more;
   if (next.status == StreamReader::Status::refusal) refusal_ = next.refusal;
   if (next.status != StreamReader::Status::frame) return;
-  std::vector<std::uint64_t> storage;
-  const auto plain = open_first_frame(next.frame, token_.cluster(), true, exporter_, storage);
+  std::vector<std::uint64_t> storage;  // aligned memory that `plain` points into
+  const auto plain = open_first_frame(next.frame, token_.cluster(), /*from_server=*/true, exporter_, storage);
   StreamMessage message;
   if (!plain || !decode_stream_message(*plain, message) || message.rumors.size() != 1) return;
   const auto decision = decode_decision(message.rumors.front().record);

@@ -47,7 +47,8 @@ CheckResult check_invitations(const boost::json::value& value) {
             (one.expiring ? "is near or past its expiry at " : "expires at ") + one.expires;
   }
   if (section.count > shown) said += "; and " + std::to_string(section.count - shown) + " more";
-  if (shown == 0 || !(section.known[0].nearly_used_up || section.known[0].expiring)) return {"invitations", true, said};
+  if (shown == 0 || !(section.known[0].nearly_used_up || section.known[0].expiring))
+    return {"invitations", /*is_well=*/true, said};
   const ShownInvitation& first = section.known[0];
   const std::string zone = first.zone.empty() ? "" : " --zone " + first.zone;
   return CheckResult::warning(

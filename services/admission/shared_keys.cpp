@@ -35,7 +35,7 @@ std::vector<ProvenHolder> proven_key_holders(const Needs<ReadsTable, ReadsFloors
     const Bytes record = node.floors.credential_of(floor.id);
     if (!node.verdicts.is_evicted(floor.id, floor.at.serial) || !is_signed_record(record)) continue;
     if (const auto credential = decode_credential(content_of(record)))
-      out.push_back({HeldCredential(credential.value(), to_vector(record)), true});
+      out.push_back({HeldCredential(credential.value(), to_vector(record)), /*is_evicted=*/true});
   }
   std::ranges::sort(out, {}, [](const ProvenHolder& holder) {
     const HeldCredential::Parsed& held = holder.held->credential;
@@ -85,7 +85,7 @@ CheckResult check_shared_keys(const boost::json::value& value) {
       " have the same private key; run `quorumor evict ID --reason copied --authority DIR --dir NODEDIR` for each of " +
       ids + ", and admit those machines again with empty directories";
   if (section.count > 1) text += "; " + std::to_string(section.count) + " keys are shared in all";
-  return {"identities", false, text};
+  return {"identities", /*is_well=*/false, text};
 }
 
 std::string shared_keys_line(const boost::json::value& section) { return check_shared_keys(section).text; }

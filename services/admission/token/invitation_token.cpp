@@ -45,6 +45,7 @@ std::optional<InvitationToken> decode_invitation(Bytes bytes) {
   Authorities authorities(out.authority, out.cluster());
   const std::size_t endorsements = r.u8();
   for (std::size_t i = 0; i < endorsements; ++i) {
+    // `carry` adds one record to the chain of authorities. An invalid or repeated record is not `news`.
     if (authorities.carry(r.bytes16()) != Authorities::Fit::news) return std::nullopt;
   }
   out.endorsements = authorities.chain();
