@@ -101,6 +101,7 @@ void Neighbours::refresh() {
     const Neighbour* const link = find(member.id());
     return may_choose(member) && (link == nullptr || (!is_chosen(*link) && link->knocks == 0));
   };
+  // `draw_spread` spreads the choice over groups of members that may fail together.
   if (drawn < kDrawn) {
     for (Member* const member : s_.sampler.draw_spread(s_.table.all(), kDrawn - drawn, fits)) {
       choose(*member).is_drawn = true;

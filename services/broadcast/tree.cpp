@@ -92,6 +92,7 @@ void Tree::on_round_trip(const Member& member, Duration round_trip) {
 // How long the tree may take to bring a rumor that a neighbour already has.
 Duration Tree::graft_timeout() const noexcept { return std::max(s_.config.gossip_interval / 2, 3 * round_trip_); }
 
+// The crossing time is the round trip to a far member, and zero for a near one.
 Duration Tree::graft_timeout(const Member& member) const {
   return std::max(graft_timeout(), 3 * zones_.crossing_time(member));
 }
@@ -102,6 +103,7 @@ Duration Tree::graft_timeout(const Member& member) const {
 // kPingsPerId pings to other zones.
 Duration Tree::ping_id_period(const Member& to) const {
   if (zones_.is_near(to)) return kPingIdAgeMax;
+  // A member probes its own zone for kHomeProbes periods, and then another zone for kVisitLeast periods.
   constexpr std::int64_t kPeriods{kPingsPerId * (Zones::kHomeProbes + Zones::kVisitLeast) / Zones::kVisitLeast};
   return s_.config.probe_interval * kPeriods / static_cast<std::int64_t>(zones_.size(zones_.own()));
 }
@@ -139,7 +141,7 @@ void Tree::on_frame(Member& sender, const std::optional<Endpoint>& /*from*/, con
 
 // Pushes and knocks from another zone make no link.
 Neighbour* Tree::link_of(Member& sender) {
-  return zones_.is_near(sender) ? neighbours_.accept(sender, true) : neighbours_.find(sender.id());
+  return zones_.is_near(sender) ? neighbours_.accept(sender, /*is_eager=*/true) : neighbours_.find(sender.id());
 }
 
 MessageResult Tree::on_message(Member& sender, const Endpoint& from, const Message& message) {
@@ -191,7 +193,7 @@ void Tree::on_push(Member& sender, const Message& message) {
 
 void Tree::on_ids(Member& sender, const TreeMessage& message) {
   if (message.ids.empty() || s_.without.lazy_repair) return;
-  Neighbour* const link = neighbours_.accept(sender, false);
+  Neighbour* const link = neighbours_.accept(sender, /*is_eager=*/false);
   TreeMessage missing{TreeMessage::Kind::graft};
   for (const RumorId id : message.ids) {
     if (RecentRumors::Entry* const entry = recent_.find(id)) {
@@ -212,7 +214,7 @@ void Tree::on_ids(Member& sender, const TreeMessage& message) {
 }
 
 void Tree::on_graft(Member& sender, const TreeMessage& message) {
-  Neighbour* const link = neighbours_.accept(sender, true);
+  Neighbour* const link = neighbours_.accept(sender, /*is_eager=*/true);
   if (link == nullptr) return;
   link->is_eager = true;
   for (const RumorId id : message.ids) {
@@ -305,7 +307,7 @@ std::size_t Tree::reserve_datagram(Neighbour& link) {
   link.knocks = 0;
   const Rate pace = link_pace(s_.quotas.crowd());
   const bool may_send = s_.out.room() && sender_.pacer().allows(*link.member, kTreeMessage, SendPriority::low);
-  if (may_send && link.pace.take(s_.now, pace)) return sender_.most_to(*link.member, *path, false);
+  if (may_send && link.pace.take(s_.now, pace)) return sender_.most_to(*link.member, *path, /*introduces=*/false);
   keep_earlier(push_at_, s_.now + pace.time_of(1));
   return 0;
 }
@@ -351,6 +353,7 @@ void Tree::push(Neighbour& link, FunctionRef<bool()> has_more) {
     if (room == 0) break;
     Message& frame = sender_.blank(kTreeMessage);
     frame.payload = kPush;
+    // This is the size of the sealed datagram without any rumor.
     std::size_t size = limits::kShortOverhead + message_size(frame) + kRumorListOverhead;
     while (const RecentRumors::Entry* const entry = next()) {
       size += rumor_size(entry->rumor());
@@ -423,6 +426,7 @@ void Tree::on_call_end() {
 
 std::optional<Instant> Tree::next_deadline() const {
   std::optional<Instant> earliest;
+  // The timer is one interval late, so that another call usually sends the ids first (see on_call_end).
   if (announce_at_) earliest = *announce_at_ + s_.config.gossip_interval;
   // Without duplicates, the decision can wait: each duplicate comes in a call of its own.
   if (has_duplicates_) keep_earlier(earliest, prune_choice_.next_deadline());

@@ -79,7 +79,7 @@ void ClockWatch::on_answer(const Member& sender, WallTime asked_at, WallTime sta
   if (ask_back_ == sender.id()) ask_back_.reset();
   if (stated < asked_at - kSkewMax || stated > now + kSkewMax) return on_skewed(sender, stated);
   drop_reading(sender);
-  add_vote(sender, true);
+  add_vote(sender, /*agrees=*/true);
 }
 
 void ClockWatch::add_vote(const Member& member, bool agrees) {
@@ -97,7 +97,7 @@ bool ClockWatch::is_with_majority() const {
 void ClockWatch::on_skewed(const Member& member, WallTime stated) {
   const bool is_news = std::ranges::count(readings_, member.id(), &ClockReading::member) == 0;
   drop_reading(member);
-  add_vote(member, false);
+  add_vote(member, /*agrees=*/false);
   if (readings_.size() == kSkewedMax) readings_.erase(readings_.begin());
   readings_.push_back({member.id(), stated, s_.now});
   if (is_news && notice_limiter_.take(s_.now, kNoticeRate))

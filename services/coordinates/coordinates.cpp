@@ -193,7 +193,7 @@ void Coordinates::on_report(const Member& sender, const CoordinateNote::Report& 
     // Both reports are newer than the held position. The median of the three outvotes one liar.
     const Position median =
         median_position(known.position.position(), first->content.position.position(), report.position.position());
-    remember(*subject, {PackedPosition::pack(median, 0), stated_in});
+    remember(*subject, {PackedPosition::pack(median, /*grade=*/0), stated_in});
   }
   inquiry_.reset();
 }

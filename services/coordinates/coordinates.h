@@ -38,7 +38,7 @@ class Coordinates final : public Service {
  public:
   static const ServiceDeclaration kDeclaration;
   static constexpr ConfigKey kEnabled{
-      "coordinates", 1, 0, 1,
+      "coordinates", /*initial=*/1, /*from=*/0, /*to=*/1,
       "Whether this node exchanges network coordinates, which let `rtt` and `members --near` estimate the round trip "
       "between any two members. They add at most 40 bytes to a probe period and affect nothing else."};
 

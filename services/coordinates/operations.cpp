@@ -48,13 +48,13 @@ std::optional<RoundTripFigure> RoundTripBetween::read(const Services& services) 
   const Member* const one = coordinates.members().find(a);
   const Member* const other = coordinates.members().find(b);
   if (is_gone_or_unknown(one) || is_gone_or_unknown(other)) return std::nullopt;
-  if (one == other) return RoundTripFigure{{}, true};
+  if (one == other) return RoundTripFigure{{}, /*is_measured=*/true};
   if (coordinates.is_self(*one) || coordinates.is_self(*other)) {
     const RoundTrips& trips = services.probes().round_trips(coordinates.is_self(*one) ? *other : *one);
-    if (trips.samples() > 0) return RoundTripFigure{trips.mean(), true};
+    if (trips.samples() > 0) return RoundTripFigure{trips.mean(), /*is_measured=*/true};
   }
   const auto estimate = coordinates.estimate(*one, *other);
-  return estimate ? std::optional(RoundTripFigure{*estimate, false}) : std::nullopt;
+  return estimate ? std::optional(RoundTripFigure{*estimate, /*is_measured=*/false}) : std::nullopt;
 }
 
 std::vector<Distance> DistancesFrom::read(const Services& services) const {
@@ -77,6 +77,7 @@ Fallible<void> GetRoundTrip::validate() {
   return read_member_name("member", *member);
 }
 
+// For `find_member`, an empty name means this node.
 Fallible<RouteAnswer> GetRoundTrip::serve(const RouteContext& context) const {
   BOOST_OUTCOME_TRY(const RouteContext::Named start, context.find_member(from.value_or("")));
   BOOST_OUTCOME_TRY(const RouteContext::Named end, context.find_member(member.value_or("")));

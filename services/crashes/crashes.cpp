@@ -128,6 +128,7 @@ void Crashes::ping_after_sync(const StreamEnded& ended) {
 
 void Crashes::on_effect(const Effect& effect) {
   if (const auto* const result = std::get_if<ProbeResult>(&effect)) return on_probed(*result);
+  // When this node renews its session key, the idle connection gets new TLS keys too.
   if (std::holds_alternative<SessionKeySwitched>(effect)) return idle_connections_.reopen();
   if (const auto* const changed = std::get_if<BodyChanged>(&effect)) {
     if (const Member* const member = s_.table.find(changed->member)) idle_connections_.on_member(*member);
@@ -343,6 +344,7 @@ void Crashes::on_probed(const ProbeResult& result) {
   const Inquiry* const inquiry = result.kind == ProbeKind::crash ? inquiry_about(result.target) : nullptr;
   if (inquiry == nullptr || !inquiry->refused_at) return;
   Member* const member = subject_of(*inquiry);
+  // A result that is not `over` is preliminary, and proves nothing.
   if (member == nullptr || !result.over) return end_inquiry(result.target);
   const Duration heard_after = s_.contacts[*member].last_heard - *inquiry->refused_at;
   // A frame in the second half of the probe is too late to be a delayed one, so it counts as an answer.

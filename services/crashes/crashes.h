@@ -36,7 +36,7 @@
 namespace quorumor {
 
 inline constexpr ConfigKey kCrashSettings[] = {
-    {"early_failure", 1, 0, 1,
+    {"early_failure", /*initial=*/1, /*from=*/0, /*to=*/1,
      "Whether this node marks a member as failed within a second when the member's machine refuses connections and "
      "datagrams, because its process has ended. Set it to false on all nodes if a quick restart after a crash must "
      "not run the member-failed and member-join handlers."}};

@@ -93,7 +93,8 @@ void IdleConnections::back_off() {
 // --- connecting ---
 
 void IdleConnections::dial(const Member& member, const Endpoint& at, Role role) {
-  Connection* const connection = connections_ != nullptr ? connections_->dial(at, *this, false) : nullptr;
+  Connection* const connection =
+      connections_ != nullptr ? connections_->dial(at, *this, /*may_tunnel=*/false) : nullptr;
   if (connection != nullptr) entries_.push_back({connection, role, member.id(), member.core->core.at.generation});
 }
 
@@ -101,7 +102,7 @@ void IdleConnections::dial(const Member& member, const Endpoint& at, Role role) 
 void IdleConnections::reopen() {
   const auto found = std::ranges::find(entries_, Role::dialled, &Entry::role);
   if (found == entries_.end() || !found->connection->is_open()) return;
-  Connection* const next = connections_->dial(found->connection->endpoint, *this, false);
+  Connection* const next = connections_->dial(found->connection->endpoint, *this, /*may_tunnel=*/false);
   if (next == nullptr) return;
   const Entry successor{next, Role::dialled, found->peer, found->generation};
   found->role = Role::replaced;
@@ -116,7 +117,8 @@ void IdleConnections::test_dial(const Member& member, const Endpoint& at) {
 // The handshake's usual deadline stays in force until on_open lifts it.
 void IdleConnections::send_hello(Connection& connection) {
   Hello hello;
-  hello.watch = true;
+  hello.watch = true;  // marks an idle connection
+  // These exempt the connection from the limits on the lifetime and the number of streams.
   connection.is_lasting = connection.is_idle = true;
   connections_->append_hello(connection, hello);
   connections_->send(connection);
