@@ -24,7 +24,9 @@ constexpr std::uint32_t at_event_rate(std::uint32_t figure, const Crowd& c) {
 // The factor by which backlogs and the shares of the store grow at a high event rate.
 constexpr std::uint32_t backlog_scale(const Crowd& c) { return std::max(c.event_rate / 250, 1U); }
 // The number of equal shares of the cluster's event rate: one for each live member, but from 5 to 500.
-constexpr std::int64_t event_shares(const Crowd& c) { return std::max<std::int64_t>(c.over(1, 500), 5); }
+constexpr std::int64_t event_shares(const Crowd& c) {
+  return std::max<std::int64_t>(c.over(/*each=*/1, /*most=*/500), 5);
+}
 
 constexpr Rate events(const Crowd& c) {
   return {at_event_rate(50, c), Duration{1s} * event_shares(c), at_event_rate(100, c)};
@@ -34,7 +36,7 @@ constexpr Rate own_events(const Crowd& c) {
 }
 constexpr Rate answers(const Crowd& c) { return {at_event_rate(32, c), 1s, at_event_rate(200, c)}; }
 // The rate of `events`, with a burst of what that rate allows in the longest TTL. No more can be live at once than an
-// origin has room for in the store (services/events/event_store.h).
+// origin has room for in the store: 4608 is EventStore::kOfOrigin.
 constexpr Rate event_backlog(const Crowd& c) {
   const std::int64_t in_an_hour = at_event_rate(100, c) + std::int64_t{at_event_rate(50, c)} * 3600 / event_shares(c);
   return {at_event_rate(50, c), Duration{1s} * event_shares(c),

@@ -23,6 +23,7 @@ Deliveries::Verdict Deliveries::judge(const NodeId& origin, EventPosition at) co
   if (found == origins_.end()) return Verdict::news;
   const auto after = first_after(found->second, at);
   if (after == found->second.begin() || std::prev(after)->last < at) return Verdict::news;
+  // Only a merged range begins at position zero.
   return std::prev(after)->first == EventPosition{} ? Verdict::too_old : Verdict::delivered;
 }
 
@@ -50,7 +51,7 @@ void Deliveries::add(const NodeId& origin, EventPosition at) {
     ranges.erase(std::prev(range));
     --ranges_;
   }
-  if (ranges.size() > EventSnapshot::kRangesOfOrigin) merge_lowest(ranges, 2);
+  if (ranges.size() > EventSnapshot::kRangesOfOrigin) merge_lowest(ranges, /*count=*/2);
   unwritten_.insert(origin);
   s_.snapshot_dirty = true;
   enforce_bounds();
@@ -78,7 +79,7 @@ void Deliveries::enforce_bounds() {
     const auto has_fewer = [](const auto& a, const auto& b) { return a.second.size() < b.second.size(); };
     const auto most = std::max_element(origins_.begin(), origins_.end(), has_fewer);
     static_assert(EventSnapshot::kRangesMost > EventSnapshot::kOriginsMost, "so this origin has two ranges");
-    merge_lowest(most->second, 2);
+    merge_lowest(most->second, /*count=*/2);
     unwritten_.insert(most->first);
   }
 }

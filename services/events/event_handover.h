@@ -39,8 +39,8 @@ class EventHandover {
   Needs s_;
   EventCounters counters_;
   const EventStore& store_;
-  LeaveConfirmations confirmations_;
-  WallTime spread_before_;  // the last ack showed that its sender held the events that were sent earlier
+  LeaveConfirmations confirmations_;  // the heirs that have confirmed since the last `on_change`
+  WallTime spread_before_;            // the last ack showed that its sender held the events that were sent earlier
   // Both are empty until the leave, and hold only origins of the store.
   std::set<NodeId> origins_heard_;      // their events have arrived during the leave
   std::set<NodeId> origins_inherited_;  // they have then begun a sync with this node, so they may be leaving too

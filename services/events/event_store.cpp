@@ -32,7 +32,8 @@ EventStore::Origin* EventStore::open(const Shared<HeldCredential>& credential) {
   const NodeId& id = credential->credential.id;
   if (origins_.size() >= kOriginsMost && !origins_.contains(id)) return nullptr;
   Origin& origin = origins_[id];
-  if (origin.credential && origin.credential->credential.identity != credential->credential.identity) trim(id, 0);
+  if (origin.credential && origin.credential->credential.identity != credential->credential.identity)
+    trim(id, /*kept=*/0);
   origin.credential = credential;
   origin.kept_until = std::max(origin.kept_until, s_.now + kOpenFor);
   return &origin;
@@ -69,6 +70,7 @@ Bytes EventStore::former_credential(const NodeId& id, const Held& event) const n
   const HeldCredential& present = member != nullptr ? *member->credential : *origins_.at(id).credential;
   if (present.credential.serial <= event.serial) return {};
   const HeldCredential* const former = access_.rights.find_former(present, event.serial);
+  // An invited member's credential has no role, so no peer needs it.
   return former != nullptr && !former->credential.is_invited ? Bytes(former->record) : Bytes();
 }
 
@@ -209,7 +211,7 @@ std::vector<NodeId> EventStore::keep_members(const Succession& succession) {
     }
   }
   for (const NodeId& id : others) {
-    trim(id, 0);
+    trim(id, /*kept=*/0);
     origins_.erase(id);
   }
   return others;

@@ -94,7 +94,7 @@ api::SignerCount count_signers(const Services& services, const SendUserEvent& se
   const std::size_t needed = cosigned.signers_needed(sent.name);
   const auto after = cosigned.waiting();
   if (const auto own = std::ranges::find_if(after, is_sent); own != after.end())
-    return {own->signers.size(), needed, false};
+    return {own->signers.size(), needed, /*repeated=*/false};
   return {needed, needed, std::ranges::none_of(before, is_sent)};
 }
 
@@ -165,9 +165,11 @@ Fallible<api::EventSent> SendUserEvent::serve(const RouteContext& context) const
   const auto refusal = own_event_refusal(events.gate, name);
   const bool needs_signers = !refusal && !quorum && events.cosigned.signers_needed(name) > 1;
   const auto waited = needs_signers ? events.cosigned.waiting() : std::vector<CosignedEvents::Waiting>();
+  // This sends the event: the core calls `run`.
   BOOST_OUTCOME_TRYV(context.begin(*this, {}));
   const auto manifest = manifest_of(context.services().get<Payloads>(), payload);
-  api::EventSent out = manifest ? api::EventSent{true, manifest->size, to_hex(manifest->root)} : api::EventSent{true};
+  api::EventSent out = manifest ? api::EventSent{/*accepted=*/true, manifest->size, to_hex(manifest->root)}
+                                : api::EventSent{/*accepted=*/true};
   if (refusal) out.refused_by = *refusal;
   if (needs_signers) out.signers = count_signers(context.services(), *this, waited);
   return out;
@@ -175,7 +177,8 @@ Fallible<api::EventSent> SendUserEvent::serve(const RouteContext& context) const
 
 SendJsonEvent SendJsonEvent::of(const SendUserEvent& event) {
   const auto [text, encoding] = encode_payload(bytes_of(event.payload));
-  SendJsonEvent out{event.name, text, encoding, event.ttl_ms.value_or(kEventTtlDefault).count(), {}, event.zone};
+  SendJsonEvent out{event.name,    text,      encoding, event.ttl_ms.value_or(kEventTtlDefault).count(),
+                    /*quorum=*/{}, event.zone};
   if (event.quorum) out.quorum = true;
   out.event = event;
   return out;
@@ -258,6 +261,7 @@ void add_answer(LineQueue& lines, const QueryNews& news) {
     return lines.end();
   }
   const char* const encoding = payload_encoding(news.data());
+  // The payload stays empty here, because the queue encodes it into that field piece by piece.
   api::QueryAnswer answer{news.member, status_word(news.status), "", encoding, news.is_truncated};
   if (!news.pool.empty()) answer.pool = news.pool;
   lines.add(api::json_text(answer), "payload", news.large ? news.large : make_payload(news.data()), encoding);

@@ -21,6 +21,8 @@ Sequence Restarts::last_outstanding(const Member& member) const {
   if (!member.is_live() && s_.now >= member.state_since + kWait) return {};
   if (!member.core->core.leaving) return kUnknown;
   const Sequence end = member.core->core.next_event;
+  // `told` is the sequence of the member's next event to deliver. The dossier has no `events` until this node tracks
+  // them.
   const bool is_all_told = !member.dossier->events || member.dossier->events->told >= end;
   return is_all_told ? Sequence{} : Sequence{end.value - 1};
 }

@@ -53,6 +53,8 @@ class SyncProgress final : public Service {
   Instant catches_up_until() const noexcept { return has_synced_with_all() ? s_.now : until_; }  // at the latest
 
  private:
+  // `syncs_to_declare` is the number of other members, up to kSyncsToDeclare (three). The failure detector needs as
+  // many syncs before it declares a death.
   bool has_synced_with_all() const noexcept {
     return !peers_.empty() && peers_.size() >= transitions_.syncs_to_declare();
   }

@@ -20,9 +20,11 @@ void FailureDigest::refresh() noexcept {
   if (s_.now < refresh_at_) return;
   refresh_at_ = s_.now + s_.config.probe_interval;
   failed_sum_ = condemned_sum_ = 0;
+  // The unsettled members are those that the detector still has work for, so they include all accused ones.
   for (const Member* const member : s_.table.unsettled()) {
     const bool is_doubted = member->state != MemberState::alive && member->state != MemberState::unknown;
     if (!is_doubted || member->omitted || member->evidence().witnesses().empty()) continue;
+    // A `Doubt` is the detector's record about an accused member.
     const Doubt* const doubt = transitions_.doubt(*member);
     if (member->is_failed()) {
       failed_sum_ += id_prefix(member->id());

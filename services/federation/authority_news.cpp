@@ -61,7 +61,7 @@ void Federation::on_revocations(const Delivery& event) {
                  to_hex(Bytes(pool.authorities.term().authority).first(8)) + "; its earlier ones no longer count");
   }
   if (pools_.take_revocations(*envelope) || news.kind == Kind::followed) {
-    s_.out.push(Persist{file_slot_, false, pools_.file()});
+    s_.out.push(Persist{file_slot_, /*before_sending=*/false, pools_.file()});
     events_.gate.access.note_change();
   }
   if (news.kind == Kind::followed) take_bulletins_again(events_, sites_);
@@ -103,6 +103,7 @@ void Federation::on_term(const Succession& /*succession*/) {
 
 std::map<PoolTag, AuthorityVersion> Federation::revocation_versions() const {
   std::map<PoolTag, AuthorityVersion> out;
+  // This is the latest order of this pool's root, or null if this node holds none.
   const SuccessionPtr& own = s_.services.get<Terms>().present();
   if (own || s_.verdicts.revocations() > 0) {
     out[tag()] = {s_.authorities.term().number, own ? own->term().number : 1U, s_.verdicts.revocations(),
@@ -121,7 +122,7 @@ Envelope Federation::revocations_of(PoolTag pool) const {
   Envelope out{.pool = pool, .endorsements = s_.authorities.endorsements()};
   // The verdicts list their revocations first. They are taken from the last one backwards.
   for (std::size_t i = s_.verdicts.revocations(); i > 0 && out.records.size() < Envelope::kRecordsMax; --i) {
-    out.records.push_back({{}, to_vector(s_.verdicts.at(i - 1).record)});
+    out.records.push_back({/*credential=*/{}, to_vector(s_.verdicts.at(i - 1).record)});
   }
   if (const SuccessionPtr& own = s_.services.get<Terms>().present()) attach_orders(out, own->head());
   return out;

@@ -64,6 +64,7 @@ std::optional<Envelope> decode_envelope(Bytes bytes) {
     const Bytes credential = in.bytes16();
     const Bytes record = in.bytes16();
     if (!credential.empty() && !is_record_size(RumorKind::credential, credential.size())) return std::nullopt;
+    // The size limit of a claim's body serves as the bound for any record.
     if (!is_signed_record(record) || record.size() > limits::kBody) return std::nullopt;
     out.records.push_back({to_vector(credential), to_vector(record)});
   }

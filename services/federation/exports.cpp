@@ -31,6 +31,7 @@ Digest content_of_statement(const EventStore::Held& statement) {
   return quorum_content_digest(0, decode_event(statement.rumor().content()).value());
 }
 
+// Each statement has two length fields of two bytes. 1024 bytes are left for the rest of the envelope.
 static_assert(Federation::kSignersMax * (4 + kCredentialContentMax + kEventContentMax + 2 * limits::kSignature) +
                       1024 <=
                   Federation::kCarrierBytesMax,
@@ -96,10 +97,11 @@ void Federation::on_local_event(const Delivery& event, std::span<const EventKey>
   }
   if (event.kind == Delivery::Kind::query) {
     const auto question = decode_question(held->payload);
+    // `of` selects the members that are asked. A query for one zone stays in this pool.
     if (!question || !question->of.zone.empty()) return;
     routes_.open(query_digest(tag(), key), held->until, event.id);
   }
-  Envelope envelope{tag(), tag(), s_.authorities.endorsements()};
+  Envelope envelope{tag(), /*via=*/tag(), s_.authorities.endorsements()};
   add_record(envelope, key, *held);
   export_event(std::move(envelope), event.large);
 }
@@ -123,7 +125,7 @@ void Federation::on_late_statement(const EventKey& statement) {
 
 void Federation::export_quorum_event(QuorumExport& quorum_export) {
   quorum_export.has_new_signer = false;
-  Envelope envelope{tag(), tag(), s_.authorities.endorsements()};
+  Envelope envelope{tag(), /*via=*/tag(), s_.authorities.endorsements()};
   for (const auto& [signer, key] : quorum_export.statements) {
     if (const EventStore::Held* const held = events_.store.find(key)) add_record(envelope, key, *held);
   }
@@ -200,7 +202,7 @@ std::optional<BroadcastError> Federation::carry(const Export& item) {
   const ByteVector envelope = encode_envelope(item.envelope);
   const auto offer = [&](const Payload& payload) {
     return payloads_.has_room(payload->size()) &&
-           payloads_.publish(payload, {s_.id(), std::nullopt, s_.now + ttl + Events::kSkew});
+           payloads_.publish(payload, {/*owner=*/s_.id(), /*peer=*/std::nullopt, s_.now + ttl + Events::kSkew});
   };
   // The earlier process's carrier is still live, so only its payloads need a source again.
   if (item.kind == Export::Kind::event && has_carried(envelope)) {

@@ -56,6 +56,7 @@ Delivery delivery_of(const ForwardedEvent& forwarded, const Envelope& envelope, 
     if (&statement != &first) others.push_back(foreign_signatory(statement, pool));
   }
   access.add_signers(out, std::move(others));
+  // If signers are revoked while the event waits in a queue, this many must remain.
   signatures_of(out)->needed = std::min(pool.given.liars + 1, out.senders.size());
   std::ranges::sort(out.signers);
   return out;
@@ -146,6 +147,7 @@ void Federation::on_carrier(const Delivery& carrier) {
   if (may_improve && !events_.gate.access.admits(event)) return;
   record_delivery(envelope->pool, opened.value());
   ++counters_["forwarded_delivered"];
+  // `open_query` removes the selection of members from the payload, and returns false if this node is not selected.
   if (is_query && (!open_query(event, *s_.self) || !event.zone.empty())) return;
   events_.gate.deliver(std::move(event));
 }

@@ -26,7 +26,7 @@ class Forwarder {
  public:
   static constexpr std::size_t kRememberedMax = 65'536;                  // events; the oldest is forgotten
   static constexpr std::size_t kQueuedBytesMax = std::size_t{64} << 20;  // for each pool
-  static constexpr Duration kRoomPatience = EventSequencer::kPatience;
+  static constexpr Duration kRoomPatience = EventSequencer::kPatience;   // as long as a receiver waits for an event
 
   struct Pool {
     std::string name{};

@@ -33,7 +33,7 @@ bool SiteTable::take(const Delivery& event) {
     if (report->at > now + EventStore::kSkew) continue;
     // The first call skips the signatures. A signer that has been revoked or has expired is no fault of the gateway,
     // unlike a bad signature.
-    if (!pools_.verify(envelope, envelope.records.front(), now, true)) continue;
+    if (!pools_.verify(envelope, envelope.records.front(), now, /*skips_signatures=*/true)) continue;
     const auto signer = pools_.verify(envelope, envelope.records.front(), now);
     if (!signer) {
       refused.insert(envelope.pool);

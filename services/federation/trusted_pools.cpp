@@ -28,7 +28,7 @@ void keep_for_others(TrustedPools::Pool& pool, SuccessionHead head) {
   if (pool.term() > 1 || (pool.orders && head.newest().number <= pool.orders->newest().number)) return;
   Authorities unpinned = pool.authorities;
   unpinned.pin_root(std::nullopt);
-  if (judge_succession(head, unpinned, true) != HeadVerdict::next) return;
+  if (judge_succession(head, unpinned, /*takes_named_root=*/true) != HeadVerdict::next) return;
   pool.orders = std::move(head);
   ++pool.version;
 }
@@ -37,11 +37,11 @@ void keep_for_others(TrustedPools::Pool& pool, SuccessionHead head) {
 
 void attach_orders(Envelope& revocations, const SuccessionHead& head) {
   revocations.payload = encode_succession_head(head);
-  if (revocations.records.empty()) revocations.records.push_back({{}, head.term_record()});
+  if (revocations.records.empty()) revocations.records.push_back({/*credential=*/{}, head.term_record()});
 }
 
 TrustedPools::TrustedPools(const Authorities& own, Bytes file) : cluster_(own.cluster()) {
-  pools_.emplace(pool_tag(cluster_), Pool{{"", own.root(), cluster_}, own});
+  pools_.emplace(pool_tag(cluster_), Pool{{/*name=*/"", own.root(), cluster_}, own});
   unaccepted_ = decode_file(cluster_, file).value_or(std::vector<Envelope>{});
 }
 
@@ -146,7 +146,10 @@ TrustedPools::OrderNews TrustedPools::take_orders(const Envelope& envelope) {
   if (head->newest() == pool.authorities.term()) return {};
   const std::uint32_t term = head->newest().number;
   const SuccessionHead* const followed = pool.term() > 1 && pool.orders ? &*pool.orders : nullptr;
-  const HeadVerdict verdict = judge_with_pin(*head, pool.authorities, pool.given.root, followed, false);
+  // `next`: the orders are valid and lead to a new term. `no_root`: this node knows no root of that pool. `other_root`:
+  // it knows one, which has not signed them.
+  const HeadVerdict verdict =
+      judge_with_pin(*head, pool.authorities, pool.given.root, followed, /*takes_named_root=*/false);
   if (verdict == HeadVerdict::next) {
     follow_orders(pool, std::move(*head));
     return {Kind::followed, term};
@@ -187,7 +190,7 @@ Envelope TrustedPools::revocations_of(const Pool& pool) {
   for (const auto& [id, revoked] : pool.revoked) newest_first.push_back(&revoked);
   std::ranges::stable_sort(newest_first, std::greater{}, &Revoked::at);
   Envelope out{.pool = pool_tag(pool.given.cluster), .endorsements = pool.authorities.endorsements()};
-  for (const Revoked* const revoked : newest_first) out.records.push_back({{}, revoked->record});
+  for (const Revoked* const revoked : newest_first) out.records.push_back({/*credential=*/{}, revoked->record});
   if (pool.orders) attach_orders(out, *pool.orders);
   return out;
 }

@@ -6,7 +6,7 @@
 namespace quorumor {
 
 void AddSeeds::apply(const Services& services) const {
-  services.get<Joiner>().add_seeds(endpoints, false);
+  services.get<Joiner>().add_seeds(endpoints, /*remembered=*/false);
   services.get<Joiner>().on_timer();
 }
 
@@ -37,6 +37,8 @@ std::optional<KeysError> AdoptChain::apply(const Services& services) const {
   if (state.leaving || state.silent) return KeysError::ending;
   if (!state.joined) return KeysError::not_joined;
   if (own == nullptr) return KeysError::no_ring;
+  // A chain's name is derived from the digest of an announcement. `adopt` records the operator's choice, and fails if
+  // no member has shown that chain.
   if (ForeignChains::name_of(own->announcement.digest()) == name) return KeysError::own_chain;
   if (state.foreign.adopt(name, state.now) == nullptr) return KeysError::unknown_chain;
   services.get<Joiner>().seek_chain();

@@ -13,11 +13,14 @@ namespace api {
 // `member` and `id` are null if the other end has not authenticated. `result` is "ok"; "refused" by the other end or
 // "refused_here" by this node, with the reason in `refusal`; "no_answer" if the other end has not authenticated; or
 // "broken" if the stream ended early or took too long.
+// `told` counts the members that this node told the peer of, `learned` the claims that were new here, and `rounds` the
+// peer's turns.
 QUORUMOR_JSON_OBJECT(Sync, (U64, stream), (Text, cause), (optional<Text>, member), (optional<Text>, id),
                      (Text, address), (Integer, ago_ms), (Integer, took_ms), (std::uint64_t, bytes_in),
                      (std::uint64_t, bytes_out), (Count, told), (Count, learned), (Count, rounds), (Text, result),
                      (optional<Text>, refusal));
 QUORUMOR_JSON_OBJECT(SyncBegun, (U64, stream));
+// `Received` keeps the JSON as it arrived, so that a client can print the fields of a newer agent.
 QUORUMOR_JSON_OBJECT(Syncs, (vector<Received<Sync>>, syncs));
 
 }  // namespace api

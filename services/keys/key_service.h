@@ -42,7 +42,7 @@ class KeyService final : public Service {
   IntakeResult on_rumor(RumorOffer& offer) override {
     if (is_announced_by_copy(s_, offer.rumor)) return IntakeResult::known;
     const IntakeResult result = epochs_.take(offer.rumor);
-    offer.missing = epochs_.missing();
+    offer.missing = epochs_.missing();  // the record to ask for, if the announcement depends on one
     return result;
   }
   // One want of a message is answered, with all announcements from that epoch on.

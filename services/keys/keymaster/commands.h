@@ -21,7 +21,7 @@ struct Retire {
   std::optional<KeysError> apply(const Services& services) const;
 };
 
-// Writes again, now, what the disk has refused and the next announcement waits for; by itself a node does so every 5 s.
+// Retries at once any failed write that the next announcement waits for. A node also retries by itself every 5 s.
 struct WriteAgain {
   static void apply(const Services& services);
 };
@@ -35,7 +35,8 @@ struct ReadKeys {
   static KeysView read(const Services& services);
 };
 
-// At most `most` names in each list.
+// Lists the members that state an epoch older than `epoch`, and those that have stated none. Each list has at most
+// `most` names.
 struct ReadLaggards {
   Epoch epoch;
   std::size_t most = 0;

@@ -45,7 +45,8 @@ Epoch Isolation::begin_or_continue(Epoch shared) {
 void Isolation::store(Epoch since) {
   if (since == since_) return;
   since_ = since;
-  s_.out.push(Persist{slot_, false, since_ == Epoch{} ? ByteVector{} : encode(s_.cluster, since_)});
+  // Empty content removes the file.
+  s_.out.push(Persist{slot_, /*before_sending=*/false, since_ == Epoch{} ? ByteVector{} : encode(s_.cluster, since_)});
 }
 
 }  // namespace quorumor

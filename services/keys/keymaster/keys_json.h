@@ -11,10 +11,16 @@ namespace quorumor {
 namespace api {
 
 // `state` is "newest", "live", "retired", or "announced" if this node has no key for it yet.
+// `commitment` is the start of a hash of the key. `holders` counts the alive members that state this epoch or a newer
+// one, and `users` the other members whose last frame used it. `suite` is the cipher. `defense` turns the death quorum
+// on, and `path_attacker` sizes it for an on-path attacker.
 QUORUMOR_JSON_OBJECT(KeyEpoch, (U64, epoch), (Text, commitment), (Text, state), (Text, signed_at), (Integer, age_ms),
                      (Text, signer), (Text, suite), (Text, beta), (Text, epsilon), (bool, defense),
                      (bool, path_attacker), (Integer, epoch_interval_min_ms), (Count, holders), (Count, users));
+// An announced retirement that this node has not applied yet. It waits until it holds a newer key, and `needed` members
+// have acked its probes under such a key.
 QUORUMOR_JSON_OBJECT(Retirement, (U64, through), (Text, signer), (bool, newer_key), (Count, acked), (Count, needed));
+// A chain of epochs under the same authority that does not meet this node's own.
 QUORUMOR_JSON_OBJECT(ForeignChain, (Text, chain), (U64, epoch), (Texts, shown_by));
 // `laggards` state an older epoch, `unheard` have stated none to this node, and `expired` are those of both lists whose
 // credential has expired.

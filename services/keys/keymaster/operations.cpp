@@ -61,7 +61,7 @@ Fallible<api::Rotated> RotateKeys::run(const Services& services) const {
   const Keyring::Entry* const newest = services.get<KeyService>().state().ring.newest_with_key();
   const Epoch before = newest != nullptr ? newest->epoch() : Epoch{};
   BOOST_OUTCOME_TRYV(apply_command(Rotate{options}, services));
-  return api::Rotated{true, api::U64(before.value + 1)};
+  return api::Rotated{/*accepted=*/true, api::U64(before.value + 1)};
 }
 
 Fallible<void> RetireKeys::validate() {
