@@ -53,6 +53,7 @@ void FailureWatch::on_missed(Member& member, const ProbeResult& result) {
   const bool is_whole =
       result.by_stream || ((!s_.config.stream_probe || has_relays(member)) && result.kind != ProbeKind::first);
   const bool is_first = is_whole && !std::exchange(watched.by_stream, true);
+  // If not even a relay has answered, this node may be cut off, or many members may have crashed.
   const bool is_isolated = is_first && !result.relay_answered;
   // By the second miss an ordinary crash has accusers. Without them, other crashes may have gone unreported too.
   // A member that keeps refuting has a history, and says nothing about the others.
@@ -86,6 +87,7 @@ void FailureWatch::widen_sweep() {
 
 void FailureWatch::on_gap() {
   for (auto& [number, watched] : watched_) watched = {watched.id, watched.generation, s_.now, s_.now};
+  // A pause of two periods may have lost gossip about crashes.
   if (s_.now < period_at_ + 2 * s_.config.probe_interval) return;
   widen_at_ = s_.now;
   widen_sweep();
@@ -140,6 +142,7 @@ void FailureWatch::on_period() {
   }
   if (may_probe()) next_turn_ = 0;
   sweep();
+  // `recoveries` counts the frames from members that had stopped answering.
   if (std::exchange(recoveries_seen_, transitions_.recoveries()) != transitions_.recoveries()) recall();
 }
 

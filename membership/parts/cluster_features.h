@@ -9,6 +9,7 @@ namespace quorumor {
 // Any keymaster can sign a first epoch, so an unsupported feature in one is ignored: it would make this node refuse all
 // members. If the cluster does need that feature, its members refuse this node.
 inline Features announced_features(const Announcement& announcement) noexcept {
+  // kPostQuantumEpoch only marks the epoch's key, and switches nothing on.
   return announcement.parameters.features & kSupportedFeatures & ~kPostQuantumEpoch;
 }
 
@@ -27,6 +28,7 @@ inline Features cluster_features(const Needs<ReadsRing, ReadsVerdicts>& own) noe
 inline bool is_too_old(const Needs<ReadsRing, ReadsVerdicts>& own, const Member& member) noexcept {
   if (!member.body) return false;
   const bool states_features = member.body->fields_size != 0;
+  // `initial_features(3)` is the set of features that stand for the protocol versions up to 3.
   return !has_all(member.body->features,
                   cluster_features(own) & (states_features ? ~Features{0} : initial_features(3)));
 }

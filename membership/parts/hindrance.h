@@ -1,4 +1,4 @@
-// Why a node may not act on a quorum, be it for a death or for a quorum event. Transitions::hindrance decides.
+// The reasons that keep a node from acting on a quorum.
 #pragma once
 
 #include <cstdint>

@@ -25,7 +25,8 @@ void add_detour(const PathNeeds& own, const Member& to, Paths& out) {
   const auto& proven = own.contacts[to].proven;
   if (!out.empty() || !proven || !is_relayed(*proven)) return;
   const Member* const relay = own.table.find(member_of(*proven));
-  if (relay != nullptr && !relay->is_failed()) add_relays(own, to, std::span(&member_of(*proven), 1), false, out);
+  if (relay != nullptr && !relay->is_failed())
+    add_relays(own, to, std::span(&member_of(*proven), 1), /*needs_udp=*/false, out);
 }
 
 bool contains(const Paths& paths, const Endpoint& path) noexcept {
@@ -71,10 +72,11 @@ Paths indirect_paths_to(const PathNeeds& own, const Member& member) {
   if (&member == own.self) return out;
   const Reach& theirs = reach_of(member);
   // A node without UDP sends through its own relays, so that it needs no connection to each member.
-  if (own.reach.lacks_udp) add_relays(own, member, own.reach.relays, true, out);
-  if (out.empty()) add_relays(own, member, theirs.relays, false, out);
+  if (own.reach.lacks_udp) add_relays(own, member, own.reach.relays, /*needs_udp=*/true, out);
+  if (out.empty()) add_relays(own, member, theirs.relays, /*needs_udp=*/false, out);
   if (has_detour(own, member) && has_relays(member)) add_detour(own, member, out);
   if (!own.reach.lacks_udp && !theirs.lacks_udp) return out;
+  // If either lacks UDP, a relay and its client keep a connection open.
   const bool share_a_stream =
       std::ranges::count(own.reach.relays, member.id()) != 0 || std::ranges::count(theirs.relays, own.id()) != 0;
   if (share_a_stream || (out.empty() && theirs.relays.empty())) out.insert(out.begin(), by_stream(member.id()));

@@ -14,6 +14,7 @@
 
 namespace quorumor {
 
+// These two paths hold a member's id in place of the address, and have port 0.
 inline Endpoint by_relay(const NodeId& relay) noexcept { return {Endpoint::Family::relayed, relay, 0}; }
 inline Endpoint by_stream(const NodeId& peer) noexcept { return {Endpoint::Family::stream, peer, 0}; }
 inline bool is_relayed(const Endpoint& path) noexcept { return path.family == Endpoint::Family::relayed; }

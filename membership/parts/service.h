@@ -140,6 +140,7 @@ class Service {
   // --- members ---
   // The member's state or its `failed` flag has changed. The hook must not change any member's state.
   virtual void on_member(const Member&) {}
+  // The member is new, or has a new credential. `is_restored`: that comes from this node's disk.
   virtual void on_credential(Member&, bool /*is_restored*/) {}
   virtual void on_restart(const Member&) {}  // it has a new process
   virtual void on_erase(const Member&) {}    // it is about to be removed from the table
@@ -154,12 +155,14 @@ class Service {
   virtual void on_frame(Member&, const std::optional<Endpoint>&, const Message&) {}
   // A frame from a member that this node was waiting for, before its rumors.
   virtual void on_awaited_frame(const Member&, const Message&) {}
+  // The member has answered a probe, in a frame sealed under this epoch.
   virtual void on_probe_acked(const Member&, Epoch /*under*/) {}
   // An ICMP error says that nothing listens at this address. `quote` is the start of the datagram that it claims to
   // answer. Anybody can forge both.
   virtual void on_refused(const Endpoint& /*to*/, Bytes /*quote*/) {}
   // An ICMP error about this address has come from another one, such as a router's.
   virtual void on_rejected(const Endpoint& /*to*/) {}
+  // An ack is about to be sent, and the service may set its own fields in it.
   virtual void fill_ack(Message&) const {}
   // A ping or an ack is about to go to a proven address of a member that speaks protocol 2. The notes are dropped if
   // they do not fit. The hook must not send. The receiver finds them in on_frame.

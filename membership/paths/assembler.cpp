@@ -22,6 +22,7 @@ Assembler::Slot& Assembler::slot_for(const NodeId& sender, const Endpoint& from,
   slot->from = from;
   slot->number = part.number;
   slot->total = part.total;
+  // Every part but the last has kPartSize bytes.
   const std::size_t parts = (part.total + path::kPartSize - 1) / path::kPartSize;
   slot->missing = (1U << parts) - 1;
   slot->arrival_order = ++datagrams_begun_;

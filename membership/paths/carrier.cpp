@@ -5,6 +5,7 @@
 namespace quorumor {
 namespace {
 
+// The bytes that the outer frame and the carry message add to a relayed datagram.
 constexpr std::size_t kCarryOverhead = limits::kDatagram - path::kCarriedMax;
 
 Rate bytes_per_second(std::size_t bytes) {
@@ -29,7 +30,7 @@ bool Carrier::accepts(const Member& client) {
 
 void Carrier::grant(const Member& client, const Endpoint& path) {
   routes_.lease_to_client(client, path, kLeaseDuration);
-  sender_.send(client, path::Held{true, path}, path);
+  sender_.send(client, path::Held{/*is_granted=*/true, path}, path);
 }
 
 void Carrier::challenge(const Member& client, const Endpoint& address) {
@@ -38,6 +39,7 @@ void Carrier::challenge(const Member& client, const Endpoint& address) {
 
 void Carrier::on_hold(const Member& client, const Endpoint& from) {
   if (is_relayed(from)) return;
+  // An empty Held is a refusal.
   if (!accepts(client)) return static_cast<void>(sender_.send(client, path::Held{}, from));
   if (is_validated(s_, client, from) || s_.without.path_challenges) return grant(client, from);
   Routes::Lease* const lease = routes_.lease_of(client);

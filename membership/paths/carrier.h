@@ -27,8 +27,8 @@ namespace quorumor {
 class Carrier {
  public:
   static constexpr Duration kLeaseDuration = 45s;  // clients renew after 20 s
-  static constexpr Duration kReturnAddressLifetime =
-      5s;  // how long frames may go back to a source address that is not validated
+  // How long frames may go back to a source address that is not validated.
+  static constexpr Duration kReturnAddressLifetime = 5s;
   static constexpr Rate kReservedRate{4096, 1s, 16384};  // bytes of one sender
   static constexpr Rate kReservedPairRate{1024, 1s, 6144};
 

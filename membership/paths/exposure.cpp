@@ -117,6 +117,7 @@ void Exposure::choose_filter_tests() {
   }
 }
 
+// The challenge is padded to `size` bytes. That many may go to the path even if it is not validated.
 void Exposure::challenge(const Member& member, const Endpoint& path, std::size_t size) {
   path::Challenge message{tokens_.next(member.id(), path)};
   message.size = size;
@@ -130,10 +131,10 @@ void Exposure::challenge_witness(const Witness& witness) {
   if (member == nullptr) return;
   test_neighbor(*member, witness);
   if (witness.has_passed_full_size) return;
-  challenge(*member, witness.address, 0);
+  challenge(*member, witness.address, /*size=*/0);
   if (witness.by_udp > 0) challenge(*member, witness.address, limits::kPlain);
   const bool has_udp = count_where(witnesses_, [](const Witness& w) { return w.by_udp > 0; }) > 0;
-  if (!has_udp && round_ > 2) challenge(*member, by_stream(witness.id), 0);
+  if (!has_udp && round_ > 2) challenge(*member, by_stream(witness.id), /*size=*/0);
 }
 
 // The challenge is relayed by a witness, so that it opens no mapping towards the member.
@@ -185,10 +186,8 @@ void Exposure::note_observed(Witness& witness, const Endpoint& from, const path:
 
 void Exposure::test_neighbor(const Member& member, const Witness& witness) {
   if (!witness.is_tested || witness.has_reached_claimed || witness.test_responses >= kConclusiveResponses) return;
-  const path::Challenge message{tokens_.next(member.id(), std::nullopt),
-                                path::Challenge::Route::claimed,
-                                {},
-                                kNeighborTestSize};
+  const path::Challenge message{tokens_.next(member.id(), std::nullopt), path::Challenge::Route::claimed,
+                                /*relay=*/{}, kNeighborTestSize};
   sender_.send(member, message, witness.address);
 }
 
@@ -251,6 +250,7 @@ void Exposure::judge_transport(bool is_final) {
 // A majority establishes a translation in any round. Only the last round can end one, because until then a response
 // that confirms it may still be on its way.
 void Exposure::judge_translation(bool is_final) {
+  // `votes(true)` counts the witnesses that see an unclaimed address, and `votes(false)` those that see a claimed one.
   const auto votes = [this](bool other) {
     return count_where(witnesses_, [other](const Witness& w) { return w.sees_unclaimed == other; });
   };

@@ -73,7 +73,7 @@ void Network::on_request(const Member& sender, const Endpoint& from, const path:
 // A response is padded to the size of its challenge, so that it tests the MTU in both directions.
 void Network::respond(const Member& asker, const Endpoint& from, const path::Challenge& challenge) {
   using Route = path::Challenge::Route;
-  path::Response response{challenge.token, std::nullopt, challenge.size};
+  path::Response response{challenge.token, /*observed=*/std::nullopt, challenge.size};
   if (challenge.route == Route::relay)
     return static_cast<void>(sender_.send(asker, response, by_relay(challenge.relay)));
   if (from.is_ip()) response.observed = from;
@@ -230,7 +230,7 @@ std::optional<Instant> Network::next_deadline() const {
 }
 
 NetworkView Network::view() const {
-  NetworkView out{reach_.is_hidden, !reach_.lacks_udp, exposure_.found().observed, {}, routes.clients()};
+  NetworkView out{reach_.is_hidden, !reach_.lacks_udp, exposure_.found().observed, /*relays=*/{}, routes.clients()};
   if (out.observed && relays_.observed()) out.observed = relays_.observed();
   for (const NodeId& id : reach_.relays) {
     if (const Member* const relay = s_.table.find(id)) out.relays.emplace_back(relay->credential->credential.name);

@@ -9,6 +9,12 @@
 //  * A member's *reach* states whether it is hidden, narrow or without UDP, and names its relays.
 //  * A *hold* asks a member to be the sender's relay. The answer is a *held* message.
 //  * A *detour* is a relay that only one pair of members uses.
+//  * A *carry* message wraps a sealed datagram for the member `to`. Its `hops` counts the relays that have passed it
+//  on.
+//  * A challenge's *route* says where to respond: at its `source`, through a `relay`, or also at the asker's `claimed`
+//    address.
+//  * Each machine has a token generator, `tokens_`, with its own secret key. `next(member, path)` makes a token, and
+//    `proves` tests whether a token was made for that member and path. The path may be left open with std::nullopt.
 //
 // Files:
 //  * routes.h records the path in use for each member.

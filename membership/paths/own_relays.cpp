@@ -69,7 +69,7 @@ void OwnRelays::review() {
   const auto healthy = static_cast<std::size_t>(std::count_if(entries_.begin(), entries_.end(), is_healthy));
   if (!is_needed() || healthy >= kRelaysWanted) return;
   const std::size_t before = entries_.size();
-  draw_candidates(kRelaysWanted - healthy, false);
+  draw_candidates(kRelaysWanted - healthy, /*is_temporary=*/false);
   if (entries_.size() == before) appeal();
 }
 
@@ -100,7 +100,7 @@ void OwnRelays::on_accused() {
   if (old != entries_.end() && s_.now < *old->temporary_since + kTemporaryLifetimeMin) return;
   const std::size_t before = entries_.size();
   appeal();
-  draw_candidates(1, true);
+  draw_candidates(1, /*is_temporary=*/true);
   const bool had_temporary = old < entries_.begin() + static_cast<std::ptrdiff_t>(before);
   const bool has_drawn_another = entries_.size() > before;
   if (had_temporary && has_drawn_another) entries_.erase(old);
@@ -149,7 +149,7 @@ void OwnRelays::on_held(const Member& relay, const path::Held& held) {
   }
   entry->is_granted = true;
   if (s_.without.relay_tests || (s_.now < entry->test_at && !entry->has_failed)) {
-    become_idle(*entry, false);
+    become_idle(*entry, /*has_failed=*/false);
   } else {
     entry->step = Step::testing;
     entry->tries = 0;
@@ -164,7 +164,7 @@ void OwnRelays::test(Entry& entry, const Member& relay) {
   };
   const Member* const helper = s_.sampler.draw_one(s_.table.all(), fits);
   const auto path = helper != nullptr ? path_to(s_, *helper) : std::nullopt;
-  if (!path) return become_idle(entry, false);
+  if (!path) return become_idle(entry, /*has_failed=*/false);
   const path::Challenge challenge{tokens_.next(helper->id(), by_relay(relay.id())), path::Challenge::Route::relay,
                                   relay.id(), message_size(sender_.blank(MessageKind::ping))};
   sender_.send(*helper, challenge, *path);
@@ -174,7 +174,7 @@ void OwnRelays::on_response(const Member& helper, const Endpoint& from, Sequence
   Entry* const entry = is_relayed(from) ? find(member_of(from)) : nullptr;
   if (entry == nullptr || entry->step != Step::testing || !tokens_.proves(helper.id(), from, token)) return;
   entry->test_at = s_.now + kKeepaliveInterval / 2;
-  become_idle(*entry, false);
+  become_idle(*entry, /*has_failed=*/false);
 }
 
 void OwnRelays::send_next_try(Entry& entry, const Member& relay) {
@@ -182,7 +182,7 @@ void OwnRelays::send_next_try(Entry& entry, const Member& relay) {
     entry.step = Step::holding;
     entry.tries = 0;
   }
-  if (entry.tries++ == kTriesMax) return become_idle(entry, true);
+  if (entry.tries++ == kTriesMax) return become_idle(entry, /*has_failed=*/true);
   const Duration usual = s_.config.probe_timeout;
   // The last try decides on failure, so it waits longer under overload.
   entry.due = s_.now + (entry.tries == kTriesMax ? s_.services.get<Overload>().patience(usual) : usual);

@@ -30,8 +30,8 @@ class OwnRelays {
   static constexpr Duration kRetryDelay = 10s;         // before a member that has refused or failed is asked again
   static constexpr Duration kAppealInterval = 3s;
   static constexpr Duration kTemporaryLifetime = 10min;
-  static constexpr Duration kTemporaryLifetimeMin =
-      3s;  // before this age, another accusation does not replace a temporary relay
+  // Before this age, another accusation does not replace a temporary relay.
+  static constexpr Duration kTemporaryLifetimeMin = 3s;
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, ReadsTable, ReadsContacts,
                                 UsesSampler, ReadsAblation, UsesCounters, UsesLinks, ReadsServices>;

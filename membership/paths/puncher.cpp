@@ -26,7 +26,7 @@ void Puncher::on_offer(const Member& peer, const Endpoint& from, const path::Off
   const auto found = attempts_.find(peer.id());
   Attempt* const attempt = found != attempts_.end() ? &found->second : offer.is_reply ? nullptr : begin(peer);
   if (attempt == nullptr) return;
-  if (!offer.is_reply) sender_.send(peer, path::Offer{true, relays_.observed()}, from);
+  if (!offer.is_reply) sender_.send(peer, path::Offer{/*is_reply=*/true, relays_.observed()}, from);
   if (std::exchange(attempt->has_offer, true)) return;
   if (offer.observed && may_send_to(s_, *offer.observed)) attempt->offered = offer.observed;
   attempt->due = s_.now;
@@ -64,7 +64,8 @@ bool Puncher::run_round(const Member& peer, Attempt& attempt) {
   }
   attempt.due = s_.now + s_.config.probe_timeout;
   if (!attempt.has_offer)
-    return attempt.offers++ < kTriesMax && sender_.send(peer, path::Offer{false, relays_.observed()}, *path);
+    return attempt.offers++ < kTriesMax &&
+           sender_.send(peer, path::Offer{/*is_reply=*/false, relays_.observed()}, *path);
   if (attempt.tries++ >= kTriesMax) return false;
   if (attempt.offered && !claims(peer, *attempt.offered)) challenge(peer, *attempt.offered);
   for (const Endpoint& claimed : endpoints_of(s_, peer)) challenge(peer, claimed);

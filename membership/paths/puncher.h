@@ -17,8 +17,8 @@ namespace quorumor {
 
 class Puncher {
  public:
-  static constexpr Rate kSparseTrafficRate{
-      2, 1s, 16};  // messages to one member; traffic above this rate is worth a direct path
+  // Messages to one member. Traffic above this rate is worth a direct path.
+  static constexpr Rate kSparseTrafficRate{2, 1s, 16};
   static constexpr Duration kBusyDuration = 5s;  // how long steady traffic is assumed to last
   static constexpr Rate kAttemptRate{1, 30s, 2};
   static constexpr unsigned kTriesMax = 3;

@@ -2,6 +2,9 @@
 // acknowledgements, a timeout from measured round trips, and a congestion window that halves at each loss.
 //
 // Bound: kWindowMax segments in each direction, and the bytes of one `write`. Pure; not thread-safe.
+//
+// Each segment also acknowledges: its sender has all segments before `next`, and segment `next` + i if bit i of `later`
+// is set.
 #pragma once
 
 #include "base/function_ref.h"
@@ -15,8 +18,8 @@ namespace quorumor {
 
 class ReliableStream {
  public:
-  static constexpr std::uint32_t kWindowMax =
-      32;  // segments; the selective acknowledgement (Segment::later) has one bit for each
+  // In segments. Segment::later has one bit for each.
+  static constexpr std::uint32_t kWindowMax = 32;
   static constexpr Duration kTimeoutMin = 100ms;
   static constexpr Duration kTimeoutMax = 2s;
 
@@ -35,13 +38,11 @@ class ReliableStream {
   // The next bytes in order, if they have arrived.
   std::optional<ByteVector> read();
 
-  bool is_drained() const noexcept {
-    return segmented_ == unsent_.size();
-  }  // all written bytes have been put into segments
+  // True if all written bytes have been put into segments.
+  bool is_drained() const noexcept { return segmented_ == unsent_.size(); }
   bool is_acknowledged() const noexcept { return first_in_flight_ > 0; }  // the peer has answered
-  bool is_delivered() const noexcept {
-    return has_sent_end_ && in_flight_.empty();
-  }                                                       // the peer has acknowledged everything, including the end
+  // True if the peer has acknowledged everything, including the end.
+  bool is_delivered() const noexcept { return has_sent_end_ && in_flight_.empty(); }
   bool has_ended() const noexcept { return has_ended_; }  // `read` has reached the peer's end
   // Since when segments have waited without any acknowledgement; empty if none waits.
   std::optional<Instant> stalled_since() const noexcept { return in_flight_.empty() ? std::nullopt : stalled_since_; }
@@ -71,8 +72,8 @@ class ReliableStream {
   Duration retransmit_timeout_;
   std::optional<Duration> smoothed_round_trip_;
   std::optional<Instant> stalled_since_;  // the first transmission, or the last new acknowledgement
-  bool is_finished_ = false,
-       has_sent_end_ = false;  // `finish` was called; the end segment is in flight or acknowledged
+  // Whether `finish` was called, and whether the end segment is in flight or acknowledged.
+  bool is_finished_ = false, has_sent_end_ = false;
 
   std::map<std::uint32_t, Piece> arrived_;  // the reorder buffer, by segment number
   std::uint32_t next_to_read_ = 0;

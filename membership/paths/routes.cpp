@@ -72,7 +72,7 @@ void Routes::use_detour(const Member& member, const NodeId& relay) {
 }
 
 void Routes::lease_to_client(const Member& member, const Endpoint& path, Duration duration) {
-  leases_[member.id()] = {s_.now + duration, true, std::nullopt};
+  leases_[member.id()] = {s_.now + duration, /*is_client=*/true, /*doubted_at=*/std::nullopt};
   set_path(member, path);
 }
 

@@ -14,7 +14,9 @@ constexpr std::size_t kSegmentFrameMin = limits::kShortOverhead + 23;
 
 bool is_client(StreamId id) noexcept { return (id & kInboundStream) == 0; }
 
-StreamEvent event_of(StreamEvent::Kind kind, Bytes data = {}) noexcept { return {kind, {}, {}, data}; }
+StreamEvent event_of(StreamEvent::Kind kind, Bytes data = {}) noexcept {
+  return {kind, /*peer=*/{}, /*exporter=*/{}, data};
+}
 
 }  // namespace
 
@@ -116,6 +118,7 @@ void Tunnels::on_segment(const Member& peer, const Endpoint& from, const path::S
     found = tunnels_.find(next_inbound_++);
   }
   if (found == tunnels_.end()) {
+    // The tunnel is unknown, so a reset stops the peer's retransmissions. It has no number, acknowledgement or data.
     const bool peer_awaits_ack = segment.type == Type::data || segment.type == Type::end;
     if (peer_awaits_ack)
       sender_.send(peer, path::Segment{segment.tunnel, Type::reset, !segment.is_from_client, 0, 0, 0, {}}, from);
@@ -131,7 +134,8 @@ void Tunnels::on_segment(const Member& peer, const Endpoint& from, const path::S
 void Tunnels::connect(StreamId id, Tunnel& tunnel) {
   tunnel.is_connected = true;
   ++s_.counters.tunnels_opened;
-  if (std::exchange(tunnel.races_tcp, false)) s_.out.request({StreamRequest::Action::close, id, {}, {}});
+  if (std::exchange(tunnel.races_tcp, false))
+    s_.out.request({StreamRequest::Action::close, id, /*to=*/{}, /*bytes=*/{}});
   const NodeId own = s_.id();
   ByteArray<8> number;
   store_le(number.data(), tunnel.number);

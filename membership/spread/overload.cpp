@@ -42,6 +42,7 @@ void Overload::on_late(Duration delay) noexcept {
   count_stalled_period(delay);
   stalled_at_ = s_.now;
   if (s_.now - delay > longest_.at + periods(kMemory)) longest_ = {};
+  // The lag decays only while the node runs, so the time of this stall is skipped.
   repeated_.at = std::min(repeated_.at + delay, s_.now);
   const Duration again = std::min({delay, longest_.length, periods(kPatienceMax)});
   if (again >= lag()) repeated_ = {again, s_.now};
@@ -51,6 +52,7 @@ void Overload::on_late(Duration delay) noexcept {
 
 Duration Overload::lag() const noexcept {
   if (repeated_.length == Duration::zero()) return {};
+  // The limit of 62 keeps the shift from overflowing.
   const auto halvings = std::min<std::int64_t>((s_.now - repeated_.at) / periods(kHalfLife), 62);
   const Duration left = repeated_.length / (std::int64_t{1} << halvings);
   return left >= s_.config.probe_timeout / kLateDivisor ? left : Duration::zero();

@@ -77,6 +77,8 @@ class Overload final : public Service {
   void count_stalled_period(Duration delay) noexcept;
 
   Needs<ReadsClock, ReadsConfig, ReadsJoined, ReadsLive, UsesCounters> s_;
+  // The longest stall of the last kMemory periods; the length that two stalls have reached, from which the lag decays;
+  // and the recent peak of that length.
   Stall longest_, repeated_, peak_;
   std::optional<Instant> stalled_at_;
   boost::container::static_vector<NodeId, kStartsMin> starters_;  // the last of the present series

@@ -114,11 +114,13 @@ Instant Pacer::ready_at(const Member& to, MessageKind kind, SendPriority priorit
   update_crowd();
   const bool keeps_reserve = priority != SendPriority::normal;
   const bool keeps_frames_reserve = keeps_reserve && priority != SendPriority::reply;
+  // The answer to a query is a service's message too, although it has one of the core's kinds.
   if (is_service_kind(kind) || kind == MessageKind::answer)
     ready = mirror_of(membership_budget(Channel::frames)).ready_at(s_.now, to, keeps_frames_reserve);
   const Budget* const budget = budget_of(kind);
   if (budget == nullptr) return ready;
-  if (priority == SendPriority::bulk) ready = std::max(ready, mirror_of(*budget, true).ready_at(s_.now, to, false));
+  if (priority == SendPriority::bulk)
+    ready = std::max(ready, mirror_of(*budget, /*is_bulk=*/true).ready_at(s_.now, to, /*keeps_reserve=*/false));
   return std::max(ready, mirror_of(*budget).ready_at(s_.now, to, keeps_reserve));
 }
 
@@ -132,7 +134,7 @@ void Pacer::on_sent(const Member& to, const Message& message, SendPriority prior
   const Budget* const budget = is_carrier_only(message) ? nullptr : budget_of(message.kind);
   if (budget == nullptr) return;
   mirror_of(*budget).charge(s_.now, to);
-  if (priority == SendPriority::bulk) mirror_of(*budget, true).charge(s_.now, to);
+  if (priority == SendPriority::bulk) mirror_of(*budget, /*is_bulk=*/true).charge(s_.now, to);
 }
 
 }  // namespace quorumor

@@ -120,6 +120,7 @@ Duration Zones::probe_timeout(const Member& member) const {
 // A visit must be able to outlast the time for which digests have to differ before a sync starts.
 std::size_t Zones::visit_probes_max() const noexcept {
   if (s_.without.zone_repair) return 1;
+  // `sync_scale` is 1 up to 32 members, and grows with the logarithm of their number.
   const Duration patience = s_.config.sync_patience * sync_scale(s_.live);
   return kVisitLeast + 1 + std::min(static_cast<std::size_t>(patience / s_.config.probe_interval), kHomeProbes);
 }

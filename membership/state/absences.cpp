@@ -51,7 +51,7 @@ Absences::Map::iterator Absences::erase(Map::iterator at) {
 
 void Absences::on_gone(Instant now, const NodeId& id) {
   // The new absence replaces any earlier one of this member.
-  on_live(id, false);
+  on_live(id, /*expected=*/false);
   // A released entry is dropped first, because that does not lower n.
   if (absent_.size() == kMembersMax) {
     const auto key = [](const Map::value_type& a) {

@@ -24,8 +24,9 @@ namespace quorumor {
 
 class Absences {
  public:
-  static constexpr Duration kSilent = 65min;  // as long as a count can stay in the peak (defense/quorum/live_peak.h)
-  static constexpr Duration kLeft = 2min;     // a rolling restart changes no quorum
+  // The quorum follows the peak number of live members, which lasts this long (defense/quorum/live_peak.h).
+  static constexpr Duration kSilent = 65min;
+  static constexpr Duration kLeft = 2min;  // a rolling restart changes no quorum
   static constexpr std::size_t kMembersMax = kSnapshotMembersMax;
 
   // After a restart every member that was live is absent until it is met. `n`: as stored; it stands in for `stored`

@@ -17,6 +17,7 @@ std::optional<NotForgotten> ForgetMember::apply(const Services& services) const 
     } else {
       why.state = m->state;
       why.is_self = m == state.self;
+      // A service keeps a member that is gone only while it is a voter of the agreed view.
       why.is_voter = !m->is_live() && services.keep(*m);
     }
   }

@@ -23,11 +23,12 @@ void NameHolders::before_notice(Member& member, bool says_alive) {
 }
 
 void NameHolders::on_change(Member& member) {
-  if (member.has_namesake || member.superseded) assign_name(member, nullptr);
+  if (member.has_namesake || member.superseded) assign_name(member, /*already_announced=*/nullptr);
 }
 
 void NameHolders::on_credential(Member& member) {
   const auto namesakes = s_.table.namesakes(member);
+  // The table indexes members by name. A member whose name has changed is still listed under the former one.
   const bool is_listed = member.has_namesake ? std::ranges::find(namesakes, &member) != namesakes.end()
                                              : s_.table.find_name(member.credential->credential.name) == &member;
   if (!is_listed) {
@@ -42,7 +43,8 @@ void NameHolders::release(Member& member) {
 }
 
 void NameHolders::on_period() {
-  for (const auto& [name, namesakes] : s_.table.shared_names()) assign_name(*namesakes.front(), nullptr);
+  for (const auto& [name, namesakes] : s_.table.shared_names())
+    assign_name(*namesakes.front(), /*already_announced=*/nullptr);
 }
 
 std::vector<Member*> NameHolders::former_holders(const Member& member) const {
@@ -76,23 +78,24 @@ bool NameHolders::is_undecided(std::span<Member* const> namesakes, const Member&
 
 void NameHolders::assign_name(Member& member, const Member* already_announced) {
   const auto namesakes = s_.table.namesakes(member);
-  if (namesakes.empty()) return set_superseded(member, false, already_announced);
+  if (namesakes.empty()) return set_superseded(member, /*superseded=*/false, already_announced);
   const Member& best = choose_holder(namesakes);
   const bool undecided = is_undecided(namesakes, best);
   const auto holds = [&](const Member& m) {
     const bool answers = may_answer(m) && !is_awaited(m);
     if (undecided) return answers && !m.superseded && !is_barred_by(best, m);
+    // Under a shared secret, members sign their own credentials, and all that answer hold the name.
     return &m == &best || (answers && has_admitted_itself(m) && has_admitted_itself(best));
   };
   for (Member* const m : namesakes) {
-    if (!holds(*m)) set_superseded(*m, true, already_announced);
+    if (!holds(*m)) set_superseded(*m, /*superseded=*/true, already_announced);
     if (m->superseded && m->state == MemberState::dead && best.omitted && !m->omitted) {
       s_.table.set_omitted(*m, true);
       s_.snapshot_dirty = true;
     }
   }
   for (Member* const m : namesakes) {
-    if (holds(*m)) set_superseded(*m, false, already_announced);
+    if (holds(*m)) set_superseded(*m, /*superseded=*/false, already_announced);
   }
 }
 

@@ -30,8 +30,9 @@ void SessionRenewal::on_ring() {
   if (s_.links.key_number() != 0 && admits_protocol_2(s_)) {
     switch_at_.reset();
     wipes_.clear();
-    s_.links.set_session(SessionKey::generate(s_.secret_rng), false);
+    s_.links.set_session(SessionKey::generate(s_.secret_rng), /*is_numbered=*/false);
     self_.advance();
+    // The key number is 0 again. That is no renewal, so the node moves on to a new generation.
     self_.outlive(s_.generation);
   }
   plan();
@@ -54,6 +55,7 @@ void SessionRenewal::renew(std::span<const std::byte, 32> entropy) {
   if (!std::exchange(needs_entropy_, false)) return;
   if (const Keyring::Entry* const newest = s_.ring.newest_with_key()) made_under_ = newest->commitment();
   if (admits_protocol_2(s_)) return;
+  // A core with a key number has only 32 bits for its incarnation.
   if (s_.leaving || s_.silent || s_.self->core->core.at.incarnation >= kRenewedIncarnationMax) return;
   s_.public_rng.reseed(entropy);
   s_.secret_rng.reseed(entropy);

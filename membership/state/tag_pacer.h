@@ -23,7 +23,8 @@ namespace quorumor {
 class TagPacer final : public Service {
  public:
   static const ServiceDeclaration kDeclaration;
-  // budgets::kRefutations as it is in a flood, and in older releases.
+  // The strictest short-term limit on claims. A receiver lowers the burst of budgets::kRefutations to this while it is
+  // flooded, or takes this node for a flooder. Older releases always apply it.
   static constexpr Rate kRecent{1, 1s, budgets::kRefutationsInFlood};
   // The part of kRecent that is left to claims that cannot wait.
   static constexpr std::uint32_t kReserved = 2;

@@ -9,6 +9,7 @@
 namespace quorumor {
 namespace {
 
+// A client that has sent no hello for this long may lose its place to a new one.
 constexpr Duration kHelloPatience = 1s;
 
 }  // namespace
@@ -32,7 +33,7 @@ Connection* Connections::dial(const Endpoint& to, ConnectionUser& user, bool may
   if (is_shut_for(&user) || size() >= s_.config.streams_max) return nullptr;
   Connection& connection = add(next_outbound_++, to);
   connection.user = &user;
-  request(StreamRequest{StreamRequest::Action::dial, connection.id, to, {}});
+  request(StreamRequest{StreamRequest::Action::dial, connection.id, to, /*bytes=*/{}});
   if (may_tunnel && to.is_ip()) tunneller_->stand_by(connection.id, to);
   return &connection;
 }
@@ -102,7 +103,7 @@ void Connections::on_connected(Connection& connection, const StreamEvent& event)
 
 void Connections::on_data(Connection& connection, Bytes data) {
   connection.heard_at = connection.moved_at = s_.now;
-  if (connection.is_open()) connection.user->on_traffic(connection, data.size(), 0);
+  if (connection.is_open()) connection.user->on_traffic(connection, data.size(), /*bytes_out=*/0);
   while (connection.stage != Connection::Stage::closed) {
     const StreamReader::Next next = connection.reader.next(data);
     switch (next.status) {
@@ -120,7 +121,8 @@ void Connections::on_data(Connection& connection, Bytes data) {
 // Nothing in a first frame is parsed before it has been opened.
 void Connections::on_first_frame(Connection& connection, Bytes frame) {
   std::vector<std::uint64_t> storage;
-  const auto plain = open_first_frame(frame, s_.cluster, !connection.is_inbound(), connection.exporter, storage);
+  const auto plain =
+      open_first_frame(frame, s_.cluster, /*from_server=*/!connection.is_inbound(), connection.exporter, storage);
   if (!plain) return refuse(connection, Refusal::could_not_open);
   StreamMessage message;
   if (connection.stage != Connection::Stage::greeting || !decode_stream_message(*plain, message)) {
@@ -166,7 +168,7 @@ void Connections::answer(Connection& connection, std::span<const Rumor> records)
   StreamMessage message;
   message.kind = StreamKind::rumors;
   message.rumors.assign(records.begin(), records.end());
-  append_first_frame(message, s_.cluster, true, connection.exporter, connection.out);
+  append_first_frame(message, s_.cluster, /*from_server=*/true, connection.exporter, connection.out);
   send(connection);
   close(connection);
 }
@@ -178,12 +180,13 @@ void Connections::on_hello(Connection& connection, const Hello& hello) {
   if (!checked) {
     if (connection.is_inbound() && checked.error() == Refusal::revoked) {
       const auto shown = show_revocation(s_, hello, connection.exporter);
-      if (shown) append_first_frame(*shown, s_.cluster, true, connection.exporter, connection.out);
+      if (shown) append_first_frame(*shown, s_.cluster, /*from_server=*/true, connection.exporter, connection.out);
     }
     // A renewal cures an expired credential, and one whose id this node knows with another key.
     const bool is_curable = checked.error() == Refusal::expired || checked.error() == Refusal::bad_proof;
     if (is_curable && !hello.visit) on_expired(connection, hello);
     if (checked.error() == Refusal::bad_proof || checked.error() == Refusal::revoked) {
+      // The credential may be a twin of one that this node holds, which must be reported although the peer is refused.
       intake_.meet_twin({RumorKind::credential, hello.credential, {}});
     }
     connection.refused = refused_server(s_, hello, checked.error());
@@ -201,8 +204,10 @@ void Connections::on_hello(Connection& connection, const Hello& hello) {
   connection.reader.set_cap(limits::kStreamMessage);
   // A visitor does not become a member.
   if (connection.is_inbound() && hello.visit) return connection.user->on_open(connection, hello);
+  // The peer has just proved that it runs, so its floor must no longer block its claim.
   s_.floors.readmit(connection.peer.id);
   intake_.take({RumorKind::credential, hello.credential, {}});
+  // The hello counts as hearing from the member.
   if (has_features(connection)) intake_.on_stream_of(connection.peer.id);
   if (!connection.is_inbound() && connection.is_tcp)
     s_.effects.post(DialAnswered{connection.peer.id, connection.endpoint});
@@ -215,7 +220,7 @@ void Connections::on_expired(Connection& connection, const Hello& hello) {
   if (!connection.is_inbound()) return desk_->on_expired_server(*peer, connection.endpoint);
   const Bytes renewal = desk_->renewal_of(*peer);
   if (renewal.empty()) return;
-  append_first_frame(show_renewal(s_, renewal), s_.cluster, true, connection.exporter, connection.out);
+  append_first_frame(show_renewal(s_, renewal), s_.cluster, /*from_server=*/true, connection.exporter, connection.out);
   desk_->on_fetched();
 }
 
@@ -237,6 +242,8 @@ bool Connections::has_features(const Connection& connection) const noexcept {
 
 void Connections::append_hello(Connection& connection, const Hello& wishes) {
   StreamMessage message = make_hello(s_, connection.is_inbound(), connection.exporter, wishes.probe);
+  // The flags ask for: a visit; all members at once; stream channels; an idle connection that stays open; the previous
+  // connection's channels. The last two say that this node supports calls, and that it dials in order to call.
   message.hello.visit = wishes.visit;
   message.hello.wants_all = wishes.wants_all;
   message.hello.channels = wishes.channels;
@@ -248,15 +255,10 @@ void Connections::append_hello(Connection& connection, const Hello& wishes) {
 }
 
 void Connections::send(Connection& connection) {
-  if (connection.is_open()) connection.user->on_traffic(connection, 0, connection.out.size());
+  if (connection.is_open()) connection.user->on_traffic(connection, /*bytes_in=*/0, connection.out.size());
   connection.is_draining = true;
-  request(StreamRequest{StreamRequest::Action::send,
-                        connection.id,
-                        {},
-                        connection.out,
-                        connection.is_open(),
-                        connection.is_lasting,
-                        connection.is_idle});
+  request(StreamRequest{StreamRequest::Action::send, connection.id,
+                        /*to=*/{}, connection.out, connection.is_open(), connection.is_lasting, connection.is_idle});
 }
 
 void Connections::refuse(Connection& connection, Refusal reason) {
@@ -288,7 +290,7 @@ void Connections::report_refusal(const Connection& connection, Refusal reason) {
 }
 
 void Connections::close(Connection& connection) {
-  request(StreamRequest{StreamRequest::Action::close, connection.id, {}, {}});
+  request(StreamRequest{StreamRequest::Action::close, connection.id, /*to=*/{}, /*bytes=*/{}});
   remove(connection);
 }
 
@@ -296,6 +298,7 @@ void Connections::remove(Connection& connection) {
   connection.stage = Connection::Stage::closed;
   removed_.push_back(std::move(connections_.extract(connection.id).mapped()));
   if (!connection.is_inbound() && connection.refusal == Refusal::unknown_authority && !connection.has_no_hellos) {
+    // One of the two nodes may have missed a change of term.
     s_.effects.post(OtherAuthority{connection.endpoint});
   }
   if (connection.user != nullptr) connection.user->on_closed(connection);

@@ -18,11 +18,13 @@ ByteVector Visitor::on_connected(const ByteArray<32>& exporter) {
   hello.features = kSupportedFeatures;
   hello.credential = credential;
   for (const ByteVector& record : bundle_.endorsements) {
+    // The bundle keeps the term's record in the same list.
     if (!is_term_record(record)) hello.endorsements.push_back(record);
   }
-  hello.proof = identity_.sign(SignDomain::session, bundle_.cluster(), session_proof_content(false, exporter));
+  hello.proof =
+      identity_.sign(SignDomain::session, bundle_.cluster(), session_proof_content(/*server=*/false, exporter));
   ByteVector out;
-  append_first_frame(message, bundle_.cluster(), false, exporter, out);
+  append_first_frame(message, bundle_.cluster(), /*from_server=*/false, exporter, out);
   return out;
 }
 
@@ -40,7 +42,7 @@ void Visitor::on_data(Bytes data) {
 
 void Visitor::on_first_frame(Bytes frame) {
   std::vector<std::uint64_t> storage;
-  const auto plain = open_first_frame(frame, bundle_.cluster(), true, exporter_, storage);
+  const auto plain = open_first_frame(frame, bundle_.cluster(), /*from_server=*/true, exporter_, storage);
   if (!plain) return refuse(VisitAnswer::Kind::seed_refused, Refusal::could_not_open);
   StreamMessage message;
   if (!decode_stream_message(*plain, message)) return refuse(VisitAnswer::Kind::seed_refused, Refusal::malformed);
@@ -65,7 +67,7 @@ Result<Credential, Refusal> Visitor::check_seed(const Hello& hello) const {
   Credential& seed = verified.value().credential;
   const Validity validity = check_validity(seed, now_);
   if (validity != Validity::valid) return validity == Validity::expired ? Refusal::expired : Refusal::not_yet_valid;
-  if (!verify(seed.identity, SignDomain::session, bundle_.cluster(), session_proof_content(true, exporter_),
+  if (!verify(seed.identity, SignDomain::session, bundle_.cluster(), session_proof_content(/*server=*/true, exporter_),
               hello.proof)) {
     return Refusal::bad_proof;
   }

@@ -38,6 +38,7 @@ void Visits::on_open(Connection& connection, const Hello& /*hello*/) {
 bool Visits::on_datagram(const Endpoint& from, Bytes datagram) {
   if (visits_.empty() || s_.silent) return false;
   const auto request = decode_echo(datagram);
+  // Only a reply states an observed address, and replies are never echoed.
   if (!request || request->observed || !from.is_ip() || from.is_unusable()) return false;
   const auto visit = std::ranges::find(visits_, hash_token(request->token), &Visit::token);
   if (visit == visits_.end() || s_.now >= visit->until) return false;

@@ -34,6 +34,7 @@ struct EventSnapshot {
   static constexpr std::size_t kOwnMost = 32'768;      // ended events included: they stay until the file is rewritten
   static constexpr std::size_t kAgreedMost = 8192;
   static constexpr std::size_t kRecordMax = kEventContentMax + limits::kSignature;
+  // The size of the layout above when every list is full.
   static constexpr std::size_t kBytesMax = 3 * 4 + kOriginsMost * (16 + 4) + kRangesMost * 32 +
                                            kOwnMost * (2 * 2 + kRecordMax + limits::kEventPayload) +
                                            kAgreedMost * (32 + 8);

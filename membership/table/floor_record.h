@@ -11,7 +11,7 @@ inline constexpr std::size_t kFloorRecordKey = 1 + sizeof(NodeId);
 
 // Requires: `credential` is content || signature.
 inline SnapshotRecord floor_record(Bytes credential) {
-  return {to_vector(credential.first(kFloorRecordKey)), {}, to_vector(credential), {}};
+  return {to_vector(credential.first(kFloorRecordKey)), /*core=*/{}, /*body=*/to_vector(credential), /*gone=*/{}};
 }
 
 inline bool is_floor_record(const SnapshotRecord& record) noexcept {
