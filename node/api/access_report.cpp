@@ -16,6 +16,7 @@ namespace {
 constexpr const char* kAnyOtherName = "?";
 
 api::Ability ability_for(const AllowRules& rules, const AllowTarget& target, const Principal& member) {
+  // The member's easiest way to have the target accepted: the deciding rule, and how many signers it needs.
   const AllowRules::Reach reach = rules.reach(target, member);
   return {.on = target.text(),
           .signers = reach.signers,
@@ -61,7 +62,7 @@ void add_data_abilities(const AllowRules& rules, AllowKind kind, const Principal
       if (!is_listed) out.push_back(ability_for(rules, target, member));
     }
   }
-  api::Ability rest = ability_for(rules, {kind, kAnyOtherName, false}, member);
+  api::Ability rest = ability_for(rules, {kind, kAnyOtherName, /*is_prefix=*/false}, member);
   rest.on = (out.size() > before ? "any other " : "") + AllowTarget{kind}.text();
   out.push_back(std::move(rest));
 }
@@ -141,6 +142,7 @@ api::Texts leadable_scopes(const Principal& member) {
   return out;
 }
 
+// Warns of targets that an earlier rule hides, and of patterns that look like regular expressions.
 api::Texts find_rule_warnings(const AllowRules& rules, const NodeContext& c) {
   api::Texts names;
   c.core.for_each_member([&names](const MemberView& member) { names.emplace_back(member.name); });
@@ -153,13 +155,15 @@ api::Texts find_rule_warnings(const AllowRules& rules, const NodeContext& c) {
 
 std::vector<AllowTarget> targets_of(const HandlerTrigger& trigger) {
   const auto named = [&](AllowKind kind) {
-    return std::vector{AllowTarget{kind, trigger.topic, trigger.topic.empty() || kind == AllowKind::state}};
+    return std::vector{
+        AllowTarget{kind, trigger.topic, /*is_prefix=*/trigger.topic.empty() || kind == AllowKind::state}};
   };
   if (trigger.word == "user" || trigger.word == "quorum" || trigger.word == "user_event") return named(AllowKind::user);
   if (trigger.word == "query" || trigger.word == "call") return named(AllowKind::query);
   if (trigger.word == "message") return named(AllowKind::message);
   if (trigger.word == "state") return named(AllowKind::state);
   if (trigger.word == "checks") return named(AllowKind::check);
+  // A target without a name matches all names of its kind.
   if (trigger.word == "*") return {AllowTarget{AllowKind::user}, AllowTarget{AllowKind::query}};
   return {};
 }
@@ -197,7 +201,8 @@ Fallible<api::GetAccess::Result> api::GetAccess::serve(const NodeContext& c) con
     add_data_abilities(rules, kind, member, out.abilities);
   if (has_all(c.core.stats().features, kViews)) out.leads = leadable_scopes(member);
   if (is_evicted) {
-    for (api::Ability& ability : out.abilities) ability = {ability.handler, ability.on, 0, false, "its eviction"};
+    for (api::Ability& ability : out.abilities)
+      ability = {ability.handler, ability.on, /*signers=*/0, /*by_rule=*/false, "its eviction"};
     out.leads.clear();
   }
   for (const auto& open : c.services().get<Admissions>().open_invitations()) {

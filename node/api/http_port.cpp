@@ -27,6 +27,7 @@ Fallible<void> listen_for_http(HttpTcp::acceptor& acceptor, const std::string& a
   const bool is_any = address.starts_with(':');
   BOOST_OUTCOME_TRY(const HostPort name, parse_host_port(is_any ? std::string(kAnyHost) + address : address, "--http"));
   BOOST_OUTCOME_TRY(const std::vector<Endpoint> found, resolve(name));
+  // `listen_on_tcp` returns an error code. A machine without IPv6 goes on to the IPv4 address.
   if (is_any && !listen_on_tcp(acceptor, {HttpTcp::v6(), name.port})) return success();  // IPv4 too
   // A name with both kinds of address, such as localhost, means IPv4 to most clients.
   const auto v4 = std::find_if(found.begin(), found.end(), [](auto& e) { return e.family == Endpoint::Family::v4; });
@@ -51,7 +52,7 @@ HttpHandler make_probe_handler(AdminHandler handler) {
     const bool is_cached = method == "GET" && std::ranges::count(kCachedPaths, path) != 0;
     const auto found = is_cached ? cache.find(path) : cache.end();
     if (found != cache.end() && Steady::now() < found->second.expires_at) return found->second.answer;
-    AdminAnswer out = ask({method, path, request.body, {}, Entrance::http_port});
+    AdminAnswer out = ask({method, path, request.body, /*later=*/{}, Entrance::http_port});
     if (out.allow == "GET") out.allow = "GET, HEAD";
     if (is_cached) cache[path] = {Steady::now() + kCachedAnswerLifetime, out};
     return out;

@@ -56,7 +56,7 @@ void EditTags::serve(const NodeContext& c, const Respond& respond) const {
 Fallible<void> Forget::validate() { return read_member_name("name", name); }
 
 Fallible<void> Forget::serve(const NodeContext& c) const {
-  return c.runtime.command("it is forgotten until this node restarts", ForgetMember{name});
+  return c.runtime.command(/*without_disk=*/"it is forgotten until this node restarts", ForgetMember{name});
 }
 
 NoResult LeaveCluster::serve(const NodeContext& c) {

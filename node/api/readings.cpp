@@ -21,7 +21,9 @@ std::vector<NodeId> usable_members(const NodeCore& core) {
     if (member.superseded) return Presence::unconfirmed;
     return presence_of(member, member.state == MemberState::left ? Presence::left : own);
   };
+  // For each name, the one member that stands for it.
   PresentMembers names = present_members(table, status_of);
+  // A restarted node can meet members before it has joined, and counts as up from then on.
   if (own == Presence::unconfirmed && is_any_up(names)) {
     own = Presence::up;
     names = present_members(table, status_of);

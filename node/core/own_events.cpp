@@ -6,6 +6,8 @@ namespace quorumor {
 
 OwnEvents::OwnEvents(const Needs& needs, SelfClaim& self, Probes& probes)
     : s_(needs), self_(self), probes_(probes), events_(s_.services.get<Events>()) {
+  // The gate decides which queries reach the application. It calls the first function for one that the node answers
+  // itself, and the second for one that an access rule refuses.
   events_.gate.answer_itself = [this](const Delivery& query) {
     const auto [status, text] = answer(query);
     s_.services.get<Queries>().answer(query, status, as_bytes(text));
@@ -30,8 +32,9 @@ void OwnEvents::on_timer() {
   constexpr std::chrono::minutes kTtl{5};
   if (!next_deadline() || s_.now < announce_at_) return;
   announce_at_ = s_.now + kRetry;
+  // `check` returns an error if an event with 0 bytes of payload cannot be sent now.
   if (events_.check(kClonedName, 0, kTtl)) return;
-  events_.broadcast(kClonedName, {}, kTtl);
+  events_.broadcast(kClonedName, /*payload=*/{}, kTtl);
   clones_announced_ = self_.clones_outbid();
   announce_at_ = s_.now + kPause;
 }

@@ -90,6 +90,7 @@ std::vector<Entry> with_declared(std::span<const Entry> own, std::span<const Ent
 const std::vector<const StoredFile*>& files_by_slot() {
   static const auto& all = *for_ever([] {
     require_no_clash();
+    // `credential` is the last of the named slots.
     std::vector<const StoredFile*> files(static_cast<std::size_t>(Persist::What::credential) + 1);
     for (const ServiceDeclaration* service : declared_services()) {
       if (!service->file) continue;

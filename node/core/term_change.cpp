@@ -2,7 +2,10 @@
 //
 // The rule is that nothing which an earlier term signed counts. So this file keeps what the order lists, and drops the
 // rest: it has no list of things that a thief may have done. The exception is the bans of a planned order.
-// services/succession/terms.h defines *order*, *listed* and *thief*.
+//
+// The *order* (a Succession) is the root's decision to replace the authority. It *lists* the members that stay, each
+// with a new credential. A *thief* holds the former authority's key; a *planned* order assumes that there is none.
+// `terms.present()` is the order of this term, and `terms.next()` is one that this node holds and has not entered yet.
 #include "node/core/impl.h"
 
 #include "membership/parts/cluster_features.h"
@@ -64,18 +67,20 @@ bool NodeCore::Impl::must_ask_for_term() const {
   return terms.next() || (is_stopped && state.authorities.trusted_root());
 }
 
+// Keeps this node out of the protocol, except that it dials members for a later term's order.
 void NodeCore::Impl::ask_for_term() {
   state.silent = true;
   terms.set_waiting(true);
   connections.open_while_silent(true);
   term_courier.begin_asking();
+  // The node enters the next term once its new credential is on disk.
   if (terms.next()) terms.write_credential();
 }
 
 void NodeCore::Impl::stop_asking_for_term() {
   terms.set_waiting(false);
   connections.open_while_silent(false);
-  connections.drop(state.id());
+  connections.drop(state.id());  // this node's own id means all connections
   state.silent = !has_all(state.software.features(), state.verdicts.features());
   term_courier.stop_asking();
   start();
@@ -93,18 +98,20 @@ void NodeCore::Impl::keep_listed_members(const Succession& succession) {
     if (is_banned || (listed != nullptr && may_keep_claim(*member, *listed))) {
       if (member->renewal() != nullptr) member->dossier.own().renewal.reset();
       member->credential = credential_of(*listed);
-      state.contacts.on_restart(*member);
-      transitions.judge_copies(*member);
-      state.services.tell(&Service::on_credential, *member, false);
+      state.contacts.on_restart(*member);  // forgets which epochs the member holds
+      transitions.judge_copies(*member);   // a proof that it was cloned has ended with the former term
+      state.services.tell(&Service::on_credential, *member, /*is_restored=*/false);
       transitions.names().on_credential(*member);
       continue;
     }
     if (std::ranges::binary_search(succession.members(), member->id(), {}, &Succession::Listed::id)) {
+      // The order lists this id, so its address is kept although the entry is erased.
       term_courier.remember(*member);
       // Another key has spoken under this id, and its events must not hide those of the owner.
       if (listed == nullptr && member->core && !member->has_former_claim()) deliveries.forget(member->id());
     }
     if (listed == nullptr && (member->is_live() || member->state == MemberState::unreachable)) {
+      // Evicts it under every serial, so that applications hear of an eviction.
       member->own_evidence().learn_eviction(Serial{std::numeric_limits<std::uint64_t>::max()});
       transitions.on_verdict(*member, reason);
     }
@@ -120,6 +127,7 @@ void NodeCore::Impl::keep_listed_members(const Succession& succession) {
 
 // The members that the former term has admitted must not keep the quorums large.
 void NodeCore::Impl::count_only_listed(const Succession& succession) {
+  // The basis is the cluster size n from which the death quorum is computed.
   state.persisted_basis = std::min(state.policy->basis(), succession.members().size());
   state.census = Census();
   state.policy.reset();
@@ -128,15 +136,16 @@ void NodeCore::Impl::count_only_listed(const Succession& succession) {
 }
 
 void NodeCore::Impl::enter_term(const Succession& succession) {
-  connections.drop(state.id());
+  connections.drop(state.id());  // this node's own id means all connections
   settle();
 
+  // Data that was signed in the former term is still judged by the credentials that signed it.
   events.gate.access.keep_credentials();
   state.authorities = succession.head().authorities();
   state.verdicts = Verdicts(succession.term().features);
   state.services.get<Bans>().enforce();
   state.floors = floors_of_listed(state.floors, succession);
-  state.members_told = 0;
+  state.members_told = 0;  // the cluster's size as the former authority stated it
   state.rejoins = state.rejoins || state.joined;
   state.joined = false;  // until this node has the new term's key
   state.synced_with.clear();
@@ -169,13 +178,15 @@ void NodeCore::Impl::enter_term(const Succession& succession) {
 
 // The chain is provisional: this node may have been cut off from members that have a first epoch already.
 void NodeCore::Impl::begin_term_epoch() {
+  // An epoch needs a draw link, and this node's credential may have none for the present hour.
   if (!state.draws.link(state.self->credential->whole().draws, state.wall_now())) {
     return term_courier.postpone_first_epoch();
   }
   begin_first_epoch(terms.present()->order().parameters, static_cast<std::uint32_t>(state.live));
-  state.out.push(Persist{Persist::What::ring, std::exchange(is_first_epoch, false), state.ring.serialize()});
+  state.out.push(
+      Persist{Persist::What::ring, /*before_sending=*/std::exchange(is_first_epoch, false), state.ring.serialize()});
   ring_written = state.ring.version();
-  own.take_news();
+  own.take_news();  // the write above covers the new announcement
   writes_term_epoch = true;
 }
 
@@ -204,6 +215,7 @@ void NodeCore::Impl::carry_over(Snapshot& snapshot) {
   Floors floors;
   for (const Floor& floor : snapshot.floors) floors.add(floor);
   for (const SnapshotRecord& record : snapshot.members) {
+    // A floor record holds a forgotten member's credential in its `body` field.
     if (is_floor_record(record)) floors.keep_credential(record.body);
   }
   floors = terms.present() ? floors_of_listed(floors, *terms.present()) : Floors();

@@ -141,6 +141,7 @@ class Facade final : public Node {
     try {
       await(disk_task(change));
     } catch (const CircularWait&) {
+      // The change goes on without this caller, which can still learn whether it is invalid.
       host->run([&] { require(AnyOperation(change).check(host->driver().core().services())); });
     }
   }
@@ -163,7 +164,7 @@ class Facade final : public Node {
 
   std::vector<PublishedState> states(const std::string& prefix) const override {
     std::vector<PublishedState> out;
-    for (const StateView& view : ask([&] { return driver_.core().read(ReadStates{{}, prefix}); })) {
+    for (const StateView& view : ask([&] { return driver_.core().read(ReadStates{/*member=*/{}, prefix}); })) {
       out.push_back(to_published(view));
     }
     return out;
@@ -231,6 +232,7 @@ class Facade final : public Node {
   }
 
   // A view never changes, so these four work on the caller's thread.
+  // `told` is the view that applications last heard of. It is set once voters have confirmed a view to this process.
   std::optional<ViewInfo> view() const override {
     const ViewStatus status = views();
     return status.is_confirmed ? std::optional(to_view(*status.told, status.self)) : std::nullopt;
@@ -414,7 +416,8 @@ class Facade final : public Node {
   void send_to_zone(const std::string& zone, const std::string& name, const std::string& payload,
                     std::chrono::milliseconds ttl, EventPolicy policy) const {
     if (zone.empty()) throw UsageError("the zone is empty; to reach all members, send without a zone");
-    submit(SendUserEvent{name, ttl, policy == EventPolicy::corroborated, zone, share(payload, "an event's")});
+    submit(
+        SendUserEvent{name, ttl, /*quorum=*/policy == EventPolicy::corroborated, zone, share(payload, "an event's")});
   }
 
   // Requires: called inside `ask`.

@@ -109,12 +109,15 @@ void Host::adopt(const NodeOptions& options, Callbacks callbacks) {
 // The core may outlive a simulated host.
 void Host::connect() {
   driver().post([this] {
+    // The core asks this before it acknowledges a message. `count` messages with this payload need room. After a no,
+    // the sender tries again.
     driver().call(LimitMessages{[weak = weak_from_this()](const Delivery& message, std::size_t count) {
       const auto host = weak.lock();
       if (!host || host->is_silent_) return false;
       return !host->mailbox_ || host->mailbox_->has_room_for_message(count * message.data().size());
     }});
     if (!mailbox_) return;
+    // The core calls this when a member may have lost a right.
     driver().call(WatchRights{[weak = weak_from_this()] {
       if (const auto host = weak.lock()) host->plan_review();
     }});
@@ -247,7 +250,7 @@ void Host::note_seldom(const std::string& topic, const std::string& line) {
 
 void Host::tell(const Report& report, WallTime at) {
   if (!report.is_delivery()) return tell_notice(report.notice(), at);
-  if (!mailbox_) return tell_delivery(report, at, nullptr);
+  if (!mailbox_) return tell_delivery(report, at, /*source=*/nullptr);
   const auto source = QueuedData::of(report.delivery(), driver().core().services());
   mailbox_->set_source(source);
   tell_delivery(report, at, source);
@@ -285,6 +288,7 @@ void Host::tell_notice(const Event& event, WallTime at) {
   if (event.kind == Kind::join_failed || event.kind == Kind::join_refused || event.kind == Kind::seed_refused) {
     join_problem_ = out.kind + " at " + out.endpoint + ": " + out.reason;
   }
+  // The option keeps the notices of release 0.1: hyphens in the kind, and the address in the reason.
   if (hyphenates_) std::replace(out.kind.begin(), out.kind.end(), '_', '-');
   if (hyphenates_ && !out.endpoint.empty()) out.reason += " (" + out.endpoint + ")";
   notice(out);
@@ -303,6 +307,7 @@ void Host::tell_event(const Delivery& event) {
   }
 }
 
+// on_query returns its answer at once. The status `received` tells the asker that no handler here answers.
 void Host::tell_query(const Delivery& query) {
   std::optional<std::string> said;
   const auto ask = [&] { said = callbacks_.on_query(to_user_event(query)); };
@@ -312,6 +317,7 @@ void Host::tell_query(const Delivery& query) {
   driver().begin_if_open(SendAnswer{query, AnswerStatus::answered, make_payload(std::move(*said))});
 }
 
+// on_question may answer later, through its Reply. Until then, the asker gets the status `working`.
 void Host::tell_question(const Delivery& query) {
   const auto open = std::make_shared<OpenQuery>(weak_from_this(), query);
   const Reply reply([open](Answer answer) {

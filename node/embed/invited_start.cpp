@@ -17,6 +17,7 @@ Fallible<void> obtain_credential(const EnrolmentOptions& invited, Duration timeo
   Fallible<std::optional<Bundle>> result = std::optional<Bundle>();
   Enrolment::Hooks hooks;
   hooks.note = [](LogLevel /*level*/, const std::string& /*line*/) {};  // the timeout's error has the reason
+  // An agent refuses an invitation to a cluster that it already runs as another pool. An embedded node has no others.
   hooks.is_other_pool = [](const ClusterId& /*cluster*/) { return false; };
   hooks.on_over = [&](const Fallible<std::optional<Bundle>>& ending) {
     is_over = true;

@@ -97,7 +97,7 @@ Callbacks Mailbox::queueing() {
 }
 
 void Mailbox::push_result(std::function<void()> done) {
-  push({Lane::result, 0, [run = std::move(done)](const QueuedData* /*source*/) { run(); }});
+  push({Lane::result, /*bytes=*/0, [run = std::move(done)](const QueuedData* /*source*/) { run(); }});
 }
 
 bool Mailbox::has_room_for_message(std::size_t bytes) {

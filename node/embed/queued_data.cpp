@@ -23,8 +23,10 @@ bool QueuedData::review(const Services& services) {
   const Access& access = services.get<Access>();
   is_reviewed = true;
   if (signatures_of(event) != nullptr) return access.review(event);
+  // `judge` removes the rights that the owner has lost since the data was queued, and fails if its credential is void.
   const bool stands = owner && access.rights.judge(owner->under, owner->rights);
   const auto is_refused = [&](AllowKind kind, const std::string& name) {
+    // `refusing` finds the rule that refuses a list of senders, which here has only the owner.
     return !stands || access.rules().refusing(kind, name, {&owner->rights, 1}).has_value();
   };
   if (event.kind == kChecksNotice) {

@@ -63,11 +63,13 @@ RuntimeOptions to_runtime_options(const NodeOptions& options) {
   if (options.voters && (!options.views || options.protocol < 3)) {
     throw UsageError("NodeOptions::voters needs NodeOptions::views and NodeOptions::protocol 3");
   }
+  // These features matter only if this node bootstraps the cluster.
   out.parameters.features =
       initial_features(options.protocol) | (options.views ? kViews : 0) | (options.voters ? kVoters : 0);
   ForeignPools accepted = to_foreign_pools(options.accepted_pools);
   PoolNames names;
   for (const ForeignPool& pool : accepted) names.accepted.emplace(pool.name, pool.cluster);
+  // Each service finds its option in this list by the option's type.
   out.service_options.emplace_back(std::move(accepted));
   out.service_options.emplace_back(std::move(names));
   out.service_options.emplace_back(PinnedRoot{to_root(options.root, "NodeOptions::root")});

@@ -89,7 +89,7 @@ class CallTask final : public TaskOf<CallInfo> {
  private:
   void start() override {
     has_started_ = true;
-    call_.handle = number();
+    call_.handle = number();  // names the call in a later CancelCall
     submit(std::move(call_), [this](const OperationNews& news) { on_news(news); });
   }
 
@@ -171,6 +171,7 @@ class RotationTask final : public TaskOf<std::uint64_t> {
   // The core reports no event when a member states a new epoch, so this asks repeatedly.
   void await_holders(Duration deadline) {
     const KeysInfo keys = keys_of(driver().core());
+    // `holders` counts the live members that hold the newest epoch, and `laggards` names the others.
     if (keys.epoch >= epoch_ && keys.holders >= keys.alive) return retire(Epoch{epoch_ - 1});
     if (now() < deadline) return after(kPause, [this, deadline] { await_holders(deadline); });
     end(Error(ErrorCode::timed_out, "epoch " + std::to_string(epoch_) + " has not reached " +
@@ -264,6 +265,7 @@ SharedTask<LeaseInfo> lease_task(AmongOptions among, std::shared_ptr<HeldLeases:
 SharedTask<std::uint64_t> rotation_task(Duration limit) { return std::make_shared<RotationTask>(limit); }
 
 SharedTask<> succession_task(const std::string& order) {
+  // The order may be binary, or a block of text for copying and pasting.
   const auto file = from_carried(as_bytes(order), kSuccessionBytesMax, "the order");
   if (!file) return misused_task(file.error().message);
   if (!Succession::decode(file.value())) {

@@ -42,7 +42,8 @@ namespace {
 Fallible<void> admit_test_member(const TestMember& member, Rng& rng) {
   constexpr std::chrono::hours kValidity{24 * 365};
   const SigningKey identity = SigningKey::generate(rng);
-  BOOST_OUTCOME_TRY(const auto directory, StateDirectory::create(member.directory, identity, std::nullopt, rng));
+  BOOST_OUTCOME_TRY(const auto directory,
+                    StateDirectory::create(member.directory, identity, /*passphrase=*/std::nullopt, rng));
   Credential credential;
   rng.fill(credential.id);
   credential.identity = identity.public_key();
@@ -51,6 +52,7 @@ Fallible<void> admit_test_member(const TestMember& member, Rng& rng) {
   credential.not_after = credential.not_before + kValidity;
   credential.name = member.name;
   credential.roles = {std::string(kKeymasterRole), std::string(kVoterRole)};
+  // A keymaster's credential commits to its hash chain of draw links: the first hour that it covers, and its tip.
   credential.draws = DrawOrigin{draw_number(credential.not_before - kClockTolerance), DrawChain(identity).tip()};
   Bundle bundle;
   bundle.authority = member.cluster->authority.public_key();

@@ -57,7 +57,7 @@ class ThreadHost final : public Host, public NodeThread::Body {
  public:
   ThreadHost(const NodeOptions& options, Callbacks callbacks, std::shared_ptr<TestMember> test_member = nullptr);
   const std::shared_ptr<NodeThread>& thread() const noexcept { return thread_; }
-  // Requires: the thread has not started.
+  // This node is the first of its members. Requires: the thread has not started.
   std::string address() const { return members_of(runtime_->core()).front().endpoints.at(0); }
 
  private:
@@ -127,6 +127,7 @@ ThreadHost::ThreadHost(const NodeOptions& options, Callbacks callbacks, std::sha
   runtime_ = std::move(started).value();
   connect();
   if (!options.admin_socket) return;
+  // The reactions to the admin socket's commands `leave` and `renew`.
   RuntimeAdmin::Program program{[this] { leave_by_command(); }, [this] { say("renewed", "by a command"); }};
   auto admin = RuntimeAdmin::start(loop_, *runtime_, options.directory, seeds, std::move(program));
   if (!admin) require(admin.error());
@@ -199,7 +200,7 @@ void ThreadHost::tell_thrown(const char* callback, const std::string& what) {
 void ThreadHost::log(const Notice& about_process) {
   if (!log_) return;
   const auto level = about_process.kind == "error" ? LogEntry::Level::error : LogEntry::Level::warning;
-  log_->write({about_process.at, level, about_process.kind, "", about_process.reason}, runtime_->now());
+  log_->write({about_process.at, level, about_process.kind, /*member=*/"", about_process.reason}, runtime_->now());
 }
 
 void ThreadHost::on_event(const Report& event, WallTime at) {

@@ -18,8 +18,9 @@ ViewMemberInfo to_view_member(const AgreedView& view, const NodeId& self, const 
 ViewInfo to_view(const AgreedView& view, const NodeId& self) {
   std::vector<const ViewMember*> by_entry;
   for (const ViewMember& member : view.members) by_entry.push_back(&member);
+  // In a view, `rank` is the order in which the members have entered it.
   std::ranges::stable_sort(by_entry, {}, &ViewMember::rank);
-  ViewInfo out{view.number.token(), to_string(view.number), {}};
+  ViewInfo out{view.number.token(), to_string(view.number), /*members=*/{}};
   for (const ViewMember* member : by_entry) out.members.push_back(to_view_member(view, self, *member));
   return out;
 }
@@ -32,7 +33,7 @@ std::optional<LeaderInfo> to_leader(const AgreedView& view, const NodeId& self, 
 
 OwnersInfo to_owners(const AgreedView& view, const NodeId& self, const std::string& key, std::size_t replicas,
                      const AmongOptions& among) {
-  OwnersInfo out{{}, view.number.token()};
+  OwnersInfo out{/*members=*/{}, view.number.token()};
   for (const ViewMember* owner : owners_of(view, as_bytes(key), replicas, {among.role, among.zone})) {
     out.members.push_back(to_view_member(view, self, *owner));
   }

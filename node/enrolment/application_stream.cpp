@@ -39,7 +39,9 @@ void ApplicationStream::on_resolved(const NameLookup::Answer& addresses) {
     SystemRng rng;
     peer_ = addresses.value()[static_cast<std::size_t>(rng.below(addresses.value().size()))];
     const auto deliver = [this](StreamId /*id*/, const StreamEvent& event) { on_event(event); };
-    BOOST_OUTCOME_TRY(streams_, Streams::make(loop_, {}, counters_, deliver, [](const Endpoint&) { return false; }));
+    // The last argument says whether an address is a member's, and an applicant knows no members.
+    BOOST_OUTCOME_TRY(streams_,
+                      Streams::make(loop_, /*options=*/{}, counters_, deliver, [](const Endpoint&) { return false; }));
     streams_->carry_out({.action = StreamRequest::Action::dial, .id = kApplicationStream, .to = peer_, .bytes = {}});
     return success();
   };

@@ -18,6 +18,7 @@
 namespace quorumor {
 namespace {
 
+// The pause starts at 100 ms, and grows by 50 % up to 3 s.
 constexpr Backoff::Range kAttemptPauses{100ms, 3s, Backoff::Growth::by_half};
 constexpr std::size_t kInvitationIdDigitsShown = 12;  // as in the authority's list
 constexpr const char* kNewInvitationAdvice =
@@ -30,6 +31,7 @@ Fallible<InvitationToken> read_invitation(const std::string& place) {
     return misuse(node_option("invitation") +
                   " takes a file, not the invitation's line; write the line to a file, or give '-' and pipe it");
   }
+  // The operator may have given another of quorumor's files, such as a bundle.
   if (const auto mistake = wrong_kind_at(place, FileKind::invitation)) return *mistake;
   BOOST_OUTCOME_TRY(const auto bytes,
                     read_token_line(kInvitationPrefix, place, kInvitationTokenMax, Privacy::provided));
@@ -60,6 +62,7 @@ std::string signature_refusal_reason(std::uint32_t own_term, std::uint32_t membe
 // Says why the last attempt brought no credential. In these texts, "it" is the member that was asked.
 std::string waiting_reason(const Applicant& applicant, const InvitationToken& token, const std::string& name) {
   if (const auto refusal = applicant.refusal()) {
+    // The first frame is sealed with the cluster's id, so another cluster cannot open it.
     if (*refusal == Refusal::could_not_open) return "it belongs to another cluster than the invitation";
     if (*refusal == Refusal::malformed) return "its release does not know invitations; upgrade it";
     return "it is busy";

@@ -4,6 +4,10 @@
 //
 // It applies to the invitation's introducers and to the `join` addresses in turn, one at a time. It reads the
 // invitation's file again before each attempt and before it gives up, so a new invitation needs no restart.
+//
+// An `InvitationToken` is the decoded invitation: its key, one grant for each keymaster, and its introducers
+// (`told()`). An `Applicant` builds the applications and reads the answers, without I/O. It is *over* once the node is
+// admitted, or every grant is used up or closed.
 #pragma once
 
 #include "base/backoff.h"

@@ -62,11 +62,12 @@ struct StatusView {
   Duration uptime{};
   WallTime now;
   WallTime not_after;
-  std::optional<EarliestExpiry> earliest_expiry;
-  std::uint32_t beta_ppm = 0;  // of the newest epoch
-  bool retirement_pending = false;
+  std::optional<EarliestExpiry> earliest_expiry;  // the member whose credential ends first
+  // The fraction of liars that the newest epoch tolerates, in parts per million.
+  std::uint32_t beta_ppm = 0;
+  bool retirement_pending = false;  // an announced retirement has not taken effect here yet
   std::vector<PublicKey> standbys;  // endorsed authority keys
-  SecretMemory secret_memory;
+  SecretMemory secret_memory;       // the memory that holds keys
   bool has_hybrid_tls = false;
   std::string_view openssl;        // its version
   std::size_t classical_keys = 0;  // of live epochs

@@ -20,11 +20,15 @@ QUORUMOR_JSON_OBJECT(Error, (optional<Text>, error), (Omittable<Text>, code));
 
 // --- GET /v1/status ---
 
+// The newest epoch's census; whether this node knows enough of those members now; and whether it does or once did, so
+// that it may declare deaths.
 QUORUMOR_JSON_OBJECT(Census, (Count, members), (bool, knows_enough), (bool, may_judge));
+// The number of failed members, and how many of them still have the state alive.
 QUORUMOR_JSON_OBJECT(Failed, (Count, members), (Count, alive));
 // Whether this node can declare a member dead, and if not, why and what to do.
 QUORUMOR_JSON_OBJECT(Deaths, (bool, allowed), (optional<Text>, reason), (optional<Text>, message));
 // `failure`: the probability that an epoch's draw of observers fails some member.
+// `failure_on_path`: the same if the attacker also controls network paths. `tolerated` is the number of liars (B).
 QUORUMOR_JSON_OBJECT(Observers, (Count, n), (Count, m), (Count, k), (Count, tolerated), (bool, quorum),
                      (double, failure), (double, failure_on_path));
 // The counters that the CLI reads. The agent writes all counters from their tables (counters_json).
@@ -38,13 +42,17 @@ QUORUMOR_JSON_OBJECT(Tls, (Text, key_exchange), (Text, openssl), (Count, classic
 QUORUMOR_JSON_OBJECT(DiskFailure, (Text, time), (Text, message));
 QUORUMOR_JSON_OBJECT(Disk, (bool, failing), (Omittable<DiskFailure>, last_failure));
 QUORUMOR_JSON_OBJECT(ClockWarning, (Text, time), (Integer, age_ms), (Text, message));
+// Two members claim one address, and the member `silent` does not answer there.
 QUORUMOR_JSON_OBJECT(AddressConflict, (Text, silent), (Text, other), (Text, address));
 QUORUMOR_JSON_OBJECT(Seed, (Text, address), (optional<Text>, member), (bool, self), (Count, pending),
                      (optional<Text>, failure), (optional<Text>, failed_at));
+// `warning` is a word for how near the end is (node/api/expiry_watch.h).
 QUORUMOR_JSON_OBJECT(Expiry, (Text, not_after), (Text, warning), (Integer, days_left));
 QUORUMOR_JSON_OBJECT(MemberExpiry, (Text, member), (Expiry, credential));
+// The memory that holds secret keys, and the part that could not be locked against swapping.
 QUORUMOR_JSON_OBJECT(KeyMemory, (Count, bytes), (Count, unlocked_bytes));
 // `observed` is this node's address as members see it, unless the node advertises that address.
+// `relays_for` counts the members that use this node as their relay.
 QUORUMOR_JSON_OBJECT(Network, (bool, hidden), (bool, udp), (optional<Text>, observed), (Texts, relays),
                      (Count, relays_for));
 // One of this node's own checks. `status` is "passing" or "failing", and `reason` is the outcome of its last run.
@@ -53,6 +61,9 @@ QUORUMOR_JSON_OBJECT(OwnCheck, (Text, name), (Text, status), (Text, reason));
 QUORUMOR_JSON_OBJECT(Lag, (Integer, current_ms), (Integer, recent_ms));
 // The datagrams of the last five to ten minutes. The kernel has dropped the `lost` ones.
 QUORUMOR_JSON_OBJECT(Datagrams, (U64, received), (U64, lost));
+// `health` is Lifeguard's score, from 0 (healthy) to 7. `often_accused`: others keep finding this node silent. `view`
+// is the size of the partial view, or 0 for all members. `foreign_chains` counts key chains that are unrelated to this
+// node's. `holds_all_members` is false if the table has refused a member for lack of room.
 // The sections of services follow (StatusSection).
 QUORUMOR_JSON_OBJECT(Status, (Text, cluster), (Text, label), (Text, id), (Text, name), (Text, zone), (TextMap, tags),
                      (bool, shared_secret), (U64, epoch), (U64, generation), (U64, incarnation), (bool, joined),
@@ -80,6 +91,8 @@ QUORUMOR_JSON_OBJECT(Renewed, (U64, serial), (Text, zone), (Texts, roles), (Expi
 // Another member holds the name of a `superseded` one. A member is `usable` between the handlers' member-join and their
 // member-failed or member-leave. `checks` maps the name of each health check to "passing" or "failing".
 // `not_after` is the end of the credential that the member uses.
+// `answers` says how its last answer to a probe came. `phi` rates its silence: an answer takes this long with the
+// probability 10^-phi.
 QUORUMOR_JSON_OBJECT(Member, (Text, id), (Text, name), (Text, state), (U64, generation), (U64, incarnation),
                      (Texts, endpoints), (Text, zone), (Texts, roles), (Keyed<Text>, tags), (bool, self),
                      (bool, lapsed), (bool, failed), (Integer, since_ms), (optional<Text>, answers),
@@ -103,21 +116,30 @@ QUORUMOR_JSON_OBJECT(Peers, (vector<Received<Peer>>, peers));
 
 // Every time is given twice: `x` as wall time, to compare with other machines' logs, and `x_ms` as an age, which clock
 // changes do not affect.
+// One earlier change of the member's state.
 QUORUMOR_JSON_OBJECT(Past, (Text, time), (Integer, time_ms), (Text, state), (Text, reason));
 QUORUMOR_JSON_OBJECT(Rank, (U64, epoch), (optional<unsigned>, rank));
+// `counts`: the accusation counts towards the quorum. `refuted`: how often the subject has refuted this accuser.
 QUORUMOR_JSON_OBJECT(Accuser, (Text, id), (Text, name), (bool, self), (U64, generation), (vector<Rank>, ranks),
                      (Text, heard), (Integer, heard_ms), (bool, counts), (optional<Text>, why_not), (bool, muted),
                      (Count, refuted));
+// The accusations that count, the number that a death needs, and whether they suffice for a suspicion and for a death.
+// `quorum` is false if too many observers are dead or unreachable for that number to be reached.
 QUORUMOR_JSON_OBJECT(Tally, (Count, counting), (Count, needed), (bool, suspected), (bool, condemned), (bool, quorum));
+// An observer that has not accused the member.
 QUORUMOR_JSON_OBJECT(SilentObserver, (Text, id), (Text, name), (Text, state), (bool, self));
 QUORUMOR_JSON_OBJECT(Muted, (Text, id), (Text, name), (Count, refuted));
 // `ends_ms` is negative while the end is still to come.
+// `deferrals` counts how often a frame of the suspect has postponed its death.
 QUORUMOR_JSON_OBJECT(Window, (Text, began), (Integer, began_ms), (Text, ends), (Integer, ends_ms), (bool, over),
                      (Count, deferrals), (Count, deferrals_most));
+// This node's own probe, which must fail before it declares the member dead.
 QUORUMOR_JSON_OBJECT(LastProbe, (Text, result), (optional<Text>, ended), (optional<Integer>, ended_ms));
 QUORUMOR_JSON_OBJECT(SharedAddress, (Text, address), (Text, id), (Text, name));
+// To declare a death, this node must know enough members (Census), and have synced with `needed` of them.
 QUORUMOR_JSON_OBJECT(MayDeclare, (bool, allowed), (optional<bool>, may_judge), (Count, synced_with), (Count, needed));
-// `last_look` repeats `last_probe` under its name in release ca616dc.
+// `last_look` repeats `last_probe` under its name in release 0.1. `defense` is true if a death needs a quorum.
+// `missing` says what a death still lacks.
 QUORUMOR_JSON_OBJECT(Why, (Text, id), (Text, name), (bool, self), (Text, state), (bool, failed), (bool, lapsed),
                      (Text, since), (Integer, since_ms), (optional<U64>, serial), (optional<U64>, generation),
                      (optional<U64>, incarnation), (vector<Past>, history), (bool, defense),
@@ -126,6 +148,7 @@ QUORUMOR_JSON_OBJECT(Why, (Text, id), (Text, name), (bool, self), (Text, state),
                      (LastProbe, last_probe), (optional<Text>, last_heard), (optional<Integer>, last_heard_ms),
                      (optional<Integer>, round_trip_us), (Hundredths, phi), (vector<SharedAddress>, shared_addresses),
                      (MayDeclare, may_declare), (optional<U64>, refutations), (Texts, missing));
+// `certificate` is the signed evidence for the member's death, leave or eviction, which a third party can check.
 QUORUMOR_JSON_OBJECT(Audit, (Text, authority), (optional<Text>, certificate), (Why, why));
 
 // --- the lines of GET /v1/events and GET /v1/log ---

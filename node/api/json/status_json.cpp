@@ -16,6 +16,7 @@ using api::U64;
 boost::json::object counters_json(const auto& counters, boost::json::object out = {}) {
   for (const CounterValue& c : list_counters(counters)) {
     boost::json::value& field = out[c.name];
+    // `word` names one value of an array, such as the reason "replayed" of the counter `dropped`.
     if (!c.word.empty() && field.is_null()) field.emplace_object();
     (c.word.empty() ? field : field.get_object()[c.word]) = api::to_json(U64(c.value));
   }
@@ -46,7 +47,9 @@ api::Observers observers_of(const QuorumView& quorum, std::uint32_t beta_ppm) {
 }
 
 api::Deaths deaths_of(const Stats& stats) {
-  const auto no = [](const char* reason, const std::string& message) { return api::Deaths{false, reason, message}; };
+  const auto no = [](const char* reason, const std::string& message) {
+    return api::Deaths{/*allowed=*/false, reason, message};
+  };
   switch (stats.hindrance) {
     case Hindrance::not_joined: return no("not_joined", "it has not joined");
     case Hindrance::too_few_heard:
@@ -128,6 +131,7 @@ std::string status_json(const StatusView& view) {
       .holds_all_members = stats.holds_all,
       .view = stats.view,
       .observers = observers_of(stats.quorum, view.beta_ppm),
+      // A Received<T> is written from its JSON source, so its struct stays empty.
       .counters = {{}, counters_json(stats.counters)},
       .protocol =
           api::Protocol{limits::kVersionMin, limits::kVersion, feature_names(stats.features), stats.protocol_1_members},

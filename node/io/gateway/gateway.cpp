@@ -20,9 +20,9 @@ struct Gateway::State : std::enable_shared_from_this<State> {
   void start(const std::vector<ForwardRule>& rules) {
     std::vector<Forwarder::Pool> forwarder_pools;
     for (const Pool& pool : pools) {
+      // The forwarder runs each of its steps as one call into that pool's core. The result needs no check: the runtime
+      // reports a failed write itself, and a closed one has nothing to forward.
       forwarder_pools.push_back({pool.name, [runtime = pool.runtime](FunctionRef<void(Federation&)> step) {
-                                   // The runtime reports a failed write itself, and a closed one has nothing to
-                                   // forward.
                                    runtime->call(GatewayStep{step});
                                  }});
     }
@@ -47,6 +47,7 @@ struct Gateway::State : std::enable_shared_from_this<State> {
 
   void tick() {
     if (std::ranges::all_of(pools, [](const Pool& pool) { return pool.runtime->is_closed(); })) return;
+    // `announce` passes on revocations and bulletins, and `forward` the events, queries and answers that wait.
     forwarder->announce(Clock::wall_now());
     forwarder->forward(Clock::wall_now());
     plan_tick();

@@ -7,7 +7,7 @@
 namespace quorumor {
 namespace {
 
-// An operation's `set_up` as a command.
+// An operation's optional first step, `set_up`. It gets a call of its own, so that its writes precede the operation.
 struct SetUpOperation {
   const AnyOperation& operation;
 

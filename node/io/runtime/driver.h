@@ -3,6 +3,11 @@
 //
 // The core is not reentrant, and sinks run while its outputs are carried out. So a command from a sink is either
 // deferred until the sink has returned, or not allowed; each function says which. Not thread-safe.
+//
+// A *sink* is a function of the application that gets reports or results. An operation's OperationInfo has the texts of
+// its errors: `if_closed` if the node has closed before it, `if_ended` if the node closes during it, and `without_disk`
+// if a write fails. Without that last text, a failed write is no error. Success waits until the `awaited_file` is on
+// disk.
 #pragma once
 
 #include "base/failure.h"

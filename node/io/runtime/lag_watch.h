@@ -16,6 +16,7 @@ class LagWatch {
   // Returns the line to log, if one is due. Called every few seconds, so it also reports a lag that has ended since.
   std::optional<std::string> look(Instant now, const Overload& overload) {
     const Duration lag = overload.recent_lag();
+    // `was_slowed` ignores occasional stalls that were too short to extend a timeout.
     if (now < next_log_at_ || !overload.was_slowed() || overload.stalls() == stalls_logged_) return std::nullopt;
     next_log_at_ = now + kLogInterval;
     stalls_logged_ = overload.stalls();

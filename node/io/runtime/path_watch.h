@@ -48,6 +48,7 @@ class PathWatch {
     std::vector<Endpoint> own;
     core.for_each_member([&](const MemberView& m) {
       if (m.endpoints == nullptr) return;
+      // This node is the first member of its table, so `own` is set before it is used.
       if (m.self) own = *m.endpoints;
       const bool is_doubted = m.state == MemberState::suspect || m.state == MemberState::unreachable;
       if (m.self || m.path == PathKind::direct || (m.state != MemberState::alive && !is_doubted)) return;

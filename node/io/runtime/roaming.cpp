@@ -39,6 +39,7 @@ void Runtime::listen(Binding binding) {
   const bool is_advertised =
       has_fixed_advertise_ ? std::ranges::count(advertised_, binding.at) > 0 : !is_wildcard(binding.at);
   sockets_.add(binding.udp, is_advertised, [this, udp = binding.udp.get()](const Endpoint& from, Bytes datagram) {
+    // `asked_at` is the local address to which this datagram was sent.
     if (former_addresses_.ignores(clock_.now(), from, udp->asked_at())) return;
     call([&](NodeCore& core, Instant now) { return core.on_datagram(now, from, datagram); });
   });
@@ -99,6 +100,7 @@ void Runtime::follow_routes() {
       route_sources_.push_back(source);
     } else if (known->address != source.address) {
       const Endpoint former = std::exchange(*known, source);
+      // Relays keep a hidden node's path while it answers there, so the node ignores its former address for a while.
       if (core_->stats().network.is_hidden) former_addresses_.add(clock_.now(), former);
       // Ends the streams on the former uplink that a new dial would route over another one.
       streams_->end_if([&former](const Endpoint& local, const Endpoint& peer) {
@@ -137,6 +139,7 @@ void Runtime::follow_interface(const std::string& bind) {
       const Endpoint lost = *same_version;
       bound.erase(same_version);
       std::erase(listening_, lost);
+      // `remove` returns how many datagrams the kernel has dropped on that socket.
       counters_.datagrams_lost += sockets_.remove(lost);
       streams_->stop_accepting(lost);
     }

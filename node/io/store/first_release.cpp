@@ -19,6 +19,7 @@ bool read_first_members(Reader& r, std::vector<SnapshotRecord>& out) {
   return !r.failed();
 }
 
+// A window is a bitmap of the events of one origin that this node has delivered.
 bool read_first_windows(Reader& r, std::vector<SnapshotWindow>& out) {
   const std::size_t count = r.u32();
   if (count > kSnapshotWindowsMax) return false;
@@ -44,12 +45,13 @@ std::filesystem::path copy_before_migration(std::filesystem::path file) {
 bool is_first_snapshot(Bytes bytes) noexcept { return as_text(bytes).starts_with(kFirstSnapshotMagic); }
 
 Result<Snapshot, SnapshotError> decode_first_snapshot(const ClusterId& cluster, Bytes bytes) {
+  // The reader checks the final hash, for which the text is the domain separator.
   ContainerReader r(bytes, "quorumor snapshot");
   if (r.left() < sizeof(ClusterId)) return SnapshotError::damaged;
   if (r.magic() != kFirstSnapshotMagic) return SnapshotError::other_layout;
   if (r.array<32>() != cluster) return SnapshotError::wrong_cluster;
   Snapshot out;
-  out.live_peak = r.u32();
+  out.live_peak = r.u32();  // the recent peak number of live members, which sizes the death quorum
   const bool is_whole = read_first_members(r, out.members) && read_first_windows(r, out.windows) && r.finish();
   if (!is_whole) return SnapshotError::damaged;
   return out;

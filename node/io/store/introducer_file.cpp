@@ -15,6 +15,7 @@ Fallible<void> keep_introducers(const std::filesystem::path& directory, const Bu
 }
 
 Introducers introducers_of(const std::filesystem::path& directory, const Bundle& bundle) {
+  // `told` verifies and decodes the bundle's signed record of introducers.
   Introducers told = bundle.told();
   // In the first term, no former bundle exists.
   if (!told.empty() || bundle.authorities().term().number == 1) return told;

@@ -35,7 +35,8 @@ void add_ipv6_flags(Bytes body, std::map<Endpoint, AddressFlags>& out) {
        rest = skip_netlink(rest, attribute.rta_len)) {
     ByteArray<16> address{};
     const bool is_address = attribute.rta_type == IFA_ADDRESS || attribute.rta_type == IFA_LOCAL;
-    if (is_address && peek_netlink(rest.subspan(sizeof(attribute)), address)) out[Endpoint::v6(address, 0)] = flags;
+    if (is_address && peek_netlink(rest.subspan(sizeof(attribute)), address))
+      out[Endpoint::v6(address, /*port=*/0)] = flags;
   }
 }
 
