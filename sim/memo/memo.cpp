@@ -4,6 +4,8 @@
 
 #include <atomic>
 #include <boost/unordered/unordered_flat_map.hpp>
+#include <optional>
+#include <set>
 
 #include "base/bytes.h"
 
@@ -75,6 +77,7 @@ struct Memos {
   Memo<Pair> signatures{kKeysMax};
   Memo<int> points{kKeysMax};
   MemoCounts counts;
+  std::optional<std::set<Key>> signed_in_scope;  // the first half of each signature
 };
 
 std::atomic<bool> is_fast{false};
@@ -119,6 +122,9 @@ int recall(Memo<Value>& memo, const Key& key, unsigned char* out, const Compute&
 void set_fast_crypto(bool on) noexcept { is_fast = on; }
 MemoCounts memo_counts() noexcept { return memos().counts; }
 
+SignatureScope::SignatureScope() { memos().signed_in_scope.emplace(); }
+SignatureScope::~SignatureScope() { memos().signed_in_scope.reset(); }
+
 }  // namespace quorumor::sim
 
 using namespace quorumor;
@@ -129,6 +135,7 @@ int __wrap_crypto_sign_verify_detached(const unsigned char* signature, const uns
   if (!is_fast) return __real_crypto_sign_verify_detached(signature, message, size, key);
   Memos& m = memos();
   ++m.counts.checks_asked;
+  if (m.signed_in_scope && !m.signed_in_scope->contains(key_at(signature))) return -1;
   const Key what = hash_of(
       {{key, crypto_sign_PUBLICKEYBYTES}, {signature, crypto_sign_BYTES}, {message, static_cast<std::size_t>(size)}});
   if (const int* const known = m.verdicts.find(what)) {
@@ -143,7 +150,9 @@ int __wrap_crypto_sign_detached(unsigned char* out, unsigned long long* out_size
   const auto sign = [&] { return __real_crypto_sign_detached(out, out_size, message, size, key); };
   if (!is_fast || out_size != nullptr) return sign();
   const Key what = hash_of({{key, crypto_sign_SECRETKEYBYTES}, {message, static_cast<std::size_t>(size)}});
-  return recall(memos().signatures, what, out, sign);
+  const int result = recall(memos().signatures, what, out, sign);
+  if (auto& in_scope = memos().signed_in_scope) in_scope->insert(key_at(out));
+  return result;
 }
 
 int __wrap_crypto_sign_seed_keypair(unsigned char* public_key, unsigned char* key, const unsigned char* seed) {

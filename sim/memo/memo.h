@@ -28,6 +28,17 @@ inline constexpr std::size_t kKeysMax = 1 << 15;
 // For all threads; existing memos are kept.
 void set_fast_crypto(bool on) noexcept;
 
+// While this object lives and fast crypto is on, a signature verifies in this thread only if it was also made during
+// that time. A fuzzer runs one cluster again and again with the same keys. Without this, its input could hold what an
+// honest member has signed in another run, which no attacker has. Requires: one at a time in a thread.
+class SignatureScope {
+ public:
+  SignatureScope();
+  ~SignatureScope();
+  SignatureScope(const SignatureScope&) = delete;
+  SignatureScope& operator=(const SignatureScope&) = delete;
+};
+
 struct MemoCounts {
   std::uint64_t checks_asked = 0, checks_known = 0;
   std::uint64_t secrets_asked = 0, secrets_known = 0;

@@ -138,3 +138,20 @@ TEST_CASE("memo: keys and signatures are those of the functions, however often a
   CHECK(make_all() == real);
   CHECK(sim::memo_counts().made_known - known == real.size());
 }
+
+TEST_CASE("in a scope, a signature verifies only after its key has made it there") {
+  const Fast fast;
+  Drbg rng = rng_of("scope");
+  const SigningKey key = SigningKey::generate(rng);
+  const auto sign = [&] { return key.sign(SignDomain::core, {}, as_bytes("claim")); };
+  const Signature earlier = sign();
+  const auto verifies = [&] { return verify(key.public_key(), SignDomain::core, {}, as_bytes("claim"), earlier); };
+  CHECK(verifies());
+  {
+    const sim::SignatureScope scope;
+    CHECK_FALSE(verifies());
+    CHECK(sign() == earlier);
+    CHECK(verifies());
+  }
+  CHECK(verifies());
+}
