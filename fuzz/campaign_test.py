@@ -72,8 +72,11 @@ class FolderTest(unittest.TestCase):
 class CampaignTest(FolderTest):
     def setUp(self):
         super().setUp()
-        for path in ("docs/figures", "build/fuzz/fuzz"):
+        for path in ("docs/figures", "build/fuzz/fuzz", "fuzz", "wire"):
             os.makedirs(path)
+        for path in ("fuzz/b.cpp", "wire/frame.h", "wire/decode.cpp"):
+            write(path, "int x;")
+        write("fuzz/a.cpp", '#include "wire/frame.h"')
         install(a="", b="")
 
     def test_each_call_goes_on_with_the_target_that_has_the_least_time(self):
@@ -85,9 +88,30 @@ class CampaignTest(FolderTest):
     def test_without_a_budget_the_campaign_ends_at_the_aim(self):
         run(Campaign("ab", 3 * PART, None, "v"), jobs=2)
         points = read_points()
-        self.assertGreaterEqual(min(seconds_of(points, target) for target in "ab"), 3 * PART)
+        self.assertGreaterEqual(sum(seconds_of(points, target) for target in "ab"), 6 * PART - 1e-9)
         run(Campaign("ab", 3 * PART, None, "v"))
         self.assertEqual(read_points(), points)
+
+    def test_a_change_of_code_is_shown_and_needs_a_new_campaign(self):
+        for target in "ab":
+            run(Campaign(target, PART, None, "v"))
+        write("wire/decode.cpp", "// A comment.\nint  x;")
+        self.assertEqual(fuzz_campaign.record_unchanged("ab"), ["a", "b"])
+        write("wire/decode.cpp", "int y;")
+        rows = summary(read_points(), "abc", fuzz_campaign.record_unchanged("ab"))[1]
+        self.assertEqual([row[-1] for row in rows], ["changed", "unchanged", None])
+        for target in "ab":
+            run(Campaign(target, PART, None, "v"))
+        self.assertEqual((order(), seconds_of(read_points(), "a")), ("aba", read_points()[-1]["cpu"]))
+
+    def test_a_target_that_still_finds_edges_gets_more_time(self):
+        campaign = Campaign("ab", 100, PART, "v")
+        parts = (("a", 60, 10), ("a", 60, 10), ("b", 300, 10), ("b", 300, 60))
+        fuzz_campaign.write_points([
+            {"target": name, "cpu": cpu, "edges": edges, "findings": 0, "line": LINE, "code": campaign.code[name]}
+            for name, cpu, edges in parts])
+        run(campaign)
+        self.assertEqual(order(), "aabbb")
 
     def test_waiting_for_the_processor_is_no_time(self):
         install(a="sleep 0.3")
@@ -99,7 +123,7 @@ class CampaignTest(FolderTest):
         install(a=CRASH)
         self.assertEqual(run(Campaign("ab", 100, 20 * PART, "v")), 1)
         self.assertEqual(order().count("a"), 2)
-        self.assertEqual(summary(read_points(), "ab")[1][0], ["`a`", 0, 0, 11, 1, "v"])
+        self.assertEqual(summary(read_points(), "ab", "a")[1][0], ["`a`", 0, 0, 11, 1, "v", "unchanged"])
 
     def test_a_finding_that_recurs_and_a_bare_failure_count(self):
         install(a=CRASH, b="exit 3")

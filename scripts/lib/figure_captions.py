@@ -47,5 +47,7 @@ SECTIONS: list[tuple[str, list[str], dict[str, str]]] = [
     ("Siege", [],
      {"siege": "Each attack under sustained load. A period is one second of one honest member."}),
     ("Fuzzing", [],
-     {"fuzzing": "The long campaign. Minutes and runs count from a target's last finding."}),
+     {"fuzzing": "The long campaign. Minutes and runs count from a target's last finding, on the code of its last "
+                 "run. The last column compares that code with the code from which this page was generated; "
+                 "`scripts/fuzz --changed` updates it."}),
 ]

@@ -407,7 +407,8 @@ def table_siege():
 
 
 def table_fuzzing():
-    header, rows, total = fuzz_campaign.summary(data("fuzzing")["points"], fuzz_runs.targets())
+    record = data("fuzzing")
+    header, rows, total = fuzz_campaign.summary(record["points"], fuzz_runs.targets(), record.get("unchanged", ()))
     return f"{table(header, rows)}\n\n{total}"
 
 

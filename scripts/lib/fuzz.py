@@ -47,8 +47,9 @@ def campaign(names, options, version):
     known = fuzz_runs.targets()
     budget = None if options.minutes is None else 60 * options.minutes
     code = drive(fuzz_campaign.Campaign(names, fuzz_campaign.aim_of(known), budget, version), options.jobs)
+    total = fuzz_campaign.summary(fuzz_campaign.read_points(), known, fuzz_campaign.record_unchanged(known))[2]
     figures.write_tables()
-    print(f"\n{fuzz_campaign.summary(fuzz_campaign.read_points(), known)[2]} The table is in docs/reference/results.md.")
+    print(f"\n{total} The table is in docs/reference/results.md.")
     return code
 
 
@@ -75,6 +76,8 @@ def read_arguments():
     parser.add_argument("--minimise", "--minimize", action="store_true",
                         help="do not fuzz: add what was found to the committed corpora")
     parser.add_argument("--seeds", action="store_true", help="do not fuzz: write the committed seeds again")
+    parser.add_argument("--changed", action="store_true",
+                        help="do not fuzz: record and list the targets whose present code has had no campaign")
     parser.add_argument("--packaged-capnp", action="store_true",
                         help="use the build of the sanitized tests, which has instruments only in the rooms of the wire's "
                              "decoders, and none in Cap'n Proto: quicker, and sees less")
@@ -96,6 +99,11 @@ def main():
         fail("--campaign goes with targets, --minutes and --jobs only", 2)
     if options.packaged_capnp and options.engine != "libfuzzer":
         fail("--packaged-capnp goes with libFuzzer only", 2)
+    if options.changed:
+        unchanged = fuzz_campaign.record_unchanged(known)
+        figures.write_tables()
+        sys.stdout.write("".join(f"{target}\n" for target in known if target not in unchanged))
+        return 0
     if options.seeds:
         prepare(options)
         build("fuzz", ["make_seeds"])

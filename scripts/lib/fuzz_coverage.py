@@ -8,7 +8,7 @@ import subprocess
 from fuzz_runs import ROOT, build, grown_folders
 
 FOLDER, MEASURED = "build/coverage", "fuzz/measured.txt"
-ELSEWHERE = "-ignore-filename-regex=^/usr/|/tests/|/fuzz/(support/)?[^/]*$|/generated/"
+ELSEWHERE = "-ignore-filename-regex=^/usr/|/tests/|/fuzz/(support/|conversation/)?[^/]*$|/generated/"
 CORE_ROOMS = re.compile(r"(node/core|(?:membership|defense|services)/\w+|wire|crypto|base)/")
 
 
@@ -134,7 +134,7 @@ def cover(names, seeds_only):
                     "-show-line-counts-or-regions"], check=True, capture_output=True)
     lines = lines_of(common)
     report_measured(lines, branches_of(common))
-    if "core" in names:
+    if "core" in names or "liar" in names:
         report_core(lines)
     report = subprocess.run(["llvm-cov", "report", *common], check=True, capture_output=True, text=True).stdout
     total = report.strip().splitlines()[-1].split()
