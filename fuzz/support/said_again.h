@@ -28,7 +28,7 @@ inline ByteVector content_to_sign(const Rumor& rumor, std::span<const Rumor> bes
   if (auto event = decode_event(rumor.content()); rumor.kind == RumorKind::event && event) {
     event.value().payload_size = static_cast<std::uint16_t>(rumor.payload.size());
     event.value().payload_digest = event_payload_digest(rumor.payload);
-    return encode_event(event.value());
+    if (is_valid(event.value())) return encode_event(event.value());
   }
   if (auto core = decode_core(rumor.content()); rumor.kind == RumorKind::core && core) {
     for (const Rumor& body : beside) {
