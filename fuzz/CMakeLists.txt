@@ -25,6 +25,16 @@ set(fuzz_targets
   "render|quorumor_cli"
   "arguments|quorumor_cli"
   "decode|quorumor_cli"
+  "http_answer|quorumor_agent"
+  "check_address|quorumor_agent"
+  "token_uri|quorumor_cli"
+  "rules|quorumor_core"
+  "orders|quorumor_cli|quorumor_memo"
+  "tunnel|quorumor_core"
+  "enrolment|quorumor_world|quorumor_memo"
+  "visit|quorumor_world|quorumor_memo"
+  "stored|quorumor_fuzz_conversation"
+  "liar|quorumor_fuzz_conversation"
   "tree|quorumor_sim|quorumor_memo"
   "views|quorumor_sim|quorumor_memo"
   "insider|quorumor_sim|quorumor_memo"
@@ -35,6 +45,7 @@ set(fuzz_decoders envelope message introduction stream records files texts decod
 
 quorumor_library(fuzz_support HOT SOURCES support/message_mutator.cpp support/stream_mutator.cpp LINKS quorumor_wire)
 target_include_directories(quorumor_fuzz_support PUBLIC support ${PROJECT_SOURCE_DIR}/tests)
+quorumor_library(fuzz_conversation HOT SOURCES conversation LINKS quorumor_fuzz_support quorumor_sim quorumor_memo)
 
 # These have no coverage counters.
 add_library(fuzz_replaying OBJECT support/replay_main.cpp)
@@ -89,6 +100,8 @@ if(QUORUMOR_TESTS)
   # Of the targets that note their decoders' reasons.
   list(TRANSFORM fuzz_decoders PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/corpus/)
   quorumor_command_test(fuzz_reasons COMMAND replay --reasons ${fuzz_decoders})
+  quorumor_command_test(fuzz_declared
+    COMMAND replay --declared ${CMAKE_CURRENT_SOURCE_DIR}/corpus/liar ${CMAKE_CURRENT_SOURCE_DIR}/corpus/stored)
   quorumor_command_test(fuzz_campaign LABELS slow COMMAND campaign_test.py)
 endif()
 

@@ -50,5 +50,7 @@ int main() {
   quorumor::fuzz::make_serf_seeds();
   quorumor::fuzz::make_path_seeds();
   quorumor::fuzz::make_argument_seeds();
+  quorumor::fuzz::make_conversation_seeds();
+  quorumor::fuzz::make_parser_seeds();
   return 0;
 }

@@ -37,6 +37,8 @@ void make_view_chain_seeds();
 void make_view_seeds();
 void make_federation_seeds();
 void make_serf_seeds();
+void make_conversation_seeds();
+void make_parser_seeds();
 void make_path_seeds();      // paths
 void make_argument_seeds();  // arguments
 void make_refused_seeds();   // message, stream: whole, and wrong in one value

@@ -6,7 +6,10 @@
 //   replay --list                    the names of the targets
 //   replay --reasons FOLDER...       each bears its target's name; the inputs must produce every reason for which a
 //                                    decoder refuses (reasons.h)
+//   replay --declared FOLDER...      likewise; the inputs must get everything accepted that a service declares
+//                                    (declared.h)
 #include "crypto/primitives/secret.h"
+#include "declared.h"
 #include "reasons.h"
 #include "target.h"
 
@@ -92,12 +95,30 @@ const fuzz::Target* find_target(std::string_view name) {
   return found == all.end() ? nullptr : &*found;
 }
 
-int check_reasons(std::span<char* const> folders) {
+void replay_folders(std::span<char* const> folders) {
   crypto_init();
   for (const fs::path folder : folders) {
     const fuzz::Target* const target = find_target(folder.filename().string());
     if (target != nullptr) replay(*target, folder);
   }
+}
+
+int check_declared(std::span<char* const> folders) {
+  fuzz::declared().is_wanted = true;
+  replay_folders(folders);
+  const auto& all = fuzz::declared().is_accepted;
+  std::size_t accepted = 0;
+  for (const auto& [what, is_accepted] : all) {
+    if (!is_accepted)
+      std::printf("%s is accepted from no input; see \"Add a service\" in fuzz/README.md\n", what.c_str());
+    accepted += is_accepted ? 1 : 0;
+  }
+  std::printf("%zu of %zu declared kinds, channels and files are accepted\n", accepted, all.size());
+  return accepted > 0 && accepted == all.size() ? 0 : 1;
+}
+
+int check_reasons(std::span<char* const> folders) {
+  replay_folders(folders);
   const std::vector<std::string> problems = fuzz::Reasons::problems();
   for (const std::string& line : problems) std::printf("%s\n", line.c_str());
   std::printf("%zu reasons without an input, or against what is said of them\n", problems.size());
@@ -109,6 +130,7 @@ int check_reasons(std::span<char* const> folders) {
 int main(int argc, char** argv) {
   if (argc == 2 && std::string_view(argv[1]) == "--list") return list();
   if (argc > 2 && std::string_view(argv[1]) == "--reasons") return check_reasons({argv + 2, argv + argc});
+  if (argc > 2 && std::string_view(argv[1]) == "--declared") return check_declared({argv + 2, argv + argc});
   const fuzz::Target* const target = argc < 3 ? nullptr : find_target(argv[1]);
   if (target == nullptr) {
     std::fprintf(stderr, "usage: %s TARGET FOLDER|FILE...; %s --list prints the targets\n", argv[0], argv[0]);

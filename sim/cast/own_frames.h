@@ -19,9 +19,10 @@ class OwnFrame {
   // a counter. Requires: the message fits.
   ByteVector replace(const path::Message& message) const;
   ByteVector replace(const Message& message) const;
+  // The plaintext of such a datagram, whatever its type. Empty if it does not open.
+  Bytes unseal(const World& world, World::Index sender, World::Index receiver, Bytes datagram);
 
  private:
-  Bytes unseal(const World& world, World::Index sender, World::Index receiver, Bytes datagram);
   ByteVector seal(Bytes plain) const;
   Suite suite() const { return entry_->announcement.announcement.parameters.suite; }
 
