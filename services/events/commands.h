@@ -6,7 +6,7 @@
 
 namespace quorumor {
 
-// Sends an event from this node to the application of every member, its own included (Event::user_event). With
+// Sends an event from this node to the application of every member, its own included. With
 // EventPolicy::corroborated it is delivered once a quorum has sent the same name and payload (quorum_events.h). With
 // `zone`, only the members of that zone deliver it.
 struct BroadcastEvent {
@@ -26,8 +26,9 @@ struct AskQuery {
   std::optional<BroadcastError> apply(const Services& services) const;
 };
 
-// This node's answer to a query that it was told of (Event::query): `received` or `working` first. A final answer
-// follows `working`. The asker gets the first limits::kAnswer bytes, and may fetch up to limits::kLargePayload.
+// This node's answer to a query that was delivered to it. The first status is `received` if no handler will answer, or
+// `working` if one has begun. After `working` comes `answered` or `failed`. The asker gets the first limits::kAnswer
+// bytes, and may fetch up to limits::kLargePayload.
 struct AnswerQuery {
   const Delivery& query;
   AnswerStatus status;

@@ -21,11 +21,13 @@ std::size_t CosignedEvents::signers_needed(std::string_view topic) const noexcep
   return rule ? rules.all()[*rule].text.signers : 1;
 }
 
+// A sender `counts` if the rule for the event's name permits it as a signer.
 bool CosignedEvents::needs_others(const Delivery& event) const noexcept {
   return event.kind == Delivery::Kind::user_event && signers_needed(event.topic) > 1 &&
          gate_.access.counts(event.senders.front(), event.topic);
 }
 
+// `copied_through` is the highest generation in which the origin is proven to have had a clone, or 0.
 bool CosignedEvents::is_unused(const EventKey& key, const EventStore::Held& held) const {
   return held.until - EventStore::kSkew > s_.now && !deliveries_.has(key.origin, key.at) &&
          key.at.generation > s_.verdicts.copied_through(key.origin);
@@ -53,6 +55,7 @@ void CosignedEvents::take(Delivery event) {
   const EventHeader like = decode_event(held->rumor().content()).value();
   const Digest content = cosigned_content(like);
   std::vector<EventKey> statements;
+  // An event that can never count is recorded as delivered, so that it does not wait.
   if (!find_statements(event.id, like, content, event.topic, statements)) return deliveries_.add(key.origin, key.at);
 
   const Access& access = gate_.access;

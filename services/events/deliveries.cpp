@@ -110,6 +110,7 @@ void Deliveries::prune(const NodeId& origin, Ranges& ranges) {
   ranges_ -= std::erase_if(ranges, [&](const Range& r) {
     if (!has_core) return is_old(r);
     const bool is_ahead = r.last.generation > member->core->core.at.generation;
+    // A merged range that reaches into a future generation would block the present one, so it is dropped at once.
     return is_ahead && (is_old(r) || r.first.generation != r.last.generation);
   });
   const auto last_old = std::find_if(ranges.rbegin(), ranges.rend(), is_old);

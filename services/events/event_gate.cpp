@@ -6,6 +6,7 @@ namespace quorumor {
 
 bool EventGate::deliver(Delivery event) {
   if (!event.zone.empty() && event.zone != s_.self->credential->credential.zone) return false;
+  // This removes the senders whose signatures are void, and is false if too few remain.
   if (!access.judge_senders(event)) return false;
   if (is_own_name(event.topic) || !rules.admits(event)) {
     handle_internally(std::move(event));

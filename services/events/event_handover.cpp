@@ -21,7 +21,8 @@ void EventHandover::on_added(const EventHeader& event) {
   if (!s_.leaving || !is_other_staying(event.origin)) confirmations_.on_change();
 }
 
-// A peer that has left takes no events, and says so in the sync.
+// Only a sync that this node began can confirm. A peer that has brought its own events by a sync may be leaving too, so
+// its confirmation does not count.
 void EventHandover::on_stream_ended(const StreamEnded& ended) {
   if (ended.purpose == StreamPurpose::probe) return;
   if (ended.inbound) {

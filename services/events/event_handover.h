@@ -39,7 +39,7 @@ class EventHandover {
   Needs s_;
   EventCounters counters_;
   const EventStore& store_;
-  LeaveConfirmations confirmations_;  // the heirs that have confirmed since the last `on_change`
+  LeaveConfirmations confirmations_;  // the heirs that have confirmed since the events to hand over last changed
   WallTime spread_before_;            // the last ack showed that its sender held the events that were sent earlier
   // Both are empty until the leave, and hold only origins of the store.
   std::set<NodeId> origins_heard_;      // their events have arrived during the leave

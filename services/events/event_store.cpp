@@ -136,6 +136,7 @@ bool EventStore::is_share_full(EventPolicy policy) const noexcept {
 bool EventStore::has_room(const NodeId& id) const noexcept {
   if (origins_.size() >= kOriginsMost && !origins_.contains(id)) return false;
   const std::size_t held = count_of(id);
+  // A full store still has room if another origin holds more events, because `add` then drops one of those.
   return held < kOfOrigin * scale() && (size_ < capacity() || held + 1 < largest()->second.events.size());
 }
 

@@ -7,7 +7,7 @@
 //   which leaves room for queries and for clocks that differ. Beyond that they defer new events and drop nothing.
 // * Once the store is half full, an origin's share is an equal part of the other half. So honest members together
 //   stay within kMost. If liars fill the store, the oldest event of the origin with the most events makes room.
-// * Above 200 events a second, the shares and kMost grow with the cluster's event rate, so that a minute's events fit.
+// * At the event rates 1000 and 2000, the shares and kMost are larger (budgets.h), so that a minute's events fit.
 //
 // Time: the remaining TTL is read from the wall clock when the event arrives, and then runs on the monotonic clock. So
 // a step of the wall clock drops nothing.
@@ -127,6 +127,7 @@ class EventStore {
   // True if a peer's summary equals this store's summary for the slot that the peer names.
   bool matches(std::uint8_t summary) const;
 
+  // The store grows half as fast as the shares: to 2 and 4 times kMost at the event rates 1000 and 2000.
   std::size_t capacity() const noexcept { return kMost * std::max<std::size_t>(scale() / 2, 1); }
   std::size_t size() const noexcept { return size_; }  // at most `capacity`
   std::size_t bytes() const noexcept { return bytes_; }

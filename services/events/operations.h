@@ -1,6 +1,7 @@
 // The operations that send events, queries and answers.
 //
-// In a request with members after its fields, those members are the parsed form. `validate` and `of` fill them in.
+// Some requests declare further data members after QUORUMOR_FIELDS. These hold the parsed fields. `validate` fills them
+// in from the text, and `of` builds a whole request from them.
 #pragma once
 
 #include "services/events/selection.h"
@@ -15,6 +16,7 @@ namespace api {
 // `status` is "received", "working", "answered" or "failed". `pool` is there if the member is in another pool.
 QUORUMOR_JSON_OBJECT(QueryAnswer, (Text, member), (Text, status), (Text, payload), (Text, payload_encoding),
                      (bool, truncated), (Omittable<Text>, pool));
+// The last line of a query: how many members were asked and have answered, and the names of the others.
 QUORUMOR_JSON_OBJECT(QueryEnd, (optional<Count>, asked), (Count, answered), (Texts, no_answer));
 
 // `repeated`: an equal event already had its signers within its TTL, so this one is not delivered.

@@ -4,7 +4,7 @@
 // The state begins at a start, a change of term or a resume. It ends after syncs with three different peers, or with
 // all, or one wait after the first sync. A resumed node may need no sync, so it waits for the first one only that long.
 //
-// One *wait* is EventSequencer::wait_max.
+// One *wait* is EventSequencer::wait_max. A node *resumes* when its process runs again after a long pause.
 //
 // "All" is judged at each use. A first peer that has just started may know no other member, so the state returns if
 // more members appear within the wait.

@@ -18,7 +18,8 @@ struct ZonedEvent {
   Bytes payload{};
   std::optional<Manifest> manifest{};  // instead of `payload`
 
-  // The largest payload that needs no manifest. Requires: valid names.
+  // The largest payload that needs no manifest. The 3 bytes are the two lengths (a str8 is a length byte and the text)
+  // and the 0 or 1. Requires: valid names.
   std::size_t room() const noexcept { return limits::kEventPayload - (3 + zone.size() + name.size()); }
 };
 

@@ -33,7 +33,8 @@ class FailureDigest final : public Service {
   static constexpr unsigned kMismatchesForSync = 8;
   static constexpr int kSyncPausePeriods = 30;
 
-  // The low bytes of the sum of the members' id prefixes. With its tag and size, the note fills one word.
+  // The low bytes of the sum of the members' id prefixes (each id's first 8 bytes, as a number). Notes are padded to a
+  // multiple of 8 bytes, and the tag and the size take two.
   using Note = ByteArray<6>;
   static Note note_of(std::uint64_t sum) noexcept;
 

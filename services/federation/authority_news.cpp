@@ -62,6 +62,7 @@ void Federation::on_revocations(const Delivery& event) {
   }
   if (pools_.take_revocations(*envelope) || news.kind == Kind::followed) {
     s_.out.push(Persist{file_slot_, /*before_sending=*/false, pools_.file()});
+    // Senders of that pool may have lost rights, so their waiting deliveries must be judged again.
     events_.gate.access.note_change();
   }
   if (news.kind == Kind::followed) take_bulletins_again(events_, sites_);

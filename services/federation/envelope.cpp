@@ -20,6 +20,7 @@ ByteVector encoded(std::size_t size, const Write& write) {
   return bytes;
 }
 
+// `received` means that no handler will answer. Only the status `working` is followed by another.
 bool is_final(AnswerStatus status) noexcept {
   return status == AnswerStatus::received || status == AnswerStatus::answered || status == AnswerStatus::failed;
 }

@@ -74,6 +74,8 @@ void Federation::add_export(Export item) {
   if (exports_.size() == 1 || is_catching_up()) wake_();
 }
 
+// The envelope gets the credential that signed the event, unless a newer one has removed rights. If the access service
+// holds neither, the event store's credential is used.
 void Federation::add_record(Envelope& envelope, const EventKey& key, const EventStore::Held& held) const {
   Bytes credential =
       events_.gate.access.rights.credential_to_forward(*events_.store.origin(key.origin)->credential, held.serial);
@@ -135,6 +137,7 @@ void Federation::export_quorum_event(QuorumExport& quorum_export) {
 // Takes a statement from the backlog. Those of one quorum event come one by one, and on_timer exports them together.
 void Federation::export_statement(const EventKey& statement, const Payload& large) {
   const EventStore::Held& held = *events_.store.find(statement);
+  // Only a quorum event that has reached its quorum in this pool is exported.
   if (!events_.quorum.has_delivered(held)) return;
   const Digest content = content_of_statement(held);
   if (quorum_exports_.size() >= kQuorumExportsMax && !quorum_exports_.contains(content)) return note_lost();
@@ -234,7 +237,8 @@ std::optional<Envelope> Federation::own_report() const {
 void Federation::announce(const Bulletin& bulletin) {
   const Digest digest = bulletin_change_digest(bulletin, restarts_);
   if (digest == announced_ && s_.now < announce_at_) return;
-  // Bulletins use at most a quarter of this node's event rate, unless they would expire.
+  // Bulletins use at most a quarter of this node's event rate, unless they would expire. `time_of(1)` is the time in
+  // which that rate allows one event.
   const Duration pause = 4 * budgets::own_events(s_.quotas.crowd()).time_of(1);
   const Rate pace{1, std::clamp<Duration>(pause, 3s, kBulletinEvery), 8};
   const ByteVector bytes = encode_bulletin(bulletin);

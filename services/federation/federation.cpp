@@ -18,6 +18,7 @@ NodeId delivery_id(PoolTag pool, const Credential& signer) noexcept {
 // A credential that is newer than the event may be a promotion, so its roles do not count.
 Signatory foreign_signatory(const ForwardedEvent::Statement& statement, const TrustedPools::Pool& pool) {
   const Credential& shown = statement.signer;
+  // The second part names the credential that signed: its id, key, serial and authority.
   Signatory out{{pool.given.name, shown.name, shown.zone},
                 {shown.id, shown.identity, statement.event.serial, pool.authorities.term().authority}};
   if (shown.serial == statement.event.serial) out.rights.roles = shown.roles;

@@ -74,11 +74,13 @@ struct AuthorityVersion {
   friend bool operator==(const AuthorityVersion&, const AuthorityVersion&) = default;
 };
 
+// As `Forwarding`, it gets the calls of the event and message services. As `ForeignOrders`, it tells the access rules
+// of other pools' terms and revocations.
 class Federation final : public Service, private Forwarding, private ForeignOrders {
  public:
   static const ServiceDeclaration kDeclaration;
-  static constexpr std::size_t kAnswerBytesMax = std::size_t{1}
-                                                 << 20;        // bytes; a longer answer is cut as in a datagram
+  // Of a longer answer, only the part that would fit in one datagram is forwarded.
+  static constexpr std::size_t kAnswerBytesMax = std::size_t{1} << 20;
   static constexpr std::size_t kCarrierBytesMax = 128 * 1024;  // bytes of an envelope
   static constexpr std::size_t kSignersMax = 128;              // statements of one quorum event
   static constexpr std::size_t kQuorumExportsMax = 256;        // quorum events that are watched for late signers

@@ -12,7 +12,7 @@ namespace quorumor {
 inline constexpr std::size_t kForeignPoolsMax = 64;
 
 struct ForeignPool {
-  std::string name{};            // as this node's application sees it in Event::origin_pool
+  std::string name{};            // as this node's application sees it in Delivery::origin_pool
   PublicKey authority{};         // the one that founded it
   ClusterId cluster{};           // derived from the authority and the pool's label
   std::size_t liars = 1;         // B: a forwarded quorum event needs more signers than this

@@ -221,7 +221,7 @@ Bulletin Forwarder::bulletin_for(std::size_t to) {
   for (auto& [signer, report] : reports) {
     if (out.reports.size() < Bulletin::kReportsMax) out.reports.push_back(std::move(report));
   }
-  // Reports of later terms go last, because release 0.3 stops reading at the first one.
+  // Reports of pools beyond term 1 go last. Release 0.3 cannot verify them, and ignores the rest of the bulletin.
   std::stable_partition(out.reports.begin(), out.reports.end(),
                         [this](const Envelope& report) { return term_of(report.pool) == 1; });
   return out;

@@ -15,6 +15,7 @@ struct OpenedReply {
 
 // Checks no signature.
 std::optional<OpenedReply> decode_reply(Bytes message) {
+  // A loose bound before decoding, with room for the envelope. The payload's exact limit is checked below.
   if (message.size() > 2 * Federation::kAnswerBytesMax) return std::nullopt;
   auto envelope = decode_envelope(message);
   if (!envelope || envelope->records.size() != 1 || envelope->records.front().credential.empty()) return std::nullopt;

@@ -11,8 +11,9 @@ namespace {
 
 constexpr std::string_view kFileDomain = "quorumor foreign revocations";
 
-// Enters the pool's newest term. Once the pinned root has signed in the chain, the term's own root counts, so an old
-// setting cannot bring back a root that has handed over.
+// Enters the pool's newest term. The *pinned* root is the one that the configuration names. Once it has signed one of
+// the orders, the pin is dropped and the root that the term names decides. So an old setting cannot bring back a root
+// that has handed over to another.
 void follow_orders(TrustedPools::Pool& pool, SuccessionHead head) {
   const bool has_handed_over = pool.given.root && has_signed_in(head, *pool.given.root);
   pool.authorities = head.authorities();
@@ -28,6 +29,7 @@ void keep_for_others(TrustedPools::Pool& pool, SuccessionHead head) {
   if (pool.term() > 1 || (pool.orders && head.newest().number <= pool.orders->newest().number)) return;
   Authorities unpinned = pool.authorities;
   unpinned.pin_root(std::nullopt);
+  // `takes_named_root` trusts the root that the pool's authority has named. `next` means valid orders for a new term.
   if (judge_succession(head, unpinned, /*takes_named_root=*/true) != HeadVerdict::next) return;
   pool.orders = std::move(head);
   ++pool.version;
