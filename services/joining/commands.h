@@ -7,6 +7,7 @@
 
 namespace quorumor {
 
+// Adds addresses through which this node tries to join.
 struct AddSeeds {
   std::span<const Endpoint> endpoints;
   void apply(const Services& services) const;
@@ -30,8 +31,9 @@ struct BeginSync {
   std::optional<NoSync> apply(const Services& services) const;
 };
 
-// Replaces this node's chain of epochs by the chain of this name (KeysView::foreign) as soon as a member shows it; asks
-// the members that have shown it.
+// Replaces this node's chain of epochs by an unrelated one, as after two separate bootstraps. `name` is the number by
+// which `quorumor keys list` shows that chain. This node asks the members that have shown the chain, and takes it as
+// soon as one shows it again.
 struct AdoptChain {
   std::uint64_t name = 0;
   std::optional<KeysError> apply(const Services& services) const;

@@ -14,7 +14,7 @@ namespace api {
 // "refused_here" by this node, with the reason in `refusal`; "no_answer" if the other end has not authenticated; or
 // "broken" if the stream ended early or took too long.
 // `told` counts the members that this node told the peer of, `learned` the claims that were new here, and `rounds` the
-// peer's turns.
+// times that it was the peer's turn to send in the comparison of the member lists.
 QUORUMOR_JSON_OBJECT(Sync, (U64, stream), (Text, cause), (optional<Text>, member), (optional<Text>, id),
                      (Text, address), (Integer, ago_ms), (Integer, took_ms), (std::uint64_t, bytes_in),
                      (std::uint64_t, bytes_out), (Count, told), (Count, learned), (Count, rounds), (Text, result),

@@ -45,7 +45,8 @@ class KeyService final : public Service {
     offer.missing = epochs_.missing();  // the record to ask for, if the announcement depends on one
     return result;
   }
-  // One want of a message is answered, with all announcements from that epoch on.
+  // Only the first want in a message is answered. Its `coordinate` is an epoch, and the answer has all announcements
+  // from that epoch on.
   void on_want(const WantItem& item, FunctionRef<void(const Rumor&)> add) override {
     if (!sent_announcements_.empty()) return;
     sent_announcements_ = announcements_since(s_.ring, Epoch{item.coordinate});

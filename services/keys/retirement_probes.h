@@ -5,8 +5,8 @@
 //  * Each member is probed once. One that lacks the key must not lose its budget for this node's pings.
 //  * These are check probes, which accuse nobody.
 //
-// Bound: kProbesMax probes for each retirement, `proving_pings` per second. The cycle brings any acks that are still
-// missing after that.
+// Bound: kProbesMax probes for each retirement. The setting `proving_pings` gives their number per second. The cycle
+// brings any acks that are still missing after that.
 #pragma once
 
 #include "membership/detect/probes.h"

@@ -98,6 +98,7 @@ void Leases::follow_view() {
 void Leases::update_voter_history(const ViewPtr& before, bool is_consecutive) {
   // Rounds among earlier voters than those of `before` began before this node learnt that these were replaced.
   agreements_since_ = is_consecutive ? std::max(agreements_since_, voters_since_) : s_.now;
+  // `tolerated` is the view's f.
   if (!is_consecutive || view_->voters != before->voters || view_->tolerated != before->tolerated)
     voters_since_ = s_.now;
   previous_view_ = is_consecutive ? before : nullptr;
@@ -159,7 +160,8 @@ std::vector<api::LeasedScope> Leases::scopes_in_use() const {
 }
 
 Fallible<api::Lease> Leases::status(const Among& among) const {
-  // This is normal at a first start, so it gets no advice to restart the views.
+  // `is_on`: the cluster uses agreed views. `trouble` tells the operator what is wrong with them, and may advise
+  // restarting them. A missing view is normal at a first start, so it gets a milder message.
   if (!view_ && views_.is_on())
     return fail(ErrorCode::unavailable, "this node has no view yet; if that lasts, see `quorumor status`");
   if (!view_ || views_.is_orphaned()) {
@@ -286,8 +288,8 @@ void Leases::answer_requests(Scope& scope, std::size_t requests, Outcome outcome
 
 // The voter's side of a round. Returns true, and records the time, if this node agrees that `leader` leads the scope.
 bool Leases::try_agree(const LeaseLeader& leader, const Among& among) {
-  // `voter()` is null at a node that does not vote.
-  // This is the view that the voter has last precommitted, or the present view if it has precommitted none.
+  // `next` is the view that this voter has last precommitted, or the present view if it has precommitted none. It is
+  // null if this node does not vote, or lacks that view's content.
   const AgreedView* const next = views_.voter() != nullptr ? views_.voter()->precommitted() : nullptr;
   if (next == nullptr || next->voters != view_->voters || next->tolerated != view_->tolerated) return false;
   if (lease_leader_of(*view_, among) != leader || (next != view_.get() && lease_leader_of(*next, among) != leader))
@@ -332,7 +334,8 @@ void Leases::advance_round(Scope& scope) {
     if (!round.agreed.contains(voter))
       send(voter, {LeaseMessage::Kind::ask, round.nonce, view_->digest, view_->lease, scope.among()});
   }
-  // If the outputs filled up before the last voter, sending resumes in a moment instead of after the timeout.
+  // The question is repeated after `view_timeout`, half a probe timeout. If the outputs filled up before the last
+  // voter, sending resumes in a moment instead.
   round.next_voter %= view_->voters.size();
   round.send_at = s_.now + (round.next_voter == 0 ? view_timeout(s_.config) : 1ms);
 }
@@ -347,10 +350,10 @@ void Leases::forget_agreements() {
 
 // The view must be on disk. Otherwise this voter could restart in the view before, and agree to the predecessor again.
 std::optional<std::chrono::milliseconds> Leases::age_of_agreement(const Among& among) const {
-  // An age beyond one lease would shorten no wait, so the result is capped there.
   if (view_ != views_.view() || !views_.is_on_disk()) return std::nullopt;
   const auto last = agreed_at_.find({among.role, among.zone});
   const Duration age = s_.now - std::max(agreements_since_, last != agreed_at_.end() ? last->second : Instant{});
+  // An age beyond one lease would shorten no wait, so the result is capped there.
   return std::chrono::floor<std::chrono::milliseconds>(std::min(age, with_drift(view_->lease)));
 }
 

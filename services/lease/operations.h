@@ -1,4 +1,4 @@
-// The operations of the leader's lease. `role` and `zone` name the scope, as for GetLeader.
+// The operations of the leader's lease. `role` and `zone` name the scope (leases.h).
 #pragma once
 
 #include "services/operations/fields.h"
@@ -10,8 +10,8 @@ namespace api {
 // An empty `role` or `zone` means any.
 QUORUMOR_JSON_OBJECT(LeasedScope, (Text, role), (Text, zone), (Text, leader));
 
-// `leads`: this node leads the scope, and is not leaving. `wait_ms`: at most so long, it must still wait for an earlier
-// lease. `reason` says why the lease is not `held`.
+// `leads`: this node leads the scope, and is not leaving. `token` is the view's fencing token. `wait_ms` is the longest
+// time that this node must still wait for an earlier lease to end. `reason` says why the lease is not `held`.
 QUORUMOR_JSON_OBJECT(Lease, (bool, held), (bool, leads), (Text, leader), (Text, view), (std::uint64_t, token),
                      (Integer, lease_ms), (Integer, wait_ms), (optional<Text>, reason),
                      (Omittable<vector<LeasedScope>>, in_use));

@@ -150,7 +150,8 @@ void Messages::on_payload(const Manifest& manifest, const Payload& payload) {
   std::erase_if(fetches_, [&](const auto& entry) {
     const auto& [sender_id, slot] = entry.first;
     const Fetch& fetch = entry.second;
-    // Another member's fetch of the same bytes does not count: a receipt would reveal it.
+    // The payload must have come from this sender. Otherwise a receipt would tell it that another member has sent the
+    // same bytes to this node.
     if (fetch.manifest != manifest || payloads_.fetched(manifest, sender_id) < chunk_count(manifest.size)) return false;
     Member* const from = s_.table.find(sender_id);
     if (from == nullptr || from->state == MemberState::evicted || slots_[*from].size() <= slot) return true;

@@ -18,7 +18,7 @@
 //    large messages to that member, which may wait for each other.
 //  * Each datagram causes at most one receipt, so a member's receipts leave room for its own messages.
 //  * The sender of a large message also dials the receiver, if no connection exists after two repetitions.
-//  * A leaving node waits for its open messages to end, within leave_linger.
+//  * A leaving node waits for its open messages to end, within the setting `leave_linger`.
 //  * Each open message to a member has one of kSlots slots. The receiver remembers the newest message of each slot, and
 //    its result. So it delivers a message once, with bounded memory, and a slow message delays no other.
 //  * A message names the receiver's generation. A restarted receiver has lost its slots, so it does not deliver it.

@@ -8,8 +8,8 @@
 
 namespace quorumor {
 
-// A message from the member `id` (perhaps this node) to this node alone; delivered once. It has the fields of a user
-// event.
+// The kind of the `Delivery` by which the application gets a message, once. It has the fields of a user event, and its
+// `id` is the sender, which may be this node. Services number their kinds from kFirstNoticeKind on.
 inline constexpr Event::Kind kMessageNotice{kFirstNoticeKind};
 
 // Sends a message to one member's application. The operation succeeds when the member has acknowledged the message.
@@ -23,6 +23,7 @@ struct DirectMessage {
   QUORUMOR_FIELDS(DirectMessage, (api::Text, member), (api::Text, name), (Payload, payload),
                   (api::Omittable<std::chrono::milliseconds>, timeout_ms));
   using Result = NoResult;
+  // The limit of 12 is the HTTP server's, for requests that wait for members. messages.h has the service's own limits.
   static constexpr OperationInfo kInfo{
       .method = "POST",
       .path = "/v1/send",

@@ -76,6 +76,7 @@ bool Messages::send_forwarded_answer(const NodeId& to, const Payload& payload, s
 Fallible<Member*> Messages::find_receiver(const std::string& name) {
   const Member* const meant = find_by_name_or_id(s_, name);
   if (meant == nullptr) return not_found("there is no member '" + name + "'; see `quorumor members`");
+  // Only in a cluster with a shared secret can several members hold one name.
   if (name != to_hex(meant->id()) && shares_name(s_, *meant)) {
     return not_found("several members are named '" + name +
                      "'; give the id of one, from `quorumor members --detailed`");
@@ -191,7 +192,8 @@ void Messages::on_receipt(const Member& from, const Letter& receipt) {
     case Letter::Status::pending: break;
   }
   if (const auto knocked_at = std::exchange(message.knocked_at, std::nullopt)) {
-    // The knock has measured one round trip, and validating the address takes another. Repeat the letter after that.
+    // The knock has measured one round trip, and validating the address takes another. The letter is repeated after
+    // twice that time, with a margin for very short round trips.
     message.send_at = std::min(message.send_at, s_.now + 2 * (s_.now - *knocked_at) + 5ms);
     keep_earlier(wake_at_, message.send_at);
   }

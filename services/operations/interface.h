@@ -118,7 +118,8 @@ struct ServiceInterface {
   std::vector<NoticeType> notices{};
   std::vector<Gauge> (*gauges)(const Services&) = nullptr;
   std::vector<StatusSection> status{};
-  // A failure delays /readyz. `quorumor wait` asks that route only in a cluster with agreed views.
+  // While this fails, the route /readyz reports that the node is not ready. `quorumor wait` asks that route only in a
+  // cluster with agreed views.
   Fallible<void> (*check_ready)(const Services&) = nullptr;
 };
 

@@ -24,11 +24,12 @@ struct HandlerInput {
   std::string& input;
 };
 const Principal& sender_of(const Delivery& event) noexcept;  // all empty if the event has none
-// QUORUMOR_FROM with _ID, _ROLES and _ZONE, QUORUMOR_PAYLOAD_SIZE, and the event's payload as standard input.
+// Sets the variables QUORUMOR_FROM, QUORUMOR_FROM_ID, QUORUMOR_FROM_ROLES, QUORUMOR_FROM_ZONE and
+// QUORUMOR_PAYLOAD_SIZE, and makes the event's payload the standard input.
 // Requires: the report is a delivery.
 void add_sender(const Report& report, const HandlerInput& out);
 
-// A word in a handler's `on`.
+// A *handler* is a program that the agent runs for reports. Its setting `on` selects them, as `word` or `word:TOPIC`.
 struct NoticeTrigger {
   std::string_view word;
   bool (*matches)(const Report& notice, std::string_view topic) = nullptr;  // nullptr: every notice of its type
@@ -42,7 +43,7 @@ enum class Backlog : std::uint8_t {
   stored,           // the same, and they survive a restart; only for notices that agent/handlers/pending_file.h knows
   newest_few,       // the oldest one is skipped
   newest_by_topic,  // one for each member and topic, with the newest `large`; a null `large` deletes the topic
-  member            // merged like the changes of the member `id`, whose line is the input
+  member            // merged with other changes of the same member; the input is a line about that member
 };
 
 struct NoticeType {
@@ -51,7 +52,8 @@ struct NoticeType {
   std::string_view text;  // Markdown, for the reference
   LogLevel level = LogLevel::warning;
   std::string (*sentence)(const Report&) = nullptr;  // for the log; nullptr: the event's reason
-  // The field `name` of the event's JSON line, which is null in other events. nullptr: there is no such field.
+  // Gives the value of one more field in the event's JSON line. The field's key is `name` above, and its value is null
+  // in events of other types. nullptr: there is no such field.
   boost::json::value (*json)(const Report&) = nullptr;
   // What `quorumor events` prints for that field, in place of the member and the reason.
   std::string (*line)(const boost::json::value&) = nullptr;

@@ -20,7 +20,8 @@
 //
 //   Fallible<void> set_up(const Services&) const;         runs first, in a call of its own, so that its writes are done
 //                                                         before the operation; its changes stay after an error
-//   std::string if_dropped() const;                       begins the warning if a deferred call fails without a sink
+//   std::string if_dropped() const;                       begins the warning that is logged if a queued call fails,
+//                                                         and no caller waits for its result
 #pragma once
 
 #include "base/failure.h"
@@ -64,7 +65,7 @@ struct OperationInfo {
   // A driver reports success only when this file is on disk. If that write fails, `without_disk` begins the error.
   std::optional<Persist::What> awaited_file{};
   std::string_view if_closed = "this node has ended";  // the error if the node has closed before the call
-  std::string_view if_ended = "this node has ended";   // the error if the node closes first
+  std::string_view if_ended = "this node has ended";   // the error if it closes during the operation
 };
 
 template <class Operation>

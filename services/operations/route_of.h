@@ -3,7 +3,7 @@
 //
 //   Fallible<void> validate();                               checks and corrects a request after it is parsed
 //   Fallible<void> prepare(const RouteContext&) const;       runs before the operation, and may refuse it
-//   Fallible<RouteAnswer> serve(const RouteContext&) const;  replaces `read`, for lines or a member's name
+//   Fallible<RouteAnswer> serve(const RouteContext&) const;  answers in place of `read`, `run` or `begin`
 //   void serve(const RouteContext&, const Respond&) const;   the same for an answer that may come later
 //
 // The node's own operations (node/api/operations.h) get a subclass of RouteContext.

@@ -30,6 +30,7 @@ struct FetcherRank {
 // `timeouts` is the number of timeouts that have passed without progress. A stripe is every n-th chunk, for n fetchers.
 inline ChunkSet chunks_to_fetch_across(std::size_t chunks, FetcherRank place, std::size_t timeouts) noexcept {
   const std::size_t stripes = std::min(kFetchers, place.members);
+  // 0 for the first n ranks, 1 for the next n, 2 for the next 2n, and so on.
   const auto timeouts_needed = static_cast<std::size_t>(std::bit_width(place.rank / stripes));
   if (timeouts > 0) return timeouts_needed <= timeouts ? ChunkSet::first(chunks) : ChunkSet{};
   ChunkSet stripe;

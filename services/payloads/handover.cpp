@@ -1,7 +1,8 @@
 // Keeps a leaving node until another member has each public payload that it holds. Payloads are not on disk, so the
 // last holder would take them along: the sender just after an event, or any member in a quick rolling restart.
 //
-// A peer confirms a payload (membership/parts/leave_confirmations.h) by a `have` of all chunks that asks nothing.
+// A peer confirms a payload by a `have` that lists all chunks and has `asks` unset. `LeaveConfirmations` counts it only
+// if this node asked for it during the leave, and the peer is staying.
 #include "services/payloads/swarm.h"
 
 #include <algorithm>

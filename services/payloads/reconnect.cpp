@@ -15,6 +15,7 @@ bool PayloadSwarm::note_addresses(const Member& member, Peer& peer) const {
   bool has_moved = peer.own_address && std::ranges::count(s_.advertise, *peer.own_address) == 0;
   if (!s_.advertise.empty()) peer.own_address = s_.advertise.front();
   const auto& path = s_.contacts[member].proven;
+  // A path through a relay or a stream has no IP address to compare.
   if (!path || !path->is_ip()) return has_moved;
   if (peer.address && peer.address->address != path->address && !claims(member, *peer.address)) has_moved = true;
   peer.address = path;
@@ -24,7 +25,7 @@ bool PayloadSwarm::note_addresses(const Member& member, Peer& peer) const {
 bool PayloadSwarm::is_silent(const Member& member, const Peer& peer) const {
   if (peer.requests.empty() || s_.without.chunk_timeouts) return false;
   const Connection* const connection = s_.services.channels().connection_to(member.id());
-  // A connection that is being reopened is silent for a bounded time, which is no fault.
+  // A connection that is being reopened for new TLS keys is silent for a bounded time, which is no fault.
   if (connection == nullptr || !connection->is_open() || s_.services.channels().is_reopening(member.id())) return false;
   const Instant since = std::max(connection->heard_at, peer.requests.front().at);
   return s_.now >= since + std::clamp(silence_timeouts_[member], kSilenceMin, kSilenceMax);

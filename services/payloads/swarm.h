@@ -31,8 +31,8 @@
 //    invites one member of the owner's zone for them. Timeouts are at least four round trips to that zone.
 //
 // Private payloads are never offered. The receiver requests them from their sender. Any other member gets the same
-// `decline` as for an unknown payload. Both ends dial, so liars must fill both shares of a node's connections to block
-// its messages.
+// `decline` as for an unknown payload. Both ends dial. A node has separate limits for the connections that it accepts
+// and that it dials, so liars must exhaust both to block its messages.
 //
 // TCP takes ten seconds to notice a lost address. So a connection is replaced when either end has a new address, or
 // when it stays silent with requests open (reconnect.cpp).

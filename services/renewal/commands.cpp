@@ -4,6 +4,7 @@
 
 namespace quorumor {
 
+// `OwnRenewal` switches this node to a new credential. `by_order` is for one that the operator gives, not a member.
 std::optional<RenewError> RenewCredential::apply(const Services& services) const {
   return services.get<OwnRenewal>().by_order(credential);
 }

@@ -42,6 +42,7 @@ Bytes RenewalCourier::renewal_of(const Credential& expired) const {
   return best;
 }
 
+// Handshakes still accept a credential for kClockTolerance (one hour) after its end, because clocks differ.
 bool RenewalCourier::has_expired(const Member& member) const {
   return s_.wall_now() > member.credential->credential.not_after + kClockTolerance;
 }

@@ -37,7 +37,8 @@ bool awaits_narrower_view(const Services& services, const Member& member, const 
   const ViewPtr& view = services.get<Views>().view();
   const ViewMember* const entry = view ? view->find(member.id()) : nullptr;
   return entry != nullptr && std::ranges::any_of(lost, [&](const std::string& role) {
-           // `is_named_vote`: the role is `voter`, and the view has named voters.
+           // `is_named_vote`: the role is `voter`, and this view's voters are named by that role instead of being
+           // drawn.
            return !is_named_vote(role, view->voting) && std::ranges::count(entry->roles, role) > 0;
          });
 }
@@ -90,7 +91,8 @@ std::string lost_roles_line(const boost::json::value& section) {
   return comma_list(parts);
 }
 
-// The suggested command names the id, because the name would also revoke the member's namesakes.
+// The suggested command names the id, because the name would also revoke the member's namesakes. EXPORT stands for the
+// file that `quorumor export` writes.
 CheckResult check_lost_roles(const boost::json::value& section) {
   const auto lost = api::from_json<api::LostRoles>(section);
   if (lost.members.empty()) return {"roles", /*is_well=*/true, "no member uses a role that it has lost"};

@@ -24,6 +24,7 @@ Renewals::Renewals(const ServiceHost& host)
     const auto credential = decode_credential(content_of(record));
     if (credential && store_.is_news(credential.value())) store_.put(credential.value(), record);
   }
+  // Stored renewals count as taken, so that the courier plans a round at the start.
   version_ = store_.all().size();
 }
 
@@ -45,6 +46,7 @@ void Renewals::put(const Credential& credential, Bytes record) {
   count(taken);
   ++version_;
   eager_rounds_left_ = kEagerRounds;
+  // The first summary waits a moment, so that it also covers the renewals that arrive right after this one.
   round_at_ = std::min(round_at_, s_.now + kEagerPause / 4);
   file_.mark_changed();
 }

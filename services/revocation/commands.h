@@ -11,10 +11,10 @@ namespace quorumor {
 inline constexpr const char* kInForce =
     "it is in force and is told to others, but a restart of this node would forget it";
 
-// Applies, stores and spreads an order (content || signature; wire/verdict_kinds.h). A closure is given as a
-// revocation. The order is valid whatever the disk does, so a driver may send it during the write, but must not confirm
-// it to the operator before. An order that this node already held is spread again. If the write fails, the order is in
-// force all the same; it is written and spread as soon as possible.
+// Applies, stores and spreads an order (content || signature; wire/verdict_kinds.h). For a closure, `kind` is also
+// `revocation`. The order is valid whatever the disk does, so a driver may send it during the write, but must not
+// confirm it to the operator before. An order that this node already held is spread again. If the write fails, the
+// order is in force all the same; it is written and spread as soon as possible.
 struct PublishOrder {
   RumorKind kind;
   Bytes record;

@@ -8,7 +8,7 @@ namespace {
 
 // The beginning of the reason of an eviction by a proof.
 constexpr const char* kProven = "proven to have signed";
-// The reason of an eviction by a closure.
+// The reason of an eviction by a closure. A closure lists the admissions that stay, and voids the others in its range.
 constexpr const char* kVoided = "revoked by the authority: its invitation was closed without it";
 
 }  // namespace

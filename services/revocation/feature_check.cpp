@@ -11,7 +11,7 @@ namespace {
 constexpr std::size_t kNamedMax = 20;  // members in one message
 
 // A member that this node has not heard since its start, or cannot reach, may still be running.
-// The states up to `unreachable` are unknown, alive and suspect.
+// The states before `unreachable` are unknown, alive and suspect.
 bool may_be_running(MemberState state) noexcept { return state <= MemberState::unreachable; }
 
 std::string sorted_name_list(std::vector<std::string> names) {

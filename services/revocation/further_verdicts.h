@@ -22,7 +22,8 @@ class FurtherVerdicts {
   virtual std::optional<Result<RumorKey, VerdictError>> key_of_order(Bytes record) const = 0;
   // Applies the held verdicts of these kinds to the member's credential, and records the result in the member.
   virtual void bind(Member& member) = 0;
-  // The result for a proof that must not evict. Empty for any other proof. Checks no signature.
+  // Exempts some proofs from evicting, such as one that a twin has signed. Returns the result of taking such a proof,
+  // and nothing for any other. Checks no signature.
   virtual std::optional<IntakeResult> screen(const Proof& proof) const = 0;
 
  protected:

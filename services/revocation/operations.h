@@ -13,7 +13,7 @@ namespace quorumor {
 struct OrderBody {
   QUORUMOR_FIELDS(OrderBody, (api::Omittable<api::Text>, record), (api::Omittable<boost::json::value>, endorsements));
   ByteVector order{};
-  std::vector<ByteVector> standbys{};  // at most kChainRecordsMax
+  std::vector<ByteVector> standbys{};  // the endorsements; at most kChainRecordsMax
   using Result = NoResult;
 
   static OrderBody of(Bytes order, std::span<const ByteVector> standbys = {});

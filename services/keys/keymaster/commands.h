@@ -21,7 +21,8 @@ struct Retire {
   std::optional<KeysError> apply(const Services& services) const;
 };
 
-// Retries at once any failed write that the next announcement waits for. A node also retries by itself every 5 s.
+// If the write of this node's new generation has failed, repeats it at once, because the next announcement waits for
+// it. A node also retries by itself every 5 s.
 struct WriteAgain {
   static void apply(const Services& services);
 };

@@ -1,7 +1,7 @@
 // Remembers the last epoch that a keymaster shared with failed members, while it rotates alone.
 //
 // A keymaster can prove only its last kRememberedLinksMax epochs to a returning member, so it limits how far it gets
-// ahead (keymaster.h). A restart forgets which epoch each member held. This file lets the count go on.
+// ahead (keymaster.h). A restart forgets which epoch each member held. So the shared epoch is stored on disk.
 //
 // "QISOL1" | cluster id 32 | epoch u64 | checksum. The file exists only during an isolation. Damage counts as no file.
 #pragma once

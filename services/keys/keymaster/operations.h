@@ -1,6 +1,7 @@
 // The operations on the cluster's keys.
 //
-// In a request with members after its fields, those members are the parsed form. `validate` and `of` fill them in.
+// Some requests declare further data members after QUORUMOR_FIELDS. These hold the parsed fields. `validate` fills them
+// in from the text, and `of` builds a whole request from them.
 #pragma once
 
 #include "crypto/identity/credential.h"
@@ -74,8 +75,9 @@ struct AdoptKeys {
   Fallible<Result> run(const Services& services) const;
 };
 
-// Keymaster credentials of release ca616dc have no draws (crypto/keys/draw_chain.h), so they cannot begin epochs. This
-// message names the command that issues one that can.
+// Each new epoch reveals a draw link, and a keymaster's credential commits to these links in its field `draws`.
+// Credentials of release 0.1 lack that field, so they cannot begin epochs. This message names the command that issues
+// one that can.
 std::string keymaster_without_draws(const std::string& name);
 // That message, if the credential is such a keymaster's.
 std::optional<std::string> rotation_problem(const Credential& credential);
