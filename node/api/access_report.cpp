@@ -68,7 +68,7 @@ void add_data_abilities(const AllowRules& rules, AllowKind kind, const Principal
 }
 
 // The abilities of an imagined member of another pool that matches only `term`.
-// Gateways forward only events and queries. Signers are counted only within one quorum event.
+// Gateways forward only events and queries. A rule that needs several signers is met only by a quorum event there.
 api::ForwardedSender forwarded_sender(const AllowTerm& term, std::span<const HandlerTrigger> triggers,
                                       const EventGate& gate) {
   Principal member{.pool = term.pool, .name = kAnyOtherName};
@@ -194,6 +194,7 @@ Fallible<api::GetAccess::Result> api::GetAccess::serve(const NodeContext& c) con
   const auto& list_triggers = c.admin.program().triggers;
   const std::vector<HandlerTrigger> triggers = list_triggers ? list_triggers() : std::vector<HandlerTrigger>();
   for (const HandlerTrigger& trigger : triggers) add_handler_abilities(trigger, gate, member, out.abilities);
+  // The sites are the known pools. Only this node's own pool has no name.
   for (const SiteView& site : c.services().get<Federation>().sites()) {
     if (!name && !site.name.empty()) add_forwarded_senders(site.name, triggers, gate, out.forwarded);
   }

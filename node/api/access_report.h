@@ -35,6 +35,7 @@ QUORUMOR_JSON_OBJECT(Ability, (optional<Text>, handler), (Text, on), (optional<C
 // What the members of an accepted pool can do through a gateway. `from` is a term of a rule, such as `dc2/role:ops`, or
 // `dc2/name:*` for all members of that pool.
 QUORUMOR_JSON_OBJECT(ForwardedSender, (Text, pool), (Text, from), (vector<Ability>, abilities));
+// An open invitation. `pattern` limits the names that it admits, and `evicted` counts its members that were evicted.
 QUORUMOR_JSON_OBJECT(InvitationLine, (Text, id), (Text, pattern), (Text, expires), (Count, evicted));
 
 struct GetAccess {

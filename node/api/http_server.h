@@ -3,8 +3,8 @@
 //
 // The server may share the protocol's thread, so a client must never block it: requests, connections and time are
 // limited, and writes are asynchronous. An answer to HEAD has no body. A stream is chunked, one JSON line per change,
-// and stays open. A reader that falls behind its ring is disconnected with a last line {"error": "..."} that says where
-// to continue.
+// and stays open. A reader that falls behind its LineRing is disconnected with a last line {"error": "..."} that says
+// where to continue.
 #pragma once
 
 #include "node/api/admin_api.h"
@@ -46,6 +46,7 @@ struct HttpOptions {
   bool keeps_alive = false;    // false: one request for each connection
   bool reads_body = true;      // false: the handler is called after the header
   std::string_view headers{};  // added to each answer that is not a stream; each line ends in CRLF
+  // Which routes take a payload as their body, and which wait for another member, as a message or a call does.
   RouteTest is_raw = nullptr;
   RouteTest is_message = nullptr;
   // The answer to a connection above the limit. If there is none, that connection replaces the oldest one of the
@@ -83,7 +84,7 @@ class HttpServer {
 
   // Later requests go to `handler`. Open connections stay. Requires: not called from the handler.
   void set_handler(HttpHandler handler);
-  // Sends followers the new lines of their rings and queues.
+  // Sends new lines to the *followers*: the clients whose answer is a stream from a LineRing or a LineQueue.
   void announce();
   // Closes all connections: completes answers in progress and sends followers the rest of their lines, within one
   // second at most. Calls `done` on the loop. Requires: no further connection is served.

@@ -18,6 +18,7 @@ class NodeContext final : public RouteContext {
   void for_each_member(const std::function<void(const MemberView&)>& visit) const override {
     core.for_each_member(visit);
   }
+  // Fails unless this release and its OpenSSL support the features. `needed_by` is the subject of the message.
   Fallible<void> check_features(std::string_view needed_by, Features features) const override {
     return check_supported(needed_by, features);
   }
@@ -25,8 +26,10 @@ class NodeContext final : public RouteContext {
   Fallible<void> begin(AnyOperation operation, Sink sink) const override {
     return runtime.begin(std::move(operation), std::move(sink));
   }
+  // Like `begin`, for an operation with several results. `write` turns each result into lines of the answer.
   Fallible<void> stream(AnyOperation operation, const std::shared_ptr<LineQueue>& lines,
                         LineWriter write) const override;
+  // Calls `watcher` with each later event, until the client stops reading `lines`.
   void watch(const std::shared_ptr<LineQueue>& lines, Watcher watcher) const override {
     admin.watch(lines, std::move(watcher));
   }

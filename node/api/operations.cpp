@@ -65,6 +65,7 @@ NoResult LeaveCluster::serve(const NodeContext& c) {
 }
 
 Fallible<RouteAnswer> LoadCredential::serve(const NodeContext& c) {
+  // The runtime adopts the credential on disk. Then the agent or the embedding program is told.
   BOOST_OUTCOME_TRYV(c.runtime.renew());
   c.admin.program().renewed();
   return RouteAnswer{credential_text(c.runtime.credential(), c.wall_now())};

@@ -13,9 +13,10 @@ namespace {
 
 // --- members ---
 
-// The ids of the members that are up for the handlers, sorted.
+// The sorted ids of the usable members: those for which handlers got member-join, and no failure or leave since.
 std::vector<NodeId> usable_members(const NodeCore& core) {
   const auto table = [&core](const auto& visit) { core.for_each_member(visit); };
+  // `own` is the presence of this node itself. `presence_of` ignores its second argument for other members.
   Presence own = core.stats().joined ? Presence::up : Presence::unconfirmed;
   const auto status_of = [&own](const MemberView& member) {
     if (member.superseded) return Presence::unconfirmed;

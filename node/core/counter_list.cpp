@@ -14,6 +14,8 @@ const char* to_string(MessageKind kind) noexcept {
 
 }  // namespace
 
+// QUORUMOR_COUNTERS is the table of the core's counters. It applies its first macro to each single number, and its
+// second to each array that has one number for each enumerator of `Enum`.
 CounterList list_counters(const Counters& counters) {
   CounterList out;
 #define QUORUMOR_LIST_ONE(name, help) out.push_back({#name, help, counters.name});

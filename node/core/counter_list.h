@@ -25,7 +25,8 @@ CounterList list_counters(const Counters& counters);
 // Adds each value to the sum under its name. The values of an array have names such as "dropped.replayed".
 void add_counters(std::map<std::string, std::uint64_t>& sums, const CounterList& counters);
 
-// A row of a table of counters as an item of a list. Requires: the struct is in scope as `counters`.
+// Pass this to an X-macro that lists counters as (name, help), to get the items of a CounterList. Requires: the struct
+// with these counters is in scope as `counters`.
 #define QUORUMOR_COUNTER_VALUE(name, help) CounterValue{#name, help, counters.name},
 
 }  // namespace quorumor

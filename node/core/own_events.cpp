@@ -18,6 +18,7 @@ OwnEvents::OwnEvents(const Needs& needs, SelfClaim& self, Probes& probes)
 }
 
 std::pair<AnswerStatus, std::string> OwnEvents::answer(const Delivery& query) const {
+  // The payload of kRoundTripQuery names a member. The answer is the mean round trip to it, in microseconds.
   if (query.topic != kRoundTripQuery) return {AnswerStatus::received, ""};
   const Member* const member = find_by_name_or_id(s_, as_text(query.payload));
   if (member == nullptr) return {AnswerStatus::failed, "it knows no such member"};
@@ -29,7 +30,7 @@ std::pair<AnswerStatus, std::string> OwnEvents::answer(const Delivery& query) co
 }
 
 void OwnEvents::on_timer() {
-  constexpr std::chrono::minutes kTtl{5};
+  constexpr std::chrono::minutes kTtl{5};  // how long the event may still be delivered
   if (!next_deadline() || s_.now < announce_at_) return;
   announce_at_ = s_.now + kRetry;
   // `check` returns an error if an event with 0 bytes of payload cannot be sent now.

@@ -11,7 +11,8 @@
 
 namespace quorumor {
 
-// Nothing in the core waits for a queued write of the verdicts, and a reported failure would start a second retry loop.
+// True for the files of services, except the verdicts. Nothing in the core waits for a queued write of those. The
+// driver retries a failed write itself, and a reported failure would start a second retry loop in the core.
 inline bool is_reported_file(Persist::What slot) noexcept {
   return slot != Persist::What::verdicts && declared_file(slot) != nullptr;
 }

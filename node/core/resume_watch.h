@@ -19,9 +19,9 @@ namespace quorumor {
 class ResumeWatch {
  public:
   static constexpr Duration kMoved = std::chrono::seconds{2};
-  static constexpr Duration kSpan = std::chrono::minutes{1};  // NTP slews 30 ms in that time, chrony up to 5 s
+  static constexpr Duration kSpan = std::chrono::minutes{1};  // in this time ntpd slews up to 30 ms, and chrony 5 s
 
-  // Call before each use of the core. True if this process must not go on as it was.
+  // Call before each use of the core. True if the wall clock has jumped, so the driver must call NodeCore::resume.
   bool look(Instant now, WallTime wall) noexcept {
     const Duration offset = wall.time_since_epoch() - now.time_since_epoch();
     if (!span_start_) begin_span(now, offset);

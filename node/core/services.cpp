@@ -59,6 +59,7 @@ void declare_core(DeclaredBy& by) {
   for (const ConfigKey& key : kConfigKeys) by.name("setting", key.name);
   by.budgets(budgets::kOfMembership);
   for (const auto built_in : kBuiltInInterfaces) by.offers(built_in());
+  // The kinds below kFirstNoticeKind belong to the core. Services number their notices from there on.
   for (std::uint8_t kind = 0; kind < kFirstNoticeKind; ++kind) {
     by.number("notice kind", kind);
     by.name("notice", event_name(Event::Kind{kind}));
@@ -90,7 +91,7 @@ std::vector<Entry> with_declared(std::span<const Entry> own, std::span<const Ent
 const std::vector<const StoredFile*>& files_by_slot() {
   static const auto& all = *for_ever([] {
     require_no_clash();
-    // `credential` is the last of the named slots.
+    // A named slot is an enumerator of Persist::What, of which `credential` is the last. Other files get later slots.
     std::vector<const StoredFile*> files(static_cast<std::size_t>(Persist::What::credential) + 1);
     for (const ServiceDeclaration* service : declared_services()) {
       if (!service->file) continue;
@@ -203,6 +204,7 @@ DeclaredServices::DeclaredServices(NodeParts& parts, SelfClaim& self, Transition
       slot = slot_of(*declaration->file);
       file = std::move(parts.files[slot]);
     }
+    // The argument is the ServiceHost. Each service gets the next `count` of the shared array of counters.
     owned_.push_back(declaration->make(
         {{parts}, self, transitions, sender, counters.first(count), file, slot, parts.service_options}));
     services_.add(*declaration, *owned_.back());

@@ -22,6 +22,7 @@ Persist::What slot_of(const StoredFile& file) noexcept;
 // nullptr if no service stores a file in this slot.
 const StoredFile* declared_file(Persist::What slot) noexcept;
 
+// What each service offers to applications: its HTTP routes, notices, gauges and sections of the status.
 std::span<const ServiceInterface* const> declared_interfaces();
 struct DeclaredNotice : NoticeType {
   std::string word, in_traces;  // the name, and the same with hyphens

@@ -24,6 +24,7 @@ namespace {
 bool may_keep_claim(const Member& member, const Succession::Listed& listed) noexcept {
   if (!member.core || member.state == MemberState::evicted) return false;
   const bool is_out = is_revoked(member) || speaks_revoked(member) || is_force_left(member);
+  // `evicted_through` is the highest serial that a revocation or a proof covers.
   return !is_out && std::max(member.core->core.at.serial, member.evidence().evicted_through()) < listed.serial;
 }
 
@@ -62,6 +63,7 @@ void add_floor_below(Floors& floors, const Succession::Listed& listed, const Mem
 bool NodeCore::Impl::must_ask_for_term() const {
   const Credential held = state.self->credential->whole();
   const bool lacks_feature = !has_all(state.software.features(), state.verdicts.features());
+  // `verdicts.features()` are those that the cluster requires. A credential is void if a closure covers its admission.
   const bool is_stopped =
       lacks_feature || state.verdicts.is_evicted(held.id, held.identity, held.serial) || state.verdicts.is_void(held);
   return terms.next() || (is_stopped && state.authorities.trusted_root());
@@ -95,6 +97,7 @@ void NodeCore::Impl::keep_listed_members(const Succession& succession) {
     if (member == state.self) continue;
     const auto* const listed = succession.find(member->id(), member->credential->credential.identity);
     const bool is_banned = listed != nullptr && state.verdicts.is_evicted(listed->id, listed->serial);
+    // A banned member keeps its entry, although it stays evicted.
     if (is_banned || (listed != nullptr && may_keep_claim(*member, *listed))) {
       if (member->renewal() != nullptr) member->dossier.own().renewal.reset();
       member->credential = credential_of(*listed);
@@ -132,6 +135,7 @@ void NodeCore::Impl::count_only_listed(const Succession& succession) {
   state.census = Census();
   state.policy.reset();
   state.adapt_policy();
+  // Members that have gone lately would otherwise count towards n for a while.
   transitions.standing().forget_absences();
 }
 
@@ -161,7 +165,7 @@ void NodeCore::Impl::enter_term(const Succession& succession) {
   state.foreign = {};
   count_only_listed(succession);
 
-  forget_silence();
+  forget_silence();  // as after a pause: unanswered probes prove nothing
   state.services.tell(&Service::on_term, succession);
   each(*this, [](auto& m) {
     if constexpr (requires { m.on_term(); }) m.on_term();
@@ -197,6 +201,7 @@ void NodeCore::Impl::on_term_epoch_written(bool on_disk) {
     return term_courier.postpone_first_epoch();
   }
   settle();
+  // Other members get time to show a competing chain.
   state.provisional.start_over(state.now);
   joiner.set_joined("began the first epoch of term " + std::to_string(state.authorities.term().number));
 }

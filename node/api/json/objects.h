@@ -1,8 +1,11 @@
 // The JSON objects of the node's own routes. The agent and the CLI both write and read them through these descriptions
-// (described.h). Released fields keep their names, types and order.
+// (services/operations/described.h). Released fields keep their names, types and order.
 //
 // Times are RFC 3339 with milliseconds. An optional field is null where it does not apply, or is missing from the
 // answers of an older agent.
+//
+// A U64 is written as a string, because jq would round it. A Keyed<T> is an object whose keys are data. Hundredths is a
+// number with two decimals. A Received<T> is a T with the JSON that it was read from, so unknown fields survive.
 #pragma once
 
 #include "base/time.h"
@@ -118,6 +121,7 @@ QUORUMOR_JSON_OBJECT(Peers, (vector<Received<Peer>>, peers));
 // changes do not affect.
 // One earlier change of the member's state.
 QUORUMOR_JSON_OBJECT(Past, (Text, time), (Integer, time_ms), (Text, state), (Text, reason));
+// An accuser's rank for the member in one epoch; 0 is the best. Null if it ranks too low, or the epoch is not live.
 QUORUMOR_JSON_OBJECT(Rank, (U64, epoch), (optional<unsigned>, rank));
 // `counts`: the accusation counts towards the quorum. `refuted`: how often the subject has refuted this accuser.
 QUORUMOR_JSON_OBJECT(Accuser, (Text, id), (Text, name), (bool, self), (U64, generation), (vector<Rank>, ranks),
@@ -153,6 +157,7 @@ QUORUMOR_JSON_OBJECT(Audit, (Text, authority), (optional<Text>, certificate), (W
 
 // --- the lines of GET /v1/events and GET /v1/log ---
 
+// What a member's state rests on, such as "accusations" or "revocation". A death takes `needed` accusers.
 QUORUMOR_JSON_OBJECT(Cause, (Text, kind), (Texts, accusers), (Count, needed));
 // Every key is always there, so that scripts need not ask which event has which. The fields of services follow
 // (NoticeType::json).

@@ -27,6 +27,7 @@ api::Keyed<api::Count> counts_of(const Stats& stats) {
   api::Keyed<api::Count> out;
   for (std::size_t i = 1; i < stats.by_state.size(); ++i) {  // all but unknown
     const auto state = static_cast<MemberState>(i);
+    // Alive members that this process has not met yet are listed separately, as unconfirmed.
     const bool is_alive = state == MemberState::alive;
     out.emplace_back(to_string(state), stats.by_state[i] - (is_alive ? stats.unconfirmed : 0));
     if (is_alive) out.emplace_back(kUnconfirmed, stats.unconfirmed);
@@ -36,6 +37,7 @@ api::Keyed<api::Count> counts_of(const Stats& stats) {
 }
 
 api::Observers observers_of(const QuorumView& quorum, std::uint32_t beta_ppm) {
+  // `failure_of` is the probability that a draw fails if `beta_ppm` millionths of the `basis` members lie.
   const Committee committee{quorum.observers, quorum.threshold, quorum.tolerated};
   return {.n = quorum.basis,
           .m = quorum.observers,
