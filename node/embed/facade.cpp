@@ -44,6 +44,7 @@ class Facade final : public Node {
 
   void join(const std::vector<std::string>& endpoints) override {
     host_->check_process();
+    // The seeds are split into addresses and host names only to find a mistake while the caller can be told.
     std::vector<Endpoint> numeric;
     std::vector<HostPort> named;
     const auto seeds = complete_seeds(endpoints);
@@ -231,7 +232,7 @@ class Facade final : public Node {
     return ask([&] { return nearest_to(driver_.core(), id_of(member)); });
   }
 
-  // A view never changes, so these four work on the caller's thread.
+  // An agreed view is immutable, so these four fetch a pointer to it, and compute on the caller's thread.
   // `told` is the view that applications last heard of. It is set once voters have confirmed a view to this process.
   std::optional<ViewInfo> view() const override {
     const ViewStatus status = views();
@@ -327,7 +328,8 @@ class Facade final : public Node {
   void report_results_directly() const noexcept { host_->results_skip_mailbox_ = true; }
 
  private:
-  enum class Limit : std::uint8_t { none, open_tasks };  // a method that waits limits itself
+  // Whether a task is refused while too many are open. A waiting method needs no limit: it has one task per thread.
+  enum class Limit : std::uint8_t { none, open_tasks };
 
   std::shared_ptr<Host> shared_host() const noexcept { return host_; }
 
@@ -361,6 +363,7 @@ class Facade final : public Node {
       awaited->wakes.set();
     });
     const std::stop_callback on_cancel(CancelScope::token(), [&] { awaited->wakes.set(); });
+    // Without a limit, the length of each single wait is arbitrary.
     do {
       host->wait(awaited->wakes, limit.value_or(1h));
     } while (!limit && !awaited->wakes.is_set());

@@ -8,6 +8,7 @@ namespace quorumor {
 std::shared_ptr<HeldLeases::Holder> HeldLeases::holder_for(const AmongOptions& among, Duration now) {
   const Scope scope{among.role, among.zone};
   const std::lock_guard lock{mutex_};
+  // Forgets the ended leases of other scopes, unless an open request still shares the pointer.
   std::erase_if(holders_, [&](const auto& entry) {
     return entry.first != scope && entry.second.use_count() == 1 && entry.second->until <= now;
   });

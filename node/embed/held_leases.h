@@ -1,5 +1,6 @@
 // The leases that a program holds, by scope, so that any thread can test one without waiting for the node's thread.
 //
+// A *holder* is the name under which the program asks the core for a scope's lease.
 // A release ends the scope's holder, and the next request takes a new name. So the late answer to a request from before
 // the release gives no lease, and a late release cannot end a newer one.
 //

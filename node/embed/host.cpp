@@ -22,7 +22,8 @@ namespace quorumor {
 namespace {
 
 constexpr const char* kDoneName = "an operation's `done`";
-// Twice what the services keep open. The rest wait for the node's thread, and delay its probes.
+// Twice the limit on a node's open calls. Tasks beyond the services' limits only queue for the node's thread, and delay
+// its probes.
 constexpr std::size_t kTasksMax = 16'384;
 
 }  // namespace
@@ -69,6 +70,7 @@ class Host::OpenCall {
   OpenCall& operator=(const OpenCall&) = delete;
   ~OpenCall() {
     try {
+      // Only the first `end` of a call has an effect.
       if (source_ && source_->is_skipped) end(CallEnding::not_sent, {});
       end(source_ && source_->is_dropped ? CallEnding::refused : CallEnding::failed, {});
     } catch (const std::exception&) {
@@ -280,6 +282,7 @@ void Host::tell_notice(const Event& event, WallTime at) {
     if (callbacks_.on_view) invoke("on_view", [&] { callbacks_.on_view(to_view(*news->view, driver().core().id())); });
     return;
   }
+  // `left` reports the end of this node's own leave.
   if (event.kind == Event::Kind::left) {
     leave_ = event.reason == "acknowledged" ? Leave::acknowledged : Leave::unacknowledged;
   }

@@ -1,5 +1,8 @@
 // The place where an embedded node's core runs: a thread with a Runtime (thread_host.cpp), or a machine of a simulated
 // cluster (sim/embed). The base class calls the program's callbacks, and keeps its open operations (task.h).
+//
+// A *sink* is code that the driver calls while it carries out the core's outputs, such as a callback. The core is not
+// reentrant, so commands from a sink are deferred or not allowed.
 #pragma once
 
 #include "base/rate_limiter.h"

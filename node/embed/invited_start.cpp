@@ -25,6 +25,7 @@ Fallible<void> obtain_credential(const EnrolmentOptions& invited, Duration timeo
     loop.stop();
   };
   BOOST_OUTCOME_TRY(const auto enrolment, Enrolment::make(loop, invited, runtime.join, std::move(hooks)));
+  // An admission spends a use of the invitation. So the node first reserves its directory and ports, which can fail.
   BOOST_OUTCOME_TRY(Reservation reservation, Reservation::make(loop, runtime, enrolment->cluster(), enrolment->name()));
   BOOST_OUTCOME_TRY(const PublicKey identity, reservation.directory().public_key());
   enrolment->begin(identity);
@@ -39,7 +40,7 @@ Fallible<void> obtain_credential(const EnrolmentOptions& invited, Duration timeo
   if (bundle) {
     BOOST_OUTCOME_TRYV(reservation.directory().install_bundle(*bundle));
   }
-  runtime.held = std::move(reservation).hand_over();
+  runtime.held = std::move(reservation).hand_over();  // frees the ports, and keeps the directory locked
   return success();
 }
 

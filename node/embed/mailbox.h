@@ -27,6 +27,7 @@ struct QueuedData;
 
 class Mailbox {
  public:
+  // The limits of each *lane*: the waiting calls of one kind of callback.
   static constexpr std::size_t kCallsMax = 65'536;  // four notices for each member of the largest cluster
   static constexpr std::size_t kBytesMax = std::size_t{64} << 20;  // four of the largest payloads
 

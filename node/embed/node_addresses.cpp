@@ -8,6 +8,7 @@
 namespace quorumor {
 namespace {
 
+// Checks an address, and adds the default port if it has none. `what` names the option in an error.
 Fallible<std::string> complete_option(const std::string& text, const char* what, PortZero zero) {
   return complete_address(std::string(trim(text)), what, zero);
 }

@@ -37,6 +37,8 @@ void NodeThread::start(const std::shared_ptr<NodeThread>& thread, std::shared_pt
   });
   list.threads.reserve(list.threads.size() + 1);  // nothing may throw once the thread runs
   thread->body_ = body;
+  // The new thread inherits this mask, so the program's signals go to its own threads. Faults such as SIGSEGV stay
+  // unblocked, so that a crash handler still runs.
   const BlockedSignals blocked(BlockedSignals::Except::faults);
   thread->thread_ = std::thread([&finished = thread->finished_, held = std::move(body)]() mutable {
     held->run_loop();

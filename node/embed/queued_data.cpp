@@ -22,6 +22,8 @@ std::shared_ptr<QueuedData> QueuedData::of(const Delivery& given, const Services
 bool QueuedData::review(const Services& services) {
   const Access& access = services.get<Access>();
   is_reviewed = true;
+  // Events, queries, calls and messages name their signers. `Access::review` removes those whose signature is void, and
+  // is true if the rules accept the rest.
   if (signatures_of(event) != nullptr) return access.review(event);
   // `judge` removes the rights that the owner has lost since the data was queued, and fails if its credential is void.
   const bool stands = owner && access.rights.judge(owner->under, owner->rights);

@@ -40,6 +40,7 @@ std::vector<ForeignPool> to_foreign_pools(const std::vector<AcceptedPool>& accep
     const ClusterId cluster = make_cluster_id(*authority, pool.label);
     const auto repeats = [&](const ForeignPool& other) { return other.name == pool.name || other.cluster == cluster; };
     if (std::ranges::any_of(out, repeats)) throw UsageError(entry + "this name or cluster is listed twice; remove one");
+    // A quorum event from that pool needs more signers than `liars`.
     out.push_back({pool.name, *authority, cluster, pool.liars, to_root(pool.root, entry + "the root")});
   }
   return out;

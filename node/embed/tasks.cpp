@@ -46,7 +46,7 @@ class DiskTask final : public OperationTask {
   using OperationTask::OperationTask;
 
  private:
-  static constexpr Duration kWaitMax = 60s;  // as for a command (HttpLimits::disk)
+  static constexpr Duration kWaitMax = 60s;  // the admin socket waits equally long for the disk
 
   void start() override {
     after(kWaitMax, [this] {
@@ -164,6 +164,7 @@ class RotationTask final : public TaskOf<std::uint64_t> {
     submit(RotateKeys{}, [this](const OperationNews& news) {
       if (news.failure) return end_with(*news.failure);
       epoch_ = std::any_cast<const RotateKeys::Result&>(news.result).epoch.value();
+      // This runs in a sink, so the next step is deferred.
       after(0s, [this] { await_holders(now() + limit_); });
     });
   }

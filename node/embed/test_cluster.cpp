@@ -53,6 +53,7 @@ Fallible<void> admit_test_member(const TestMember& member, Rng& rng) {
   credential.name = member.name;
   credential.roles = {std::string(kKeymasterRole), std::string(kVoterRole)};
   // A keymaster's credential commits to its hash chain of draw links: the first hour that it covers, and its tip.
+  // The chain starts early by kClockTolerance, the accepted difference between clocks.
   credential.draws = DrawOrigin{draw_number(credential.not_before - kClockTolerance), DrawChain(identity).tip()};
   Bundle bundle;
   bundle.authority = member.cluster->authority.public_key();

@@ -57,7 +57,7 @@ class ThreadHost final : public Host, public NodeThread::Body {
  public:
   ThreadHost(const NodeOptions& options, Callbacks callbacks, std::shared_ptr<TestMember> test_member = nullptr);
   const std::shared_ptr<NodeThread>& thread() const noexcept { return thread_; }
-  // This node is the first of its members. Requires: the thread has not started.
+  // This node's own address: `members_of` lists the node itself first. Requires: the thread has not started.
   std::string address() const { return members_of(runtime_->core()).front().endpoints.at(0); }
 
  private:
@@ -113,7 +113,7 @@ ThreadHost::ThreadHost(const NodeOptions& options, Callbacks callbacks, std::sha
     };
   };
   if (const auto path = admin_socket_path(options.directory); options.admin_socket && !path) {
-    require(path.error());  // before a cluster is started
+    require(path.error());  // an unusable path must fail before the node bootstraps a cluster
   }
   const auto on_change = [this](const Report& event, WallTime at) { on_event(event, at); };
   RuntimeOptions chosen = to_runtime_options(options);

@@ -24,6 +24,7 @@ constexpr std::size_t kInvitationIdDigitsShown = 12;  // as in the authority's l
 constexpr const char* kNewInvitationAdvice =
     "; write a new one with `quorumor authority invite --authority DIR --introduce HOST:PORT --out FILE`";
 
+// A *place* is a file's path, or an open stream such as "-". A stream can be read only once.
 Fallible<InvitationToken> read_invitation(const std::string& place) {
   // Catches the invitation itself in place of a path. An error about that path would put the secret into the log.
   constexpr std::size_t kLikelyPathSizeMax = 200;
@@ -230,6 +231,7 @@ void Enrolment::on_attempted(const std::string& address, const Fallible<void>& s
   const std::optional<Outcome> outcome = sent ? applicant_->outcome() : std::nullopt;
   if (outcome == Outcome::used_up || outcome == Outcome::closed) return attempt_after(Duration{});  // the next grant
   const std::string why = sent ? waiting_reason(*applicant_, token_, name_) : sent.error().message;
+  // Keeps the newest refusal for `reason`, and drops it once its member stops answering.
   if (outcome || address == refused_by_) {
     refusal_ = outcome ? why : "";
     refused_by_ = address;

@@ -41,7 +41,7 @@ struct EnrolmentOptions {
 std::string own_host_name();
 // True if there is an invitation, and the directory has no credential.
 bool needs_admission(const EnrolmentOptions& options);
-// The invitation's introducers, if the file is still there and the credential has none. A renewal drops them.
+// The invitation's introducers, if its file is still there and the node's bundle has none, as after a renewal.
 std::vector<std::string> seeds_from_invitation(const EnrolmentOptions& options);
 
 class Enrolment {

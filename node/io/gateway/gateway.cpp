@@ -71,7 +71,7 @@ Gateway::Gateway(boost::asio::io_context& loop, std::vector<Pool> pools, const s
 Gateway::~Gateway() { close(); }
 
 void Gateway::close() {
-  if (state_) state_->forwarder->report_unsent();
+  if (state_) state_->forwarder->report_unsent();  // logs the events that still wait
   state_.reset();
 }
 

@@ -1,4 +1,4 @@
-// Connects the pools of one agent: forwards events, queries, answers, site reports and revocations between them
+// Connects the pools of one agent: forwards events, queries, answers, bulletins and revocations between them
 // (docs/protocol/federation.md). It hears of events from the cores, so the agent's event sinks need not call it.
 #pragma once
 

@@ -40,6 +40,7 @@ Fallible<void> Driver::begin(AnyOperation operation, Sink sink) {
     const Fallible<void> started = start(operation, ticket);
     if (started) return;
     if (ticket != kNoTicket) return tell_caller({.ticket = ticket, .failure = started.error()});
+    // No caller waits for this error. `if_dropped` says what was lost, such as "event deploy was not sent".
     note(operation.if_dropped() + ": " + started.error().message);
   });
   return success();
@@ -61,6 +62,7 @@ void Driver::tell_caller(const OperationNews& news) {
   const Pending pending = found->second;  // its sink may close this node
   if (news.is_last) pending_.erase(found);
   if (news.failure || pending.info.without_disk.empty()) {
+    // A service knows only that its write has failed. With `blames_disk` it asks the driver to add the reason.
     const bool blames_disk = news.failure && news.blames_disk;
     return tell_after_write(pending, news, blames_disk ? Fallible<void>(fail(disk_error_)) : success());
   }

@@ -15,6 +15,7 @@ class LagWatch {
 
   // Returns the line to log, if one is due. Called every few seconds, so it also reports a lag that has ended since.
   std::optional<std::string> look(Instant now, const Overload& overload) {
+    // `recent_lag` is the peak of the last 60 probe periods, and `stalls` counts all stalls so far.
     const Duration lag = overload.recent_lag();
     // `was_slowed` ignores occasional stalls that were too short to extend a timeout.
     if (now < next_log_at_ || !overload.was_slowed() || overload.stalls() == stalls_logged_) return std::nullopt;

@@ -16,7 +16,7 @@ namespace quorumor {
 class PathWatch {
  public:
   static constexpr Duration kLookInterval = 1min;
-  static constexpr unsigned kFirstLooks = 4;   // these come sooner: most faults exist from the start
+  static constexpr unsigned kFirstLooks = 4;   // these skip the interval: most faults exist from the start
   static constexpr std::size_t kLinesMax = 3;  // of one look
 
   // Called every few seconds.

@@ -31,7 +31,7 @@ Fallible<void> Reservation::take_ports(boost::asio::io_context& loop, const Runt
   std::vector<Endpoint> seeds, bound;
   std::vector<HostPort> named_seeds;
   BOOST_OUTCOME_TRYV(sort_seeds(options.join, seeds, named_seeds));
-  std::vector<std::string> missing;
+  std::vector<std::string> missing;  // entries of `bind` that the machine lacks now; no error if another one works
   BOOST_OUTCOME_TRY(std::vector<Binding> bindings, bind_available(loop, options.bind, missing));
   std::ranges::transform(bindings, std::back_inserter(bound), &Binding::at);
   // Only the error matters here. The runtime chooses again when it starts.

@@ -44,6 +44,7 @@ void Runtime::listen(Binding binding) {
     call([&](NodeCore& core, Instant now) { return core.on_datagram(now, from, datagram); });
   });
   if (watches_refusals_) {
+    // `quote` is the start of the refused datagram, which the ICMP error repeats.
     binding.udp->watch_refusals([this](const Endpoint& to, Bytes quote, bool is_by_router) {
       call([&](NodeCore& core, Instant now) { return core.on_refused(now, to, quote, is_by_router); });
     });
@@ -119,6 +120,7 @@ void Runtime::follow_interface(const std::string& bind) {
   if (is_numeric(name)) {  // not an interface, but an address that the machine did not have at the start
     if (const auto numeric = resolve(name)) addresses = numeric.value();
   }
+  // A socket at the address of --advertise stays for as long as the machine has that address.
   const auto is_pinned = [this](const Endpoint& at) {
     return has_fixed_advertise_ && std::ranges::count(advertised_, at) > 0 && is_own_address(at);
   };
@@ -151,6 +153,8 @@ void Runtime::follow_interface(const std::string& bind) {
 void Runtime::follow_advertised() {
   std::vector<Endpoint> usable = listening_;
   std::erase_if(usable, [](const Endpoint& at) { return !is_wildcard(at) && !is_own_address(at); });
+  // Chooses the addresses to advertise as at the start, where a wildcard stands for the address that leads to the
+  // seeds.
   const auto found = find_advertised(usable, route_targets(), advertised_);
   if (!found || std::ranges::is_permutation(found.value(), advertised_)) return;
   // A node never moves between a loopback cluster and a real network: they have different rules for addresses.

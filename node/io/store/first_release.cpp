@@ -19,7 +19,8 @@ bool read_first_members(Reader& r, std::vector<SnapshotRecord>& out) {
   return !r.failed();
 }
 
-// A window is a bitmap of the events of one origin that this node has delivered.
+// A window records which events of one sender (the origin) this node has delivered. `seen` has one bit for each of the
+// 1,024 sequence numbers up to `newest`. Events before `from` were not accepted.
 bool read_first_windows(Reader& r, std::vector<SnapshotWindow>& out) {
   const std::size_t count = r.u32();
   if (count > kSnapshotWindowsMax) return false;

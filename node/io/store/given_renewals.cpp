@@ -19,6 +19,7 @@ Fallible<void> add_given_renewals(const std::filesystem::path& directory, const 
                                                         "another `quorumor apply` runs on this node; try again"));
   BOOST_OUTCOME_TRY(const ByteVector file, read_given_renewals(directory));
   RenewalList stored = decode_renewals(file).value_or(RenewalList{});
+  // `cluster` holds the term id, so this also drops the renewals of a former term.
   if (stored.cluster != list.cluster) stored = {};
   RenewalList merged{list.cluster};
   std::map<NodeId, std::pair<Serial, Bytes>> newest;

@@ -21,6 +21,7 @@ Introducers introducers_of(const std::filesystem::path& directory, const Bundle&
   if (!told.empty() || bundle.authorities().term().number == 1) return told;
   const auto bytes = read_file(directory / kIntroducerFile, kBundleMax, Privacy::secret);
   const auto former = bytes && bytes.value() ? decode_bundle(*bytes.value()) : CredentialError::malformed;
+  // The former record may also state the cluster's size. Only its addresses are taken.
   if (former && former.value().cluster() == bundle.cluster()) told.addresses = former.value().told().addresses;
   return told;
 }

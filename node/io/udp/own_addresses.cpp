@@ -42,6 +42,7 @@ void for_each_address(const Visit& visit) {
 }
 
 // An address in the documentation ranges of RFC 5737 and RFC 3849, which no machine should have.
+// The port is arbitrary, because nothing is sent there.
 Endpoint documentation_address(Endpoint::Family family) {
   return Endpoint::parse(family == Endpoint::Family::v4 ? "203.0.113.1:9" : "[2001:db8::1]:9").value_or(Endpoint{});
 }
@@ -97,6 +98,7 @@ std::optional<Endpoint> preferred_source(const Endpoint& to) {
   const bool has_route = ::connect(probe, at.data(), size) == 0 && ::getsockname(probe, at.data(), &size) == 0;
   ::close(probe);
   const Endpoint source = from_asio(at);
+  // An unusable address is an unspecified, multicast or broadcast one.
   return has_route && is_advertisable(at) && !source.is_unusable() ? std::optional(source) : std::nullopt;
 }
 
