@@ -144,6 +144,7 @@ std::optional<std::string> ClockWatch::problem() const {
   if (auto doubt = doubt_of_own_clock(s_)) return doubt;
   if (auto skew = describe_skewed(); skew && !is_with_majority()) return skew;
   // An epoch that was signed in the future shows that this clock is behind, or that the keymaster's was ahead.
+  // `ahead_of_clock` is zero within the tolerated difference between clocks.
   const Keyring::Entry* const newest = s_.ring.newest_with_key();
   if (newest == nullptr || ahead_of_clock(s_, newest->announcement.announcement) == Duration::zero())
     return std::nullopt;

@@ -33,7 +33,7 @@ struct PackedPosition {
 };
 
 struct CoordinateNote {
-  static constexpr std::size_t kBytesMax = 22;
+  static constexpr std::size_t kBytesMax = 22;  // an ack with a report: two positions and `wanted`
   struct Report {
     PackedPosition position{};  // grade: its owner stated it at most 2^grade periods ago
     std::uint16_t wanted = 0;   // the low half of the ping's `wanted`, which ties the report to its question

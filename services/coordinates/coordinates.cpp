@@ -90,7 +90,7 @@ void Coordinates::on_round_trip(const Member& member, Duration took) {
                                .position = ack->own.position(),
                                .error = stated_error(ack->own),
                                .round_trip = std::chrono::duration<double, std::micro>(took).count()};
-  // `without` lists the defenses that an experiment has switched off (membership/parts/ablation.h).
+  // An experiment can switch off all defenses against false positions, which leaves the plain Vivaldi algorithm.
   if (s_.without.coordinate_bounds) return vivaldi_.observe_undefended(sample);
   vivaldi_.observe(sample);
 }
@@ -132,6 +132,7 @@ void Coordinates::remember(const Member& member, const KnownPosition& known) {
 bool Coordinates::is_stale(const Member& member) const noexcept {
   if (&member == s_.self || !member.is_live() || !member.body) return false;
   const std::size_t fresh_periods = std::clamp<std::size_t>(s_.live, kFreshPeriodsMin, kFreshPeriodsMax);
+  // Members of protocol 1 have no position to ask for.
   return has_all(member.body->features, kProtocol2) && current_period() - positions_[member].stated_in > fresh_periods;
 }
 

@@ -52,6 +52,7 @@ class Coordinates final : public Service {
 
   void fill_notes(const Member& to, MessageKind kind, Notes& notes) override;
   void on_frame(Member& sender, const std::optional<Endpoint>& from, const Message& message) override;
+  // The member's ack has answered a probe of this node after the time `took`.
   void on_round_trip(const Member& member, Duration took) override;
   void on_restart(const Member& member) override;
   void on_erase(const Member& member) override;

@@ -128,7 +128,8 @@ void Vivaldi::limit_step(const Position& from) noexcept {
   position_.height = shortened(from.height, position_.height);
 }
 
-// Figure 3 of the paper, with both constants at 0.25.
+// The paper's update rule (its figure 3). One sample changes the position and the error by at most 0.25 of the
+// difference. The small lower bounds only prevent a division by zero.
 void Vivaldi::observe_undefended(const Sample& sample) noexcept {
   ++samples_;
   const double predicted = predicted_round_trip(position_, sample.position);

@@ -17,6 +17,7 @@
 namespace quorumor {
 namespace {
 
+// The hints that this node accepts from one member. It is above the rate at which an honest member sends them.
 constexpr Rate kCrashHintsRate{1, 1s, 48};
 // The crashes that this node tells others of. Each costs several datagrams, so a mass crash needs a limit.
 constexpr Rate kOwnCrashHintsRate{1, 2s, 32};
@@ -161,6 +162,7 @@ bool Crashes::may_inquire(const Member& member) {
   // that burst causes a stall, which cancels them all.
   const bool is_busy =
       s_.services.get<Triage>().is_on() || inquiries_.size() + s_.services.probes().running() >= kLaggingProbesMax;
+  // A patience above the probe timeout means that this node has a lag.
   if (is_busy && s_.services.get<Overload>().patience() > s_.config.probe_timeout) return false;
   const Process& process = process_of(member);
   return (process.udp_address.is_ip() || process.tcp_address.is_ip()) && !process.is_rejected &&
@@ -199,6 +201,7 @@ MessageResult Crashes::on_message(Member& sender, const Endpoint& /*from*/, cons
     inquire_on_hearsay(*subject);
     Inquiry* const inquiry = inquiry_about(hint->member);
     if (inquiry != nullptr) inquiry->is_hinted = true;
+    // Only in an experiment does a hint count as a refusal.
     if (inquiry != nullptr && s_.without.own_refusals) on_own_refusal(*inquiry, *subject, &Process::udp_address);
   }
   return MessageResult::taken;
@@ -276,6 +279,7 @@ void Crashes::ping(Inquiry& inquiry, Member& member) {
   const auto address = endpoint_of(s_, member);
   if (inquiry.pings > 0 && address == dial_address(inquiry, member) && !std::exchange(inquiry.has_dialled, true))
     idle_connections_.test_dial(member, *address);
+  // `Zones` lengthens the probe timeout for a distant member.
   const auto timeouts = Backoff::doubling(s_.services.get<Zones>().probe_timeout(member), kPingsMax);
   inquiry.due = s_.now + Backoff::after(inquiry.pings).pause(timeouts) / 8;
   ++inquiry.pings;
@@ -344,7 +348,7 @@ void Crashes::on_probed(const ProbeResult& result) {
   const Inquiry* const inquiry = result.kind == ProbeKind::crash ? inquiry_about(result.target) : nullptr;
   if (inquiry == nullptr || !inquiry->refused_at) return;
   Member* const member = subject_of(*inquiry);
-  // A result that is not `over` is preliminary, and proves nothing.
+  // `over` is false if this node's own rate limits kept the probe from every relay. Its silence then proves nothing.
   if (member == nullptr || !result.over) return end_inquiry(result.target);
   const Duration heard_after = s_.contacts[*member].last_heard - *inquiry->refused_at;
   // A frame in the second half of the probe is too late to be a delayed one, so it counts as an answer.

@@ -131,6 +131,7 @@ void IdleConnections::on_connected(Connection& connection) {
   listener_.on_test_connected(entry.peer);
 }
 
+// Whether there is room for a member that has dialled this node. Its new connection replaces its earlier one.
 bool IdleConnections::admits(const Credential& peer, const Hello& /*hello*/) {
   close_if([&](const Entry& entry) { return entry.role == Role::accepted && entry.peer == peer.id; });
   const Member* const member = s_.table.find(peer.id);
