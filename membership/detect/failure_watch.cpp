@@ -56,7 +56,7 @@ void FailureWatch::on_missed(Member& member, const ProbeResult& result) {
   // If not even a relay has answered, this node may be cut off, or many members may have crashed.
   const bool is_isolated = is_first && !result.relay_answered;
   // By the second miss an ordinary crash has accusers. Without them, other crashes may have gone unreported too.
-  // A member that keeps refuting has a history, and says nothing about the others.
+  // A member whose state has changed within 6 W may be one that keeps refuting, and says nothing about the others.
   const auto& history = transitions_.history(member);
   const bool is_settled = history.empty() || s_.now >= history.back().at + 6 * transitions_.window_min();
   const bool is_unaccused =
@@ -99,7 +99,8 @@ bool FailureWatch::may_probe() const {
          probes_.running() < Probes::kProbesMost * 3 / 4;
 }
 
-// True if a last probe is about to decide. If it brings no death, the member becomes Unreachable and checks resume.
+// True if a last probe is about to decide: one is due, or the suspect has its quorum of accusers (`condemned_at`). If
+// it brings no death, the member becomes Unreachable and checks resume.
 bool FailureWatch::is_death_near(const Member& member) const {
   const Doubt* const doubt = transitions_.doubt(member);
   if (doubt == nullptr) return false;

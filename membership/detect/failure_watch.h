@@ -2,7 +2,7 @@
 // and syncs, any of which can be missing for an hour; this judgement needs only this node's own probes.
 //
 // A *miss* is a probe without an answer. The *sweep* probes members that are not watched yet, to find crashes that
-// nobody reports. A *recall* is a ping to a failed member.
+// nobody reports. A *recall* is a ping to a failed member. A *check* is any probe that this class begins.
 //
 // Rules (W is the shortest suspicion window):
 //  * A member has failed when kMisses probes of any kind got no answer over 2 W, one of them also by stream, and no

@@ -23,8 +23,9 @@ inline Features cluster_features(const Needs<ReadsRing, ReadsVerdicts>& own) noe
 }
 
 // True if the member's signed body lacks a feature that is switched on. This node sends such a member no gossip, and
-// drops its frames. An upgraded member returns with a new claim. A body without fields is from before the member
-// knew that protocol 2 is on, so it shows only the protocol version.
+// drops its frames. An upgraded member returns with a new claim. A member lists its features in the optional fields at
+// the end of its body, once it knows that protocol 2 is on. A body without these fields shows only the protocol
+// version.
 inline bool is_too_old(const Needs<ReadsRing, ReadsVerdicts>& own, const Member& member) noexcept {
   if (!member.body) return false;
   const bool states_features = member.body->fields_size != 0;

@@ -109,6 +109,7 @@ const char* to_string(AnnouncementRefusal reason) noexcept;  // one word, for me
 
 struct Counters {
   QUORUMOR_COUNTERS(QUORUMOR_COUNTER_MEMBER, QUORUMOR_COUNTER_ARRAY)
+  // The size is only a capacity, and must be raised if the services declare more counters.
   std::array<std::uint64_t, 128> of_services{};  // the counters of all declared services, in their order
 };
 

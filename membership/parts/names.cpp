@@ -50,7 +50,7 @@ const Member* holder_of(const Needs<ReadsTable>& node, std::string_view name) no
   if (namesakes.empty()) return any;
   const Member& best = choose_holder(namesakes);
   if (!best.superseded) return &best;
-  // The best one has not been heard yet.
+  // The best member stays superseded until this node has heard it. Meanwhile the name means its present holder.
   const auto present = std::find_if(namesakes.begin(), namesakes.end(), [](const Member* m) { return !m->superseded; });
   return present != namesakes.end() ? *present : &best;
 }

@@ -28,8 +28,8 @@ inline bool is_superseded(const Needs<ReadsTable>& /*node*/, const Member& membe
   return member.superseded;
 }
 
-// The member that the name means; nullptr if no member has it. Of several holders it is the newest. Scans two bytes for
-// each member.
+// The member that the name means; nullptr if no member has it. Of several holders it is the newest. O(members): it
+// compares a 16-bit hash of each member's name.
 const Member* holder_of(const Needs<ReadsTable>& node, std::string_view name) noexcept;
 // The member with this id in hex, or else the holder of this name.
 const Member* find_by_name_or_id(const Needs<ReadsTable>& node, std::string_view word);

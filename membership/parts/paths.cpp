@@ -8,7 +8,7 @@ namespace quorumor {
 namespace {
 
 // Appends the listed relays that this node can send to. Each sender starts at another relay, which spreads the load. A
-// full list includes a temporary relay, and is used in its given order.
+// full list is used in its given order: it starts with an extra relay that the member has added after an accusation.
 void add_relays(const PathNeeds& own, const Member& to, std::span<const NodeId> relays, bool needs_udp, Paths& out) {
   const std::size_t first = relays.empty() || relays.size() == Reach::kRelaysMax
                                 ? 0
@@ -85,7 +85,8 @@ Paths indirect_paths_to(const PathNeeds& own, const Member& member) {
 
 Paths paths_to(const PathNeeds& own, const Member& member) {
   Paths out = indirect_paths_to(own, member);
-  // Without UDP, a stream is the only path that needs no relay. It costs a connection, so other relays come first.
+  // Without UDP, a stream is the only path that needs no relay. It costs a connection, so it is added only if there is
+  // no second path, or the last probe got no answer.
   const bool lacks_udp = own.reach.lacks_udp || reach_of(member).lacks_udp;
   const bool lacks_relays = out.size() < 2 || own.contacts[member].answers == AnswerPath::none;
   if (lacks_udp && lacks_relays && !contains(out, by_stream(member.id()))) out.push_back(by_stream(member.id()));

@@ -114,7 +114,7 @@ struct Event : ReportHeader {
   Cause cause{};         // member_unreachable, _dead, _left and _evicted
   Endpoint endpoint{};
   Refusal refusal = Refusal::malformed;
-  bool is_unconfirmed = false;  // for the simulator's checkers; applications do not hear of it
+  bool is_unconfirmed = false;  // an agreed view that is not confirmed yet; applications do not get this notice
   std::variant<std::monostate, NewView> detail{};
 
   // Requires: the detail has this type.
@@ -146,7 +146,10 @@ struct SignedUnder {
   NodeId id{};
   std::optional<PublicKey> key{};  // empty if it is not known
   Serial serial{};                 // 0 if it is not known, so that every revocation and renewal of the id applies
-  PublicKey authority{};           // of the signer's pool, when this node verified it. Two terms can have one number.
+  // The authority of the signer's pool when this node verified the signature. This key identifies the term, because two
+  // terms can have the same number.
+  PublicKey authority{};
+  // For an invited member: the invitation, keymaster and number of its admission.
   std::optional<Admitted> admitted{};
   bool is_counted = true;  // false for a signer of a quorum event that was not drawn for the quorum
   friend bool operator==(const SignedUnder&, const SignedUnder&) = default;

@@ -102,9 +102,11 @@ std::unique_ptr<Service> make_service(const ServiceHost& host) {
 struct RumorOffer {
   const Rumor& rumor;
   const NodeId* sender = nullptr;  // the member that passed it on, if known
-  Bytes forgotten_credential;      // the last one offered that is replaced or of a forgotten member; not verified
-  WantItem missing = {};           // set with the result `orphaned`: the record that the rumor depends on
-  std::uint64_t coordinate = 0;    // set with it: how to ask for the rumor itself again
+  // The last credential received that is outdated or belongs to a forgotten member. The rumor may be signed under it.
+  // It is not verified.
+  Bytes forgotten_credential;
+  WantItem missing = {};         // set with the result `orphaned`: the record that the rumor depends on
+  std::uint64_t coordinate = 0;  // set with `orphaned`: names this rumor in a want, such as an event's sequence
 };
 
 enum class MessageResult : std::uint8_t {
@@ -193,7 +195,8 @@ class Service {
   // --- this node's leave ---
   // True while the step should wait, because no staying member has confirmed something that this node holds.
   virtual bool delays_leave(LeaveStep) const noexcept { return false; }
-  // Offers that to these members, of which the last is the newest. Repeated while the service delays the claim.
+  // Offers the unconfirmed data to these members, of which the last was chosen most recently. Repeated while the
+  // service delays the claim.
   virtual void hand_over(Heirs) {}
   // The step is taken now. The service reports what is still unconfirmed.
   virtual void on_leave_step(LeaveStep) {}

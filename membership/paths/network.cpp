@@ -194,7 +194,7 @@ void Network::publish_reach() {
   reach_ = {found.is_hidden(), found.is_narrow, found.lacks_udp, {relays.begin(), relays.end()}};
   // This also ends the leases of clients that do not name this node. If it is hidden now, they never will.
   routes.route_all();
-  // Hidden members are out of reach until their relays' addresses are proven.
+  // Hidden members are out of reach until their relays' addresses are proven, so unproven paths get a ping soon.
   if (regains_udp) s_.services.get<ProbeCycle>().prove_all();
   claimed_at_ = s_.now;
   self_.advance();
@@ -230,6 +230,7 @@ std::optional<Instant> Network::next_deadline() const {
 }
 
 NetworkView Network::view() const {
+  // The fields are: hidden, has UDP, public address, the names of its relays, and the number of its clients.
   NetworkView out{reach_.is_hidden, !reach_.lacks_udp, exposure_.found().observed, /*relays=*/{}, routes.clients()};
   if (out.observed && relays_.observed()) out.observed = relays_.observed();
   for (const NodeId& id : reach_.relays) {

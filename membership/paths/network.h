@@ -9,6 +9,7 @@
 //  * A member's *reach* states whether it is hidden, narrow or without UDP, and names its relays.
 //  * A *hold* asks a member to be the sender's relay. The answer is a *held* message.
 //  * A *detour* is a relay that only one pair of members uses.
+//  * A *mapping* is the entry in a NAT router or firewall that lets answers in after a datagram has gone out.
 //  * A *carry* message wraps a sealed datagram for the member `to`. Its `hops` counts the relays that have passed it
 //  on.
 //  * A challenge's *route* says where to respond: at its `source`, through a `relay`, or also at the asker's `claimed`

@@ -173,6 +173,7 @@ void OwnRelays::test(Entry& entry, const Member& relay) {
 void OwnRelays::on_response(const Member& helper, const Endpoint& from, Sequence token) {
   Entry* const entry = is_relayed(from) ? find(member_of(from)) : nullptr;
   if (entry == nullptr || entry->step != Step::testing || !tokens_.proves(helper.id(), from, token)) return;
+  // The next regular keepalive tests the relay again, but a refresh soon after this test does not.
   entry->test_at = s_.now + kKeepaliveInterval / 2;
   become_idle(*entry, /*has_failed=*/false);
 }

@@ -50,7 +50,7 @@ class OwnRelays {
   // The member has a new body. If it is a relay, it may have a new address.
   void on_changed(const NodeId& member);
   void on_accused();
-  // Renews and tests all relays now.
+  // Renews all relays now, and tests those whose `test_at` has come.
   void refresh();
   void on_timer();
   std::optional<Instant> next_deadline() const noexcept;

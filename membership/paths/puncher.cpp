@@ -28,6 +28,7 @@ void Puncher::on_offer(const Member& peer, const Endpoint& from, const path::Off
   if (attempt == nullptr) return;
   if (!offer.is_reply) sender_.send(peer, path::Offer{/*is_reply=*/true, relays_.observed()}, from);
   if (std::exchange(attempt->has_offer, true)) return;
+  // The peer may lie, so multicast and other unusable addresses are ignored, as is loopback outside a loopback cluster.
   if (offer.observed && may_send_to(s_, *offer.observed)) attempt->offered = offer.observed;
   attempt->due = s_.now;
 }

@@ -77,6 +77,7 @@ void ReliableStream::take_acknowledgements(Instant now, const path::Segment& seg
     congestion_window_ = std::min(kWindowMax, congestion_window_ + 1);
     if (sent->transmissions > 1) continue;  // Karn's rule: it is not known which copy has arrived
     const Duration took = now - sent->sent_at;
+    // A moving average with a gain of 1/8, as in TCP.
     smoothed_round_trip_ = smoothed_round_trip_ ? (7 * *smoothed_round_trip_ + took) / 8 : took;
     retransmit_timeout_ = std::clamp<Duration>(2 * *smoothed_round_trip_, kTimeoutMin, kTimeoutMax);
   }

@@ -100,7 +100,7 @@ bool Tunnels::make_room_for(const NodeId& peer) {
   // Dialled tunnels do not count: a node may call more members than streams_max.
   const auto held = static_cast<std::size_t>(std::distance(tunnels_.lower_bound(kInboundStream), tunnels_.end()));
   if (of_peer >= kPerPeerMax || held >= s_.config.streams_max) return false;
-  // A peer that has a tunnel may be replacing it (membership/streams/channels.h).
+  // A peer that has a tunnel gets extra room, because the new one may be its replacement.
   if (inbound < s_.config.streams_max / 4 + (of_peer > 0 ? s_.config.streams_max / 8 : 0)) return true;
   if (oldest == tunnels_.end()) return false;
   oldest->second.is_broken = true;

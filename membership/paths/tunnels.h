@@ -6,8 +6,9 @@
 // and the tunnel's random number. So a hello from one tunnel is useless in any other. A tunnel needs an epoch that both
 // members hold. A member that lacks one gets it by dialling out.
 //
-// Bounds: a quarter of `streams_max` inbound tunnels, and kPerPeerMax from one member. When they are full, the oldest
-// one whose peer has not authenticated gives way. A tunnel ends after `stream_deadline` without an acknowledgement.
+// Bounds: a quarter of `streams_max` inbound tunnels, and kPerPeerMax from one member. An eighth more is kept for
+// members that replace a tunnel. When they are full, the oldest one whose peer has not authenticated gives way. A
+// tunnel ends after `stream_deadline` without an acknowledgement.
 #pragma once
 
 #include "membership/paths/reliable_stream.h"
@@ -45,7 +46,7 @@ class Tunnels final : private Tunneller {
   }
   void on_timer();
   std::optional<Instant> next_deadline() const noexcept;
-  std::size_t size() const noexcept { return tunnels_.size(); }  // at most 2 * streams_max
+  std::size_t size() const noexcept { return tunnels_.size(); }
 
  private:
   struct Tunnel {

@@ -7,7 +7,8 @@ namespace quorumor {
 
 constexpr ServiceDeclaration Overload::kDeclaration{.name = "overload", .make = make_service<Overload>};
 
-// In seconds, because nanoseconds cannot hold every time that a generation can state.
+// A generation includes the time at which its process began. The comparison is in seconds, because nanoseconds cannot
+// hold every such time.
 bool Overload::is_young(const Member& member) const noexcept {
   if (!member.core) return false;
   const auto age = s_.wall_now() - began_at(member.core->core.at.generation);

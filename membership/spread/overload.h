@@ -5,8 +5,8 @@
 // halves in every kHalfLife periods that the node runs. A node is *overloaded* while it has a lag.
 //
 //  * Timeouts that blame a member or a path last at least the *patience*: a lag for each kMembersPerLag members, at
-//    least kLagsMin, and at most kPatienceMax periods. A member on this host gets one turn in a lag, and its work, such
-//    as a join, grows with the cluster.
+//    least kLagsMin, and at most kPatienceMax periods. Another member on the same overloaded host gets the CPU about
+//    once in each lag. The number of such turns that it needs, as for a join, grows with the cluster.
 //  * Work that can wait is paced by the patience: first pings, gossip and anti-entropy syncs.
 //  * Acks, votes, lease rounds and the gossip of orders and new events never wait.
 //
@@ -20,7 +20,7 @@
 //
 // Outside triage (triage.h), an attacker that uses up this node's CPU can delay its detection of a crash by at most 120
 // periods: a probe waits 28 periods at most, and no verdict needs more than four in a row. A stall of kPatienceMax
-// periods is always a pause.
+// periods or more always counts as a pause of the process, after which detection starts again.
 #pragma once
 
 #include "membership/parts/service.h"

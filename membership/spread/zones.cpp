@@ -87,6 +87,7 @@ void Zones::on_round_trip(const Member& member, Duration took) {
   if (found == round_trips_.end()) {
     round_trips_.emplace(signed_zone(member), took);
   } else {
+    // A shorter sample is taken at once. A longer one adds 1/8 of the difference.
     found->second = std::min(took, found->second + (took - found->second) / 8);
   }
 }
@@ -135,7 +136,8 @@ std::size_t Zones::draw_home_probes() {
   return home_probes_mean() - kHomeJitter + static_cast<std::size_t>(s_.secret_rng.below(2 * kHomeJitter + 1));
 }
 
-// A round of this node has `near` turns. A uniform round would have `near + far`.
+// A far member is probed outside visits only if its zone is too small to watch itself. A round of the probe cycle has
+// `near` turns instead of `near + far`, so that ratio gives it as many probes as uniform draws would.
 bool Zones::has_turn(const Member& member) {
   if (!prefers_own() || is_near(member)) return true;
   return size(of(member)) < kMembersMin && s_.secret_rng.below(layout().near + layout().far) < layout().near;

@@ -24,13 +24,14 @@ namespace quorumor {
 
 class Absences {
  public:
-  // The quorum follows the peak number of live members, which lasts this long (defense/quorum/live_peak.h).
+  // The quorum follows the peak number of live members in the last hour. That is counted in steps of five minutes, so a
+  // peak lasts up to this long (defense/quorum/live_peak.h).
   static constexpr Duration kSilent = 65min;
   static constexpr Duration kLeft = 2min;  // a rolling restart changes no quorum
   static constexpr std::size_t kMembersMax = kSnapshotMembersMax;
 
-  // After a restart every member that was live is absent until it is met. `n`: as stored; it stands in for `stored`
-  // if that is empty.
+  // After a restart every member that was live is absent until it is met. `n` is the stored cluster size. If `stored`
+  // is empty, the n - 1 other members are absent.
   void restore(Instant now, std::size_t n, const StoredAbsences& stored);
   // What `restore` takes. `live`: other members that are live now. Empty if nobody is absent or released.
   StoredAbsences save(Instant now, std::size_t live) const;

@@ -23,7 +23,7 @@ inline Failure to_failure(const NotForgotten& why) {
 }
 
 // Removes from this node's list the members of this name, or the member of this id, that are neither alive nor suspect.
-// They return if they speak again (membership/table/floors.h). Other members keep theirs.
+// They return if they speak again (membership/table/floors.h). The other members' lists do not change.
 struct ForgetMember {
   std::string_view name;
   std::optional<NotForgotten> apply(const Services& services) const;

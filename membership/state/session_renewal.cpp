@@ -11,7 +11,8 @@ namespace {
 
 // The whole cluster makes one claim in this time, on average.
 constexpr Duration kSpreadPerMember = 100ms;
-// With one claim for tags in 12 s (tag_pacer.h), this fills budgets::kClaims.
+// Each renewal makes a claim. Together with one claim for tags in 12 s (tag_pacer.h), this uses the whole rate at which
+// members accept this node's claims (budgets::kClaims).
 constexpr Rate kRenewals{1, 60s, 3};
 // These three delays are multiples of the shortest suspicion window.
 constexpr int kSwitchAfterClaim = 3;
@@ -25,7 +26,8 @@ SessionRenewal::SessionRenewal(const Needs& needs, SelfClaim& self, const Transi
   if (const Keyring::Entry* const newest = s_.ring.newest_with_key()) made_under_ = newest->commitment();
 }
 
-// A node that has adopted a chain without protocol 3 must state a key that its new peers accept.
+// A node that has adopted a chain without protocol 3 must return to key number 0, because its new peers may not know
+// renewed keys.
 void SessionRenewal::on_ring() {
   if (s_.links.key_number() != 0 && admits_protocol_2(s_)) {
     switch_at_.reset();

@@ -10,7 +10,8 @@
 //    key is wiped as long after the rotation as a retired epoch stays readable.
 //
 // An attacker can still: with an earlier copy of memory, read this node's traffic until the switch, and until the wipe
-// with peers that lack the claim. Bound: kOwnKeysMax planned wipes.
+// with peers that lack the claim. Bound: one planned wipe for each session key that a node can hold at once
+// (kOwnKeysMax).
 #pragma once
 
 #include "base/gcra.h"
@@ -40,6 +41,7 @@ class SessionRenewal {
  private:
   struct Wipe {
     Instant at;
+    // The session keys with a lower number are wiped.
     KeyNumber below = 0;
   };
   void plan();
@@ -47,8 +49,9 @@ class SessionRenewal {
   Needs s_;
   SelfClaim& self_;
   const Transitions& transitions_;
-  std::optional<Commitment> made_under_;  // the newest epoch key when the session key was made, or else the first
-  Instant rotated_at_;                    // when the pending renewal became necessary
+  // The hash of the epoch key that was newest when the session key was made. If there was none, that of the first.
+  std::optional<Commitment> made_under_;
+  Instant rotated_at_;  // when the pending renewal became necessary
   std::optional<Instant> renew_at_;
   bool needs_entropy_ = false;
   std::optional<Instant> switch_at_;

@@ -2,6 +2,7 @@
 // (membership/parts/budgets.h), and treat a member above the limit as a flooder.
 //
 // Two token buckets mirror the limits of the other members: kRecent for short bursts, and kSustained for the long run.
+// Those limits are budgets::kRefutations and budgets::kClaims, in that order.
 //
 // Rules:
 // * The pacer counts every claim of this node, whatever its cause, and delays only those for new tags.

@@ -84,8 +84,8 @@ void Connections::on_connected(Connection& connection, const StreamEvent& event)
   if (event.peer.is_ip()) connection.tls = event.is_hybrid ? Connection::Tls::hybrid : Connection::Tls::classical;
   if (is_forbidden(connection)) return refuse(connection, Refusal::unknown_version);
   if (!connection.is_inbound()) return connection.user->on_connected(connection);
-  // The driver cannot tell which connections carry frames, so the room for this node's own dials is kept here. As in
-  // the driver, a client that stays silent gives way.
+  // The driver cannot tell which connections carry frames, so a quarter of `streams_max` is kept here for this node's
+  // own dials. As in the driver, a client that stays silent gives way.
   const std::size_t most = s_.config.streams_max;
   std::size_t accepted = 0;
   Connection* silent = nullptr;
@@ -120,7 +120,7 @@ void Connections::on_data(Connection& connection, Bytes data) {
 
 // Nothing in a first frame is parsed before it has been opened.
 void Connections::on_first_frame(Connection& connection, Bytes frame) {
-  std::vector<std::uint64_t> storage;
+  std::vector<std::uint64_t> storage;  // aligned memory that `plain` points into
   const auto plain =
       open_first_frame(frame, s_.cluster, /*from_server=*/!connection.is_inbound(), connection.exporter, storage);
   if (!plain) return refuse(connection, Refusal::could_not_open);

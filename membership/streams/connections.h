@@ -83,7 +83,7 @@ class ConnectionUser {
   // The peer has authenticated. On an inbound connection, the user's first batch starts with the server's hello.
   virtual void on_open(Connection& connection, const Hello& hello) = 0;
   virtual void on_frame(Connection& connection, Bytes frame) = 0;
-  // These two are called only while the connection is open.
+  // These two are called only while the connection is open. With `has_no_hellos`, on_drained is called too.
   virtual void on_drained(Connection& connection) = 0;
   virtual void on_traffic(Connection& /*connection*/, std::size_t /*bytes_in*/, std::size_t /*bytes_out*/) {}
   // The last call for a connection, whichever side closed it.
@@ -139,7 +139,8 @@ class Connections {
   // node can fetch the order for a new term.
   void open_while_silent(bool is_open) noexcept { is_open_while_silent_ = is_open; }
 
-  // Returns nullptr at the limit, or if this node is silent. `to`: see dial_address_of.
+  // Returns nullptr at the limit, or if this node is silent. `to` is an IP address, or names a member to which a tunnel
+  // must lead (dial_address_of).
   Connection* dial(const Endpoint& to, ConnectionUser& user, bool may_tunnel = true);
   // For a user that admits a client: if the client has kInboundPerPeerMax connections, closes the oldest that is not
   // lasting.
@@ -158,6 +159,7 @@ class Connections {
 
   // From the driver, as the first step of a call into the core.
   void on_stream(StreamId id, const StreamEvent& event);
+  // The same for the events of a tunnel, at any point of a call.
   void on_event(StreamId id, const StreamEvent& event);
   // Closes every connection with this peer. If `peer` is this node itself, closes all connections.
   void drop(const NodeId& peer);

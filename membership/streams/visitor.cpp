@@ -41,7 +41,7 @@ void Visitor::on_data(Bytes data) {
 }
 
 void Visitor::on_first_frame(Bytes frame) {
-  std::vector<std::uint64_t> storage;
+  std::vector<std::uint64_t> storage;  // aligned memory that `plain` points into
   const auto plain = open_first_frame(frame, bundle_.cluster(), /*from_server=*/true, exporter_, storage);
   if (!plain) return refuse(VisitAnswer::Kind::seed_refused, Refusal::could_not_open);
   StreamMessage message;

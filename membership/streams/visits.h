@@ -23,7 +23,8 @@ class Visits final : private ConnectionUser {
   using Needs =
       quorumor::Needs<ReadsClock, ReadsRing, ReadsVerdicts, ReadsSilent, UsesSecretRng, UsesCounters, UsesOutputs>;
 
-  // Must be the first user of `connections`, because a visitor's hello also asks for a probe.
+  // Must be the first user of `connections`, because a visitor's hello also asks for a probe, and the user that serves
+  // probes would take it.
   Visits(const Needs& needs, Connections& connections) : s_(needs), connections_(connections) {
     connections.add_user(*this);
   }

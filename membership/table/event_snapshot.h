@@ -48,7 +48,8 @@ struct EventSnapshot {
     ByteVector record, payload;  // verified again before use
     friend bool operator==(const Own&, const Own&) = default;
   };
-  // A quorum event that was delivered (services/events/quorum_events.h).
+  // A quorum event that was delivered (services/events/quorum_events.h). `content` is the hash of what its signers
+  // agreed on. Statements of that content that were signed before `ends` cause no second delivery.
   struct Agreed {
     Digest content{};
     WallTime ends;

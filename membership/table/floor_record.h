@@ -7,6 +7,7 @@
 
 namespace quorumor {
 
+// A credential begins with one byte for its format's version, followed by the id.
 inline constexpr std::size_t kFloorRecordKey = 1 + sizeof(NodeId);
 
 // Requires: `credential` is content || signature.
