@@ -168,6 +168,7 @@ void Access::on_term(const Succession& /*succession*/) {
 
 void Access::on_call_end() {
   if (!wake_) return;
+  // The verdicts' sum is a hash over all of them, so the pair changes with each new renewal or verdict.
   const std::pair held(rights.renewals->version(), s_.verdicts.sum());
   if (std::exchange(versions_at_last_wake_, held) != held) note_change();
   if (std::exchange(rights_may_have_changed_, false)) wake_();

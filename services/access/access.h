@@ -34,6 +34,7 @@
 
 namespace quorumor {
 
+// The notices `access_refused` and `signers_awaited`. The numbers are their fixed kinds.
 inline constexpr Event::Kind kRefusedNotice{47}, kSignersNotice{48};
 
 class Access final : public Service {

@@ -33,7 +33,8 @@ std::string placed_rule_name(const AllowRule& rule, std::size_t index) {
   return (rule.text.origin.empty() ? "" : rule.text.origin + ": ") + allow_rule_name(index);
 }
 
-// A dot after a word is a usual separator in the names of data, as in `ops.*`.
+// True if the dot suggests a regular expression, as in `.*` or `web-.*`. A dot after a word is a usual separator in the
+// names of data, as in `ops.*`.
 bool ends_with_stray_dot(std::string_view prefix) noexcept {
   if (!prefix.ends_with('.')) return false;
   prefix.remove_suffix(1);
@@ -68,6 +69,7 @@ std::string AllowTarget::text() const {
 Fallible<std::vector<AllowTarget>> parse_allow_targets(std::string_view text) {
   std::vector<AllowTarget> out;
   const std::size_t colon = text.find(':');
+  // `word_from` trims the text and puts it in lower case.
   const std::string word = word_from(text.substr(0, colon));
   for (std::size_t i = 0; i < kAllowKindWords.size(); ++i) {
     if (word == kAllowKindWords.at(i) || trim(text) == "*") out.push_back({static_cast<AllowKind>(i)});
@@ -131,7 +133,7 @@ Fallible<AllowRule> AllowRule::parse(AllowText text) {
   if (text.signers < 1 || text.signers > kSignersMax) {
     return misuse("`signers` takes a number from 1 to " + std::to_string(kSignersMax));
   }
-  // An invitation gives its thief any number of names in a zone, and never a role.
+  // Only roles may count as several signers: a stolen invitation gives many names in a zone, but never a role.
   const auto is_role = [](const AllowTerm& t) { return t.field == AllowTerm::Field::role; };
   const auto is_event = [](const AllowTarget& t) { return t.kind == AllowKind::user; };
   if (text.signers > 1 && !(std::ranges::all_of(out.on, is_event) && std::ranges::all_of(out.from, is_role))) {

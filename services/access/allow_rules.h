@@ -20,7 +20,8 @@ namespace quorumor {
 enum class AllowKind : std::uint8_t { user, query, message, state, check };
 std::optional<AllowKind> parse_allow_kind(std::string_view word) noexcept;
 
-// The payload of the failed answer to a query that a rule refuses. Askers of other releases compare it.
+// The payload of the failed answer to a query that a rule refuses. Askers recognize a refusal by this text, so it must
+// not change.
 inline constexpr std::string_view kRefusedAnswer = "refused by an [[allow]] rule";
 
 // A rule as users write it.
@@ -51,7 +52,7 @@ struct AllowTerm {
   enum class Field : std::uint8_t { role, zone, name };
   Field field = Field::role;
   std::string pool{};   // empty: the node's own
-  std::string value{};  // for a name, a pattern as in invitations
+  std::string value{};  // for a name, a pattern in which `*` stands for any characters
 
   bool matches(const Principal& member) const noexcept;
 };
@@ -95,7 +96,8 @@ class AllowRules {
   Reach reach(const AllowTarget& wanted, const Principal& member) const;
   // One line for each entry of an `on` that an earlier rule hides.
   std::vector<std::string> hidden() const;
-  // One line for each pattern that looks like a regular expression. One that matches a name in `members` is meant.
+  // One line for each pattern that looks like a regular expression. A pattern that matches a name in `members` is taken
+  // as intended.
   std::vector<std::string> mistaken_patterns(std::span<const std::string> members = {}) const;
 
   friend bool operator==(const AllowRules& a, const AllowRules& b) noexcept;

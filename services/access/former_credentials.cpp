@@ -9,6 +9,7 @@ namespace quorumor {
 namespace {
 
 constexpr Duration kFormerExpiryPause = std::chrono::minutes{1};
+// The longest life of an event, with a margin: `expire` sees only once in each pause whether a credential is in force.
 constexpr Duration kFormerKeptFor = kEventTtlMax + 2 * kFormerExpiryPause;
 
 }  // namespace

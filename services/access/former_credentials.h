@@ -2,8 +2,8 @@
 // event names only the serial of its credential, so without these a node could not tell a routine renewal from a
 // promotion.
 //
-// Bounds: kCredentialsMax, and kOfMemberMax of one id. An event whose credential found no room has no role. Callers
-// verify first.
+// Bounds: kCredentialsMax, and kOfMemberMax of one id. If a credential finds no room, its events count as signed
+// without a role. Callers must verify a credential before they keep it.
 #pragma once
 
 #include "membership/table/member_table.h"

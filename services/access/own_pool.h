@@ -1,5 +1,6 @@
 // Lets a term such as `dc1/role:ops` match the direct members of the cluster dc1. One set of [[allow]] rules serves all
-// pools of a gateway, so each node removes the names of its own cluster from the terms.
+// pools of a gateway, so each node removes the names of its own cluster from the terms. In the configuration, a
+// [[pool]] is a cluster that the agent is a member of, and an [[accept]] is one whose forwarded events it takes.
 #pragma once
 
 #include "crypto/identity/cluster.h"

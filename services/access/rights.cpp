@@ -61,7 +61,7 @@ bool Rights::judge(const SignedUnder& under, Principal& rights) const {
 }
 
 // Applies the credential that another term gives to the signer. False if there is none. The order counts as soon as
-// Terms has it, because the core still delivers events while it enters the term.
+// this node holds it, because the core still delivers events while it enters the term.
 bool Rights::carry_into_term(SignedUnder& under, Principal& rights) const {
   const SuccessionPtr& order = *present_order;
   if (under.authority == (order ? order->term().authority : authority())) return true;
@@ -202,6 +202,7 @@ SignedUnder Rights::infer(const NodeId& id, const Delivery& event) const {
   }
   const Bytes record = known_credential(s_, id);
   const auto known = read_held_credential(record);
+  // An unknown signer is assumed to be of the first term, whose authority is the founding key.
   if (!known) return {.id = id, .authority = s_.authorities.root()};
   const HeldCredential held(*known, to_vector(record));
   SignedUnder out = signatory_under(held, authority()).under;

@@ -15,6 +15,7 @@ namespace {
 
 constexpr std::string_view kAddressesDomain = "quorumor addresses";
 constexpr Rate kAddressPings{100, 1s, 128}, kAddressDials{5, 1s, 8};
+// A member is reported as `asking` during its first two tries. Its known address is dropped at the fourth miss.
 constexpr std::uint8_t kAddressTriesWhileAsking = 2, kAddressMissesMax = 4;
 constexpr std::uint8_t kAddressTriesMax = 8;  // the pause stops doubling, at 128 probe timeouts
 

@@ -161,6 +161,7 @@ IntakeResult AdmissionVerdicts::take_latest_admission(const Rumor& rumor) {
   if (result != IntakeResult::accepted) return result;
   s_.verdicts.add_latest(decoded->admitted, decoded->credential.not_after, decoded->record);
   if (revocations_.is_restoring()) return result;
+  // The file of verdicts must be written again. With one key for each grant, a later admission replaces a queued one.
   revocations_.note_change();
   RumorKey key = announcement_key(hash("quorumor grant", {decoded->admitted.invitation, decoded->admitted.keymaster}));
   key.kind = kLatestAdmissionRumor;
@@ -169,7 +170,7 @@ IntakeResult AdmissionVerdicts::take_latest_admission(const Rumor& rumor) {
 }
 
 // True if the proof accuses a keymaster of a repeated number, and must be ignored. With protocol 3 that only raises an
-// alarm, although any member can make such a proof from a repeat.
+// alarm, although any member can make such a proof from a repeat. Such a proof has the kind `credential`.
 //  * A proof against a revoked keymaster is taken. Members may hold it from before protocol 3, and digests must agree.
 //  * A node that has not joined may not know of protocol 3 yet, so it ignores the proof. A later sync brings a valid
 //    one again. That would not happen if the proof evicts the node itself, so it takes such a proof.

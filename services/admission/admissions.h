@@ -7,7 +7,8 @@
 //  * A *grant*, signed by the authority, gives one keymaster its *share*: a range of the invitation's use numbers.
 //  * An *application* is a new node's name, public key and one grant, signed with the invitation's key. It arrives as a
 //    *petition*: a first frame that has records in place of a hello.
-//  * An *admission* is the credential that the keymaster signs. Its number determines the new member's id.
+//  * An *admission* is the credential that the keymaster signs. Its number determines the new member's id. It always
+//    has the serial kInvitedSerial. A grant's numbers run from `first` to before `end`.
 //  * A *closure* is the authority's order that ends a range of numbers. A *repeat* is two admissions of one number.
 //
 // Files:
@@ -46,7 +47,8 @@ class Admissions final : public Service, private ConnectionUser {
   // Once a grant is used up, a node whose answer was lost may still need its keymaster.
   static constexpr Rate kUsedUpGrantRate{2, 1s, 16};
   static constexpr Rate kForwarderRate{100, 1s, 300};  // applications that one member forwards to this node
-  // Five notices a minute for each invitation and outcome. Pairs beyond `keys_max` share the last limit.
+  // Five notices a minute for each invitation and outcome. Beyond `keys_max` such pairs, the further ones share one
+  // limit.
   static constexpr RateLimiter::Rule kRefusalNotices{5, 1min, /*keys_max=*/16, /*shares_last=*/true};
   static constexpr std::size_t kTrackedGrantsMax = 256;
   static constexpr Duration kResendAfter = 500ms;

@@ -10,6 +10,7 @@ namespace quorumor {
 
 std::optional<Decision> Admitter::early_decision(const Application& application, const Digest& digest) const {
   const Grant& grant = application.grant;
+  // Numbers are issued in order, so a grant is closed once a closure covers its last number.
   const Rumor closure = s_.verdicts.closure_over(grant.invitation, static_cast<std::uint16_t>(grant.end - 1));
   const Bytes closed_by = closure.record.empty() ? s_.verdicts.repeat_under(grant) : closure.record;
   if (!closed_by.empty()) return Decision{Outcome::closed, digest, to_vector(closed_by)};

@@ -19,7 +19,8 @@ namespace quorumor {
 
 class Applicant {
  public:
-  // Requires: `token` is verified and outlives this object; the name is valid, and at most longest_name.
+  // Requires: `token` is verified and outlives this object; the name is valid, and fits in a credential under its
+  // grants (longest_name).
   Applicant(const InvitationToken& token, const PublicKey& identity, std::string name);
 
   // Starts an attempt, and returns the bytes to send. Requires: !is_over().

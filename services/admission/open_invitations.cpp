@@ -28,7 +28,7 @@ KnownGrants find_known_grants(const OpenInvitationNeeds& node, WallTime valid_at
     const auto admission = decode_admission_record(credential);
     if (!admission) return;
     const Grant grant = grant_of(credential);
-    // The closure of a whole invitation covers every number.
+    // The closure of a whole invitation covers every number, so the highest possible one serves as the test.
     const bool is_closed = !node.verdicts.closure_over(grant.invitation, kInvitationUsesMax - 1).record.empty();
     if (is_closed || grant.expires < valid_at) return;
     KnownGrant& known = grants.try_emplace({grant.invitation, grant.first}, KnownGrant{grant}).first->second;

@@ -35,6 +35,7 @@ boost::json::value invitations_section(const Services& services) {
   return api::to_json(out);
 }
 
+// In the advice, EXPORT stands for a file with an account (account.h). Ending invitations come first in `known`.
 CheckResult check_invitations(const boost::json::value& value) {
   const auto section = api::from_json<InvitationsSection>(value);
   const std::size_t shown = std::min(section.known.size(), kInvitationsInLineMax);

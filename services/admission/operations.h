@@ -1,4 +1,4 @@
-// The operations and the notices of invitations.
+// The operations and the notices of invitations. A notice's kind is a fixed number; those here are 36 to 38.
 #pragma once
 
 #include "services/operations/fields.h"

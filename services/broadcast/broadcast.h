@@ -40,8 +40,8 @@ class Broadcast : public Service {
 
   // False while the cluster admits members of protocol 1. Then `spread` does nothing.
   virtual bool is_on() const noexcept = 0;
-  // Passes on a rumor that this node has verified and accepted for the first time. Its owner's on_rumor gets it at the
-  // other members. Delivery is likely, not certain: the owner needs its own anti-entropy.
+  // Passes on a rumor that this node has verified and accepted for the first time. At the other members, the service
+  // that owns its kind gets it in on_rumor. Delivery is likely, not certain: the owner needs its own anti-entropy.
   virtual void spread(const Rumor& rumor, const Source& source) = 0;
   // Stops passing on an origin's rumors of one kind.
   virtual void withdraw(const NodeId& origin, RumorKind kind) = 0;

@@ -21,7 +21,7 @@ Member* Crossings::draw(Zones::Id zone) {
 
 void Crossings::refresh(RecentRumors::Position next) {
   if (!zones_.is_on()) return crossings_.clear();
-  // The rumors that an ended link has not sent yet go to its successor.
+  // The rumors that an ended link has not sent yet go to its replacement, unless the link has unanswered knocks.
   RecentRumors::Position unsent[kCopies];
   std::ranges::fill(unsent, next);
   std::bitset<Zones::kZonesMax + 1> is_linked[kCopies];

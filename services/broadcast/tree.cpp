@@ -11,7 +11,8 @@ namespace {
 constexpr MessageRule kTreeMessages[] = {{kTreeMessage}};
 constexpr Budget kTreeBudgets[] = {{"grafts", budgets::always<Tree::kGrafts>}};
 
-// 40 % of the receiver's frame budget, and a frame for each further event of a raised rate.
+// 40 % of the 200 frames a second that a receiver accepts, and 25 % of its burst. A link gets one more frame for each
+// event a second by which the cluster's event rate exceeds the default.
 Rate link_pace(const Crowd& crowd) { return {80 + crowd.more_events(), 1s, 100 + crowd.more_events()}; }
 
 }  // namespace

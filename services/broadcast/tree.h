@@ -11,8 +11,8 @@
 //   ids too. So any two honest members can repair, even if liars hold all of a node's links. A graft across zones
 //   leaves the link lazy.
 //
-// What a neighbour can cost: kOffersMax ids in memory; one graft in kGraftPause; each rumor three times. Frames to it
-// are paced well below its budget, so probes always have room.
+// What a neighbour can cost: kOffersMax ids in memory; one graft in kGraftPause; three copies of each rumor (one push
+// and two grafts). Frames to it are paced well below its budget, so probes always have room.
 //
 // An attacker can still: delay a rumor by an exchange of ids and a few graft timeouts at each hop.
 #pragma once

@@ -2,7 +2,7 @@
 //
 //   kind u8 | id u64 ...
 //
-// A push has no ids: its rumors are those of the frame. Neither direction allocates.
+// A push has no ids: its rumors are those of the frame. Neither encoding nor decoding allocates.
 #pragma once
 
 #include "base/codec.h"

@@ -15,8 +15,10 @@
 
 namespace quorumor {
 
+// The text form of a token begins with this word.
 inline constexpr std::string_view kInvitationPrefix = "qinv1";
 inline constexpr std::size_t kGrantsMax = 8;
+// The sum follows the layout above. The seed is the 32 bytes from which `key` is derived.
 inline constexpr std::size_t kInvitationTokenMax = 1 + 32 + 1 + kNameMax + kEndorsementListMax + 32 + 1 +
                                                    kGrantsMax * (2 + kGrantRecordMax) + 2 + kIntroducersRecordMax;
 
