@@ -51,6 +51,7 @@ void DepartedStates::on_digest(const Member& sender, std::uint64_t theirs) {
 void DepartedStates::on_missing_claim(const NodeId& owner) {
   const Member* const member = s_.table.find(owner);
   if (member == nullptr || !is_departed(*member) || missing_claims_.size() == missing_claims_.capacity()) return;
+  // A want for a claim names only the member. The last field is for other kinds of record.
   missing_claims_.push_back({RumorKind::core, owner, /*coordinate=*/0});
 }
 

@@ -6,8 +6,8 @@
 namespace quorumor {
 namespace {
 
-// Accusations alone do not count: a member in the state `unreachable` that answers this node is up. The field `usable`
-// of the member list follows the same rule.
+// Accusations alone do not count: an `unreachable` member has too few accusers to be declared dead, and is up if it
+// answers this node. The API's member list computes its field `usable` by the same rule.
 bool has_failed_or_gone(const Member& member) noexcept {
   return member.is_failed() || !(member.is_live() || member.state == MemberState::unreachable);
 }

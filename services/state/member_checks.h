@@ -8,7 +8,7 @@
 //  * No notice says "passing" before this node has met the member, which may be long dead. The notice waits instead of
 //    saying "failing", so that a restart of this node drains no backend.
 //  * A superseded member has no results, and neither has a member whose results are malformed. A check that an
-//    [[allow]] rule refuses has none either.
+//    [[allow]] rule (an access rule in this node's configuration) refuses has none either.
 //  * The end of a member's results is reported under its name. If another holder of the name has results, the end is
 //    reported under the id, and those results are reported again.
 //

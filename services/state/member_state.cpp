@@ -175,7 +175,7 @@ bool MemberStates::spread(const NodeId& owner, const NodeId* from) {
   if (held == nullptr) return false;
   const bool fits = held->image.delta_size(held->start) <= kStateInlineMax;
   const ByteVector delta = fits ? held->image.delta(held->start) : ByteVector{};
-  broadcast_.spread({kStateRumor, held->record, delta}, {owner, held->head.at, from});
+  broadcast_.spread({kStateRumor, held->record, delta}, {/*origin=*/owner, held->head.at, from});
   return true;
 }
 
@@ -199,7 +199,8 @@ IntakeResult MemberStates::on_rumor(RumorOffer& offer) {
     pulls_.want(pull->wanted, offer.sender, /*is_rumor=*/true);
     return IntakeResult::known;
   }
-  // The rate limit is only tested here. It is charged after the signature check.
+  // The rate limit is only tested here. It is charged after the signature check. Until then anybody may have
+  // written the owner's id, so a refusal does not mark the owner as a flooder (`is_proven`).
   if (!is_wanted && !s_.quotas.admits(s_.now, owner, budget_, /*units=*/1, /*is_proven=*/false))
     return IntakeResult::known;
   SignedHead verified;
@@ -320,8 +321,8 @@ void MemberStates::on_probe_acked(const Member& member, Epoch /*under*/) {
 
 // --- members ---
 
-// The owner's credential, claim or standing has changed. If that makes its head invalid, the state is dropped, and is
-// no longer pulled or forwarded.
+// The owner's credential, claim, liveness or verdicts have changed. If that makes its head invalid, the state is
+// dropped, and is no longer pulled or forwarded.
 void MemberStates::revalidate(const Member& owner) {
   const bool was_held = store_.find(owner.id()) != nullptr;
   store_.drop_if_invalid(owner);

@@ -30,6 +30,7 @@ void add_state_line(LineQueue& lines, const std::string& member, const NodeId& i
   const char* const encoding = payload_encoding(bytes_of(change.value));
   out.value = "";
   out.value_encoding = encoding;
+  // The queue puts the encoded value in the place of the empty text.
   lines.add(api::json_text(out), "value", change.value, encoding);
 }
 
@@ -64,7 +65,7 @@ NoticeType state_notice() {
       run(state_key_event(event.delivery(), change));
   };
   const auto fill_input = [](const Report& event, const HandlerInput& out) {
-    add_sender(event, out);
+    add_sender(event, out);  // sets QUORUMOR_FROM to the owner, and makes the value the standard input
     out.environment.push_back("QUORUMOR_STATE_KEY=" + event.topic());
     out.environment.emplace_back(event.large() ? "QUORUMOR_STATE_CHANGE=set" : "QUORUMOR_STATE_CHANGE=delete");
   };
@@ -76,8 +77,8 @@ NoticeType state_notice() {
           .json = [](const Report& event) { return api::to_json(changed_keys_of(event)); },
           // A handler selects these by `on = "state"` or `on = "state:PREFIX"`.
           .triggers = {{"state", has_prefix, "PREFIX", check_key_prefix}},
-          .backlog = Backlog::newest_by_topic,
-          .split = split,
+          .backlog = Backlog::newest_by_topic,  // a busy handler gets only the newest value of each member's key
+          .split = split,                       // handlers run once for each key
           .fill_input = fill_input};
 }
 
@@ -94,6 +95,7 @@ NoticeType checks_notice() {
           .level = LogLevel::info,
           .sentence =
               [](const Report& event) {
+                // `reason_of` lists the results, as in "db failing, web passing".
                 return "health checks of " + member_text(event.delivery()) + ": " + reason_of(event);
               },
           .json = results_json,

@@ -86,7 +86,7 @@ Payload OwnState::checks_to_publish() const noexcept {
 
 OwnState::Due OwnState::due() const noexcept {
   const Payload checks = checks_to_publish();
-  // While a later generation is being written, this process must sign no head.
+  // While this process writes a higher generation to disk, it must sign no further head under the present one.
   if ((!has_state_ && !checks) || !s_.joined || s_.silent || claim_.awaits_generation()) return Due::nothing;
   const StateStore::Held* const held = store_.find(s_.id());
   const bool is_current = held != nullptr && held->image.last() == image_.last() &&

@@ -5,7 +5,7 @@
 //    on the image being written, so they fail with it.
 //  * Versions only rise within a process, and each process has its own generation. So no version is signed twice.
 //  * Above the rate limit, changes wait and share the next head. A leaving node signs at once.
-//  * A new generation or serial needs a new head, whose delta is empty.
+//  * A new generation or serial needs a new head, even if no key has changed.
 //  * The results of health checks are never stored: they end with the process, and a full disk cannot hold them back.
 //    Every head has the newest results. Heads for results alone have a lower rate limit. Results wait for protocol-3,
 //    because older releases refuse their entry.

@@ -64,6 +64,7 @@ bool StateHandover::is_unconfirmed() const noexcept {
   const bool is_unsigned = own_.needs_head() || own_.accepted().last() != own_.image().last();
   if (!is_unsigned && store_.find(s_.id()) == nullptr) return false;
   const bool has_offered_newest = !is_unsigned && offered_tag_ == store_.rank(s_.id()).tag_low;
+  // `count` includes only the confirmations of members that still run and have announced no leave.
   if (has_offered_newest && confirmations_.count(s_.table) > 0) return false;
   const auto is_other = [this](const Member* member) { return member != s_.self && member->is_live(); };
   return std::ranges::any_of(s_.table.all(), is_other);

@@ -20,7 +20,7 @@ inline std::size_t state_max(const Config& config) noexcept {
 
 namespace budgets {
 
-// Heads of one owner that a node takes from rumors. The cluster shares 100 a second.
+// Heads of one owner that a node takes from rumors. The cluster shares 100 a second, and one owner gets at most 10.
 constexpr Rate state_heads(const Crowd& c) {
   return {100, Duration{1s} * std::max<std::int64_t>(10, c.over(1, 16'384)), 32};
 }

@@ -54,7 +54,7 @@ MessageResult StateRepair::on_summary(const Member& sender, Bytes payload) {
   const StateBuckets::Set wanted = StateBuckets::compare(own.hashes, theirs->hashes).wanted;
   if (wanted.none()) {
     candidates_.erase(sender.id());
-    backoff_.shrink();
+    backoff_.shrink();  // undoes one doubling of the pause
     return MessageResult::taken;
   }
   if (candidates_.empty()) request_at_ = s_.now + kRequestDelay;

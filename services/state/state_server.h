@@ -14,7 +14,8 @@ namespace quorumor {
 class StateServer {
  public:
   static constexpr Rate kServeRate{2048, 1s, 16 * 1024};  // in KiB: 2 MiB a second, with a burst of 16 MiB
-  // Reading a request is work too, so it counts as this many KiB, and more for each bucket and holding that it names.
+  // Reading a request is work too, so it counts as kRequestCost KiB, plus kBucketCost for each bucket that it names,
+  // plus one for every kHoldingsPerKib holdings.
   static constexpr std::uint32_t kRequestCost = 4, kBucketCost = 8;
   static constexpr std::size_t kHoldingsPerKib = 8;
 

@@ -41,13 +41,14 @@ bool StateStore::is_compared(const NodeId& owner) const noexcept {
 
 IntakeResult StateStore::screen(const StateHead& head, const StateRank& rank, WantItem& missing) {
   const auto orphan = [&](RumorKind kind) {
-    missing = {kind, head.owner, /*coordinate=*/0};
+    missing = {kind, head.owner, /*coordinate=*/0};  // these kinds of want use no coordinate
     return IntakeResult::orphaned;
   };
   // The forwarder may not know of the eviction yet.
   if (s_.verdicts.is_evicted(head.owner, head.serial)) return IntakeResult::known;
   const Member* const owner = s_.table.find(head.owner);
   if (owner == nullptr || owner->newest_serial() < head.serial) return orphan(RumorKind::credential);
+  // `credential_of` gives the unused renewal if that has this serial, and otherwise the credential in force.
   const PublicKey& key = owner->credential_of(head.serial).credential.identity;
   if (owner->state == MemberState::evicted || s_.verdicts.is_evicted(head.owner, key, head.serial)) {
     return IntakeResult::known;

@@ -88,7 +88,7 @@ struct StateHolding {
 
 // Asks for each newer state of the listed owners, and for all states of unlisted owners in `buckets`.
 struct StateRequest {
-  static constexpr std::size_t kHoldingsMax = 576;
+  static constexpr std::size_t kHoldingsMax = 576;  // so that a request fits one message of the channel
 
   StateBuckets::Set buckets{};
   std::uint32_t size_max = 0;            // of a larger state only the head is sent

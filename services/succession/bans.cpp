@@ -59,12 +59,14 @@ Bans::Bans(const ServiceHost& host)
   enforce();
 }
 
-// `is_invited` is set because the verdicts leave such convictions out of their digest, which a ban needs too.
+// Members compare a digest of their verdicts, which omits the convictions of invited members. A ban must not change
+// that digest, so it is marked `is_invited` whether or not its member was invited.
 void Bans::enforce() {
   revoked_since_.clear();
   for (const Ban& ban : bans_) {
     const Conviction conviction{.id = ban.id, .key = ban.key, .serial = ban.serial, .is_invited = true};
     if (ban.authority != s_.authorities.term().authority) continue;
+    // `news` means that the verdicts lack this conviction and can take it.
     if (s_.verdicts.judge(conviction) == Verdicts::Fit::news) s_.verdicts.add(conviction, /*proof=*/{});
     // This extends the conviction of the key to the listed credential's serial.
     s_.verdicts.note_credential(ban.id, ban.key, ban.serial);
@@ -72,13 +74,14 @@ void Bans::enforce() {
 }
 
 bool Bans::is_out(const Succession::Listed& listed, WallTime proposed_at) const {
+  // Asking with the highest serial finds only the verdicts that no renewal of this key can lift.
   const Serial highest{std::numeric_limits<std::uint64_t>::max()};
   if (s_.verdicts.is_evicted(listed.id, listed.identity, highest)) return true;  // convicted, or banned already
   const Bytes known = known_credential(s_, listed.id);
   const auto held = is_signed_record(known) ? decode_credential(content_of(known)) : CredentialError::malformed;
   const bool has_key = held && held.value().identity == listed.identity;
   if (has_key && s_.verdicts.is_void(held.value())) return true;  // a closure has voided its admission
-  const Serial through = s_.verdicts.revoked_through(listed.id);
+  const Serial through = s_.verdicts.revoked_through(listed.id);  // the highest revoked serial; 0 if none
   if (through == Serial{} || (has_key && held.value().serial > through)) return false;
   // The authority may have readmitted the member by a renewal that this node has missed. In that case the order was
   // proposed after the revocation, and lists a credential that expires later than the revoked one.
@@ -92,7 +95,7 @@ std::vector<Ban> Bans::bans_for(const Succession& order) const {
   // A node that was away may skip terms. If any order on the way followed a leak, this node's verdicts may be a
   // thief's, and it bans nobody.
   const std::uint32_t from = std::min(s_.authorities.term().number, order.term().number - 1);
-  const auto skipped = std::span(order.head().orders).subspan(from - 1);
+  const auto skipped = std::span(order.head().orders).subspan(from - 1);  // the orders of the terms after `from`
   std::vector<Ban> out;
   if (!std::ranges::all_of(skipped, &SuccessionOrder::is_planned)) return out;
   for (const Succession::Listed& listed : order.members()) {

@@ -2,9 +2,10 @@
 // Signing an order takes days. A member that is evicted in that time is still on the list, and could return by applying
 // the order itself (docs/protocol/succession.md). terms.h defines the terms.
 //
-// * Bans are decided from this node's verdicts and written before the new credential, because the new term drops those.
+// * Bans are decided from this node's verdicts and written before the new credential, because the new term drops the
+//   verdicts.
 // * A ban acts as a conviction without a proof: no renewal lifts it, only another key. It is never sent, and does not
-//   count in the digest, because members may differ in their bans.
+//   count in the digest by which members compare their verdicts, because their bans may differ.
 // * An order after a leak ends all bans, because the thief may have caused them.
 // * A ban is settled once the new authority has revoked the member and the cluster key has been rotated. Until then,
 //   members without the ban accept that member.
@@ -40,6 +41,7 @@ class Bans final : public Service {
       32 + 16 + 32 + 8 + 1 + 1;  // of one ban in the file, without the name's characters
   static ByteVector encode(const ClusterId& cluster, std::span<const Ban> bans);
   static std::optional<std::vector<Ban>> decode(const ClusterId& cluster, Bytes file);
+  // A name has a length byte, and so at most 255 characters.
   static constexpr StoredFile kFile{"bans", kContainerOverhead + sizeof(ClusterId) + kBansMax*(kFixedBytes + 255),
                                     [](const ClusterId& cluster, Bytes content) {
                                       return decode(cluster, content).has_value();

@@ -32,7 +32,7 @@ struct GetTerm {
   Result read(const Services& services) const;
 };
 
-// `chain`: Authorities::chain of the authority, each record in hexadecimal.
+// `chain` has the authority's record that names the root, and its endorsements, each in hexadecimal.
 struct NameRoot {
   QUORUMOR_FIELDS(NameRoot, (api::Texts, chain));
   using Result = NoResult;

@@ -15,7 +15,7 @@ constexpr std::size_t kBodyPartBytes = limits::kStreamMessage / 2;
 TermExchange::TermExchange(const Needs& needs, Connections& connections, Listener listener)
     : s_(needs), connections_(connections), listener_(std::move(listener)) {
   connections.add_user(*this);
-  connections.set_term_exchange(*this);
+  connections.set_term_exchange(*this);  // this user may be allowed to run while the node is silent
 }
 
 std::size_t TermExchange::count(bool inbound) const noexcept {
@@ -204,7 +204,8 @@ bool TermExchange::on_body(Exchange& exchange, Bytes part) {
   if (!exchange.wanted || part.empty()) return false;
   const std::size_t size = exchange.wanted->orders.back().body_size;
   if (part.size() != std::min(size - exchange.body.size(), kBodyPartBytes)) return false;
-  // Anybody can show a genuine head, so the deadline moves only when a full part of the body arrives.
+  // Anybody can show a genuine head, so the deadline moves only when a full part of the body arrives. Each part
+  // gets the time for a handshake (`stream_deadline`), and the whole connection the time for a sync.
   Connection& connection = *exchange.connection;
   connection.deadline = std::min(s_.now + s_.config.stream_deadline, connection.began + s_.config.sync_deadline);
   exchange.body.insert(exchange.body.end(), part.begin(), part.end());

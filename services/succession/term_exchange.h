@@ -9,7 +9,8 @@
 // * The body names all members. So it goes only to a key that it lists, or to a member of the giver's term.
 //
 // An attacker that knows the cluster's id can still read the orders without their bodies, learn a node's id and key,
-// and stall the connections that this node dials to it. Those to the operator's seeds have places of their own.
+// and stall the connections that this node dials to it. It cannot block the dials to the operator's seeds, for which
+// the limit is twice as high.
 #pragma once
 
 #include "membership/streams/connections.h"

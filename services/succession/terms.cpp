@@ -172,7 +172,7 @@ void Terms::on_call_end() {
   claimed_root_ = s_.authorities.trusted_root();
   s_.event(kTermNotice, *s_.self,
            "the authority has named a root of " + root.to_string() + " keys: " + to_hex(root.fingerprint()));
-  self_claim_.adapt();
+  self_claim_.adapt();  // signs a new claim if the present one states no root
 }
 
 // --- orders ---
@@ -311,6 +311,7 @@ void Terms::write_credential() {
 void Terms::on_bans_written(bool on_disk) {
   if (!on_disk) return abandon_next_term("the bans are not on disk, so this node stays in its term");
   const Bytes own = next_->find(s_.id(), s_.identity.public_key())->record;
+  // The credential is stored like a renewal, together with the record that names its authority.
   s_.out.push(
       Persist{Persist::What::credential, /*before_sending=*/true, encode_renewal(own, {next_->head().term_record()})});
   writes_credential_ = true;

@@ -64,7 +64,7 @@ class Terms final : public Service {
   // Whether this node accepts a root that the authority names. False under a shared secret, where every member can sign
   // as the authority.
   bool takes_named_root() const noexcept { return !s_.self->credential->credential.admitted_itself; }
-  // The operator's commands. `chain`: Authorities::chain of the authority.
+  // The operator's commands. `chain` has the authority's record that names the root, and its endorsements.
   Fallible<void> name_root(std::span<const ByteVector> chain);
   Fallible<void> take_order(Bytes file, Ticket ticket);
 

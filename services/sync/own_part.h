@@ -73,11 +73,11 @@ class OwnPart {
   bool is_ring_told_ = false;
   bool is_hybrid_ = false;
   // The members that are still to be sent, as prefixes of their ids. The next one is at the back.
-  std::vector<std::uint64_t> renewed_;  // those with a credential that no leaf covers yet
+  std::vector<std::uint64_t> renewed_;  // those with an unused renewal, which the hash tree does not show
   std::vector<std::uint64_t> members_;
   bool describes_ = false;  // this turn describes branches: the peer may still turn out to lack members
   bool asks_ = false;       // this turn needs an answer
-  std::optional<std::vector<std::uint64_t>> unlisted_;  // digests that the peer is yet to be shown
+  std::optional<std::vector<std::uint64_t>> unlisted_;  // digests of events and accusations, still to be sent
   bool is_summed_up_ = false;                           // accusations and events are being told, or have been
   std::vector<NodeId> accused_;                         // the subjects whose accusations are still to be sent
   std::set<std::uint64_t> accusations_told_;            // by digest of the record; no more than the table holds

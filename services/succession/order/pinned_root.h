@@ -1,5 +1,6 @@
-// Which orders count if the setting `root` *pins* a root by its fingerprint. A running node, a stopped node and an
-// accepted pool of the federation all use this rule. ../terms.h defines the terms.
+// Which orders count if the setting `root` *pins* a root by its fingerprint. A running node, a stopped node and a node
+// that follows another pool's terms (`[[accept]]` in its configuration) all use this rule.
+// ../terms.h defines the terms.
 #pragma once
 
 #include "services/succession/order/succession_head.h"

@@ -66,7 +66,7 @@ std::vector<NodeId> voters_missing_for_quorum(const AgreedView& view, const std:
 
 OrderConflicts find_conflicts(const Succession& order, const KnownCluster& known, WallTime now) {
   // An order for a feature may have been signed before the proposal and published after it, so its time says nothing.
-  // kVoters describes only the bootstrap's views, so an order may drop it.
+  // The feature kVoters only says that the bootstrap's views had named voters, so an order may drop it.
   OrderConflicts out{.lost_features = known.features & kSupportedFeatures & ~kVoters & ~order.term().features};
   for (const Succession::Listed& member : order.members()) {
     const Credential listed = decode_credential(content_of(member.record)).value();

@@ -15,8 +15,9 @@
 namespace quorumor {
 
 // Builds the new term's first agreed view, in `era`: `held` without the members for which `staying` returns null. It
-// keeps the ranks, the seed and the number of tolerated liars, so leaders and voters stay the same. Returns null if no
-// voter would be a member.
+// keeps the members' order of entry (`rank`) and the seed from which voters are drawn, so leaders and voters stay the
+// same. It tolerates as many liars, unless members that could vote have gone. Returns null if no voter would be a
+// member.
 ViewPtr continued_view(const AgreedView& held, std::uint32_t era,
                        const std::function<const Credential*(const NodeId&)>& staying);
 

@@ -20,7 +20,8 @@
 
 namespace quorumor {
 
-// Sizes in bytes. The sums follow the layouts above.
+// Sizes in bytes. The sums follow the layouts above: 15 is the fields from `suite` to `interval floor`, and 65 is a key
+// index with its signature.
 inline constexpr std::size_t kSuccessionOrderMax = kTermContentMax + 32 + 1 + 8 + 15 + 4 + 32;
 inline constexpr std::size_t kSuccessionHeadMax =
     1 + kNameMax + 2 + kTermRecordMax + 1 + (kTermsMax - 1) * (kSuccessionOrderMax + 1 + kRootKeysMax * 65) + 2 * 64;
