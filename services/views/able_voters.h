@@ -5,8 +5,8 @@
 // seconds to notice a crash, while a leave is decided at once. So a change of the voters needs fresh answers from a
 // quorum of the new ones. Otherwise the change itself could stop the views.
 //
-// A liar can exclude itself, and cost one round of checks with each leave. Bound: one entry for each member of the
-// table.
+// A liar can have itself counted as unable, and each of its leaves makes this node check the voters again.
+// Bound: one entry for each member of the table.
 #pragma once
 
 #include "services/views/view_outbox.h"

@@ -72,7 +72,7 @@ void ViewEvidence::note_accusers(Record& record, const Member& member) const {
   for (const Witness& witness : member.evidence().witnesses()) {
     auto place = std::ranges::lower_bound(accusers, witness.accuser, {}, &Witness::accuser);
     if (place == accusers.end() || place->accuser != witness.accuser) {
-      if (accusers.size() >= kWitnessesHeld) continue;
+      if (accusers.size() >= kWitnessesHeld) continue;  // the detector's own limit for one subject
       place = accusers.emplace(place);
     }
     *place = {witness.accuser, witness.generation, witness.epochs, /*record=*/nullptr, /*heard_at=*/s_.now};
@@ -280,7 +280,7 @@ bool ViewEvidence::is_outdated(const ViewMember& entry, const Member& member) co
 
 // The reason for a removal that a signed record proves, if any. `member` is null if the table lacks it.
 std::optional<RemovalReason> ViewEvidence::departure_of(const NodeId& id, const Member* member) const {
-  const bool has_verdict = s_.verdicts.evicted_through(id) != Serial{};
+  const bool has_verdict = s_.verdicts.evicted_through(id) != Serial{};  // a revocation or a proof
   if (member == nullptr) return has_verdict ? std::optional(RemovalReason::evicted) : std::nullopt;
   if (member->state == MemberState::evicted || is_revoked(*member)) return RemovalReason::evicted;
   if (member->state == MemberState::left && is_force_left(*member)) return RemovalReason::evicted;
@@ -347,6 +347,7 @@ std::optional<RemovalReason> ViewEvidence::reason_to_remove(const NodeId& id, Ev
   if (!is_member) return departure && ends_vote(*departure, view_->voting) ? departure : std::nullopt;
   if (departure) return departure;
   const Record& record = record_of(id);
+  // A voter proposes to remove a member without a claim after this many periods, and accepts that after half of them.
   const int claim_wait_periods = view_->voting == Voting::named ? 2 * kSilentToPropose : kRecentPeriods;
   if (record.periods_without_claim >= claim_wait_periods / (standard == EvidenceStandard::to_propose ? 1 : 2))
     return RemovalReason::silent;

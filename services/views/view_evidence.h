@@ -6,7 +6,7 @@
 //  * if k observers accuse it now, and this voter's last two checks of it got no answer;
 //  * if k observers accused it lately, at any incarnations, and half of this voter's last ten checks got no answer;
 //  * if no claim of it has reached this voter for half of kRecentPeriods, although a quorum was in reach. Nobody can
-//    accuse such a member, which an order may have named;
+//    accuse such a member, which an order may have named. With named voters, five periods suffice;
 //  * with protocol-3, if it has failed early at this voter (services/crashes/crashes.h);
 //  * if another member has its name now (membership/parts/names.h);
 //  * with named voters, if this voter's checks of it got no answer for five periods. Its observers may have vanished
@@ -63,7 +63,7 @@ class ViewEvidence {
   // A named voter repeats unanswered checks within their period, so that loss removes nobody. Returns the next time.
   std::optional<Instant> repeat_checks();
   void on_gap();                             // this process was paused
-  void on_other_side(const Member& member);  // it holds a view of another chain
+  void on_other_side(const Member& member);  // it is on the other side of a fork (fork_watch.h)
 
   // The members whose place may have to change, ascending by id.
   void for_each_open(FunctionRef<void(const NodeId&)> visit) const;

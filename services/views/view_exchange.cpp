@@ -116,7 +116,7 @@ void Views::on_check(const Member& sender, const ViewMessage::Check& check) {
   // A leaving member gets no reply while an undecided change may add it, so that it stays (view_leave.h).
   if (check.ticket == kLeaveTicket && voter_ && voter_->may_add(sender.id())) return;
   // The reply lets the member go, and its signed leave may have been lost. So it must not count as a new voter,
-  // even if an earlier reply arrives after this check.
+  // even if an earlier reply arrives after this check. Recording a failing disk has that effect.
   if (check.ticket == kLeaveTicket && view() && !view()->lists(sender.id()))
     able_.on_note(sender, /*is_disk_failing=*/true);
   // Only a member that its own view lists is a witness in a poll (view_poll.h).

@@ -7,8 +7,9 @@
 //  * A node that may be about to become a voter stays until a quorum has answered its leave. A voter does not answer
 //    while an undecided change adds the node, and supports no such change afterwards.
 //
-// The last two count replies by the rule of membership/parts/leave_confirmations.h, for which each new view is a
-// change. A voter without a quorum in reach does not wait. A leave ends after `leave_linger` in any case.
+// For the last two, a reply counts only if its voter was asked since the leave began and since the last new view, and
+// is not leaving or failed itself. A voter without a quorum in reach does not wait. A leave ends in any case after the
+// time that the setting `leave_linger` allows.
 #pragma once
 
 #include "membership/parts/leave_confirmations.h"

@@ -13,7 +13,8 @@ inline constexpr ConfigKey kViewSettings[] = {
 
 inline Duration view_quarantine(const Config& config) noexcept { return Duration{kViewSettings[0].read(config)}; }
 
-// A voter sends three messages in a round, and a member that catches up one for each view.
+// The budget for one member's messages. A voter sends up to three in a round, and a member that catches up sends one
+// for each view that it lacks.
 inline constexpr Rate kViewsRate{100, 1s, 200};
 
 // The unit of this service's timeouts and repetitions. It covers a round trip and a disk write: 250 ms with the preset

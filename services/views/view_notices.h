@@ -6,8 +6,8 @@
 
 namespace quorumor {
 
-// This node holds a new view, whose leader is the member `id`. The detail is a NewView. Event::is_unconfirmed is set
-// until voters confirm that the view is the newest.
+// This node holds a new view, whose leader is the member `id`. The detail is a NewView, with this view and the one
+// before. Event::is_unconfirmed is set until voters confirm that the view is the newest.
 inline constexpr Event::Kind kViewNotice{kFirstNoticeKind + 2};
 // Views have stopped, or a voter has contradicted itself; the reason says which.
 inline constexpr Event::Kind kViewAlarm{kFirstNoticeKind + 3};

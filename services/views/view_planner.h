@@ -6,7 +6,7 @@
 //  * Failures wait while another member is in doubt, for one suspicion window at most. So members that crash together
 //    leave in one view: Rapid's cut (Suresh et al., USENIX ATC 2018, section 4.2).
 //  * Joins wait until no further member has arrived for a moment, and kJoinPeriodsMax at most.
-//  * Signed departures do not wait, because a leaving process ends soon.
+//  * Signed departures wait only half a timeout, because a leaving process ends soon.
 //  * Once anything is due, the change contains all that is ready.
 //  * A change of the voters needs a quorum of the new ones (able_voters.h). If that does not answer, the change leaves
 //    out first the new voters that are silent, and then the voters that want to go.
@@ -25,7 +25,7 @@ class ViewPlanner {
  public:
   static constexpr int kJoinPeriodsMax = 20;
   static constexpr std::size_t kQuietPeriodsMax = 3;  // the longest lull in the arrivals that joins wait for
-  static constexpr unsigned kPauseDoublingsMax = 6;   // of a probe period
+  static constexpr unsigned kPauseDoublingsMax = 6;   // of a refused item's pause
   // A change takes no further additions beyond this size.
   static constexpr std::size_t kAddedBytesMax = std::size_t{512} << 10;
 

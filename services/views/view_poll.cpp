@@ -133,7 +133,7 @@ std::optional<ViewPoll::Answer> ViewPoll::find_witnessed_view(bool in_touch) {
 // a view, which may be an old answer by now, and those that have not answered.
 void ViewPoll::ask_batch() {
   const std::vector<Member*>& all = s_.table.all();
-  // The sample has room for more than B holders even if B members lie and B more do not answer.
+  // Among 3 B + 1 members, B + 1 honest ones answer even if B lie and B more are silent. Three more are a margin.
   const std::size_t sample_size = std::min(kAskedMax, 3 * liars_assumed() + 4);
   const auto first = static_cast<std::size_t>(s_.public_rng.below(all.size()));
   std::vector<NodeId> asked;

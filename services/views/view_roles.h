@@ -23,7 +23,7 @@ bool is_lingering(const Needs<ReadsClock, ReadsConfig, ReadsContacts>& node, con
 std::vector<std::uint32_t> proposer_order(const AgreedView& view);
 
 // The members that `notifier` notifies when it gets `after`. Each member of either view has two notifiers. These are
-// voters of `before`, unless a voter would have to serve more than 16 members.
+// voters of `before`, for up to 16 non-voters per voter. Any further members are notified by non-voters.
 std::vector<NodeId> members_to_notify(const AgreedView& before, const AgreedView& after, const NodeId& notifier);
 
 }  // namespace quorumor

@@ -24,9 +24,9 @@ constexpr StoredFile kVotesFile{"votes", kVoteFileBytesMax, [](const ClusterId& 
                                 }};
 
 constexpr int kScanPeriods = 30;         // between comparisons of the whole table with the view
-constexpr std::size_t kOrderFanout = 6;  // random members that are told of an order, whose own members may be gone
+constexpr std::size_t kOrderFanout = 6;  // random members told of an order, as those that it lists may be gone
 constexpr int kHealPeriods = 3;          // no proposal for so long after an outage, until checks show who answers
-constexpr int kReadyPeriodsMax = 30;     // for which `wait` and /readyz wait for the view
+constexpr int kReadyPeriodsMax = 30;     // after the join; the node then counts as ready even outside the view
 constexpr int kLeasePeriods = 5;         // the length of the first era's lease, if that is above the default
 
 }  // namespace

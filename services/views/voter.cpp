@@ -13,7 +13,7 @@ using agreement::Backed;
 using agreement::Judgement;
 using agreement::Phase;
 
-constexpr std::size_t kUnsentVotesMax = 3;  // only the latest votes matter
+constexpr std::size_t kUnsentVotesMax = 3;  // the last round's precommit, and the two votes of this round
 
 agreement::Settings settings_of(const AgreedView& view, std::size_t self, const Config& config) {
   const Duration timeout = view_timeout(config);
@@ -46,7 +46,7 @@ ViewVoting::ViewVoting(const Parts& parts, ViewPtr view, std::size_t self, VoteF
   // The file has this voter's votes without their signatures, which a backing or a certificate will need.
   if (state().prevote) sign(*state().prevote);
   if (state().precommit) sign(*state().precommit);
-  // The file does not have the changes behind earlier prevotes.
+  // The file does not have the changes behind earlier prevotes, so after such a prevote their additions stay unknown.
   if (!state().prevote) supported_additions_.emplace();
 }
 

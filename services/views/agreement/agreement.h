@@ -11,8 +11,8 @@
 // `timeout_max`, and they judge each other's candidates kGood, they decide.
 //
 // The timeout T begins at `timeout`, and grows by `timeout_growth` up to `timeout_max`: with each round since this
-// voter was last idle, and for good with each round in which a value came too late. So refused proposals leave no
-// trace.
+// voter was last idle, and for good with each round in which a value came too late. So rounds that fail only because
+// voters refuse the proposal do not lengthen T for good.
 //
 // A round:
 //  1. The proposer proposes its valid value (the latest with a quorum of prevotes), or otherwise its candidate.
@@ -177,7 +177,8 @@ class Agreement {
   bool holds(const Vote& vote) const;
   // Whether a held proposal, the lock or the valid value names `value`. The caller keeps the content of these.
   bool needs(const Digest& value) const;
-  // A value has come too late within the last turn of the proposers. Rounds then fail by timing, not by refusal.
+  // A value has come too late within the last rotation of the proposers, which takes one round for each voter.
+  // Rounds then fail by timing, not by refusal.
   bool is_slow() const {
     return last_late_round_ && state_.round <= std::uint64_t{*last_late_round_} + settings_.voters;
   }

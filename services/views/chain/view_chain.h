@@ -34,7 +34,7 @@ struct ViewChain {
   // The rest serves only readers outside the cluster.
   std::vector<ViewConfirmation> confirmations{};  // of the last view
   std::vector<ByteVector> credentials{};          // of the signers, each content || signature
-  std::vector<ByteVector> endorsements{};         // show which authorities count (crypto/identity/evidence_chain.h)
+  std::vector<ByteVector> endorsements{};         // the records of the term and of its standby authorities
 };
 
 // Requires: at most kViewChainStepsMax steps and kChainRecordsMax endorsements; other lists of at most
