@@ -16,7 +16,11 @@ need_debian_12() {
 # apt_sources SUITE: this machine's sources for Debian 12 and its security updates, changed to SUITE.
 apt_sources() {
   # shellcheck disable=SC2016  # apt expands these
-  apt-get indextargets --no-release-info --format '$(RELEASE) $(REPO_URI)' | awk -v suite="$1" '
+  {
+    # Other publishers also name their suites "bookworm". apt knows the publisher only after `apt-get update`.
+    apt-get indextargets --format '$(CODENAME) $(REPO_URI)' 'Origin: Debian'
+    apt-get indextargets --no-release-info --format '$(RELEASE) $(REPO_URI)'
+  } | awk -v suite="$1" '
     $1 ~ /^bookworm(-security)?$/ && !seen[$1]++ {
       sub(/bookworm/, suite, $1)
       print "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg]", $2, $1, "main"
@@ -33,6 +37,10 @@ unpack_packages() {
   mkdir -p "$state"/{lists/partial,empty}
   : >"$state/status"
   apt_sources "$2" >"$state/sources.list"
+  grep -q -- " $2-security " "$state/sources.list" || {
+    echo "quorumor: the bundled libraries would lack security updates; add bookworm-security to apt's sources" >&2
+    exit 1
+  }
   # The hooks and extra indexes of this machine's own apt do not apply here.
   printf '%s\n' '#clear APT::Update;' '#clear Acquire::IndexTargets::deb::DEP-11;' 'Acquire::Languages "none";' >"$state/apt.conf"
   "${apt[@]}" update --error-on=any || {
