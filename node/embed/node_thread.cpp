@@ -60,12 +60,14 @@ void NodeThread::close_all() {
   const auto threads = list.threads;
   lock.unlock();
   for (const auto& thread : threads) {
-    if (const auto body = thread->body_.lock()) body->on_exit();
+    const std::shared_ptr<Body> body = thread->body_.lock();
+    if (!body) continue;
+    list.kept_at_exit.push_back(body);
+    body->on_exit();
   }
   for (const auto& thread : threads) {
     if (thread->process_ != list.process) continue;
     const std::shared_ptr<Body> body = thread->body_.lock();
-    list.kept_at_exit.push_back(body);
     if (body ? body->stop_loop(kExitWaitMax) : thread->finished_.wait_for(kExitWaitMax)) thread->join();
   }
 }

@@ -73,7 +73,7 @@ class ThreadHost final : public Host, public NodeThread::Body {
   bool is_in_forked_child() const override { return ::getpid() != process_; }
   void log(const Notice& about_process) override;
   void run_loop() override;
-  void on_exit() override;
+  void on_exit() override { mute(); }
   bool stop_loop(Duration limit) override;
 
   void on_event(const Report& event, WallTime at);
@@ -91,7 +91,7 @@ class ThreadHost final : public Host, public NodeThread::Body {
   std::unique_ptr<RuntimeAdmin> admin_;  // only with NodeOptions::admin_socket
   bool asked_to_leave_ = false;          // by a command
   RateLimiter thrown_{RateLimiter::kNotes};
-  std::atomic<bool> is_exiting_ = false;
+  std::atomic<bool> is_abandoned_ = false;  // `exit` has given up on a blocked callback
   bool is_telling_thrown_ = false;
   bool are_callbacks_over_ = false;  // none may run under `mutex_`, which the wait-for graph does not know
 
@@ -223,14 +223,8 @@ void ThreadHost::stop_after_leave() {
   asio::post(loop_, [this] { end(); });
 }
 
-void ThreadHost::on_exit() {
-  is_exiting_ = true;
-  mute();
-}
-
 void ThreadHost::close() {
-  if (is_exiting_) return;  // NodeThread closes the node, and may have given up on a blocked callback
-  if (stop_loop(kNoLimit)) thread_->join();
+  if (!is_abandoned_ && stop_loop(kNoLimit)) thread_->join();
 }
 
 bool ThreadHost::stop_loop(Duration limit) {
@@ -240,7 +234,9 @@ bool ThreadHost::stop_loop(Duration limit) {
     return false;
   }
   asio::post(loop_, [this] { end(); });
-  return turn_.wait(ended_, limit, WaitStake::end, [] {}) == Turn::WaitEnd::done;
+  const Turn::WaitEnd wait_end = turn_.wait(ended_, limit, WaitStake::end, [] {});
+  if (wait_end == Turn::WaitEnd::timed_out) is_abandoned_ = true;
+  return wait_end == Turn::WaitEnd::done;
 }
 
 void ThreadHost::end() {

@@ -3,6 +3,8 @@
 
 #include <sys/wait.h>
 
+#include <thread>
+
 namespace quorumor::test {
 
 TEST_CASE("exit closes the nodes that are open, also from a callback") {
@@ -32,6 +34,30 @@ TEST_CASE("exit closes the nodes that are open, also from a callback") {
     CHECK(status == 0);
     CHECK(std::filesystem::is_empty(folder.path()));  // a node of a test cluster removes its directory when it closes
   }
+}
+
+TEST_CASE("close still waits for a running callback while another thread exits") {
+  std::fflush(nullptr);
+  const pid_t child = ::fork();
+  if (child == 0) {
+    static Node* const first = start_joined("first", {}, /*polled=*/true).release();
+    static Node* const busy = start_joined("busy").release();
+    std::promise<void> inside, closed;
+    busy->begin_wait_joined(1s, [&](const auto& /*joined*/) {
+      inside.set_value();
+      if (closed.get_future().wait_for(300ms) == std::future_status::ready) ::_exit(2);
+    });
+    inside.get_future().wait();
+    std::thread([&] {
+      while (first->dispatch()) std::this_thread::yield();  // until `exit` has closed that node
+      busy->close();
+      closed.set_value();
+    }).detach();
+    std::exit(0);  // NOLINT(concurrency-mt-unsafe)
+  }
+  int status = -1;
+  REQUIRE(::waitpid(child, &status, 0) == child);
+  CHECK(status == 0);
 }
 
 }  // namespace quorumor::test
