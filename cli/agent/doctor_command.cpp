@@ -7,6 +7,7 @@
 #include "cli/agent/check_view.h"
 #include "cli/agent/seed_visit.h"
 #include "cli/agent/settings_report.h"
+#include "cli/client/admin_client.h"
 #include "cli/client/embedded_node.h"
 #include "cli/common/answer.h"
 #include "cli/common/commands.h"
@@ -95,14 +96,23 @@ struct OwnSockets {
   std::vector<Endpoint> bound;  // empty if the port is not free
 };
 
+void open_any_ports(boost::asio::io_context& loop, OwnSockets& out) {
+  for (const Endpoint& any : {Endpoint::v4(0, 0, 0, 0, 0), Endpoint::v6({}, 0)}) {
+    auto socket = std::make_shared<UdpSocket>(loop);
+    if (!socket->open(any)) out.udp.push_back(std::move(socket));
+  }
+}
+
 CheckResult look_at_port(boost::asio::io_context& loop, const AgentSettings& settings, OwnSockets& out) {
+  // An agent that waits for its network has not bound its port yet, and would exit if it found the port in use.
+  if (is_held(settings.dir) || AdminClient::connect(settings.dir).has_value()) {
+    open_any_ports(loop, out);
+    return CheckResult::warning("port", "not tested, because it belongs to the running agent");
+  }
   std::vector<std::string> missing;
   const auto bound = bind_available(loop, settings.bind, missing);
   if (!bound) {
-    for (const Endpoint& any : {Endpoint::v4(0, 0, 0, 0, 0), Endpoint::v6({}, 0)}) {
-      auto socket = std::make_shared<UdpSocket>(loop);
-      if (!socket->open(any)) out.udp.push_back(std::move(socket));
-    }
+    open_any_ports(loop, out);
     return {"port", false, bound.error().message};
   }
   std::string where;

@@ -65,6 +65,7 @@ class Doctor(internet.ClusterTest):
 
     def test_refusals_and_missing_secrets_are_named(self):
         self.cluster.launch("c1")
+        self.check(self.doctor("c1", []), 1, port="^warning: .* belongs to the running agent")
         self.cluster.authority("foreign")
         self.cluster.node("stranger", authority="foreign")
         self.check(self.doctor("stranger", ["c1"]), 1, seed="^FAILED: refused by .* another cluster")
