@@ -74,6 +74,7 @@ Fallible<std::vector<AllowTarget>> parse_allow_targets(std::string_view text) {
   for (std::size_t i = 0; i < kAllowKindWords.size(); ++i) {
     if (word == kAllowKindWords.at(i) || trim(text) == "*") out.push_back({static_cast<AllowKind>(i)});
   }
+  if (word == "call") return refuse_allow_word(text, "calls follow the rules of queries, so write query:NAME");
   if (out.empty())
     return refuse_allow_word(text, "write user, query, message, state or check, with :NAME or not, or *");
   if (colon == std::string_view::npos) return out;

@@ -135,9 +135,9 @@ Fallible<std::vector<Endpoint>> find_advertised(const std::vector<Endpoint>& bou
     out.push_back(*own);
   }
   if (out.empty())
-    return fail(ErrorCode::unavailable, "this machine has no address that other members could reach; give " +
-                                            address_option("advertise") + ", or " + node_option("bind") +
-                                            " 127.0.0.1 for a trial");
+    return fail(ErrorCode::unavailable,
+                "this machine has no address that other members could reach; check its network, or give " +
+                    address_option("advertise") + ", or " + node_option("bind") + " 127.0.0.1 for a trial");
   // The first address decides whether this is a loopback cluster, so it is of the IP version that leads to the seeds.
   if (!seeds.empty() && std::ranges::any_of(bound, is_wildcard)) {
     std::stable_partition(out.begin(), out.end(),
