@@ -19,6 +19,7 @@ jobs:
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: scripts/package
+      - run: ls build/packages/quorumor_"${GITHUB_REF_NAME#v}"+git*.deb # fails unless the tag is the version
       - run: scripts/package --static arm64
       - uses: actions/upload-artifact@v4
         with:

@@ -33,6 +33,8 @@ if posix.access("/usr/bin/systemd-sysusers", "x") then
   os.execute("systemd-sysusers quorumor.conf")
   -- This directory holds the node's identity, so the package does not own it.
   os.execute("test -e /var/lib/quorumor || install -d -o quorumor -g quorumor -m 700 /var/lib/quorumor")
+else
+  print("quorumor: systemd-sysusers is missing; create the user quorumor and its directory /var/lib/quorumor")
 end
 if posix.access("/run/systemd/system") then os.execute("systemctl daemon-reload") end
 
