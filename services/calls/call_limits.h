@@ -12,7 +12,8 @@ inline constexpr std::size_t kCallsToMemberMax = 2048;  // so that a member that
 inline constexpr std::size_t kRunningCallsMax = 16'384;
 static_assert(kOpenCallsMax < kRunningCallsMax, "handlers that wait for calls of their own must not fill the node");
 
-inline constexpr Rate kRefusedCallRate{100, 1s, 320};  // for each caller; the same as the budget of messages
+inline constexpr Rate kRefusedCallRate{100, 1s, 320};     // for each caller; the same as the budget of messages
+inline constexpr Rate kStrayMessageRate{1000, 1s, 1000};  // for each connection (stray_messages.h)
 // The deadline for progress, while a payload arrives or answers wait to be read.
 inline constexpr Duration kCallStallMax = 30s;
 inline constexpr Duration kCallSweepInterval = 500ms;  // between checks for stalls and unused entries

@@ -25,8 +25,8 @@ constexpr ServiceDeclaration Calls::kDeclaration{.name = "calls",
                                                  .interface = calls_interface};
 
 Calls::Calls(const ServiceHost& host)
-    : outgoing(host, call_memory_max(host.config)),
-      incoming(host, call_memory_max(host.config), outgoing),
+    : outgoing(host, call_memory_max(host.config), strays),
+      incoming(host, call_memory_max(host.config), outgoing, strays),
       s_(host),
       counters_(host.own_counters) {}
 
@@ -54,10 +54,12 @@ void Calls::on_channel_closed(const NodeId& member) {
   to_close_.erase(member);
   incoming.on_closed(member);
   outgoing.on_closed(member);
+  strays.on_closed(member);
 }
 
 void Calls::on_timer() {
   outgoing.expire();
+  strays.on_timer(s_.services.channels(), s_.now);
   if (sweep_at_ && s_.now >= *sweep_at_) {
     sweep_at_.reset();
     incoming.sweep(to_close_);
@@ -74,6 +76,7 @@ std::optional<Instant> Calls::next_deadline() const {
   std::optional<Instant> next = sweep_at_;
   keep_earlier(next, outgoing.next_deadline());
   keep_earlier(next, incoming.next_deadline());
+  keep_earlier(next, strays.next_deadline());
   return next;
 }
 

@@ -12,6 +12,7 @@
 //  * operations.h has what applications use, and call_limits.h the limits, settings and counters.
 //  * outgoing_calls.h is the caller's side, and incoming_calls.h the receiver's.
 //  * call_message.h has the messages, call_writer.h sends them, and call_memory.h accounts for large payloads.
+//  * stray_messages.h limits the messages that belong to no call.
 #pragma once
 
 #include "services/calls/incoming_calls.h"
@@ -36,6 +37,7 @@ class Calls final : public Service {
   void on_call_end() override;
   bool delays_leave(LeaveStep step) const noexcept override;
 
+  StrayMessages strays;
   OutgoingCalls outgoing;
   IncomingCalls incoming;
 

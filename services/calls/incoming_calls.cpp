@@ -18,11 +18,13 @@ Rate call_rate_of(const Config& config) {
 
 }  // namespace
 
-IncomingCalls::IncomingCalls(const ServiceHost& host, std::size_t memory_max, OutgoingCalls& outgoing)
+IncomingCalls::IncomingCalls(const ServiceHost& host, std::size_t memory_max, OutgoingCalls& outgoing,
+                             StrayMessages& strays)
     : s_(host),
       counters_(host.own_counters),
       gate_(host.services.get<Events>().gate),
       outgoing_(outgoing),
+      strays_(strays),
       slots_(static_cast<std::size_t>(kCallSlotsSetting.read(host.config))),
       memory_max_(memory_max),
       rate_(call_rate_of(host.config)) {}
@@ -113,7 +115,9 @@ void IncomingCalls::resume_waiting() {
 
 std::optional<Reading> IncomingCalls::on_message(const Member& from, const CallMessage& message) {
   Caller& caller = caller_of(from.id());
-  if (message.type == CallMessage::Type::request_piece) return on_piece(caller, message.data);
+  if (message.type == CallMessage::Type::request_piece) {
+    return caller.arriving ? on_piece(caller, message.data) : strays_.on_message(from.id(), s_.now);
+  }
   if (needs_pieces(message.size) && caller.arriving) return std::nullopt;
   s_.services.channels().keep_for_calls(from.id());
   Inbox& inbox = needs_pieces(message.size) ? caller.large_requests : caller.small_requests;
@@ -145,10 +149,9 @@ void IncomingCalls::on_request(const Member& from, Caller& caller, const CallMes
   deliver(caller, request, std::move(delivery));
 }
 
-// The pieces of a request that was not admitted are dropped.
+// Requires: a request of this caller is arriving.
 std::optional<Reading> IncomingCalls::on_piece(Caller& caller, Bytes piece) {
   using State = ArrivingPayload::State;
-  if (!caller.arriving) return Reading::taken;
   auto& [request, delivery, payload] = *caller.arriving;
   const State state = payload.add(piece, s_.now);
   if (state == State::malformed) return std::nullopt;

@@ -13,6 +13,7 @@
 
 #include "services/calls/call_limits.h"
 #include "services/calls/call_writer.h"
+#include "services/calls/stray_messages.h"
 
 #include <set>
 
@@ -23,7 +24,7 @@ class OutgoingCalls;
 
 class IncomingCalls {
  public:
-  IncomingCalls(const ServiceHost& host, std::size_t memory_max, OutgoingCalls& outgoing);
+  IncomingCalls(const ServiceHost& host, std::size_t memory_max, OutgoingCalls& outgoing, StrayMessages& strays);
 
   // Takes a request or a piece of one. Empty if the member has broken the protocol.
   std::optional<Reading> on_message(const Member& from, const CallMessage& message);
@@ -97,6 +98,7 @@ class IncomingCalls {
   OwnCounters<kCallCounters> counters_;
   EventGate& gate_;
   OutgoingCalls& outgoing_;
+  StrayMessages& strays_;
   std::size_t slots_, memory_max_;
   Rate rate_;
   CallAccount requests_, answers_;

@@ -28,8 +28,8 @@ CallNews news_of_call_answer(const std::string& member, CallEnding ending, Paylo
 
 }  // namespace
 
-OutgoingCalls::OutgoingCalls(const ServiceHost& host, std::size_t memory_max)
-    : s_(host), counters_(host.own_counters), memory_max_(memory_max) {}
+OutgoingCalls::OutgoingCalls(const ServiceHost& host, std::size_t memory_max, StrayMessages& strays)
+    : s_(host), counters_(host.own_counters), strays_(strays), memory_max_(memory_max) {}
 
 // --- requests ---
 
@@ -133,24 +133,25 @@ void OutgoingCalls::on_answer(const NodeId& from, CallId id, CallEnding ending, 
 std::optional<Reading> OutgoingCalls::on_message(const Member& from, const CallMessage& message) {
   if (message.type == CallMessage::Type::answer_piece) {
     const auto callee = callees_.find(from.id());
-    return callee != callees_.end() ? on_piece(from.id(), callee->second, message.data) : Reading::taken;
+    if (callee == callees_.end() || !callee->second.arriving) return strays_.on_message(from.id(), s_.now);
+    return on_piece(from.id(), callee->second, message.data);
   }
-  if (!needs_pieces(message.size)) {
-    if (is_open(from.id(), message.id)) on_answer(from.id(), message.id, message.ending, make_payload(message.data));
-    return Reading::taken;
-  }
-  if (is_open(from.id(), message.id)) {
+  if (!is_open(from.id(), message.id)) {
+    if (strays_.on_message(from.id(), s_.now) == Reading::paused) return Reading::paused;
+  } else if (!needs_pieces(message.size)) {
+    on_answer(from.id(), message.id, message.ending, make_payload(message.data));
+  } else {
     Callee& callee = callees_.at(from.id());
     if (callee.arriving) return std::nullopt;
     if (!memory_queue_.has_turn(from.id(), answers_.used + message.size <= memory_max_ / 2)) return Reading::paused;
     callee.arriving.emplace(ArrivingAnswer{message.id, message.ending, {message, answers_, s_.now}});
   }
-  memory_queue_.leave(from.id());
+  if (needs_pieces(message.size)) memory_queue_.leave(from.id());
   return Reading::taken;
 }
 
+// Requires: an answer of this callee is arriving.
 std::optional<Reading> OutgoingCalls::on_piece(const NodeId& from, Callee& callee, Bytes piece) {
-  if (!callee.arriving) return Reading::taken;
   ArrivingAnswer& answer = *callee.arriving;
   switch (answer.payload.add(piece, s_.now)) {
     case ArrivingPayload::State::incomplete: break;
@@ -193,6 +194,7 @@ void OutgoingCalls::finish(OpenMap::iterator call, CallNews news) {
 void OutgoingCalls::give_up(OpenMap::iterator call, ErrorCode code, std::string_view why) {
   const Callee& callee = callees_.at(call->second.to);
   const bool is_unsent = callee.is_unsent(call->first);
+  if (!is_unsent) strays_.expect_late_answer(call->second.to);
   finish(call, {is_unsent ? CallEnding::not_sent : CallEnding::may_have_run, nullptr, code,
                 "the call to " + callee.name + (is_unsent ? " was not sent: " : " may have run: ") + std::string(why)});
 }

@@ -9,6 +9,7 @@
 
 #include "services/calls/call_limits.h"
 #include "services/calls/call_writer.h"
+#include "services/calls/stray_messages.h"
 
 #include <set>
 
@@ -19,7 +20,7 @@ class OutgoingCalls {
   // A member that many dial at once refuses some of them. So an unsent call outlives a closed connection this long.
   static constexpr Duration kRedialFor = 1s;
 
-  OutgoingCalls(const ServiceHost& host, std::size_t memory_max);
+  OutgoingCalls(const ServiceHost& host, std::size_t memory_max, StrayMessages& strays);
 
   // Returns the id if this node calls itself: the caller of this function must then deliver the request.
   // `may_be_nested`: a handler of this node is running, and may wait for this call.
@@ -80,6 +81,7 @@ class OutgoingCalls {
 
   Needs<ReadsClock, ReadsSelf, ReadsTable, ReadsJoined, ReadsLeaving, ReadsSilent, UsesOutputs, UsesServices> s_;
   OwnCounters<kCallCounters> counters_;
+  StrayMessages& strays_;
   std::size_t memory_max_;
   CallAccount requests_, answers_;
   CallMemoryQueue memory_queue_;

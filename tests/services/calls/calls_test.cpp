@@ -241,6 +241,24 @@ TEST_CASE("a request that passes a waiting one on another channel closes the con
   CHECK(lab.outcome(lab.tickets) == "may_have_run interrupted");
 }
 
+TEST_CASE("stray pieces and answers are read at a low rate") {
+  using Type = CallMessage::Type;
+  CallLab lab(2);
+  for (const Type type : {Type::request_piece, Type::answer, Type::answer_piece}) {
+    for (std::uint32_t i = 0; i < 3 * kStrayMessageRate.burst(); ++i) lab.forge(0, 1, kRequestChannel, {.type = type});
+    CHECK(lab.outcome(lab.call(0, 1)) == "open");
+    CHECK(lab.outcome(lab.tickets, 3s) == "answered");
+  }
+}
+
+TEST_CASE("the answers to cancelled calls do not delay other answers") {
+  CallLab lab(2);
+  REQUIRE(lab.outcome(lab.call(0, 1)) == "answered");
+  for (std::uint32_t i = 0; i < 2 * kStrayMessageRate.burst(); ++i) lab.run(0, CancelCall{lab.call(0, 1)});
+  CHECK(lab.outcome(lab.call(0, 1), 500ms) == "answered");
+  CHECK(lab.delivered.size() == lab.tickets);
+}
+
 TEST_CASE("answers that a caller does not read stay within its share of memory") {
   CallLab lab(3, {{"payload_memory", 32 * kMiB}});
   lab.echoes = false;
