@@ -156,7 +156,8 @@ void Channels::resume(const NodeId& from, ChannelId channel) {
   const auto found = peers_.find(from);
   if (found == peers_.end() || !found->second.paused[channel]) return;
   found->second.paused.reset(channel);
-  check_at_ = s_.now;
+  found->second.is_resumed = true;
+  wake_at_ = s_.now;
 }
 
 // True if the share has room for one more connection. Otherwise its longest idle connection gets an early deadline,
@@ -301,15 +302,20 @@ void Channels::on_drained(Connection& connection) {
 }
 
 void Channels::on_timer() {
-  if (s_.now < check_at_) return;
-  check_at_ = s_.now + kCheckInterval;
+  if (s_.now < wake_at_) return;
+  const bool checks_all = s_.now >= check_at_;
+  if (checks_all) check_at_ = s_.now + kCheckInterval;
+  wake_at_ = check_at_;
   // Few at a time, because each takes a handshake and a second connection.
-  std::size_t turns = s_.now >= reopen_at_ ? std::max<std::size_t>(1, s_.config.streams_max / 8) : 0;
+  std::size_t turns = checks_all ? std::max<std::size_t>(1, s_.config.streams_max / 8) : 0;
   for (auto it = peers_.begin(); it != peers_.end();) {
+    if (!std::exchange(it->second.is_resumed, false) && !checks_all) {
+      ++it;
+      continue;
+    }
     const NodeId id = it->first;
     if (turns > 0 && it->second.reopening == Reopening::wanted && it->second.connection->is_open()) {
       --turns;
-      reopen_at_ = check_at_;
       begin_ending(it->second);
     }
     serve(id, it->second);

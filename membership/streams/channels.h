@@ -84,7 +84,7 @@ class Channels final : private ConnectionUser {
   void reopen_all();
 
   void on_timer();
-  std::optional<Instant> next_deadline() const { return peers_.empty() ? std::nullopt : std::optional(check_at_); }
+  std::optional<Instant> next_deadline() const { return peers_.empty() ? std::nullopt : std::optional(wake_at_); }
   std::size_t size() const noexcept { return peers_.size(); }
 
  private:
@@ -108,6 +108,7 @@ class Channels final : private ConnectionUser {
     std::bitset<256> paused{};  // by channel
     Reopening reopening = Reopening::none;
     bool has_peer_ended = false;
+    bool is_resumed = false;          // the next timer serves this peer
     Instant reopen_by{};              // from `ending` on: the connection is closed then
     std::optional<bool> has_calls{};  // by the peer's hello; empty until the first connection opens
     Instant kept_until{};             // see keep_for_calls
@@ -144,8 +145,8 @@ class Channels final : private ConnectionUser {
   PeerMap peers_;
   PerMember<Gcra> dials_{s_.table};
   PerMember<Instant> waits_until_{s_.table};  // for the connection that its refused dial frees
-  Instant check_at_;
-  Instant reopen_at_;  // of the next few connections; unlike a check, `resume` does not bring it forward
+  Instant wake_at_;                           // `check_at_`, or earlier after `resume`
+  Instant check_at_;                          // of all peers
 };
 
 }  // namespace quorumor
