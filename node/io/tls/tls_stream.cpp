@@ -1,5 +1,6 @@
 #include "node/io/tls/tls_stream.h"
 
+#include "crypto/primitives/secret.h"
 #include "node/io/asio_endpoint.h"
 #include "node/io/close_on_exec.h"
 #include "node/io/tls/tls.h"
@@ -9,12 +10,17 @@
 #include <boost/asio/write.hpp>
 
 #include <netinet/tcp.h>
+#include <algorithm>
 #include <utility>
 
 namespace quorumor {
 
 namespace asio = boost::asio;
 using asio::ip::tcp;
+
+namespace {
+constexpr std::size_t kTlsRecordOverhead = 22;  // header, content type and tag
+}  // namespace
 
 TlsStream::TlsStream(StreamOwner& owner, StreamId id, tcp::socket socket, asio::ssl::context& context,
                      const StreamTimes& times)
@@ -61,8 +67,9 @@ void TlsStream::on_handshake(const Error& error) {
   state_ = State::open;
   arm(times_.lifetime);
   read_buffer_.resize(kFirstReadSize);
+  send(std::exchange(early_, {}));
   owner_->on_event(id_, event);
-  write();  // what was sent before the stream was up
+  decrypt(0);  // the handshake may have read ahead
   read();
 }
 
@@ -80,10 +87,10 @@ std::optional<Endpoint> TlsStream::local() {
 void TlsStream::read() {
   if (state_ != State::open || reading_) return;
   reading_ = true;
-  stream_.async_read_some(asio::buffer(read_buffer_),
-                          [self = shared_from_this()](const Error& error, std::size_t size) {
-                            self->on_read(error, size);
-                          });
+  socket().async_read_some(asio::buffer(read_buffer_),
+                           [self = shared_from_this()](const Error& error, std::size_t size) {
+                             self->on_read(error, size);
+                           });
 }
 
 void TlsStream::on_read(const Error& error, std::size_t size) {
@@ -91,27 +98,46 @@ void TlsStream::on_read(const Error& error, std::size_t size) {
   if (state_ == State::shutting_down) return shut_down();
   if (state_ == State::closing) return;  // on_written goes on
   if (state_ != State::open) return;
-  if (size > 0) {
+  if (error) return finish();
+  decrypt(size);
+  if (state_ != State::open) return;
+  if (size == read_buffer_.size()) read_buffer_.resize(std::min(4 * size, lasting_ ? kLastingReadSize : kReadSize));
+  read();
+}
+
+// Gives TLS the first `size` bytes of the read buffer, and reports each complete record.
+void TlsStream::decrypt(std::size_t size) {
+  stream_.next_layer().unread = asio::buffer(read_buffer_, size);
+  ByteArray<kReadSize> plain;
+  while (state_ == State::open) {
+    Error error;
     StreamEvent event;
     event.kind = StreamEvent::Kind::data;
-    event.data = Bytes(read_buffer_).first(size);
+    event.data = Bytes(plain).first(stream_.read_some(asio::buffer(plain), error));
+    if (error == asio::error::would_block) return;
+    if (error) {
+      write();  // TLS's alert
+      return finish();
+    }
     owner_->on_event(id_, event);
+    wipe(MutableBytes(plain).first(event.data.size()));  // it may hold epoch keys
   }
-  if (state_ != State::open) return;  // the core closed it over that
-  if (error) return finish();
-  if (size == read_buffer_.size()) read_buffer_.resize(kReadSize);
-  read();
 }
 
 void TlsStream::send(Bytes bytes) {
   if (state_ != State::opening && state_ != State::open) return;
-  if (bytes.size() > kQueueMax - queued_.size()) {
-    // Not from here: the core is in the middle of a call.
-    asio::post(stream_.get_executor(), [self = shared_from_this()] { self->finish(); });
-    return;
+  Error error;
+  if (early_.size() + unsent().size() + bytes.size() > kQueueMax) {
+    error = asio::error::no_buffer_space;
+  } else if (state_ == State::opening) {
+    early_.insert(early_.end(), bytes.begin(), bytes.end());
+  } else {
+    if (unsent().empty()) unsent().reserve(bytes.size() + (bytes.size() / kReadSize + 1) * kTlsRecordOverhead);
+    asio::write(stream_, asio::buffer(bytes.data(), bytes.size()), error);
   }
-  queued_.insert(queued_.end(), bytes.begin(), bytes.end());
-  write();
+  if (!error) return write();
+  // Not from here: the core is in the middle of a call.
+  asio::post(stream_.get_executor(), [self = shared_from_this()] { self->finish(); });
 }
 
 void TlsStream::make_lasting(bool is_idle) {
@@ -130,9 +156,9 @@ void TlsStream::make_lasting(bool is_idle) {
 }
 
 void TlsStream::write() {
-  if ((state_ != State::open && state_ != State::closing) || !writing_.empty() || queued_.empty()) return;
-  writing_.swap(queued_);
-  asio::async_write(stream_, asio::buffer(writing_),
+  if ((state_ != State::open && state_ != State::closing) || !writing_.empty() || unsent().empty()) return;
+  writing_.swap(unsent());
+  asio::async_write(socket(), asio::buffer(writing_),
                     [self = shared_from_this()](const Error& error, std::size_t) { self->on_written(error); });
 }
 
@@ -141,17 +167,18 @@ void TlsStream::on_written(const Error& error) {
   if (state_ != State::open && state_ != State::closing) return;
   if (error) {
     // The peer may have said why before it closed: the read that is pending hears that first, then the end.
-    queued_.clear();
+    unsent().clear();
     if (state_ == State::open && reading_) return;
     return finish();
   }
-  if (!queued_.empty()) return write();
+  if (!unsent().empty()) return write();
   if (state_ == State::closing) return shut_down();
-  writing_ = {};
-  queued_ = {};  // an idle stream holds no memory for what it once sent
   StreamEvent event;
   event.kind = StreamEvent::Kind::drained;
   owner_->on_event(id_, event);
+  if (!writing_.empty()) return;
+  writing_ = ByteVector();  // an idle stream holds no memory for what it once sent
+  unsent().shrink_to_fit();
 }
 
 void TlsStream::close(Farewell farewell) {

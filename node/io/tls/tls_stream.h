@@ -2,7 +2,7 @@
 //
 //  * Opening: one deadline covers TCP connect and TLS handshake. If the peer has no ALPN or exporter, the stream is
 //    closed.
-//  * Open: reads of at most 16 KiB; one write at a time; `drained` when TLS has taken everything that was sent. A
+//  * Open: events of at most 16 KiB; one write at a time; `drained` when TCP has taken everything that was sent. A
 //    maximum lifetime ends a stream whose peer stalls, independently of the core, unless the core makes it lasting.
 //  * The core closes: data sent before still goes out (the last byte of a refusal is its reason), then close_notify,
 //    then TCP's half close. What the peer still sends is read and discarded: closing with unread data would reset the
@@ -14,6 +14,7 @@
 #pragma once
 
 #include "membership/parts/output.h"
+#include "node/io/tls/record_socket.h"
 
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/ssl/context.hpp>
@@ -53,7 +54,8 @@ class StreamOwner {
 class TlsStream : public std::enable_shared_from_this<TlsStream> {
  public:
   static constexpr std::size_t kReadSize = 16 * 1024;
-  static constexpr std::size_t kFirstReadSize = 1024;  // enough for an idle link, which reads only a hello
+  static constexpr std::size_t kLastingReadSize = 128 * 1024;  // from TCP at once, if the stream is that busy
+  static constexpr std::size_t kFirstReadSize = 1024;          // enough for an idle link, which reads only a hello
   // Between two `drained` events the core sends a few messages. A queue above this limit is a defect, and the stream is
   // closed.
   static constexpr std::size_t kQueueMax = 4 << 20;
@@ -83,6 +85,7 @@ class TlsStream : public std::enable_shared_from_this<TlsStream> {
   void fail_opening(bool is_tls, std::string message, int alert = 0);
   void read();
   void on_read(const Error& error, std::size_t size);
+  void decrypt(std::size_t size);
   void write();
   void on_written(const Error& error);
   void shut_down();
@@ -91,10 +94,11 @@ class TlsStream : public std::enable_shared_from_this<TlsStream> {
   void on_deadline();
   void release();
   boost::asio::ip::tcp::socket& socket() { return stream_.next_layer(); }
+  ByteVector& unsent() { return stream_.next_layer().unsent; }
 
   StreamOwner* owner_;
   StreamId id_;
-  boost::asio::ssl::stream<boost::asio::ip::tcp::socket> stream_;
+  boost::asio::ssl::stream<RecordSocket> stream_;
   boost::asio::steady_timer deadline_;
   StreamTimes times_;
   State state_ = State::opening;
@@ -104,7 +108,7 @@ class TlsStream : public std::enable_shared_from_this<TlsStream> {
   Farewell farewell_ = Farewell::full;
   Endpoint peer_;
   ByteVector read_buffer_;
-  ByteVector queued_;
+  ByteVector early_;  // sent before the stream was open, and not encrypted yet
   ByteVector writing_;
 };
 

@@ -95,6 +95,28 @@ TEST_CASE("a slow reader still gets all that was sent before close") {
   CHECK(heard.size() == answer.size());
 }
 
+TEST_CASE("records that come in one read are all delivered, up to a damaged one") {
+  asio::io_context loop{1};
+  Side b{loop};
+  auto contexts = make_tls_contexts();
+  REQUIRE(contexts.has_value());
+  asio::ssl::stream<RecordSocket> client{tcp::socket{loop}, contexts.value().client};
+  tcp::socket& socket = client.next_layer();
+  socket.connect({asio::ip::address_v4::loopback(), b.listen().port});
+  bool is_open = false;
+  client.async_handshake(asio::ssl::stream_base::client, [&](const auto& error) { is_open = !error; });
+  REQUIRE(run_until(loop, [&] { return is_open; }));
+  ByteVector& records = client.next_layer().unsent;
+  for (const std::string_view word : {"one", "two", "damaged", "four"}) {
+    REQUIRE(SSL_key_update(client.native_handle(), SSL_KEY_UPDATE_REQUESTED) == 1);  // a record without data
+    asio::write(client, asio::buffer(word));
+    if (word == "damaged") records.back() ^= std::byte{1};
+  }
+  asio::write(socket, asio::buffer(records));
+  REQUIRE(run_until(loop, [&] { return b.seen[kFirstInbound].closed == 1; }));
+  CHECK(b.seen[kFirstInbound].data == "onetwo");
+}
+
 TEST_CASE("a peer that never reads cannot hold a closing stream") {
   asio::io_context loop{1};
   StreamsOptions options = Side::default_options();
