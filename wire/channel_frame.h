@@ -14,10 +14,17 @@ namespace quorumor {
 
 using ChannelId = std::uint8_t;
 
-// The protocol fixes both limits. The largest message holds a 16 KiB chunk with its proof.
+// The protocol fixes these limits. The largest message holds a 16 KiB chunk with its proof.
 inline constexpr std::size_t kChannelMessageMax = 32 * 1024;
 // The bytes of message frames that may be unacknowledged on one channel: 5 MB/s at a round trip of 50 ms.
 inline constexpr std::size_t kChannelWindow = 256 * 1024;
+// The same for the large requests and answers of calls. Unlike an event's payload, they come from only one member.
+inline constexpr std::size_t kWideChannelWindow = 1024 * 1024;
+inline constexpr ChannelId kLargeRequestChannel = 83, kLargeAnswerChannel = 85;
+
+constexpr std::size_t channel_window(ChannelId id) noexcept {
+  return id == kLargeRequestChannel || id == kLargeAnswerChannel ? kWideChannelWindow : kChannelWindow;
+}
 
 inline constexpr std::size_t kChannelLengthSize = 4;
 inline constexpr std::size_t kChannelHeaderSize = 8;

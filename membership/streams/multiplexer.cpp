@@ -9,6 +9,8 @@ void Multiplexer::Frames::push(ChannelId id, Bytes message) {
   // Popped frames are removed only when that is free or may save an allocation, so `pop` moves no bytes.
   if (size() == 0 || bytes_.size() + channel_frame_size(message.size()) > bytes_.capacity()) {
     bytes_.erase(bytes_.begin(), bytes_.begin() + static_cast<std::ptrdiff_t>(std::exchange(head_, 0)));
+    // Without spare room, a queue that stays almost full would move all its bytes for each message.
+    if (size() + size() / 4 > bytes_.capacity()) bytes_.reserve(2 * size());
   }
   append_channel_frame({ChannelFrame::Type::message, id, message}, bytes_);
 }
@@ -36,7 +38,8 @@ bool Multiplexer::take_room(ChannelId id) {
 Multiplexer::Lane* Multiplexer::next_lane() noexcept {
   Lane* next = nullptr;
   for (auto& [id, lane] : lanes_) {
-    const bool can_send = lane.outbox.size() > 0 && lane.outbox.front().size() <= lane.credit;
+    const bool can_send =
+        lane.outbox.size() > 0 && lane.outbox.front().size() <= channel_window(id) - lane.unacknowledged;
     if (can_send && (next == nullptr || lane.virtual_finish < next->virtual_finish)) next = &lane;
   }
   return next;
@@ -52,7 +55,7 @@ void Multiplexer::fill(ByteVector& out) {
     const Bytes frame = lane->outbox.front();
     out.insert(out.end(), frame.begin(), frame.end());
     lane->outbox.pop();
-    lane->credit -= frame.size();
+    lane->unacknowledged += frame.size();
     virtual_now_ = std::max(virtual_now_, lane->virtual_finish);
     lane->virtual_finish = virtual_now_ + frame.size();
   }
@@ -61,11 +64,12 @@ void Multiplexer::fill(ByteVector& out) {
 bool Multiplexer::receive(const ChannelFrame& frame) {
   Lane& lane = lanes_[frame.channel];
   if (frame.type == ChannelFrame::Type::credit) {
-    if (frame.credit > kChannelWindow - lane.credit) return false;
-    lane.credit += frame.credit;
+    if (frame.credit > lane.unacknowledged) return false;
+    lane.unacknowledged -= frame.credit;
     return true;
   }
-  if (lane.credit_owed + lane.inbox.size() + channel_frame_size(frame.message.size()) > kChannelWindow) return false;
+  const std::size_t used = lane.credit_owed + lane.inbox.size();
+  if (used + channel_frame_size(frame.message.size()) > channel_window(frame.channel)) return false;
   lane.inbox.push(frame.channel, frame.message);
   return true;
 }

@@ -1,12 +1,12 @@
 // Shares one connection between channels (docs/protocol/channels.md). Each channel carries messages in order.
 //
-//  * Flow control: a sender has at most kChannelWindow bytes unacknowledged on a channel. The receiver returns credit
+//  * Flow control: a sender has at most channel_window bytes unacknowledged on a channel. The receiver returns credit
 //    for the messages that its service has taken. So a stalled reader blocks only its own channel, and the connection
 //    itself is always read.
 //  * Fairness: the channel that has sent the fewest bytes goes next (start-time fair queueing). A channel saves up no
 //    share while it is idle. So busy channels get equal bytes, and a quiet channel goes ahead of them.
 //
-// Bound: a channel holds kQueueMax bytes to send and kChannelWindow received bytes, and allocates at most twice that.
+// Bound: a channel holds kQueueMax bytes to send and channel_window received bytes, and allocates at most twice that.
 // The caller bounds the number of channels. Buffers are reused. Pure; not thread-safe.
 #pragma once
 
@@ -55,9 +55,9 @@ class Multiplexer {
   // The state of one channel. Virtual time is counted in sent bytes.
   struct Lane {
     Frames outbox, inbox;
-    std::size_t credit = kChannelWindow;  // the bytes that this side may send
-    std::size_t credit_owed = 0;          // the bytes that were popped and not yet returned as credit
-    std::uint64_t virtual_finish = 0;     // virtual time: when the last sent message ends
+    std::size_t unacknowledged = 0;    // the sent bytes for which no credit has come back
+    std::size_t credit_owed = 0;       // the bytes that were popped and not yet returned as credit
+    std::uint64_t virtual_finish = 0;  // virtual time: when the last sent message ends
     bool was_full = false;
   };
   Lane* next_lane() noexcept;

@@ -15,9 +15,8 @@
 
 namespace quorumor {
 
-// Channels are read in this order, so a stream of small requests cannot take every free slot from a large one.
-inline constexpr ChannelId kLargeRequestChannel = 83, kRequestChannel = 84, kLargeAnswerChannel = 85,
-                           kAnswerChannel = 86;
+// Channels are read in ascending order, so small requests cannot take every free slot from a large one.
+inline constexpr ChannelId kRequestChannel = kLargeRequestChannel + 1, kAnswerChannel = kLargeAnswerChannel + 1;
 
 inline constexpr std::size_t kCallPieceMax = 16 * 1024;
 inline constexpr std::chrono::milliseconds kCallTimeoutMax = 1h;

@@ -112,6 +112,15 @@ TEST_CASE("a peer may use its whole window and no more, also with empty messages
   }
 }
 
+TEST_CASE("only the channels of large calls have the wide window") {
+  for (ChannelId id = 82; id <= 86; ++id) {
+    Multiplexer receiver;
+    std::size_t taken = 0;
+    while (taken < 100 && receiver.receive({ChannelFrame::Type::message, id, kLargest})) ++taken;
+    CHECK(taken == (id == 83 || id == 85 ? 31 : 7));
+  }
+}
+
 TEST_CASE("a peer may return only the credit that was used") {
   Pipe pipe;
   const auto credit = [&](std::size_t bytes) {
