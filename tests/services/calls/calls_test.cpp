@@ -3,6 +3,7 @@
 #include "services/access/access.h"
 #include "services/payloads/payload_lab.h"
 #include "sim/cast/guards.h"
+#include "sim/world/formed.h"
 
 using namespace quorumor;
 using namespace quorumor::test;
@@ -299,6 +300,39 @@ TEST_CASE("a node has calls open with more members than streams_max") {
   }
   CHECK(lab.delivered_after(2s) == lab.tickets);
   CHECK(lab.results.empty());
+  CHECK(lab.syncs(0, 1));
+}
+
+TEST_CASE("a node keeps calling 200 members, and they keep calling another, without new connections") {
+  constexpr std::size_t kNodes = 202;
+  CallLab lab(0);
+  sim::start_formed(lab.world, kNodes);
+  const auto call_all = [&] {
+    for (Site::Index i = 2; i < kNodes; ++i) lab.call(0, i);
+    for (Site::Index i = 2; i < kNodes; ++i) {
+      lab.call(i, 1);
+      lab.world.run_for(10ms);  // a node limits the handshakes that it accepts
+    }
+    return lab.answers_all(10s);
+  };
+  const auto connections = [&] {
+    std::vector<StreamId> ids;
+    for (Site::Index i = 2; i < kNodes; ++i) {
+      for (const Site::Index hub : {0U, 1U}) {
+        const Connection* const connection = lab.state(hub).services.channels().connection_to(lab.world.id(i));
+        REQUIRE(connection != nullptr);
+        ids.push_back(connection->id);
+      }
+    }
+    return ids;
+  };
+  REQUIRE(call_all());
+  const std::vector<StreamId> first = connections();
+  for (int round = 0; round < 3; ++round) {
+    CHECK(lab.stays_calm(2 * Channels::kIdleCrowded));
+    CHECK(call_all());
+  }
+  CHECK(connections() == first);
   CHECK(lab.syncs(0, 1));
 }
 
