@@ -28,6 +28,7 @@ MIB = 1 << 20
 CIPHER = "TLS_AES_256_GCM_SHA384"  # quorumor's first choice
 OPENSSL_CONFIG = f"openssl_conf=init\n[init]\nssl_conf=ssl\n[ssl]\nsystem_default=tls\n[tls]\nCiphersuites={CIPHER}\n"
 RAISED_LIMITS = ["call_rate=10000000", "call_slots=4096"]
+DEFAULT_CALL_RATE = 20_000
 PATIENCE = 60  # seconds
 SYSTEMS = GRPC, DEFAULT, RAISED, MEMBERLIST = "gRPC", "quorumor", "raised limits", "memberlist"
 
@@ -141,11 +142,10 @@ class Program:
             raise OSError(f"{self.name} has ended or does not answer")
         return line
 
-    def run(self, row: Row, seconds: float) -> Run:
-        warm_up = 0.2 if row.route == LOOPBACK else 0.5  # TCP starts slowly after a pause
+    def run(self, row: Row, warm_up: float, seconds: float) -> Run:
         print(row.request_bytes, row.open_calls, row.transfer_bytes, round(warm_up * 1000), round(seconds * 1000),
               file=self.process.stdin, flush=True)
-        return Run(*map(float, self.read_line(seconds).split()))
+        return Run(*map(float, self.read_line(warm_up + seconds).split()))
 
 
 class Pairs:
@@ -198,8 +198,20 @@ class Pairs:
         return started
 
 
+def sustained_run(system: str, client: Program, row: Row, seconds: float) -> Run:
+    """A run above call_rate has used that limit's burst. It is repeated with a warm-up that uses the burst up."""
+    warm_up = 0.2 if row.route == LOOPBACK else 1  # TCP starts slowly after a pause
+    while warm_up < PATIENCE:
+        run = client.run(row, warm_up, seconds)
+        if system != DEFAULT or run.calls_a_second <= 1.02 * DEFAULT_CALL_RATE:
+            return run
+        warm_up *= 2
+    raise OSError(f"quorumor keeps taking more than {DEFAULT_CALL_RATE} calls a second; update DEFAULT_CALL_RATE")
+
+
 def measure(clients: dict[str, Program], row: Row, count: int, seconds: float) -> None:
-    rounds = [{system: client.run(row, seconds) for system, client in clients.items()} for _ in range(count)]
+    rounds = [{system: sustained_run(system, client, row, seconds) for system, client in clients.items()}
+              for _ in range(count)]
     for figure in row.figures:
         medians = {system: statistics.median(figure.of(runs[system]) for runs in rounds) for system in SYSTEMS}
         print_cells(figure.title, *(f"{median:.{int(median < 100)}f}" for median in medians.values()),
@@ -239,6 +251,4 @@ def compare(options: argparse.Namespace) -> None:
             clients = Pairs(stack, quorumor, route).start_all()
             for row in rows:
                 measure(clients, row, options.runs, options.seconds)
-    if ROWS["many"] in chosen:
-        print("\nA figure above call_rate includes its burst. `--row many --seconds 20` shows the sustained rate.")
     print(f"\nin {time.monotonic() - begun:.0f} s")
