@@ -29,6 +29,8 @@ class Quotas {
   // True while any peer may have any record verified.
   virtual bool has_spare_checks(Instant now) const = 0;
   // True if the budget covers all signature checks of one more record from `peer`.
+  // An urgent record is an order of the authority, or a claim of a member that is accused or not live. It may use the
+  // last quarter of the budget that all peers share, and the peer's own budget cannot refuse it.
   virtual bool may_verify(Instant now, const Member& peer, bool is_urgent) = 0;
   virtual void note_verified(Instant now, const Member& peer, std::uint32_t checks) = 0;
   // The present figures of the cluster by which budgets are scaled (budgets.h).

@@ -19,8 +19,9 @@
 // have passed without two such stalls.
 //
 // Outside triage (triage.h), an attacker that uses up this node's CPU can delay its detection of a crash by at most 120
-// periods: a probe waits 28 periods at most, and no verdict needs more than four in a row. A stall of kPatienceMax
-// periods or more always counts as a pause of the process, after which detection starts again.
+// periods. A probe waits the patience once for the member and once for its relays: 24 periods at most, or 28 with its
+// usual timeouts. No verdict needs more than four probes in a row, and the bound rounds their 112 periods up. A stall
+// of kPatienceMax periods or more always counts as a pause of the process, after which detection starts again.
 #pragma once
 
 #include "membership/parts/service.h"

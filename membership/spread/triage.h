@@ -11,6 +11,8 @@
 //     ping of a probe, and a dial is not repeated. These probes have a budget, which grows while the lag is short.
 //  3. Batch or postpone the rest: accusations, requests for them, syncs and early failures.
 //
+// A *verification* is an observer's probe before it accuses. A *check* is a probe by which any node decides whether to
+// mark a member as failed.
 // An accusation still needs this node's own probe, and a death the same quorum and the same last probe. An attacker
 // that overloads this node and silences enough members can delay verdicts, as far as the smallest budget allows.
 //

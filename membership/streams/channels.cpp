@@ -12,6 +12,8 @@ bool may_have_channels(const Member& member) noexcept {
          member.state != MemberState::evicted;
 }
 
+// `continues`: the connection is a reopened one, and keeps its queues. `for_calls`: it was dialled to make a call. The
+// fields `channels` and `calls` state what this node supports.
 Hello hello_for_channels(bool continues, bool for_calls = false) {
   Hello wishes;
   wishes.channels = true;
@@ -196,6 +198,7 @@ bool Channels::admits(const Credential& peer, const Hello& hello) {
       (!peers_.contains(peer.id) && !share_for_client(*member, hello, true)))
     return false;
   const Connection* const replaced = connection_to(peer.id);
+  // If the peer has its most inbound connections, this closes the oldest that is not lasting.
   if (replaced == nullptr || !replaced->is_inbound()) connections_.make_room_for(peer.id);
   return true;
 }
@@ -203,6 +206,8 @@ bool Channels::admits(const Credential& peer, const Hello& hello) {
 void Channels::on_connected(Connection& connection) {
   const auto found = find_by_connection(connection);
   const bool continues = found != peers_.end() && found->second.reopening == Reopening::redialled;
+  // The driver does not limit the lifetime of a *lasting* connection. It reads this flag with each batch of bytes that
+  // is sent, and the hello may be the only batch.
   connection.is_lasting = continues;  // the driver learns that from a batch, and the hello may be the only one
   connections_.append_hello(connection, hello_for_channels(continues, connection.carries_calls));
   connections_.send(connection);
@@ -329,6 +334,7 @@ const Member* Channels::entitled_peer(const NodeId& id, const PeerChannels& chan
   if (s_.silent || member == nullptr || !may_have_channels(*member)) return nullptr;
   const Connection& connection = *channels.connection;
   if (!connection.is_open()) return member;
+  // `has_features`: the peer supports all features that the cluster has switched on.
   const bool is_valid = !credential_refusal(s_, connection.peer) && connections_.has_features(connection);
   return is_valid && member->core->core.at.generation == channels.generation ? member : nullptr;
 }
@@ -356,6 +362,7 @@ void Channels::serve(const NodeId& id, PeerChannels& channels) {
     redial(*peer, channels);
 }
 
+// Sends the next batch, unless the driver is still writing the previous one (`is_draining`). on_drained follows then.
 void Channels::flush(PeerChannels& channels) {
   Connection& connection = *channels.connection;
   if (!connection.is_open() || !connection.is_lasting || connection.is_draining ||

@@ -213,6 +213,8 @@ SignedUnder Rights::infer(const NodeId& id, const Delivery& event) const {
 void Rights::infer_signatures(Delivery& event) const {
   if (signatures_of(event) != nullptr || event.senders.empty()) return;
   Signatures out{{infer(event.id, event)}};
+  // `signers` names the members that formed the event's quorum, so that many signatures must stay valid. `senders` has
+  // the Principal of the member `event.id`, and then those of some other signers.
   if (event.needs_quorum) out.needed = std::clamp<std::size_t>(event.signers.size(), 1, event.senders.size());
   const bool is_direct = event.origin_pool.empty();
   const bool has_evictions = s_.verdicts.revocations() + s_.verdicts.convictions() > 0;

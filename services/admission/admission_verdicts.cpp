@@ -76,7 +76,8 @@ std::optional<Result<RumorKey, VerdictError>> AdmissionVerdicts::key_of_order(By
 }
 
 // Tells the verdicts which admission an invited member uses, and marks its credential while a repeat of its id is
-// unsettled. Held credentials are immutable, so the mark needs a copy.
+// *open*: no closure covers its number yet. A closure *settles* the repeat, because the authority says in it which key
+// is genuine. Held credentials are immutable, so the mark needs a copy.
 void AdmissionVerdicts::bind(Member& member) {
   if (!member.credential->credential.is_invited) return;
   const Credential credential = member.credential->whole();

@@ -26,12 +26,14 @@ class CallWriter {
   void add(std::uint64_t key, Item item, Instant now);
   // Writes until the channel is full. Requires: the member's connection is ready for calls.
   void write(Channels& channels, const Member& to, Instant now);
-  // False if the item is completely written. Otherwise the member never gets all of it.
+  // Withdraws an item, so that the member never gets all of it. False if it is too late: the item is completely
+  // written.
   bool remove(std::uint64_t key);
   // Removes the items whose deadline is not after `time`, and returns their ids.
   std::vector<CallId> remove_due(Instant time);
   // The connection has closed, so a partly written item starts again.
   void rewind() noexcept;
+  // The next request then states no time since the previous one (CallMessage::gap_us).
   void forget_last_request() noexcept { last_request_at_.reset(); }
 
   bool holds(std::uint64_t key) const { return items_.contains(key); }

@@ -16,6 +16,7 @@ std::size_t call_memory_max(const Config& config) {
 
 }  // namespace
 
+// The service owns four consecutive stream channels: large requests, small requests, large answers and small answers.
 constexpr ServiceDeclaration Calls::kDeclaration{.name = "calls",
                                                  .make = make_service<Calls>,
                                                  .stream_channel = kLargeRequestChannel,
@@ -80,6 +81,7 @@ std::optional<Instant> Calls::next_deadline() const {
   return next;
 }
 
+// Runs at the end of each call into the core, which is unrelated to a call to a member.
 // A silent node runs no timers. Members close their channels to a node once its claim says that it leaves.
 void Calls::on_call_end() {
   if (outgoing.open() > 0 && (s_.silent || s_.self->core->core.leaving)) outgoing.end_all();

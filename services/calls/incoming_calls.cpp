@@ -188,12 +188,15 @@ Delivery IncomingCalls::delivery_from(const Member& from, std::string_view name)
   out.name = reported_name(from);
   out.generation = from.core->core.at.generation;
   out.topic = name;
+  // Records the caller's rights and credential, which `admit` judges.
   set_sender(out, gate_.access.rights.signatory_of(from));
   return out;
 }
 
 // False if the call must not run. The caller is told then.
 bool IncomingCalls::admit(Caller& caller, const Request& request, Delivery& delivery) {
+  // `judge_senders` fails if the caller's credential is void. `rules` is the application's policy on event names, which
+  // can refuse a name or demand a quorum for it. `access` applies the operator's access rules.
   if (is_own_name(delivery.topic) || !gate_.access.judge_senders(delivery) || !gate_.rules.admits(delivery) ||
       !gate_.access.admits(delivery)) {
     ++counters_["calls_refused"];
@@ -297,6 +300,7 @@ void IncomingCalls::sweep(std::set<NodeId>& stalled) {
     update_reserve(id, caller);
     if (caller.is_busy()) s_.services.channels().keep_for_calls(id);
   }
+  // A caller is forgotten only once its token buckets are full again, so it gains no extra burst.
   std::erase_if(callers_, [this](const auto& entry) {
     const Caller& caller = entry.second;
     return !caller.is_busy() && caller.calls.allows(s_.now, rate_, rate_.burst()) &&

@@ -14,6 +14,7 @@ Fallible<void> check_call_name(std::string_view name) {
 }
 
 NoticeType call_notice() {
+  // A handler's `on` may be `call` for all calls, or `call:NAME` for those of one name.
   const auto has_name = [](const Report& call, std::string_view name) { return name.empty() || name == call.topic(); };
   return {.kind = kCallNotice,
           .name = "call",
@@ -40,6 +41,7 @@ void write_call_line(const OperationNews& news, LineQueue& lines) {
       answer.code = to_string(result->code);
       answer.reason = result->reason;
     }
+    // The queue fills the empty field "payload" while it sends the line: as text if printable, otherwise as base64.
     lines.add(api::json_text(answer), "payload", payload, answer.payload_encoding);
   }
   lines.end();
@@ -85,6 +87,7 @@ Fallible<void> CallMember::begin(const Services& services, Ticket ticket) const 
 
 // A LineQueue encodes a large answer in pieces, so the protocol's thread is not blocked.
 Fallible<RouteAnswer> CallMember::serve(const RouteContext& context) const {
+  // The limit leaves room for the largest answer with the rest of its line.
   const auto lines = std::make_shared<LineQueue>(2 * limits::kLargePayload);
   BOOST_OUTCOME_TRYV(context.stream(*this, lines, write_call_line));
   return RouteAnswer{.lines = lines};

@@ -10,6 +10,7 @@
 namespace quorumor {
 namespace {
 
+// An unreachable member is not gone: it has not refuted a suspicion in time, but no quorum has declared it dead.
 bool is_gone_or_unknown(const Member* member) noexcept {
   return member == nullptr || !(member->is_live() || member->state == MemberState::unreachable);
 }

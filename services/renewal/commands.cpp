@@ -17,6 +17,7 @@ EarliestExpiry ReadEarliestExpiry::read(const Services& services) {
   return {std::string(first.credential->credential.name), courier.expiry_of(first)};
 }
 
+// `ending` means that this node is silenced until it restarts. Every other error is a fault of the given credential.
 Failure to_failure(RenewError error) {
   return fail(error == RenewError::ending ? ErrorCode::closed : ErrorCode::failed, to_string(error));
 }
