@@ -89,12 +89,23 @@ class Cluster(WithPlace):
     def test_syncs_are_listed_and_begun_by_command(self):
         p = self.place
         p.cluster(3)
-        done = json.loads(p.run("sync", "n2", "--dir", p.path("n3"), "--json"))
+
+        def sync(*words):
+            """The agent refuses while one of its own syncs with that member is under way."""
+            tries = []
+
+            def is_begun():
+                tries.append(p.call("sync", *words, "--dir", p.path("n3")))
+                return "under way" not in tries[-1].stderr
+            wait(is_begun, 20)
+            self.assertEqual(tries[-1].returncode, 0, tries[-1].stderr)
+            return tries[-1].stdout
+        done = json.loads(sync("n2", "--json"))
         self.assertEqual((done["member"], done["cause"], done["result"]), ("n2", "command", "ok"))
         self.assertGreater(done["bytes_in"], 0)
-        self.assertRegex(p.run("sync", "n1", "--dir", p.path("n3")), r"^Synced with n1 in \d+ ms: 0 learned, 0 told, ")
+        self.assertRegex(sync("n1"), r"^Synced with n1 in \d+ ms: 0 learned, 0 told, ")
         syncs = json.loads(p.run("sync", "--dir", p.path("n3"), "--json"))["syncs"]
-        self.assertEqual([s["member"] for s in syncs[:2]], ["n1", "n2"])
+        self.assertEqual([s["member"] for s in syncs if s["cause"] == "command"], ["n1", "n2"])
         self.assertIn("seed", [s["cause"] for s in syncs])  # its join
         self.assertRegex(p.run("sync", "--dir", p.path("n2")), r"(?m)^\S+ +n3 +peer +\d+ ")
         for name, said in (("n3", "not sync with itself"), ("n4", "knows no member 'n4'")):
