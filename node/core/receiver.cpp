@@ -69,7 +69,9 @@ bool Receiver::on_path_frame(const FrameIntake::Opened& frame, const Endpoint& f
   if (depth == kDepthMax) return drop(DropReason::unexpected), true;
   ByteArray<limits::kDatagram> copy;  // opening it overwrites plain_
   std::ranges::copy(inner->datagram, copy.begin());
-  const Sender::Metering metering(sender_, inner->from, inner->datagram.size());
+  // A reassembled datagram earns its source no further bytes, because its other parts may have come from elsewhere.
+  std::optional<Sender::Metering> metering;
+  if (inner->from != from) metering.emplace(sender_, inner->from, inner->datagram.size());
   receive(inner->from, Bytes(copy).first(inner->datagram.size()), depth + 1);
   return true;
 }
