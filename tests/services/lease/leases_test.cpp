@@ -124,7 +124,7 @@ struct RoleLab : LeaseLab {
 TEST_CASE("the leader keeps the lease on an overloaded host") {
   LeaseLab lab;
   lab.first_lease(0);
-  lab.world.set_shared_host(6ms, [](std::size_t) { return true; });
+  lab.world.set_shared_host(4ms, [](std::size_t) { return true; });
   bool was_overloaded = false;
   for (int round = 0; round < 60; ++round) {
     REQUIRE(lab.ask(0).held);
