@@ -77,6 +77,8 @@ endfunction()
 function(quorumor_test_program name)
   quorumor_program(${name}_tests COLD SOURCES ${pending_files} ${ARGN})
   target_link_libraries(${name}_tests PRIVATE quorumor_test_main)
+  # Optimising the tests' own code takes longer than running it.
+  target_compile_options(${name}_tests PRIVATE "SHELL:-O0 -U_FORTIFY_SOURCE")
   add_dependencies(unit_tests ${name}_tests)
   foreach(test IN LISTS pending_tests)
     set_target_properties(test_${test} PROPERTIES PROGRAM ${CMAKE_CURRENT_BINARY_DIR}/${name}_tests)
