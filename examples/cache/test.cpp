@@ -34,7 +34,7 @@ class Client {
         if (run_on(cluster_, member, store.put(key, value))) allowed.clear();
         allowed.insert(value);
       } else if (const auto value = run_on(cluster_, member, store.get(key))) {
-        if (!allowed.contains(*value)) throw std::runtime_error(member + " has read a stale value of " + key);
+        if (!allowed.contains(*value)) throw std::runtime_error((member + " has read a stale value of ").append(key));
         ++values_read;
       }
     }
@@ -54,7 +54,8 @@ class Client {
         const bool is_owner = std::ranges::any_of(owners, &quorumor::ViewMemberInfo::self);
         const auto& entries = cluster_.program<Cache>(name).entries();
         if (is_owner != entries.contains(key) || (is_owner && !allowed.contains(entries.at(key).value))) {
-          throw std::runtime_error(name + (is_owner ? " owns but lacks the value of " : " has not dropped ") + key);
+          throw std::runtime_error(
+              (name + (is_owner ? " owns but lacks the value of " : " has not dropped ")).append(key));
         }
       }
       ++keys_checked;

@@ -20,7 +20,7 @@ class Task : public std::enable_shared_from_this<Task> {
   // The next two call `then` only if the task is still open.
   // `then` gets each result of the operation, or the failure to begin it.
   template <class Then>
-  void submit(AnyOperation operation, Then then) {
+  void submit(AnyOperation operation, Then then) {  // NOLINT(performance-unnecessary-value-param): it is moved
     const auto begun =
         driver().begin(std::move(operation), [self = shared_from_this(), then](const OperationNews& news) {
           if (self->is_open_) then(news);
