@@ -13,8 +13,11 @@ void std::condition_variable::wait(std::unique_lock<std::mutex>& lock) {
   ::pthread_cond_wait(native_handle(), lock.mutex()->native_handle());
 }
 
-void std::__glibcxx_assert_fail(const char* file, int line, const char* function, const char* condition) noexcept {
+namespace std {
+// NOLINTNEXTLINE(bugprone-reserved-identifier,readability-identifier-naming): the name is libstdc++'s
+void __glibcxx_assert_fail(const char* file, int line, const char* function, const char* condition) noexcept {
   if (file != nullptr) std::fprintf(stderr, "%s:%d: %s: Assertion '%s' failed.\n", file, line, function, condition);
   std::abort();
 }
+}  // namespace std
 // NOLINTEND(readability-inconsistent-declaration-parameter-name)
