@@ -66,6 +66,7 @@ SimulatedCluster::SimulatedCluster(std::uint64_t seed, Duration time_limit, Jour
 }
 
 // All nodes stop before the first program is destroyed, so that no destructor can make the cluster run.
+// NOLINTNEXTLINE(bugprone-exception-escape): a failure during the teardown may end the test program
 SimulatedCluster::~SimulatedCluster() {
   shared_.journal.checkpoint(shared_.elapsed(), world_.trace_hash());
   checks_.clear();

@@ -18,6 +18,7 @@ class SimulatedCluster final : public simulation::Cluster {
   static constexpr std::size_t kMachinesMax = 1000;
 
   SimulatedCluster(std::uint64_t seed, Duration time_limit, Journal& journal);
+  // NOLINTNEXTLINE(bugprone-exception-escape): a failure during the teardown may end the test program
   ~SimulatedCluster() override;
   SimulatedCluster(const SimulatedCluster&) = delete;
   SimulatedCluster& operator=(const SimulatedCluster&) = delete;

@@ -53,6 +53,7 @@ SimulatedProcess::SimulatedProcess(Simulation& shared, World::Index machine, Fil
       node_thread_(shared.scheduler.add_thread(context_)) {}
 
 // The event loop goes last, because the destructors of everything else may post to it.
+// NOLINTNEXTLINE(bugprone-exception-escape): a failure during the teardown may end the test program
 SimulatedProcess::~SimulatedProcess() {
   crash_node(Ending::process);
   node_thread_->end();

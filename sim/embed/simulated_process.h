@@ -32,6 +32,7 @@ class SimulatedProcess final : public simulation::Process {
   using Files = std::map<std::string, std::string>;
 
   SimulatedProcess(Simulation& shared, World::Index machine, Files& files);
+  // NOLINTNEXTLINE(bugprone-exception-escape): a failure during the teardown may end the test program
   ~SimulatedProcess() override;
   SimulatedProcess(const SimulatedProcess&) = delete;
   SimulatedProcess& operator=(const SimulatedProcess&) = delete;
