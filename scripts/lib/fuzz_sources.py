@@ -9,11 +9,12 @@ import hashlib
 import os
 import pathlib
 import re
+from typing import Iterable
 
 INCLUDE_FOLDERS = ("", "include", "tests", "fuzz/support")
 
 
-def needed_by(path):
+def needed_by(path: str) -> set[str]:
     """The files that this one needs directly."""
     folder = os.path.dirname(path)
     names = re.findall(r'^#include "(.*?)"', pathlib.Path(path).read_text(encoding="utf-8"), re.MULTILINE)
@@ -25,19 +26,20 @@ def needed_by(path):
     return {os.path.normpath(name) for name in found if os.path.isfile(name)}
 
 
-def code_in(path):
+def code_in(path: str) -> str:
     """The file without whole lines of comments, and without differences in white space."""
     text = re.sub(r"^\s*//.*", "", pathlib.Path(path).read_text(encoding="utf-8"), flags=re.MULTILINE)
     return " ".join(text.split())
 
 
-def digests(targets):
+def digests(targets: Iterable[str]) -> dict[str, str]:
     """Target -> digest. The working directory must be the repository's root."""
     needs, code, out = functools.cache(needed_by), functools.cache(code_in), {}
     for target in targets:
-        files, waiting = set(), {f"fuzz/{target}.cpp"}
+        files: set[str] = set()
+        waiting = {f"fuzz/{target}.cpp"}
         while waiting:
             files |= waiting
-            waiting = set().union(*map(needs, waiting)) - files
+            waiting = {name for path in waiting for name in needs(path)} - files
         out[target] = hashlib.sha256("\n".join(map(code, sorted(files))).encode()).hexdigest()[:12]
     return out

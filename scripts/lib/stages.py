@@ -101,8 +101,9 @@ def chosen_stages() -> list[Stage]:
 def main() -> int:
     stages = chosen_stages()
     needs = dict.fromkeys(word for stage in stages for word in stage.needs.split())
-    run = stage_runner.run_unrecorded if stages is FULL else stage_runner.run
-    return subprocess.run(["scripts/prepare", *needs]).returncode or run(stages)
+    if code := subprocess.run(["scripts/prepare", *needs]).returncode:
+        return code
+    return stage_runner.run_unrecorded(stages) if stages is FULL else stage_runner.run(stages)
 
 
 if __name__ == "__main__":
