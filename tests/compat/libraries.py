@@ -51,6 +51,8 @@ def c_facts(source: pathlib.Path) -> set[str]:
 
 def python_names(body: list[ast.stmt], scope: str) -> Iterator[str]:
     for node in body:
+        if isinstance(node, ast.If):  # a declaration that needs a newer Python
+            yield from python_names(node.body, scope)
         if isinstance(node, ast.AnnAssign) and isinstance(node.target, ast.Name) and scope:
             yield scope + node.target.id
         if not isinstance(node, (ast.ClassDef, ast.FunctionDef, ast.AsyncFunctionDef)) or re.match("_[^_]", node.name):
