@@ -113,7 +113,8 @@ void OutgoingCalls::write(const NodeId& to) {
     case CallRoute::unsupported:
       return give_up_on(to, ErrorCode::unsupported, "its release has no calls; upgrade it, or use a query");
     case CallRoute::unreachable:
-      return give_up_on(to, ErrorCode::unavailable, "it is not running, or has no usable address; see `quorumor why`");
+      return give_up_on(to, ErrorCode::unavailable,
+                        "it is not running, or has no usable address; see `quorumor why NAME`");
   }
 }
 
@@ -229,7 +230,7 @@ void OutgoingCalls::on_closed(const NodeId& member) {
     if (!callee.is_unsent(call->first)) {
       give_up(call, ErrorCode::interrupted, "the connection closed before the answer came");
     } else if (s_.now >= call->second.began + kRedialFor) {
-      give_up(call, ErrorCode::unavailable, "the connection has failed; see `quorumor why`");
+      give_up(call, ErrorCode::unavailable, "the connection has failed; see `quorumor why NAME`");
     }
   }
 }
