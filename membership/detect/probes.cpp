@@ -102,6 +102,7 @@ bool Probes::begin(Member& target, ProbeKind kind) {
   probe.stream_tried = kind == ProbeKind::first;
   probe.again_at = s_.now + s_.config.probe_timeout / 2;
   probe.second_sent = is_urgent(kind);
+  probe.is_early = !has_transport_;
   probes_.push_back(std::move(probe));
   if (has_detour(s_, target)) try_elsewhere(probes_.back());  // the direct path may work again
   if (!is_urgent(kind)) {
@@ -240,6 +241,7 @@ bool Probes::on_ack(Member& from, Sequence sequence, bool direct, bool agrees) {
                     : path == PathKind::stream ? AnswerPath::stream
                                                : AnswerPath::direct;
   contact.unanswered_since.reset();
+  has_transport_ = has_transport_ || path != PathKind::stream || s_.reach.lacks_udp;
   for (std::size_t i = 0; i < probes_.size(); ++i) {
     Flight& probe = probes_[i];
     if (probe.target != from.id() || !probe.asked_with(sequence)) continue;
@@ -391,16 +393,15 @@ void Probes::probe_again(Member& target, Flight& probe) {
   for (Member* const relay : relays) ask(*relay, target, probe);
 }
 
-// A newcomer may lack UDP and not know it yet, and a hidden member gets no TLS probe that would show that. So such a
-// probe ends like a first probe if all relays were silent too: it accuses nobody, and the member is probed again.
+// A newcomer may lack UDP and not know it yet. A TLS probe does not always show that, because the target may accept no
+// TCP. So an early probe ends like a first probe unless a relay has tried in vain: it accuses nobody, and the member is
+// probed again.
 void Probes::on_timer() {
   const auto is_inconclusive = [this](const Flight& probe) {
     const bool may_accuse = probe.kind == ProbeKind::cycle || probe.kind == ProbeKind::verify ||
                             (probe.kind == ProbeKind::check && s_.services.get<Triage>().is_on());
-    if (!may_accuse || s_.counters.probes > kNewcomersProbes || probe.asked.empty()) return false;
-    const Member* const target = s_.table.find(probe.target);
-    return target != nullptr && has_relays(*target) &&
-           std::ranges::all_of(probe.asked, [](const Asked& a) { return a.word == Word::none; });
+    return may_accuse && probe.is_early && s_.counters.probes <= kNewcomersProbes &&
+           std::ranges::none_of(probe.asked, [](const Asked& a) { return a.word == Word::in_vain; });
   };
   // A verify probe asks about one claim, so a refutation answers it.
   std::erase_if(probes_, [this](const Flight& probe) {

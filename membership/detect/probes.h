@@ -130,6 +130,7 @@ class Probes {
     Instant sent_at, second_at, stream_at, fails_at;
     bool second_sent = false, stream_tried = false;
     bool dialled = false;
+    bool is_early = false;       // it began before `has_transport_`
     bool spared_relays = false;  // it has asked fewer than it wanted, to stay within their limits
     bool extended = false;       // a last probe that goes on to its deadline
     Instant again_at;            // of a last probe: the next ping
@@ -171,6 +172,8 @@ class Probes {
   // One bit for each of the last 16 answered cycle probes: the first ping was answered directly. Shows whether this
   // node's own paths lose datagrams; unanswered probes do not show that and are left out.
   std::uint16_t first_pings_ = 0xffff;
+  // An ack has shown that this node's usual transport works: UDP, or streams once it knows that it lacks UDP.
+  bool has_transport_ = false;
   std::array<std::byte, limits::kDatagram> sealed_{};
 };
 
