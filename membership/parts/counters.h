@@ -23,8 +23,10 @@ enum class AnnouncementRefusal : std::uint8_t {
   buried,      // retired, or older than the ring keeps: most likely a replay
   unchained,   // extends no announcement that this node knows: a skipped epoch, or an unknown chain
   too_soon,    // within the minimum interval after its predecessor
-  forked,      // its signer has announced this epoch before, and no member has given the key for that
-  not_now      // postponed: ahead of our clock, of a key, or of the pace; counted each time it is postponed
+  forked,      // conflicts with an announcement of the same signer, or follows one whose key it has withheld
+  // Postponed, and counted each time. It is dated in the future or exceeds the pace of rotations, or this node still
+  // lacks the preceding epoch's key or the revocations that it cites.
+  not_now
 };
 inline constexpr std::size_t kAnnouncementRefusals = 9;
 const char* to_string(AnnouncementRefusal reason) noexcept;  // one word, for metrics

@@ -103,7 +103,7 @@ void Network::send_in_stream(const Member& to, Bytes datagram) {
   }
   if (connection == nullptr && dial_address_of(s_, to) == by_stream(to.id())) return;
   channels_.send(to, kFrameChannel, datagram);
-  channels_.on_frames(to.id());
+  channels_.on_frames(to.id());  // connections that carry frames count against a limit of their own
 }
 
 Reading Network::on_channel_message(const Member& peer, Bytes datagram) {
