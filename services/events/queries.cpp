@@ -86,7 +86,7 @@ std::optional<BroadcastError> Queries::ask(const Question& question) {
   if (error) return error;
   Open query{question.ticket, s_.next_event, s_.now + question.timeout, {}};
   for (const Member* m : s_.table.all()) {
-    if (m->counts() && is_asked(question.of, *m)) query.asked.push_back({m->id(), {}});
+    if (m->counts() && is_asked(question.of, *m)) query.asked.push_back({m->id(), {}, m->superseded});
   }
   query.asked_in = query.told_in = s_.generation;
   query.left = query.asked.size();
@@ -226,6 +226,16 @@ void Queries::on_payload(Open& query, const Manifest& manifest, const Payload& p
     if (is_done) s_.out.push(as_output(answer.news));
     return is_done;
   });
+}
+
+// A member that loses its name during the query stays missing, because its replacement may not have been asked.
+void Queries::drop_replaced(Open& query) {
+  const std::size_t dropped = std::erase_if(query.asked, [this](const Asked& asked) {
+    const Member* const member = asked.was_superseded && !asked.said ? s_.table.find(asked.id) : nullptr;
+    return member != nullptr && member->superseded && !may_answer(*member);
+  });
+  query.left -= dropped;
+  if (dropped > 0) query.next_reminded = 0;
 }
 
 void Queries::end_finished() {
@@ -376,6 +386,7 @@ MessageResult Queries::on_message(Member& from, const Endpoint& at, const Messag
 
 void Queries::on_timer() {
   for (Open& query : open_) {
+    drop_replaced(query);
     if (query.fetches.empty() || s_.now < query.fetch_at) continue;
     query.fetch_at = s_.now + kAnswerLeaseAgain;
     for (const Fetch& answer : std::vector(query.fetches)) fetch(query, answer);

@@ -5,6 +5,8 @@
 // Rules:
 // * Who is asked: the members that count and match the selection, as the asker knows them when it asks, this node
 //   included. The query ends once each of them has answered, or when its time is over; who has not is named.
+// * A replaced machine is not asked: a member that has lost its name before the query, and has failed. If it fails only
+//   during the query, the wait for it ends then.
 // * The question goes directly to each member that is asked, if those are Events::kDirectMost at most: so they answer
 //   within a round trip. Members that say nothing get it again, kToldMost times in all. It is passed on as well, to
 //   more members and to those without a proven address.
@@ -82,6 +84,7 @@ class Queries final : public Service {
   struct Asked {
     NodeId id{};
     std::optional<AnswerStatus> said;
+    bool was_superseded = false;  // when the query began
     bool is_done() const noexcept { return said && *said != AnswerStatus::working; }
   };
   struct Fetch {
@@ -123,6 +126,7 @@ class Queries final : public Service {
   bool take(const Member& from, const Message& answer, Bytes own_whole = {});
   void fetch(Open& query, const Fetch& answer);
   void on_payload(Open& query, const Manifest& manifest, const Payload& payload);
+  void drop_replaced(Open& query);
   void end_finished();
   void tell_directly(Open& query);
   void remind(Open& query);

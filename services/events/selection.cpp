@@ -1,6 +1,7 @@
 #include "services/events/selection.h"
 
 #include "base/codec.h"
+#include "membership/parts/names.h"
 
 #include <algorithm>
 
@@ -58,6 +59,7 @@ std::optional<OpenedQuestion> decode_question(Bytes event_payload) {
 }
 
 bool is_asked(const Selection& of, const Member& member) {
+  if (member.superseded && !may_answer(member)) return false;  // a replaced machine
   if (!of.zone.empty() && of.zone != member.credential->credential.zone) return false;
   if (!of.names.empty() && (member.superseded || !contains(of.names, member.credential->credential.name))) return false;
   if (of.tags.empty()) return true;

@@ -123,9 +123,64 @@ struct NameLab : test::StateLab {
     }
     return out;
   }
+  // Node 1 asks all members, and each running one acknowledges. Returns the end of the query.
+  QueryNews ask_all(std::chrono::milliseconds timeout) {
+    world.set_listener([this](const sim::Recorded& r) {
+      if (r.event.kind != Event::Kind::query) return;
+      world.call_at(world.now(), [this, r] {
+        const AnswerQuery answer{r.delivery, AnswerStatus::received, {}};
+        world.act(r.node, [&](NodeCore& core) { return core.call(world.now(), answer); });
+      });
+    });
+    QueryNews last;
+    const auto meddler = world.add_meddler(1, [&](NodeCore&, std::span<const Output> outputs) {
+      for (const Output& output : outputs) {
+        if (const auto* const news = result_in<QueryNews>(output)) last = *news;
+      }
+      return outputs;
+    });
+    Question question;
+    question.name = "load";
+    question.timeout = timeout;
+    REQUIRE_FALSE(sim::bring(world, 1, [&](NodeCore& core) { return core.call(world.now(), AskQuery{question}); }));
+    CHECK(world.run_until([&] { return last.is_over; }, timeout + 1s));
+    world.remove_meddler(1, meddler);
+    return last;
+  }
 };
 
 }  // namespace
+
+TEST_CASE("names: a query waits for a replaced machine only until that has failed") {
+  NameLab lab;
+  const auto former = lab.admitted("first");
+  const auto heir = lab.admitted("second");
+  CHECK(lab.ask_all(2s).asked == 6);
+  SUBCASE("it fails during the query") {
+    lab.world.crash(former);
+    const Instant began = lab.world.now();
+    const QueryNews end = lab.ask_all(60s);
+    CHECK(end.asked == 5);
+    CHECK(end.missing.empty());
+    CHECK(lab.world.now() - began < 15s);
+  }
+  SUBCASE("it has failed, and is not dead yet") {
+    lab.world.set_early_failure(true);
+    lab.world.restart(1);
+    lab.world.run_for(10s);
+    lab.world.crash(former, sim::Ending::process);
+    const Member& member = *lab.parts(1).table.find(lab.world.id(former));
+    REQUIRE(lab.world.run_until([&] { return member.is_failed(); }, 30s));
+    REQUIRE(member.counts());
+    const Instant began = lab.world.now();
+    CHECK(lab.ask_all(2s).missing.empty());
+    CHECK(lab.world.now() - began < 100ms);
+  }
+  SUBCASE("a holder that loses its name during the query is missing") {
+    lab.world.crash(heir);
+    CHECK(lab.ask_all(30s).missing == Words{to_hex(lab.world.id(heir))});
+  }
+}
 
 TEST_CASE("names: the heir supersedes the former holder once, at members, late joiners and restarted members") {
   NameLab lab;
