@@ -276,7 +276,14 @@ void Connections::refuse(Connection& connection, Refusal reason) {
 }
 
 void Connections::report_refusal(const Connection& connection, Refusal reason) {
-  if (s_.silent) return;
+  // A machine that has taken over a member's address reaches itself when it dials that member. Only the two ends of one
+  // connection have the same exporter, so a copy of this node is still reported.
+  const auto is_dial_to_own_address = [&](const auto& entry) {
+    const Connection& other = *entry.second;
+    return !other.is_inbound() && other.exporter == connection.exporter && s_.self->body &&
+           std::ranges::count(s_.self->body->endpoints, other.endpoint) != 0;
+  };
+  if (s_.silent || std::ranges::any_of(connections_, is_dial_to_own_address)) return;
   const auto left_out = notes_.admit(reason, s_.now);
   if (!left_out) return;
   Event e;

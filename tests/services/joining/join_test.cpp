@@ -149,6 +149,22 @@ TEST_CASE("a seed that turns out to be this very identity is no refusal for good
   for (const auto& r : world.events()) {
     if (r.event.kind == Event::Kind::join_refused) CHECK(r.event.refusal == Refusal::busy);
   }
+  CHECK(world.count(Event::Kind::peer_refused) > 0);
+}
+
+TEST_CASE("a replacement at the same address reports no refusal when it dials the former member") {
+  sim::World world(37);
+  form_cluster(world, 4);
+  world.crash(2);
+  auto replacement = spec("n2", {0});
+  replacement.replaces = 2;
+  const auto node = world.add(replacement);
+  world.clear_events();
+  world.start(node);
+  world.run_for(2min);
+  REQUIRE(world.peek(node).stats().counters.streams_refused > 0);
+  CHECK(world.count(Event::Kind::peer_refused) == 0);
+  CHECK(world.count(Event::Kind::join_refused) == 0);
 }
 
 TEST_CASE("those that a busy seed turned away together do not come back together") {
