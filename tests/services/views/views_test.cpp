@@ -369,6 +369,10 @@ TEST_CASE("views: a leaving newcomer waits for voters that are down, because the
   const auto has_ended = [&] { return lab.world.count(Event::Kind::left) > 0; };
   CHECK_FALSE(lab.world.run_until(has_ended, 4s));
   CHECK(lab.world.run_until(has_ended, 2s));
+  const auto is_warning = [](const sim::Recorded& r) {
+    return r.event.reason.find("may get a vote") != std::string::npos;
+  };
+  CHECK(std::ranges::count_if(lab.world.events(), is_warning) == 1);
   lab.world.set_pause(1, false);
   lab.world.run_for(5s);
   CHECK(!lab.has(0, newcomer));
