@@ -96,6 +96,13 @@ void ChildProcess::renew(const Deadlines& deadlines) const noexcept { send({Guar
 
 void ChildProcess::signal(int number) const noexcept { send({GuardRequest::Kind::signal, number}); }
 
+// waitid finds only children, so the id cannot belong to an unrelated process by now.
+void ChildProcess::resume_guard() const noexcept {
+  siginfo_t paused{};
+  const int error = ::waitid(P_PID, static_cast<id_t>(guard_), &paused, WSTOPPED | WNOHANG);
+  if (error == 0 && paused.si_pid == guard_) ::kill(guard_, SIGCONT);
+}
+
 void ChildProcess::stop(BootTime kill) noexcept {
   kill_ = std::min(kill_, kill);
   send({GuardRequest::Kind::stop, 0, {.kill = kill}});

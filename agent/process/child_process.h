@@ -50,6 +50,8 @@ class ChildProcess {
 
   void renew(const Deadlines& deadlines) const noexcept;
   void signal(int number) const noexcept;  // safe in a signal handler
+  // Undoes a SIGSTOP of the guard, which keeps no deadline while it is paused. Safe in a signal handler.
+  void resume_guard() const noexcept;
   void stop(BootTime kill = boot_time() + kStopGrace) noexcept;
 
   // The guard's socket and the output, or -1 for a closed one. Call `update` when one is readable.

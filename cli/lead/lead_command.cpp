@@ -56,6 +56,22 @@ void forward_signals() {
   }
 }
 
+// Only the guard ends the job in time, so `lead` resumes a paused guard at once, even during a call to the agent.
+void keep_guards_running() {
+  struct sigaction action {};
+  action.sa_handler = [](int /*number*/) {
+    const int saved = errno;
+    if (const ChildProcess* const job = running_job) job->resume_guard();
+    errno = saved;
+  };
+  action.sa_flags = SA_RESTART;
+  ::sigaction(SIGCHLD, &action, nullptr);
+  sigset_t child;
+  sigemptyset(&child);
+  sigaddset(&child, SIGCHLD);
+  ::sigprocmask(SIG_UNBLOCK, &child, nullptr);  // the mask is inherited
+}
+
 int check_program(const std::string& path) {
   struct stat file {};
   if (::stat(path.c_str(), &file) != 0) return errno;
@@ -224,6 +240,7 @@ Fallible<int> lead(const LeadOptions& o) {
     return fail("/proc does not list this process, so the command's children could not be stopped; mount /proc");
   }
   forward_signals();
+  keep_guards_running();
   return Lead(o).run();
 }
 

@@ -61,10 +61,10 @@ def is_running(pid):
 
 
 def pause(*pids):
-    """Returns the function that resumes them."""
+    """Returns the function that resumes them, the last one first."""
     for pid in pids:
         os.kill(pid, signal.SIGSTOP)
-    return lambda: [os.kill(pid, signal.SIGCONT) for pid in pids]
+    return lambda: [os.kill(pid, signal.SIGCONT) for pid in reversed(pids)]
 
 
 def default_signals():
@@ -237,6 +237,14 @@ class Commands(Case):
         self.assertEqual(lead.wait(SECONDS), 1)
         self.assertEqual(list(filter(is_running, family)), [])
 
+    def test_a_paused_guard_still_ends_the_job(self):
+        c = self.cluster()
+        c.add("n1", more=["--views"])
+        self.lead("n1", ["sh", "-c", "kill -STOP $PPID; echo $$ >> pids; exec sleep 600"])
+        wait(lambda: self.lines_of("pids"), SECONDS)
+        c.kill("n1")
+        wait(lambda: not any(map(is_running, self.lines_of("pids"))), SECONDS)
+
     def test_the_command_reads_the_terminal_and_gets_ctrl_c(self):
         terminal, inner = pty.openpty()
         self.addCleanup(os.close, terminal)
@@ -383,7 +391,7 @@ class Freezes(Faults):
             with self.handover("a pause of the whole machine") as run:
                 self.paused.add(run)
                 guard = status_of(status_of(run.pid)[1])[1]
-                frozen.callback(pause(guard, self.leads[run.node].pid, c.agents[run.node].pid))
+                frozen.callback(pause(c.agents[run.node].pid, self.leads[run.node].pid, guard))
                 resume_job = pause(run.pid)
             count = len(self.runs())
             resume_job()
