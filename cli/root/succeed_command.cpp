@@ -15,10 +15,13 @@
 #include "services/succession/order/root_change.h"
 #include "services/succession/order/root_text.h"
 #include "services/succession/terms.h"
+#include "services/views/chain/ownership.h"
+#include "services/views/chain/view_order.h"
 
 #include <algorithm>
 #include <set>
 #include <thread>
+#include <utility>
 
 namespace quorumor {
 namespace {
@@ -46,6 +49,42 @@ void warn_of_expired_members(const Succession& order) {
   if (names.empty()) return;
   warn("the order's credentials of these members have expired: " + some_of(names) +
        "; renew each with `quorumor authority admit --renew NAME --authority DIR --out FILE` at the new authority");
+}
+
+// Describes each pair of members between which a lead moves, with the first role or zone in which it does.
+api::Texts describe_lead_moves(const AgreedView& present, const AgreedView& next) {
+  std::set<std::pair<std::string, std::string>> scopes{{"", ""}};  // role and zone
+  for (const ViewMember& member : next.members) {
+    scopes.emplace("", member.zone);
+    for (const std::string& role : member.roles) {
+      scopes.emplace(role, "");
+      scopes.emplace(role, member.zone);
+    }
+  }
+  std::set<std::pair<NodeId, NodeId>> seen;
+  api::Texts out;
+  for (const auto& [role, zone] : scopes) {
+    const ViewMember* const from = leader_of(present, {role, zone});
+    const ViewMember* const to = leader_of(next, {role, zone});
+    if (from == nullptr || to == nullptr || from->id == to->id || !seen.emplace(from->id, to->id).second) continue;
+    out.push_back("from " + from->name + " to " + to->name + (role.empty() ? "" : " for the role " + role) +
+                  (zone.empty() ? "" : " in the zone " + zone));
+  }
+  return out;
+}
+
+// The order's first view was fixed at the proposal, so a member that has lost the lead since then gets it back.
+void warn_of_lead_moves(const std::string& dir, const Succession& order) {
+  const auto first = decode_view_order(order.first_view());
+  if (!first) return;
+  const auto node = read_public_node_report(dir);
+  if (!node || !node.value().view) return;
+  const Authorities& held = node.value().authorities;
+  if (held.cluster() != order.head().cluster() || held.term().number >= order.term().number) return;
+  const api::Texts moves = describe_lead_moves(*node.value().view, *first->view);
+  if (moves.empty()) return;
+  warn(printable("the order sets the leaders as they were proposed, so the lead moves " + some_of(moves) +
+                 "; jobs under `quorumor lead` move with it"));
 }
 
 // The names of the listed members that the agent has not seen running in the new term.
@@ -175,6 +214,7 @@ Fallible<int> carry_out_succession(const SucceedOptions& o, const Succession& or
     return misuse(std::string("--root takes ") + kRootTextRule);
   }
   if (o.force || !order.order().is_planned) warn_of_expired_members(order);
+  if (order.order().is_planned) warn_of_lead_moves(o.dir, order);
   const bool is_running = AdminClient::connect(o.dir).has_value() || is_held(o.dir);
   return is_running ? succeed_at_agent(o, order) : succeed_at_next_start(o, order);
 }

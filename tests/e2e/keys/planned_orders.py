@@ -116,6 +116,20 @@ class PlannedOrders(unittest.TestCase):
         p.launch("n3", ["n1"])
         p.agree(["n1", "n3"], era=1025, seconds=90)
 
+    def test_the_return_of_a_former_leader_is_warned_of(self):
+        def wait_for_stored_view(count):
+            dry_run = ["dry", "n3", "authority", "--planned", "--dry-run"]
+            wait(lambda: len(self.operator.propose(*dry_run)["first_view"]["members"]) == count, 30)
+
+        self.operator.name_root("n1", self.p.form(3))
+        wait_for_stored_view(3)
+        self.order(node="n3")
+        self.operator.stop("n1")
+        self.p.agree(THREE[1:])
+        wait_for_stored_view(2)
+        self.assertIn("the lead moves from n2 to n1;", self.succeed("--force", node="n3").stderr)
+        self.assertNotIn("the lead moves", self.succeed(node="n3").stderr)
+
     def test_later_decisions_are_named(self):
         p, operator = self.p, self.operator
         self.form(THREE, first=["--views"])
