@@ -78,9 +78,7 @@ class Agent {
   bool has_ended() const;
   void add_node(const AgentSettings& settings);
   Fallible<void> open_http();
-  void on_http_obstacle(const Obstacle& obstacle);
-  Fallible<void> open_http_or_wait();
-  void wait_for_http(const std::string& obstacle);
+  void close_http();
   void note_http();
   AdminAnswer answer_http(const AdminRequest& request);
   Fallible<void> connect_pools();
@@ -114,7 +112,7 @@ class Agent {
   std::vector<std::unique_ptr<PoolNode>> nodes_;
   std::unique_ptr<Gateway> gateway_;
   std::unique_ptr<HttpPort> http_;
-  std::unique_ptr<StartWait> http_wait_;
+  PortOpener http_opener_;
   std::size_t nodes_closed_ = 0;
   bool is_interrupted_ = false;  // by a second signal
   bool told_stopping_ = false;
@@ -139,7 +137,7 @@ void Agent::add_node(const AgentSettings& settings) {
   PoolNode::Hooks hooks;
   hooks.on_ending = [this] { on_ending(); };
   hooks.on_closing = [this] {
-    if (has_ended()) http_.reset();
+    if (has_ended()) close_http();
   };
   hooks.on_closed = [this] {
     if (++nodes_closed_ == nodes_.size()) loop_.stop();
@@ -158,38 +156,18 @@ void Agent::add_node(const AgentSettings& settings) {
 // No request is read before the loop runs, so the admin API exists by then.
 Fallible<void> Agent::open_http() {
   if (options_.settings.http.empty()) return success();
-  const auto answer = [this](const AdminRequest& request) { return answer_http(request); };
-  BOOST_OUTCOME_TRY(http_, HttpPort::open(loop_, options_.settings.http, answer));
-  return success();
-}
-
-// The nodes do not wait for the address of this port.
-Fallible<void> Agent::open_http_or_wait() {
-  const Obstacle obstacle = find_port_obstacle("--http", options_.settings.http);
-  if (!obstacle) return open_http();
-  wait_for_http(*obstacle);
-  return success();
-}
-
-// Once the nodes run, a busy port is no reason to stop them, so every failure counts as an obstacle.
-void Agent::wait_for_http(const std::string& obstacle) {
-  const auto look = [address = options_.settings.http]() -> Obstacle {
-    if (Obstacle found = find_port_obstacle("--http", address)) return found;
-    asio::io_context unused{1};
-    const auto opened = HttpPort::open(unused, address, {});
-    return opened ? Obstacle() : opened.error().message;
+  const auto open_port = [this](const std::string& address) -> Fallible<void> {
+    const auto answer = [this](const AdminRequest& request) { return answer_http(request); };
+    BOOST_OUTCOME_TRY(http_, HttpPort::open(loop_, address, answer));
+    return success();
   };
-  on_http_obstacle(obstacle);
-  http_wait_ =
-      std::make_unique<StartWait>(loop_, obstacle, look, [this](const Obstacle& next) { on_http_obstacle(next); });
+  const auto warn = [this](const std::string& line) { note(LogLevel::warning, "start", line); };
+  return http_opener_.open(loop_, {"--http", options_.settings.http, open_port, warn, [this] { note_http(); }});
 }
 
-void Agent::on_http_obstacle(const Obstacle& obstacle) {
-  if (obstacle) return note(LogLevel::warning, "start", "waiting to serve " + *obstacle);
-  http_wait_.reset();
-  if (has_ended()) return;
-  if (const auto opened = open_http(); !opened) wait_for_http(opened.error().message);
-  note_http();
+void Agent::close_http() {
+  http_opener_.cancel();
+  http_.reset();
 }
 
 void Agent::note_http() {
@@ -279,7 +257,7 @@ Fallible<void> Agent::start() {
   for (const auto& node : nodes_) {
     BOOST_OUTCOME_TRYV(admin_socket_path(node->directory()));  // before a cluster is started
   }
-  BOOST_OUTCOME_TRYV(open_http_or_wait());
+  BOOST_OUTCOME_TRYV(open_http());
   // No node applies before the loop runs, so a failure of any pool spends no use of an invitation.
   for (const auto& node : nodes_) {
     BOOST_OUTCOME_TRYV(in_pool(node->name(), node->open(bootstraps(options_, node->name()), options_.release)));
@@ -306,7 +284,7 @@ Fallible<void> Agent::start() {
 
 int Agent::run() {
   loop_.run();
-  http_.reset();
+  close_http();
   gateway_.reset();
   int code = kExitLeft;
   for (const auto& node : nodes_) {

@@ -68,9 +68,7 @@ void PoolNode::arm_limit_timer() {
 }
 
 Fallible<void> PoolNode::open(bool bootstrap, const std::string& release) {
-  if (!find_port_obstacle("--serf-rpc", settings_.serf_rpc)) {  // before a cluster is started
-    BOOST_OUTCOME_TRYV(open_serf());
-  }
+  BOOST_OUTCOME_TRYV(open_serf());  // before a cluster is started
   if (!settings_.read_only_dir.empty()) {
     const auto ask = [this](const AdminRequest& request) { return answer(request); };
     BOOST_OUTCOME_TRY(read_only_, ReadOnlySocket::open(loop_, settings_.read_only_dir, settings_.dir, ask));
@@ -107,18 +105,23 @@ Fallible<void> PoolNode::wait_if_unavailable(const Fallible<void>& result) {
 }
 
 Fallible<void> PoolNode::open_serf() {
-  if (serf_ || settings_.serf_rpc.empty()) return success();
-  BOOST_OUTCOME_TRY(serf_, serf::RpcPort::open(loop_, settings_.serf_rpc, settings_.serf_rpc_auth_file));
-  return success();
+  if (settings_.serf_rpc.empty()) return success();
+  BOOST_OUTCOME_TRY(serf_, serf::RpcPort::make(loop_, settings_.serf_rpc_auth_file));
+  const auto open_port = [this](const std::string& address) { return serf_->listen(address); };
+  const auto warn = [this](const std::string& line) { note(LogLevel::warning, "start", line); };
+  return serf_opener_.open(loop_, {"--serf-rpc", settings_.serf_rpc, open_port, warn, [this] { note_serf(); }});
+}
+
+void PoolNode::note_serf() {
+  if (serf_->is_serving()) note(LogLevel::info, "start", "serves Serf's RPC at " + serf_->address());
 }
 
 // The result holds copies, because it runs on another thread.
 std::function<Obstacle()> PoolNode::obstacle_finder() const {
   RuntimeOptions options = runtime_options(settings_, bootstrap_);
   options.join.insert(options.join.end(), introducers_.begin(), introducers_.end());
-  return [options, serf_address = settings_.serf_rpc] {
+  return [options] {
     if (Obstacle found = find_network_obstacle(options)) return found;
-    if (Obstacle found = find_port_obstacle("--serf-rpc", serf_address)) return found;
     return find_disk_obstacle(options.directory);
   };
 }
@@ -168,7 +171,6 @@ Fallible<void> PoolNode::reserve_for_applicant(const EnrolmentOptions& invited) 
 }
 
 Fallible<void> PoolNode::apply_for_admission() {
-  BOOST_OUTCOME_TRYV(open_serf());
   BOOST_OUTCOME_TRYV(reservation_->take_ports(loop_, options_to_start()));
   BOOST_OUTCOME_TRY(const PublicKey identity, reservation_->directory().public_key());
   enrolment_->begin(identity);
@@ -234,7 +236,6 @@ Fallible<void> PoolNode::start_admitted(const std::optional<Bundle>& bundle) {
 }
 
 Fallible<void> PoolNode::start(const RuntimeOptions& options) {
-  BOOST_OUTCOME_TRYV(open_serf());
   const auto on_change = [this](const Report& event, WallTime at) { on_event(event, at); };
   const auto on_note = [this](const std::string& line) { note(LogLevel::warning, "note", line); };
   const auto on_problem = [this](const std::string& line) { on_error(line); };
@@ -272,7 +273,7 @@ Fallible<void> PoolNode::start(const RuntimeOptions& options) {
   if (serf_) {
     const auto warn = [this](const std::string& line) { note(LogLevel::warning, "serf_rpc", line); };
     serf_->serve({*admin_, settings_.handlers, settings_.config.gossip_interval, warn});
-    note(LogLevel::info, "start", "serves Serf's RPC at " + serf_->address());
+    note_serf();
   }
   return success();
 }
@@ -409,6 +410,7 @@ void PoolNode::end(int code) {
 // In this order: a client that follows the events and sees their end may start the next agent at once.
 void PoolNode::finish() {
   hooks_.on_closing();
+  serf_opener_.cancel();
   read_only_.reset();
   if (!has_started()) {
     serf_.reset();
@@ -426,6 +428,7 @@ void PoolNode::finish() {
 }
 
 void PoolNode::close() {
+  serf_opener_.cancel();
   read_only_.reset();
   serf_.reset();
   admin_.reset();

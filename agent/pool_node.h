@@ -73,6 +73,7 @@ class PoolNode {
   RuntimeOptions options_to_start() const;
   std::function<Obstacle()> obstacle_finder() const;
   Fallible<void> open_serf();
+  void note_serf();
   Fallible<void> reserve_for_applicant(const EnrolmentOptions& invited);
   Fallible<void> reserve_for_member();
   // Waits after a failure with the code `unavailable`, and returns any other result.
@@ -122,6 +123,7 @@ class PoolNode {
   std::unique_ptr<HealthChecks> checks_;  // null unless the node runs
   std::unique_ptr<RuntimeAdmin> admin_;
   std::unique_ptr<serf::RpcPort> serf_;  // null: off, or closed
+  PortOpener serf_opener_;
   std::optional<ReadOnlySocket> read_only_;
   bool is_leaving_ = false;
   bool is_finishing_ = false;

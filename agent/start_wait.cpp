@@ -50,11 +50,11 @@ Fallible<void> try_node_addresses(const RuntimeOptions& options) {
   return try_advertised_version(*options.advertise, bound);
 }
 
-Fallible<void> try_port_address(const std::string& address) {
+Fallible<void> try_port_address(const std::string& address, Endpoint& at) {
   BOOST_OUTCOME_TRY(const HostPort name, parse_host_port(address, ""));
   BOOST_OUTCOME_TRY(const std::vector<Endpoint> found, resolve(name));
   const auto v4 = std::ranges::find(found, Endpoint::Family::v4, &Endpoint::family);  // the ports prefer IPv4
-  const Endpoint at = v4 != found.end() ? *v4 : found.front();
+  at = v4 != found.end() ? *v4 : found.front();
   if (may_bind(at)) return success();
   return fail(ErrorCode::unavailable, "no interface of this machine has that address");
 }
@@ -62,12 +62,6 @@ Fallible<void> try_port_address(const std::string& address) {
 }  // namespace
 
 Obstacle find_network_obstacle(const RuntimeOptions& options) { return obstacle_in(try_node_addresses(options)); }
-
-Obstacle find_port_obstacle(const std::string& option, const std::string& address) {
-  const Obstacle found = address.empty() ? std::nullopt : obstacle_in(try_port_address(address));
-  if (!found) return std::nullopt;
-  return option + " '" + address + "': " + *found;
-}
 
 Obstacle find_disk_obstacle(const std::filesystem::path& directory) {
   return obstacle_in(check_directory_writable(directory));
@@ -101,9 +95,39 @@ void StartWait::begin_look() {
 void StartWait::take_result() {
   if (result_.wait_for(0s) != std::future_status::ready) return after(kResultPoll, &StartWait::take_result);
   const Obstacle found = result_.get();
-  if (!found) return std::exchange(on_change_, nullptr)(found);
+  if (found) return continue_with(*found);
+  const auto on_end = on_change_;  // a copy, because the call may destroy this object
+  on_end(found);
+}
+
+void StartWait::continue_with(const std::string& found) {
   after(backoff_.next(kPauses), &StartWait::begin_look);
-  if (std::exchange(obstacle_, *found) != *found) on_change_(found);
+  if (std::exchange(obstacle_, found) != found) on_change_(found);
+}
+
+Fallible<void> PortOpener::open(boost::asio::io_context& loop, Port port) {
+  port_ = std::move(port);
+  // Each look stores the resolved address here, so that the running loop never waits for DNS.
+  const auto at = std::make_shared<Endpoint>();
+  const std::string subject = port_.option + " '" + port_.address + "': ";
+  const Obstacle first = obstacle_in(try_port_address(port_.address, *at));
+  if (!first) return port_.listen(port_.address);
+  const auto look = [at, subject, address = port_.address] {
+    const auto tried = try_port_address(address, *at);
+    return tried ? Obstacle() : subject + tried.error().message;
+  };
+  const auto on_change = [this, at](const Obstacle& next) { return next ? warn_of(*next) : listen_late(*at); };
+  wait_ = std::make_unique<StartWait>(loop, subject + *first, look, on_change);
+  warn_of(wait_->obstacle());
+  return success();
+}
+
+void PortOpener::warn_of(const std::string& obstacle) const { port_.warn("waiting to serve " + obstacle); }
+
+void PortOpener::listen_late(const Endpoint& at) {
+  if (const auto opened = port_.listen(at.to_string()); !opened) return wait_->continue_with(opened.error().message);
+  wait_.reset();
+  port_.on_opened_late();
 }
 
 }  // namespace quorumor

@@ -18,9 +18,8 @@ namespace quorumor {
 
 using Obstacle = std::optional<std::string>;  // one line for the operator; empty: there is none
 
-// The first two block while they resolve names. `address` is the HOST:PORT of a TCP port, or empty for none.
+// Blocks while it resolves names.
 Obstacle find_network_obstacle(const RuntimeOptions& options);
-Obstacle find_port_obstacle(const std::string& option, const std::string& address);
 Obstacle find_disk_obstacle(const std::filesystem::path& directory);
 
 class StartWait {
@@ -31,6 +30,8 @@ class StartWait {
             std::function<void(const Obstacle&)> on_change);
 
   const std::string& obstacle() const noexcept { return obstacle_; }
+  // Continues the wait after `on_change` was called with no obstacle, because the caller has met one.
+  void continue_with(const std::string& found);
 
  private:
   static constexpr Backoff::Range kPauses{100ms, 2s};
@@ -48,6 +49,29 @@ class StartWait {
   boost::asio::steady_timer timer_;
   std::shared_ptr<char> alive_ = std::make_shared<char>();
   std::future<Obstacle> result_;
+};
+
+// Opens a TCP port that a node can run without, as soon as the machine has the port's address.
+class PortOpener {
+ public:
+  struct Port {
+    std::string option, address;  // the option's name for messages, and its HOST:PORT
+    std::function<Fallible<void>(const std::string& address)> listen;
+    std::function<void(const std::string& line)> warn;
+    std::function<void()> on_opened_late;
+  };
+
+  // Blocks while it resolves a name. If the address exists, returns the result of `listen`. Otherwise it succeeds and
+  // waits. Every later failure, such as a busy port, only prolongs that wait, because the node runs by then.
+  Fallible<void> open(boost::asio::io_context& loop, Port port);
+  void cancel() { wait_.reset(); }
+
+ private:
+  void warn_of(const std::string& obstacle) const;
+  void listen_late(const Endpoint& at);
+
+  Port port_;
+  std::unique_ptr<StartWait> wait_;
 };
 
 }  // namespace quorumor

@@ -37,6 +37,11 @@ struct RpcPort::Impl : std::enable_shared_from_this<RpcPort::Impl> {
     clients.back()->begin();
   }
 
+  void accept_if_ready() {
+    if (!commands || !acceptor.is_open()) return;
+    listener = Listener<Tcp>::start(std::move(acceptor), [this](Tcp::socket socket) { admit(std::move(socket)); });
+  }
+
   void forget_closed() {
     std::erase_if(clients, [](const Client& client) { return client->is_closed(); });
   }
@@ -76,35 +81,41 @@ struct RpcPort::Impl : std::enable_shared_from_this<RpcPort::Impl> {
 RpcPort::RpcPort(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
 RpcPort::~RpcPort() { impl_->close_sockets(); }
 
-Fallible<std::unique_ptr<RpcPort>> RpcPort::open(boost::asio::io_context& loop, const std::string& address,
-                                                 const std::string& key_file) {
+Fallible<std::unique_ptr<RpcPort>> RpcPort::make(boost::asio::io_context& loop, const std::string& key_file) {
   AuthKey key;
   if (!key_file.empty()) {
     BOOST_OUTCOME_TRY(key, AuthKey::read(key_file));
   }
-  BOOST_OUTCOME_TRY(const HostPort name, parse_host_port(address, "--serf-rpc"));
+  return std::unique_ptr<RpcPort>(new RpcPort(std::make_shared<Impl>(loop, key)));
+}
+
+Fallible<void> RpcPort::listen(const std::string& host_port) {
+  BOOST_OUTCOME_TRY(const HostPort name, parse_host_port(host_port, "--serf-rpc"));
   BOOST_OUTCOME_TRY(const std::vector<Endpoint> found, resolve(name));
   // A name with both kinds of address, such as localhost, means IPv4 to most clients.
   const auto v4 = std::find_if(found.begin(), found.end(), [](auto& e) { return e.family == Endpoint::Family::v4; });
   const Endpoint at = v4 == found.end() ? found.front() : *v4;
-  if (!at.is_loopback() && !key.is_required()) return misuse(missing_key_problem(address));
-  auto impl = std::make_shared<Impl>(loop, key);
-  if (const ErrorCode error = listen_on_tcp(impl->acceptor, to_asio<Tcp>(at))) {
-    return fail("--serf-rpc '" + address + "': cannot listen: " + error.message() +
+  if (!at.is_loopback() && !impl_->key.is_required()) return misuse(missing_key_problem(host_port));
+  Tcp::acceptor acceptor(impl_->acceptor.get_executor());
+  if (const ErrorCode error = listen_on_tcp(acceptor, to_asio<Tcp>(at))) {
+    return fail("--serf-rpc '" + host_port + "': cannot listen: " + error.message() +
                 "; stop Serf if it has this port, or give a free port at an address of this machine");
   }
   ErrorCode ignored;
-  impl->address = from_asio(impl->acceptor.local_endpoint(ignored)).to_string();
-  return std::unique_ptr<RpcPort>(new RpcPort(std::move(impl)));
+  impl_->address = from_asio(acceptor.local_endpoint(ignored)).to_string();
+  impl_->acceptor = std::move(acceptor);
+  impl_->accept_if_ready();
+  return success();
 }
+
+bool RpcPort::is_serving() const noexcept { return impl_->listener != nullptr; }
 
 std::string RpcPort::address() const { return impl_->address; }
 
 void RpcPort::serve(const ServedNode& node) {
   impl_->warn = node.warn;
   impl_->commands.emplace(node);
-  const auto admit = [impl = impl_.get()](Tcp::socket socket) { impl->admit(std::move(socket)); };
-  impl_->listener = Listener<Tcp>::start(std::move(impl_->acceptor), admit);
+  impl_->accept_if_ready();
 }
 
 void RpcPort::on_event(const Report& event) { impl_->commands->streams().on_event(event); }

@@ -23,12 +23,14 @@ struct ServedNode {
 
 class RpcPort {
  public:
-  // Reads the key and listens. Fails for an address outside loopback without `key_file`. Blocks while a host name is
-  // resolved. Clients wait until `serve`.
-  static Fallible<std::unique_ptr<RpcPort>> open(boost::asio::io_context& loop, const std::string& address,
-                                                 const std::string& key_file);
+  // Reads the key. Clients are served once both `listen` and `serve` have been called, in either order.
+  static Fallible<std::unique_ptr<RpcPort>> make(boost::asio::io_context& loop, const std::string& key_file);
   ~RpcPort();
 
+  // Fails for an address outside loopback without a key. Blocks while a host name is resolved. May be repeated after a
+  // failure.
+  Fallible<void> listen(const std::string& host_port);
+  bool is_serving() const noexcept;
   std::string address() const;  // HOST:PORT, as bound
   // Requires: called once, before the runtime's first event and before the functions below.
   void serve(const ServedNode& node);

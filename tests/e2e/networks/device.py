@@ -103,6 +103,16 @@ class LateNetwork(DeviceTest):
         self.network.ip("metrics", "addr add 10.200.0.3/32 dev lo")
         wait(lambda: "http://10.200.0.3" in self.cluster.log("metrics"), 20)
 
+    def test_the_node_does_not_wait_for_the_address_of_serfs_port(self):
+        self.network.add("rpc")
+        self.cluster.node("rpc", roles=["keymaster"])
+        self.assertTrue(self.boot("rpc", "--bootstrap", "--serf-rpc", "rpc.test")["joined"])
+        self.assertIn("waiting to serve --serf-rpc", self.cluster.log("rpc"))
+        self.set_hosts(f"{self.network.host('rpc')} rpc.test")  # outside loopback, the port needs a key
+        wait(lambda: "serf_rpc_auth_file" in self.cluster.log("rpc"), 20)
+        self.set_hosts("127.0.0.1 rpc.test")
+        wait(lambda: "serves Serf's RPC at 127.0.0.1:7373" in self.cluster.log("rpc"), 20)
+
 
 class Addresses(DeviceTest):
     def test_a_stable_address_is_used_until_its_prefix_is_withdrawn(self):
