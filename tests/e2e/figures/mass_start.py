@@ -5,7 +5,8 @@
 
 It prints the mean CPU time of an agent until all see all, and until no rumor is queued. The floor is the time of an
 agent's signature checks alone: their number, times the time of one check by libsodium, measured during the start.
-Then it kills one agent, and times its failure.
+Each time is counted from the start of the first joining agent, and from that of the last. The two differ, because
+the first agents take CPU time from this script. Then it kills one agent, and times its failure.
 """
 import collections
 import ctypes
@@ -107,10 +108,13 @@ def main():
     begun = time.monotonic()
     for name in names[1:]:
         place.agents[name].send_signal(signal.SIGCONT)
+    last_begun = time.monotonic()
     for goal, holds in (("all see all", lambda status: status["counts"]["alive"] == len(names)),
                         ("no rumor is queued", lambda status: status["queued_rumors"] == 0)):
         is_reached = until_each(place, names, holds, timer)
-        report(place, names, f"{goal if is_reached else 'GAVE UP'} after {time.monotonic() - begun:.1f} s", timer)
+        now = time.monotonic()
+        times = f"{now - begun:.1f} s after the first start, {now - last_begun:.1f} s after the last"
+        report(place, names, f"{goal if is_reached else 'GAVE UP'} {times}", timer)
         if not is_reached:
             sys.exit(1)
     time.sleep(max(0.0, begun + KILL_AFTER - time.monotonic()))
