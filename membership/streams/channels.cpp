@@ -25,6 +25,14 @@ Hello hello_for_channels(bool continues, bool for_calls = false) {
 
 }  // namespace
 
+// False if the peer has restarted since the connection opened. A restarted peer often connects before its new claim
+// arrives, so a new generation alone does not show that. If the peer's clock is behind, TCP reports the lost
+// connection.
+bool Channels::PeerChannels::leads_to_process_of(const Member& peer) const {
+  const Generation newest = peer.core->core.at.generation;
+  return newest == generation || began_at(newest) < opened_at_wall;
+}
+
 Channels::Channels(const Needs& needs, Connections& connections) : s_(needs), connections_(connections) {
   connections.add_user(*this);
   s_.services.set_channels(*this);
@@ -74,8 +82,9 @@ CallRoute Channels::connect_for_calls(const Member& to, ChannelId channel) {
   if (connected == SendResult::unsupported) return CallRoute::unsupported;
   if (connected != SendResult::queued) return CallRoute::pending;
   PeerChannels& channels = peers_.at(to.id());
-  // A connection to the member's previous process is about to close, and would take the request with it.
-  if (!channels.has_calls || channels.generation != to.core->core.at.generation) {
+  // A connection that is about to close would take the request with it.
+  const bool is_long_idle = s_.now > std::max(channels.connection->moved_at, channels.kept_until) + kIdleForCallsMax;
+  if (!channels.has_calls || is_long_idle || !channels.leads_to_process_of(to)) {
     channels.multiplexer.await_room(channel);
     if (channels.has_calls) close_soon(to.id());
     return CallRoute::pending;
@@ -96,8 +105,16 @@ void Channels::keep_for_calls(const NodeId& peer) {
   if (make_room(share)) set_share(channels, share);
 }
 
+bool Channels::is_kept_for_calls(const NodeId& peer) const {
+  const auto found = peers_.find(peer);
+  return found != peers_.end() && s_.now < found->second.kept_until;
+}
+
 void Channels::close(const NodeId& peer) {
-  if (const auto found = peers_.find(peer); found != peers_.end()) connections_.close(*found->second.connection);
+  const auto found = peers_.find(peer);
+  if (found == peers_.end()) return;
+  found->second.previous = nullptr;
+  connections_.close(*found->second.connection);
 }
 
 const Connection* Channels::connection_to(const NodeId& peer) const {
@@ -149,7 +166,7 @@ void Channels::redial(const Member& peer, PeerChannels& channels) {
       may_dial ? connections_.dial(previous.endpoint, *this, channels.share != Share::frames) : nullptr;
   if (next == nullptr) return;  // the next check tries again, until reopen_by
   previous.deadline = next->deadline;
-  channels.connection = next;
+  channels.previous = std::exchange(channels.connection, next);
   set_share(channels, channels.share);
   channels.reopening = Reopening::redialled;
 }
@@ -237,6 +254,8 @@ void Channels::open(PeerChannels& channels, const Member& peer, const Hello& hel
   channels.has_calls = hello.calls;
   channels.generation = peer.core->core.at.generation;
   channels.opened_at = s_.now;
+  channels.opened_at_wall = s_.wall_now();
+  channels.previous = nullptr;
   if (channels.reopening != Reopening::wanted) channels.reopening = Reopening::none;
   channels.has_peer_ended = false;
   channels.connection->is_lasting = true;
@@ -329,21 +348,28 @@ void Channels::on_timer() {
 }
 
 // The peer, if the handshake would still accept it and it runs the same process.
-const Member* Channels::entitled_peer(const NodeId& id, const PeerChannels& channels) const {
+const Member* Channels::entitled_peer(const NodeId& id, PeerChannels& channels) const {
   const Member* const member = s_.table.find(id);
   if (s_.silent || member == nullptr || !may_have_channels(*member)) return nullptr;
-  const Connection& connection = *channels.connection;
+  Connection& connection = *channels.connection;
   if (!connection.is_open()) return member;
+  // A connection outlasts the credential in its hello if that was renewed for the same key.
+  const auto& listed = member->credential->credential;
+  auto refusal = credential_refusal(s_, connection.peer);
+  if (refusal == Refusal::expired && listed.serial > connection.peer.serial &&
+      listed.identity == connection.peer.identity) {
+    connection.peer = member->credential->whole();
+    refusal = credential_refusal(s_, connection.peer);
+  }
   // `has_features`: the peer supports all features that the cluster has switched on.
-  const bool is_valid = !credential_refusal(s_, connection.peer) && connections_.has_features(connection);
-  return is_valid && member->core->core.at.generation == channels.generation ? member : nullptr;
+  return !refusal && connections_.has_features(connection) && channels.leads_to_process_of(*member) ? member : nullptr;
 }
 
 // Does all that is possible for one peer: delivers, sends, and tells services of room. It may close the connection.
 void Channels::serve(const NodeId& id, PeerChannels& channels) {
   const Member* const peer = entitled_peer(id, channels);
   const bool is_overdue = channels.reopening >= Reopening::ending && s_.now >= channels.reopen_by;
-  if (peer == nullptr || is_overdue) return connections_.close(*channels.connection);
+  if (peer == nullptr || is_overdue) return close(id);
   for (const Services::Entry& entry : s_.services.all()) {
     entry.declaration->for_each_channel([&](ChannelId channel) {
       while (const auto message = channels.paused[channel] ? std::nullopt : channels.multiplexer.peek(channel)) {
@@ -381,8 +407,16 @@ void Channels::flush(PeerChannels& channels) {
 }
 
 void Channels::on_closed(Connection& connection) {
+  const auto by_peer = peers_.find(connection.peer.id);
+  if (by_peer != peers_.end() && by_peer->second.previous == &connection) by_peer->second.previous = nullptr;
   const auto found = find_by_connection(connection);
   if (found == peers_.end()) return;
+  // A busy server has refused the new connection, but still holds the channels. The next check dials again.
+  if (PeerChannels& channels = found->second; channels.previous != nullptr) {
+    channels.connection = std::exchange(channels.previous, nullptr);
+    channels.reopening = Reopening::ended;
+    return;
+  }
   const NodeId peer = found->first;
   peers_.erase(found);
   report_closed(peer);

@@ -51,6 +51,8 @@ class Channels final : private ConnectionUser {
   static constexpr ChannelId kFrameChannel = 250;
   static constexpr Duration kIdle = 60s;
   static constexpr Duration kIdleCrowded = 2s;
+  // A call does not use a connection that has been idle for longer, because the peer may be closing it.
+  static constexpr Duration kIdleForCallsMax = kIdle * 3 / 4;
   static constexpr Duration kCheckInterval = 1s;  // between checks that each peer is still entitled
   static constexpr Rate kDials{1, 2s, 4};         // to one member
 
@@ -76,6 +78,7 @@ class Channels final : private ConnectionUser {
   // A call is open on the connection to this member. The connection moves to the share of calls if that has room, and
   // does not count as idle for kIdleCrowded.
   void keep_for_calls(const NodeId& peer);
+  bool is_kept_for_calls(const NodeId& peer) const;
   // Closes the connection to this member. Requires: not called from a channel's hook.
   void close(const NodeId& peer);
   // Closes the connection to this member at the next timer.
@@ -104,6 +107,7 @@ class Channels final : private ConnectionUser {
     Share share = Share::accepted;  // it stays when the peer's connection replaces this one
     Generation generation{};        // of the peer when the connection opened
     Instant opened_at{};
+    WallTime opened_at_wall{};
     Multiplexer multiplexer{};
     std::bitset<256> paused{};  // by channel
     Reopening reopening = Reopening::none;
@@ -112,6 +116,9 @@ class Channels final : private ConnectionUser {
     Instant reopen_by{};              // from `ending` on: the connection is closed then
     std::optional<bool> has_calls{};  // by the peer's hello; empty until the first connection opens
     Instant kept_until{};             // see keep_for_calls
+    Connection* previous = nullptr;   // while `redialled`: the ended connection, until it closes
+
+    bool leads_to_process_of(const Member& peer) const;
   };
   using PeerMap = std::map<NodeId, PeerChannels>;
 
@@ -135,7 +142,7 @@ class Channels final : private ConnectionUser {
   void redial(const Member& peer, PeerChannels& channels);
   void open(PeerChannels& channels, const Member& peer, const Hello& hello);
   PeerMap::iterator find_by_connection(const Connection& connection);
-  const Member* entitled_peer(const NodeId& id, const PeerChannels& channels) const;
+  const Member* entitled_peer(const NodeId& id, PeerChannels& channels) const;
   void serve(const NodeId& id, PeerChannels& channels);
   void flush(PeerChannels& channels);
   void report_closed(const NodeId& peer);

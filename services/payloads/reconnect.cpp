@@ -2,7 +2,8 @@
 //
 // A connection is replaced when either end no longer has the address that it had. Neither end may know of a router's
 // new address, so a connection is also replaced when no bytes arrive for kSilenceMin while requests are open. For a
-// slow peer, that time grows with its last response time, and doubles with each replacement.
+// slow peer, that time grows with its last response time, and doubles with each replacement. Silence proves nothing,
+// so it does not end a connection with open calls, which cannot be repeated.
 #include "services/payloads/swarm.h"
 
 #include <algorithm>
@@ -27,6 +28,7 @@ bool PayloadSwarm::is_silent(const Member& member, const Peer& peer) const {
   const Connection* const connection = s_.services.channels().connection_to(member.id());
   // A connection that is being reopened for new TLS keys is silent for a bounded time, which is no fault.
   if (connection == nullptr || !connection->is_open() || s_.services.channels().is_reopening(member.id())) return false;
+  if (s_.services.channels().is_kept_for_calls(member.id())) return false;
   const Instant since = std::max(connection->heard_at, peer.requests.front().at);
   return s_.now >= since + std::clamp(silence_timeouts_[member], kSilenceMin, kSilenceMax);
 }

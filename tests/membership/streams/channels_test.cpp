@@ -244,6 +244,21 @@ TEST_CASE("a connection closes when the peer's credential expires") {
   CHECK(c.links(0) == 0);
 }
 
+TEST_CASE("a connection outlasts a credential that was renewed") {
+  ChannelCluster c(2);
+  c.connect(0, 1);
+  const WallTime expired = c.world.credential(1).credential.not_after + 2 * kClockTolerance;
+  for (const std::size_t node : {0U, 1U}) {
+    Credential renewed = sim::next_credential(c.world, node).credential;
+    renewed.not_after += 24h;
+    sim::install(c.world, node, issue_credential(c.world.authority(), c.world.cluster(), renewed));
+  }
+  c.world.run_for(2s);
+  c.world.core(0).set_wall_clock(c.world.now(), expired);
+  c.world.run_for(Channels::kCheckInterval + 1ms);
+  CHECK(c.at(c.chat, 0, 1).closed == 0);
+}
+
 TEST_CASE("dialled and accepted connections have separate limits, and syncs still have room") {
   Config config;
   config.streams_max = 8;  // two dialled connections, two accepted ones

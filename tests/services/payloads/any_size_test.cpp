@@ -266,7 +266,10 @@ TEST_CASE("a transfer goes on within 5 s after either end has a new address") {
   }
 }
 
-TEST_CASE("a node's own writes do not hide a silent connection") {
+TEST_CASE("a node's own writes do not hide a silent connection, but an open call keeps it") {
+  bool has_call = false;
+  SUBCASE("without a call") {}
+  SUBCASE("with a call") { has_call = true; }
   PayloadLab lab(2);
   lab.world.set_uplink(10'000'000);
   const Manifest manifest = lab.spread(sample_payload(2 * kMiB));
@@ -274,9 +277,10 @@ TEST_CASE("a node's own writes do not hide a silent connection") {
   lab.world.set_pause(0, true);
   for (int i = 0; i < 8; ++i) {
     lab.say(1, 0, {PayloadMessage::Type::have, manifest});
+    if (has_call) lab.state(1).services.channels().keep_for_calls(lab.world.id(0));
     lab.world.run_for(400ms);
   }
-  CHECK(lab.count(1, "payload_reconnects") == 1);
+  CHECK(lab.count(1, "payload_reconnects") == (has_call ? 0 : 1));
 }
 
 TEST_CASE("a restart does not give a sender a new burst") {
