@@ -65,6 +65,7 @@ void Calls::on_timer() {
     sweep_at_.reset();
     incoming.sweep(to_close_);
     outgoing.sweep(to_close_);
+    if (!outgoing.is_unused() || !incoming.is_unused()) sweep_at_ = s_.now + kCallSweepInterval;
   }
   for (const NodeId& member : std::exchange(to_close_, {})) {
     ++counters_["call_connections_closed"];
@@ -87,7 +88,9 @@ void Calls::on_call_end() {
   if (outgoing.open() > 0 && (s_.silent || s_.self->core->core.leaving)) outgoing.end_all();
   outgoing.resume_waiting();
   incoming.resume_waiting();
-  if (!sweep_at_ && (!outgoing.is_unused() || !incoming.is_unused())) sweep_at_ = s_.now + kCallSweepInterval;
+  if (sweep_at_ || (outgoing.is_unused() && incoming.is_unused())) return;
+  // The sweep repeats failed dials. It starts at a random time, so that callers that were refused together spread out.
+  sweep_at_ = s_.now + kCallSweepInterval * static_cast<Duration::rep>(1 + s_.public_rng.below(1000)) / 1000;
 }
 
 bool Calls::delays_leave(LeaveStep step) const noexcept {

@@ -42,7 +42,7 @@ class Calls final : public Service {
   IncomingCalls incoming;
 
  private:
-  Needs<ReadsClock, ReadsSelf, ReadsSilent, UsesServices> s_;
+  Needs<ReadsClock, ReadsSelf, ReadsSilent, UsesPublicRng, UsesServices> s_;
   OwnCounters<kCallCounters> counters_;
   std::set<NodeId> to_close_;  // at the next timer, because a connection must not close while it is read
   std::optional<Instant> sweep_at_;

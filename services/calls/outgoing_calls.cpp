@@ -79,7 +79,7 @@ std::optional<CallId> OutgoingCalls::begin(const CallMember& call, Ticket ticket
   const Member& to = *found.value();
   const CallId id = ++last_id_;
   const Instant deadline = s_.now + call.timeout();
-  open_.emplace_hint(open_.end(), id, Open{ticket, call.handle, to.id(), s_.now, deadline, may_be_nested});
+  open_.emplace_hint(open_.end(), id, Open{ticket, call.handle, to.id(), deadline, may_be_nested});
   deadlines_.emplace_hint(deadlines_.end(), deadline, id);
   nested_ += may_be_nested ? 1 : 0;
   Callee& callee = callees_[to.id()];
@@ -224,13 +224,15 @@ void OutgoingCalls::on_closed(const NodeId& member) {
   callee.small.rewind();
   callee.large.rewind();
   callee.arriving.reset();
+  const Member* const listed = s_.table.find(member);
+  const bool has_failed = listed == nullptr || listed->is_failed();
   for (auto next = open_.begin(); next != open_.end();) {
     const auto call = next++;
     if (call->second.to != member) continue;
     if (!callee.is_unsent(call->first)) {
       give_up(call, ErrorCode::interrupted, "the connection closed before the answer came");
-    } else if (s_.now >= call->second.began + kRedialFor) {
-      give_up(call, ErrorCode::unavailable, "the connection has failed; see `quorumor why NAME`");
+    } else if (has_failed) {
+      give_up(call, ErrorCode::unavailable, "it has failed; see `quorumor why NAME`");
     }
   }
 }
@@ -243,7 +245,13 @@ std::optional<Instant> OutgoingCalls::next_deadline() const {
 
 void OutgoingCalls::expire() {
   while (!deadlines_.empty() && deadlines_.begin()->first <= s_.now) {
-    give_up(open_.find(deadlines_.begin()->second), ErrorCode::timed_out, "its timeout has ended");
+    const auto call = open_.find(deadlines_.begin()->second);
+    const NodeId& to = call->second.to;
+    const bool lacks_connection =
+        callees_.at(to).is_unsent(call->first) && !s_.services.channels().is_kept_for_calls(to);
+    give_up(call, ErrorCode::timed_out,
+            lacks_connection ? "no connection opened before its timeout; see `quorumor why NAME`"
+                             : "its timeout has ended");
   }
 }
 

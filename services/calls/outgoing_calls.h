@@ -2,6 +2,8 @@
 //
 //  * A request stays here until the connection is open and its channel has room. Until its last byte is in the channel,
 //    the call can end as `not_sent`. No request is sent twice.
+//  * A member that many dial at once refuses some of them. So an unsent call outlasts failed dials, until its deadline
+//    or until the member is listed as failed.
 //  * Small answers are always read. A large one waits only for other large answers to arrive, never for a handler.
 //  * Unsent large requests may use payload_memory, and those to one member half of it. Arriving large answers have
 //    a separate half.
@@ -17,9 +19,6 @@ namespace quorumor {
 
 class OutgoingCalls {
  public:
-  // A member that many dial at once refuses some of them. So an unsent call outlives a closed connection this long.
-  static constexpr Duration kRedialFor = 1s;
-
   OutgoingCalls(const ServiceHost& host, std::size_t memory_max, StrayMessages& strays);
 
   // Returns the id if this node calls itself: the caller of this function must then deliver the request.
@@ -51,7 +50,7 @@ class OutgoingCalls {
     Ticket ticket = kNoTicket;
     std::uint64_t handle = 0;
     NodeId to{};
-    Instant began{}, deadline{};
+    Instant deadline{};
     bool may_be_nested = false;
   };
   using OpenMap = std::map<CallId, Open>;

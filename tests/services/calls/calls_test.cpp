@@ -291,6 +291,42 @@ TEST_CASE("an open call keeps its connection, and only its receiver can answer i
   CHECK(lab.outcome(ticket) == "failed");
 }
 
+TEST_CASE("a call outlasts refused dials, before it is sent and while its connection is reopened") {
+  CallLab lab(2);
+  lab.echoes = false;
+  const auto refuse_dials = [&] {
+    const std::size_t streams_max = std::exchange(lab.state(1).config.streams_max, 0);
+    lab.world.run_for(3s);
+    lab.state(1).config.streams_max = streams_max;
+  };
+  lab.call(0, 1);
+  refuse_dials();
+  REQUIRE(lab.delivered_after(10s) == 1);
+  sim::with_core(lab.world, 0, [](auto& core) { core.channels.reopen_all(); });
+  refuse_dials();
+  lab.echo(0);
+  CHECK(lab.answers_all(3s));
+}
+
+TEST_CASE("a call is not sent on a connection that the member is closing as idle") {
+  CallLab lab(2);
+  REQUIRE(lab.outcome(lab.call(0, 1)) == "answered");
+  lab.world.run_for(5s);
+  const Instant closes_at = lab.state(1).services.channels().connection_to(lab.world.id(0))->deadline;
+  lab.world.run_for(closes_at - lab.world.now_of(1) - 1us);
+  CHECK(lab.outcome(lab.call(0, 1)) == "answered");
+}
+
+TEST_CASE("a restarted member's call outlasts the news of its restart") {
+  CallLab lab(12);
+  lab.echoes = false;
+  lab.world.restart(1);
+  REQUIRE(lab.world.run_until([&] { return lab.state(1).joined; }, 5s));
+  for (Site::Index to = 2; to < 12; ++to) lab.call(1, to);
+  CHECK(lab.delivered_after(5s) == lab.tickets);
+  CHECK(lab.results.empty());
+}
+
 TEST_CASE("a node has calls open with more members than streams_max") {
   CallLab lab(20);
   lab.echoes = false;
@@ -309,11 +345,8 @@ TEST_CASE("a node keeps calling 200 members, and they keep calling another, with
   sim::start_formed(lab.world, kNodes);
   const auto call_all = [&] {
     for (Site::Index i = 2; i < kNodes; ++i) lab.call(0, i);
-    for (Site::Index i = 2; i < kNodes; ++i) {
-      lab.call(i, 1);
-      lab.world.run_for(10ms);  // a node limits the handshakes that it accepts
-    }
-    return lab.answers_all(10s);
+    for (Site::Index i = 2; i < kNodes; ++i) lab.call(i, 1);  // far more than the handshakes that it accepts at once
+    return lab.answers_all(3s);
   };
   const auto connections = [&] {
     std::vector<StreamId> ids;
