@@ -23,6 +23,10 @@ void CallChecker::on_begin(const Stage& stage, const TestCall& call) {
   open_[call.ticket] = {InTouch(stage, call.from)};
 }
 
+void CallChecker::on_cancel(Ticket ticket) {
+  if (const auto found = followed_.find(ticket); found != followed_.end()) found->second.is_cancelled = true;
+}
+
 void CallChecker::on_handler_end(const Stage& stage, const TestCall& call) {
   --running_[{call.from, call.to, stage.world.boot(call.to)}];
 }
@@ -75,16 +79,19 @@ void CallChecker::on_message_end(const Stage& stage, const OperationNews& news) 
   if (is_answered && (!followed.has_run || *result->payload != call.answer()))
     report(stage, call, "gets a wrong answer");
 
-  const bool has_closed = result->code == ErrorCode::interrupted || result->code == ErrorCode::unavailable;
+  // Each excuse needs a fact of the run, and covers only the result that this fact explains.
+  const bool has_closed = (result->code == ErrorCode::interrupted || result->code == ErrorCode::unavailable) && open &&
+                          faults_.may_have_closed(stage, call.from, call.to, open.mapped().in_touch.since());
+  const bool is_cancelled = result->code == ErrorCode::cancelled && followed.is_cancelled;
   const bool is_refused = result->ending == CallEnding::refused && call.is_guarded && has_rules(stage, call.to);
-  const bool is_excused =
-      has_closed || is_refused || result->code == ErrorCode::cancelled || call.timeout < kAmpleCallTimeout;
+  const bool is_excused = has_closed || is_refused || is_cancelled || call.timeout < kAmpleCallTimeout;
   const bool is_in_touch = open && std::ranges::count(open.mapped().in_touch.remaining(stage), call.to) > 0;
   if (in_force(is_in_touch && !is_excused) && !is_answered)
     report(stage, call, "fails without any fault: " + result->reason);
 }
 
 void CallChecker::on_second(const Stage& stage) {
+  faults_.on_second(stage);
   for (auto& [ticket, open] : open_) {
     const World::Index caller = followed_.at(ticket).call.from;
     if (!stage.world.is_paused(caller) && !stage.world.awaits_cpu(caller)) open.awake += 1s;

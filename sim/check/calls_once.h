@@ -3,8 +3,8 @@
 //    one member run in the order in which they were made.
 //  * A call has one result, by its deadline. An answer is the handler's. A call that was not sent or refused never
 //  runs.
-//  * Between members that stay in touch (in_touch.h), a call with enough time is answered, unless the connection
-//    closes, the caller cancels, or a rule refuses it.
+//  * Between members that stay in touch (in_touch.h), a call with enough time is answered, unless the caller
+//    cancels, a rule refuses it, or the run has given the connection a cause to close (ConnectionFaults).
 //  * No caller, honest or not, has more running calls at a member than call_slots, unless that member has a call open.
 #pragma once
 
@@ -40,10 +40,12 @@ class CallChecker final : public Checker {
 
   // Call each before the core hears of it.
   void on_begin(const Stage& stage, const TestCall& call);
+  void on_cancel(Ticket ticket);
   void on_handler_end(const Stage& stage, const TestCall& call);
 
   void on_event(const Stage& stage, const Recorded& r) override;
   void on_message_end(const Stage& stage, const OperationNews& news) override;
+  void on_action(const Stage& stage, const std::string& what, World::Index) override { faults_.on_action(stage, what); }
   void on_second(const Stage& stage) override;
   bool is_waiting(const Stage&) const override { return !open_.empty(); }
 
@@ -51,7 +53,7 @@ class CallChecker final : public Checker {
   struct Followed {
     TestCall call{};
     std::uint64_t boot = 0;  // of the caller
-    bool has_run = false;
+    bool has_run = false, is_cancelled = false;
     std::optional<CallEnding> ending{};
   };
   struct Open {
@@ -63,6 +65,7 @@ class CallChecker final : public Checker {
   void check_slots(const Stage& stage, const TestCall& call);
   void report(const Stage& stage, const TestCall& call, const std::string& what);
 
+  ConnectionFaults faults_;
   std::map<Ticket, Followed> followed_;
   std::map<Ticket, Open> open_;
   std::map<Pair, Ticket> last_small_;    // with the caller's boot

@@ -107,6 +107,36 @@ std::vector<World::Index> InTouch::staying(const Stage& stage) const {
   return out;
 }
 
+void ConnectionFaults::on_action(const Stage& stage, const std::string& what) {
+  if (what == "enable") feature_ordered_at_ = stage.world.now();
+}
+
+void ConnectionFaults::on_second(const Stage& stage) {
+  const World& world = stage.world;
+  for (World::Index b = 0; b < stage.cast.size(); ++b) {
+    for (World::Index a = 0; a < b; ++a) {
+      const bool is_direct = needs_no_relay(world, a) && needs_no_relay(world, b);
+      const bool is_lossy = stage.world.network().link(a, b).loss_ppm + stage.world.network().link(b, a).loss_ppm > 0;
+      if (!are_linked(stage, a, b) || (is_lossy && !is_direct)) bad_link_at_[{a, b}] = world.now();
+    }
+  }
+}
+
+bool ConnectionFaults::may_have_closed(const Stage& stage, World::Index a, World::Index b, Instant since) const {
+  const Instant before = since - 2 * kUnacknowledgedMost;
+  if (feature_ordered_at_ > before) return true;
+  if (stage.cast.size() - 1 > stage.scenario.cluster.config.streams_max / 4) return true;
+  for (const World::Index node : {a, b}) {
+    if (!is_undisturbed(stage, node, before + recovery_time(stage))) return true;
+  }
+  const bool is_direct = needs_no_relay(stage.world, a) && needs_no_relay(stage.world, b);
+  return std::ranges::any_of(bad_link_at_, [&](const auto& entry) {
+    const auto [low, high] = entry.first;
+    const int shared_ends = (low == a || low == b ? 1 : 0) + (high == a || high == b ? 1 : 0);
+    return entry.second > before && shared_ends >= (is_direct ? 2 : 1);
+  });
+}
+
 void Leaves::on_action(const Stage& stage, const std::string& what, World::Index node) {
   // A leaver may choose a liar as its heir.
   if (what == "leave" && stage.cast.byzantine() == 0) begun_.insert_or_assign(node, InTouch(stage, node));

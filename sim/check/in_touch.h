@@ -9,6 +9,8 @@
 #include "sim/cast/watcher.h"
 
 #include <map>
+#include <optional>
+#include <utility>
 #include <vector>
 
 namespace quorumor::sim {
@@ -34,6 +36,24 @@ class InTouch {
   World::Index member_ = World::kNobody;
   Instant since_;
   std::vector<World::Index> peers_;
+};
+
+// Decides from the faults of a run whether two members in touch may still lose their connection.
+//
+//  * A fault can break a connection unnoticed, so it counts until TCP has given up at both ends. A pair that needs a
+//    relay also depends on the relays' links, and there any loss is a fault: a tunnel ends after a few lost repeats.
+//  * An order for hybrid TLS closes classical connections.
+//  * A node with more peers than connections closes idle ones early, and a request may be on its way then.
+class ConnectionFaults {
+ public:
+  void on_action(const Stage& stage, const std::string& what);
+  void on_second(const Stage& stage);
+  // Requires: the two have been in touch since `since`.
+  bool may_have_closed(const Stage& stage, World::Index a, World::Index b, Instant since) const;
+
+ private:
+  std::map<std::pair<World::Index, World::Index>, Instant> bad_link_at_;  // the lower index is first
+  std::optional<Instant> feature_ordered_at_;
 };
 
 // Follows the leaves of a run. A leaver must hand its data to a member that stays in touch with it until it ends.

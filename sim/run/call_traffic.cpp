@@ -58,8 +58,10 @@ void CallTraffic::draw_call(Index from, Index to) {
   if (draw_.chance(15)) plan.call.timeout = std::chrono::ceil<std::chrono::milliseconds>(draw_.between(1ms, 1s));
   begin(plan);
   if (!draw_.chance(10)) return;
-  run_later(from, draw_.between(Duration{}, 200ms),
-            [this, from, handle = last_ticket_] { operate(from, CancelCall{handle}); });
+  run_later(from, draw_.between(Duration{}, 200ms), [this, from, handle = last_ticket_] {
+    if (checker_ != nullptr) checker_->on_cancel(handle);
+    operate(from, CancelCall{handle});
+  });
 }
 
 // Mostly small, and otherwise around the sizes at which the product changes its path.
