@@ -3,9 +3,8 @@
 
     node_serf.py PATH_TO_QUORUMOR
 
-The package is installed into a temporary directory. Its tests start `serf agent` from PATH and use fixed ports, so they
-run in a network namespace of their own, with a `serf` that starts quorumor. Exit code 77: npm, the package or the
-namespace is not available.
+The package is installed into a temporary directory. Its tests use fixed ports, so they run in a network namespace of
+their own. Exit code 77: npm, the package or the namespace is not available.
 """
 import json
 import os
@@ -19,20 +18,6 @@ from networks import Refused, own_namespace
 PACKAGES = ["node-serf@2.0.0", "mocha@6.1.4", "power-assert@1.6.1", "serf-rpc@0.2.1"]
 # The package has no test bodies for these. All but auth are commands that quorumor forbids.
 PENDING = ["auth", "force-leave", "install-key", "list-keys", "remove-key", "use-key"]
-# agent-two starts the cluster. agent-one needs a seed to start, and gets a closed port, so the tests' join is real.
-# Serf does not leave on SIGTERM, and the tests rely on that. So a shell takes the signal, and its agent is killed.
-WRAPPER = """#!/bin/sh
-for word; do
-  case $word in
-    -node=*) name=${word#*=} ;;
-    -bind=*) bind=${word#*=} ;;
-    -rpc-addr=*) rpc=${word#*=} ;;
-  esac
-done
-if [ "$name" = agent-two ]; then start=--bootstrap; else start=--join=127.0.0.1:7999; fi
-exec setpriv --pdeathsig KILL sh -c 'setpriv --pdeathsig KILL "$@"; exit' sh \\
-  "$AGENT" agent --dir "$name" --bind "$bind" --serf-rpc "$rpc" $start 2> "$name.log"
-"""
 # This library reads numbers of at most 32 bits. It drops a record that arrives together with the stream's reply.
 SERF_RPC_CLIENT = """
 const serf = new (require("serf-rpc"))();
@@ -57,6 +42,18 @@ def check_serf_rpc(place):
     print("ok    serf-rpc gets events and queries")
 
 
+def start_agents(place):
+    """The tests run `serf agent` from PATH and connect 500 ms later, which is too soon for a busy machine. So the
+    agents start here, and `serf` does nothing. The seed of agent-one is a closed port, so the tests' join is real."""
+    place.ports.update({"agent-one": 7946, "agent-two": 7947, "closed": 7999})
+    place.node("agent-one")
+    place.node("agent-two", roles=["keymaster"])
+    place.start("agent-one", join=["closed"], more=["--serf-rpc", "127.0.0.1:7374"])
+    place.start("agent-two", bootstrap=True, more=["--serf-rpc", "127.0.0.1:7375"])
+    wait(lambda: place.ask("agent-one", "status") and place.ask("agent-two", "status"), 30)
+    os.symlink(shutil.which("true"), place.path("serf"))
+
+
 def skip(reason):
     print(f"skipped: {reason}")
     sys.exit(77)
@@ -65,7 +62,7 @@ def skip(reason):
 def main():
     end_well_on_signals()
     os.environ["PATH"] += ":/usr/sbin:/sbin"
-    for tool in ("npm", "ip", "setpriv"):
+    for tool in ("npm", "ip"):
         if not shutil.which(tool):
             skip(f"{tool} is not installed")
     place = Place(os.path.abspath(sys.argv[1]))
@@ -80,15 +77,10 @@ def main():
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True, timeout=20)
     place.authority()
     check_serf_rpc(place)
-    place.node("agent-one")
-    place.node("agent-two", roles=["keymaster"])
-    with open(place.path("serf"), "w", encoding="ascii") as wrapper:
-        wrapper.write(WRAPPER)
-    os.chmod(wrapper.name, 0o700)
-
-    done = subprocess.run(["node", "node_modules/mocha/bin/_mocha", "--timeout=10000", "--reporter=json", "--exit",
+    start_agents(place)
+    done = subprocess.run(["node", "node_modules/mocha/bin/_mocha", "--timeout=60000", "--reporter=json", "--exit",
                            "node_modules/node-serf/test/serf.js"], cwd=place.root, capture_output=True, text=True,
-                          env=dict(os.environ, AGENT=place.program, PATH=place.root + ":" + os.environ["PATH"]),
+                          env=dict(os.environ, PATH=place.root + ":" + os.environ["PATH"]),
                           timeout=200, preexec_fn=die_with_parent)
     assert done.returncode == 0, done.stdout + done.stderr + place.log("agent-one") + place.log("agent-two")
     report = json.loads(done.stdout)
