@@ -159,7 +159,7 @@ class Strangers(unittest.TestCase):
         for fake in fakes:
             for frame in fake.frames:
                 sizes.add(len(frame))
-                for secret in (b"secret", b"keymaster", b"e2e", cluster, cluster[:8]):
+                for secret in (b"secret", b"keymaster", b"label", cluster, cluster[:8]):
                     self.assertNotIn(secret, frame)
         self.assertEqual(sizes, {1024})
         self.assertIn("refused by", p.log("averysecretname"))
