@@ -70,7 +70,7 @@ class Blocking(unittest.TestCase):
         self.assertEqual((members["n1"].endpoints, members["n2"].tags), ([SEED], {"role": "db"}))
         self.assertEqual((members["py"].is_self, members["py"].tags), (True, {"lang": "py"}))
         self.assertEqual(members["py"].endpoints, self.node.endpoints())
-        self.assertEqual(self.node.stats()["members_alive"], 3)
+        eventually(lambda: self.node.stats()["members_alive"] == 3)
         self.node.set_tags({"city": "Zürich"})
         eventually(lambda: {"city": "Zürich"} in [m["tags"] for m in json.loads(at("n1", "members", "--json"))])
 

@@ -18,6 +18,8 @@ import time
 LIBC = ctypes.CDLL(None, use_errno=True)  # here, not after a fork: the loader's locks may be held then
 PR_SET_PDEATHSIG = 1
 STARVED = "THE MACHINE WAS STARVED"  # a Watchdog's verdict begins with it
+# A setting for the preset `local`, which otherwise declares a member dead after a stall of less than a second.
+TOLERATE_STALLS = "suspicion_mult = 15\n"
 os.environ.setdefault("QUORUMOR_DIR", "")  # so that a command without --dir never reaches a packaged agent
 
 
@@ -174,6 +176,17 @@ class Place:
     def serial_at(self, reader, name):
         """The serial of the member's credential, as the reader knows it."""
         return (self.ask(reader, f"why?name={name}") or {}).get("serial")
+
+    def sync(self, name, *words):
+        """Like `call` for `quorumor sync`. It retries while the agent has a connection of its own to that member."""
+        tries = []
+
+        def is_begun():
+            tries.append(self.call("sync", *words, "--dir", self.path(name)))
+            return "under way" not in tries[-1].stderr
+
+        wait(is_begun, 20)
+        return tries[-1]
 
     def cluster(self, n, more=()):
         """Forms a cluster of n agents; returns their names and the seconds from the last start to all-see-all."""

@@ -79,7 +79,7 @@ class Invitations(unittest.TestCase):
         self.authority("close", invitation, "--from", self.p.path("k1"), "--out", self.order)
         published = json.loads(self.p.run("close", self.order, "--json", "--dir", self.p.path("k2")))
         self.assertEqual(published["evicted"], [])
-        self.assertTrue(self.p.all_alive([*names, *KEYMASTERS]))
+        wait(lambda: self.p.all_alive([*names, *KEYMASTERS]), 60)
 
     def test_a_restored_authority_warns_of_shares_that_it_has_not_seen(self):
         p = self.p

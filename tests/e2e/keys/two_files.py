@@ -49,6 +49,8 @@ class Case(unittest.TestCase):
         for name in names:
             self.p.start(name, more=["--invitation", "invitation", "--name", name])
         wait(lambda: all(self.state(name) == "alive" for name in names), PATIENCE)
+        # k1 lists a node a moment before that node has joined. Until then, it can neither send nor leave.
+        wait(lambda: all((self.p.ask(name, "status") or {}).get("joined") for name in names), PATIENCE)
 
     def stop(self, name):
         self.p.agents[name].terminate()

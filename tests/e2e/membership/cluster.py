@@ -91,15 +91,9 @@ class Cluster(WithPlace):
         p.cluster(3)
 
         def sync(*words):
-            """The agent refuses while one of its own syncs with that member is under way."""
-            tries = []
-
-            def is_begun():
-                tries.append(p.call("sync", *words, "--dir", p.path("n3")))
-                return "under way" not in tries[-1].stderr
-            wait(is_begun, 20)
-            self.assertEqual(tries[-1].returncode, 0, tries[-1].stderr)
-            return tries[-1].stdout
+            done = p.sync("n3", *words)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            return done.stdout
         done = json.loads(sync("n2", "--json"))
         self.assertEqual((done["member"], done["cause"], done["result"]), ("n2", "command", "ok"))
         self.assertGreater(done["bytes_in"], 0)
@@ -114,7 +108,7 @@ class Cluster(WithPlace):
             self.assertIn(said, refused.stderr)
         p.agents["n2"].kill()
         p.agents["n2"].wait()
-        silent = p.call("sync", "n2", "--dir", p.path("n3"))
+        silent = p.sync("n3", "n2")
         self.assertEqual(silent.returncode, 1)
         self.assertRegex(silent.stderr, r"no sync with n2 at \S+: no answer")
 

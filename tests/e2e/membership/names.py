@@ -74,6 +74,7 @@ def main():
 
     former = start_web(place, "first")
     place.agents["first"].terminate()
+    place.agents["first"].wait(60)
     wait(lambda: place.states("proxy")["web"]["state"] == "left", 20)
     heir = start_web(place, "second")
 
