@@ -4,7 +4,7 @@ import sys
 import unittest
 from pathlib import Path
 
-from agents import end_well_on_signals, wait
+from agents import TOLERATE_STALLS, end_well_on_signals, wait
 from install_test import Embedded, run
 from view_cluster import ViewCluster
 
@@ -12,7 +12,7 @@ SOURCE = Path(__file__).resolve().parents[2]
 BUILD = Path(sys.argv.pop(1)).resolve()
 QUORUMOR = BUILD / "bin" / "quorumor"
 LIBRARY = BUILD / "lib" / "libquorumor-c.so.0"
-N2_SETTINGS = """
+N2_SETTINGS = TOLERATE_STALLS + """
 [tags]
 role = "db"
 [[handler]]
@@ -37,7 +37,7 @@ class Case(unittest.TestCase):
     def cluster(self):
         """The agents n1 and n2, with agreed views. n2 has a tag, a key of state, a query handler and two checks."""
         place = self.place()
-        Path(place.path("n1.toml")).write_text("[bootstrap]\nepoch_interval_min = '1s'\n")
+        Path(place.path("n1.toml")).write_text(TOLERATE_STALLS + "[bootstrap]\nepoch_interval_min = '1s'\n")
         place.add("n1", more=["--views", "--config", place.path("n1.toml")])
         place.agree(["n1"])
         Path(place.path("n2.toml")).write_text(N2_SETTINGS)

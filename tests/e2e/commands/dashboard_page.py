@@ -10,7 +10,7 @@ import sys
 import time
 import unittest
 
-from agents import end_well_on_signals, wait
+from agents import TOLERATE_STALLS, end_well_on_signals, wait
 from dashboards import Browser, Dashboard, SimulatedAgent, require_browser
 from view_cluster import ViewCluster
 
@@ -30,7 +30,7 @@ class Page(unittest.TestCase):
         cls.browser = Browser()
         cls.addClassCleanup(cls.browser.close)
         config = pathlib.Path(cls.cluster.path("first.toml"))
-        config.write_text("[bootstrap]\nepoch_interval_min = '1s'\n")
+        config.write_text(TOLERATE_STALLS + "[bootstrap]\nepoch_interval_min = '1s'\n")
         for name, zone in ZONES.items():
             cls.cluster.add(name, "--zone", zone, more=["--views", "--config", str(config)] if name == "n1" else [])
         cls.cluster.agree(list(ZONES))
@@ -84,9 +84,13 @@ class Page(unittest.TestCase):
         browser = self.browser
         browser.wait_for("#headline", "All 4 members are alive")
         self.assertEqual(browser.texts(".zone th"), ["east · 2 of 2 alive", "west · 2 of 2 alive"])
+
+        def row_of(name):
+            member = self.cluster.states("n1")[name]
+            return f"{member['endpoints'][0]} {member['state']} {member['path'] or '–'}"
+
         for member in self.ask("members"):
-            browser.wait_for(f"tr[data-key='{member['id']}']",
-                             f"{member['endpoints'][0]} {member['state']} {member['path'] or '–'}")
+            browser.wait_for(f"tr[data-key='{member['id']}']", lambda: row_of(member["name"]))
         browser.wait_for("#summary", "{k} observers must agree".format(**self.ask("status")["observers"]))
         browser.wait_for("#view", lambda: "Leader {leader} View {view}, with {size} members Voters {voters_reachable} "
                          "of {voters} reachable, {quorum} needed".format(**self.ask("status")["views"]))
@@ -275,6 +279,7 @@ class Page(unittest.TestCase):
         self.assertEqual((browser.text("#connection"), len(self.names())), ("Disconnected", 4))
         self.cluster.launch("n1", ["n2"])
         browser.wait_for("#connection", "Live")
+        self.cluster.at("n1", "wait")
         self.cluster.at("n1", "event", "back-again")
         browser.wait_for("#events", "back-again")
         self.assertEqual(browser.text("#outage"), "")

@@ -9,7 +9,7 @@ import pathlib
 import sys
 import unittest
 
-from agents import end_well_on_signals, wait
+from agents import TOLERATE_STALLS, end_well_on_signals, wait
 from documents import blocks
 from view_cluster import ViewCluster
 
@@ -34,7 +34,7 @@ class RecipeCluster(ViewCluster):
             (srv / folder).mkdir(parents=True, exist_ok=True)
         (srv / "app/deploy").write_text(f'#!/bin/sh\necho "$1" >> {srv}/versions\n')
         (srv / "app/deploy").chmod(0o755)
-        (srv / "agent.toml").write_text("suspicion_mult = 15\n" + self.handler.replace("/srv", str(srv)))
+        (srv / "agent.toml").write_text(TOLERATE_STALLS + self.handler.replace("/srv", str(srv)))
         self.launch(name, more=["--config", str(srv / "agent.toml"), *more])
 
     def join(self, name):

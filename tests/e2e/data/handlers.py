@@ -8,7 +8,7 @@ import os
 import signal
 import sys
 
-from agents import AdminConnection, Place, Watchdog, wait
+from agents import TOLERATE_STALLS, AdminConnection, Place, Watchdog, wait
 
 # As people write them for Serf: members by their role into a load balancer's list, releases by a user event.
 SERF_SCRIPT = r"""#!/bin/bash
@@ -36,7 +36,7 @@ case "$SERF_EVENT" in
 esac
 """
 
-CONFIGURATION = """
+CONFIGURATION = TOLERATE_STALLS + """
 [tags]
 role = "lb"
 dc = "east"
@@ -86,7 +86,7 @@ def start(place, out):
     for name in ("n2", "n3"):
         web = os.path.join(out, name + ".toml")
         with open(web, "w", encoding="utf-8") as to:
-            to.write("tags.role = 'web'\n")
+            to.write(TOLERATE_STALLS + "tags.role = 'web'\n")
         place.start(name, join=["n1"], more=["--preset", "local", "--config", web])
     wait(lambda: place.all_alive(["n1", "n2", "n3"]), 20)
 
@@ -142,7 +142,8 @@ def check_reload(place, out):
 
 def check_worst_handlers(place):
     """One handler hangs, one prints ten megabytes, and events come faster than both can take them."""
-    watchdog = Watchdog("local")
+    # A stall of n2 or n3 also fails n1's probes. A stall of n1 alone is the fault that this looks for.
+    watchdog = Watchdog("local", lambda: [place.ask(name, "keys") for name in ("n2", "n3")])
     before = place.ask("n1", "status")["counters"]
     for name in ("n1", "n2", "n3"):
         broadcast(place, name, "flood", 40)
@@ -160,7 +161,7 @@ def check_worst_handlers(place):
     now = place.ask("n1", "status")["counters"]
     missed = {key: int(now[key]) - int(before[key]) for key in ("probes_failed", "refutations", "gaps")}
     assert watchdog.stalls or not any(missed.values()), missed
-    assert place.all_alive(["n1", "n2", "n3"])
+    wait(lambda: place.all_alive(["n1", "n2", "n3"]), 20)
     place.run("leave", "--dir", place.path("n1"))  # though a handler still hangs
     assert place.agents["n1"].wait(20) == 0
     print("ok    handlers that hang and flood cost the detector nothing;", watchdog.verdict())

@@ -10,9 +10,9 @@ import subprocess
 import sys
 import time
 
-from agents import Place, wait
+from agents import TOLERATE_STALLS, Place, wait
 
-CONFIGURATION = """
+CONFIGURATION = TOLERATE_STALLS + """
 tags.role = "{role}"
 
 [[handler]]

@@ -6,7 +6,7 @@ import subprocess
 import threading
 import time
 
-from agents import AdminConnection, Followed, Place, wait
+from agents import TOLERATE_STALLS, AdminConnection, Followed, Place, wait
 from networks import Loopback
 
 PATIENCE = 60
@@ -19,7 +19,7 @@ class DataCluster(Place):
         self.names, self.readers = [], {}
         self.more = ["--preset", preset, "--config", self.path("agent.toml")]
         with open(self.path("agent.toml"), "w", encoding="utf-8") as out:
-            out.write(config)
+            out.write(TOLERATE_STALLS + config if preset == "local" else config)
         self.authority()
 
     def address(self, name):

@@ -2,7 +2,7 @@
 import json
 
 import networks
-from agents import Place, wait
+from agents import TOLERATE_STALLS, Place, wait
 
 
 class ViewCluster(Place):
@@ -16,8 +16,8 @@ class ViewCluster(Place):
         self.authority()
         with open(self.path("views.toml"), "w", encoding="utf-8") as file:
             file.write('view_quarantine = "1s"\n')
-            if preset == "local":  # otherwise a busy machine can get a member declared dead within a second
-                file.write("suspicion_mult = 15\n")
+            if preset == "local":
+                file.write(TOLERATE_STALLS)
 
     def address(self, name):
         return self.network.address(name) if self.network else super().address(name)

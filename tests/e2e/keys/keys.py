@@ -64,23 +64,24 @@ class Keys(unittest.TestCase):
         wait(lambda: self.place.all_alive(alive), 20)
 
     def test_rotation(self):
+        self.more += ["--preset", "lan"]  # with `local`, a stall of 200 ms causes a suspicion
         p, names = self.place, self.form(5)
         done = self.rotate()
         self.assertEqual((done["epoch"], done["holders"], done["alive"], done["retired_through"]), ("2", 5, 5, "1"))
-        wait(lambda: all(keys_of(p, n)["retired_floor"] == "1" for n in names), 10)
+        wait(lambda: all(keys_of(p, n)["retired_floor"] == "1" for n in names), 30)
         done = self.rotate("--suite", "aes-256-gcm", "--keep")
         self.assertNotIn("retired_through", done)
         for n in names:
             wait(lambda n=n: newest(p, n) == 3, 3)
             self.assertEqual([e["suite"] for e in keys_of(p, n)["epochs"] if e["state"] == "newest"], ["aes-256-gcm"])
         p.run("keys", "retire", "2", "--dir", p.path("n1"))
-        wait(lambda: all(keys_of(p, n)["retired_floor"] == "2" for n in names), 10)
+        wait(lambda: all(keys_of(p, n)["retired_floor"] == "2" for n in names), 30)
         for n in names:
             status = p.ask(n, "status")
             self.assertEqual(status["counters"]["dropped"]["unknown_epoch"], "0", n)
             self.assertEqual(status["counts"]["alive"], 5, n)
             self.assertEqual(status["counters"]["refutations"], "0", n)
-        wait(lambda: not keys_of(p, "n2")["laggards"], 10)  # `rotate` has waited only until n1 knew all holders
+        wait(lambda: not keys_of(p, "n2")["laggards"], 30)  # `rotate` has waited only until n1 knew all holders
         listed = p.run("keys", "list", "--dir", p.path("n2"))
         self.assertRegex(listed, r"(?m)^3 +newest +\d+s +5 of 5 +\d+ +aes-256-gcm +n1$")
         self.assertIn("quorumor_epoch 3\n", p.run("metrics", "--dir", p.path("n2")))

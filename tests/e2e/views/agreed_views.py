@@ -9,7 +9,7 @@ import unittest
 from pathlib import Path
 
 import networks
-from agents import Followed, die_with_parent, end_well_on_signals, wait
+from agents import TOLERATE_STALLS, Followed, die_with_parent, end_well_on_signals, wait
 from view_cluster import ViewCluster, members_of
 
 PROGRAM = ""
@@ -176,7 +176,7 @@ class Commands(Case):
     def test_handlers_watchers_and_the_log_see_each_view(self):
         c = self.cluster()
         c.form(1)
-        Path(c.path("handlers.toml")).write_text(HANDLERS.format(c.root), encoding="utf-8")
+        Path(c.path("handlers.toml")).write_text(TOLERATE_STALLS + HANDLERS.format(c.root), encoding="utf-8")
         c.add("n2", more=["--config", c.path("handlers.toml")])
         first = c.agree(["n1", "n2"])
         with subprocess.Popen([PROGRAM, "view", "--watch", "--count", "3", "--dir", c.path("n2")], text=True,

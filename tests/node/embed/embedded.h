@@ -46,6 +46,12 @@ class NoticeLog {
   std::vector<Notice> notices_;
 };
 
+// Probes are fast, but a node that stalls for a second is not declared dead.
+inline void use_test_timing(NodeOptions& options) {
+  options.preset = NodeOptions::Preset::local;
+  options.settings["suspicion_mult"] = "15";
+}
+
 struct Embedded {
   TemporaryFolder folder;
   NoticeLog log_a;
@@ -56,7 +62,7 @@ struct Embedded {
     options.directory = make_node(folder, "n1", 1, {"keymaster"}).string();
     options.bind = {"127.0.0.1:0"};
     options.bootstrap = true;
-    options.preset = NodeOptions::Preset::local;
+    use_test_timing(options);
     options.admin_socket = admin_socket;
     return Node::start(options, std::move(callbacks));
   }
@@ -65,7 +71,7 @@ struct Embedded {
     options.directory = make_node(folder, "n2", 2).string();
     options.bind = {"127.0.0.1:0"};
     options.join = first.endpoints();
-    options.preset = NodeOptions::Preset::local;
+    use_test_timing(options);
     return Node::start(options, std::move(callbacks));
   }
   // Of the first node, in the zone "renewed".

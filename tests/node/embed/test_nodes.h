@@ -10,7 +10,7 @@ namespace quorumor::test {
 inline NodeOptions in_test_cluster(const std::string& cluster, bool polled = false) {
   NodeOptions options;
   options.test_cluster = cluster;
-  options.preset = NodeOptions::Preset::local;
+  use_test_timing(options);
   options.polled = polled;
   return options;
 }
