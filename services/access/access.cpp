@@ -116,19 +116,33 @@ bool Access::admits(const Delivery& event) {
   const auto rule = rules_.refusing(event);
   if (!rule) return true;
   note_refusal(event.id, event.name, {allow_kind_of(event), event.topic, /*is_prefix=*/false}, *rule,
-               event.origin_pool);
+               refusal_suffix(event, *rule));
   return false;
 }
 
+bool Access::is_refused_for_earlier_credential(const Delivery& event, const AllowRule& rule) const {
+  const Signatures* const signatures = signatures_of(event);
+  const Member* const member = s_.table.find(event.id);
+  if (signatures == nullptr || member == nullptr || event.senders.empty()) return false;
+  return signatures->of_senders.front().serial < member->credential->credential.serial &&
+         !rule.admits(event.senders.front()) && rule.admits(principal_of(*member));
+}
+
+std::string Access::refusal_suffix(const Delivery& event, std::size_t rule) const {
+  if (!event.origin_pool.empty()) return " in pool " + event.origin_pool;
+  if (!is_refused_for_earlier_credential(event, rules_.all()[rule])) return {};
+  return ", because it was signed with an earlier credential, before a renewal or a new authority; send it again if it "
+         "is still needed";
+}
+
 void Access::note_refusal(const NodeId& id, std::string sender, const AllowTarget& what, std::size_t rule,
-                          const std::string& pool) {
+                          std::string_view suffix) {
   ++counters_["access_refused"];
   if (!notices_.take(s_.now, kNotices)) return;
   Event notice;
   notice.kind = kRefusedNotice;
   notice.id = id;
-  notice.reason =
-      allow_rule_name(rule) + " refuses " + what.text() + " of " + sender + (pool.empty() ? "" : " in pool " + pool);
+  notice.reason = allow_rule_name(rule) + " refuses " + what.text() + " of " + sender + std::string(suffix);
   notice.name = std::move(sender);
   s_.out.push(std::move(notice));
 }

@@ -80,8 +80,9 @@ class Access final : public Service {
   bool review(Delivery& event) const;
   // Applies only the rules. A refusal is noted.
   bool admits(const Delivery& event);
+  // `suffix` follows the sender's name in the notice.
   void note_refusal(const NodeId& id, std::string sender, const AllowTarget& what, std::size_t rule,
-                    const std::string& pool = {});
+                    std::string_view suffix = {});
 
   // Call before the table takes the credentials of a new term.
   void keep_credentials();
@@ -98,6 +99,10 @@ class Access final : public Service {
   Rights rights;
 
  private:
+  // True if the rule permits the sender now, but not with the rights of the credential that signed the event.
+  bool is_refused_for_earlier_credential(const Delivery& event, const AllowRule& rule) const;
+  std::string refusal_suffix(const Delivery& event, std::size_t rule) const;
+
   Needs<ReadsClock, ReadsSelf, ReadsTable, ReadsVerdicts, UsesOutputs> s_;
   OwnCounters<kCounters> counters_;
   AllowRules rules_;

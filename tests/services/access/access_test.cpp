@@ -292,6 +292,22 @@ TEST_CASE("rights: a late event gains nothing from a promotion, and loses nothin
   }
 }
 
+TEST_CASE("rights: a refusal says if the cause is the sender's earlier credential") {
+  AccessLab lab({{{"user"}, {"role:ops"}}});
+  lab.world.crash(AccessLab::kRuled);
+  for (const auto from : {AccessLab::kRunner, AccessLab::kOps1}) lab.send(from, "deploy");
+  lab.renew(AccessLab::kRunner, {"ops"}, AccessLab::kKeymaster);
+  lab.renew(AccessLab::kOps1, {}, AccessLab::kKeymaster);  // sending again would not help this member
+  lab.world.run_for(20s);
+  lab.world.start(AccessLab::kRuled);
+  lab.world.run_for(20s);
+  REQUIRE(lab.heard(AccessLab::kRuled, kRefusedNotice).size() == 2);
+  for (const sim::Recorded& r : lab.world.events()) {
+    if (r.event.kind != kRefusedNotice) continue;
+    CHECK((r.event.reason.find("earlier credential") != std::string::npos) == (r.event.name == "runner-1"));
+  }
+}
+
 TEST_CASE("rights: a statement from before a promotion completes no count of signers") {
   AccessLab lab({{{"user"}, {"role:ops"}}});
   for (const auto from : {AccessLab::kRunner, AccessLab::kKeymaster, AccessLab::kRuled}) lab.send(from, "go", "", true);
