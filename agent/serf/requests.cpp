@@ -233,7 +233,7 @@ Fallible<Action> forbid_force_leave(const Body& /*body*/) {
 }
 
 Fallible<Action> forbid_key_change(const Body& /*body*/) {
-  return fail("keymasters generate and retire the keys; run `quorumor keys rotate --dir NODEDIR` on a keymaster");
+  return fail("keymasters generate and retire the keys; run `quorumor keys rotate --dir KEYMASTERDIR` on a keymaster");
 }
 
 Fallible<Action> forbid_key_list(const Body& /*body*/) {

@@ -249,7 +249,7 @@ std::string next_steps(const AdmitOptions& o, const Issue& issued) {
           " (no secret); pass it to any other running node:\n"
           "  quorumor apply " +
           file_word(o.replace) + " --dir NODEDIR\n" + out +
-          "Start the new node, then rotate on a keymaster:\n  quorumor keys rotate --dir NODEDIR\n";
+          "Start the new node, then rotate on a keymaster:\n  quorumor keys rotate --dir KEYMASTERDIR\n";
   }
   if (issued.narrowed_until > wall_now()) {
     out +=

@@ -67,7 +67,12 @@ Fallible<int> invite(const InviteOptions& o) {
   const Introducers told{o.introducers, o.members, o.members != 0 ? static_cast<std::uint32_t>(now) : 0};
   const InvitationRequest request{member_name_from(o.pattern),     o.zone,       o.uses, expires,
                                   std::chrono::hours{24} * o.days, o.keymasters, told};
+  const bool overwrites = o.out != kStandardStream && may_exist(o.out);
   BOOST_OUTCOME_TRY(const std::string id, write_invitation(authority, key, request, o.out));
+  if (overwrites) {
+    warn("overwrote the earlier invitation in " + o.out +
+         ", which does not close it; `quorumor authority invitations` shows whether its copies still admit nodes");
+  }
   BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
   if (const auto advice = advise_on_wildcard(request.pattern)) warn("--name " + *advice);
   warn_of_thieves(ledger, o.uses);

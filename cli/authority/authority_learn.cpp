@@ -312,7 +312,8 @@ Fallible<Learned> learn_from(const AuthorityDirectory& authority, const std::str
   }
   if (!learned.unasked.empty() && !wishes.is_quiet) {
     warn(from + " may not know every member that " + comma_list(learned.unasked) +
-         " admitted; to be sure, give --from an export of that keymaster");
+         " admitted; if that keymaster is lost or stolen, continue, and invite any missing member again; otherwise "
+         "give --from its export");
   }
   return learned;
 }

@@ -63,7 +63,7 @@ Fallible<int> sign_revoke(const VerdictOptions& o) {
                                  file_word(o.out.place) +
                                  " --dir NODEDIR\n"
                                  "Then rotate the cluster key on a keymaster, because the revoked member knows it:\n"
-                                 "  quorumor keys rotate --dir NODEDIR\n",
+                                 "  quorumor keys rotate --dir KEYMASTERDIR\n",
                              out);
 }
 

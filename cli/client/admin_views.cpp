@@ -135,7 +135,7 @@ std::vector<std::pair<const char*, std::string>> warnings_of(const api::Status& 
   if (s.tls && s.tls->key_exchange == "post-quantum" && s.tls->classical_keys > 0) {
     out.emplace_back("warning",
                      "frames are not post-quantum yet, because an older cluster key is live; if this lasts, run "
-                     "`quorumor keys rotate --dir NODEDIR` on a keymaster");
+                     "`quorumor keys rotate --dir KEYMASTERDIR` on a keymaster");
   }
   if (s.often_accused) {
     out.emplace_back("warning",

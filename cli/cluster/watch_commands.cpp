@@ -2,6 +2,7 @@
 #include "agent/log.h"
 #include "cli/agent/check_view.h"
 #include "cli/client/admin_client.h"
+#include "cli/client/admin_views.h"
 #include "cli/client/asking.h"
 #include "cli/cluster/access_command.h"
 #include "cli/cluster/paths_view.h"
@@ -20,6 +21,7 @@
 #include "services/operations/url_query.h"
 #include "services/views/operations.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <thread>
 
@@ -50,11 +52,18 @@ struct MonitorOptions {
   bool json = false;
 };
 
+std::string why_not_joined(const api::Status& status) {
+  const auto failed =
+      std::ranges::find_if(status.seeds, [](const api::Seed& seed) { return seed.failure && !seed.self; });
+  const std::string cause = failed != status.seeds.end() ? "seed " + seed_line(*failed) : "it waits for another member";
+  return "this node has not joined a cluster (" + cause + "); see `quorumor status` and the agent's log";
+}
+
 // Why the wait is not over; empty: it is.
 std::string still_missing(const WaitOptions& o) {
   const auto status = ask_status(o.dir);
   if (!status) return status.error().message;
-  if (!status.value().joined) return "this node has not joined a cluster";
+  if (!status.value().joined) return why_not_joined(status.value());
   const std::size_t failed = o.state == "alive" ? status.value().failed.alive : 0;
   const auto found = static_cast<std::int64_t>(api::value_at(status.value().counts, o.state) - failed);
   if (found < o.members) return std::to_string(found) + " of " + std::to_string(o.members) + " members are " + o.state;

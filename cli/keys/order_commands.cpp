@@ -208,7 +208,8 @@ Fallible<int> enable(const OrderOptions& o) {
   if (is_post_quantum && !was_on) {
     said +=
         "Frames are protected once the present cluster key has retired. Keymasters replace it within minutes, unless "
-        "rotate_interval is 0. To replace it now, run this on a keymaster:\n  quorumor keys rotate --dir NODEDIR\n";
+        "rotate_interval is 0. To replace it now, run this on a keymaster:\n  quorumor keys rotate --dir "
+        "KEYMASTERDIR\n";
   }
   return print_answer(o.json, said, out);
 }

@@ -30,7 +30,9 @@ Fallible<int> show_succession(const RootSignOptions& o) {
                       succession_json(*order));
 }
 
-// Without --digest and without a terminal there is nobody to ask.
+bool can_ask_signer() { return ::isatty(STDIN_FILENO) != 0 && ::isatty(STDERR_FILENO) != 0; }
+
+// Succeeds if there is neither --digest nor a terminal, because existing scripts sign that way.
 Fallible<void> confirm_succession(const RootSignOptions& o, const Succession& order) {
   if (!o.digest.empty()) {
     const auto digest = array_from_hex<sizeof(Digest)>(o.digest);
@@ -38,7 +40,7 @@ Fallible<void> confirm_succession(const RootSignOptions& o, const Succession& or
     if (*digest == order.head().digest()) return success();
     return fail(input_name(o.file) + " has another digest, so it is not the proposer's order; nothing was signed");
   }
-  if (::isatty(STDIN_FILENO) == 0 || ::isatty(STDERR_FILENO) == 0) return success();
+  if (!can_ask_signer()) return success();
   std::cerr << succession_text(order) << "\nCompare the digest with the proposer's. Sign this order? [y/N] "
             << std::flush;
   std::string answer;
@@ -68,6 +70,11 @@ Fallible<int> sign_succession(const RootSignOptions& o) {
   BOOST_OUTCOME_TRYV(check_succession_place(place.place, order.get()));
   BOOST_OUTCOME_TRY(const Finish finish, stage_carried(place, kSuccessionKind, order->file(), Privacy::secret));
   BOOST_OUTCOME_TRYV(finish());
+  if (o.digest.empty() && !can_ask_signer()) {
+    warn(
+        "signed without asking, because there is no terminal; compare the digest with the proposer's before you pass "
+        "the order on, and give --digest in scripts");
+  }
   const bool is_new = !equal(order->encoded_head(), before->encoded_head());
   boost::json::object out = succession_json(*order);
   out["order"] = place.place;

@@ -376,7 +376,11 @@ void Transitions::set(Member& member, MemberState state, const std::string& reas
   standing_.on_state(member, before);
   if (!appeared) note(member, reason);
   names_.before_notice(member, state == MemberState::alive);
-  s_.event(event_of(state), member, reason, std::nullopt, std::move(cause));
+  // The notice of a superseded member has its id in place of its name, which an operator would not recognise.
+  const std::string former_name = state == MemberState::evicted && member.superseded
+                                      ? "; its name was " + std::string(member.credential->credential.name)
+                                      : "";
+  s_.event(event_of(state), member, reason + former_name, std::nullopt, std::move(cause));
   s_.services.tell(&Service::on_member, member);
   if (!is_out) tell_failed(member, was_failed, state == MemberState::dead ? "declared dead" : "it has returned");
   names_.on_change(member);

@@ -64,7 +64,7 @@ void WayBack::move(const Member& peer, MemberState believed) {
   self_.advance(RumorQueue::Purpose::refutation);
   s_.event(Event::Kind::refuted, *s_.self,
            "believed " + std::string(to_string(believed)) + " by " + std::string(peer.credential->credential.name) +
-               ", which shows no accusation");
+               " or one of its peers, without an accusation; this is harmless just after a restart");
 }
 
 }  // namespace quorumor

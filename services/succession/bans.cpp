@@ -166,8 +166,8 @@ std::string Bans::trouble() const {
   }
   const auto ban = std::ranges::find_if(bans_, [this](const Ban& one) { return is_open(one); });
   if (ban == bans_.end()) return {};
-  return "the evicted member " + ban->name + " may have the cluster key; run `quorumor keys rotate --dir NODEDIR` " +
-         "at a keymaster";
+  return "the evicted member " + ban->name +
+         " may have the cluster key; run `quorumor keys rotate --dir KEYMASTERDIR` " + "at a keymaster";
 }
 
 }  // namespace quorumor

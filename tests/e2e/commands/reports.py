@@ -13,7 +13,7 @@ import subprocess
 import sys
 import unittest
 
-from agents import Place, end_well_on_signals, wait
+from agents import Place, end_well_on_signals, free_port, wait
 
 PROGRAM = os.path.abspath(sys.argv.pop(1))
 RULES = """
@@ -144,6 +144,30 @@ class Reports(unittest.TestCase):
         (self.root / "pass").write_text("tundra-ANVIL-7731-mosaic-plinth-quorum\n")
         said = self.says("init --dir k1 --name k1 --authority ca --address 127.0.0.1:1 --passphrase-file pass")
         self.says(re.search(r"quorumor (authority invite .*)", said).group(1))
+
+    def test_an_overwritten_invitation_is_reported(self):
+        invite = "authority invite --authority authority --introduce 127.0.0.1:1 --out invitation"
+        self.assertNotIn("overwrote", self.says(invite))
+        self.says(invite, "overwrote the earlier invitation")
+
+    def test_wait_names_the_seed_that_failed(self):
+        self.place.node("n2")
+        self.place.ports["n1"] = free_port()
+        self.place.start("n2", join=["n1"])
+        cause = f"seed {self.place.address('n1')}: failed"
+        wait(lambda: cause in self.says("wait --timeout 100ms --dir n2", code=1), 30)
+
+    def test_the_log_names_an_evicted_member_that_was_replaced(self):
+        p = self.place
+        self.start_two([])
+        p.agents["n2"].terminate()
+        p.agents["n2"].wait(30)
+        self.says("node init --dir spare")
+        self.says("authority admit --authority authority --name n2 --replace o --dir spare")
+        p.start("spare", join=["n1"])
+        wait(lambda: "superseded" in self.says("members --dir n1"), 30)
+        self.says("apply o --dir n1")
+        wait(lambda: "its name was n2" in p.log("n1"), 30)
 
     def test_likely_words(self):
         for typed, meant in (("invite", "authority invite"), ("rotate", "keys rotate"), ("rotat", "keys rotate"),

@@ -177,7 +177,7 @@ class Cures(unittest.TestCase):
         p = self.p
         line = [line for line in message.splitlines() if about in line][-1]
         values = {"DIR": p.path("authority"), "NODEDIR": p.path(node), "FILE": p.path("file"),
-                  "HOST:PORT": p.address("k1"), "EXPORT": p.path("export")}
+                  "HOST:PORT": p.address("k1"), "EXPORT": p.path("export"), "KEYMASTERDIR": p.path("k1")}
         p.run("export", "--dir", p.path("k1"), "--out", p.path("export"))
         found = list(SUGGESTION.finditer(line))[which]
         while found:

@@ -522,7 +522,7 @@ class Commands(cli_offline.Offline):
                 done = subprocess.run([PROGRAM, *sign], cwd=self.at, stdin=screen, stderr=screen,
                                       stdout=subprocess.DEVNULL, timeout=60, check=False)
                 self.assertEqual(done.returncode, code)
-        self.ok(*sign, "--digest", digest.upper())
+        self.assertEqual(self.ok(*sign, "--digest", digest.upper()).err, "")
         self.fails(1, "signatures that would be lost", *PROPOSE[:-3], "other", "--out", "signed", "--planned")
 
         lines = (self.at / "order").read_text().splitlines()
@@ -530,6 +530,7 @@ class Commands(cli_offline.Offline):
         mail = "Please sign:\r\n" + "".join(f"> {line}\r\n" for line in lines) + "Thanks\r\n"
         signed = self.ok("root", "sign", "-", "--key", "alice", input=mail)
         self.assertIn(digest, signed.err)
+        self.assertIn("signed without asking", signed.err)
         self.assertIn("Start its agent", self.ok("succeed", "-", "--dir", "n1", input=signed.out).out)
         self.assertEqual(self.mode("n1/succession"), 0o600)
 
