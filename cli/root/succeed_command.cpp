@@ -84,7 +84,7 @@ void warn_of_lead_moves(const std::string& dir, const Succession& order) {
   const api::Texts moves = describe_lead_moves(*node.value().view, *first->view);
   if (moves.empty()) return;
   warn(printable("the order sets the leaders as they were proposed, so the lead moves " + some_of(moves) +
-                 "; jobs under `quorumor lead` move with it"));
+                 "; jobs under `lead` move with it"));
 }
 
 // The names of the listed members that the agent has not seen running in the new term.
