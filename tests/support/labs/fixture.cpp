@@ -92,7 +92,12 @@ Fixture::Fixture(const FixtureSetup& setup)
 void Fixture::prove(std::size_t person) {
   const Person& p = *people_[person];
   NodeParts& state = CoreAccess::impl(*node_).state;
-  state.contacts.own(*state.table.find(p.credential.credential.id)).proven = p.endpoint;
+  Member& member = *state.table.find(p.credential.credential.id);
+  Contact contact = state.contacts[member];
+  contact.proven = p.endpoint;
+  // A node's probes accuse only after its first ack. This ack answers no probe, and leaves no trace in the contact.
+  CoreAccess::impl(*node_).probes.on_ack(member, Sequence{}, /*direct=*/false, /*agrees=*/false);
+  state.contacts.own(member) = contact;
 }
 
 Message Fixture::blank(MessageKind kind) const {
