@@ -236,12 +236,15 @@ void Receiver::act(Member& member, const Endpoint& from, const EntryName& under,
 }
 
 // That a frame came from an address which its owner claims shows little: a source is easily forged. What is sent there
-// and answered shows it.
+// and answered shows it. A burst of frames can arrive before the first answer, so challenges have a rate limit.
 void Receiver::challenge(Member& member, const Endpoint& from) {
   if (!is_plainly_reached(s_, member)) return;
   const auto& proven = s_.contacts[member].proven;
-  if (!from.is_ip() && !proven) probes_.ping(member, Sender::bare());
-  if (proven != from && claims(member, from)) probes_.ping(member, Sender::bare(from));
+  const bool needs_proof = from.is_ip() ? proven != from && claims(member, from) : !proven;
+  const Rate rate{1, s_.config.probe_interval, /*burst=*/8};
+  if (!needs_proof || !told_[member].challenges.allows(s_.now, rate)) return;
+  if (probes_.ping(member, from.is_ip() ? Sender::bare(from) : Sender::bare()))
+    told_.own(member).challenges.take(s_.now, rate);
 }
 
 void Receiver::on_ack(Member& member, const Endpoint& from, Epoch epoch, const Message& message,

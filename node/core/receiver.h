@@ -55,6 +55,7 @@ class Receiver {
     std::optional<Instant> introduction_elsewhere;
     std::optional<Instant> revocation;
     std::optional<Instant> ping_over_budget;
+    Gcra challenges;
   };
   struct Introduced {
     Member* member = nullptr;  // nullptr: not an introduction by an entitled member
