@@ -5,6 +5,7 @@
 #include "sim/broken.h"
 #include "sim/cast/application.h"
 #include "sim/cast/inspect.h"
+#include "sim/check/calls_once.h"
 #include "sim/check/parts.h"
 #include "sim/run/applications.h"
 #include "sim/run/runner.h"
@@ -436,4 +437,21 @@ TEST_CASE("a workload sends every kind of data, small and large, and keeps all p
     CHECK(trace.find(std::string(" ") + to_string(kind) + " ") != std::string::npos);
   }
   CHECK(sim::swarm_scenario(1, {.operations = true}).workload.has_value());
+}
+
+TEST_CASE("calls-once: only a recent fault excuses a closed connection") {
+  DataLab lab;
+  sim::CallChecker calls;
+  const auto interrupt = [&](Ticket ticket) {
+    calls.on_begin(lab.stage, {ticket, 0, 1});
+    calls.on_message_end(lab.stage, {ticket, CallNews{CallEnding::may_have_run, nullptr, ErrorCode::interrupted}});
+  };
+  lab.cut(0, 1, true);
+  lab.cut(0, 1, false);
+  lab.run(15s);
+  interrupt(1);
+  CHECK(calls.count() == 0);
+  lab.run(6s);
+  interrupt(2);
+  CHECK(calls.count() == 1);
 }
