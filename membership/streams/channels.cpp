@@ -25,12 +25,12 @@ Hello hello_for_channels(bool continues, bool for_calls = false) {
 
 }  // namespace
 
-// False if the peer has restarted since the connection opened. A restarted peer often connects before its new claim
-// arrives, so a new generation alone does not show that. If the peer's clock is behind, TCP reports the lost
-// connection.
+// False if the peer has restarted since the connection opened. A new generation alone does not show that: a process
+// also takes one after a jump of its clock, and a restarted peer can connect before its claim arrives. `serve` then
+// reopens the connection, which every release with calls supports.
 bool Channels::PeerChannels::leads_to_process_of(const Member& peer) const {
   const Generation newest = peer.core->core.at.generation;
-  return newest == generation || began_at(newest) < opened_at_wall;
+  return newest == generation || (has_calls.value_or(false) && began_at(newest) < opened_at_wall);
 }
 
 Channels::Channels(const Needs& needs, Connections& connections) : s_(needs), connections_(connections) {
@@ -370,6 +370,8 @@ void Channels::serve(const NodeId& id, PeerChannels& channels) {
   const Member* const peer = entitled_peer(id, channels);
   const bool is_overdue = channels.reopening >= Reopening::ending && s_.now >= channels.reopen_by;
   if (peer == nullptr || is_overdue) return close(id);
+  // A peer with a new generation may have resumed from a snapshot, which holds this connection's TLS keys.
+  if (channels.connection->is_open() && peer->core->core.at.generation != channels.generation) begin_ending(channels);
   for (const Services::Entry& entry : s_.services.all()) {
     entry.declaration->for_each_channel([&](ChannelId channel) {
       while (const auto message = channels.paused[channel] ? std::nullopt : channels.multiplexer.peek(channel)) {

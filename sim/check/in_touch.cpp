@@ -128,6 +128,8 @@ bool ConnectionFaults::may_have_closed(const Stage& stage, World::Index a, World
   if (stage.cast.size() - 1 > stage.scenario.cluster.config.streams_max / 4) return true;
   for (const World::Index node : {a, b}) {
     if (!is_undisturbed(stage, node, before + recovery_time(stage))) return true;
+    // After a start with a clock that was ahead, peers cannot tell the node's next generation from a restart.
+    if (began_at(Generation{stage.world.disk(node).generation()}) > stage.world.wall_of(node)) return true;
   }
   const bool is_direct = needs_no_relay(stage.world, a) && needs_no_relay(stage.world, b);
   return std::ranges::any_of(bad_link_at_, [&](const auto& entry) {

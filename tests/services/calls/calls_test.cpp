@@ -317,14 +317,20 @@ TEST_CASE("a call is not sent on a connection that the member is closing as idle
   CHECK(lab.outcome(lab.call(0, 1)) == "answered");
 }
 
-TEST_CASE("a restarted member's call outlasts the news of its restart") {
-  CallLab lab(12);
-  lab.echoes = false;
-  lab.world.restart(1);
-  REQUIRE(lab.world.run_until([&] { return lab.state(1).joined; }, 5s));
-  for (Site::Index to = 2; to < 12; ++to) lab.call(1, to);
-  CHECK(lab.delivered_after(5s) == lab.tickets);
-  CHECK(lab.results.empty());
+TEST_CASE("a call outlasts a new generation of the same process, and its connection gets new keys") {
+  for (const Site::Index node : {0U, 1U}) {
+    CallLab lab(2);
+    lab.echoes = false;
+    lab.call(0, 1);
+    REQUIRE(lab.delivered_after(1s) == 1);
+    const auto exporter = [&] { return lab.state(0).services.channels().connection_to(lab.world.id(1))->exporter; };
+    const auto first = exporter();
+    sim::with_core(lab.world, node, [](auto& core) { core.self.outlive(core.state.generation); });
+    lab.world.run_for(3s);
+    lab.echo(0);
+    REQUIRE(lab.answers_all(1s));
+    CHECK(exporter() != first);
+  }
 }
 
 TEST_CASE("a node has calls open with more members than streams_max") {
