@@ -120,6 +120,18 @@ class Fleet:
         until(self.web, "systemctl is-active quorumor")
         assert [show(machine, "NRestarts") for machine in self.members()] == ["0", "0", "0", "1"]
 
+    def busy_port_at_a_start(self):
+        """The unit retries a runtime error without a limit, so the agent returns once its port is free."""
+        web = self.web
+        drop_in(web, "RestartSec=50ms")
+        web.run("systemctl stop quorumor; systemd-run --unit busy --socket-property ListenDatagram=7947 sleep infinity")
+        assert not web.succeeds("systemctl start quorumor")
+        prints(web, "journalctl -u quorumor", "7947.*in use")
+        until(web, "test $(systemctl show --value --property NRestarts quorumor) -ge 70")
+        web.run("systemctl stop busy.socket; systemctl stop busy.service || true")
+        until(web, "systemctl is-active quorumor")
+        drop_in(web, "")
+
     def upgrade(self):
         k1, offline = self.durable[0], self.page.offline
         offline.run("dpkg-deb --raw-extract quorumor_*.deb newer; sed -i '/^Version:/s/$/.1/' newer/DEBIAN/control\n"
@@ -266,8 +278,8 @@ class Fleet:
         return any(machine.succeeds("quorumor leader --role voter --self --lease") for machine in self.durable[:2])
 
 
-STEPS = ["commands_need_no_dir", "reload", "invalid_file_at_a_start", "watchdog", "upgrade", "render", "lead",
-         "restart", "replacement", "full_stop", "credentials"]
+STEPS = ["commands_need_no_dir", "reload", "invalid_file_at_a_start", "watchdog", "busy_port_at_a_start", "upgrade",
+         "render", "lead", "restart", "replacement", "full_stop", "credentials"]
 
 
 def main(base, package, *steps):
