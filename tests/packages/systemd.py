@@ -150,7 +150,8 @@ class Fleet:
         machine = self.install("web-2")
         shutil.copy(os.path.join(self.page.offline.directory, "web.invitation"), machine.directory)
         drop_in(machine, "LoadCredential=invitation:/root/web.invitation")
-        machine.configure(self.page.invited.text.replace("/etc/quorumor/", "/run/credentials/quorumor.service/"))
+        loaded = "/run/credentials/quorumor.service/invitation"
+        machine.configure(self.page.invited.text.replace("/etc/quorumor/invitation", loaded))
         machine.run(self.page.start.text + "quorumor wait --members 5; systemctl stop quorumor")
         machine.run("install -o quorumor -m 600 <(echo tundra-ANVIL-7731-mosaic-plinth-quorum) /srv/passphrase\n"
                     f"{AS_AGENT} node seal --dir /var/lib/quorumor --passphrase-file /srv/passphrase\n"
