@@ -220,7 +220,11 @@ Views::ParcelResult Views::take_fetched_step(const Member& sender, const ViewNum
   if (step && !next) on_other_view(sender, /*is_orphaned=*/false);  // the step may be valid on the other side of a fork
   if (!next) return ParcelResult::forged;
   if (!has_known_signers(*step)) return ParcelResult::unproven;
-  const bool is_current = held.era == parcel.number.era && held.count <= parcel.number.count + kViewsBehindMax;
+  // An only voter confirms its view without asking anybody. If it has to fetch its own decision, its disk has lost that
+  // step, so the confirmation was wrong and must not carry over to the next view.
+  const bool is_only_voter = view()->voters.size() == 1 && view()->voter_index(s_.id());
+  const bool is_current =
+      !is_only_voter && held.era == parcel.number.era && held.count <= parcel.number.count + kViewsBehindMax;
   adopt_step(std::move(*step), std::move(next), is_current);
   return ParcelResult::taken;
 }
