@@ -1,13 +1,15 @@
 """`scripts/fuzz --coverage`: replays inputs in a build that counts lines, and reports what they reach."""
+import glob
 import json
 import os
 import re
 import shutil
 import subprocess
+import sys
 
 from fuzz_runs import ROOT, build, grown_folders
 
-FOLDER, MEASURED = "build/coverage", "fuzz/measured.txt"
+FOLDER, MEASURED, HANDLERS = "build/coverage", "fuzz/measured.txt", "fuzz/handlers.txt"
 ELSEWHERE = "-ignore-filename-regex=^/usr/|/tests/|/fuzz/(support/|conversation/)?[^/]*$|/generated/"
 CORE_ROOMS = re.compile(r"(node/core|(?:membership|defense|services)/\w+|wire|crypto|base)/")
 
@@ -117,6 +119,42 @@ def report_measured(lines, branches):
     print(f"What no input has reached there: {FOLDER}/missing.txt")
 
 
+def read_handlers():
+    """Folder of services/ -> the patterns that fuzz/handlers.txt has for it."""
+    patterns = {}
+    with open(HANDLERS, encoding="utf-8") as text:
+        for words in map(str.split, text):
+            if words and not words[0].startswith("#"):
+                patterns.setdefault(words[0], []).extend(words[1:])
+    return patterns
+
+
+def handler_lines():
+    """Service -> the path and number of each line that handles a peer's bytes. Exits if a listed function is gone."""
+    patterns, out = read_handlers(), {}
+    for folder in sorted(glob.glob("services/*/")):
+        service, paths = folder.split("/")[1], glob.glob(f"{folder}**/*.*", recursive=True)
+        for name in patterns["*"] + patterns.get(service, []):
+            found = {(path, line) for path in paths for line in lines_in(rf"(?:\w+::)*{name}", path)}
+            if not found and name not in patterns["*"]:
+                sys.exit(f"{folder} has no function {name}; update {HANDLERS}")
+            out.setdefault(service, set()).update(found)
+    return out
+
+
+def report_services(lines):
+    """One row for each service that has handlers."""
+    with open(f"{FOLDER}/missing-handlers.txt", "w", encoding="utf-8") as missing:
+        for service, places in handler_lines().items():
+            code = [(path, line) for path, line in sorted(places) if line in lines.get(path, {})]
+            unreached = [f"{path}:{line}: never reached\n" for path, line in code if lines[path][line] == 0]
+            missing.writelines(unreached)
+            if code:
+                share = percent(len(code) - len(unreached), len(code))
+                print(f"{'handlers of services/' + service:48} lines {share:>7}  of {len(code):,}")
+        print(f"What no input has reached there: {missing.name}")
+
+
 def report_core(lines):
     """The lines of node/core and of each room under it."""
     rooms = {}
@@ -135,6 +173,7 @@ def cover(names, seeds_only):
     lines = lines_of(common)
     report_measured(lines, branches_of(common))
     if "core" in names or "liar" in names:
+        report_services(lines)
         report_core(lines)
     report = subprocess.run(["llvm-cov", "report", *common], check=True, capture_output=True, text=True).stdout
     total = report.strip().splitlines()[-1].split()
