@@ -189,6 +189,14 @@ Ticket Conversation::call(sim::TestCall call) {
   return call.ticket;
 }
 
+void Conversation::ask(Index from, const std::string& name) {
+  Question question;
+  question.name = name;
+  question.timeout = 1s;
+  question.wants_large_answers = true;
+  operate(from, SendQuery::of(question), new_ticket());
+}
+
 void Conversation::pass_on(RumorKind kind, Bytes record) {
   sim::tell(world_, kLiar, {&kLiarsPeer, 1}, [&](NodeParts&, const Member&, Message& message) {
     return sim::add_rumor(message, {kind, record, {}});
@@ -229,9 +237,9 @@ Conversation::Index Conversation::join(std::optional<sim::InvitedNode> invited) 
   return member;
 }
 
-void Conversation::start(Index member) {
+void Conversation::start(Index member, bool bootstrap) {
   cast_.note_started(member, world_.now());
-  world_.start(member);
+  world_.start(member, bootstrap);
   audience_.tell_action("start", member);
 }
 
@@ -244,6 +252,12 @@ void Conversation::crash(Index member, sim::Ending ending) {
 void Conversation::leave(Index member) {
   audience_.tell_action("leave", member);
   world_.leave(member);
+}
+
+void Conversation::send_guarded_event(Index from, const std::string& name) {
+  const NodeParts& sender = sim::state_of(world_, from);
+  audience_.tell_event({from, sender.generation, sender.next_event, 60s, name.size(), {}, name});
+  world_.broadcast(from, name, name);
 }
 
 ByteVector Conversation::revocation_of(Index member) {

@@ -50,6 +50,8 @@ class Conversation final : private sim::Watcher {
   Ticket new_ticket() { return ++last_ticket_; }
   // Returns the handle for CancelCall. The receiver answers after kHandlerTime.
   Ticket call(sim::TestCall call);
+  // Sends a query. All members answer it; the name "large" gets large answers.
+  void ask(Index from, const std::string& name);
   // The liar sends this to its peer, in a datagram of its own.
   void pass_on(RumorKind kind, Bytes record);
   void send(MessageKind kind, Bytes payload);
@@ -58,9 +60,10 @@ class Conversation final : private sim::Watcher {
 
   // These also tell the checkers.
   Index join(std::optional<sim::InvitedNode> invited = std::nullopt);  // a new member, whose seed is the liar
-  void start(Index member);
+  void start(Index member, bool bootstrap = false);
   void crash(Index member, sim::Ending ending = sim::Ending::process);
   void leave(Index member);
+  void send_guarded_event(Index from, const std::string& name);
   ByteVector revocation_of(Index member);
   void note_network_fault(Index member);
   void cut_off(Index member);

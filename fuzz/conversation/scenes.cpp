@@ -2,6 +2,7 @@
 
 #include "defense/proof/equivocation.h"
 #include "fuzz/conversation/conversation.h"
+#include "fuzz/conversation/gateway_scenes.h"
 #include "services/addresses/addresses.h"
 #include "services/calls/call_message.h"
 #include "services/crashes/crash_hint.h"
@@ -12,6 +13,7 @@
 #include "services/renewal/commands.h"
 #include "services/state/operations.h"
 #include "services/state/state_wire.h"
+#include "services/succession/operations.h"
 #include "services/views/operations.h"
 #include "signing.h"
 #include "sim/world/authority.h"
@@ -39,14 +41,6 @@ void send_liars_message(Conversation& c, const std::string& name, std::size_t si
   c.operate(kLiar, DirectMessage{to_hex(c.world().id(kLiarsPeer)), name, filler(size)}, c.new_ticket());
 }
 
-void send_query(Conversation& c, Index from, const std::string& name) {
-  Question question;
-  question.name = name;
-  question.timeout = 1s;
-  question.wants_large_answers = true;
-  c.operate(from, SendQuery::of(question), c.new_ticket());
-}
-
 void begin_sync(Conversation& c, Index from, Index to) {
   StreamId stream = 0;
   c.operate(from, BeginSync{c.world().id(to), stream});
@@ -56,6 +50,20 @@ void link_peer_only_to_liar(Conversation& c) {
   c.note_network_fault(kLiarsPeer);
   c.world().set_reachable(
       [](Index from, Index to) { return from == kLiar || to == kLiar || (from != kLiarsPeer && to != kLiarsPeer); });
+}
+
+// The member signs its next event, but neither sends nor stores it.
+ByteVector unsent_event(Conversation& c, Index origin, Bytes payload = {},
+                        EventPolicy policy = EventPolicy::origin_signed) {
+  return sim::sign_event(CoreAccess::impl(c.world().core(origin)).state, payload, 60s, "unsent", policy);
+}
+
+// The liar sends these to its peer in one datagram.
+void pass_on_together(Conversation& c, const std::vector<Rumor>& rumors) {
+  sim::tell(c.world(), kLiar, {&kLiarsPeer, 1}, [&](NodeParts&, const Member&, Message& message) {
+    return std::ranges::all_of(rumors, [&message](const Rumor& rumor) { return sim::add_rumor(message, rumor); });
+  });
+  c.wait(20ms);
 }
 
 // --- application data ---
@@ -70,6 +78,65 @@ void play_events(Conversation& c) {
   c.operate(kLiar, SendUserEvent{"zoned", 60s, false, "z1", filler(20)});
   for (const Index signer : {kLiar, kLiarsPeer, kThird}) c.world().broadcast(signer, "agree", "", 60s, true);
   c.wait(300ms);
+}
+
+// Events with several signers: one that a rule demands them for, a quorum that a rule refuses, and a large quorum
+// event.
+void play_cosigned_events(Conversation& c) {
+  for (const Index signer : {kLiarsPeer, kLiar}) c.send_guarded_event(signer, "pair-2");
+  for (const Index signer : {kLiar, kThird, kFourth}) c.world().broadcast(signer, "pair-3", "", 60s, true);
+  for (const Index signer : {kLiar, kThird, kFourth}) {
+    c.operate(signer, SendUserEvent{"large", 60s, true, {}, filler(limits::kEventPayload + 100)});
+  }
+  c.wait(400ms);
+}
+
+// The liar exceeds its rate limit for events.
+void play_event_flood(Conversation& c) {
+  for (int i = 0; i < 40; ++i) {
+    std::array<ByteVector, 5> events;
+    for (ByteVector& event : events) event = unsent_event(c, kLiar);
+    std::vector<Rumor> rumors;
+    rumors.reserve(events.size());
+    for (const ByteVector& event : events) rumors.push_back({RumorKind::event, event, {}});
+    pass_on_together(c, rumors);
+  }
+}
+
+void play_wrong_clock(Conversation& c) {
+  c.world().set_wall_offset_now(kLiar, 10min);
+  c.wait(200ms);
+  c.pass_on(RumorKind::event, unsent_event(c, kLiar));
+  c.wait(600ms);
+}
+
+// A newcomer gets an event that the liar has signed under its former credential.
+void play_former_credential(Conversation& c) {
+  c.operate(kLiar, SendUserEvent{"role-1", 60s, false, {}, filler(20)});
+  const ByteVector late = unsent_event(c, kLiar);
+  c.wait(30ms);
+  sim::renew(c.world(), kLiar);
+  c.wait(200ms);
+  c.pass_on(RumorKind::event, late);
+  c.join();
+  c.wait(300ms);
+}
+
+// The liar brings an event of a member that its peer has forgotten, first with a forged credential.
+void play_forgotten_origin(Conversation& c) {
+  const ByteVector event = unsent_event(c, kNonVoter), credential = record_of(c.world().credential(kNonVoter));
+  c.leave(kNonVoter);
+  c.wait(800ms);
+  // The shortest `reap_left_after` is too long for a scene.
+  sim::with_core(c.world(), kLiarsPeer,
+                 [&c](CoreAccess::Impl& peer) { peer.state.effects.post(MemberForgotten{c.world().id(kNonVoter)}); });
+  ByteVector forged = credential;
+  forged.back() ^= std::byte{1};
+  for (const Bytes shown : {Bytes(forged), Bytes(credential)}) {
+    pass_on_together(c, {{RumorKind::credential, shown, {}}, {RumorKind::event, event, {}}});
+  }
+  begin_sync(c, kLiar, kLiarsPeer);
+  c.wait(100ms);
 }
 
 // Each side misses events and state, and repairs that.
@@ -88,9 +155,30 @@ void play_repairs(Conversation& c) {
 
 void play_queries(Conversation& c) {
   for (const char* const name : {"small", "large", "role-1"}) {
-    send_query(c, kLiar, name);
-    send_query(c, kLiarsPeer, name);
+    c.ask(kLiar, name);
+    c.ask(kLiarsPeer, name);
     c.wait(80ms);
+  }
+}
+
+// The liar reminds its peer of a question from its former generation.
+void play_reminder(Conversation& c) {
+  const ByteVector payload = encode_question({}, {}).value_or(ByteVector{});
+  const ByteVector record = unsent_event(c, kLiar, payload, EventPolicy::question);
+  const Rumor question{RumorKind::event, record, payload};
+  c.crash(kLiar);
+  c.start(kLiar);
+  c.wait(300ms);
+  pass_on_together(c, {question});
+  for (int i = 0; i < 2; ++i) {
+    sim::tell(c.world(), kLiar, {&kLiarsPeer, 1}, [&](NodeParts&, const Member&, Message& message) {
+      message.kind = MessageKind::answer;
+      message.is_receipt = true;
+      message.sequence = decode_event(question.content()).value().sequence;
+      message.status = AnswerStatus::working;
+      return sim::add_rumor(message, question);
+    });
+    c.wait(30ms);
   }
 }
 
@@ -151,6 +239,17 @@ void play_state(Conversation& c) {
 void play_large_state(Conversation& c) {
   c.applications().change_state(kLiar, "k", StateMessage::kPartMax + 100);
   c.wait(400ms);
+}
+
+// The liar claims to hold other states of departed members than its peer does.
+void play_departed_state(Conversation& c) {
+  const api::TextMap encoded{{"k", "AAEC"}};
+  c.operate(kLiar, ChangeStateKeys{encoded, api::Texts{"old"}, "base64"}, c.new_ticket());
+  c.applications().change_state(kNonVoter, "k", kStateInlineMax + 100);
+  c.leave(kNonVoter);
+  c.wait(800ms);
+  c.send(kStateMessage, encode_state_summary({.departed = 1}).bytes());
+  c.wait(600ms);
 }
 
 void play_pools(Conversation& c) {
@@ -216,6 +315,15 @@ void play_silent_machine(Conversation& c) {
   c.wait(2500ms);
 }
 
+// The liar's peer stops hearing one member, and asks the others for its network coordinate.
+void play_stale_position(Conversation& c) {
+  c.wait(2500ms);
+  for (const Index member : {kLiarsPeer, kThird}) c.note_network_fault(member);
+  c.world().set_reachable(
+      [](Index from, Index to) { return std::minmax(from, to) != std::minmax(kLiarsPeer, kThird); });
+  c.wait(5s);
+}
+
 // Each side fetches an order for views from the other.
 void play_eras(Conversation& c) {
   for (const Index first : {kLiar, kLiarsPeer}) {
@@ -235,10 +343,10 @@ void play_catching_up(Conversation& c) {
 
 // --- keymasters, the authority and the root ---
 
-void play_rotations(Conversation& c) {
+void rotate_in_turn(Conversation& c, std::initializer_list<Index> keymasters) {
   sim::World& world = c.world();
   Duration offset{};
-  for (const Index keymaster : {kLiar, kLiarsPeer}) {
+  for (const Index keymaster : keymasters) {
     offset += 2min;  // more than the least time between epochs
     for (Index i = 0; i < world.size(); ++i) {
       world.set_wall_offset(i, offset);
@@ -248,8 +356,43 @@ void play_rotations(Conversation& c) {
     c.operate(keymaster, Rotate{});
     c.wait(200ms);
   }
+}
+
+void play_rotations(Conversation& c) {
+  rotate_in_turn(c, {kLiar, kLiarsPeer});
   c.operate(kLiar, Retire{Epoch{1}});
   c.wait(200ms);
+}
+
+// The liar loses its disk, and begins a second chain of epochs.
+void bootstrap_liar(Conversation& c) {
+  c.crash(kLiar);
+  c.world().wipe_disk(kLiar);
+  c.start(kLiar, /*bootstrap=*/true);
+}
+
+// After five rotations, the liar's keyring shows no epoch that the others can attach to their chain.
+void play_second_chain(Conversation& c) {
+  c.cut_off(kLiar);
+  bootstrap_liar(c);
+  rotate_in_turn(c, {kLiar, kLiar, kLiar, kLiar, kLiar});
+  c.mend();
+  for (const Index seed : {kLiarsPeer, kThird}) {
+    c.world().join(kLiar, {c.world().endpoint(seed)});
+    c.wait(200ms);
+  }
+  begin_sync(c, kThird, kLiarsPeer);
+  c.wait(100ms);
+}
+
+// The second chain has a feature that the cluster lacks, so its founder gives it up.
+void play_mistaken_bootstrap(Conversation& c) {
+  ClusterParameters parameters = c.world().parameters();
+  parameters.features |= kEventRate200;
+  c.world().set_parameters(parameters);
+  bootstrap_liar(c);
+  c.world().join(kLiar, {c.world().endpoint(kLiarsPeer)});
+  c.wait(400ms);
 }
 
 void play_orders(Conversation& c) {
@@ -327,15 +470,42 @@ void play_repeated_admission(Conversation& c) {
   sim::enrol(world, kLiar, token, "fourth", "shop-4", 1);
 }
 
-void change_term(Conversation& c, Index first) {
-  const std::vector<Index> all{kLiarsPeer, kLiar, kThird, kFourth};
-  QUORUMOR_ASSERT(sim::begin_term(c.world(), sim::root_keys(), {.members = all, .view = all, .voting = Voting::named}));
+void change_term(Conversation& c, Index first,
+                 const std::vector<Index>& listed = {kLiarsPeer, kLiar, kThird, kFourth}) {
+  QUORUMOR_ASSERT(
+      sim::begin_term(c.world(), sim::root_keys(), {.members = listed, .view = listed, .voting = Voting::named}));
   sim::give_order(c.world(), first, c.world().order());
   c.wait(800ms);
 }
 
 void play_liar_gives_order(Conversation& c) { change_term(c, kLiar); }
 void play_liar_takes_order(Conversation& c) { change_term(c, kLiarsPeer); }
+void play_liar_left_out(Conversation& c) { change_term(c, kLiarsPeer, {kLiarsPeer, kThird, kFourth}); }
+
+// A standby authority names the root at one member. The others need its endorsement to verify the root's order.
+void change_term_after_standby(Conversation& c, Index first) {
+  sim::World& world = c.world();
+  const SigningKey standby = sim::machine_key("standby");
+  const ByteVector endorsement =
+      sign_endorsement(world.authority(), world.cluster(), {standby.public_key(), world.wall_of(first)});
+  const ByteVector term =
+      sign_term(standby, world.cluster(), {.authority = world.authority().public_key(), .root = sim::root_keys().root});
+  c.operate(first, NameRoot{api::Texts{to_hex(term)}});  // refused without the endorsement
+  c.operate(first, NameRoot{api::Texts{to_hex(endorsement), to_hex(term)}});
+  world.set_chain({term, endorsement});
+  change_term(c, first);
+}
+
+void play_liar_gives_endorsement(Conversation& c) { change_term_after_standby(c, kLiar); }
+void play_liar_takes_endorsement(Conversation& c) { change_term_after_standby(c, kLiarsPeer); }
+
+// The liar obeys another root than its peer, and shows that root's order.
+void play_two_roots(Conversation& c) {
+  sim::name_root(c.world(), kLiarsPeer, sim::root_keys("other"));
+  for (const Index member : {kLiarsPeer, kLiar}) sim::name_root(c.world(), member, sim::root_keys());
+  c.wait(800ms);
+  change_term(c, kLiar);
+}
 
 // --- paths ---
 
@@ -422,6 +592,23 @@ constexpr Scene kScenes[] = {
     {"blocked_udp", play_blocked_udp},
     {"small_mtu", play_small_mtu},
     {"reopening", play_reopening},
+    {"carried_events", play_carried_events},
+    {"carried_answers", play_carried_answers},
+    {"carried_orders", play_carried_orders},
+    {"cosigned_events", play_cosigned_events},
+    {"event_flood", play_event_flood},
+    {"wrong_clock", play_wrong_clock},
+    {"former_credential", play_former_credential},
+    {"reminder", play_reminder},
+    {"stale_position", play_stale_position},
+    {"second_chain", play_second_chain},
+    {"mistaken_bootstrap", play_mistaken_bootstrap},
+    {.name = "forgotten_origin", .play = play_forgotten_origin, .members = 5},
+    {.name = "departed_state", .play = play_departed_state, .members = 5},
+    {.name = "liar_left_out", .play = play_liar_left_out, .changes_term = true},
+    {.name = "liar_gives_endorsement", .play = play_liar_gives_endorsement, .has_root = false, .changes_term = true},
+    {.name = "liar_takes_endorsement", .play = play_liar_takes_endorsement, .has_root = false, .changes_term = true},
+    {.name = "two_roots", .play = play_two_roots, .has_root = false, .changes_term = true},
 };
 
 }  // namespace

@@ -2,6 +2,7 @@
 #include "fuzz/conversation/conversation.h"
 #include "seeds.h"
 #include "services/addresses/addresses.h"
+#include "services/failures/failure_digest.h"
 #include "services/federation/trusted_pools.h"
 #include "services/keys/keymaster/isolation.h"
 #include "services/succession/bans.h"
@@ -45,6 +46,15 @@ FilesByName rare_files() {
           {"root-endorsements", sign_endorsement(world.authority(), cluster, {standby_key().public_key(), kThen})}};
 }
 
+// Every ack states failures that no other member knows. Only a long series has an effect, which mutations rarely make.
+void save_false_failures() {
+  const auto scene = std::ranges::find(scenes(), "stale_position", &Scene::name) - scenes().begin();
+  Notes notes;
+  notes.add(kFailuresNote, ByteArray<4>{std::byte{1}});
+  const Lie lie{.topic = Topic::of(Layer::notes, MessageKind::ack), .further = 255, .bytes = to_vector(notes.bytes())};
+  save("liar/false_failures", LiarInput{static_cast<std::uint8_t>(scene), {lie}}.encode());
+}
+
 }  // namespace
 
 // A scene gives one seed without lies, and one with the first message of each type that no earlier seed has.
@@ -64,6 +74,7 @@ void make_conversation_seeds() {
     }
     if (!input.lies.empty()) save(name + "_recorded", input.encode());
   }
+  save_false_failures();
   for (const auto& [name, content] : files) {
     if (!content.empty()) save("stored/" + name, name + '\n' + std::string(as_text(content)));
   }
