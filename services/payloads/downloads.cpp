@@ -10,10 +10,16 @@ void PayloadSwarm::request_from(const Member& member) {
   const auto found = peers_.find(member.id());
   Peer unconnected;  // the first request of a private payload dials
   Peer& peer = found != peers_.end() ? found->second : unconnected;
-  const std::size_t window = is_late_[member] ? 1 : peer.window.size();
+  // A short chunk uses only its size of the window. Otherwise small payloads, which never widen the window, would take
+  // one round trip each.
+  const auto has_room = [&] {
+    if (peer.is_full || peer.requests.size() >= (is_late_[member] ? 1 : RequestWindow::kSizeMax)) return false;
+    std::size_t requested = 0;
+    for (const Request& open : peer.requests) requested += chunk_size(open.key.manifest.size, open.index);
+    return requested < peer.window.size() * limits::kChunk;
+  };
   auto next = downloads_.upper_bound(peer.asked_last);
-  for (std::size_t skipped_in_a_row = 0;
-       skipped_in_a_row < downloads_.size() && !peer.is_full && peer.requests.size() < window; ++next) {
+  for (std::size_t skipped_in_a_row = 0; skipped_in_a_row < downloads_.size() && has_room(); ++next) {
     if (next == downloads_.end()) next = downloads_.begin();
     skipped_in_a_row = request_one(member, peer, next->first, *next->second) ? 0 : skipped_in_a_row + 1;
   }

@@ -225,3 +225,15 @@ TEST_CASE("a flood of offers is read at a limited rate, and nothing is lost") {
   lab.world.run_for(1s);
   CHECK(lab.count(0, "chunks_sent") == 1);
 }
+
+TEST_CASE("small payloads of one peer share round trips") {
+  PayloadLab lab(2);
+  lab.world.set_latency(100ms, 100ms);
+  std::vector<Manifest> manifests;
+  for (std::size_t size = 600; size < 660; ++size) {
+    manifests.push_back(lab.publish(0, sample_payload(size), lab.lease(0, 1)));
+    lab.fetch(1, manifests.back(), lab.lease(0, 0));
+  }
+  lab.world.run_for(4s);  // 20 round trips
+  for (const Manifest& manifest : manifests) REQUIRE(lab.has(1, manifest));
+}
