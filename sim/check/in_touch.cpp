@@ -62,30 +62,6 @@ bool has_stable_relays(const Stage& stage, World::Index a, World::Index b, Insta
   return has_relay;
 }
 
-// True if `ring` has the announcements that connect its newest key to the chain of `other`.
-bool can_prove_chain(const Keyring& ring, const Keyring& other) {
-  const SignedAnnouncement& newest = ring.newest_with_key()->announcement;
-  for (const Announcement* at = &newest.announcement; at != nullptr; at = ring.predecessor_of(*at)) {
-    if (other.knows(at->predecessor)) return true;
-  }
-  return other.knows(newest.digest());
-}
-
-// A newcomer keeps no earlier announcements until three members have confirmed its chain. So a member that has missed
-// rotations needs other witnesses for that chain (docs/protocol/rotation.md). True if a fault hides one of them.
-bool lacks_chain_witness(const Stage& stage, World::Index member, World::Index newcomer) {
-  const Keyring& behind = look_into(stage.world, member).ring;
-  const NodeParts& ahead = look_into(stage.world, newcomer);
-  const Keyring::Entry* const held = behind.newest_with_key();
-  const Keyring::Entry* const offered = ahead.ring.newest_with_key();
-  if (held == nullptr || offered == nullptr || offered->epoch() < held->epoch()) return false;
-  if (ahead.provisional.is_vouched_for() || can_prove_chain(ahead.ring, behind)) return false;
-  for (World::Index i = 0; i < stage.cast.size(); ++i) {
-    if (i != member && stage.cast[i].running && !are_linked(stage, member, i)) return true;
-  }
-  return false;
-}
-
 // `member` may be leaving.
 bool is_steady_pair(const Stage& stage, World::Index member, World::Index peer, Instant since) {
   const World& world = stage.world;
@@ -116,7 +92,6 @@ InTouch::InTouch(const Stage& stage, World::Index member) : member_(member), sin
   if (!scenario.cluster.is_defended() || scenario.latency_matrix) return;
   for (World::Index peer = 0; peer < stage.cast.size(); ++peer) {
     if (peer == member || !is_steady_pair(stage, member, peer, since_)) continue;
-    if (lacks_chain_witness(stage, member, peer) || lacks_chain_witness(stage, peer, member)) continue;
     if (lists_process(stage.world, member, peer) && lists_process(stage.world, peer, member)) peers_.push_back(peer);
   }
 }
