@@ -395,12 +395,12 @@ void Probes::probe_again(Member& target, Flight& probe) {
 
 // A newcomer may lack UDP and not know it yet. A TLS probe does not always show that, because the target may accept no
 // TCP. So an early probe ends like a first probe unless a relay has tried in vain: it accuses nobody, and the member is
-// probed again.
+// probed again. A node with a single peer does not wait, because no other member could give it a first ack.
 void Probes::on_timer() {
   const auto is_inconclusive = [this](const Flight& probe) {
     const bool may_accuse = probe.kind == ProbeKind::cycle || probe.kind == ProbeKind::verify ||
                             (probe.kind == ProbeKind::check && s_.services.get<Triage>().is_on());
-    return may_accuse && probe.is_early && s_.counters.probes <= kNewcomersProbes &&
+    return may_accuse && probe.is_early && s_.table.size() > 2 && s_.counters.probes <= kNewcomersProbes &&
            std::ranges::none_of(probe.asked, [](const Asked& a) { return a.word == Word::in_vain; });
   };
   // A verify probe asks about one claim, so a refutation answers it.
