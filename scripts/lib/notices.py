@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """Prints the copyright notices and license texts of the third-party code in one kind of package.
 
-    notices.py libraries|programs|wheel|manylinux|image|static
+    notices.py libraries|programs|wheel|manylinux|image|static [--debian]
 
 The texts come from this system's Debian packages, so they match the code that was built. A missing text is an error.
 The package must also have the Apache License, to which some of them only refer.
+With --debian, the GNU licenses are references to the system's copies, as Debian's policy requires.
 QUORUMOR_UNPACKED lists folders of scripts/lib/sysroot.sh, separated by colons, whose packages take precedence.
 """
 import os
@@ -41,7 +42,7 @@ def package_of(header: str) -> str:
     return found.stdout.split(":")[0]
 
 
-def notice(header: str, spdx_license: str) -> str:
+def notice(header: str, spdx_license: str, is_debian: bool) -> str:
     package = package_of(header)
     paths = [pathlib.Path(root, "usr/share/doc", package, "copyright") for root in [*UNPACKED, "/"]]
     path = next(filter(pathlib.Path.exists, paths), paths[-1])
@@ -55,17 +56,20 @@ def notice(header: str, spdx_license: str) -> str:
         text = RELINKING + text
     for name in ("GPL-3", "LGPL-2.1"):
         if spdx_license.startswith(name):
-            text += "\n" + pathlib.Path("/usr/share/common-licenses", name).read_text(encoding="utf-8")
+            common = pathlib.Path("/usr/share/common-licenses", name)
+            text += "\n" + (f"The license is in {common}.\n" if is_debian else common.read_text(encoding="utf-8"))
     return f"\n======== {package} ({spdx_license}) ========\n\n{text}"
 
 
 def main(arguments: list[str]) -> None:
-    if len(arguments) != 1 or arguments[0] not in CONTENTS:
-        sys.exit(f"usage: notices.py {'|'.join(CONTENTS)}")
+    is_debian = arguments[1:] == ["--debian"]
+    if len(arguments) != (2 if is_debian else 1) or arguments[0] not in CONTENTS:
+        sys.exit(f"usage: notices.py {'|'.join(CONTENTS)} [--debian]")
     intro = ("This package contains code from the libraries below. Each text is the\n"
              "distribution's, and also covers source files that are not included here.\n"
              "The Apache License 2.0 is also this package's own license.\n")
-    sys.stdout.buffer.write((intro + "".join(notice(*entry) for entry in CONTENTS[arguments[0]].items())).encode())
+    notices = (notice(*entry, is_debian) for entry in CONTENTS[arguments[0]].items())
+    sys.stdout.buffer.write((intro + "".join(notices)).encode())
 
 
 if __name__ == "__main__":
