@@ -367,7 +367,8 @@ class Facade final : public Node {
     do {
       host->wait(awaited->wakes, limit.value_or(1h));
     } while (!limit && !awaited->wakes.is_set());
-    if (awaited->is_known) return std::move(awaited->result).value();
+    // This thread takes an error for itself, because copies share their text by a count that ThreadSanitizer misses.
+    if (awaited->is_known) return std::exchange(awaited->result, Expected<T>{}).value();
     operation.cancel();
     if (CancelScope::token().stop_requested()) throw Cancelled();
     throw Error(ErrorCode::timed_out, "the operation has not ended in time");
