@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <tuple>
+#include <utility>
 
 #include "base/assert.h"
 
@@ -188,23 +189,39 @@ Result<void, RingError> Keyring::bridge(SignedAnnouncement signed_announcement, 
   return insert(entry_of(std::move(signed_announcement), std::move(signer)));
 }
 
-void Keyring::remember_ancestors(std::span<const Bytes> chain) {
+void Keyring::note_ancestors(std::span<const Bytes> chain) {
   const Entry* const newest_key = newest_with_key();
   if (newest_key == nullptr) return;
+  const std::vector<Link> earlier = std::exchange(ancestors_, {});
+  const auto content_named = [&](const Digest& digest) {
+    const auto noted = std::ranges::find(earlier, digest, &Link::digest);
+    if (noted != earlier.end()) return Bytes(noted->content);
+    const auto shown = std::ranges::find(chain, digest, announcement_digest);
+    return shown != chain.end() ? *shown : Bytes{};
+  };
   const Announcement* next = &newest_key->announcement.announcement;
-  while (!is_first(*next) && links_.size() < kRememberedLinksMax) {
+  while (!is_first(*next) && links_.size() + ancestors_.size() < kRememberedLinksMax) {
     if (const Announcement* const known = predecessor_of(*next)) {
       next = known;
       continue;
     }
-    const Digest wanted = next->predecessor;
-    const auto found = std::ranges::find(chain, wanted, announcement_digest);
-    if (found == chain.end()) return;
-    auto before = decode_announcement(*found);
+    const Bytes content = content_named(next->predecessor);
+    auto before = decode_announcement(content);
     if (!before || before.value().kind != AnnouncementKind::begin || before.value().epoch.next() != next->epoch) return;
-    next = &links_.insert(links_.begin(), {wanted, to_vector(*found), std::move(before.value())})->announcement;
-    ++version_;
+    Link link{next->predecessor, to_vector(content), std::move(before.value())};
+    next = &ancestors_.insert(ancestors_.begin(), std::move(link))->announcement;
   }
+}
+
+std::span<const Keyring::Link> Keyring::ancestors_that_fit() const noexcept {
+  return std::span(ancestors_).last(std::min(ancestors_.size(), kRememberedLinksMax - links_.size()));
+}
+
+void Keyring::remember_ancestors() {
+  const auto fitting = ancestors_that_fit();
+  if (!fitting.empty()) ++version_;
+  links_.insert(links_.begin(), fitting.begin(), fitting.end());
+  ancestors_.clear();
 }
 
 Result<void, RingError> Keyring::set_key(Epoch epoch, EpochKey key) {
@@ -403,6 +420,13 @@ void Keyring::remember(Link link) {
 
 boost::container::static_vector<Bytes, kRememberedLinksMax> Keyring::remembered() const {
   boost::container::static_vector<Bytes, kRememberedLinksMax> out;
+  for (const Link& link : links_) out.push_back(link.content);
+  return out;
+}
+
+boost::container::static_vector<Bytes, kRememberedLinksMax> Keyring::chain_to_show() const {
+  boost::container::static_vector<Bytes, kRememberedLinksMax> out;
+  for (const Link& link : ancestors_that_fit()) out.push_back(link.content);
   for (const Link& link : links_) out.push_back(link.content);
   return out;
 }

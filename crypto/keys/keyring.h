@@ -121,9 +121,11 @@ class Keyring {
   // Adds to a used ring an entry whose predecessor is not remembered, or that breaks the rules for following it,
   // because several members have shown it. On error: buried, known, gap (an empty ring).
   Result<void, RingError> graft(SignedAnnouncement announcement, ByteVector signer = {});
-  // Remembers the announcements of `chain` that precede the newest key, as far as there is room. Each is proven by the
-  // digest in its successor.
-  void remember_ancestors(std::span<const Bytes> chain);
+  // Keeps the announcements of `chain` that precede the newest key, as far as there is room. Each is proven by the
+  // digest in its successor. They are only shown to other members: they are not stored, and nothing can extend them.
+  void note_ancestors(std::span<const Bytes> chain);
+  // Makes the noted ancestors remembered links of the chain.
+  void remember_ancestors();
   // Replaces this ring, which was left behind, by `fresh`, built from what an authenticated giver holds. Entries that
   // had a key stay readable until wiped.
   void start_over(Keyring fresh);
@@ -168,6 +170,8 @@ class Keyring {
   const Entry* lowest_with_key() const noexcept;
   // The contents of announcements that are remembered only as links of the chain, oldest first.
   boost::container::static_vector<Bytes, kRememberedLinksMax> remembered() const;
+  // The same, after as many noted ancestors as fit.
+  boost::container::static_vector<Bytes, kRememberedLinksMax> chain_to_show() const;
   Epoch retired_floor() const noexcept { return floor_; }
   Epoch presumed_floor() const noexcept { return presumed_; }  // 0: nothing is presumed
   // The id that enters announcements and keys: that of the term (crypto/identity/term.h).
@@ -214,6 +218,7 @@ class Keyring {
   void drop_downgrades();
   bool is_held(const Digest& digest) const noexcept;
   void remember(Link link);
+  std::span<const Link> ancestors_that_fit() const noexcept;
   Result<void, RingError> insert(Entry entry);
   void lay_aside(Entry entry);
   friend struct KeyringCodec;  // keyring_codec.cpp
@@ -224,7 +229,8 @@ class Keyring {
   std::uint64_t arrivals_ = 0;
   std::vector<Entry> entries_;
   std::vector<Entry> retired_;
-  std::vector<Link> links_;  // oldest first
+  std::vector<Link> links_;      // oldest first
+  std::vector<Link> ancestors_;  // noted but not remembered; oldest first
   std::optional<Retirement> retirement_;
   std::uint64_t version_ = 0;
 };

@@ -33,7 +33,7 @@ StreamMessage make_ring(const RingGiving& state, bool is_hybrid, std::vector<Byt
   storage.reserve(storage.size() + 2 * kLiveEpochsMax);  // the views must not move
   out.kind = StreamKind::ring;
   out.ring.floor = state.ring.retired_floor();
-  for (const Bytes content : state.ring.remembered()) out.ring.chain.push_back(content);
+  for (const Bytes content : state.ring.chain_to_show()) out.ring.chain.push_back(content);
   add_seen(state, out.ring);
   out.ring.provisional = !state.provisional.is_witness(state.now);
   std::vector<const Keyring::Entry*> chosen;  // a key that this node lacks it cannot give

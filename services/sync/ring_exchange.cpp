@@ -384,9 +384,10 @@ bool merge_ring(const RingTaking& state, const RingView& theirs, const NodeId& g
 
 bool accept_ring(const RingTaking& state, const RingView& theirs, const NodeId& giver) {
   if (!merge_ring(state, theirs, giver)) return false;
-  // With its ancestors, a newcomer can prove the chain to a member that has missed rotations. An unconfirmed chain gets
-  // none, because a liar's branch would then meet the true chain, and `reconsider` would keep it.
-  if (state.provisional.is_vouched_for()) state.ring.remember_ancestors({theirs.chain.data(), theirs.chain.size()});
+  // With its ancestors, a newcomer can prove the chain to a member that has missed rotations. They join only a
+  // confirmed chain, because a liar's branch would otherwise meet the true chain, and `reconsider` would keep it.
+  state.ring.note_ancestors({theirs.chain.data(), theirs.chain.size()});
+  if (state.provisional.is_vouched_for()) state.ring.remember_ancestors();
   return true;
 }
 

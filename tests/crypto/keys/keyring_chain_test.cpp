@@ -73,6 +73,24 @@ TEST_CASE("a chain that is shown link by link bridges what was missed, and can b
   CHECK(third.bridge(link(6), stored.remembered()));
 }
 
+TEST_CASE("a newcomer shows its ancestors at once, and relies on them only when it remembers them") {
+  const Keyring far = chain(9, 9);
+  Keyring newcomer(kCluster);
+  REQUIRE(newcomer.adopt(link(6)));
+  REQUIRE(newcomer.set_key(Epoch{6}, {far.find(Epoch{6})->key.key.clone()}));
+  const ByteVector stored = newcomer.serialize();
+
+  newcomer.note_ancestors(far.remembered());
+  newcomer.note_ancestors({});  // a later peer knows none
+  CHECK(bootstrapped().bridge(link(6), newcomer.chain_to_show()));
+  CHECK_FALSE(newcomer.knows(link(5).digest()));
+  CHECK(newcomer.serialize() == stored);
+
+  newcomer.remember_ancestors();
+  CHECK(newcomer.chain_to_show().size() == 5);
+  CHECK(Keyring::deserialize(kCluster, newcomer.serialize()).value().knows(link(1).digest()));
+}
+
 TEST_CASE("a chain with a link missing, in the wrong place, too soon, or of another kind bridges nothing") {
   Keyring far = chain(9, 9);
   const auto whole = far.remembered();
