@@ -7,6 +7,8 @@
 #include "services/operations/interface.h"
 #include "wire/records.h"
 
+#include <boost/json/value.hpp>
+
 #include <algorithm>
 
 namespace quorumor {
