@@ -328,6 +328,7 @@ std::span<const Output> NodeCore::resume(Instant now, WallTime wall, const ByteA
   i.state.secret_rng = Drbg(entropy, "secret");
   i.state.links.set_session(SessionKey::generate(i.state.secret_rng));
   i.self.advance();  // others need the new key, whatever the disk does
+  if (has_all(cluster_features(i.state), kProtocol3)) i.channels.reopen_all();
   i.self.outlive(i.state.generation);
   return i.end();
 }

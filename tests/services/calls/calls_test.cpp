@@ -16,7 +16,11 @@ struct CallLab : Site {
   Ticket tickets = 0;
   bool echoes = true;  // otherwise the test answers
 
-  explicit CallLab(std::size_t members, decltype(Config::of_services) settings = {}) : Site(0) {
+  explicit CallLab(std::size_t members, decltype(Config::of_services) settings = {}, Features features = kProtocol2)
+      : Site(0) {
+    ClusterParameters parameters;
+    parameters.features = features;
+    world.set_parameters(parameters);
     config.of_services = std::move(settings);
     config.streams_max = 16;
     for (std::size_t i = 0; i < members; ++i) add(std::nullopt);
@@ -331,6 +335,20 @@ TEST_CASE("a call outlasts a new generation of the same process, and its connect
     REQUIRE(lab.answers_all(1s));
     CHECK(exporter() != first);
   }
+}
+
+TEST_CASE("a node that resumes gets new keys for its connections, although its disk takes no new generation") {
+  CallLab lab(2, {}, kProtocol2 | kProtocol3);
+  REQUIRE(lab.outcome(lab.call(0, 1)) == "answered");
+  const auto exporter = [&] { return lab.state(0).services.channels().connection_to(lab.world.id(1))->exporter; };
+  const auto first = exporter();
+  const Generation generation = lab.state(0).generation;
+  lab.world.set_disk_fault(0, sim::Disk::Fault::fail);
+  lab.world.act(0, [&](NodeCore& core) { return core.resume(lab.world.now_of(0), lab.world.wall_of(0), {}); });
+  lab.world.run_for(3s);
+  REQUIRE(lab.outcome(lab.call(0, 1)) == "answered");
+  REQUIRE(lab.state(0).generation == generation);
+  CHECK(exporter() != first);
 }
 
 TEST_CASE("a node has calls open with more members than streams_max") {
