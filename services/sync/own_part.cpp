@@ -199,8 +199,9 @@ std::optional<StreamKind> OwnPart::append_chunk(ByteVector& out) {
   const bool is_described = is_ring_told_ && renewed_.empty() && members_.empty() && describe(out, size);
   if (is_described) {
     if (!describes_ && !std::exchange(is_summed_up_, true)) sum_up();
+    add_members(chunk, size);  // `sum_up` may have found more
     add_accusations(chunk, size);
-    if (accused_.empty()) add_events(chunk, size);
+    if (members_.empty() && accused_.empty()) add_events(chunk, size);
   }
   append_if_any(chunk, out);
   if (!is_described || !accused_.empty() || !events_.empty()) return std::nullopt;
@@ -264,10 +265,18 @@ void OwnPart::sum_up() {
     if (is_shown) accused_.push_back(member->id());
   }
   std::ranges::sort(comparison_.peer_events);
+  std::set<NodeId> leavers;
   for (const EventKey& key : store_.keys()) {
     if (events_.size() == budgets::events_synced(s_.quotas.crowd()).burst()) break;
     const std::uint64_t digest = comparison_.event_digest(store_.find(key)->record);
-    if (!peer_holds(digest)) events_.push_back(key);
+    if (peer_holds(digest)) continue;
+    events_.push_back(key);
+    // The trees omit a member that has left, but the peer takes a fresh event only with its origin's claim.
+    const Member* const origin = comparison_.differences ? s_.table.find(key.origin) : nullptr;
+    const bool has_left = origin != nullptr && origin->state == MemberState::left;
+    if (has_left && !comparison_.differences->was_told(*origin) && leavers.insert(key.origin).second) {
+      members_.push_back(id_prefix(key.origin));
+    }
   }
   // The orders of other pools decide which forwarded events count.
   std::stable_partition(events_.begin(), events_.end(), [this](const EventKey& key) {
