@@ -21,12 +21,13 @@ std::uint64_t DepartedStates::digest() const noexcept {
   return sum;
 }
 
-// Changes when a member departs, is forgotten, or gets the claim of a later process. 0 if no member has departed.
+// Changes when a member departs, is forgotten, or gets a later process or credential. 0 if no member has departed.
 std::uint64_t DepartedStates::hash_of_departed_members() const noexcept {
   std::uint64_t sum = 0;
   for (const Member* const member : s_.table.all()) {
-    if (is_departed(*member))
-      sum += load_le<std::uint64_t>(member->id().data()) + member->core->core.at.generation.value;
+    if (!is_departed(*member)) continue;
+    sum += load_le<std::uint64_t>(member->id().data()) + member->core->core.at.generation.value +
+           member->newest_serial().value;
   }
   return sum;
 }

@@ -9,8 +9,8 @@
 //    the newer states of the departed members that it lists.
 //  * A member that has answered twice is asked again only when one of the two digests changes, or when it returns. One
 //    answer is not enough, because the member's rate limit may have emptied it.
-//  * A state may be of a later process than the claim that this node holds. Syncs omit departed members, so the node
-//    asks for that claim at the end of the answer. The new claim counts as a new difference.
+//  * A state may be of a later process or credential than the claim that this node holds. Syncs omit departed members,
+//    so the node asks for that claim at the end of the answer. The new claim counts as a new difference.
 //  * A release without protocol 3 sends no digest, and counts as differing.
 //
 // Bound: a member is one candidate, and causes one pass over the member table for each summary that is read.

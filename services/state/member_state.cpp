@@ -275,7 +275,7 @@ void MemberStates::on_answered_state(const Member& peer, const StateRequests::St
   if (owner == s_.id()) handover_.on_answer(peer, rank_of(step.head));
   WantItem missing;
   const IntakeResult screened = store_.screen(step.head, rank_of(step.head), missing);
-  if (screened == IntakeResult::orphaned && missing.kind == RumorKind::core) departed_.on_missing_claim(owner);
+  if (screened == IntakeResult::orphaned) departed_.on_missing_claim(owner);
   if (screened != IntakeResult::accepted) return;
   SignedHead head;
   const IntakeResult result = store_.verify(step.head, step.record, head);
