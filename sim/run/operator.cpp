@@ -116,11 +116,11 @@ void Operator::sleep(Duration duration) {
   wait_until([] { return false; }, duration);
 }
 
+Duration Operator::wait_max() const { return std::max(kWaitMax, kWaitMax / 1s * period_); }
+
 bool Operator::expect(const char* what, const Machines& machines, const std::function<bool(Index)>& done) {
   const Instant began = world_.now();
-  if (wait_until([&] { return std::ranges::all_of(machines, done); }, std::max(kWaitMax, kWaitMax / 1s * period_))) {
-    return true;
-  }
+  if (wait_until([&] { return std::ranges::all_of(machines, done); }, wait_max())) return true;
   const bool is_promised = is_calm_since(began) && !run_.is_stopped();
   run_.note(std::string(is_promised ? kOverdue : "gave up on ") + what, *std::ranges::find_if_not(machines, done));
   return false;

@@ -79,6 +79,7 @@ class Operator {
   // operator.cpp: steps that operations share
   void perform(const Action& action);
   bool wait_until(const std::function<bool()>& done, Duration limit);
+  Duration wait_max() const;  // within which an operation must complete in a calm cluster
   void sleep(Duration duration);
   bool expect(const char* what, const Machines& machines, const std::function<bool(Index)>& done);
   bool wait_ready(const Machines& machines);

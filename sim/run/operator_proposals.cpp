@@ -16,7 +16,7 @@
 namespace quorumor::sim {
 namespace {
 
-constexpr int kProposalsMax = 10;  // one a period; then the operator forces an order
+constexpr int kProposalsMax = 10;  // one a period; then the operator of a troubled cluster forces an order
 constexpr int kEvictionWaitPeriods = 30;
 
 // The commands read this from the node's directory and its agent.
@@ -98,7 +98,11 @@ bool Operator::lists_fleet(const Succession& order) const {
 
 // Returns a node at which `apply` accepts `proposal_`. After a refusal the operator proposes again, as it advises.
 std::optional<Operator::Index> Operator::find_accepting_node() {
-  for (int attempt = 0; attempt < kProposalsMax; ++attempt) {
+  const Instant began = world_.now();
+  const auto is_promised = [&] {
+    return is_calm_since(began) && world_.now() < began + wait_max() && !run_.is_stopped();
+  };
+  for (int attempt = 0; attempt < kProposalsMax || is_promised(); ++attempt) {
     const Machines all = members();
     const auto node = attempt == 0 && proposer_ && std::ranges::count(all, *proposer_) > 0 ? proposer_ : any_of(all);
     if (node && !proposal_) proposal_ = propose_at(*node);
