@@ -203,6 +203,30 @@ void play_passed_payload(Conversation& c) {
   c.wait(800ms);
 }
 
+// The liar is its peer's only source of another member's state, and of a payload of one chunk.
+void play_passed_data(Conversation& c) {
+  link_peer_only_to_liar(c);
+  c.applications().change_state(kThird, "k", 20);
+  c.applications().change_state(kFourth, "k", kStateInlineMax + 100);
+  send_honest_event(c, kThird, limits::kEventPayload + 100);
+  c.wait(800ms);
+}
+
+// The liar answers its peer while that still waits for the answers of another member.
+void play_crossed_answers(Conversation& c) {
+  for (const Index to : {kLiar, kThird}) c.call({kNoTicket, kLiarsPeer, to, 20, 20});
+  c.wait(80ms);
+  c.cut_off(kThird);
+  // An exchange ends with the first answer that is accepted, so each one tests only one such lie.
+  for (int i = 0; i < 12; ++i) {
+    for (const Index to : {kLiar, kThird}) {
+      c.call({kNoTicket, kLiarsPeer, to, 20, 20});
+      c.applications().send_message(kLiarsPeer, to, 20, 2s);
+    }
+    c.wait(25ms);
+  }
+}
+
 // There are more calls than slots, so some wait.
 void play_small_calls(Conversation& c) {
   for (int i = 0; i < 4; ++i) c.call({kNoTicket, kLiar, kLiarsPeer, 20, 20});
@@ -339,6 +363,15 @@ void play_catching_up(Conversation& c) {
   c.wait(600ms);
   link_peer_only_to_liar(c);
   c.wait(600ms);
+}
+
+// The voters hear only the liar, so they must fetch the quorum of prevotes from it.
+void play_split_vote(Conversation& c) {
+  for (const Index member : {kLiarsPeer, kThird, kFourth}) c.note_network_fault(member);
+  c.world().set_reachable(
+      [](Index from, Index to) { return std::min(from, to) == kLiar || std::max(from, to) == kNonVoter; });
+  c.leave(kNonVoter);
+  c.wait(800ms);
 }
 
 // --- keymasters, the authority and the root ---
@@ -609,6 +642,9 @@ constexpr Scene kScenes[] = {
     {.name = "liar_gives_endorsement", .play = play_liar_gives_endorsement, .has_root = false, .changes_term = true},
     {.name = "liar_takes_endorsement", .play = play_liar_takes_endorsement, .has_root = false, .changes_term = true},
     {.name = "two_roots", .play = play_two_roots, .has_root = false, .changes_term = true},
+    {"passed_data", play_passed_data},
+    {"crossed_answers", play_crossed_answers},
+    {.name = "split_vote", .play = play_split_vote, .members = 5, .liar_proposes = true},
 };
 
 }  // namespace
