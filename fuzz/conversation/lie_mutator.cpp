@@ -1,6 +1,7 @@
 #include "fuzz/conversation/lie_mutator.h"
 
 #include "fuzz/conversation/conversation.h"
+#include "fuzz/conversation/variations.h"
 #include "mutations.h"
 
 // libFuzzer's own mutations, which use the operands of comparisons. Null under other engines.
@@ -60,7 +61,8 @@ bool exchange_id(ByteVector& bytes, const HonestRun& run, Draw& draw) {
 }
 
 void change_number(ByteVector& bytes, Draw& draw) {
-  bytes = varied(bytes, draw.next());
+  const std::size_t series = draw.below(Lie::kSeries);
+  bytes = varied(bytes, series, draw.next());
   bytes.resize(std::min(bytes.size(), Lie::kBytesMax));
 }
 
@@ -89,7 +91,14 @@ void make_unprompted(Lie& lie, const HonestRun& run, Draw& draw) {
   lie.turn = static_cast<std::uint16_t>(draw.below(1 + static_cast<std::size_t>(run.length / 10ms)));
 }
 
+void make_series(Lie& lie, Draw& draw) {
+  lie.varies = true;
+  lie.series = static_cast<std::uint8_t>(draw.below(Lie::kSeries));
+  lie.repeats = static_cast<std::uint8_t>(4 + draw.below(20));
+}
+
 void change_lie(Lie& lie, const HonestRun& run, Draw& draw) {
+  if (lie.manner == Lie::Manner::vary && draw.below(4) != 0) return make_series(lie, draw);
   switch (draw.below(16)) {
     case 0:
     case 1: lie.manner = static_cast<Lie::Manner>(draw.below(Lie::kManners)); break;
@@ -100,8 +109,7 @@ void change_lie(Lie& lie, const HonestRun& run, Draw& draw) {
     case 6:
     case 7:
     case 8:
-      lie.varies = true;
-      lie.repeats = static_cast<std::uint8_t>(draw.below(64));
+      make_series(lie, draw);
       if (lie.manner == Lie::Manner::replace) lie.manner = Lie::Manner::precede;
       break;
     case 9: lie.is_unsigned = !lie.is_unsigned; [[fallthrough]];
@@ -109,10 +117,50 @@ void change_lie(Lie& lie, const HonestRun& run, Draw& draw) {
   }
 }
 
+// The scenes in which the liar sends each type, without the routine ones.
+const std::map<LieType, std::vector<std::uint8_t>>& scenes_by_type() {
+  static const auto kScenesByType = [] {
+    std::map<LieType, std::vector<std::uint8_t>> out;
+    for (std::size_t scene = 0; scene < scenes().size(); ++scene) {
+      for (const auto& [type, turns] : honest_run_of(scene).by_type) {
+        if (!is_routine(type.first)) out[type].push_back(static_cast<std::uint8_t>(scene));
+      }
+    }
+    return out;
+  }();
+  return kScenesByType;
+}
+
+// Varies the messages of one type, from one of these turns on.
+Lie variation_from(const LieType& type, const Transcript& turns, Draw& draw) {
+  const Lie& first = turns[draw.below(2) == 0 ? 0 : draw.below(turns.size())];
+  Lie lie{.topic = first.topic, .turn = first.turn, .further = 255, .manner = Lie::Manner::vary};
+  if (type.second != 0) lie.bytes = {first.bytes.front()};
+  make_series(lie, draw);
+  return lie;
+}
+
+// Half of these inputs are shared equally among the types, and half among the scenes. Any type of the scene may vary,
+// above all a rare one.
+LiarInput fresh_input(Draw& draw) {
+  const auto& all = scenes_by_type();
+  const auto& [chosen, places] = *std::next(all.begin(), static_cast<std::ptrdiff_t>(draw.below(all.size())));
+  LiarInput input{places[draw.below(places.size())]};
+  if (draw.below(2) == 0) input.scene = static_cast<std::uint8_t>(draw.below(scenes().size()));
+  for (const auto& [type, turns] : honest_run_of(input.scene).by_type) {
+    if (is_routine(type.first) || input.lies.size() == LiarInput::kLiesMax) continue;
+    if (type == chosen || draw.below(12 + all.at(type).size()) < 8)
+      input.lies.push_back(variation_from(type, turns, draw));
+  }
+  return input;
+}
+
 }  // namespace
 
+// The engine prefers its newest inputs, so without fresh ones it would stay in a few scenes.
 std::size_t mutate_lies(MutableBytes buffer, std::size_t size, Bytes other, std::uint64_t seed) {
   Draw draw(seed);
+  if (draw.below(2) == 0) return put_mutated(fresh_input(draw).encode(), buffer);
   LiarInput input = LiarInput::decode(buffer.first(size));
   input.scene = static_cast<std::uint8_t>(input.scene % scenes().size());
   const HonestRun& run = honest_run_of(input.scene);

@@ -1,7 +1,6 @@
 #include "fuzz/conversation/lies.h"
 
 #include "base/codec.h"
-#include "mutations.h"
 
 #include <algorithm>
 
@@ -25,6 +24,7 @@ LiarInput LiarInput::decode(Bytes input) {
     const std::uint8_t flags = in.u8();
     lie.is_unsigned = (flags & 1) != 0;
     lie.varies = (flags & 2) != 0;
+    lie.series = flags >> 2;
     const std::size_t size = in.u16();
     lie.bytes = to_vector(in.raw(std::min({size, in.left(), Lie::kBytesMax})));
   }
@@ -44,27 +44,10 @@ ByteVector LiarInput::encode() const {
     out.u8(lie.further);
     out.u8(static_cast<std::uint8_t>(lie.manner));
     out.u8(lie.repeats);
-    out.u8(static_cast<std::uint8_t>((lie.is_unsigned ? 1 : 0) | (lie.varies ? 2 : 0)));
+    out.u8(static_cast<std::uint8_t>((lie.is_unsigned ? 1 : 0) | (lie.varies ? 2 : 0) | lie.series << 2));
     out.bytes16(lie.bytes);
   }
   return input;
-}
-
-// A number has 1, 2, 4 or 8 bytes. Headers come first, so early places are preferred.
-ByteVector varied(Bytes bytes, std::uint64_t seed) {
-  Draw draw(seed);
-  ByteVector out = to_vector(bytes);
-  if (out.empty() || draw.below(8) == 0) {
-    out.resize(draw.below(2) == 0 ? draw.below(out.size() + 1) : out.size() + 1 + draw.below(32));
-    return out;
-  }
-  const MutableBytes rest = MutableBytes(out).subspan(draw.below(1 + draw.below(out.size())));
-  const std::size_t width = std::min(rest.size(), std::size_t{1} << draw.below(4));
-  ByteArray<8> number{};
-  std::copy_n(rest.begin(), width, number.begin());
-  store_le(number.data(), changed(load_le<std::uint64_t>(number.data()), draw));
-  std::copy_n(number.begin(), width, rest.begin());
-  return out;
 }
 
 LieType type_of(const Lie& lie) {

@@ -44,9 +44,11 @@ struct Lie {
     follow,      // the true one goes first
     withhold,    // neither is sent
     unprompted,  // sent after `turn` times 10 ms to the member `further`, whatever the liar's core does
+    vary,        // each true message that starts with the lie's bytes follows `repeats` changed copies of itself
   };
-  static constexpr std::size_t kManners = 6;
+  static constexpr std::size_t kManners = 7;
   static constexpr std::size_t kBytesMax = 2048;
+  static constexpr std::size_t kSeries = 64;
 
   Topic topic{};
   std::uint16_t turn = 0;    // how often the liar has sent this topic before
@@ -55,6 +57,7 @@ struct Lie {
   std::uint8_t repeats = 0;
   bool is_unsigned = false;  // flag 1: signatures and digests are not repaired
   bool varies = false;       // flag 2: each repeat has one further change, so that one run tries many messages
+  std::uint8_t series = 0;   // the other six bits of the flags: selects those changes (variations.h)
   ByteVector bytes{};
 };
 
@@ -67,9 +70,6 @@ struct LiarInput {
   static LiarInput decode(Bytes input);  // accepts any bytes
   ByteVector encode() const;
 };
-
-// The bytes with one number changed, or with another length. The same seed gives the same change.
-ByteVector varied(Bytes bytes, std::uint64_t seed);
 
 // What the liar has sent in one run, as lies that change nothing.
 using Transcript = std::vector<Lie>;

@@ -2,6 +2,8 @@
 
 #include "framing.h"
 #include "fuzz/conversation/signer.h"
+#include "fuzz/conversation/variations.h"
+#include "services/calls/calls.h"
 #include "sim/cast/inspect.h"
 #include "sim/cast/own_frames.h"
 
@@ -43,6 +45,16 @@ std::uint64_t variation_of(const Lie& lie, std::size_t repeat) {
   return 1 + repeat + (std::uint64_t{lie.repeats} << 8) + (std::uint64_t{lie.turn} << 16);
 }
 
+// A malformed message of a call closes its connection, so the rest of the run would test nothing.
+ByteVector copy_with_change(Topic topic, Bytes truth, std::size_t series, std::uint64_t seed) {
+  constexpr std::uint64_t kTriesMax = 8;
+  const bool is_call = topic.layer == Layer::channel_message && Calls::kDeclaration.has_channel(topic.kind);
+  for (std::uint64_t tries = 1;; ++tries) {
+    ByteVector copy = varied(truth, series, seed * kTriesMax + tries);
+    if (!is_call || decode_call_message(copy) || tries == kTriesMax) return copy;
+  }
+}
+
 void send_lie(CoreAccess::Impl& liar, Member& to, const Lie& lie) {
   LieSigner signer(liar.state);
   if (lie.topic.layer == Layer::channel_message) {
@@ -77,7 +89,7 @@ void LyingMember::send_unprompted(const Lie& lie) {
   const NodeId receiver = world_.id(kLiarsPeer + lie.further % (world_.size() - 1));
   for (std::size_t left = 1 + take_repeats(lie); left > 0; --left) {
     Lie version = lie;
-    if (lie.varies && left > 1) version.bytes = varied(lie.bytes, variation_of(lie, left));
+    if (lie.varies && left > 1) version.bytes = varied(lie.bytes, lie.series, variation_of(lie, left));
     sim::with_core(world_, kLiar, [&](CoreAccess::Impl& liar) {
       if (Member* const to = liar.state.table.find(receiver)) send_lie(liar, *to, version);
     });
@@ -142,7 +154,7 @@ std::vector<Bytes> LyingMember::versions_of(Bytes truth, FunctionRef<Bytes()> fa
   if (lie.manner == Lie::Manner::withhold) return {};
   out.resize(1 + take_repeats(lie), Bytes(out.front()));
   // The varied ones go first, because a receiver often takes only the first valid message.
-  for (std::size_t i = 0; lie.varies && i + 1 < out.size(); ++i) {
+  for (std::size_t i = 0; (lie.varies || lie.manner == Lie::Manner::vary) && i + 1 < out.size(); ++i) {
     for (const Topic topic : std::exchange(topics_, {})) --turns_[topic];
     variation_ = variation_of(lie, i);
     out[i] = falsify();
@@ -170,13 +182,19 @@ Bytes LyingMember::edit(Topic topic, Bytes truth) {
                             .bytes = to_vector(is_large ? truth.first(kStartOfLarge) : truth)});
   }
   const auto found = std::ranges::find_if(lies_, [&](const Lie& lie) {
+    if (lie.manner == Lie::Manner::vary && !as_text(truth).starts_with(as_text(lie.bytes))) return false;
     return lie.topic == topic && lie.manner != Lie::Manner::unprompted && turn >= lie.turn &&
            turn - lie.turn <= lie.further;
   });
   if (found == lies_.end()) return truth;
   applied_ = &*found;
+  if (found->manner == Lie::Manner::vary) {
+    if (variation_ == 0) return truth;
+    return keep(copy_with_change(topic, truth, std::size_t{found->series} + turn, variation_));
+  }
+  const bool is_varied = found->varies && variation_ != 0;
   ByteVector& changed =
-      buffers_.emplace_back(found->varies && variation_ != 0 ? varied(found->bytes, variation_) : found->bytes);
+      buffers_.emplace_back(is_varied ? varied(found->bytes, found->series, variation_) : found->bytes);
   if (found->manner == Lie::Manner::overwrite && changed.size() < truth.size()) {
     const Bytes rest = truth.subspan(changed.size());
     changed.insert(changed.end(), rest.begin(), rest.end());
@@ -239,6 +257,7 @@ ByteVector LyingMember::edit_channel_frame(Bytes frame) {
   changed.message = edit({Layer::channel_message, changed.channel}, changed.message);
   LieSigner signer(sim::state_of(world_, kLiar));
   if (should_sign()) changed.message = signer.signed_channel_message(changed.channel, changed.message);
+  changed.message = changed.message.first(std::min(changed.message.size(), kChannelMessageMax));
   ByteVector out;
   append_channel_frame(changed, out);
   return out;
