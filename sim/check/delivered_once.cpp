@@ -49,6 +49,7 @@ class DeliveredOnce final : public Checker {
     sent.at = stage.world.wall_of(is_far ? 0 : event.from);
     sent.ends = sent.at + event.ttl;
     sent.size = event.size;
+    sent.is_promised = true;
     sent.zone = event.zone;
     if (is_far) return;
     sent.guard = guard_of(event.name);
@@ -78,9 +79,10 @@ class DeliveredOnce final : public Checker {
     const auto origin = event.origin_pool.empty() ? stage.world.find(event.id) : kFarPool;
     if (!origin || (origin != kFarPool && stage.cast[*origin].byzantine)) return;
     const Key key{*origin, event.generation, event.sequence};
-    const bool may_be_new = origin != kFarPool && stage.cast.is_honest(*origin) && sent_.size() < kEventsMost;
+    const bool may_be_new = origin != kFarPool && sent_.size() < kEventsMost;
     if (!may_be_new && !sent_.contains(key)) return;
     Sent& sent = sent_[key];
+    sent.is_promised = sent.is_promised || stage.cast.is_honest(*origin);
     sent.guard = guard_of(event.topic);
     sent.at = event.sent_at;
     sent.ends = now.ends;
@@ -149,6 +151,7 @@ class DeliveredOnce final : public Checker {
     WallTime at, ends;
     std::size_t size = 0;
     std::string zone;
+    bool is_promised = false;  // it was sent or delivered while no thief had its origin's authority
     Guard guard = Guard::none;
     Permits permits;
     std::uint32_t term = 0;                      // of the origin; 0 unless the runner has sent the event
@@ -299,7 +302,8 @@ class DeliveredOnce final : public Checker {
     for (const auto& [key, sent] : sent_) {
       const World::Index origin = std::get<0>(key);
       const bool is_in_time = sent.at <= earliest && latest < sent.ends;
-      if (!is_in_time || !(origin == kFarPool ? has_gateway : is_held(stage, origin, sent))) continue;
+      if (!sent.is_promised || !is_in_time) continue;
+      if (!(origin == kFarPool ? has_gateway : is_held(stage, origin, sent))) continue;
       const bool is_forwarded = has_gateway && origin != kFarPool && sent.zone.empty();
       if (is_forwarded && !sent.deliveries.contains(kFarPool)) return std::pair{kFarPool, key};
       for (const World::Index member : members) {
