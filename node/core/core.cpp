@@ -306,6 +306,7 @@ std::span<const Output> NodeCore::on_timer(Instant now) {
       i.settle();
     }
   });
+  i.order.on_timer();  // last, because tunnels and resumed channels hand over received payloads in their timers
   return i.end();
 }
 

@@ -155,7 +155,6 @@ Instant EventSequencer::turn_at(const EventKey& key, const Waiting& waiting) {
 void EventSequencer::advance() {
   is_advance_planned_ = false;
   due_.reset();
-  while (!deadlines_.empty() && deadlines_.begin()->first <= s_.now) pass_through(EventKey(deadlines_.begin()->second));
   for (auto first = waiting_.begin(); first != waiting_.end();) {
     const EventKey key = first->first;
     const Instant turn = turn_at(key, first->second);
@@ -169,8 +168,11 @@ void EventSequencer::advance() {
   if (!deadlines_.empty()) keep_earlier(due_, deadlines_.begin()->first);
 }
 
+// Only the timer skips events. After a stall, the input that is being read may still complete them.
 void EventSequencer::on_timer() {
-  if (due_ && s_.now >= *due_) advance();
+  if (!due_ || s_.now < *due_) return;
+  while (!deadlines_.empty() && deadlines_.begin()->first <= s_.now) pass_through(EventKey(deadlines_.begin()->second));
+  advance();
 }
 
 // The deadline of `last` has come.

@@ -227,7 +227,6 @@ void Events::on_timer() {
   gaps.on_timer();
   large.on_timer();
   quorum.on_timer();
-  order.on_timer();
   if (has_restored_own_ && s_.joined) resume_own();
 }
 
