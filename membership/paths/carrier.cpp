@@ -78,6 +78,13 @@ bool Carrier::take_bandwidth(Source& source, const Member& target, std::uint32_t
          source.shared.take(s_.now, quarter_bandwidth_, bytes);
 }
 
+// The socket now holds what each sender has spread over the whole pause. Passed on at once, it would make that sender
+// look like a flooder. So the shared half starts empty, and the reserve limits the burst.
+void Carrier::on_gap() {
+  shared_ = {};
+  shared_.take(s_.now, half_bandwidth_, half_bandwidth_.burst());
+}
+
 void Carrier::on_carry(const Member& sender, const Endpoint& from, const path::Carry& carry) {
   const std::size_t bytes = carry.datagram.size() + kCarryOverhead;
   const Member* const target = s_.table.find(carry.to);
