@@ -43,15 +43,15 @@ class DeliveredOnce final : public Checker {
 
   void on_broadcast(const Stage& stage, const SentEvent& event) override {
     const bool is_far = event.from == kFarPool;
-    if ((!is_far && !stage.cast.is_honest(event.from)) || sent_.size() == kEventsMost) return;
+    if ((!is_far && stage.cast[event.from].byzantine) || sent_.size() == kEventsMost) return;
     const Key key{event.from, event.generation, event.sequence};
     Sent& sent = sent_[key];
     sent.at = stage.world.wall_of(is_far ? 0 : event.from);
     sent.ends = sent.at + event.ttl;
     sent.size = event.size;
-    sent.is_promised = true;
     sent.zone = event.zone;
-    if (is_far) return;
+    sent.is_promised = is_far || stage.cast.is_honest(event.from);
+    if (is_far || !sent.is_promised) return;
     sent.guard = guard_of(event.name);
     sent.permits = Permits(stage, event.from, sent.guard);
     sent.term = stage.world.term_of(event.from);

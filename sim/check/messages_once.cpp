@@ -27,7 +27,8 @@ class MessagesOnce final : public Checker {
   }
 
   void on_event(const Stage& stage, const Recorded& r) override {
-    if (r.event.kind != kMessageNotice || !stage.cast.is_honest(r.node)) return;
+    // What a member delivers under a thief's authority counts too.
+    if (r.event.kind != kMessageNotice || stage.cast[r.node].byzantine) return;
     const auto found = followed_.find(TestData::parse(r.delivery.topic).value_or(TestData{}).serial);
     if (found == followed_.end()) return;
     Followed& f = found->second;

@@ -31,13 +31,14 @@ class RulesHold final : public Checker {
     const Guard guard = guard_of(event.topic);
     const bool is_data = event.kind == Event::Kind::user_event || event.kind == Event::Kind::query ||
                          event.kind == kMessageNotice || event.kind == kCallNotice;
-    if (!is_data || guard == Guard::none || !has_rules(stage, r.node) || !stage.cast.is_honest(r.node)) return;
+    if (!is_data || guard == Guard::none || !has_rules(stage, r.node)) return;
+    if (guard == Guard::pair) pairs_[event.topic].readers.insert(r.node);  // also under a thief's authority
+    if (!stage.cast.is_honest(r.node)) return;
     const World::Index sender = stage.world.find(event.id).value_or(World::kNobody);
     in_force();
     if (is_refused(stage, r.node, sender, guard)) report(stage, r.node, "delivers " + event.topic + " of ", sender);
     if (guard != Guard::pair) return;
-    Pair& pair = pairs_[event.topic];
-    pair.readers.insert(r.node);
+    const Pair& pair = pairs_[event.topic];
     const auto counts = [&](const auto& signer) { return !is_refused(stage, r.node, signer.first, guard); };
     if (std::ranges::count_if(pair.signers, counts) < 2)
       report(stage, r.node, "has no second signer for " + event.topic + " of ", sender);
