@@ -60,6 +60,27 @@ TEST_CASE("flooders use a bounded share of a relay, and probes still pass") {
   CHECK(site.state(peer).counters.probes_failed + site.state(victim).counters.probes_failed == 0);
 }
 
+TEST_CASE("a relay passes on only its reserve of what has arrived during a pause") {
+  Site site(3);
+  site.settle();
+  const auto carry = [&] { site.send(1, 0, path::Carry{site.world.id(2), 0, ByteVector(500)}); };
+  const Counters& relay = site.state(0).counters;
+  site.world.set_pause(0, true);
+  for (int i = 0; i < 40; ++i) {
+    carry();
+    site.world.run_for(50ms);
+  }
+  site.world.set_pause(0, false);
+  site.world.run_for(2s);
+  CHECK(relay.bytes_carried > 0);
+  CHECK(relay.bytes_carried <= Carrier::kReservedPairRate.burst());
+
+  const std::uint64_t before = relay.frames_carried;
+  for (int i = 0; i < 40; ++i) carry();
+  site.world.run_for(100ms);
+  CHECK(relay.frames_carried == before + 40);
+}
+
 TEST_CASE("a member opens only a few tunnels at once") {
   Site site(2);
   site.settle();
