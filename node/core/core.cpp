@@ -54,9 +54,10 @@ void NodeCore::Impl::begin(Instant now) {
   if (!due || now <= *due) return;
   const Duration delay = now - *std::exchange(due, now);  // each stall counts once
   state.services.get<Overload>().on_late(delay);
-  if (delay <= state.config.probe_timeout) return;
-  state.quotas.on_pause(before, now);
-  on_gap(delay);
+  // A program may call its node while it reads no socket, so the backlog can be older than this stall.
+  overdue_for += delay;
+  if (overdue_for > state.config.probe_timeout) state.quotas.on_pause(std::min(before, now - overdue_for), now);
+  if (delay > state.config.probe_timeout) on_gap(delay);
 }
 
 // This process did not run when it should have: it was stopped, or its machine was. What it did not hear meanwhile
@@ -278,6 +279,7 @@ std::span<const Output> NodeCore::on_stream(Instant now, StreamId stream, const 
 std::span<const Output> NodeCore::on_timer(Instant now) {
   Impl& i = *impl_;
   i.begin(now);
+  i.overdue_for = {};
   if (i.terms.is_waiting()) {
     i.connections.on_timer();
     i.term_courier.has_asked_in_vain() ? i.stop_asking_for_term() : i.term_courier.on_timer();

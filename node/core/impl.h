@@ -99,6 +99,7 @@ struct NodeCore::Impl {
   Instant snapshot_at;
   MemberWriter writer{state.table};
   bool writes_snapshots = true;  // false for a simulated node without a disk: n snapshots of n * 600 bytes
+  Duration overdue_for{};        // how long on_timer has been due; other calls do not end that
 
   void begin(Instant now);
   void start();
