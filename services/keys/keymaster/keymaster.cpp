@@ -92,7 +92,11 @@ Duration Keymaster::forbidden_for() const {
   if (newest == nullptr) return {};
   const Announcement& before = newest->announcement.announcement;
   if (is_signer_revoked(s_.verdicts, before)) return {};  // the next one names that revocation, which excuses it
-  return interval_left(s_, before, newest->announcement.digest());
+  const Digest digest = newest->announcement.digest();
+  // An epoch may be signed too little ahead to count as from the future. `signing_time` makes up for that difference.
+  const Duration held_for = s_.now - s_.pace.taken_at(digest).value_or(s_.now);
+  const Duration by_own_clock = std::chrono::seconds{before.parameters.min_interval_s} - held_for;
+  return std::clamp(by_own_clock, Duration::zero(), interval_left(s_, before, digest));
 }
 
 // Signed times rise along a chain wherever that is possible: who was away can then follow it by them alone. So what
