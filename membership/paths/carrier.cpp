@@ -79,8 +79,8 @@ bool Carrier::take_bandwidth(Source& source, const Member& target, std::uint32_t
 }
 
 // The socket now holds what each sender has spread over the whole pause. Passed on at once, it would make that sender
-// look like a flooder. So the shared half starts empty, and the reserve limits the burst.
-void Carrier::on_gap() {
+// look like a flooder. So the shared half stays empty, and the reserve limits the burst.
+void Carrier::on_backlog() {
   shared_ = {};
   shared_.take(s_.now, half_bandwidth_, half_bandwidth_.burst());
 }

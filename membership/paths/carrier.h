@@ -42,8 +42,8 @@ class Carrier {
   void on_response(const Member& client, const Endpoint& from, Sequence token);
   // Passes on a frame that is for another member.
   void on_carry(const Member& sender, const Endpoint& from, const path::Carry& carry);
-  // This process was paused.
-  void on_gap();
+  // This node is reading what has arrived while it stalled.
+  void on_backlog();
 
  private:
   // The rate limits of one sender, and the way back to it while it has no validated path.

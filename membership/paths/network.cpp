@@ -201,11 +201,6 @@ void Network::publish_reach() {
   relays_.refresh();  // this node's earlier claim may have ended their leases
 }
 
-void Network::on_gap() {
-  relays_.refresh();
-  carrier_.on_gap();
-}
-
 void Network::on_timer() {
   routes.on_timer();
   tunnels.on_timer();

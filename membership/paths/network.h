@@ -82,7 +82,8 @@ class Network final : public Service, private PathKeeper {
   void on_frame(Member& sender, const std::optional<Endpoint>& from, const Message& message) override;
   Reading on_channel_message(const Member& peer, Bytes datagram) override;
   void on_effect(const Effect& effect) override;
-  void on_gap() override;
+  void on_gap() override { relays_.refresh(); }
+  void on_backlog() { carrier_.on_backlog(); }
   void on_timer() override;
   std::optional<Instant> next_deadline() const override;
 

@@ -56,7 +56,10 @@ void NodeCore::Impl::begin(Instant now) {
   state.services.get<Overload>().on_late(delay);
   // A program may call its node while it reads no socket, so the backlog can be older than this stall.
   overdue_for += delay;
-  if (overdue_for > state.config.probe_timeout) state.quotas.on_pause(std::min(before, now - overdue_for), now);
+  if (overdue_for > state.config.probe_timeout) {
+    state.quotas.on_pause(std::min(before, now - overdue_for), now);
+    network.on_backlog();
+  }
   if (delay > state.config.probe_timeout) on_gap(delay);
 }
 
