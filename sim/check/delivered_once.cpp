@@ -106,7 +106,9 @@ class DeliveredOnce final : public Checker {
     if (!sent_.empty()) leaves_.on_action(stage, what, node);
     if (what == "left") {
       Process& process = nodes_[node][stage.world.boot(node) - 1];
-      if (process.seconds_run >= process.disk_works_from) process.written_before = process.seconds_run + 1;
+      const bool disk_works = stage.world.disk(node).fault() == Disk::Fault::none;  // it may have failed just now
+      if (disk_works && process.seconds_run >= process.disk_works_from)
+        process.written_before = process.seconds_run + 1;
     }
     if (what == "crash") on_process_end(stage, node, false);
     if (what == "skew" || (what == "revoke" && stage.cast[node].running)) on_process_end(stage, World::kNobody, false);
