@@ -4,6 +4,8 @@
 #include "fuzz/conversation/variations.h"
 #include "mutations.h"
 
+#include <set>
+
 // libFuzzer's own mutations, which use the operands of comparisons. Null under other engines.
 // NOLINTNEXTLINE(readability-identifier-naming)
 extern "C" [[gnu::weak]] std::size_t LLVMFuzzerMutate(std::uint8_t* data, std::size_t size, std::size_t size_max);
@@ -131,6 +133,23 @@ const std::map<LieType, std::vector<std::uint8_t>>& scenes_by_type() {
   return kScenesByType;
 }
 
+// In how many scenes the liar sends the rarest of these messages. One type may carry several layouts, so sizes count
+// too.
+std::size_t scenes_with_rarest(const LieType& type, const Transcript& turns) {
+  static const auto kScenesBySize = [] {
+    std::map<LieType, std::map<std::size_t, std::set<std::uint8_t>>> out;
+    for (const auto& [each, places] : scenes_by_type()) {
+      for (const std::uint8_t scene : places) {
+        for (const Lie& said : honest_run_of(scene).by_type.at(each)) out[each][said.bytes.size()].insert(scene);
+      }
+    }
+    return out;
+  }();
+  std::size_t fewest = scenes().size();
+  for (const Lie& said : turns) fewest = std::min(fewest, kScenesBySize.at(type).at(said.bytes.size()).size());
+  return fewest;
+}
+
 // Varies the messages of one type, from one of these turns on.
 Lie variation_from(const LieType& type, const Transcript& turns, Draw& draw) {
   const Lie& first = turns[draw.below(2) == 0 ? 0 : draw.below(turns.size())];
@@ -149,7 +168,7 @@ LiarInput fresh_input(Draw& draw) {
   if (draw.below(2) == 0) input.scene = static_cast<std::uint8_t>(draw.below(scenes().size()));
   for (const auto& [type, turns] : honest_run_of(input.scene).by_type) {
     if (is_routine(type.first) || input.lies.size() == LiarInput::kLiesMax) continue;
-    if (type == chosen || draw.below(12 + all.at(type).size()) < 8)
+    if (type == chosen || draw.below(7 + scenes_with_rarest(type, turns)) < 6)
       input.lies.push_back(variation_from(type, turns, draw));
   }
   return input;

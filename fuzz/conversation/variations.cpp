@@ -9,7 +9,7 @@
 namespace quorumor::fuzz {
 namespace {
 
-constexpr std::uint8_t kSmallByteEnd = 8;
+bool is_small_byte(std::byte value) { return value < std::byte{8}; }
 
 std::uint64_t number_in(Bytes field) {
   ByteArray<8> number{};
@@ -39,24 +39,33 @@ void vary_any_bit(ByteVector& bytes, Draw& draw) {
 }
 
 // Counts, indexes and enums are small, and most bytes of a digest or a signature are not. A zero after a small byte is
-// probably an upper part of the same number, and makes it likelier that this is a number at all.
+// probably an upper part of the same number, and makes it likelier that this is a number at all. Late places
+// are preferred, because `vary_header` seldom reaches them.
 void vary_small_number(ByteVector& bytes, Draw& draw) {
-  const auto is_small = [&bytes](std::size_t at) { return bytes[at] < std::byte{kSmallByteEnd}; };
   const auto is_zero = [&bytes](std::size_t at) { return at < bytes.size() && bytes[at] == std::byte{}; };
   std::vector<std::size_t> places;
   for (std::size_t at = 0; at < bytes.size(); ++at) {
-    const bool is_upper_part = at > 0 && is_zero(at) && is_small(at - 1);
-    if (is_small(at) && !is_upper_part) places.insert(places.end(), is_zero(at + 1) ? 4 : 1, at);
+    const bool is_upper_part = at > 0 && is_zero(at) && is_small_byte(bytes[at - 1]);
+    if (is_small_byte(bytes[at]) && !is_upper_part) places.insert(places.end(), is_zero(at + 1) ? 4 : 1, at);
   }
   if (places.empty()) return vary_any_bit(bytes, draw);
   constexpr std::array kSteps{1, -1, 2, 8, 128};
-  std::byte& number = bytes[places[draw.below(places.size())]];
+  std::byte& number = bytes[places[places.size() - 1 - draw.below(1 + draw.below(places.size()))]];
   number = static_cast<std::byte>(std::to_integer<int>(number) + kSteps[draw.below(kSteps.size())]);
 }
 
-// Keeps the start, which names the exchange, and makes a new combination of the last fields.
+// Cuts off a digest, a signature or data at the end, where every change has the same effect.
+MutableBytes without_opaque_end(MutableBytes bytes) {
+  constexpr std::size_t kOpaqueMin = 32;
+  std::size_t end = bytes.size();
+  while (end >= 2 && !std::ranges::all_of(bytes.subspan(end - 2, 2), is_small_byte)) --end;
+  return end >= 2 && bytes.size() - end >= kOpaqueMin ? bytes.first(end) : bytes;
+}
+
+// Keeps the start, which names the exchange, and makes a new combination of the last numbers.
 void vary_last_fields(ByteVector& bytes, Draw& draw) {
-  for (std::byte& each : MutableBytes(bytes).last(1 + draw.below(std::min<std::size_t>(bytes.size(), 8)))) {
+  const MutableBytes fields = without_opaque_end(bytes);
+  for (std::byte& each : fields.last(1 + draw.below(std::min<std::size_t>(fields.size(), 8)))) {
     each = static_cast<std::byte>(draw.below(3));
   }
 }
