@@ -68,6 +68,8 @@ FUZZ_TARGET(enrolment, fuzz::mutate_exchange) {
   applicant.on_data(Bytes(answer).subspan(answer.size() / 2));
   if (const auto& bundle = applicant.bundle()) {
     QUORUMOR_ASSERT(decode_bundle(encode_bundle(*bundle)).has_value());
+    QUORUMOR_ASSERT(
+        verify_credential(token.authorities(), bundle->credential.content, bundle->credential.signature).has_value());
     QUORUMOR_ASSERT(bundle->credential.credential.identity == identity &&
                     bundle->credential.credential.name == "shop-1");
   }

@@ -19,5 +19,7 @@ FUZZ_TARGET(http_answer) {
   if (!answer.ends_with('+')) return;
   std::string endless(answer);
   endless.resize(kHttpAnswerMax, '+');
-  QUORUMOR_ASSERT(judge_http_answer(endless, false).has_value());
+  const auto early = judge_http_answer(answer, false);
+  const auto late = judge_http_answer(endless, false);
+  QUORUMOR_ASSERT(late && (!early || early->has_passed == late->has_passed));
 }

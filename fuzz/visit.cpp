@@ -24,6 +24,13 @@ void check_echo(sim::World& world, const VisitToken& token, Bytes input) {
   QUORUMOR_ASSERT(echoed == (request && !request->observed && request->token == token ? datagram.size() : 0));
 }
 
+// Requires: both are a stream's message.
+bool has_same_proof(const ByteVector& one, const ByteVector& other) {
+  StreamMessage first, second;
+  QUORUMOR_ASSERT(decode_stream_message(one, first) && decode_stream_message(other, second));
+  return equal(first.hello.credential, second.hello.credential) && first.hello.proof == second.hello.proof;
+}
+
 }  // namespace
 
 FUZZ_TARGET(visit, fuzz::mutate_exchange) {
@@ -36,13 +43,18 @@ FUZZ_TARGET(visit, fuzz::mutate_exchange) {
   const ByteVector hello = visitor.on_connected(fuzz::StreamEnd::kExporter);
   const ByteVector answer = seed.ask(part == Part::visitors_hello ? seed.sealed(input, false) : hello);
   Bytes ticket = answer;
-  seed.take_first_frame(ticket, true);
-  visitor.on_data(part == Part::seeds_hello ? seed.sealed(input, true)
-                                            : to_vector(Bytes(answer).first(answer.size() - ticket.size())));
+  const ByteVector honest_hello = seed.take_first_frame(ticket, true);
+  const ByteVector first_frame = part == Part::seeds_hello
+                                     ? seed.sealed(input, true)
+                                     : to_vector(Bytes(answer).first(answer.size() - ticket.size()));
+  visitor.on_data(first_frame);
   visitor.on_data(part == Part::ticket ? input : ticket);
 
   const bool has_ticket = visitor.answer().kind == VisitAnswer::Kind::ticket;
   QUORUMOR_ASSERT(!has_ticket || visitor.answer().seed == seed.world().spec(0).name);
+  if (Bytes heard = first_frame; has_ticket) {
+    QUORUMOR_ASSERT(has_same_proof(seed.take_first_frame(heard, true), honest_hello));
+  }
   if (part != Part::echo) return;
   QUORUMOR_ASSERT(has_ticket);
   check_echo(seed.world(), visitor.answer().ticket.token, input);
