@@ -3,6 +3,7 @@ import contextlib
 import glob
 import io
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -12,6 +13,7 @@ import unittest.mock
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "scripts", "lib"))
 import fuzz_campaign
+import fuzz_coverage
 import fuzz_runs
 from fuzz_campaign import Campaign, read_points, seconds_of, summary
 from fuzz_runs import AflRun, Run
@@ -201,6 +203,14 @@ class CorpusTest(unittest.TestCase):
     def test_the_committed_inputs_stay_small(self):
         total = sum(os.path.getsize(path) for path in glob.glob(f"{fuzz_runs.ROOT}/fuzz/corpus/*/*"))
         self.assertTrue(0 < total < 2_000_000, f"fuzz/corpus has {total:,} bytes; commit fewer or shorter inputs")
+
+    def test_the_coverage_lists_name_code_that_exists(self):
+        self.enterContext(contextlib.chdir(fuzz_runs.ROOT))
+        paths = [path for folder in glob.glob("*/") if folder != "build/"
+                 for path in glob.glob(f"{folder}**/*.*", recursive=True)]
+        patterns = [re.compile(pattern) for group in fuzz_coverage.read_groups().values() for pattern, _ in group]
+        self.assertEqual([pattern for pattern in patterns if not any(map(pattern.fullmatch, paths))], [])
+        self.assertTrue(fuzz_coverage.handler_lines()["views"])
 
 
 if __name__ == "__main__":
