@@ -112,7 +112,7 @@ def hunt_all(bugs, seconds):
     for bug in bugs:
         build_with(bug)
         hunt = Hunt(bug.target, bug.program, seconds)
-        found += hunt.said is not None
+        found += hunt.found_after is not None
         print(f"| {bug.name} | `{bug.target}` | {hunt.seeds_that_show_it or ''} | {hunt.found_after or 'not found'} | "
               f"{hunt.said or ''} |", flush=True)
     print(f"\n{found} of {len(bugs)} bugs found")
