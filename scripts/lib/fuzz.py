@@ -14,6 +14,7 @@ import sys
 import figures
 import fuzz_campaign
 import fuzz_runs
+import fuzz_sources
 import revision
 from fuzz_coverage import cover
 from fuzz_runs import ENGINES, TIMEOUT, Run, build, environment, fail, grown_folders
@@ -43,10 +44,11 @@ def minimise(names):
         print(f"{name:12} {len(os.listdir(f'fuzz/corpus/{name}')) - before} inputs added to fuzz/corpus/{name}")
 
 
-def campaign(names, options, version):
+def campaign(names, options, version, digests):
+    os.nice(19)
     known = fuzz_runs.targets()
     budget = None if options.minutes is None else 60 * options.minutes
-    code = drive(fuzz_campaign.Campaign(names, fuzz_campaign.aim_of(known), budget, version), options.jobs)
+    code = drive(fuzz_campaign.Campaign(names, fuzz_campaign.aim_of(known), budget, version, digests), options.jobs)
     total = fuzz_campaign.summary(fuzz_campaign.read_points(), known, fuzz_campaign.record_unchanged(known))[2]
     figures.write_tables()
     print(f"\n{total} The table is in docs/reference/results.md.")
@@ -119,6 +121,7 @@ def main():
         return cover(names, options.seeds_only)
     engine_name = "libfuzzer" if options.minimise else options.engine  # libFuzzer merges the inputs of both engines
     engine, version = ENGINES[engine_name], revision.version()
+    digests = fuzz_sources.digests(names) if options.campaign else {}
     if options.packaged_capnp:
         engine.preset = "asan"
     build(engine.preset, [f"fuzz_{name}" for name in names],
@@ -126,7 +129,7 @@ def main():
     if options.minimise:
         return minimise(names)
     if options.campaign:
-        return campaign(names, options, version)
+        return campaign(names, options, version, digests)
     return drive(Once(names, options.seconds, engine), options.jobs)
 
 

@@ -14,7 +14,7 @@ from fuzz_runs import FOLDER, Run
 RESULTS = "docs/figures/fuzzing.json"
 AIM_HOURS = 4  # for all targets together
 # A target's parts grow from the first length to the second. Each replays the corpus, so shorter ones would waste time.
-FIRST_PART_SECONDS, PART_SECONDS = 60, 300
+FIRST_PART_SECONDS, PART_SECONDS = 60, 900
 WEIGHT_MAX = 16
 
 
@@ -91,11 +91,11 @@ def record_unchanged(known):
 
 class Campaign:
     """A plan for `drive`. It spends `budget` CPU seconds; if that is None, it runs until the targets have `aim` seconds
-    on average."""
+    on average. `built_code` has the digests from before the build, if the sources may have changed since."""
 
-    def __init__(self, names, aim, budget, built_version):
+    def __init__(self, names, aim, budget, built_version, built_code=None):
         self.names, self.aim, self.budget, self.version = list(names), aim, budget, built_version
-        self.code = fuzz_sources.digests(names)
+        self.code = built_code or fuzz_sources.digests(names)
         self.copies = f"{FOLDER}/campaign"  # a build during the campaign must not change the programs that it runs
         shutil.rmtree(self.copies, ignore_errors=True)
         os.makedirs(self.copies)

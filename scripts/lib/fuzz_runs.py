@@ -158,7 +158,8 @@ class Run:
                     self.harmless_codes.add(TIMED_OUT)
 
     def is_quick(self, path):
-        return subprocess.run([self.program, f"-timeout={TIMEOUT}", f"-artifact_prefix={self.found}/", path],
+        """The limit on CPU time decides. The timeout only ends an input that sleeps."""
+        return subprocess.run([self.program, f"-timeout={30 * TIMEOUT}", f"-artifact_prefix={self.found}/", path],
                               env=self.environment(), capture_output=True, check=False,
                               preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_CPU, (SLOW, SLOW))).returncode == 0
 
