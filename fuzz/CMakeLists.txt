@@ -80,11 +80,13 @@ foreach(links IN LISTS fuzz_targets)
 endforeach()
 
 # libFuzzer notes the operands of each comparison, in order to write them into inputs. The nodes of `core` never see the
-# bytes of a script, so there the notes only take time.
+# bytes of a script, and a run of `liar` overwrites the few notes thousands of times. There they only take time.
 if(QUORUMOR_FUZZ AND QUORUMOR_FUZZ_ENGINE STREQUAL -fsanitize=fuzzer AND NOT CMAKE_CXX_COMPILER MATCHES afl)
   foreach(hook cmp1 cmp2 cmp4 cmp8 const_cmp1 const_cmp2 const_cmp4 const_cmp8 switch)
     set(hook __sanitizer_cov_trace_${hook})
-    target_link_options(fuzz_core PRIVATE -Wl,--wrap=${hook},--defsym=__wrap_${hook}=quorumor_ignore_comparison)
+    foreach(program fuzz_core fuzz_liar)
+      target_link_options(${program} PRIVATE -Wl,--wrap=${hook},--defsym=__wrap_${hook}=quorumor_ignore_comparison)
+    endforeach()
   endforeach()
 endif()
 

@@ -6,7 +6,7 @@
 
 #include <set>
 
-// libFuzzer's own mutations, which use the operands of comparisons. Null under other engines.
+// libFuzzer's own mutations. Null under other engines.
 // NOLINTNEXTLINE(readability-identifier-naming)
 extern "C" [[gnu::weak]] std::size_t LLVMFuzzerMutate(std::uint8_t* data, std::size_t size, std::size_t size_max);
 
@@ -14,6 +14,7 @@ namespace quorumor::fuzz {
 namespace {
 
 struct HonestRun {
+  Transcript in_order;
   std::map<LieType, Transcript> by_type;
   std::vector<NodeId> ids;
   Duration length{};
@@ -23,14 +24,13 @@ const HonestRun& honest_run_of(std::size_t scene) {
   static std::map<std::size_t, HonestRun> runs;
   HonestRun& run = runs[scene];
   if (!run.ids.empty()) return run;
-  Transcript transcript;
-  Conversation conversation(scenes()[scene], {}, &transcript);
+  Conversation conversation(scenes()[scene], {}, &run.in_order);
   const sim::World& world = conversation.world();
   const Instant start = world.now();
   conversation.play();
   run.length = world.now() - start;
   for (sim::World::Index i = 0; i < world.size(); ++i) run.ids.push_back(world.id(i));
-  for (const Lie& said : transcript) run.by_type[type_of(said)].push_back(said);
+  for (const Lie& said : run.in_order) run.by_type[type_of(said)].push_back(said);
   return run;
 }
 
@@ -119,57 +119,51 @@ void change_lie(Lie& lie, const HonestRun& run, Draw& draw) {
   }
 }
 
-// The scenes in which the liar sends each type, without the routine ones.
-const std::map<LieType, std::vector<std::uint8_t>>& scenes_by_type() {
-  static const auto kScenesByType = [] {
-    std::map<LieType, std::vector<std::uint8_t>> out;
+// One type can carry several layouts, which usually differ in size.
+using Layout = std::pair<LieType, std::size_t>;
+Layout layout_of(const Lie& said) { return {type_of(said), said.bytes.size()}; }
+
+std::size_t count_scenes_with(const Layout& layout) {
+  static const auto kScenesByLayout = [] {
+    std::map<Layout, std::set<std::size_t>> out;
     for (std::size_t scene = 0; scene < scenes().size(); ++scene) {
-      for (const auto& [type, turns] : honest_run_of(scene).by_type) {
-        if (!is_routine(type.first)) out[type].push_back(static_cast<std::uint8_t>(scene));
-      }
+      for (const Lie& said : honest_run_of(scene).in_order) out[layout_of(said)].insert(scene);
     }
     return out;
   }();
-  return kScenesByType;
+  return kScenesByLayout.at(layout).size();
 }
 
-// In how many scenes the liar sends the rarest of these messages. One type may carry several layouts, so sizes count
-// too.
-std::size_t scenes_with_rarest(const LieType& type, const Transcript& turns) {
-  static const auto kScenesBySize = [] {
-    std::map<LieType, std::map<std::size_t, std::set<std::uint8_t>>> out;
-    for (const auto& [each, places] : scenes_by_type()) {
-      for (const std::uint8_t scene : places) {
-        for (const Lie& said : honest_run_of(scene).by_type.at(each)) out[each][said.bytes.size()].insert(scene);
-      }
-    }
-    return out;
-  }();
-  std::size_t fewest = scenes().size();
-  for (const Lie& said : turns) fewest = std::min(fewest, kScenesBySize.at(type).at(said.bytes.size()).size());
-  return fewest;
+// Prefers what few other scenes have. Returns the first message with that layout, or sometimes a later one.
+Transcript::const_iterator draw_focus(const HonestRun& run, Draw& draw) {
+  const Lie* drawn = nullptr;
+  do {
+    drawn = &draw_truth(run, draw);
+  } while (draw.below(count_scenes_with(layout_of(*drawn))) != 0);
+  const std::uint16_t turn_min = draw.below(4) == 0 ? drawn->turn : 0;
+  return std::ranges::find_if(run.in_order, [&](const Lie& said) {
+    return said.turn >= turn_min && layout_of(said) == layout_of(*drawn);
+  });
 }
 
-// Varies the messages of one type, from one of these turns on.
-Lie variation_from(const LieType& type, const Transcript& turns, Draw& draw) {
-  const Lie& first = turns[draw.below(2) == 0 ? 0 : draw.below(turns.size())];
+// Varies the messages of one type, from this one on.
+Lie variation_from(const Lie& first, Draw& draw) {
   Lie lie{.topic = first.topic, .turn = first.turn, .further = 255, .manner = Lie::Manner::vary};
-  if (type.second != 0) lie.bytes = {first.bytes.front()};
+  if (type_of(first).second != 0) lie.bytes = {first.bytes.front()};
   make_series(lie, draw);
   return lie;
 }
 
-// Half of these inputs are shared equally among the types, and half among the scenes. Any type of the scene may vary,
-// above all a rare one.
+// The liar is honest up to one message, the focus, because after an earlier lie the scene might never get there. Then
+// it varies that type, and some of those that follow.
 LiarInput fresh_input(Draw& draw) {
-  const auto& all = scenes_by_type();
-  const auto& [chosen, places] = *std::next(all.begin(), static_cast<std::ptrdiff_t>(draw.below(all.size())));
-  LiarInput input{places[draw.below(places.size())]};
-  if (draw.below(2) == 0) input.scene = static_cast<std::uint8_t>(draw.below(scenes().size()));
-  for (const auto& [type, turns] : honest_run_of(input.scene).by_type) {
-    if (is_routine(type.first) || input.lies.size() == LiarInput::kLiesMax) continue;
-    if (type == chosen || draw.below(7 + scenes_with_rarest(type, turns)) < 6)
-      input.lies.push_back(variation_from(type, turns, draw));
+  LiarInput input{static_cast<std::uint8_t>(draw.below(scenes().size()))};
+  const HonestRun& run = honest_run_of(input.scene);
+  std::set<LieType> seen;
+  for (const Lie& said : std::span(draw_focus(run, draw), run.in_order.end())) {
+    if (!seen.insert(type_of(said)).second || input.lies.size() == LiarInput::kLiesMax) continue;
+    if (input.lies.empty() || (!is_routine(said.topic) && draw.below(7 + count_scenes_with(layout_of(said))) < 5))
+      input.lies.push_back(variation_from(said, draw));
   }
   return input;
 }

@@ -12,9 +12,9 @@ namespace {
 bool is_small_byte(std::byte value) { return value < std::byte{8}; }
 
 std::uint64_t number_in(Bytes field) {
-  ByteArray<8> number{};
-  std::ranges::copy(field, number.begin());
-  return load_le<std::uint64_t>(number.data());
+  std::uint64_t number = 0;
+  for (std::size_t i = 0; i < field.size(); ++i) number |= std::to_integer<std::uint64_t>(field[i]) << 8 * i;
+  return number;
 }
 
 void put_number(MutableBytes field, std::uint64_t value) {
