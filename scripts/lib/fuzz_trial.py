@@ -85,7 +85,16 @@ class Hunt:
         if is_seed and found and forget_seed(found[0].rpartition("-")[2]):
             return True
         self.found_after = "at once" if is_seed else f"{processor_time() - before:.0f} s"
+        for name in found:
+            check_is_planted(self.target, f"{run.found}/{name}")
         return False
+
+
+def check_is_planted(target, path):
+    """Exits if the input also fails without the planted bug."""
+    program = fuzz.Run.program_of(target)
+    if subprocess.run([program, f"-timeout={fuzz.TIMEOUT}", path], capture_output=True, check=False).returncode != 0:
+        fuzz.fail(f"{target} has found a bug that nobody planted; to see it: {program} {path}")
 
 
 def forget_seed(digest):
