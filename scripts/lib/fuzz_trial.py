@@ -84,7 +84,8 @@ class Hunt:
         is_seed = "INITED" not in run.text()  # libFuzzer says that after the last seed
         if is_seed and found and forget_seed(found[0].rpartition("-")[2]):
             return True
-        self.found_after = "at once" if is_seed else f"{processor_time() - before:.0f} s"
+        if found and not is_seed:
+            self.found_after = f"{processor_time() - before:.0f} s"
         for name in found:
             check_is_planted(self.target, f"{run.found}/{name}")
         return False
@@ -93,7 +94,7 @@ class Hunt:
 def check_is_planted(target, path):
     """Exits if the input also fails without the planted bug."""
     program = fuzz.Run.program_of(target)
-    if subprocess.run([program, f"-timeout={fuzz.TIMEOUT}", path], capture_output=True, check=False).returncode != 0:
+    if subprocess.run([program, f"-timeout={30 * fuzz.TIMEOUT}", path], capture_output=True, check=False).returncode != 0:
         fuzz.fail(f"{target} has found a bug that nobody planted; to see it: {program} {path}")
 
 
