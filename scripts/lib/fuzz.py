@@ -1,4 +1,4 @@
-"""Builds and runs the fuzz targets. See docs/development/fuzzing.md.
+"""Builds and runs the fuzz targets. See fuzz/README.md.
 
   scripts/fuzz --list                          the targets, and what each reads
   scripts/fuzz message files --seconds 600     these two, ten minutes each
@@ -45,7 +45,6 @@ def minimise(names):
 
 
 def campaign(names, options, version, digests):
-    os.nice(19)
     known = fuzz_runs.targets()
     budget = None if options.minutes is None else 60 * options.minutes
     code = drive(fuzz_campaign.Campaign(names, fuzz_campaign.aim_of(known), budget, version, digests), options.jobs)
@@ -64,10 +63,10 @@ def prepare(options):
 
 def read_arguments():
     parser = argparse.ArgumentParser(prog="scripts/fuzz", description="Fuzzes this project's decoders, files and core.",
-                                     epilog="docs/development/fuzzing.md is an introduction.")
+                                     epilog="fuzz/README.md is an introduction.")
     parser.add_argument("target", nargs="*", help="what to fuzz; --list shows all")
     parser.add_argument("--all", action="store_true", help="every target")
-    parser.add_argument("--seconds", type=int, default=60, help="CPU seconds for each target (default: 60)")
+    parser.add_argument("--seconds", type=int, help="CPU seconds for each target (default: 60)")
     parser.add_argument("--campaign", action="store_true",
                         help=f"go on with the long campaign of {fuzz_campaign.RESULTS} (default: with every target)")
     parser.add_argument("--minutes", type=float, help="with --campaign: CPU-minutes in all (default: until the aim is reached)")
@@ -93,18 +92,20 @@ def main():
     known = fuzz_runs.targets()
     if unknown := [t for t in options.target if t not in known]:
         fail(f"no fuzz target is called '{unknown[0]}'; there are {', '.join(known)}", 2)
-    if options.seconds < 1 or options.jobs < 1:
+    if (options.seconds is not None and options.seconds < 1) or options.jobs < 1:
         fail("--seconds and --jobs take a number above 0", 2)
     if options.minutes is not None and not (options.campaign and options.minutes > 0):
         fail("--minutes goes with --campaign, and takes a number above 0", 2)
     if options.campaign and (options.engine != "libfuzzer" or options.packaged_capnp or options.coverage or options.minimise):
         fail("--campaign goes with targets, --minutes and --jobs only", 2)
+    if options.campaign and options.seconds:
+        print("quorumor: a campaign ignores --seconds; limit it with --minutes", file=sys.stderr)
     if options.packaged_capnp and options.engine != "libfuzzer":
         fail("--packaged-capnp goes with libFuzzer only", 2)
     if options.changed:
         unchanged = fuzz_campaign.record_unchanged(known)
         figures.write_tables()
-        sys.stdout.write("".join(f"{target}\n" for target in known if target not in unchanged))
+        sys.stdout.write("".join(f"{target}\n" for target in options.target or known if target not in unchanged))
         return 0
     if options.seeds:
         prepare(options)
@@ -112,7 +113,7 @@ def main():
         return subprocess.run(["build/fuzz/fuzz/make_seeds"]).returncode
     names = known if options.all or ((options.coverage or options.campaign) and not options.target) else options.target
     if options.list or len(sys.argv) == 1:
-        sys.stdout.write("".join(f"{target:12} {describe(target)}\n" for target in known))
+        sys.stdout.write("".join(f"{target:13} {describe(target)}\n" for target in known))
         return 0
     if not names:
         fail("name a target, or give --all; --list shows the targets", 2)
@@ -121,7 +122,9 @@ def main():
         return cover(names, options.seeds_only)
     engine_name = "libfuzzer" if options.minimise else options.engine  # libFuzzer merges the inputs of both engines
     engine, version = ENGINES[engine_name], revision.version()
-    digests = fuzz_sources.digests(names) if options.campaign else {}
+    if options.campaign:
+        os.nice(19)
+        digests = fuzz_sources.digests(names)
     if options.packaged_capnp:
         engine.preset = "asan"
     build(engine.preset, [f"fuzz_{name}" for name in names],
@@ -130,7 +133,7 @@ def main():
         return minimise(names)
     if options.campaign:
         return campaign(names, options, version, digests)
-    return drive(Once(names, options.seconds, engine), options.jobs)
+    return drive(Once(names, options.seconds or 60, engine), options.jobs)
 
 
 try:

@@ -24,7 +24,7 @@ class Once:
 def line_of(run):
     found, seconds = run.finding_count(), max(run.seconds(), 0.1)
     delivered = f"  ({run.delivered / seconds:,.0f} datagrams/s delivered)" if run.delivered else ""
-    return (f"{run.target:12} {run.runs:>12,} runs {run.runs / seconds:>9,.0f}/s {run.edges:>7,} edges "
+    return (f"{run.target:13} {run.runs:>12,} runs {run.runs / seconds:>9,.0f}/s {run.edges:>7,} edges "
             f"{run.corpus:>6,} inputs  {found or 'no'} finding{'s' if found != 1 else ''}{delivered}")
 
 
