@@ -8,6 +8,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import unittest.mock
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 sys.path[:0] = [str(ROOT / "scripts/lib"), str(ROOT / "tests/e2e/helpers")]
@@ -124,6 +125,12 @@ class Table(unittest.TestCase):
     def test_the_workflow_has_a_job_for_each_stage_of_ci_and_the_sanitizers(self):
         jobs = re.search(r'\["lint".*\]', (ROOT / ".github/workflows/test.yml").read_text())[0]
         self.assertCountEqual(json.loads(jobs), [stage.name for stage in stages.CI] + ["sanitized"])
+
+    def test_only_full_and_record_use_the_release_record(self):
+        for words, chosen in ((["--full"], (stages.FULL, True)), (["--ci"], (stages.CI, False)),
+                              (["lint"], ([stages.LINT], False)), (["--record", "lint"], ([stages.LINT], True))):
+            with unittest.mock.patch.object(sys, "argv", ["test", *words]):
+                self.assertEqual(stages.chosen_stages(), chosen)
 
     def test_an_unknown_stage_is_refused(self):
         done = subprocess.run([ROOT / "scripts/test", "units"], capture_output=True, text=True)

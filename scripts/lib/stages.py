@@ -83,7 +83,8 @@ def list_stages() -> str:
     return "\n".join(lines)
 
 
-def chosen_stages() -> list[Stage]:
+def chosen_stages() -> tuple[list[Stage], bool]:
+    """Also returns whether the run uses the release record."""
     parser = argparse.ArgumentParser(prog="scripts/test", epilog=list_stages(),
                                      description="Runs the default stages, another depth, or the named stages.",
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -92,18 +93,21 @@ def chosen_stages() -> list[Stage]:
                            ("full", "all that tests/release_record.txt lacks; needs root, and takes hours")):
         choice.add_argument(f"--{depth}", dest="depth", action="store_const", const=depth, help=meaning)
     choice.add_argument("names", nargs="*", default=[], metavar="STAGE", help="run only these")
+    parser.add_argument("--record", action="store_true",
+                        help="skip what tests/release_record.txt has, and add what passes, as --full does")
     options = parser.parse_args()
     for name in set(options.names) - {stage.name for stage in ALL}:
         parser.exit(2, f"quorumor: no stage is called '{name}'; scripts/test --help lists them\n")
-    return [stage for stage in ALL if stage.name in options.names] or DEPTHS[options.depth or "default"]
+    stages = [stage for stage in ALL if stage.name in options.names] or DEPTHS[options.depth or "default"]
+    return stages, options.record or stages is FULL
 
 
 def main() -> int:
-    stages = chosen_stages()
+    stages, uses_record = chosen_stages()
     needs = dict.fromkeys(word for stage in stages for word in stage.needs.split())
     if code := subprocess.run(["scripts/prepare", *needs]).returncode:
         return code
-    return stage_runner.run_unrecorded(stages) if stages is FULL else stage_runner.run(stages)
+    return stage_runner.run_unrecorded(stages) if uses_record else stage_runner.run(stages)
 
 
 if __name__ == "__main__":
