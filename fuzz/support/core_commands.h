@@ -17,6 +17,12 @@
 
 namespace quorumor::fuzz {
 
+// A forced leave that a node has accepted.
+struct ForcedLeave {
+  std::string name;
+  Instant at;
+};
+
 class Command {
  public:
   using Index = sim::World::Index;
@@ -29,14 +35,15 @@ class Command {
         at_(step.who % 16U % world.size()),
         other_(step.who / 16U % world.size()) {}
 
-  void give() {
+  // Adds an accepted forced leave to `forced`.
+  void give(std::vector<ForcedLeave>& forced) {
     if (!takes_commands(world_, at_)) return;
     const Instant now = world_.now();
     StreamId stream = 0;
     switch (step_.what) {
       case Do::ask: return ask();
       case Do::tag: return tag();
-      case Do::force_leave: return explain(sim::force_leave(world_, other_, at_));
+      case Do::force_leave: return force_leave(forced);
       case Do::forget: return order([&](NodeCore& c) { return c.call(now, ForgetMember{world_.spec(other_).name}); });
       case Do::sync: return order([&](NodeCore& c) { return c.call(now, BeginSync{world_.id(other_), stream}); });
       case Do::resume: return resume();
@@ -96,6 +103,11 @@ class Command {
   void tag() {
     const auto tags = encode_tags({{"role", std::string(2U * step_.how, 'x')}});
     if (tags) QUORUMOR_ASSERT(world_.core(at_).set_metadata(world_.now(), *tags));
+  }
+  void force_leave(std::vector<ForcedLeave>& forced) {
+    const auto error = sim::force_leave(world_, other_, at_);
+    explain(error);
+    if (!error) forced.push_back({world_.spec(other_).name, world_.now()});
   }
   void resume() {
     ByteArray<32> entropy{static_cast<std::byte>(number_)};  // never the same twice
