@@ -5,7 +5,7 @@
 The default is 10 and 100 members, and all parts: start, idle, events, queries, rotation, leave, kill, lost, leader,
 which compares failovers with etcd, and calls (compare_calls.py).
 
-Both clusters run at the same time, and each figure of one is taken together with the other's, or in turns with it: a busy
+For start and events, one cluster runs at a time. Otherwise both run, and their figures are taken together or in turns: a busy
 machine changes both. So the ratios carry over to other machines, and the figures less so. Needs root, for namespaces and PSS.
 """
 import argparse
@@ -44,6 +44,7 @@ LEADER_BATCHES = 3
 LEADER_BATCH = 3      # clusters of each system that settle together; each loses one leader
 LEADER_SETTLE = 6     # seconds; quorumor's probes are more patient with a process during its first five
 TIMED_OUT = math.inf  # a round that timed out ranks after all others in a median
+Figures = dict[tuple[str, int], float]  # of one system, by the row's text and digits
 
 
 def ratio_text(peer: float, ours: float) -> str:
@@ -88,6 +89,10 @@ class Table:
         self.is_complete &= TIMED_OUT not in (peer, ours)
         self.say(f"{what}: {cells[0]} and {cells[1]}")
 
+    def add_all(self, peer: Figures, ours: Figures) -> None:
+        for row in peer:
+            self.add(*row, peer[row], ours[row])
+
     def text(self, count):
         rows = [(f"{count} members", self.peer, "quorumor", "ratio"), ("---",) * 4, *self.rows]
         return ("".join("| " + " | ".join(row) + " |\n" for row in rows)
@@ -113,24 +118,22 @@ def traffic(cluster):
 
 
 class Costs:
-    """What members have cost since this was made."""
+    """What the members of a cluster have cost since this was made."""
 
-    def __init__(self, clusters):
-        self.clusters, self.begun, self.before = clusters, time.monotonic(), self.look(clusters)
+    def __init__(self, cluster: Cluster) -> None:
+        self.cluster, self.begun = cluster, time.monotonic()
+        self.cpu, self.sent = self.read_cpu(), traffic(cluster)
 
-    @staticmethod
-    def look(clusters):
-        return [({n: cpu_seconds(c.agents[n].pid) for n in c.names}, traffic(c)) for c in clusters]
+    def read_cpu(self) -> list[float]:
+        return [cpu_seconds(self.cluster.agents[name].pid) for name in self.cluster.names]
 
-    def add_to(self, table, when):
-        after, took = self.look(self.clusters), time.monotonic() - self.begun
-        table.add(f"CPU of a member, {when}, ms/s, median", 2,
-                  *(statistics.median(a[n] - b[n] for n in a) * 1000 / took
-                    for (b, _), (a, _) in zip(self.before, after)))
-        for amount, what in enumerate(("packets", "bytes")):
-            table.add(f"{what} sent by a member, {when}, 1/s", 2 - 2 * amount,
-                      *((a[amount] - b[amount]) / took / len(cluster.names)
-                        for (_, b), (_, a), cluster in zip(self.before, after, self.clusters)))
+    def figures(self, when: str) -> Figures:
+        cpu, sent, took = self.read_cpu(), traffic(self.cluster), time.monotonic() - self.begun
+        packets, size = ((after - before) / took / len(cpu) for before, after in zip(self.sent, sent))
+        median = statistics.median(after - before for before, after in zip(self.cpu, cpu))
+        return {(f"CPU of a member, {when}, ms/s, median", 2): median * 1000 / took,
+                (f"packets sent by a member, {when}, 1/s", 2): packets,
+                (f"bytes sent by a member, {when}, 1/s", 0): size}
 
 
 def measure_mass_start(table, clusters):
@@ -146,9 +149,9 @@ def measure_mass_start(table, clusters):
 
 
 def measure_idle(table, clusters):
-    costs = Costs(clusters)
+    costs = [Costs(cluster) for cluster in clusters]
     time.sleep(IDLE)
-    costs.add_to(table, "idle")
+    table.add_all(*(each.figures("idle") for each in costs))
     for what, field in (("private dirty memory", "Private_Dirty"), ("proportional memory (PSS)", "Pss"),
                         ("resident memory (RSS)", "Rss")):
         table.add(f"{what}, MB, mean", 1,
@@ -182,28 +185,42 @@ def arrivals(cluster, sent):
     return sorted(took), len(sent) * len(cluster.names) - len(took)
 
 
-def measure_events(table, clusters):
-    rate = max(1, min(30, EVENTS_HEARD // len(clusters[0].names)))  # quorumor takes 40 a second of all members together
+def send_events(cluster: Cluster) -> Figures:
+    rate = max(1, min(30, EVENTS_HEARD // len(cluster.names)))  # quorumor takes 40 a second of all members together
     count = min(EVENTS, EVENTS_FOR * rate)
-    sent = [{}, {}]
-    costs = Costs(clusters)
+    sent = {}
+    costs = Costs(cluster)
     begun = time.monotonic()
     for i in range(count):
-        for which, cluster in enumerate(clusters):
-            topic = f"compare-{i:04}"
-            sent[which][topic] = time.monotonic()
-            sender = cluster.names[i % len(cluster.names)]
-            if table.attempt("an event", cluster, cluster.send, sender, topic) == TIMED_OUT:
-                table.add(f"{count} events", 0, *(TIMED_OUT if c is cluster else math.nan for c in clusters))
-                return
+        topic = f"compare-{i:04}"
+        sent[topic] = time.monotonic()
+        cluster.send(cluster.names[i % len(cluster.names)], topic)
         time.sleep(max(0.0, begun + (i + 1) / rate - time.monotonic()))
-    costs.add_to(table, f"{rate} events/s")
+    figures = costs.figures(f"{rate} events/s")
     time.sleep(5)
-    found = [arrivals(cluster, each) for cluster, each in zip(clusters, sent)]
+    took, lost = arrivals(cluster, sent)
     for what, part in (("median", 0.5), ("p99", 0.99)):
-        table.add(f"{count} events: sent to arrived, ms, {what}", 0,
-                  *(took[int(part * (len(took) - 1))] * 1000 for took, _ in found))
-    table.add(f"{count} events: deliveries that are missing", 0, *(lost for _, lost in found))
+        figures[f"{count} events: sent to arrived, ms, {what}", 0] = took[int(part * (len(took) - 1))] * 1000
+    return {**figures, (f"{count} events: deliveries that are missing", 0): lost}
+
+
+def measure_events(table: Table, clusters: list[Cluster]) -> None:
+    """One cluster runs at a time, because the events of two large ones starve two processors."""
+    def run_alone(cluster: Cluster) -> Figures:
+        try:
+            cluster.form()
+            cluster.prepare()
+            time.sleep(SETTLE)
+            return send_events(cluster)
+        finally:
+            cluster.disconnect()
+            cluster.stop()
+
+    results = [table.attempt("the events", cluster, run_alone, cluster) for cluster in clusters]
+    if TIMED_OUT in results:
+        table.add("events", 0, *(TIMED_OUT if result == TIMED_OUT else math.nan for result in results))
+    else:
+        table.add_all(*results)
 
 
 def measure_rotation(table, clusters):
@@ -255,10 +272,11 @@ def measure_losses(table: Table, clusters: list[Cluster]) -> None:
 # The tables of the part `leader`: the members, quorumor's kind of cluster, the fault and its row.
 FAILOVERS = [(5, QuorumorViews, Electing.fail_over, "kill -9 of the leader: new leader at all others"),
              (3, QuorumorVoters, Electing.lose_job, "lost machine: a job under a 5 s lease runs elsewhere")]
-# The parts that need formed clusters, in the order in which they run.
-FORMED = {"idle": measure_idle, "events": measure_events, "queries": measure_queries, "rotation": measure_rotation,
+# The parts that start one cluster at a time, and those that need both formed, in the order in which they run.
+ALONE = {"start": measure_mass_start, "events": measure_events}
+FORMED = {"idle": measure_idle, "queries": measure_queries, "rotation": measure_rotation,
           "leave": measure_leaves, "kill": measure_kills, "lost": measure_losses}
-PARTS = ["start", *FORMED, "leader", "calls"]
+PARTS = [*ALONE, *FORMED, "leader", "calls"]
 ENDS = ["leave", "kill", "lost"]  # the part `ends`
 
 
@@ -268,8 +286,9 @@ def compare(program, network, count, folder, parts):
     try:
         for make in (lambda: Serf(network, count, folder), lambda: Quorumor(network, count, program)):
             clusters.append(make())
-        if "start" in parts:
-            measure_mass_start(table, clusters)
+        for part, measure in ALONE.items():
+            if part in parts:
+                measure(table, clusters)
         joins = [table.attempt("the join", c, c.form) for c in clusters]
         table.add("join: all see all after the last start, s", 2, *joins)
         chosen = [measure for part, measure in FORMED.items() if part in parts]
@@ -354,7 +373,7 @@ def main():
     if set(options.only) - {"leader", "calls"}:
         version = subprocess.run(["dpkg-query", "-W", "-f", "${Version}", "serf"], capture_output=True, text=True,
                                  check=True)
-        print(f"Serf {version.stdout} and {os.path.basename(program)}, preset lan, encrypted, both at the same time")
+        print(f"Serf {version.stdout} and {os.path.basename(program)}, preset lan, encrypted")
         for count in map(int, options.members):
             is_complete &= run_and_print(
                 count, lambda network, folder: compare(program, network, count, folder, options.only))

@@ -99,6 +99,27 @@ class Timeouts(unittest.TestCase):
         self.assertTrue(lines[-1].startswith("leader: "))
         self.assertEqual(code, 1)
 
+    def test_events_are_sent_while_only_one_cluster_runs(self):
+        running, seen = set(), set()
+
+        class Sending(Scripted):
+            def form(self):
+                running.add(self.system)
+                self.agents = {name: mock.Mock(pid=os.getpid()) for name in self.names}
+                return 1.0
+
+            def stop(self):
+                running.discard(self.system)
+
+            def send(self, name, topic):
+                seen.add((self.system, *running))
+                self.report("event", topic, self.names)
+
+        _, lines = self.run_main("events", Sending("serf", 2, [("event", "compare-0007")]), Sending("quorumor", 1))
+        self.assertEqual(seen, {("serf", "serf"), ("quorumor", "quorumor")})
+        self.assertIn("| 1000 events: sent to arrived, ms, median | 2000 | 1000 | 0.50 |", lines)
+        self.assertIn("| 1000 events: deliveries that are missing | 1 | 0 | 0 |", lines)
+
     def test_a_missing_etcd_skips_its_row(self):
         self.assertEqual(self.run_main("leader"), (0, [
             "leader: skipped, because etcd is not in PATH; install it with `scripts/prepare --with-etcd`"]))
