@@ -181,18 +181,6 @@ void count_delivered(const sim::World& world) {
   }
 }
 
-// A forced leave removes its subject from the view, also one that is running (docs/protocol/views.md). The checkers do
-// not see a script's commands, so each order accounts for one later removal of that member here.
-void drop_ordered_removals(std::vector<sim::Violation>& violations, const std::vector<fuzz::ForcedLeave>& forced) {
-  for (const fuzz::ForcedLeave& order : forced) {
-    const auto removal = std::ranges::find_if(violations, [&](const sim::Violation& v) {
-      return v.promise == "no-false-removal" && v.at >= order.at &&
-             v.what.find(" removes " + order.name + ",") != std::string::npos;
-    });
-    if (removal != violations.end()) violations.erase(removal);
-  }
-}
-
 // Longer scripts and larger clusters reach more, so a corpus comes to hold only those that take a tenth of a second.
 // This gives each size about the same share of the time: half of all scripts keep three nodes and two steps within two
 // periods, a quarter four nodes and four steps within four periods, and so on.
@@ -248,7 +236,7 @@ FUZZ_TARGET(core, mutate_script, shorten) {
   const Plan plan = plan_of(script);
   QUORUMOR_ASSERT(sim::find_run_problems(plan.scenario).empty());
   std::optional<Path> path;
-  std::vector<fuzz::ForcedLeave> forced;
+  fuzz::ForcedLeaves forced;
   sim::RunOptions options;
   options.figures = false;
   options.chain_links = sim::kChainLinksShort;
@@ -268,7 +256,7 @@ FUZZ_TARGET(core, mutate_script, shorten) {
   sim::RunResult result = sim::run_scenario(plan.scenario, 1, options);
   // That promise is for members that can be reached, and a tape can drop any datagram.
   if (!script.tape.empty()) std::erase_if(result.violations, [](auto& v) { return v.promise == "no-false-removal"; });
-  drop_ordered_removals(result.violations, forced);
+  std::erase_if(result.violations, [&](auto& v) { return forced.explains(v); });
   fuzz::note_outcome(result.trace_hash);
   fuzz::assert_none(result.violations);
 }

@@ -4,6 +4,7 @@
 
 #include "core_script.h"
 #include "defense/certificate/check.h"
+#include "forced_leaves.h"
 #include "membership/state/forget_member.h"
 #include "node/core/explanation.h"
 #include "services/events/commands.h"
@@ -16,12 +17,6 @@
 #include <cstdio>
 
 namespace quorumor::fuzz {
-
-// A forced leave that a node has accepted.
-struct ForcedLeave {
-  std::string name;
-  Instant at;
-};
 
 class Command {
  public:
@@ -36,7 +31,7 @@ class Command {
         other_(step.who / 16U % world.size()) {}
 
   // Adds an accepted forced leave to `forced`.
-  void give(std::vector<ForcedLeave>& forced) {
+  void give(ForcedLeaves& forced) {
     if (!takes_commands(world_, at_)) return;
     const Instant now = world_.now();
     StreamId stream = 0;
@@ -104,10 +99,10 @@ class Command {
     const auto tags = encode_tags({{"role", std::string(2U * step_.how, 'x')}});
     if (tags) QUORUMOR_ASSERT(world_.core(at_).set_metadata(world_.now(), *tags));
   }
-  void force_leave(std::vector<ForcedLeave>& forced) {
+  void force_leave(ForcedLeaves& forced) {
     const auto error = sim::force_leave(world_, other_, at_);
     explain(error);
-    if (!error) forced.push_back({world_.spec(other_).name, world_.now()});
+    if (!error) forced.add(world_, other_);
   }
   void resume() {
     ByteArray<32> entropy{static_cast<std::byte>(number_)};  // never the same twice
