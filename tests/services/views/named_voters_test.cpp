@@ -105,6 +105,15 @@ TEST_CASE("named voters: voters in quarantine take over when no member is left")
   CHECK(lab.within(15s, [&] { return !lab.has(0, 3); }));
 }
 
+TEST_CASE("named voters: a running voter that a forced leave has removed returns") {
+  ViewsLab lab(5, Named{4});
+  lab.world.set_pause(3, true);
+  REQUIRE_FALSE(sim::force_leave(lab.world, 3, 4).has_value());
+  REQUIRE(lab.within(5s, [&] { return !lab.has(4, 3) && lab.view(4)->voters.size() == 3; }));
+  lab.world.set_pause(3, false);
+  CHECK(lab.within(30s, [&] { return lab.has(4, 3) && lab.view(4)->voters.size() == 4; }));
+}
+
 TEST_CASE("named voters: a vote ends by retiring, revocation, a forced leave or a credential without the role") {
   ViewsLab lab(5, Named{4});
   SUBCASE("retiring") {
