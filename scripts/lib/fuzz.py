@@ -41,7 +41,7 @@ def minimise(names):
             subprocess.run([Run.program_of(name), "-set_cover_merge=1", "-use_counters=0", "-max_len=4096",
                             f"-timeout={TIMEOUT}", f"fuzz/corpus/{name}", *folders],
                            check=True, capture_output=True, env=environment())
-        print(f"{name:12} {len(os.listdir(f'fuzz/corpus/{name}')) - before} inputs added to fuzz/corpus/{name}")
+        print(f"{name:13} {len(os.listdir(f'fuzz/corpus/{name}')) - before} inputs added to fuzz/corpus/{name}")
 
 
 def campaign(names, options, version, digests):

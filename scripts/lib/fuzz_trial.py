@@ -92,9 +92,11 @@ class Hunt:
 
 
 def check_is_planted(target, path):
-    """Exits if the input also fails without the planted bug."""
+    """Exits if the input also fails, or is also slow, without the planted bug."""
     program = fuzz.Run.program_of(target)
-    if subprocess.run([program, f"-timeout={30 * fuzz.TIMEOUT}", path], capture_output=True, check=False).returncode != 0:
+    is_slow = os.path.basename(path).startswith(("slow-unit-", "timeout-"))
+    limit = ["prlimit", f"--cpu={fuzz.SLOW}"] if is_slow else []
+    if subprocess.run([*limit, program, f"-timeout={30 * fuzz.TIMEOUT}", path], capture_output=True, check=False).returncode:
         fuzz.fail(f"{target} has found a bug that nobody planted; to see it: {program} {path}")
 
 
