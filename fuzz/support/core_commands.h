@@ -30,7 +30,7 @@ class Command {
         at_(step.who % 16U % world.size()),
         other_(step.who / 16U % world.size()) {}
 
-  // Adds an accepted forced leave to `forced`.
+  // Adds a forced leave to `forced`.
   void give(ForcedLeaves& forced) {
     if (!takes_commands(world_, at_)) return;
     const Instant now = world_.now();
@@ -100,9 +100,8 @@ class Command {
     if (tags) QUORUMOR_ASSERT(world_.core(at_).set_metadata(world_.now(), *tags));
   }
   void force_leave(ForcedLeaves& forced) {
-    const auto error = sim::force_leave(world_, other_, at_);
-    explain(error);
-    if (!error) forced.add(world_, other_);
+    forced.add(world_, other_, at_);
+    explain(sim::force_leave(world_, other_, at_));
   }
   void resume() {
     ByteArray<32> entropy{static_cast<std::byte>(number_)};  // never the same twice
