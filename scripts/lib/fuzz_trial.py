@@ -87,16 +87,17 @@ class Hunt:
         if found and not is_seed:
             self.found_after = f"{processor_time() - before:.0f} s"
         for name in found:
-            check_is_planted(self.target, f"{run.found}/{name}")
+            check_is_planted(self.target, f"{run.found}/{name}", run.environment())
         return False
 
 
-def check_is_planted(target, path):
+def check_is_planted(target, path, environment):
     """Exits if the input also fails, or is also slow, without the planted bug."""
     program = fuzz.Run.program_of(target)
     is_slow = os.path.basename(path).startswith(("slow-unit-", "timeout-"))
     limit = ["prlimit", f"--cpu={fuzz.SLOW}"] if is_slow else []
-    if subprocess.run([*limit, program, f"-timeout={30 * fuzz.TIMEOUT}", path], capture_output=True, check=False).returncode:
+    if subprocess.run([*limit, program, f"-timeout={30 * fuzz.TIMEOUT}", path], env=environment, capture_output=True,
+                      check=False).returncode:
         fuzz.fail(f"{target} has found a bug that nobody planted; to see it: {program} {path}")
 
 
