@@ -12,7 +12,8 @@ LAST_RELEASE = "7d0dea34"  # 0.5
 SEED = random.randrange(10**9)
 FUZZ_SECONDS = os.environ.get("QUORUMOR_FUZZ_SECONDS") or "10"
 SWARM = f"build/release/bin/quorumor-sim swarm --first-seed {SEED} --seeds 200 --fast-crypto --quiet"
-THREADED = ["node_io", "node_embed", "node_embed_polled", "agent_handlers", "crypto"]
+THREADED = ["node_io", "node_embed", "node_embed_admin", "node_embed_asio", "node_embed_data", "node_embed_exit",
+            "node_embed_polled", "node_embed_tasks", "agent_handlers", "crypto"]
 AGENTS_NEED = "--with-namespaces --with-curl"
 MORE_AGENTS_NEED = (f"{AGENTS_NEED} --with-clang --with-serf --with-strace --with-shells --with-prometheus "
                     "--with-proxies --with-languages --with-browser --with-softhsm --with-ml-kem")
