@@ -16,7 +16,6 @@ class SeedNode {
   static Endpoint client_address() { return Endpoint::v4(192, 0, 2, 1, 1000); }
 
   SeedNode() {
-    sim::set_fast_crypto(true);
     world_.set_recording(false);
     world_.set_parameters({.features = initial_features(limits::kVersion)});
     sim::start_formed(world_, 1, Config::local());
@@ -57,7 +56,13 @@ class SeedNode {
   }
 
  private:
-  sim::World world_{1, sim::kChainLinksShort};
+  // Fast crypto comes first, so that the first run already puts the world's keys into the memos.
+  static sim::World make_world() {
+    sim::set_fast_crypto(true);
+    return sim::World{1, sim::kChainLinksShort};
+  }
+
+  sim::World world_ = make_world();
   std::uint32_t connections_ = 0;
 };
 
