@@ -49,7 +49,6 @@ const ForeignPool& far_pool_of_scenes() {
 
 Conversation::Conversation(const Scene& scene, std::span<const Lie> lies, Transcript* transcript)
     : scene_(scene), scenario_(scenario_of(scene)), cast_(scene.members), checkers_(sim::safety_checkers(stage_)) {
-  sim::set_fast_crypto(true);
   if (scene.has_gateways) {
     far_pool_ = std::make_unique<sim::FarPool>(world_, cast_, audience_, kConversationSeed);
     add_watcher(*far_pool_);

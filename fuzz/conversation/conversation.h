@@ -3,6 +3,7 @@
 // The first four members are the voters, so the cluster tolerates its one liar.
 #pragma once
 
+#include "fast_crypto.h"
 #include "fuzz/conversation/acceptance.h"
 #include "fuzz/conversation/scenes.h"
 #include "sim/check/calls_once.h"
@@ -80,6 +81,7 @@ class Conversation final : private sim::Watcher {
   void answer_call(const sim::Recorded& r);
   void answer_query(const sim::Recorded& r);
 
+  FastCrypto fast_crypto_;
   sim::SignatureScope signatures_;
   const Scene& scene_;
   sim::Scenario scenario_;

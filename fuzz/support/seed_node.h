@@ -2,9 +2,9 @@
 // member. All keys are the same in each run.
 #pragma once
 
+#include "fast_crypto.h"
 #include "framing.h"
 #include "message_mutator.h"
-#include "sim/memo/memo.h"
 #include "sim/world/formed.h"
 #include "sim/world/invitations.h"
 #include "stream_end.h"
@@ -56,13 +56,8 @@ class SeedNode {
   }
 
  private:
-  // Fast crypto comes first, so that the first run already puts the world's keys into the memos.
-  static sim::World make_world() {
-    sim::set_fast_crypto(true);
-    return sim::World{1, sim::kChainLinksShort};
-  }
-
-  sim::World world_ = make_world();
+  FastCrypto fast_crypto_;
+  sim::World world_{1, sim::kChainLinksShort};
   std::uint32_t connections_ = 0;
 };
 
