@@ -103,6 +103,8 @@ class Runner(unittest.TestCase):
         commit = self.begin_release_run()
         _, said, _ = self.run_stages(["one", "", "true"], ["two", "", "touch new.cpp"])
         self.assertIn("two is not recorded", said)
+        self.assertNotIn("records nothing", said)
+        self.assertRegex(self.run_stages(["two", "", "true"])[1], "^quorumor: this run records nothing")
         self.assertEqual(self.recorded(), [["one", commit]])
 
     def test_a_selection_without_tests_fails(self):

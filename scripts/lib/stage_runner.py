@@ -186,6 +186,8 @@ def run(stages: Sequence[Stage], after_each: Callable[[Outcome], None] = lambda 
 def run_unrecorded(stages: Sequence[Stage]) -> int:
     """Runs the stages that the release record lacks, and adds each that passes."""
     recorded, commit = release_record.read(), release_record.clean_commit()
+    if not commit:
+        print("quorumor: this run records nothing, because `git status` shows changes; commit them first", flush=True)
     for name in (stage.name for stage in stages if stage.name in recorded):
         print(f"==> {name}: not run, because {release_record.PATH} has it: {recorded[name]}")
 
