@@ -43,6 +43,14 @@ KnownGrants find_known_grants(const OpenInvitationNeeds& node, WallTime valid_at
   return grants;
 }
 
+std::size_t count_unclosed(const Verdicts& verdicts, const PublicKey& invitation, std::size_t first, std::size_t end) {
+  std::size_t count = 0;
+  for (std::size_t number = first; number < end; ++number) {
+    if (verdicts.closure_over(invitation, static_cast<std::uint16_t>(number)).record.empty()) ++count;
+  }
+  return count;
+}
+
 }  // namespace
 
 std::vector<InvitationStock> find_invitation_stocks(const OpenInvitationNeeds& node) {
@@ -51,13 +59,12 @@ std::vector<InvitationStock> find_invitation_stocks(const OpenInvitationNeeds& n
     const Grant& grant = known.grant;
     if (out.empty() || out.back().grant.invitation != grant.invitation) out.push_back({grant});
     InvitationStock& stock = out.back();
-    const auto last = static_cast<std::uint16_t>(grant.end - 1);
-    const bool is_closed = !node.verdicts.closure_over(grant.invitation, last).record.empty() ||
-                           !node.verdicts.repeat_under(grant).empty();
     // Shares have no gaps. So the numbers between the previous known share and this one belong to keymasters that have
-    // admitted nobody, and are all left.
-    stock.uses_left += grant.first - std::min<std::size_t>(stock.uses, grant.first);
-    if (!is_closed && known.next < grant.end) stock.uses_left += std::size_t{grant.end} - known.next;
+    // admitted nobody.
+    stock.uses_left += count_unclosed(node.verdicts, grant.invitation, stock.uses, grant.first);
+    if (node.verdicts.repeat_under(grant).empty()) {
+      stock.uses_left += count_unclosed(node.verdicts, grant.invitation, known.next, grant.end);
+    }
     stock.uses = grant.end;
     stock.is_nearly_used_up = stock.uses_left * 5 <= stock.uses;
     const auto left = grant.expires - node.wall_now();

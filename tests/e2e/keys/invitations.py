@@ -151,6 +151,22 @@ class Invitations(unittest.TestCase):
         wait(lambda: known()[0] == (third, 9, False, True), 40)
         self.assertIn("quorumor_invitations_expiring 1", said("metrics"))
 
+    def test_the_unused_share_of_a_revoked_keymaster_is_not_left(self):
+        p = self.p
+
+        def stock():
+            return [(one["uses_left"], one["uses"], one["nearly_used_up"])
+                    for one in p.ask("k2", "status").get("invitations", {}).get("known", [])]
+
+        self.invite(2, "--keymaster", "k1", "--keymaster", "k2")
+        p.run("leave", "--dir", p.path("k1"))
+        p.agents["k1"].wait(10)
+        self.start("web-1")
+        wait(lambda: p.all_alive_of(["k2", "web-1"]) and stock() == [(1, 2, False)], 30)
+        self.authority("revoke", "k1", "--from", p.path("k2"), "--reason", "gone", "--out", self.order)
+        p.run("apply", self.order, "--dir", p.path("k2"))
+        wait(lambda: stock() == [(0, 2, True)], 15)
+
     def test_an_invitation_of_a_former_term(self):
         p = self.p
         root, order, node = p.path("root"), p.path("succession"), ["--dir", p.path("k1")]
