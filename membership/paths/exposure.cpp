@@ -25,6 +25,7 @@ auto* entry_with(List& list, const NodeId& id) {
 void Exposure::on_moved() {
   was_dialled_ = false;
   reached_by_.clear();
+  holds_count_at_ = s_.now + kFormerAddressLifetime;
   found_.observed.reset();
   end_check();
 }
@@ -52,6 +53,7 @@ void Exposure::on_probed_indirectly() {
 // A liar can reach a hidden node through a mapping that the node has opened towards it. So a hold from a member that
 // this node has recently sent to does not disprove a translation.
 void Exposure::on_asked_to_relay(const Member& member, const Endpoint& from) {
+  if (s_.now < holds_count_at_) return;
   const bool may_use_mapping = found_.is_translated && s_.now < s_.contacts[member].sent_at + kMappingLifetime;
   if (is_proven_reachable() || !from.is_ip() || is_neighbor(s_, from) || may_use_mapping) return;
   if (std::count(reached_by_.begin(), reached_by_.end(), member.id()) == 0) reached_by_.push_back(member.id());

@@ -35,6 +35,9 @@ class Exposure {
   static constexpr Duration kMappingLifetime = 30s;   // how long a router is assumed to remember an idle mapping
   static constexpr Duration kDoubtInterval = 30s;     // between checks because of doubts, and while UDP is missing
   static constexpr Duration kRecheckInterval = 5min;  // between checks while this node is hidden or narrow
+  // For so long after a move, a hold may have gone to the former address. Its sender may lack the new claim, or it may
+  // have waited in the socket.
+  static constexpr Duration kFormerAddressLifetime = 30s;
 
   struct Findings {
     bool is_translated = false, is_filtered = false, is_narrow = false, lacks_udp = false;
@@ -127,6 +130,7 @@ class Exposure {
   bool was_dialled_ = false;                               // a TCP connection has come in at the present address
   Instant indirect_at_;                                    // the earliest time for a check because of an indirect probe
   Backoff indirect_backoff_;
+  Instant holds_count_at_;
   Instant doubt_at_;  // the earliest time for a check because of a doubt
 };
 
