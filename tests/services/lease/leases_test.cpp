@@ -9,6 +9,8 @@
 #include "services/views/views_lab.h"
 #include "support/labs/term_lab.h"
 
+#include <boost/json/value.hpp>
+
 using namespace quorumor;
 using namespace quorumor::test;
 
