@@ -49,7 +49,7 @@ void add_members(const Snapshot& snapshot, Evidence& out) {
   for (const Floor& floor : snapshot.floors) out.presence[floor.id].started = start_of(floor.at);
   for (const SnapshotRecord& member : snapshot.members) {
     out.credentials.push_back(is_floor_record(member) ? member.body : member.credential);
-    if (!is_signed_record(member.core)) continue;
+    if (is_floor_record(member) || !is_signed_record(member.core)) continue;
     if (const auto core = decode_core(content_of(member.core))) {
       Evidence::Presence& presence = out.presence[core.value().id];
       presence.started = start_of(core.value().at);

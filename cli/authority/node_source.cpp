@@ -136,7 +136,8 @@ Fallible<void> strip_member_data(const ClusterId& cluster, NodeSource& node) {
   kept.members = std::move(held.members);
   kept.floors = std::move(held.floors);
   for (SnapshotRecord& member : kept.members) {
-    if (!is_floor_record(member)) member.body.clear();
+    // Release 0.5 would take a forgotten member with a core for a running one.
+    (is_floor_record(member) ? member.core : member.body).clear();
   }
   part->second = encode_members(cluster, kept);
   return success();

@@ -16,8 +16,11 @@ const Floor* Floors::find(const NodeId& id) const noexcept {
 void Floors::add(const Floor& floor) {
   if (const auto held = by_prefix_.find(id_prefix(floor.id)); held != by_prefix_.end()) {
     Floor& kept = floors_[held->second];
-    if (kept.id != floor.id || kept.at.serial < floor.at.serial) credentials_[held->second].clear();
-    if (kept.id != floor.id || kept.at < floor.at) kept = floor;
+    if (kept.id != floor.id || kept.at.serial < floor.at.serial) records_[held->second].credential.clear();
+    if (kept.id != floor.id || kept.at < floor.at) {
+      kept = floor;
+      records_[held->second].core.clear();
+    }
     return;
   }
   if (floors_.size() == kMost) {
@@ -28,7 +31,7 @@ void Floors::add(const Floor& floor) {
   }
   by_prefix_.emplace(id_prefix(floor.id), static_cast<std::uint32_t>(floors_.size()));
   floors_.push_back(floor);
-  credentials_.emplace_back();
+  records_.emplace_back();
 }
 
 void Floors::keep_credential(Bytes record) {
@@ -36,23 +39,36 @@ void Floors::keep_credential(Bytes record) {
   const auto decoded = decode_credential(content_of(record));
   const Floor* const floor = decoded ? find(decoded.value().id) : nullptr;
   if (floor == nullptr || decoded.value().serial < floor->at.serial) return;
-  credentials_[static_cast<std::size_t>(floor - floors_.data())] = to_vector(record);
+  records_[static_cast<std::size_t>(floor - floors_.data())].credential = to_vector(record);
 }
 
 Bytes Floors::credential_of(const NodeId& id) const noexcept {
   const Floor* const floor = find(id);
-  return floor != nullptr ? Bytes(credentials_[static_cast<std::size_t>(floor - floors_.data())]) : Bytes{};
+  return floor != nullptr ? Bytes(records_[static_cast<std::size_t>(floor - floors_.data())].credential) : Bytes{};
+}
+
+void Floors::keep_core(Bytes record) {
+  if (!is_signed_record(record)) return;
+  const auto decoded = decode_core(content_of(record));
+  const Floor* const floor = decoded ? find(decoded.value().id) : nullptr;
+  if (floor == nullptr || decoded.value().at != floor->at) return;
+  records_[static_cast<std::size_t>(floor - floors_.data())].core = to_vector(record);
+}
+
+Bytes Floors::core_of(const NodeId& id) const noexcept {
+  const Floor* const floor = find(id);
+  return floor != nullptr ? Bytes(records_[static_cast<std::size_t>(floor - floors_.data())].core) : Bytes{};
 }
 
 void Floors::erase_at(std::size_t place) {
   by_prefix_.erase(id_prefix(floors_[place].id));
   if (place + 1 != floors_.size()) {
     floors_[place] = floors_.back();
-    credentials_[place] = std::move(credentials_.back());
+    records_[place] = std::move(records_.back());
     by_prefix_.find(id_prefix(floors_[place].id))->second = static_cast<std::uint32_t>(place);
   }
   floors_.pop_back();
-  credentials_.pop_back();
+  records_.pop_back();
 }
 
 void Floors::erase(const NodeId& id) {

@@ -9,8 +9,10 @@
 // * The member's last credential is kept with its floor. A node that was restored from an older backup has a lower
 //   serial, so all its claims are below the floor. Once it has proven the same key on a stream, it is given the kept
 //   credential (membership/state/own_renewal.h). The lower serial is never accepted.
+// * Its last core is kept too, and a sync shows it to the member. A node that has lost its generation, and whose clock
+//   is behind that generation, is also below the floor. Only its own signature can make it move past (self_claim.h).
 //
-// Bound: kMost floors of 48 bytes and one credential each. When full, the floor whose credential expires first makes
+// Bound: kMost floors of 48 bytes and those two records. When full, the floor whose credential expires first makes
 // room, then that with the lesser id: so all that anybody can cause by being forgotten is that floors are lost which
 // end soonest anyway. A floor also ends with its credential, by which nobody can open a session any more. Cost: O(1) to
 // ask and to add; into a full list O(n), 0.1 ms. Not thread-safe.
@@ -57,6 +59,10 @@ class Floors {
   void keep_credential(Bytes record);
   // Empty if none is kept. Valid until the next change.
   Bytes credential_of(const NodeId& id) const noexcept;
+  // Does nothing unless the core (content || signature) has the coordinate of its member's floor.
+  void keep_core(Bytes record);
+  // Empty if none is kept. Valid until the next change.
+  Bytes core_of(const NodeId& id) const noexcept;
   // For syncs, which name members by the prefix of their ids.
   bool has_prefix(std::uint64_t prefix) const noexcept { return by_prefix_.contains(prefix); }
 
@@ -68,10 +74,13 @@ class Floors {
   const std::vector<Floor>& all() const noexcept { return floors_; }  // in no order
 
  private:
+  struct Records {
+    ByteVector credential, core;
+  };
   void erase_at(std::size_t place);
 
   std::vector<Floor> floors_;
-  std::vector<ByteVector> credentials_;  // in the order of floors_
+  std::vector<Records> records_;  // in the order of floors_
   // Where each floor is. The authority draws ids at random, so two ids do not share a prefix. Never iterated.
   boost::unordered_flat_map<std::uint64_t, std::uint32_t> by_prefix_;
   std::vector<NodeId> readmitted_;  // until their claims have come: kReadmittedMost at most, oldest first

@@ -104,6 +104,7 @@ void NodeCore::Impl::forget(Member& member) {
   const WallTime until = std::min(member.credential->credential.not_after, kRecordTimeMax);
   if (member.core) state.floors.add({member.id(), member.core->core.at, until});
   state.floors.keep_credential(member.credential->record);
+  if (member.core) state.floors.keep_core(member.core->record);
   if (const Floor* const floor = state.floors.find(member.id())) writer.floors.push_back(*floor);
   erase(member);
 }
@@ -219,7 +220,9 @@ NodeCore::NodeCore(CoreOptions options, const ValidatedConfig& config, Instant n
     if (member == nullptr || !member->core) i.state.floors.add(floor);  // only a claim ends a floor
   }
   for (const SnapshotRecord& record : snapshot.members) {
-    if (is_floor_record(record)) i.state.floors.keep_credential(record.body);
+    if (!is_floor_record(record)) continue;
+    i.state.floors.keep_credential(record.body);
+    i.state.floors.keep_core(record.core);
   }
   i.events.restore(snapshot);
   i.self.begin();

@@ -33,7 +33,7 @@ void remember_kept_credentials(const Floors& floors, Snapshot& in) {
   const std::size_t room = kSnapshotMembersMax - in.members.size();
   std::vector<SnapshotRecord> records;
   for (const Floor& floor : std::span(chosen).last(std::min(room, chosen.size()))) {
-    records.push_back(floor_record(floors.credential_of(floor.id)));
+    records.push_back(floor_record(floors.credential_of(floor.id), floors.core_of(floor.id)));
   }
   in.members.insert(in.members.begin(), std::make_move_iterator(records.begin()),
                     std::make_move_iterator(records.end()));

@@ -161,6 +161,7 @@ void OwnPart::begin(Features peer_features, bool tells_all, bool is_hybrid, Byte
         members_.push_back(id_prefix(id));
       }
     }
+    if (s_.table.find(peer_) == nullptr && !s_.floors.core_of(peer_).empty()) members_.push_back(id_prefix(peer_));
     return;
   }
   for (const Member* const member : all) {
@@ -311,15 +312,19 @@ void OwnPart::add_members(StreamMessage& chunk, std::size_t& size) {
     const Member* const member = s_.table.find_prefix(renewed_.back());
     if (member != nullptr) add_credentials(*member);
   }
-  while (!members_.empty() && has_room()) {
+  const auto add_member = [&](const Member& member) {
+    if (&member != s_.self && member.id() != peer_) ++members_told_;
+    add_credentials(member);
+    if (is_revoked(member)) return;  // all that it has signed is refused
+    if (member.core) add(RumorKind::core, member.core->record);
+    if (member.body) add(RumorKind::body, member.body->record);
+  };
+  for (; !members_.empty() && has_room(); members_.pop_back()) {
     const Member* const member = s_.table.find_prefix(members_.back());
-    members_.pop_back();
-    if (member == nullptr || is_retold(*member)) continue;
-    if (member != s_.self && member->id() != peer_) ++members_told_;
-    add_credentials(*member);
-    if (is_revoked(*member)) continue;  // all that it has signed is refused
-    if (member->core) add(RumorKind::core, member->core->record);
-    if (member->body) add(RumorKind::body, member->body->record);
+    if (member != nullptr && !is_retold(*member)) add_member(*member);
+    // A forgotten peer gets its own past too.
+    const Bytes kept = members_.back() == id_prefix(peer_) ? s_.floors.core_of(peer_) : Bytes{};
+    if (!kept.empty()) add(RumorKind::core, kept);
   }
 }
 

@@ -14,7 +14,8 @@ constexpr std::size_t kNode = 64;     // a map's or set's own node, and an alloc
 constexpr std::size_t kIndexed = 32;  // a member's places in the table's lists and its index
 constexpr std::size_t kSession = 2 * limits::kStreamMessage + 4096;  // what one stream may hold in its buffers
 // With its place in the index, and the longest credential.
-constexpr std::size_t kFloor = sizeof(Floor) + 16 + sizeof(ByteVector) + kCredentialContentMax + limits::kSignature;
+constexpr std::size_t kFloor =
+    sizeof(Floor) + 16 + 2 * (sizeof(ByteVector) + limits::kSignature) + kCredentialContentMax + limits::kCoreContent;
 // A rumor in the queue is in two indexes beside its bytes; none is longer than a datagram and a payload.
 constexpr std::size_t kQueued = 3 * kNode + 128;
 constexpr std::size_t kEvent = sizeof(EventPosition) + sizeof(EventStore::Held) + 3 * kNode;  // beside its bytes

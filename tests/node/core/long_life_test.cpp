@@ -81,6 +81,30 @@ TEST_CASE("restored backup: the node gets its newest credential back, also after
   r.check_return();
 }
 
+TEST_CASE("restored backup: the node moves past a generation that is ahead of its clock, also after it was forgotten") {
+  Restore r(5);
+  r.world.start(Restore::kOwner);
+  r.world.run_for(5s);
+  r.world.act(Restore::kOwner, [&](NodeCore& core) {
+    auto& impl = CoreAccess::impl(core);
+    impl.begin(r.world.now());
+    impl.self.outlive(Generation{impl.state.generation.value + (std::uint64_t{24h / 1ms} << kGenerationRandomBits)});
+    return impl.end();
+  });
+  r.world.run_for(5s);
+  r.world.crash(Restore::kOwner);
+  REQUIRE(r.world.run_until([&] { return r.world.all_see(MemberState::dead, Restore::kOwner); }, 60s));
+  REQUIRE(began_at(r.held(0)->core->core.at.generation) > r.world.wall_of(0) + 23h);
+  SUBCASE("still listed") {}
+  SUBCASE("forgotten") { r.forget(); }
+  SUBCASE("forgotten, and the others have restarted twice") {
+    r.forget();
+    r.restart_others();
+    r.restart_others();
+  }
+  r.check_return();
+}
+
 TEST_CASE("restored backup: a node that cannot store its newest credential returns with it, and stores it later") {
   Restore r(2);
   r.forget();
