@@ -40,7 +40,8 @@ class Roaming(ClusterTest):
         address = self.network.address(name)
         agents.wait(lambda: self.cluster.states(seed)[name]["endpoints"] == [address], 15)
         self.assertEqual(self.cluster.query(seed), "")
-        self.assertEqual(self.cluster.sync(seed, name).returncode, 0)
+        synced = self.cluster.sync(seed, name)
+        self.assertEqual(synced.returncode, 0, synced.stdout + synced.stderr)
         self.assertEqual(self.cluster.log(name).count(f"to {address}\n"), 1)
 
     def test_a_wildcard_follows_and_keeps_its_claim_while_there_is_no_address(self):
