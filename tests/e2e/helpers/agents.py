@@ -178,12 +178,12 @@ class Place:
         return (self.ask(reader, f"why?name={name}") or {}).get("serial")
 
     def sync(self, name, *words):
-        """Like `call` for `quorumor sync`. It retries while the agent has a connection of its own to that member."""
+        """Like `call` for `quorumor sync`. It retries while the agent is busy, or lacks the address."""
         tries = []
 
         def is_begun():
             tries.append(self.call("sync", *words, "--dir", self.path(name)))
-            return "under way" not in tries[-1].stderr
+            return not any(reason in tries[-1].stderr for reason in ("under way", "no address of that member yet"))
 
         wait(is_begun, 20)
         return tries[-1]
