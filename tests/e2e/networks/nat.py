@@ -21,6 +21,8 @@ class Hidden(internet.ClusterTest):
         cluster.launch_behind("r2", internet.BY_ADDRESS, "office")
         cluster.launch_behind("r3", internet.BY_PORT, "home1", "home2")
         cluster.launch_behind("r4", internet.SYMMETRIC, "mobile")
+        agents.wait(lambda: all(self.network_of(name)["hidden"] for name in cluster.running()
+                                if name in self.network.routers), 60)
         cluster.settle()
         for name in cluster.running():
             self.assertEqual(self.network_of(name)["hidden"], name in self.network.routers, name)

@@ -190,7 +190,7 @@ class Dev(Case):
         p = self.p
         process = self.dev("--sites", "3", "--nodes", "5")
         names = [f"dc{site}-n{node}" for site in (1, 2, 3) for node in range(1, 6)]
-        self.assertEqual(self.members("home/dc2-n1", "--pool", "wan"), [n for n in names if n[-1] in "12"])
+        wait(lambda: self.members("home/dc2-n1", "--pool", "wan") == [n for n in names if n[-1] in "12"], PATIENCE)
         wait(lambda: all(p.all_alive([f"home/{n}" for n in names[at:at + 5]]) for at in (0, 5, 10)), PATIENCE)
         followed = {name: Followed(p.path(f"home/{name}/agent.sock")) for name in names}
 

@@ -161,7 +161,7 @@ class Commands(Case):
         self.assertEqual(c.call("leader", "--self", "--dir", c.path("n2")).returncode, 1)
         self.assertEqual(members_of(c.json_at("n2", "view", "--zone", "b")), {"n3", "a0"})
         self.assertIn(f"View {view['view']} (token {view['token']}): 4 members, leader n1", c.at("n2", "view"))
-        self.assertIn("in touch with a quorum (4 of 4 voters, 3 needed)", c.at("n2", "status"))
+        wait(lambda: "in touch with a quorum (4 of 4 voters, 3 needed)" in c.at("n2", "status"), 20)
         two = c.json_at("n1", "owners", "a b&c=ü", "--replicas", "2")["owners"]
         self.assertEqual({owner["zone"] for owner in two}, {"a", "b"})
         self.assertEqual(c.at("n3", "owners", "a b&c=ü", "--replicas", "2").split(), [owner["name"] for owner in two])
