@@ -246,6 +246,7 @@ class Cures(unittest.TestCase):
         self.assertEqual(self.start_invited("web-3").wait(30), 1)
         self.follow(p.log("web-3"), "used up")
         self.join_invited("web-3")
+        wait(lambda: p.all_alive(["k1", "web-1", "web-2", "web-3"]), 30)
         for _ in range(3):
             os.remove(p.path("file"))
             self.follow(self.said("check", "k1"), "used up", which=1)

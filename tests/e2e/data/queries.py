@@ -94,7 +94,7 @@ def ask(place, *words):
 
 def check_round_trips(place):
     """Between two others: what one of them says."""
-    wait(lambda: place.call("rtt", "n3", "--dir", place.path("n2")).returncode == 0, 30)  # after a few probes
+    wait(lambda: place.call("rtt", "n3", "--measure", "--dir", place.path("n2")).returncode == 0, 30)  # after a probe
     code, out, _ = ask(place, "rtt", "n2", "n3", "--measure")
     assert code == 0 and re.fullmatch(r"\d+\.\d\dms \(as n2 says\)\n", out), out
     said = json.loads(ask(place, "rtt", "n2", "n3", "--measure", "--json")[1])

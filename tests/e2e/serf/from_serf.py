@@ -177,7 +177,7 @@ def check_rows(place, agent_words):
     used = Used(place)
     with open(place.path("secret.txt"), "w", encoding="ascii", opener=lambda f, flags: os.open(f, flags, 0o600)) as out:
         out.write(base64.b64encode(os.urandom(32)).decode() + "\n")
-    wait(lambda: all(place.call("rtt", other, "--dir", place.path(one)).returncode == 0
+    wait(lambda: all(place.call("rtt", other, "--measure", "--dir", place.path(one)).returncode == 0
                      for one, other in (("n1", "n2"), ("n2", "n3"))), 20)
     wait(lambda: place.call("reachability", "--dir", place.path("n1")).returncode == 0, 20)
     wait(lambda: place.ask("n1", "keys")["rotation_allowed_in_ms"] == 0, 20)
@@ -291,6 +291,8 @@ def check_one_script_at_both(place, serf, ours):
             wait(lambda: all(written(theirs, event) for event in events), 20)
         finally:
             agent.kill()
+    # Only the run for n4's return has the tag that n2 got after the first joins.
+    wait(lambda: (join := written(ours, "member-join")) and "SERF_TAG_RACK" in join[0], 20)
     time_of_event = re.compile("SERF_(USER|QUERY)_LTIME")
     for event in events:
         (env, given), (our_env, our_given) = written(theirs, event), written(ours, event)
