@@ -117,6 +117,7 @@ class Accounts(unittest.TestCase):
         p = self.p
         p.start("n2", join=["k1"])
         wait(lambda: p.all_alive_of(["k1", "n2"]), 15)
+        wait(lambda: p.ask("n2", "status")["joined"], 15)
         self.assertNotIn("may not know", self.authority("learn", "--from", p.path("n2")).stderr)
         self.stop("k1")
         wait(lambda: p.states("n2")["k1"]["state"] == "left", 10)

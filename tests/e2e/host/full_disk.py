@@ -83,7 +83,7 @@ class FullDisk(unittest.TestCase):
         done = self.rotate()
         self.assertEqual(done.returncode, 0, done.stderr)
         wait(lambda: self.all_at(2), 10)
-        self.assertFalse(p.ask("n1", "status")["disk"]["failing"])
+        wait(lambda: not p.ask("n1", "status")["disk"]["failing"], 20)  # a failed write of `members` is retried later
         self.assertEqual(self.metric("quorumor_disk_failing"), 0)
         self.assertIn("writes again", p.run("status", "--dir", p.path("n1")))
         p.agents["n1"].kill()

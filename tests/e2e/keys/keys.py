@@ -90,6 +90,7 @@ class Keys(unittest.TestCase):
     def test_refusals(self):
         p = self.place
         self.form(2)
+        wait(lambda: p.ask("n2", "status")["joined"], 10)
         self.fails(["role keymaster", "authority admit --renew n2"], "keys", "rotate", "--dir", p.path("n2"))
         self.fails(["role keymaster"], "keys", "retire", "1", "--dir", p.path("n2"))
         wait(lambda: keys_of(p, "n1").get("rotation_allowed_in_ms") == 0, 10)
