@@ -23,7 +23,7 @@ struct Hash {
   void add_signed(Bytes record) noexcept { add(record.last(std::min<std::size_t>(record.size(), 8))); }
 };
 
-// Adds the credentials that are kept with the snapshot's floors, as far as the members leave room: those that expire
+// Adds the records that are kept with the snapshot's floors, as far as the members leave room: those that expire
 // last. They go first, because a reader of too many records drops the first ones (member_log.cpp).
 void remember_kept_credentials(const Floors& floors, Snapshot& in) {
   std::vector<Floor> chosen = in.floors;

@@ -13,7 +13,7 @@ namespace {
 constexpr std::size_t kNode = 64;     // a map's or set's own node, and an allocation's overhead
 constexpr std::size_t kIndexed = 32;  // a member's places in the table's lists and its index
 constexpr std::size_t kSession = 2 * limits::kStreamMessage + 4096;  // what one stream may hold in its buffers
-// With its place in the index, and the longest credential.
+// With its place in the index, the longest credential and a core.
 constexpr std::size_t kFloor =
     sizeof(Floor) + 16 + 2 * (sizeof(ByteVector) + limits::kSignature) + kCredentialContentMax + limits::kCoreContent;
 // A rumor in the queue is in two indexes beside its bytes; none is longer than a datagram and a payload.
