@@ -11,11 +11,11 @@ namespace quorumor {
 bool Receiver::on_datagram(const Endpoint& from, Bytes datagram) {
   ++s_.counters.datagrams_in;
   s_.counters.bytes_in += datagram.size();
-  return receive(from, datagram, 0);
+  return receive(from, datagram, 0, nullptr);
 }
 
-// `depth`: the path messages around the datagram.
-bool Receiver::receive(const Endpoint& from, Bytes datagram, unsigned depth) {
+// `depth`: the path messages around the datagram. `newest_of`: the member whose newest frame has brought it, if any.
+bool Receiver::receive(const Endpoint& from, Bytes datagram, unsigned depth, const Member* newest_of) {
   if (s_.silent) return false;
   auto head = parse_head(datagram);
   if (!head) return drop(head.error()), false;
@@ -27,7 +27,7 @@ bool Receiver::receive(const Endpoint& from, Bytes datagram, unsigned depth) {
     if (introduced.member == nullptr) return introduced.changed;
     head = parse_head(datagram);  // of the short frame behind it
   }
-  const auto opened = frames_.open(head, datagram, plain_);
+  auto opened = frames_.open(head, datagram, plain_);
   if (!opened) {
     drop(opened.error());
     // Its owner has credentials and a key of ours, but sealed to a session that is gone: say who we are now.
@@ -37,6 +37,7 @@ bool Receiver::receive(const Endpoint& from, Bytes datagram, unsigned depth) {
     return introduced.changed;
   }
   Member& member = *opened.value().sender;
+  if (&member == newest_of) opened.value().is_newest = true;  // a split frame is sealed before its parts
   if (is_stream(from) && member_of(from) != member.id()) return drop(DropReason::unexpected), introduced.changed;
   if (path::is_message(opened.value().plain)) return on_path_frame(opened.value(), from, depth) || introduced.changed;
   if (!s_.quotas.take(s_.now, member, Channel::frames)) return drop(DropReason::over_limit), introduced.changed;
@@ -72,7 +73,7 @@ bool Receiver::on_path_frame(const FrameIntake::Opened& frame, const Endpoint& f
   // A reassembled datagram earns its source no further bytes, because its other parts may have come from elsewhere.
   std::optional<Sender::Metering> metering;
   if (inner->from != from) metering.emplace(sender_, inner->from, inner->datagram.size());
-  receive(inner->from, Bytes(copy).first(inner->datagram.size()), depth + 1);
+  receive(inner->from, Bytes(copy).first(inner->datagram.size()), depth + 1, frame.is_newest ? &member : nullptr);
   return true;
 }
 

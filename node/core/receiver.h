@@ -63,7 +63,7 @@ class Receiver {
     bool changed = false;  // the introduction contained something new
     EntryName under;
   };
-  bool receive(const Endpoint& from, Bytes datagram, unsigned depth);
+  bool receive(const Endpoint& from, Bytes datagram, unsigned depth, const Member* newest_of);
   bool on_path_frame(const FrameIntake::Opened& frame, const Endpoint& from, unsigned depth);
   Introduced accept_introduction(const Endpoint& from, const EpochTag4& tag, Bytes& datagram);
   void take_introduction(const Introduction& introduction, const NodeId& of, Introduced& out);

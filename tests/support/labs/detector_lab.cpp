@@ -1,5 +1,7 @@
 #include "support/labs/detector_lab.h"
 
+#include "wire/path_message.h"
+
 namespace quorumor::test {
 namespace {
 
@@ -39,6 +41,7 @@ void DetectorLab::take(std::span<const Output> outputs) {
       alignas(8) std::array<std::byte, limits::kDatagram> plain{};
       const auto opened = f.open(t->datagram, i, plain);
       REQUIRE(opened.has_value());
+      if (path::is_message(*opened)) continue;
       REQUIRE(decode_message(*opened, message));
       fresh.push_back(read(message, f.now(), i, t->datagram.front() == kLongType));
     }

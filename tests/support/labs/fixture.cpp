@@ -122,11 +122,14 @@ Links& Fixture::links_of(std::size_t person) {
 }
 
 ByteVector Fixture::frame(const Message& message, std::size_t from) {
-  Links& links = links_of(from);
   alignas(8) std::array<std::byte, limits::kDatagram> plain{};
-  const Bytes encoded = encode_message(message, plain);
+  return seal(encode_message(message, plain), from);
+}
+
+ByteVector Fixture::seal(Bytes plain, std::size_t from) {
+  Links& links = links_of(from);
   ByteVector out(limits::kDatagram);
-  const auto sealed = links.seal(links.find(node_->id()), epoch(), encoded, out);
+  const auto sealed = links.seal(links.find(node_->id()), epoch(), plain, out);
   out.resize(sealed.size());
   return out;
 }

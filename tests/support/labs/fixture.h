@@ -44,6 +44,7 @@ class Fixture {
   void prove(std::size_t person = 1);
   // Seals a message to the node, from the peer or from another person (not 0, the node).
   ByteVector frame(const Message& message, std::size_t from = 1);
+  ByteVector seal(Bytes plain, std::size_t from);
   // Opens a datagram of the node to a person, past an introduction; nothing if it does not open. Valid while `plain`.
   std::optional<Bytes> open(Bytes datagram, std::size_t to, MutableBytes plain);
   // A message as the peer would send it, without news.
