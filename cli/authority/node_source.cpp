@@ -54,7 +54,7 @@ constexpr ExportedFile kExportedFiles[] = {
     {kGivenRenewalsFile, is_renewal_list, true},
 };
 constexpr std::size_t kNodeFileBytesMax = std::max({kVerdictBytesMax, kMemberLogBytesMax, kRenewalsBytesMax});
-constexpr std::chrono::milliseconds kAgentWriteTime{300};
+constexpr std::chrono::milliseconds kAgentWriteTime{1000};
 constexpr std::chrono::hours kExportFresh{24};
 
 struct ExportOptions {
