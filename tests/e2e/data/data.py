@@ -194,7 +194,7 @@ class Failures(unittest.TestCase):
         self.assertFalse(json.loads(c.ok("n1", "event", "e", "-", "--json", given=bytes(16 * MIB)))["uploaded"])
 
     def test_a_member_that_has_just_crashed(self):
-        c = self.cluster(preset="wan").form(2)  # n1 is slow to notice
+        c = self.cluster(preset="wan", config="early_failure = false\n").form(2)  # n1 is slow to notice
         c.kill("n2")
         self.fails(1, "has stood at 0% for 300ms", "event", "e", "x" * 600, "--timeout", "300ms")
         self.fails(1, "quorumor: n2 has not acknowledged", "send", "n2", "m", "--timeout", "300ms")
