@@ -455,6 +455,7 @@ Stats NodeCore::stats() const {
     out.unconfirmed += m->state == MemberState::alive && !m->lapsed && !m->met ? 1 : 0;
     out.failed += m->is_failed() ? 1 : 0;
     out.failed_alive += m->is_failed() && m->state == MemberState::alive && !m->lapsed && m->met ? 1 : 0;
+    out.failed_live += m->is_failed() && m->counts() ? 1 : 0;
     out.protocol_1_members += m->is_live() && m->body && !has_all(m->body->features, kProtocol2) ? 1 : 0;
     out.keymasters += m->counts() && !m->is_failed() && m->credential->credential.is_keymaster ? 1 : 0;
   }

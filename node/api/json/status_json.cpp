@@ -67,7 +67,7 @@ api::Deaths deaths_of(const Stats& stats) {
   }
   // Members that have failed accuse nobody, whatever their state.
   const auto live = [&](MemberState state) { return stats.by_state[static_cast<std::size_t>(state)]; };
-  const std::size_t answering = live(MemberState::alive) + live(MemberState::suspect) - stats.failed_alive;
+  const std::size_t answering = live(MemberState::alive) + live(MemberState::suspect) - stats.failed_live;
   if (stats.quorum.quorum && answering >= stats.quorum.threshold) return {.allowed = true};
   return no("no_quorum", "too few members are alive for the " + std::to_string(stats.quorum.threshold) +
                              " accusers that a cluster of " + std::to_string(stats.quorum.basis) +

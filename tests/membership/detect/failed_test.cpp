@@ -46,6 +46,19 @@ TEST_CASE("failed: the last of four members reports three crashes, without a quo
   for (Index i = 1; i < 4; ++i) CHECK(reports(world, i, 0) == std::vector{Kind::member_failed});
 }
 
+TEST_CASE("failed: a suspect that has failed does not count as a possible accuser") {
+  sim::World world(1);
+  test::form_cluster(world, 12);
+  for (Index i = 1; i < 12; ++i) world.crash(i);
+  const auto count = [&](MemberState state) {
+    std::size_t out = 0;
+    world.peek(0).for_each_member([&](const MemberView& m) { out += m.failed && m.state == state ? 1 : 0; });
+    return out;
+  };
+  REQUIRE(world.run_until([&] { return count(MemberState::suspect) > 0; }, 2min));
+  CHECK(world.peek(0).stats().failed_live == count(MemberState::alive) + count(MemberState::suspect));
+}
+
 TEST_CASE("failed: a death is reported once, and a restart ends it") {
   sim::World world(2);
   test::form_cluster(world, 5);
