@@ -112,6 +112,17 @@ TEST_CASE("every state has its name") {
   for (std::size_t i = 0; i < 6; ++i) CHECK(all[i].at("state") == kNames[i]);
 }
 
+TEST_CASE("the status does not count failed suspects as accusers") {
+  StatusView s;
+  s.stats.by_state = {0, 2, 3};
+  s.stats.quorum.quorum = true;
+  s.stats.quorum.threshold = 3;
+  s.stats.failed_live = 2;
+  CHECK(parsed(status_json(s)).at("declares_deaths").at("allowed") == true);
+  s.stats.failed_live = 3;
+  CHECK(parsed(status_json(s)).at("declares_deaths").at("reason") == "no_quorum");
+}
+
 TEST_CASE("the status") {
   StatusView s;
   s.cluster.fill(std::byte{1});
