@@ -21,13 +21,13 @@ Result<FrameIntake::Opened, DropReason> FrameIntake::open(const Result<FrameHead
   return Opened{sender, opened.under, opened.plain, opened.is_newest};
 }
 
-// A frame that somebody has held back says nothing about whether its sender still lives.
+// An overtaken frame is no sign of life, unless it has the sender's first message: path frames meet nobody.
 WayBack::Answer FrameIntake::take(const Opened& frame, const Message& message, const std::optional<Endpoint>& from) {
   Member& sender = *frame.sender;
   s_.counters.unknown_messages += message.is_unknown ? 1 : 0;
   s_.counters.unknown_rumors += message.skipped;
   note_sender(frame, message);
-  if (frame.is_newest || !sender.heard) intake_.on_heard(sender);  // a path frame may overtake its first message
+  if (frame.is_newest || !sender.heard) intake_.on_heard(sender);
   // Rumors first: an accusation of this node among them is refuted in the very answer.
   Wants missing;
   apply_rumors(sender, message, missing);

@@ -14,7 +14,7 @@ bool Receiver::on_datagram(const Endpoint& from, Bytes datagram) {
   return receive(from, datagram, 0, nullptr);
 }
 
-// `depth`: the path messages around the datagram. `newest_of`: the member whose newest frame has brought it, if any.
+// `depth`: the path messages around the datagram. `newest_of`: the member whose newest frame completed it, if split.
 bool Receiver::receive(const Endpoint& from, Bytes datagram, unsigned depth, const Member* newest_of) {
   if (s_.silent) return false;
   auto head = parse_head(datagram);
@@ -73,7 +73,8 @@ bool Receiver::on_path_frame(const FrameIntake::Opened& frame, const Endpoint& f
   // A reassembled datagram earns its source no further bytes, because its other parts may have come from elsewhere.
   std::optional<Sender::Metering> metering;
   if (inner->from != from) metering.emplace(sender_, inner->from, inner->datagram.size());
-  receive(inner->from, Bytes(copy).first(inner->datagram.size()), depth + 1, frame.is_newest ? &member : nullptr);
+  const bool is_newest_part = frame.is_newest && std::holds_alternative<path::Part>(message.value());
+  receive(inner->from, Bytes(copy).first(inner->datagram.size()), depth + 1, is_newest_part ? &member : nullptr);
   return true;
 }
 
