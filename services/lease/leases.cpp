@@ -308,11 +308,13 @@ void Leases::advance(Scope& scope) {
     scope.round = Round{.nonce = s_.public_rng.next_u64(), .requests = scope.requests.size(), .send_at = s_.now};
     scope.next_round_at = s_.now + kRoundPause;
   }
-  if (scope.round) advance_round(scope);
-  const auto is_late = [this](const Request& request) { return s_.now >= request.at + s_.config.probe_interval; };
-  if (const auto late = std::ranges::count_if(scope.requests, is_late); late > 0) {
-    answer_requests(scope, static_cast<std::size_t>(late), Outcome::refused);
-  }
+  const auto refuse_older_than = [&](Duration age) {
+    const auto late = std::ranges::count_if(scope.requests, [&](const Request& r) { return s_.now >= r.at + age; });
+    if (late > 0) answer_requests(scope, static_cast<std::size_t>(late), Outcome::refused);
+  };
+  refuse_older_than(view_->lease);  // agreements that have waited out a pause would grant a lease that has ended
+  advance_round(scope);
+  refuse_older_than(s_.config.probe_interval);
   if (scope.requests.empty()) return;
   keep_earlier(due_, scope.requests.front().at + s_.config.probe_interval);
   keep_earlier(due_, scope.round ? scope.round->send_at : scope.next_round_at);

@@ -422,6 +422,18 @@ TEST_CASE("a request has its whole period, also if an older one of its round run
   CHECK(lab.ask(0).held);
 }
 
+TEST_CASE("agreements that have waited out a pause grant no lease that has ended") {
+  for (const Duration pause : {2s, 6s}) {
+    LeaseLab lab;
+    const Ticket open = lab.begin_asking(0, {.holder = "job"});
+    lab.world.set_pause(0, true);
+    lab.world.run_for(pause);
+    lab.world.set_pause(0, false);
+    REQUIRE(lab.world.run_until([&] { return lab.answers.contains(open); }, 1s));
+    CHECK(lab.answers.at(open).held == (pause < 5s));
+  }
+}
+
 TEST_CASE("a release withdraws the holder's open request") {
   LeaseLab lab;
   const Ticket open = lab.begin_asking(0, {.holder = "job"});
