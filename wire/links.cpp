@@ -12,7 +12,7 @@
 
 namespace quorumor {
 
-// One ring entry, as a link knows it. Without keys it is a mark: the window's floor and no more.
+// One ring entry, as a link knows it. Without keys it is a mark: only the newest part of the window.
 struct Links::EpochState {
   std::uint64_t commitment = 0;  // prefix
   Epoch epoch;
@@ -106,6 +106,27 @@ bool holds(const Keyring& ring, std::uint64_t commitment) noexcept {
   const auto is_it = [&](const Keyring::Entry& entry) { return commitment_prefix(entry.commitment()) == commitment; };
   return std::any_of(ring.entries().begin(), ring.entries().end(), is_it) ||
          std::any_of(ring.retired().begin(), ring.retired().end(), is_it);
+}
+
+// The newest part of a window, which needs no bitmap. It refuses every counter that `window` refuses. The high-water
+// mark alone would also refuse each frame that is still on its way, and so turn reordering into loss.
+ReplayWindow shrunk(const ReplayWindow& window) {
+  constexpr unsigned kSeenMax = 5;         // as many counters as a window lists without a bitmap
+  constexpr std::uint64_t kDepthMax = 64;  // bounds the search in a sparse window
+  const std::uint64_t highest = window.high_water();
+  std::uint64_t kept = 0;  // counters, down to the oldest one that may still arrive
+  for (std::uint64_t depth = 0, seen = 0; depth < std::min(highest, kDepthMax) && seen <= kSeenMax; ++depth) {
+    if (window.would_accept(highest - depth)) {
+      kept = depth + 1;
+    } else {
+      ++seen;
+    }
+  }
+  ReplayWindow out(highest - kept);
+  for (std::uint64_t depth = 0; depth < kept; ++depth) {
+    if (!window.would_accept(highest - depth)) out.accept(highest - depth);
+  }
+  return out;
 }
 
 Suite suite_of(const Keyring::Entry& entry) noexcept { return entry.announcement.announcement.parameters.suite; }
@@ -411,7 +432,7 @@ void Links::detach(Handle peer) {
 void Links::strip(Handle peer) {
   for (EpochState& state : at(peer).epochs) {
     state.keys = {};
-    state.window = ReplayWindow(state.window.high_water());
+    state.window = shrunk(state.window);
   }
   detach(peer);
 }

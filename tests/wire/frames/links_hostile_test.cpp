@@ -50,14 +50,16 @@ TEST_CASE("links: a forged frame wakes no link and strips none") {
   }
   const ByteVector overtaken_a = p.a.seal_for(b, p.entry());
   const ByteVector overtaken_c = c.seal_for(b, p.entry());
-  REQUIRE(opens(b.links, p.ring, p.a.seal_for(b, p.entry())));
-  REQUIRE(opens(b.links, p.ring, c.seal_for(b, p.entry())));
+  for (int frame = 0; frame < 6; ++frame) {  // more than a stripped link remembers
+    REQUIRE(opens(b.links, p.ring, p.a.seal_for(b, p.entry())));
+    REQUIRE(opens(b.links, p.ring, c.seal_for(b, p.entry())));
+  }
   for (int round = 0; round < 3; ++round) {
     for (const Node& peer : idle) {
       CHECK(drop_of(b.links, p.ring, forge(p.entry(), peer.id, 7, b.id)) == kForged);
     }
     // Nor is naming an active one a use of it.
-    CHECK(drop_of(b.links, p.ring, forge(p.entry(), p.a.id, 7, b.id)) == kForged);
+    CHECK(drop_of(b.links, p.ring, forge(p.entry(), p.a.id, 8, b.id)) == kForged);
   }
   CHECK(b.links.active() == 2);
   // So a is still the one used longest ago, and the one that room is made of.

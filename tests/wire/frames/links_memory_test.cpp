@@ -1,6 +1,7 @@
 // What outlives keys: stripped links, removed links, epochs that left the ring; and what that costs in memory.
 #include <doctest/doctest.h>
 
+#include <bitset>
 #include <deque>
 
 #include "support/allocations.h"
@@ -21,6 +22,27 @@ using test::Pair;
 
 // --- strip ---------------------------------------------------------------------------------------------------------
 
+TEST_CASE("links: a stripped link opens each frame once, unless more than five have overtaken it") {
+  Pair p;
+  Node b("b", 1), other("other");
+  p.a.meet(b);
+  b.meet(p.a);
+  b.meet(other);
+  auto rng = test::test_rng("overtaken");
+  for (int round = 0; round < 20; ++round) {
+    std::vector<ByteVector> frames(12);
+    for (ByteVector& frame : frames) frame = p.a.seal_for(b, p.entry());
+    std::bitset<12> opened;
+    for (int arrival = 0; arrival < 30; ++arrival) {
+      REQUIRE_FALSE(b.seal_for(other, p.entry()).empty());  // strips the link to a
+      const auto i = static_cast<std::size_t>(rng.below(frames.size()));
+      const bool should_open = !opened[i] && (opened >> i).count() <= 5;
+      REQUIRE(opens(b.links, p.ring, frames[i]) == should_open);
+      if (should_open) opened.set(i);
+    }
+  }
+}
+
 TEST_CASE("links: above active_max the link used longest ago is stripped, and its frames still do not replay") {
   Pair p;
   Node b("b", 2);
@@ -34,8 +56,11 @@ TEST_CASE("links: above active_max the link used longest ago is stripped, and it
   const ByteVector overtaken_p = peers[0].seal_for(b, p.entry());
   const ByteVector overtaken_q = peers[1].seal_for(b, p.entry());
   const auto say = [&](std::size_t i) {
-    seen.push_back(peers[i].seal_for(b, p.entry()));
-    return opens(b.links, p.ring, seen.back());
+    for (int frame = 0; frame < 6; ++frame) {  // more than a stripped link remembers
+      seen.push_back(peers[i].seal_for(b, p.entry()));
+      if (!opens(b.links, p.ring, seen.back())) return false;
+    }
+    return true;
   };
   CHECK(say(0));
   CHECK(say(1));
