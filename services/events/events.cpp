@@ -366,9 +366,17 @@ IntakeResult Events::meet_again(const EventHeader& event, const Signer& signer, 
   return IntakeResult::known;
 }
 
+// Just after the clock was set back, this also admits what it would have admitted at the step.
 bool Events::in_time(const EventHeader& event) const noexcept {
+  const auto holds_at = [&](WallTime now) { return event.at <= now + kSkew && now <= event.at + event.ttl + kSkew; };
   const WallTime now = s_.wall_now();
-  return event.at <= now + kSkew && now <= event.at + event.ttl + kSkew;
+  return holds_at(now) || (s_.now < reading_expires_at_ && holds_at(std::max(now, highest_reading_)));
+}
+
+void Events::on_call_end() {
+  if (s_.wall_now() < highest_reading_ && s_.now < reading_expires_at_) return;
+  highest_reading_ = s_.wall_now();
+  reading_expires_at_ = s_.now + kStepGrace;
 }
 
 // An origin delivers its event when it sends it. Only its quorum statements may still be open after a restart.

@@ -47,6 +47,7 @@ class Events final : public Service {
   static constexpr Duration kToldFor = 60s;
   static constexpr std::size_t kDirectMost = 128;  // members that an asker tells itself (queries.h)
   static constexpr Duration kWarnAgain = 10s;      // between two signature checks of events from the future
+  static constexpr Duration kStepGrace = 30s;      // for events in flight when the wall clock is set back
   static constexpr Rate kLossNotices{1, 10s, 4};   // liars can cause any number of losses
 
   using Needs =
@@ -86,6 +87,7 @@ class Events final : public Service {
   void hand_over(Heirs heirs) override { handover_.hand_over(heirs); }
   void on_leave_step(LeaveStep step) override;
   void on_timer() override;
+  void on_call_end() override;
   std::optional<Instant> next_deadline() const override;
 
   // An event of the origin's current generation. The record is empty if the event is not held. Views are valid until
@@ -153,6 +155,8 @@ class Events final : public Service {
   Gcra own_;                       // this node's own events
   EventPosition own_newest_, own_written_;
   Instant warn_at_;
+  WallTime highest_reading_;  // of the wall clock; counts until `reading_expires_at_`
+  Instant reading_expires_at_;
 };
 
 }  // namespace quorumor

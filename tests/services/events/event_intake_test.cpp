@@ -325,6 +325,26 @@ TEST_CASE("live events: one that was signed while clocks were ahead ends with it
   CHECK(events.store.size() == 0);
 }
 
+TEST_CASE("an event in flight survives a step back of the clock, for 30 s") {
+  Lab lab;
+  const WallTime ahead = lab.wall() + 1h;
+  const auto say = [&](std::size_t origin, WallTime at) {
+    EventHeader e = lab.header(origin, 1);
+    e.at = at;
+    return lab.say(origin, e);
+  };
+  lab.f.node().set_wall_clock(lab.f.now(), ahead);
+  lab.f.node().on_timer(lab.f.now());
+  lab.f.node().set_wall_clock(lab.f.now(), lab.wall());
+  lab.pass(2s);
+  CHECK_FALSE(say(3, ahead + 6s));
+  CHECK_FALSE(say(3, ahead - 1min));
+  CHECK(say(3, ahead));
+  lab.pass(29s);
+  CHECK_FALSE(say(2, ahead));
+  CHECK(say(2, lab.wall()));
+}
+
 TEST_CASE("live events: in a full store the largest origin makes room, and this node's own share shrinks") {
   Lab lab;
   EventStore& store = CoreAccess::impl(lab.f.node()).event_store;
