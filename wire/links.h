@@ -20,8 +20,8 @@
 //
 // Bounds: at most `kLinksMax` links (the member table holds no more members). A link costs about 200 bytes idle and 32
 // of guarded memory once used; 64 guarded and 280 of window for each epoch in use, at most kReadableEpochsMax epochs.
-// When more than `active_max` links hold keys, the least recently used one is stripped: its keys and windows are
-// dropped, its high-water marks stay, so that no old frame can be replayed. (Frames that were overtaken are lost.)
+// When more than `active_max` links hold keys, the least recently used one is stripped: its keys are dropped, and its
+// windows shrink to their newest part. No old frame can be replayed; one that more than five have overtaken is lost.
 // A removed link leaves (session key, high-water marks) behind in a table of `kGravesMax`; when that overflows,
 // `needs_new_session_key` is true until `set_session`: with a new session key no old frame opens. Until then frames of
 // a peer that is put and has no grave are refused (`replayed`), because its marks may have been lost.
