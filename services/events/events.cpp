@@ -366,11 +366,14 @@ IntakeResult Events::meet_again(const EventHeader& event, const Signer& signer, 
   return IntakeResult::known;
 }
 
-// Just after the clock was set back, this also admits what it would have admitted at the step.
+// After the clock was set back, an event that was fresh at the step also counts, until its TTL or kStepGrace ends.
 bool Events::in_time(const EventHeader& event) const noexcept {
-  const auto holds_at = [&](WallTime now) { return event.at <= now + kSkew && now <= event.at + event.ttl + kSkew; };
   const WallTime now = s_.wall_now();
-  return holds_at(now) || (s_.now < reading_expires_at_ && holds_at(std::max(now, highest_reading_)));
+  const WallTime ends = event.at + event.ttl + kSkew;
+  if (event.at <= now + kSkew) return now <= ends;
+  const Duration since_step = s_.now - (reading_expires_at_ - kStepGrace);
+  const bool was_fresh = event.at <= highest_reading_ + kSkew && highest_reading_ <= event.at + kSkew;
+  return was_fresh && since_step < kStepGrace && since_step <= ends - highest_reading_;
 }
 
 void Events::on_call_end() {

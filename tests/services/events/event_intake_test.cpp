@@ -328,9 +328,10 @@ TEST_CASE("live events: one that was signed while clocks were ahead ends with it
 TEST_CASE("an event in flight survives a step back of the clock, for 30 s") {
   Lab lab;
   const WallTime ahead = lab.wall() + 1h;
-  const auto say = [&](std::size_t origin, WallTime at) {
+  const auto say = [&](std::size_t origin, WallTime at, std::chrono::milliseconds ttl = 60s) {
     EventHeader e = lab.header(origin, 1);
     e.at = at;
+    e.ttl = ttl;
     return lab.say(origin, e);
   };
   lab.f.node().set_wall_clock(lab.f.now(), ahead);
@@ -338,9 +339,11 @@ TEST_CASE("an event in flight survives a step back of the clock, for 30 s") {
   lab.f.node().set_wall_clock(lab.f.now(), lab.wall());
   lab.pass(2s);
   CHECK_FALSE(say(3, ahead + 6s));
-  CHECK_FALSE(say(3, ahead - 1min));
+  CHECK_FALSE(say(3, ahead - 6s));
   CHECK(say(3, ahead));
-  lab.pass(29s);
+  lab.pass(14s);
+  CHECK_FALSE(say(2, ahead, 10s));
+  lab.pass(15s);
   CHECK_FALSE(say(2, ahead));
   CHECK(say(2, lab.wall()));
 }
