@@ -252,6 +252,7 @@ TEST_CASE("events once: a steady flow of events causes no syncs, although clocks
 TEST_CASE("events once: a difference that no sync can end causes few syncs") {
   OnceLab lab(6);
   lab.world.set_wall_offset_now(2, -2h);
+  lab.world.run_for(Events::kStepGrace);
   lab.send(1, 1);
   lab.world.run_for(90s);
   const std::uint64_t syncs = lab.syncs(2);
