@@ -57,7 +57,7 @@ inline fresh(p, e) {
   top[at(p, e)] = 0; floor_[at(p, e)] = 0; bits[at(p, e)] = 0
 }
 
-/* The peer's state goes for want of room, its high-water marks stay. */
+/* A stripped link keeps its high-water marks. The product also keeps the window's newest bits; the model does not. */
 inline strip(p) {
   for (k : 0 .. EPOCHS - 1) {
 #ifdef FAULT_MARK

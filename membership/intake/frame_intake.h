@@ -25,7 +25,7 @@ class FrameIntake {
     Member* sender = nullptr;
     EntryName under;
     Bytes plain;             // in the buffer
-    bool is_newest = false;  // of the frames of this member that have arrived (wire/links.h)
+    bool is_newest = false;  // of this member's frames so far (wire/links.h); if it was split, its last part decides
   };
   // Opens a short frame whose head was parsed. The checks are in order of cost, and nothing changes before the last one
   // has passed: length, type, epoch tag; unmask the header; find the sender; replay window; AEAD.

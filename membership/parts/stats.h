@@ -53,7 +53,7 @@ struct Stats {
   std::size_t floors = 0;                 // claims of members that were forgotten (membership/table/floors.h)
   std::size_t failed = 0;                 // in any state, lapsed or not (MemberView::failed)
   std::size_t failed_alive = 0;           // those of them that by_state counts as Alive, and `unconfirmed` does not
-  std::size_t failed_live = 0;            // those of them that by_state counts as Alive or Suspect
+  std::size_t failed_live = 0;            // the failed members that by_state counts as Alive or Suspect
   std::size_t keymasters = 0;             // Alive or Suspect and not failed, this node included
   Hindrance hindrance = Hindrance::none;  // why this node may not act on a quorum
   QuorumView quorum;

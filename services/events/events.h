@@ -11,7 +11,7 @@
 // then the signature. Nothing changes before the signature is verified, so only the origin can use up its limits.
 // The result `refused` is for events that no honest member passes on. `known` is for all others that are not taken.
 //
-// Time: a member takes an event if its clock is within [at - kSkew, at + ttl + kSkew].
+// Time: a member takes an event if its clock is within [at - kSkew, at + ttl + kSkew]; also see kStepGrace.
 //
 // Rate limits for each origin. A deferred event is not recorded anywhere, so gap repair or a sync brings it again.
 // * All events: budgets::event_backlog. Its burst covers what an honest origin can send in the longest TTL, so a member

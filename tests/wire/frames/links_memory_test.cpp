@@ -68,7 +68,7 @@ TEST_CASE("links: above active_max the link used longest ago is stripped, and it
   CHECK(say(0));  // q is now the one used longest ago
   CHECK(say(2));
   CHECK(b.links.active() == 2);
-  CHECK(drop_of(b.links, p.ring, overtaken_q) == kReplayed);  // q was stripped: its window shrank to its mark
+  CHECK(drop_of(b.links, p.ring, overtaken_q) == kReplayed);  // q was stripped: its window shrank to five frames
   CHECK(opens(b.links, p.ring, overtaken_p));                 // p was not
   for (int round = 0; round < 3; ++round) {
     for (const std::size_t i : {0U, 1U, 2U}) {
