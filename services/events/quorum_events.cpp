@@ -66,7 +66,9 @@ std::size_t QuorumEvents::bytes_most() noexcept {
 }
 
 bool QuorumEvents::is_absorbed(const Digest& content, WallTime signed_at) const noexcept {
-  const auto absorbs = [&](const Done& done) { return signed_at < done.ends && done.content == content; };
+  // A statement from the future was signed before the clock was set back, so its date does not show that it is newer.
+  const bool is_ahead = signed_at > s_.wall_now() + EventStore::kSkew;
+  const auto absorbs = [&](const Done& done) { return (is_ahead || signed_at < done.ends) && done.content == content; };
   return std::any_of(done_.begin(), done_.end(), absorbs);
 }
 

@@ -64,6 +64,18 @@ TEST_CASE("quorum event: everybody gets it once, when enough members have signed
   CHECK(lab.world.count(Event::Kind::undeliverable) == 0);
 }
 
+TEST_CASE("quorum event: statements from both sides of a step back of the clock deliver it once") {
+  QuorumLab lab;
+  for (std::size_t i = 0; i < 12; i += 2) lab.world.set_wall_offset_now(i, -10min);
+  lab.world.run_for(1s);
+  for (std::size_t i = 0; i < 12; i += 2) REQUIRE_FALSE(lab.sign(i, "deploy"));
+  lab.world.run_for(3s);
+  REQUIRE(lab.told("deploy") > 0);
+  for (std::size_t i = 1; i < 12; i += 2) REQUIRE_FALSE(lab.sign(i, "deploy"));
+  lab.world.run_for(10s);
+  CHECK(lab.told("deploy") == 12);
+}
+
 TEST_CASE("quorum event: one member cannot cause it, however often it signs; it hears that nobody agreed") {
   QuorumLab lab;
   for (int i = 0; i < 10; ++i) REQUIRE_FALSE(lab.sign(3, "deploy", "v2", 10s));
