@@ -130,7 +130,7 @@ void Run::report_reached(RunResult& out) const {
 // --- healing -------------------------------------------------------------------------------------------------------
 
 // No protocol connects members that cannot dial anybody. So if no public member is left, the operator makes one public;
-// and a node that knows the address of no public member is given some.
+// and a node that knows the address of no public member is given some. So is a liar: the operator cannot tell it apart.
 void Run::reconnect() {
   if (!world_.is_routed()) return;
   std::vector<Index> joined, open;
@@ -150,7 +150,7 @@ void Run::reconnect() {
     open.push_back(first);
   }
   for (Index i = 0; i < cast_.size(); ++i) {
-    if (!cast_.is_reader(i)) continue;
+    if (!cast_[i].running || cast_[i].paused || cast_[i].revoked) continue;
     const auto is_known = [&](Index other) { return other != i && knows_address(world_, i, other); };
     if (look_into(world_, i).joined && std::any_of(open.begin(), open.end(), is_known)) continue;
     std::vector<Endpoint> seeds;
