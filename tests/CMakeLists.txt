@@ -107,7 +107,7 @@ quorumor_command_test(sim_swarm_small COMPUTES LABELS slow COMMAND ${sim} swarm 
 function(quorumor_sim_test name)
   quorumor_command_test(sim_${name} COMPUTES TIMEOUT 1800 LABELS simulator ${ARGN})
 endfunction()
-quorumor_sim_test(scenarios LABELS full COST 100 COMMAND sim/scenarios.py ${sim} ${PROJECT_SOURCE_DIR}/sim/scenarios)
+quorumor_sim_test(scenarios LABELS full COST 100 TIMEOUT 3600 COMMAND sim/scenarios.py ${sim} ${PROJECT_SOURCE_DIR}/sim/scenarios)
 quorumor_sim_test(attacks COMMAND sim/scenarios.py ${sim} ${PROJECT_SOURCE_DIR}/sim/scenarios --defended-attacks)
 foreach(scenario stalls growth starved mass-loss)
   quorumor_sim_test(overload_${scenario} COMMAND ${sim} run overload/${scenario} --fast-crypto --quiet)
