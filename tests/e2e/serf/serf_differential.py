@@ -132,7 +132,7 @@ def run_script(clusters):
     def until(event, *names, observer="lb", times=1):
         """Waits for the event that a step must cause. The comparison at the end finds any other event."""
         def has_come(cluster, name):
-            events = without_known_differences(cluster.seen(observer).get(name, []))
+            events = without_known_differences(name, cluster.seen(observer).get(name, []))
             return [seen[0] for seen in events].count("member-" + event) >= times
         wait(lambda: all(has_come(cluster, name) for cluster in clusters for name in names), 90)
 
@@ -185,12 +185,16 @@ def run_script(clusters):
     time.sleep(4)  # Serf holds events back for up to 3 s
 
 
-def without_known_differences(events):
+def without_known_differences(name, events):
     """Removes from Serf's events for one name those that docs/protocol/serf-rpc.md lists as different."""
-    def is_extra(before, now):
-        repeats_update = now[0] == "member-update" and now[1:] == before[1:]
-        return repeats_update or (before[0], now[0]) == ("member-failed", "member-leave")
-    return [now for before, now in zip([("",)] + events, events) if not is_extra(before, now)]
+    kept = []
+    for before, now in zip([("",)] + events, events):
+        if (before[0], now[0]) == ("member-failed", "member-leave"):
+            # Serf reported one departure twice. Keep the event that says what the script did to the member.
+            kept[-1] = now if name == "leaves" else before
+        elif now[0] != "member-update" or now[1:] != before[1:]:
+            kept.append(now)
+    return kept
 
 
 def main():
@@ -210,7 +214,7 @@ def main():
                     print(f"{observer:5} saw {name:9} in {type(cluster).__name__:9} {events}")
         print(watchdog.verdict())
     for observer in OBSERVERS:
-        expected = {name: without_known_differences(events) for name, events in theirs.seen(observer).items()}
+        expected = {name: without_known_differences(name, events) for name, events in theirs.seen(observer).items()}
         got = ours.seen(observer)
         for name in expected.keys() | got.keys():
             assert got.get(name) == expected.get(name), (observer, name, expected.get(name), got.get(name))
