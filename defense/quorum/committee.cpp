@@ -12,6 +12,7 @@
 #include <algorithm>
 #include <bit>
 #include <boost/multiprecision/cpp_int.hpp>
+#include <cmath>
 #include <vector>
 
 namespace quorumor {
@@ -139,10 +140,46 @@ Tail tail_from(std::uint64_t others, std::uint64_t liars, std::uint64_t drawn, s
   return out;
 }
 
+// The probability that at least `k` of `drawn` are liars, in floating point. The terms are summed outwards from the
+// most likely count, so the relative error is below 10^-10 for probabilities above 10^-40. Requires: drawn <= others.
+double estimate_tail(std::uint64_t others, std::uint64_t liars, std::uint64_t drawn, std::uint64_t k) {
+  constexpr double kNegligible = 1e-60;
+  const std::uint64_t honest = others - liars;
+  const std::uint64_t least = drawn - std::min(drawn, honest), most = std::min(drawn, liars);
+  const std::uint64_t mode = std::clamp((drawn + 1) * (liars + 1) / (others + 2), least, most);
+  const auto next_to = [&](std::uint64_t count) {  // P(count + 1) / P(count)
+    return static_cast<double>((liars - count) * (drawn - count)) /
+           static_cast<double>((count + 1) * (honest + count + 1 - drawn));
+  };
+  double all = 0, tail = 0;
+  const auto add = [&](std::uint64_t count, double term) {
+    all += term;
+    if (count >= k) tail += term;
+  };
+  add(mode, 1);
+  double term = 1;
+  for (std::uint64_t count = mode; count < most && term > kNegligible; ++count) add(count + 1, term *= next_to(count));
+  term = 1;
+  for (std::uint64_t count = mode; count > least && term > kNegligible; --count) {
+    add(count - 1, term /= next_to(count - 1));
+  }
+  return tail / all;
+}
+
 // One size of cluster that a pair must hold for.
 struct Size {
   std::uint64_t others = 0, liars = 0;
   cpp_int scale;  // n / epsilon
+
+  // True if at least `k` liars among `count` members are as rare as epsilon demands. The estimate decides only where
+  // its error cannot change the result, so all nodes still agree. With integers alone, a keymaster could stall a large
+  // cluster for seconds with each choice of parameters.
+  bool is_rare(std::uint64_t count, std::uint64_t k) const {
+    constexpr double kMargin = 1e-6;
+    const double ratio = estimate_tail(others, liars, count, k) * static_cast<double>(scale);
+    if (std::abs(ratio - 1) > kMargin) return ratio < 1;
+    return tail_from(others, liars, count, k).is_rare(scale);
+  }
 
   std::uint64_t drawn(std::uint64_t m, DrawnBy by) const {
     return std::min(static_cast<std::uint64_t>(by) * m + kObserverSlack, others);
@@ -154,8 +191,7 @@ struct Size {
 std::uint64_t safe_in_all(const std::vector<Size>& sizes, std::uint64_t m, std::uint64_t k, DrawnBy by) {
   for (const Size& size : sizes) {
     const std::uint64_t drawn = size.drawn(m, by);
-    Tail lost = tail_from(size.others, size.liars, drawn, std::min(size.most(k), drawn));
-    for (; k < drawn && size.most(k) == k && !lost.is_rare(size.scale); ++k) lost.raise_k();
+    while (k < drawn && size.most(k) == k && !size.is_rare(drawn, k)) ++k;
   }
   return k;
 }
@@ -164,7 +200,7 @@ std::uint64_t safe_in_all(const std::vector<Size>& sizes, std::uint64_t m, std::
 bool reached_in_all(const std::vector<Size>& sizes, std::uint64_t m, std::uint64_t k) {
   return std::all_of(sizes.begin(), sizes.end(), [&](const Size& size) {
     const std::uint64_t drawn = std::min(m, size.others), needed = std::min(size.most(k), drawn);
-    return tail_from(size.others, size.liars, drawn, drawn - needed + 1).is_rare(size.scale);
+    return size.is_rare(drawn, drawn - needed + 1);
   });
 }
 

@@ -14,7 +14,7 @@
 // members are drawn. `DrawnBy::path_attacker` is the pair that also holds against that; it is larger (PROTOCOL section
 // 6 has both).
 //
-// All nodes must find the same pair, so all arithmetic is in integers: a double could differ at the edge of epsilon.
+// All nodes must find the same pair, so integers decide near epsilon, where a double could differ between machines.
 // The pair holds for every n up to the next power of two (from half of that), so that views that differ by a few
 // members still agree on the pair, and few pairs are ever computed. Then m <= n - 1 and k <= n - 1 - B are enforced for
 // the true n; otherwise small clusters could never decide.
