@@ -9,6 +9,7 @@
 #include "services/succession/term_message.h"
 #include "services/succession/terms.h"
 #include "sim/world/foreign_site.h"
+#include "sim/world/unauthenticated.h"
 #include "stream_end.h"
 #include "target.h"
 #include "term_peer.h"
@@ -41,7 +42,9 @@ void check_envelope(Bytes input) {
   pool.root = fuzz::root_keys().root.fingerprint();
   pools.accept({&pool, 1});
   if (open_envelope(pools, *envelope, kNow)) QUORUMOR_ASSERT(as_text(envelope->payload) == "genuine");
-  (void)open_envelope(pools, *envelope, kNow, true);  // reaches the checks behind the signatures
+  TrustedPools credulous = pools;  // reaches the checks behind the signatures
+  sim::believe_any_forwarded_record(credulous);
+  (void)open_envelope(credulous, *envelope, kNow);
   const bool follows = pools.take_orders(*envelope).kind == TrustedPools::OrderNews::Kind::followed;
   if (follows) QUORUMOR_ASSERT(is_heir(pools.find(envelope->pool)->authorities.term()));
   if (!pools.take_revocations(*envelope) && !follows) return;

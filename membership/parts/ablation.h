@@ -1,6 +1,6 @@
 // Switches off parts of SWIM + Lifeguard in experiments, to measure what each part contributes (Dadgar, Phillips,
 // Currey 2018, table I). The daemon switches off nothing, and there is no setting for this: only code that owns the
-// process can (impl.h).
+// process can (impl.h). No switch here may skip authentication (sim/world/unauthenticated.h).
 #pragma once
 
 namespace quorumor {
@@ -16,12 +16,10 @@ struct Ablation {
   bool witnesses = false;          // without them, a node believes one member about its address, even when accused
   bool lazy_repair = false;        // without it, the broadcast tree sends no ids and no grafts
   bool chunk_timeouts = false;     // without them, a chunk stays with the first member that was asked for it
-  bool chunk_proofs = false;       // without them, a chunk is believed unchecked
   bool state_tie_break = false;    // without it, a node keeps the first of two states with one version
   bool zone_preference = false;    // without it, traffic ignores zones
   bool zone_repair = false;        // without it, only eager links and chosen fetchers carry data between zones
   bool coordinate_bounds = false;  // without them, a node believes every coordinate, as in plain Vivaldi
-  bool forwarded_proofs = false;   // without them, a node believes a gateway about an event's origin and signers
   bool proposer_rotation = false;  // without it, one voter proposes in every round of a view
   bool removal_evidence = false;   // without it, a voter accepts any removal from the view
   bool own_refusals = false;       // without them, a member's hint of a crash counts as a refusal

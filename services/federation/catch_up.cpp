@@ -80,7 +80,7 @@ Federation::BacklogResult Federation::take_from_backlog(const EventKey& key) {
 void Federation::export_carried(const Delivery& carrier) {
   auto envelope = decode_envelope(carrier.payload);
   if (!envelope) return;
-  const auto opened = open_envelope(pools_, *envelope, s_.wall_now(), s_.without.forwarded_proofs);
+  const auto opened = open_envelope(pools_, *envelope, s_.wall_now());
   if (!opened || opened.value().header().policy == EventPolicy::question) return;
   export_event(std::move(*envelope), carrier.large);
 }

@@ -119,7 +119,7 @@ void Federation::on_reserved_event(const Delivery& event) {
 void Federation::on_carrier(const Delivery& carrier) {
   auto envelope = decode_envelope(carrier.payload);
   if (!envelope) return void(++counters_["forwarded_refused"]);
-  const auto opened = open_envelope(pools_, *envelope, s_.wall_now(), s_.without.forwarded_proofs);
+  const auto opened = open_envelope(pools_, *envelope, s_.wall_now());
   if (!opened) {
     switch (opened.error()) {
       case EnvelopeFault::unaccepted: ++counters_["forwarded_unaccepted"]; break;

@@ -104,6 +104,7 @@ class Federation final : public Service, private Forwarding, private ForeignOrde
 
   // Call once, before the first event.
   void accept(std::span<const ForeignPool> pools) { pools_.accept(pools); }
+  TrustedPools& pools() noexcept { return pools_; }
   std::vector<SiteView> sites() const;
   SiteReport count_members() const;
   std::uint64_t unaccepted() const noexcept { return counters_["forwarded_unaccepted"]; }
@@ -141,7 +142,7 @@ class Federation final : public Service, private Forwarding, private ForeignOrde
  private:
   using Needs =
       quorumor::Needs<ReadsClock, ReadsCluster, ReadsAuthorities, ReadsIdentity, ReadsGeneration, ReadsSelf, ReadsTable,
-                      ReadsRing, ReadsVerdicts, ReadsQuotas, ReadsJoined, ReadsAblation, UsesOutputs, UsesServices>;
+                      ReadsRing, ReadsVerdicts, ReadsQuotas, ReadsJoined, UsesOutputs, UsesServices>;
 
   // A quorum event of this pool that a gateway has exported.
   struct QuorumExport {

@@ -23,8 +23,7 @@ Digest quorum_content_digest(PoolTag pool, const EventHeader& event) noexcept {
   return hash("quorumor forwarded content", {head, event.payload_digest, as_bytes(event.name)});
 }
 
-Result<ForwardedEvent, EnvelopeFault> open_envelope(TrustedPools& pools, Envelope& envelope, WallTime now,
-                                                    bool skips_signatures) {
+Result<ForwardedEvent, EnvelopeFault> open_envelope(TrustedPools& pools, Envelope& envelope, WallTime now) {
   const TrustedPools::Pool* const pool = pools.find(envelope.pool);
   if (pool == nullptr) return EnvelopeFault::unaccepted;
   if (envelope.pool == pools.own() || envelope.payload.size() > limits::kEventPayload) return EnvelopeFault::invalid;
@@ -48,7 +47,7 @@ Result<ForwardedEvent, EnvelopeFault> open_envelope(TrustedPools& pools, Envelop
     }
     last = event;
     if (event.at > now + EventStore::kSkew || now > event.at + event.ttl + EventStore::kSkew) continue;
-    auto signer = pools.verify(envelope, each, now, skips_signatures);
+    auto signer = pools.verify(envelope, each, now);
     if (!signer || signer->id != event.origin || signer->serial < event.serial) return EnvelopeFault::invalid;
     out.statements.push_back({event, std::move(*signer)});
     verified.push_back(each);

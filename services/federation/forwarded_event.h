@@ -26,10 +26,8 @@ struct ForwardedEvent {
 
 enum class EnvelopeFault : std::uint8_t { unaccepted, expired, invalid };
 
-// Removes the skipped statements from the envelope. Only the simulator sets `skips_signatures`, to measure what the
-// check prevents.
-Result<ForwardedEvent, EnvelopeFault> open_envelope(TrustedPools& pools, Envelope& envelope, WallTime now,
-                                                    bool skips_signatures = false);
+// Removes the skipped statements from the envelope.
+Result<ForwardedEvent, EnvelopeFault> open_envelope(TrustedPools& pools, Envelope& envelope, WallTime now);
 
 // Identifies a query or an event across all pools, by its pool, origin and position.
 Digest query_digest(PoolTag pool, const EventKey& key) noexcept;

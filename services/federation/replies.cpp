@@ -92,7 +92,7 @@ void Federation::on_answer_message(const Payload& message) {
   const TrustedPools::Pool* const pool = pools_.find(envelope.pool);
   if (route == nullptr || !route->ends_here || route->taken.contains(opened->key) || pool == nullptr) return;
   if (route->own && envelope.pool == tag()) return;  // members of this pool answer directly
-  const auto signer = pools_.verify(envelope, envelope.records.front(), s_.wall_now(), s_.without.forwarded_proofs);
+  const auto signer = pools_.verify(envelope, envelope.records.front(), s_.wall_now());
   if (!signer || event_payload_digest(envelope.payload) != reply.payload) return void(++counters_["forwarded_refused"]);
   if (!routes_.take(*route, opened->key)) return;
   if (!route->own) return add_export({.kind = Export::Kind::reply, .id = reply.query, .attached = message});

@@ -31,9 +31,8 @@ bool SiteTable::take(const Delivery& event) {
     const auto report = decode_site_report(content_of(envelope.records.front().record));
     if (!report) return false;
     if (report->at > now + EventStore::kSkew) continue;
-    // The first call skips the signatures. A signer that has been revoked or has expired is no fault of the gateway,
-    // unlike a bad signature.
-    if (!pools_.verify(envelope, envelope.records.front(), now, /*skips_signatures=*/true)) continue;
+    // A signer that has been revoked or has expired is no fault of the gateway, unlike a bad signature.
+    if (!pools_.names_current_signer(envelope, envelope.records.front(), now)) continue;
     const auto signer = pools_.verify(envelope, envelope.records.front(), now);
     if (!signer) {
       refused.insert(envelope.pool);

@@ -35,6 +35,18 @@ void keep_for_others(TrustedPools::Pool& pool, SuccessionHead head) {
   ++pool.version;
 }
 
+// The record's credential, if it is valid now and not revoked. Its signature is not checked.
+std::optional<Credential> claimed_signer(const TrustedPools::Pool* pool, const Envelope::Signed& signed_record,
+                                         WallTime now) {
+  if (pool == nullptr || signed_record.credential.empty()) return std::nullopt;
+  const auto decoded = decode_credential(content_of(signed_record.credential));
+  if (!decoded || check_validity(decoded.value(), now) != Validity::valid) return std::nullopt;
+  const Credential& signer = decoded.value();
+  const auto revoked = pool->revoked.find(signer.id);
+  if (revoked != pool->revoked.end() && signer.serial <= revoked->second.through) return std::nullopt;
+  return signer;
+}
+
 }  // namespace
 
 void attach_orders(Envelope& revocations, const SuccessionHead& head) {
@@ -117,24 +129,23 @@ TrustedPools::Pool* TrustedPools::learn_endorsements(const Envelope& envelope) {
   return &found->second;
 }
 
+bool TrustedPools::has_genuine_signatures(const Pool& pool, const Credential& signer,
+                                          const Envelope::Signed& signed_record) {
+  const Bytes credential = signed_record.credential, record = signed_record.record;
+  return verify_credential(pool.authorities, signer, content_of(credential), signature_of(credential)) &&
+         quorumor::verify(signer.identity, SignDomain::event, pool.given.cluster, content_of(record),
+                          signature_of(record));
+}
+
+bool TrustedPools::names_current_signer(const Envelope& envelope, const Envelope::Signed& signed_record, WallTime now) {
+  return claimed_signer(learn_endorsements(envelope), signed_record, now).has_value();
+}
+
 std::optional<Credential> TrustedPools::verify(const Envelope& envelope, const Envelope::Signed& signed_record,
-                                               WallTime now, bool skips_signatures) {
+                                               WallTime now) {
   const Pool* const pool = learn_endorsements(envelope);
-  if (pool == nullptr || signed_record.credential.empty()) return std::nullopt;
-  const Bytes content = content_of(signed_record.credential);
-  const auto decoded = decode_credential(content);
-  if (!decoded || check_validity(decoded.value(), now) != Validity::valid) return std::nullopt;
-  const Credential& signer = decoded.value();
-  const auto revoked = pool->revoked.find(signer.id);
-  if (revoked != pool->revoked.end() && signer.serial <= revoked->second.through) return std::nullopt;
-  if (skips_signatures) return signer;
-  if (!verify_credential(pool->authorities, signer, content, signature_of(signed_record.credential)))
-    return std::nullopt;
-  const Bytes record = signed_record.record;
-  if (!quorumor::verify(signer.identity, SignDomain::event, pool->given.cluster, content_of(record),
-                        signature_of(record))) {
-    return std::nullopt;
-  }
+  auto signer = claimed_signer(pool, signed_record, now);
+  if (!signer || !is_signed_(*pool, *signer, signed_record)) return std::nullopt;
   return signer;
 }
 

@@ -67,9 +67,13 @@ class TrustedPools {
   PoolTag own() const noexcept { return pool_tag(cluster_); }
 
   // The signer of one of the envelope's records. Empty unless the pool is known, the credential is genuine, valid at
-  // `now` and not revoked, and its key has signed the record. `skips_signatures` leaves out both signature checks.
-  std::optional<Credential> verify(const Envelope& envelope, const Envelope::Signed& signed_record, WallTime now,
-                                   bool skips_signatures = false);
+  // `now` and not revoked, and its key has signed the record.
+  std::optional<Credential> verify(const Envelope& envelope, const Envelope::Signed& signed_record, WallTime now);
+  // False if `verify` would refuse the record even with genuine signatures. True authenticates nothing.
+  bool names_current_signer(const Envelope& envelope, const Envelope::Signed& signed_record, WallTime now);
+  // Replaces the function with which `verify` checks the credential's signature and the record's.
+  using SignatureCheck = bool (*)(const Pool& pool, const Credential& signer, const Envelope::Signed& signed_record);
+  void set_signature_check(SignatureCheck check) noexcept { is_signed_ = check; }
 
   // Call it before `take_revocations`, which needs the authority that the orders name.
   OrderNews take_orders(const Envelope& envelope);
@@ -81,7 +85,9 @@ class TrustedPools {
  private:
   // Takes the envelope's genuine endorsements, and returns its pool; nullptr if that pool is unknown.
   Pool* learn_endorsements(const Envelope& envelope);
+  static bool has_genuine_signatures(const Pool& pool, const Credential& signer, const Envelope::Signed& signed_record);
 
+  SignatureCheck is_signed_ = has_genuine_signatures;
   ClusterId cluster_;
   std::map<PoolTag, Pool> pools_;
   std::vector<Envelope> unaccepted_;  // from the file; at most kForeignPoolsMax after `accept`

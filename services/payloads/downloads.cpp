@@ -107,8 +107,7 @@ void PayloadSwarm::on_response(const Member& from, const PayloadMessage& message
   if (holding == nullptr || !memory_.is_resident(request.key)) return request_from(from);
   if (has_left(s_) && request.key.is_public()) return;  // this node could not hand it over
 
-  const bool is_valid_chunk =
-      is_chunk && (s_.without.chunk_proofs || holding->content.verify(message.index, message.bytes, message.proof));
+  const bool is_valid_chunk = is_chunk && is_genuine_(holding->content, message);
   // A peer is late until it delivers a valid chunk. The flag is written only when it changes.
   if (is_late_[from] == is_valid_chunk) is_late_.own(from) = !is_valid_chunk;
   if (!is_valid_chunk) {

@@ -122,6 +122,10 @@ class PayloadSwarm final : public Payloads {
   void on_timer() override;
   std::optional<Instant> next_deadline() const override;
 
+  // Replaces the function that checks a chunk against its payload's root.
+  using ChunkCheck = bool (*)(const PayloadContent& content, const PayloadMessage& chunk);
+  void set_chunk_check(ChunkCheck check) noexcept { is_genuine_ = check; }
+
  private:
   using Needs = quorumor::Needs<ReadsClock, ReadsSelf, UsesTable, ReadsContacts, ReadsLive, UsesSampler, UsesPublicRng,
                                 ReadsAblation, ReadsAddresses, ReadsLeaving, UsesOutputs, UsesServices>;
@@ -242,6 +246,9 @@ class PayloadSwarm final : public Payloads {
   std::optional<Instant> timeout_at(const Peer& peer) const;
 
   Needs s_;
+  ChunkCheck is_genuine_ = [](const PayloadContent& content, const PayloadMessage& chunk) {
+    return content.verify(chunk.index, chunk.bytes, chunk.proof);
+  };
   OwnCounters<kCounters> counters_;
   const Zones& zones_;
   Broadcast& broadcast_;

@@ -8,6 +8,7 @@
 #include "sim/run/run_parts.h"
 #include "sim/world/authority.h"
 #include "sim/world/formed.h"
+#include "sim/world/unauthenticated.h"
 
 #include <algorithm>
 
@@ -164,12 +165,12 @@ void Run::ablate(Index i) {
   const Defenses& defenses = scenario_.cluster.defenses;
   s.without.lazy_repair = !is_quorumor || !defenses.lazy_repair;
   s.without.chunk_timeouts = !is_quorumor || !defenses.chunk_timeouts;
-  s.without.chunk_proofs = !is_quorumor || !defenses.chunk_proofs;
+  if (!is_quorumor || !defenses.chunk_proofs) believe_any_chunk(s.services);
   s.without.state_tie_break = !is_quorumor || !defenses.state_tie_break;
   s.without.zone_preference = !defenses.zone_preference;
   s.without.zone_repair = !is_quorumor || !defenses.zone_repair;
   s.without.coordinate_bounds = !is_quorumor || !defenses.coordinate_bounds;
-  s.without.forwarded_proofs = !is_quorumor || !defenses.forwarded_proofs;
+  if (!is_quorumor || !defenses.forwarded_proofs) believe_any_forwarded_record(s.services.get<Federation>().pools());
   s.without.proposer_rotation = !is_quorumor || !defenses.proposer_rotation;
   s.without.removal_evidence = !is_quorumor || !defenses.removal_evidence;
   s.without.own_refusals = !is_quorumor || !defenses.own_refusals;

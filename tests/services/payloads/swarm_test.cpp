@@ -1,5 +1,6 @@
 // Transfers in simulated clusters, with broken connections and lying members.
 #include "payload_lab.h"
+#include "sim/world/unauthenticated.h"
 
 using namespace quorumor;
 using namespace quorumor::test;
@@ -116,7 +117,7 @@ TEST_CASE("offers of chunks that never come cost one timeout") {
 TEST_CASE("a wrong chunk is dropped, and its sender is not asked again") {
   for (const bool has_proofs : {true, false}) {
     PayloadLab lab(3);
-    lab.state(2).without.chunk_proofs = !has_proofs;
+    if (!has_proofs) sim::believe_any_chunk(lab.state(2).services);
     const Payload payload = sample_payload(kMiB / 4), forged = sample_payload(kMiB / 4);
     const Manifest manifest = lab.publish(0, payload, lab.lease(0));
     lab.publish(1, forged, lab.lease(1));
