@@ -19,20 +19,6 @@ bool outdoes(std::size_t counting, std::size_t needed, std::size_t best_counting
   return condemned != best_condemned ? condemned : counting > best_counting;
 }
 
-// The strictest of several epochs' parameters.
-struct Strictness {
-  std::uint32_t beta = 0;
-  unsigned exponent = 0;
-  DrawnBy drawn_by = DrawnBy::chance;
-
-  void add(const ClusterParameters& given) noexcept {
-    beta = std::max(beta, given.beta_ppm);
-    exponent = std::max<unsigned>(exponent, given.epsilon_exponent);
-    if (given.path_attacker) drawn_by = DrawnBy::path_attacker;
-  }
-  CommitteeTable table() const { return CommitteeTable(beta, exponent, drawn_by); }
-};
-
 }  // namespace
 
 // --- the view ------------------------------------------------------------------------------------------------------
@@ -51,23 +37,27 @@ void QuorumPolicy::on_state(const NodeId& id, MemberState state) {
 void QuorumPolicy::on_ring(const Keyring& ring) {
   std::vector<Draw> next;
   const Keyring::Entry* const newest_key = ring.newest_with_key();
-  Strictness of_number;
+  const auto stated_by = [](const Keyring::Entry& entry) {
+    return protection_of(entry.announcement.announcement.parameters);
+  };
+  overrides_plain_swim_ = minimum_ && newest_key != nullptr && !stated_by(*newest_key).defense;
+  Protection of_number;
   for (const Keyring::Entry& entry : ring.drawing()) {
-    if (next.empty() || next.back().epoch != entry.epoch()) of_number = {};
-    of_number.add(entry.announcement.announcement.parameters);
-    if (!entry.has_key() && newest_key != nullptr) of_number.add(newest_key->announcement.announcement.parameters);
+    if (next.empty() || next.back().epoch != entry.epoch()) of_number = kWeakestProtection;
+    of_number = stricter_of(of_number, stated_by(entry));
+    if (!entry.has_key() && newest_key != nullptr) of_number = stricter_of(of_number, stated_by(*newest_key));
 
     const auto is_same = [&](const Draw& draw) {
       return draw.epoch == entry.epoch() && draw.observers->seed() == entry.seed;
     };
     auto draw = std::find_if(next.begin(), next.end(), is_same);
     if (draw == next.end()) {
-      next.push_back({entry.epoch(), of_number.table(), observers_under(entry.seed), {}, 0, false});
+      next.push_back({entry.epoch(), of_number, observers_under(entry.seed)});
       draw = std::prev(next.end());
     }
     draw->has_key = draw->has_key || entry.has_key();
     for (Draw& fork : next) {
-      if (fork.epoch == entry.epoch()) fork.table = of_number.table();
+      if (fork.epoch == entry.epoch()) fork.stated = of_number;
     }
   }
   draws_ = std::move(next);
@@ -93,8 +83,10 @@ void QuorumPolicy::refresh() {
   if (members == computed_for_) return;
   computed_for_ = members;
   for (Draw& draw : draws_) {
-    draw.committee = draw.table.at(members);
-    const std::size_t grown = draw.table.at(std::max(2 * members, 2 * kQuorumMembersMin)).observers;
+    draw.in_force = protection_in_force(draw.stated, minimum_, members);
+    draw.committee = committee_for(members, draw.in_force);
+    draw.stated_observers = committee_for(members, draw.stated).observers;
+    const std::size_t grown = committee_for(std::max(2 * members, 2 * kQuorumMembersMin), draw.in_force).observers;
     draw.worth = 3 * std::max(grown, draw.committee.observers) + kObserverSlack + kWorthSlack;
   }
 }
@@ -115,19 +107,40 @@ std::size_t QuorumPolicy::worth_of(Epoch epoch) const noexcept {
 // --- questions -----------------------------------------------------------------------------------------------------
 
 template <class Visit>
-std::size_t QuorumPolicy::walk(const Draw& draw, const NodeId& subject, Visit visit) const {
-  const std::size_t most = draw.committee.observers + kObserverSlack;
+std::size_t QuorumPolicy::walk(const Draw& draw, std::size_t observers, const NodeId& subject, Visit visit) const {
+  const std::size_t most = observers + kObserverSlack;
   std::size_t visited = 0;
   std::size_t skipped = 0;
   for (const Observers::Ranked& ranked : draw.observers->best(subject, draw.worth)) {
     if (population_.is_out_of_reach(ranked.slot)) {
-      if (++skipped > 2 * draw.committee.observers) break;
+      if (++skipped > 2 * observers) break;
       continue;
     }
     ++visited;
     if (!visit(ranked.slot) || visited == most) break;
   }
   return visited;
+}
+
+bool QuorumPolicy::overrides_epoch() const {
+  return std::ranges::any_of(draws_, [](const Draw& draw) { return draw.in_force != draw.stated; });
+}
+
+bool QuorumPolicy::refutes_any_accuser() const noexcept {
+  const auto ranks_fewer = [](const Draw& draw) { return draw.committee.observers < draw.stated_observers; };
+  return overrides_plain_swim_ || std::ranges::any_of(draws_, ranks_fewer);
+}
+
+// True if a subject without a minimum takes one of the accusations that would make it suspect here.
+bool QuorumPolicy::will_be_refuted(std::size_t draw, const NodeId& subject, bool condemned) const {
+  const Draw& under = draws_[draw];
+  if (overrides_plain_swim_ || under.stated_observers >= under.committee.observers) return true;
+  bool found = false;
+  walk(under, under.stated_observers, subject, [&](Population::Slot slot) {
+    found = (marks_[slot] & 1U << draw) != 0 && (condemned || (marks_[slot] & kMuted) == 0);
+    return !found;
+  });
+  return found;
 }
 
 Tally QuorumPolicy::judge(const NodeId& subject, std::span<const Witness> witnesses,
@@ -173,9 +186,10 @@ Tally QuorumPolicy::judge(const NodeId& subject, std::span<const Witness> witnes
       best.needed = needed;
     }
     best.condemned = best.condemned || condemned;
-    best.suspected = best.suspected || condemned || unmuted;
+    if (condemned || unmuted) (will_be_refuted(i, subject, condemned) ? best.suspected : best.needs_own_probe) = true;
     best.quorum = best.quorum || able >= needed;
   }
+  best.needs_own_probe = best.needs_own_probe && !best.suspected;
 
   const auto clear = [&](const NodeId& id) {
     if (const auto slot = population_.find(id); slot != Population::kNone) marks_[slot] = 0;
@@ -231,6 +245,7 @@ std::optional<Ballot> QuorumPolicy::ballot(const NodeId& subject, std::span<cons
 bool QuorumPolicy::may_count(const NodeId& subject, const Witness& witness) const {
   const auto slot = population_.find(witness.accuser);
   if (slot == Population::kNone || witness.accuser == subject) return false;
+  if (subject == own_ && refutes_any_accuser()) return true;
   return std::any_of(draws_.begin(), draws_.end(), [&](const Draw& draw) {
     if (!states(witness, draw.epoch) || draw.observers->is_far(subject, witness.accuser, draw.worth)) return false;
     const auto ranked = draw.observers->best(subject, draw.worth);
@@ -240,6 +255,7 @@ bool QuorumPolicy::may_count(const NodeId& subject, const Witness& witness) cons
 
 bool QuorumPolicy::is_worth_holding(const NodeId& subject, const Witness& witness) const {
   if (witness.accuser == subject || population_.find(witness.accuser) == Population::kNone) return false;
+  if (subject == own_ && refutes_any_accuser()) return true;
   return std::any_of(draws_.begin(), draws_.end(), [&](const Draw& draw) {
     return states(witness, draw.epoch) && !draw.observers->is_far(subject, witness.accuser, draw.worth);
   });
@@ -314,6 +330,7 @@ QuorumView QuorumPolicy::quorum() const {
   view.observers = committee.observers;
   view.threshold = committee.threshold;
   view.tolerated = committee.tolerated;
+  view.protection = newest().in_force;
   view.quorum = committee.threshold == 1 || others >= committee.threshold;
   return view;
 }

@@ -25,6 +25,10 @@
 // under one of them. A fork gives liars no additional draw: a keymaster has one for each hour, however it announces it.
 // The strictest parameters of the number apply to all its draws (greater beta, lesser epsilon).
 //
+// A minimum: each draw uses the protection that minimum.h derives from the epoch's. Nodes without that minimum keep the
+// epoch's own ranks, which has two consequences. An accuser beyond those ranks does not make a member suspect by itself
+// (Tally::needs_own_probe). And where such nodes count more accusers than this one, it refutes all of them.
+//
 // n is the greater of the last hour's peak (live_peak.h), over members that this node has met, and the current count,
 // which includes candidates: members that this node knows only from others and has not yet probed in vain. Only the
 // peak survives a restart. It is capped by the met members that are live or absent (membership/state/absences.h), so
@@ -34,6 +38,7 @@
 
 #include "defense/quorum/committee.h"
 #include "defense/quorum/live_peak.h"
+#include "defense/quorum/minimum.h"
 #include "defense/quorum/observers.h"
 #include "membership/table/policy.h"
 
@@ -48,7 +53,9 @@ class QuorumPolicy final : public Policy {
   static constexpr std::size_t kWorthSlack = 8;
 
   // `persisted_basis`: basis() as it was before a restart, or 0.
-  explicit QuorumPolicy(const NodeId& own, std::size_t persisted_basis = 0) : own_(own), peak_(persisted_basis) {}
+  explicit QuorumPolicy(const NodeId& own, std::size_t persisted_basis = 0,
+                        const std::optional<Protection>& minimum = std::nullopt)
+      : own_(own), minimum_(minimum), peak_(persisted_basis) {}
   QuorumPolicy(const QuorumPolicy&) = delete;
   QuorumPolicy& operator=(const QuorumPolicy&) = delete;
 
@@ -71,6 +78,8 @@ class QuorumPolicy final : public Policy {
   void observers_of(const NodeId& subject, std::vector<NodeId>& out) const override;
   std::optional<unsigned> rank_of(const NodeId& subject, const NodeId& member, Epoch epoch) const override;
   bool probes_itself() const override { return true; }
+  bool overrides_epoch() const override;
+  bool overrides_plain_swim() const override { return overrides_plain_swim_; }
   unsigned expected_confirmations() const override;
   QuorumView quorum() const override;
   std::size_t basis() const override { return std::min(peak_.value(), peak_most_); }
@@ -81,11 +90,14 @@ class QuorumPolicy final : public Policy {
  private:
   struct Draw {  // of observers, under one seed
     Epoch epoch;
-    CommitteeTable table;
+    Protection stated;  // by the keymasters
     std::unique_ptr<Observers> observers;
-    Committee committee;    // for computed_for_
-    std::size_t worth = 0;  // ranks
     bool has_key = false;
+    // The others are for computed_for_.
+    Protection in_force{};
+    Committee committee{};
+    std::size_t stated_observers = 0;  // m at a node without a minimum
+    std::size_t worth = 0;             // ranks
   };
 
   std::size_t n() const noexcept;
@@ -95,11 +107,21 @@ class QuorumPolicy final : public Policy {
   std::optional<unsigned> rank_under(const Draw& draw, const NodeId& subject, const NodeId& member) const;
   // Visits the members that count, best first, until `visit(slot)` returns false; returns how many it visited.
   template <class Visit>
-  std::size_t walk(const Draw& draw, const NodeId& subject, Visit visit) const;
+  std::size_t walk(const Draw& draw, const NodeId& subject, Visit visit) const {
+    return walk(draw, draw.committee.observers, subject, visit);
+  }
+  // The same for another m. Requires: it is at most the draw's.
+  template <class Visit>
+  std::size_t walk(const Draw& draw, std::size_t observers, const NodeId& subject, Visit visit) const;
+  // Requires: marks_ is filled in, and a marked member counts under draws_[draw].
+  bool will_be_refuted(std::size_t draw, const NodeId& subject, bool condemned) const;
+  bool refutes_any_accuser() const noexcept;
   bool accuses(Population::Slot slot, Epoch epoch, std::span<const Witness> witnesses) const noexcept;
   std::size_t count(const Draw& draw, const NodeId& subject, std::span<const Witness> witnesses) const;
 
   NodeId own_;
+  std::optional<Protection> minimum_;
+  bool overrides_plain_swim_ = false;
   LivePeak peak_;
   std::optional<std::size_t> absent_;
   std::size_t peak_most_ = kCommitteeMembersMax;  // live and absent members, once those are reported

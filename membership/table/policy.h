@@ -8,6 +8,7 @@
 #pragma once
 
 #include "crypto/keys/keyring.h"
+#include "crypto/keys/protection.h"
 #include "membership/table/evidence.h"
 #include "wire/message.h"
 
@@ -24,6 +25,8 @@ struct QuorumView {
   std::size_t tolerated = 0;  // B: how many liars among the members it tolerates
   bool quorum = true;         // false: too few observers are left; no member can be declared dead
   std::size_t basis = 1;      // n: what m and k are computed for (PROTOCOL section 6)
+  // What m and k are computed from; empty without the defense.
+  std::optional<Protection> protection{};
 };
 
 // The result of judging the accusations held against one subject, in this reader's current view.
@@ -33,6 +36,9 @@ struct Tally {
   bool suspected = false;    // one that counts is not muted, or as many as needed count, muted or not
   bool condemned = false;    // as many as needed, under one epoch
   bool quorum = true;        // false: k cannot be reached, as over 2m better ranked members are dead or unreachable
+  // The accusers count only by this node's minimum protection, so the subject may never refute them. They raise a
+  // suspicion only after this node's own probe has failed.
+  bool needs_own_probe = false;
   friend bool operator==(const Tally&, const Tally&) = default;
 };
 
@@ -104,6 +110,10 @@ class Policy {
   virtual std::optional<unsigned> rank_of(const NodeId& subject, const NodeId& member, Epoch epoch) const = 0;
   // True if a member is declared dead only after this reader's own last probe.
   virtual bool probes_itself() const = 0;
+  // True if this node's minimum protection makes it judge otherwise than a node without one.
+  virtual bool overrides_epoch() const { return false; }
+  // True if that minimum keeps the defense on, while nodes without one believe any single accuser.
+  virtual bool overrides_plain_swim() const { return false; }
   // Expected further confirmations (Lifeguard's K) for the suspicion window.
   virtual unsigned expected_confirmations() const = 0;
   virtual QuorumView quorum() const = 0;

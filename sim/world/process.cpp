@@ -37,6 +37,8 @@ class SparingPolicy final : public Policy {
     return real_->rank_of(subject, member, epoch);
   }
   bool probes_itself() const override { return real_->probes_itself(); }
+  bool overrides_epoch() const override { return real_->overrides_epoch(); }
+  bool overrides_plain_swim() const override { return real_->overrides_plain_swim(); }
   unsigned expected_confirmations() const override { return real_->expected_confirmations(); }
   QuorumView quorum() const override { return real_->quorum(); }
   std::size_t basis() const override { return real_->basis(); }
