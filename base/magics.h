@@ -29,6 +29,7 @@ inline constexpr std::string_view kAddressesMagic = "QADDR1";
 inline constexpr std::string_view kAdmissionBookMagic = "QADMS1";
 inline constexpr std::string_view kIssuedMagic = "QISSU1";
 inline constexpr std::string_view kIsolationMagic = "QISOL1";
+inline constexpr std::string_view kParametersMagic = "QPARM1";
 inline constexpr std::string_view kBansMagic = "QBANS1";
 inline constexpr std::string_view kForeignRevocationsMagic = "QFORN1";
 inline constexpr std::string_view kStateMagic = "QSTAT1";

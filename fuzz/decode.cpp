@@ -29,6 +29,7 @@ constexpr Checksummed kChecksummed[] = {{kRenewalsMagic, "quorumor renewals"},
                                         {kAdmissionBookMagic, "quorumor admissions"},
                                         {kIssuedMagic, "quorumor issued"},
                                         {kIsolationMagic, "quorumor isolation"},
+                                        {kParametersMagic, "quorumor parameters"},
                                         {kBansMagic, "quorumor bans"},
                                         {kForeignRevocationsMagic, "quorumor foreign revocations"},
                                         {kExportMagic, "quorumor exported node"}};

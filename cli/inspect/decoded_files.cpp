@@ -25,6 +25,7 @@
 #include "services/admission/token/invitation_token.h"
 #include "services/federation/trusted_pools.h"
 #include "services/keys/keymaster/isolation.h"
+#include "services/keys/protection/history_file.h"
 #include "services/revocation/verdict_file.h"
 #include "services/state/state_image.h"
 #include "services/succession/bans.h"
@@ -294,6 +295,23 @@ std::optional<json::object> decoded_isolation(Bytes bytes) {
   return out;
 }
 
+std::optional<json::object> decoded_parameters(Bytes bytes) {
+  const auto history = decode_history(cluster_named_in(bytes), bytes);
+  if (!history) return std::nullopt;
+  json::object out = cluster_file_fields("parameters", bytes);
+  out["epoch"] = std::to_string(history->epoch.value);
+  out["changes"] = json_list(history->changes, [](const ParameterChange& change) {
+    return json::object{{"parameter", parameter_name(change.parameter)},
+                        {"before", parameter_text(change.parameter, change.before)},
+                        {"after", parameter_text(change.parameter, change.after)},
+                        {"epoch", std::to_string(change.epoch.value)},
+                        {"signer", to_hex(change.signer)},
+                        {"name", change.name},
+                        {"signer_revoked", change.is_revoked}};
+  });
+  return out;
+}
+
 std::optional<json::object> decoded_bans(Bytes bytes) {
   const auto bans = Bans::decode(cluster_named_in(bytes), bytes);
   if (!bans) return std::nullopt;
@@ -364,6 +382,7 @@ const FileFormat* format_of(Bytes file) noexcept {
       {any_version(kAdmissionBookMagic), "a keymaster's admissions", decoded_admission_book},
       {any_version(kIssuedMagic), "a keymaster's issued credentials", decoded_issued},
       {any_version(kIsolationMagic), "a keymaster's isolation", decoded_isolation},
+      {any_version(kParametersMagic), "a file of parameter changes", decoded_parameters},
       {any_version(kBansMagic), "a file of bans", decoded_bans},
       {any_version(kForeignRevocationsMagic), "a file of other pools' revocations", decoded_foreign_revocations},
       {any_version(kPendingMagic), "a file of pending handler runs", decoded_pending},

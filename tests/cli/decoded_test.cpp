@@ -14,6 +14,7 @@
 #include "services/admission/issued.h"
 #include "services/federation/trusted_pools.h"
 #include "services/keys/keymaster/isolation.h"
+#include "services/keys/protection/history_file.h"
 #include "services/revocation/verdict_file.h"
 #include "services/state/state_wire.h"
 #include "services/succession/bans.h"
@@ -216,6 +217,7 @@ TEST_CASE("decode: the files of the services are shown, unless they are damaged"
   check_shows(Addresses::encode(cluster, {{NodeId{}, Endpoint::parse("192.0.2.1:7946").value()}}), "192.0.2.1:7946");
   check_shows(AdmissionBook().encode(cluster), R"("invitations":[])");
   check_shows(Issued::encode(cluster, {}), R"("credentials":[])");
+  check_shows(encode_history(cluster, {.changes = {{Parameter::defense, 1, 0}}}), R"("before":"on","after":"off")");
   check_shows(Isolation::encode(cluster, Epoch{12}), R"("last_shared_epoch":"12")");
   check_shows(Bans::encode(cluster, std::array{Ban{.name = "web-1"}}), R"("name":"web-1")");
   check_shows(TrustedPools(Authorities({}, {}), {}).file(), R"("pools":[])");

@@ -1,0 +1,121 @@
+#include "services/keys/protection/history.h"
+
+#include <algorithm>
+
+namespace quorumor {
+
+void ParameterHistory::follow(const Keyring& ring, const NodeId& own) {
+  const Keyring::Entry* const newest = ring.newest_with_key();
+  if (newest == nullptr) return;
+  std::vector<Step> chain{{&newest->announcement.announcement, newest->announcement.digest()}};
+  while (const Announcement* const before = ring.predecessor_of(*chain.back().announcement)) {
+    chain.push_back({before, chain.back().announcement->predecessor});
+  }
+  std::ranges::reverse(chain);
+
+  const bool is_first = stored_.epoch == Epoch{};
+  if (is_first) {
+    begin_at(chain.front());
+  } else if (stored_.term != ring.cluster()) {  // epochs count from 1 again
+    stored_.first = Epoch{};
+    stored_.epoch = Epoch{1};
+  }
+  stored_.term = ring.cluster();
+  // On another branch, the comparison starts at the number that was compared last, or at the branch's end.
+  const auto last = std::ranges::find(chain, stored_.digest, &Step::digest);
+  const auto has_last_number = [this](const Step& step) { return step.announcement->epoch >= stored_.epoch; };
+  const auto next = last != chain.end() ? last + 1 : std::find_if(chain.begin(), chain.end() - 1, has_last_number);
+  for (auto step = next; step != chain.end(); ++step) compare(*step, own, /*is_news=*/!is_first);
+
+  // A newcomer gets the older announcements after the keys.
+  if (last == chain.end() || chain.front().announcement->epoch >= stored_.first) return;
+  begin_at(chain.front());
+  for (const Step& step : chain) compare(step, own, /*is_news=*/false);
+}
+
+void ParameterHistory::begin_at(const Step& step) {
+  const Announcement& announcement = *step.announcement;
+  is_changed_ = is_changed_ || !stored_.changes.empty();
+  stored_ = {.term = stored_.term,
+             .first = announcement.epoch,
+             .epoch = announcement.epoch,
+             .digest = step.digest,
+             .values = ParameterValues(announcement.parameters, announcement.census)};
+}
+
+void ParameterHistory::compare(const Step& step, const NodeId& own, bool is_news) {
+  const Announcement& announcement = *step.announcement;
+  const ParameterValues values(announcement.parameters, announcement.census);
+  if (announcement.signer == own) {  // it has counted the members anew
+    const auto is_recounted = [](const auto& change) {
+      return change.parameter == Parameter::census && change.is_revoked;
+    };
+    is_changed_ = std::erase_if(stored_.changes, is_recounted) > 0 || is_changed_;
+  }
+  for (const Parameter parameter : kParameters) {
+    if (values[parameter] == stored_.values[parameter]) continue;
+    ParameterChange change{.parameter = parameter,
+                           .before = stored_.values[parameter],
+                           .after = values[parameter],
+                           .epoch = announcement.epoch,
+                           .signer = announcement.signer,
+                           .serial = announcement.signer_serial,
+                           .follows_gap = announcement.predecessor != stored_.digest};
+    if (is_news && parameter != Parameter::census && news_.size() < kChangesMax) news_.push_back(change);
+    note(std::move(change));
+    is_changed_ = true;
+  }
+  stored_.epoch = announcement.epoch;
+  stored_.digest = step.digest;
+  stored_.values = values;
+}
+
+void ParameterHistory::note(ParameterChange change) {
+  if (change.is_setback()) return keep(std::move(change));
+  const Parameter parameter = change.parameter;
+  bool has_setback = false;
+  std::erase_if(stored_.changes, [&](const ParameterChange& held) {
+    if (held.parameter != parameter || !held.is_setback()) return false;
+    const bool is_undone = !is_worse(parameter, change.after, held.before);
+    if (is_undone && is_worse(parameter, change.before, held.before)) change.before = held.before;
+    has_setback = has_setback || !is_undone;
+    return is_undone;
+  });
+  // What remains of the change goes beyond all setbacks.
+  if (has_setback || change.before == change.after || parameter == Parameter::census) return;
+  std::erase_if(stored_.changes, [&](const ParameterChange& held) {
+    return held.parameter == parameter && (held.signer != change.signer || parameter == Parameter::suite);
+  });
+  keep(std::move(change));
+}
+
+void ParameterHistory::keep(ParameterChange change) {
+  auto& changes = stored_.changes;
+  const auto same = std::ranges::find_if(changes, [&](const ParameterChange& held) {
+    return held.parameter == change.parameter && held.signer == change.signer &&
+           held.is_setback() == change.is_setback();
+  });
+  if (same != changes.end()) {
+    // The span from the earlier former value to the present one must keep its direction.
+    if (is_worse(change.parameter, change.before, same->before) == change.is_setback()) change.before = same->before;
+    change.serial = std::min(change.serial, same->serial);
+    change.follows_gap = change.follows_gap || same->follows_gap;
+    changes.erase(same);
+  }
+  if (changes.size() == kChangesMax) {
+    const auto spare = std::ranges::find(changes, false, &ParameterChange::lowers_protection);
+    if (spare == changes.end()) return;
+    changes.erase(spare);
+  }
+  changes.push_back(std::move(change));
+}
+
+Protection ParameterHistory::strongest() const noexcept {
+  ParameterValues values = stored_.values;
+  for (const ParameterChange& change : stored_.changes) {
+    if (change.lowers_protection()) values[change.parameter] = std::max(values[change.parameter], change.before);
+  }
+  return values.protection();
+}
+
+}  // namespace quorumor

@@ -1,0 +1,89 @@
+// Remembers which keymaster has changed which parameter, so that its revocation can undo the change (restoration.h).
+// Each rotation copies its predecessor's parameters, and a ring forgets old epochs. Without this record, one honest
+// rotation would turn a thief's choice into the cluster's.
+//
+// A *setback* is a change for the worse (is_worse). Rules:
+//  * Each epoch that becomes the newest with a key is compared with the one before it at this node. So a fork that
+//    drops another keymaster's change counts as a change by the fork's signer.
+//  * A setback stays until the parameter is as good as it was, whoever has rotated meanwhile. Of several by one signer,
+//    the best former value is kept.
+//  * Any other change is kept only to be reported, until another signer makes one. Undoing a setback is no such change.
+//  * A node starts from the oldest announcement of the chain that its ring knows. So a newcomer learns the changes of
+//    up to kRememberedLinksMax earlier epochs.
+//  * The first epoch of a new term is compared too, because nothing forces its signer to follow the root's order.
+//
+// Bound: two changes for each signer and parameter, and kChangesMax in all. When that is reached, setbacks of the
+// protection displace the other changes. Pure: it reads no clock, and reports through `take_news`.
+#pragma once
+
+#include "crypto/keys/keyring.h"
+#include "services/keys/protection/parameters.h"
+
+#include <utility>
+#include <vector>
+
+namespace quorumor {
+
+struct ParameterChange {
+  Parameter parameter = Parameter::defense;
+  std::uint32_t before = 0, after = 0;
+  Epoch epoch{};
+  NodeId signer{};
+  Serial serial{};           // of the signer's credential
+  std::string name{};        // of the signer; empty until this node knows it
+  bool follows_gap = false;  // this node did not hold the epoch's predecessor last, which may have made the change
+  bool is_revoked = false;   // the signer
+
+  bool is_setback() const noexcept { return is_worse(parameter, after, before); }
+  bool lowers_protection() const noexcept { return is_protection(parameter) && is_setback(); }
+  friend bool operator==(const ParameterChange&, const ParameterChange&) = default;
+};
+
+class ParameterHistory {
+ public:
+  static constexpr std::size_t kChangesMax = 128;
+
+  struct Stored {
+    ClusterId term{};  // Keyring::cluster
+    Epoch first{};     // the oldest epoch that was compared; 0: earlier epochs are of no interest
+    Epoch epoch{};     // the last one that was compared; 0: none
+    Digest digest{};   // of its announcement
+    ParameterValues values{};
+    std::vector<ParameterChange> changes{};  // oldest first
+    friend bool operator==(const Stored&, const Stored&) = default;
+  };
+
+  ParameterHistory() = default;
+  explicit ParameterHistory(Stored stored) : stored_(std::move(stored)) {}
+
+  // Call whenever the ring has changed. `own` is this node.
+  void follow(const Keyring& ring, const NodeId& own);
+
+  const Stored& stored() const noexcept { return stored_; }
+  // The caller fills in `name` and `is_revoked`, and then calls `mark_changed`.
+  std::span<ParameterChange> changes() noexcept { return stored_.changes; }
+  // The strictest value of each field since the oldest setback. It may be invalid.
+  Protection strongest() const noexcept;
+
+  void mark_changed() noexcept { is_changed_ = true; }
+  // True if `stored` must be written. Epochs that change nothing need no write.
+  bool take_changed() noexcept { return std::exchange(is_changed_, false); }
+  // The changes since the last call, oldest first, except those of the census and those from before this node joined.
+  std::vector<ParameterChange> take_news() { return std::exchange(news_, {}); }
+
+ private:
+  struct Step {
+    const Announcement* announcement;
+    Digest digest;
+  };
+  void begin_at(const Step& step);
+  void compare(const Step& step, const NodeId& own, bool is_news);
+  void note(ParameterChange change);
+  void keep(ParameterChange change);
+
+  Stored stored_;
+  std::vector<ParameterChange> news_;  // at most kChangesMax
+  bool is_changed_ = false;
+};
+
+}  // namespace quorumor
