@@ -5,6 +5,7 @@
 #include "input.h"
 #include "services/addresses/addresses.h"
 #include "services/keys/keymaster/isolation.h"
+#include "services/keys/protection/history_file.h"
 #include "services/revocation/verdict_file.h"
 #include "services/succession/root_endorsements.h"
 #include "sim/memo/memo.h"
@@ -33,6 +34,12 @@ constexpr StoredFormat kStoredFormats[] = {
     {"isolation", "quorumor isolation",
      [](const sim::World& world, Bytes file) { return Isolation::decode(world.cluster(), file).has_value(); }},
     {"issued", "quorumor issued"},
+    {"parameters", "quorumor parameters",
+     [](const sim::World& world, Bytes file) {
+       const auto history = decode_history(world.cluster(), file);
+       QUORUMOR_ASSERT(!history || equal(encode_history(world.cluster(), *history), file));
+       return history.has_value();
+     }},
     {"renewals", "quorumor renewals", [](const sim::World&, Bytes file) { return decode_renewals(file).has_value(); }},
     {"root-endorsements", "",
      [](const sim::World& world, Bytes file) {

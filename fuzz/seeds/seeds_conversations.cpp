@@ -5,6 +5,7 @@
 #include "services/failures/failure_digest.h"
 #include "services/federation/trusted_pools.h"
 #include "services/keys/keymaster/isolation.h"
+#include "services/keys/protection/history_file.h"
 #include "services/succession/bans.h"
 #include "sim/world/authority.h"
 #include "standby_root.h"
@@ -39,10 +40,12 @@ FilesByName rare_files() {
   TrustedPools pools(Authorities(world.authority().public_key(), cluster), {});
   pools.accept({&far_pool_of_scenes(), 1});
   QUORUMOR_ASSERT(pools.take_revocations({.pool = pool_tag(far.cluster()), .records = {{{}, revocation}}}));
+  const ParameterChange lowered{Parameter::beta, kBetaMax, 0, Epoch{1}, liar.id, liar.serial, liar.name};
   return {{"addresses", Addresses::encode(cluster, {{liar.id, world.endpoint(kLiar)}})},
           {"bans", Bans::encode(cluster, {&ban, 1})},
           {"foreign-revocations", pools.file()},
           {"isolation", Isolation::encode(cluster, Epoch{1})},
+          {"parameters", encode_history(cluster, {.term = cluster, .epoch = Epoch{1}, .changes = {lowered}})},
           {"root-endorsements", sign_endorsement(world.authority(), cluster, {standby_key().public_key(), kThen})}};
 }
 

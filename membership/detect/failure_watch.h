@@ -55,6 +55,8 @@ class FailureWatch {
   void on_cycle_answered() noexcept { cycle_credit_ = std::min(cycle_credit_ + 2, kCycleCreditMax); }
   // Starts probing the member, unless that is under way.
   void watch(const Member& member);
+  // True if no frame of the member has arrived within W.
+  bool is_unheard(const Member& member) const;
   void on_period();
   void on_erase(const Member& member) { watched_.erase(member.number); }
   // This process was paused. Its misses may be its own fault, so every watch starts again.
@@ -73,7 +75,6 @@ class FailureWatch {
   };
   Watched& entry_of(const Member& member);
   bool is_current(const Watched& watched, const Member& member) const;
-  bool is_unheard(const Member& member) const;
   bool is_address_overdue(const Member& member) const;
   void count_miss(Watched& watched, Member& member);
   bool may_probe() const;

@@ -46,6 +46,11 @@ void Watch::on_accused(const NodeId& subject) {
   if (Member* member = s_.table.find(subject)) verify(*member);
 }
 
+void Watch::on_probe_wished(const NodeId& subject) {
+  const Member* const member = s_.table.find(subject);
+  if (member != nullptr && s_.joined && !member->is_failed() && failures_.is_unheard(*member)) failures_.watch(*member);
+}
+
 void Watch::on_claim(const NodeId& id) {
   const Member* const member = s_.table.find(id);
   if (member != nullptr && member->is_failed()) failures_.watch(*member);
@@ -77,6 +82,7 @@ void Watch::follow(const ProbeResult& result) {
   if (!result.answered) {
     triage.on_missed(*target, result);
     failures_.on_missed(*target, result);
+    transitions_.on_missed(*target);
   }
   if (result.kind == ProbeKind::check && !triage.is_on()) return;
   if (result.kind == ProbeKind::last) return transitions_.on_probed(*target, result.answered);

@@ -47,6 +47,7 @@ class Watch {
   void on_result(const ProbeResult& result);
   // This node probes for itself, if it may accuse the subject.
   void on_accused(const NodeId& subject);
+  void on_probe_wished(const NodeId& subject);
   // Begins the last probe, at once or as soon as another probe ends.
   void on_last_probe_due(const NodeId& subject);
   void on_timer();

@@ -440,6 +440,8 @@ IntakeResult Intake::accusation(const Rumor& rumor) {
   boost::container::static_vector<Told, limits::kAccusedSubjects> told;
   for (const AccusedSubject& subject : a.subjects) {
     Member* const member = s_.table.find(subject.id);
+    // Nodes with the defense off send few accusations, from any rank. Those are only hints here, so they need no check.
+    if (member != nullptr && s_.policy->overrides_plain_swim()) s_.effects.post(ProbeWished{subject.id});
     const News news = judge_news(witness, subject, member);
     if (news == News::none || (news == News::unranked && rankings_.is_in_vain(subject, witness))) continue;
     told.push_back({&subject, member, news});

@@ -84,6 +84,11 @@ struct MemberAccused {
   NodeId subject{};
 };
 
+// This member is accused in a way that raises no suspicion here, so only this node's own probes can show a crash.
+struct ProbeWished {
+  NodeId subject{};
+};
+
 // This member's last probe must begin now.
 struct LastProbeDue {
   NodeId subject{};
@@ -141,7 +146,7 @@ struct SessionKeySwitched {};
 using Effect =
     std::variant<MemberEvicted, StreamEnded, SyncWished, ProbeResult, MemberAccused, LastProbeDue, RecordHeld,
                  RevocationHeld, TwoStories, EventsHeld, MemberForgotten, MemberDenied, DigestConfirmed, BodyChanged,
-                 SelfAccused, DialAnswered, FeatureOrdered, SessionKeySwitched, OtherAuthority>;
+                 SelfAccused, DialAnswered, FeatureOrdered, SessionKeySwitched, OtherAuthority, ProbeWished>;
 
 class Effects {
  public:

@@ -70,11 +70,12 @@ struct ServiceDeclaration {
 };
 
 // What a service is constructed from. It converts to the service's own, narrower Needs.
-struct ServiceHost : Needs<ReadsClock, ReadsConfig, ReadsCluster, UsesAuthorities, ReadsIdentity, ReadsGeneration,
-                           ReadsSelf, ReadsAddresses, ReadsRing, UsesTable, ReadsContacts, ReadsFloors, UsesVerdicts,
-                           UsesQuotas, UsesQueue, UsesSampler, UsesPolicy, UsesPublicRng, UsesSecretRng, UsesCounters,
-                           UsesNextEvent, ReadsAblation, ReadsLive, ReadsJoined, ReadsRejoins, ReadsLeaving, UsesSilent,
-                           UsesSnapshot, UsesOldKey, UsesOutputs, UsesEffects, UsesServices, ReadsSoftware> {
+struct ServiceHost
+    : Needs<ReadsClock, ReadsConfig, ReadsCluster, UsesAuthorities, ReadsIdentity, ReadsGeneration, ReadsSelf,
+            ReadsAddresses, ReadsRing, UsesTable, ReadsContacts, ReadsFloors, UsesVerdicts, UsesQuotas, UsesQueue,
+            UsesSampler, UsesPolicy, UsesPublicRng, UsesSecretRng, UsesCounters, UsesNextEvent, ReadsAblation,
+            ReadsLive, ReadsJoined, ReadsRejoins, ReadsLeaving, UsesSilent, UsesSnapshot, UsesOldKey, UsesOutputs,
+            UsesEffects, UsesServices, ReadsSoftware, ReadsMinimum, UsesHistory> {
   SelfClaim& self_claim;
   Transitions& transitions;
   Sender& sender;

@@ -28,7 +28,9 @@ Event::Kind event_of(MemberState state) noexcept {
 Tally Transitions::judge(const Member& member) const {
   muted_.clear();
   s_.muting[member].muted(s_.now, muted_);
-  return s_.policy->judge(member.id(), member.evidence().witnesses(), muted_);
+  Tally tally = s_.policy->judge(member.id(), member.evidence().witnesses(), muted_);
+  tally.suspected = tally.suspected || (tally.needs_own_probe && has_missed_[member]);
+  return tally;
 }
 
 Duration Transitions::window_min() const noexcept {
@@ -42,6 +44,10 @@ Hindrance Transitions::hindrance() const noexcept {
   if (!may_judge(s_)) return Hindrance::too_few_heard;
   if (!holds_all(s_)) return Hindrance::table_full;
   return s_.synced_with.size() >= syncs_to_declare() || is_confirmed() ? Hindrance::none : Hindrance::too_few_syncs;
+}
+
+bool Transitions::may_count_signers() const noexcept {
+  return may_declare() && (!s_.event_policy || (s_.census.may_judge() && !s_.table.lacks_members()));
 }
 
 // Equal digests show that a sync would bring nothing, which matters where TCP is closed. Members that fall silent do
@@ -124,12 +130,18 @@ void Transitions::tell_failed(Member& member, bool was_failed, const char* reaso
 void Transitions::on_heard(Member& member) {
   const bool was_met = member.met;
   standing_.hear(member);
+  if (has_missed_[member]) has_missed_.own(member) = false;
   revive(member);
   if (!was_met) names_.on_change(member);
   if (!member.unanswering) return;
   member.unanswering = false;
   ++recoveries_;
   tell_failed(member, true, "it answers again");
+}
+
+void Transitions::on_missed(Member& member) {
+  if (!s_.policy->overrides_epoch() || std::exchange(has_missed_.own(member), true)) return;
+  if (member.state == MemberState::alive) reconsider(member);
 }
 
 void Transitions::revive(Member& member) {
@@ -159,6 +171,7 @@ void Transitions::on_unheard(Member& member) {
 
 void Transitions::on_accused(Member& member, const Member& accuser) {
   const Tally tally = judge(member);
+  if (tally.needs_own_probe && tally.condemned && !tally.suspected) s_.effects.post(ProbeWished{member.id()});
   const bool is_doubted = member.state == MemberState::suspect && doubt(member) != nullptr;
   StateInputs in = inputs_of(member, tally);
   if (in.accused && !is_doubted && decide_state(in) == MemberState::suspect) begin_doubt(member);

@@ -8,6 +8,7 @@
 #include "services/clocks/own_clock.h"
 #include "services/events/sync_progress.h"
 #include "services/keys/foreign_chains.h"
+#include "services/keys/protection/protection_watch.h"
 #include "services/keys/provisional.h"
 #include "services/succession/bans.h"
 #include "services/views/operations.h"
@@ -201,6 +202,7 @@ NodeCore::NodeCore(CoreOptions options, const ValidatedConfig& config, Instant n
   impl_ = std::make_unique<Impl>(std::move(options), *config, now, wall);
   Impl& i = *impl_;
   Impl::each(i, [&i](auto& machine) { i.state.services.add_machine(machine); });
+  i.state.adapt_policy();  // with the stored history, which ProtectionWatch has just read
   i.events.gate.rules = std::move(event_rules);
   i.events.gate.access.set_rules(std::move(allow_rules));
   i.events.gate.access.rights.present_order = &i.terms.present();
@@ -374,7 +376,7 @@ void NodeCore::Impl::begin_first_epoch(const ClusterParameters& parameters, std:
   a.generation = state.generation;
   a.epoch = Epoch{1};
   a.commitment = key.commitment(state.ring.cluster());
-  a.parameters = parameters;
+  a.parameters = state.services.get<ProtectionWatch>().raise_first_epoch(parameters);
   // Whoever begins with a shorter interval than the usual floor has chosen a lower one.
   a.parameters.interval_floor_s = std::min(parameters.interval_floor_s, parameters.min_interval_s);
   a.signed_at = state.wall_now();

@@ -9,6 +9,7 @@
 #include "base/address_range.h"
 #include "base/failure.h"
 #include "crypto/keys/keyring.h"
+#include "crypto/keys/protection.h"
 #include "defense/sampling/groups.h"
 #include "membership/parts/config.h"
 #include "membership/parts/output.h"
@@ -58,6 +59,7 @@ struct CoreOptions {
   AllowRules allow_rules;
   EventRules event_rules;  // checked
   Software software{};
+  std::optional<Protection> minimum{};      // valid
   std::vector<std::any> service_options{};  // each service takes the one of its own type (ServiceHost::option)
 };
 

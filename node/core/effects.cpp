@@ -22,12 +22,13 @@ struct Consequences {
     });
     if (e.succeeded) i.probes.on_stream_answer(e.peer);
     // A node that restarted without a list would take itself for the whole cluster, and its own word for a quorum.
-    const bool has_grown = i.writer.head.live_peak < std::min(i.state.policy->basis(), Census::kLeast);
+    const bool has_grown = i.writer.head.live_peak < std::min(i.state.basis(), Census::kLeast);
     if (e.succeeded && has_grown) i.snapshot_at = std::min(i.snapshot_at, i.state.now + 1s);
   }
 
   void operator()(const ProbeResult& e) const { i.watch.on_result(e); }
   void operator()(const MemberAccused& e) const { i.watch.on_accused(e.subject); }
+  void operator()(const ProbeWished& e) const { i.watch.on_probe_wished(e.subject); }
   void operator()(const LastProbeDue& e) const { i.watch.on_last_probe_due(e.subject); }
   void operator()(const RecordHeld& e) const {
     i.frames.on_held(e);

@@ -69,7 +69,7 @@ std::uint64_t NodeCore::Impl::hash_of(const Member& member) const {
 // What each piece says anew.
 Snapshot NodeCore::Impl::snapshot_head() const {
   Snapshot out;
-  out.live_peak = static_cast<std::uint32_t>(std::min<std::size_t>(state.policy->basis(), kLinksMax));
+  out.live_peak = static_cast<std::uint32_t>(std::min<std::size_t>(state.basis(), kLinksMax));
   out.heard_peak = static_cast<std::uint32_t>(state.census.most_heard());
   out.absences = transitions.standing().stored_absences();
   out.anchors = anchors.ids();

@@ -22,6 +22,7 @@
 #include "services/federation/federation.h"
 #include "services/keys/keymaster/isolation.h"
 #include "services/keys/keymaster/rotation_watch.h"
+#include "services/keys/protection/protection_watch.h"
 #include "services/lease/leases.h"
 #include "services/messages/messages.h"
 #include "services/payloads/payloads.h"
@@ -71,6 +72,7 @@ std::span<const ServiceDeclaration* const> declared_services() noexcept {
       &ClockWatch::kDeclaration,
       &RootEndorsements::kDeclaration,
       &Calls::kDeclaration,
+      &ProtectionWatch::kDeclaration,
   };
   return kServices;
 }

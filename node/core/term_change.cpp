@@ -131,9 +131,10 @@ void NodeCore::Impl::keep_listed_members(const Succession& succession) {
 // The members that the former term has admitted must not keep the quorums large.
 void NodeCore::Impl::count_only_listed(const Succession& succession) {
   // The basis is the cluster size n from which the death quorum is computed.
-  state.persisted_basis = std::min(state.policy->basis(), succession.members().size());
+  state.persisted_basis = std::min(state.basis(), succession.members().size());
   state.census = Census();
   state.policy.reset();
+  state.event_policy.reset();
   state.adapt_policy();
   // Members that have gone lately would otherwise count towards n for a while.
   transitions.standing().forget_absences();

@@ -28,7 +28,8 @@ enum class KeysError : std::uint8_t {
   refused,         // this node's ring has changed in the meantime and does not accept the announcement
   unknown_chain,   // adopt: no member has shown a chain of that name
   own_chain,       // adopt: this node already holds that chain
-  being_written    // an announcement of this node is still being written to disk
+  being_written,   // an announcement of this node is still being written to disk
+  below_minimum    // the options would put the epoch below this node's minimum protection
 };
 const char* to_string(KeysError error) noexcept;  // one phrase for a person
 std::string chain_text(std::uint64_t name);       // a chain's name for operators: 16 hexadecimal digits

@@ -21,7 +21,8 @@ Voting ViewPoll::voting() const noexcept {
 
 std::uint32_t ViewPoll::beta_ppm() const noexcept {
   const std::uint32_t of_era = ordered_view_ ? ordered_view_->beta_ppm : view_ ? view_->beta_ppm : 0;
-  return std::max(of_era, s_.ring.newest()->announcement.announcement.parameters.beta_ppm);
+  const std::uint32_t of_minimum = s_.minimum.value_or(kWeakestProtection).beta_ppm;
+  return std::max({of_era, of_minimum, s_.ring.newest()->announcement.announcement.parameters.beta_ppm});
 }
 
 bool ViewPoll::may_witness(const Member& member) const { return voting() == Voting::everybody || holds_vote(member); }

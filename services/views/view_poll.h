@@ -71,7 +71,7 @@ class ViewPoll {
   void ask_batch();
 
   Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsRing, ReadsVerdicts, ReadsTable, ReadsContacts, UsesPolicy, ReadsLive,
-        UsesPublicRng>
+        ReadsMinimum, UsesPublicRng>
       s_;
   const ViewPtr& view_;
   const ViewPtr& ordered_view_;

@@ -127,6 +127,7 @@ void SimulatedProcess::configure_machine(const NodeOptions& options) {
     core.event_rules = chosen.events;
     core.allow_rules = chosen.allow;
     core.service_options = chosen.service_options;
+    core.minimum = chosen.minimum;
     core.metadata = encode_tags(chosen.tags).value_or(ByteVector{});
   });
 }

@@ -201,6 +201,7 @@ Fallible<Boot> boot_from(const StateDirectory& directory, const ValidatedConfig&
   BOOST_OUTCOME_TRYV(load(directory, options, wall, out));
   out.core.metadata = out.tags.metadata();
   out.core.service_options = options.service_options;
+  out.core.minimum = options.minimum;
   system_random(out.core.entropy);
   // A stream of its own: the generation's random bits are public, and nothing else may follow from them.
   Drbg rng{out.core.entropy, "generation"};

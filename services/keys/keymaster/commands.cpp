@@ -38,6 +38,7 @@ Failure to_failure(KeysError error) {
     case KeysError::unknown_chain: return fail(ErrorCode::not_found, text);
     case KeysError::no_link:
     case KeysError::bad_parameters:
+    case KeysError::below_minimum:
     case KeysError::last_epoch:
     case KeysError::newest_epoch:
     case KeysError::is_retired:

@@ -2,6 +2,7 @@
 
 #include "services/keys/epoch_pace.h"
 #include "services/keys/keymaster/isolation.h"
+#include "services/keys/protection/protection_watch.h"
 
 #include <algorithm>
 
@@ -57,6 +58,9 @@ const char* to_string(KeysError error) noexcept {
     case KeysError::refused: return "this node's own ring does not take it: see `quorumor keys status`, and try again";
     case KeysError::being_written:
       return "this node is writing to its disk what must be there before it announces anything: try again in a moment";
+    case KeysError::below_minimum:
+      return "that is below this keymaster's minimum protection; to lower the protection, first change [minimum] on "
+             "every node and restart it";
   }
   return "?";
 }
@@ -148,7 +152,9 @@ std::optional<KeysError> Keymaster::rotate(const RotateOptions& options) {
   a.epoch = *epoch;
   a.predecessor = predecessor.announcement.digest();
   a.commitment = key.commitment(s_.ring.cluster());
-  a.parameters = before.parameters;
+  ProtectionWatch& protection = s_.services.get<ProtectionWatch>();
+  const ProtectionWatch::NextEpoch next = protection.next_epoch(before.parameters);
+  a.parameters = next.parameters;
   if (has_all(s_.verdicts.features(), kPostQuantum)) a.parameters.features |= kPostQuantumEpoch;
   if (options.suite) a.parameters.suite = *options.suite;
   if (options.defense) a.parameters.defense = *options.defense;
@@ -158,7 +164,11 @@ std::optional<KeysError> Keymaster::rotate(const RotateOptions& options) {
   if (options.min_interval_s) a.parameters.min_interval_s = *options.min_interval_s;
   a.revocations = revocations_to_announce(s_.verdicts, before);
   a.signed_at = signing_time(before);
-  a.census = census();
+  const bool recounts = next.needs_new_census || is_signer_out(s_.verdicts, before);
+  a.census = recounts ? static_cast<std::uint32_t>(known_members()) : census();
+  if (is_below(protection_of(a.parameters), protection.minimum().value_or(kWeakestProtection))) {
+    return KeysError::below_minimum;
+  }
   if (!is_valid(a) || !may_follow(before.parameters, a.parameters)) return KeysError::bad_parameters;
   const auto link = s_.draws.link(s_.self->credential->whole().draws, a.signed_at);
   if (!link) return KeysError::no_link;
@@ -169,7 +179,7 @@ std::optional<KeysError> Keymaster::rotate(const RotateOptions& options) {
 
 // The last hour's peak: one that is restarting the cluster member by member must not state a part of it.
 std::size_t Keymaster::known_members() const noexcept {
-  return std::min<std::size_t>(std::max(s_.live, s_.policy->basis()), kLinksMax);
+  return std::min<std::size_t>(std::max(s_.live, s_.signers_policy().basis()), kLinksMax);
 }
 
 std::size_t Keymaster::census_after_leaves() const noexcept {

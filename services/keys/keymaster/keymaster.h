@@ -18,6 +18,9 @@
 // lower it by a quarter, the keymaster rotates early, so that newcomers can declare deaths in the smaller cluster.
 // It also rotates early after the order for post-quantum, until the newest epoch is a post-quantum one.
 //
+// A rotation never goes below this node's minimum protection, and undoes what revoked keymasters have done to the
+// parameters and the census (services/keys/protection/restoration.h).
+//
 // A key is overdue at twice the interval, for example after a long stop or a corrected clock. The keymaster then tries
 // as soon as for an early rotation. Each automatic attempt that fails leaves its reason for rotation_watch.h.
 #pragma once

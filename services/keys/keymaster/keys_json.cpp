@@ -5,6 +5,7 @@
 #include "membership/parts/stats.h"
 #include "services/keys/cluster_options.h"
 #include "services/keys/keymaster/commands.h"
+#include "services/keys/protection/protection_watch.h"
 #include "services/operations/described.h"
 
 #include <algorithm>
@@ -57,6 +58,7 @@ KeysReport keys_report(const RouteContext& context) {
     return name;
   };
   out.now = context.wall_now();
+  out.protection = context.services().get<ProtectionWatch>().report();
   const auto holds = [](const std::vector<std::string>& names, std::string_view name) {
     return std::find(names.begin(), names.end(), name) != names.end();
   };
@@ -78,6 +80,7 @@ std::string keys_json(const KeysReport& report) {
                 .laggards = report.laggards.lacking,
                 .unheard = report.laggards.unheard,
                 .expired = report.expired};
+  if (report.protection) out.protection = *report.protection;
   for (const EpochView& e : view.epochs) out.epochs.push_back(epoch_of(e, report));
   if (const auto& r = view.retirement) {
     out.retirement =

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "services/keys/keys.h"
+#include "services/keys/protection/report.h"
 #include "services/operations/fields.h"
 #include "services/operations/interface.h"
 
@@ -27,7 +28,7 @@ QUORUMOR_JSON_OBJECT(ForeignChain, (Text, chain), (U64, epoch), (Texts, shown_by
 QUORUMOR_JSON_OBJECT(Keys, (vector<KeyEpoch>, epochs), (Count, alive), (bool, keymaster), (U64, retired_floor),
                      (optional<Retirement>, retirement), (Text, chain), (vector<ForeignChain>, foreign_chains),
                      (optional<Integer>, rotates_in_ms), (Integer, rotation_allowed_in_ms), (Texts, laggards),
-                     (Texts, unheard), (Texts, expired));
+                     (Texts, unheard), (Texts, expired), (Omittable<ProtectionReport>, protection));
 QUORUMOR_JSON_OBJECT(Rotated, (bool, accepted), (U64, epoch));
 
 }  // namespace api
@@ -39,6 +40,7 @@ struct KeysReport {
   std::vector<std::string> expired{};  // those laggards that get no key because their credential has expired
   std::function<std::string(const NodeId&)> name_of;  // empty: unknown
   WallTime now;
+  std::optional<api::ProtectionReport> protection{};
 };
 // The result refers to `context`.
 KeysReport keys_report(const RouteContext& context);
