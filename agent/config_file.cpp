@@ -22,10 +22,11 @@ using Kind = TomlValue::Kind;
 
 constexpr std::string_view kBootstrapName = "bootstrap";
 constexpr std::string_view kTagsName = "tags";
-constexpr std::string_view kTables[] = {"keys", "events", kBootstrapName};
+constexpr std::string_view kTables[] = {"keys", "events", kBootstrapName, MinimumSetting::kTable};
 constexpr std::string_view kArrays[] = {kPoolTable, kForwardTable, kAcceptTable, kHealthCheckTable, kAllowTable};
 constexpr const char* kAllTables =
-    "; the tables are [tags], [events], [keys], [bootstrap], [[allow]], [[health_check]] and [[handler]], and for "
+    "; the tables are [tags], [events], [keys], [bootstrap], [minimum], [[allow]], [[health_check]] and [[handler]], "
+    "and for "
     "sites [[pool]], "
     "[[forward]] and "
     "[[accept]]";
@@ -92,11 +93,12 @@ std::string unknown(const TomlEntry& e) {
   if (is_known_table(e.table) && find_setting("", e.key) != nullptr) {
     return "'" + e.key + "' does not belong to [" + e.table + "]; move it above that line";
   }
+  std::string homes;
   for (const std::string_view table : kTables) {
-    if (e.table != table && find_setting(table, e.key) != nullptr) {
-      return "'" + e.key + "' belongs under [" + std::string(table) + "]";
-    }
+    if (e.table == table || find_setting(table, e.key) == nullptr) continue;
+    homes += (homes.empty() ? "[" : " or [") + std::string(table) + "]";
   }
+  if (!homes.empty()) return "'" + e.key + "' belongs under " + homes;
   if (is_table) return "unknown key '" + name + "'" + kAllTables;
   std::vector<std::string> words;
   for (const Setting& setting : all_settings()) {
@@ -242,6 +244,9 @@ EffectiveSettings resolve_node(const std::vector<GivenSetting>& file, const std:
   if (cluster.path_attacker && (!cluster.defense || cluster.beta_ppm > kBetaMaxOnPath)) {
     problems.push_back(out.origins["bootstrap.path_attacker"] +
                        ": bootstrap.path_attacker: needs defense = true and a beta of at most 0.2");
+  }
+  if (!out.settings.minimum.value().value_or(Protection{}).is_valid()) {
+    problems.push_back(out.origins["minimum.path_attacker"] + ": minimum.path_attacker: " + MinimumSetting::kPathRule);
   }
   if (has_all(cluster.features, kViews) && !has_all(cluster.features, kProtocol2)) {
     problems.push_back(out.origins["bootstrap.views"] + ": bootstrap.views: needs protocol = 2 or 3");

@@ -30,6 +30,11 @@ constexpr const char* kBootstrapOpening =
     "What the whole cluster agrees on. Only `quorumor agent --bootstrap` uses this table, when it starts a new "
     "cluster; other nodes learn the values when they join.";
 
+constexpr const char* kMinimumOpening =
+    "The least protection that this node applies, whatever a keymaster announces (docs/guide/protection.md). A node "
+    "has "
+    "no minimum by default, so these keys are commented out. Once one is set, the others have the values shown here.";
+
 constexpr const char* kEventsOpening =
     "Which members' events this node's application believes. Any member may sign an event of any name.";
 constexpr const char* kKeysOpening =
@@ -89,7 +94,8 @@ constexpr const char* kHealthCheckExample =
 
 constexpr const char* kPoolsDoc =
     "Membership in several clusters at once, a [[pool]] for each, 8 at most (docs/guide/sites.md). A pool has a name, "
-    "and takes any setting of a node, also in [pool.tags], [pool.events], [pool.keys] and [pool.bootstrap]. Settings "
+    "and takes any setting of a node, also in [pool.tags], [pool.events], [pool.keys], [pool.minimum] and "
+    "[pool.bootstrap]. Settings "
     "above the tables apply to every pool; dir, bind, advertise, join, invitation, root, serf_rpc, read_only_dir and "
     "[[health_check]] apply only to the first.";
 constexpr const char* kPoolsExample =
@@ -147,6 +153,7 @@ AgentSettings example_settings() {
   AgentSettings out;
   out.dir = "/var/lib/quorumor";
   out.advertise = "192.0.2.7:7947";
+  static_cast<void>(out.minimum.set("defense", "true", {}));
   out.join = {"192.0.2.1:7947", "192.0.2.2:7947"};
   return out;
 }
@@ -223,13 +230,15 @@ std::string example_text() {
     }
     if (setting.table() != table) {
       table = setting.table();
-      const char* const opening = table == "keys"     ? kKeysOpening
-                                  : table == "events" ? kEventsOpening
-                                                      : kBootstrapOpening;
+      const char* const opening = table == "keys"                   ? kKeysOpening
+                                  : table == "events"               ? kEventsOpening
+                                  : table == MinimumSetting::kTable ? kMinimumOpening
+                                                                    : kBootstrapOpening;
       out += "\n\n" + commented(opening) + "[" + std::string(table) + "]\n";
     }
     out += "\n" + commented(setting.doc());
     out += commented(capitalised(setting.takes()) + presets_of(setting, settings) + ".");
+    if (table == MinimumSetting::kTable) out += "# ";
     out += std::string(setting.key()) + " = " + setting.text(settings).value_or("") + "\n";
   }
   out += "\n\n" + commented(kTagsDoc) + kTagsExample;

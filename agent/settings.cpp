@@ -25,6 +25,7 @@ using Problem = std::optional<std::string>;
 constexpr std::string_view kKeys = "keys";
 constexpr std::string_view kEvents = "events";
 constexpr std::string_view kBootstrap = "bootstrap";
+constexpr std::string_view kMinimum = MinimumSetting::kTable;
 constexpr std::string_view kHttp = "http";
 constexpr std::string_view kSerfRpc = "serf_rpc";
 constexpr std::string_view kNetworks = "networks";
@@ -117,6 +118,19 @@ constexpr Setting kEventSettings[] = {
      "Names of events that never reach this node's application, whoever signed them."},
 };
 
+constexpr Setting kMinimumSettings[] = {
+    {kMinimum, "defense", Setting::Cluster::defense,
+     "Whether this node needs several witnesses for a death or a quorum event, even if a keymaster switches the "
+     "defense "
+     "off. With false, the keys that you leave out demand nothing."},
+    {kMinimum, "beta", Setting::Cluster::beta, "This node withstands at least this fraction of lying members."},
+    {kMinimum, "epsilon", Setting::Cluster::epsilon,
+     "This node accepts at most this probability of a bad draw of observers in an epoch."},
+    {kMinimum, "path_attacker", Setting::Cluster::path_attacker,
+     "Whether this node always sizes its quorums for an on-path attacker. Needs a beta of at most 0.2."},
+};
+static_assert(std::size(kMinimumSettings) == MinimumSetting::kKeys.size());
+
 constexpr Setting kClusterSettings[] = {
     {kBootstrap, "beta", Setting::Cluster::beta,
      "The fraction of members that may lie without causing a false death. Higher tolerates more liars, but needs more "
@@ -153,7 +167,8 @@ static_assert(std::size(kClusterSettings) == field_count<ClusterParameters>() + 
 std::vector<Setting> make_all() {
   std::vector<Setting> all(std::begin(kAgentSettings), std::end(kAgentSettings));
   for (const ConfigKey& key : declared_settings()) all.emplace_back("", key.name, &key, key.doc);
-  for (const auto table : std::array<std::span<const Setting>, 3>{kKeySettings, kEventSettings, kClusterSettings}) {
+  for (const auto table :
+       std::array<std::span<const Setting>, 4>{kKeySettings, kEventSettings, kClusterSettings, kMinimumSettings}) {
     all.insert(all.end(), table.begin(), table.end());
   }
   return all;
@@ -409,9 +424,17 @@ Problem Setting::set_cluster(ClusterParameters& out, const TomlValue& value, con
   return std::nullopt;
 }
 
+Problem Setting::set_minimum(MinimumSetting& out, const TomlValue& value, const std::string& what) const {
+  if (value.kind != kind()) return what + ": " + *mistyped(value);
+  const std::string flag = value.flag ? "true" : "false";
+  const auto done = out.set(key_, value.kind == Kind::flag ? flag : value.text, what);
+  return done ? Problem() : done.error().message;
+}
+
 Problem Setting::set(AgentSettings& out, const TomlValue& value, const std::string& what) const {
   const auto placed = [&what](Problem problem) { return problem ? Problem(what + ": " + *problem) : problem; };
   if (const auto* core = std::get_if<const ConfigKey*>(&member_)) return placed(set_core(**core, out.config, value));
+  if (table_ == kMinimum) return set_minimum(out.minimum, value, what);
   if (std::holds_alternative<Cluster>(member_)) return set_cluster(out.parameters, value, what);
   const bool is_list = std::holds_alternative<std::vector<std::string> AgentSettings::*>(member_);
   if (value.kind != Kind::text && (value.kind != Kind::texts || !is_list)) return placed(mistyped(value));
@@ -434,7 +457,11 @@ std::optional<std::string> Setting::text(const AgentSettings& settings) const {
     const std::string out = (*core)->text((*core)->read(settings.config));
     return (*core)->is_duration() ? toml_quote(out) : out;
   }
-  if (const auto* cluster = std::get_if<Cluster>(&member_)) return cluster_text(*cluster, settings.parameters);
+  if (const auto* cluster = std::get_if<Cluster>(&member_)) {
+    if (table_ != kMinimum) return cluster_text(*cluster, settings.parameters);
+    const auto minimum = settings.minimum.value();
+    return minimum ? std::optional(cluster_text(*cluster, with_protection({}, *minimum))) : std::nullopt;
+  }
   if (const auto* text = std::get_if<std::string AgentSettings::*>(&member_)) {
     const std::string& value = settings.*(*text);
     return value.empty() && !may_be_empty(table_, key_) ? std::nullopt : std::optional(toml_quote(value));

@@ -10,6 +10,7 @@
 #include "membership/parts/config_keys.h"
 #include "services/access/allow_rules.h"
 #include "services/federation/forward_rule.h"
+#include "services/keys/protection/minimum_setting.h"
 #include "wire/features.h"
 #include "wire/tags.h"
 
@@ -46,6 +47,7 @@ struct AgentSettings {
   std::vector<std::string> quorum_events, refused_events;  // patterns of names (services/events/event_rules.h)
   Config config;
   ClusterParameters parameters{.features = initial_features(limits::kVersion)};  // used with --bootstrap only
+  MinimumSetting minimum;
   // Not in the table below, for their tables have no fixed keys, or come more than once.
   Tags tags;
   std::vector<Handler> handlers;      // handler_settings.h
@@ -62,7 +64,7 @@ struct AgentSettings {
 
 class Setting {
  public:
-  // The members of ClusterParameters.
+  // The members of ClusterParameters. In the table [minimum], those of Protection.
   enum class Cluster { beta, epsilon, suite, defense, path_attacker, epoch_interval_min, protocol, views, voters };
   using Member =
       std::variant<const ConfigKey*, std::string AgentSettings::*, std::vector<std::string> AgentSettings::*, Cluster>;
@@ -70,7 +72,7 @@ class Setting {
   constexpr Setting(std::string_view table, std::string_view key, Member member, std::string_view doc)
       : table_(table), key_(key), member_(member), doc_(doc) {}
 
-  std::string_view table() const noexcept { return table_; }  // "", "keys", "events" or "bootstrap"
+  std::string_view table() const noexcept { return table_; }  // "", "keys", "events", "minimum" or "bootstrap"
   std::string_view key() const noexcept { return key_; }
   std::string_view doc() const noexcept { return doc_; }
   bool is_core() const noexcept { return std::holds_alternative<const ConfigKey*>(member_); }
@@ -92,6 +94,7 @@ class Setting {
   std::optional<std::string> set_root(AgentSettings& out, const TomlValue& value) const;
   std::optional<std::string> set_word(AgentSettings& out, const TomlValue& value) const;
   std::optional<std::string> set_cluster(ClusterParameters& out, const TomlValue& value, const std::string& what) const;
+  std::optional<std::string> set_minimum(MinimumSetting& out, const TomlValue& value, const std::string& what) const;
   std::optional<std::string> mistyped(const TomlValue& value) const;
 
   std::string_view table_, key_;
@@ -99,7 +102,8 @@ class Setting {
   std::string_view doc_;
 };
 
-// In the order of the example: the agent's own, the core's, then the tables [keys], [events] and [bootstrap].
+// In the order of the example: the agent's own, the core's, then the tables [keys], [events], [bootstrap] and
+// [minimum].
 std::span<const Setting> all_settings();
 // nullptr if there is no setting with exactly this name.
 const Setting* find_setting(std::string_view table, std::string_view key);

@@ -6,6 +6,7 @@
 #include "base/typed_text.h"
 #include "node/core/services.h"
 #include "quorumor/error.h"
+#include "services/keys/protection/minimum_setting.h"
 
 #include <algorithm>
 #include <limits>
@@ -17,9 +18,16 @@ constexpr std::size_t kQuotedMax = 64;  // bytes of the program's text in a mess
 
 std::string quoted_start(const std::string& text) { return "'" + one_line(text.substr(0, kQuotedMax)) + "'"; }
 
+std::string minimum_name(std::string_view key) { return std::string(MinimumSetting::kTable) + "." + std::string(key); }
+
+bool is_minimum_name(const std::string& name) {
+  return std::ranges::find(MinimumSetting::kKeys, name, minimum_name) != MinimumSetting::kKeys.end();
+}
+
 Failure unknown_setting(const std::string& name) {
   std::vector<std::string> names;
   for (const ConfigKey& key : declared_settings()) names.emplace_back(key.name);
+  for (const std::string_view key : MinimumSetting::kKeys) names.push_back(minimum_name(key));
   const auto similar = suggest(name.substr(0, kQuotedMax), names);
   return misuse("a node has no setting " + quoted_start(name) +
                 (similar ? "; did you mean " + *similar + "?" : "; see the protocol's in `quorumor config example`"));
@@ -43,6 +51,7 @@ std::optional<std::int64_t> parse_setting(const ConfigKey& key, const std::strin
 
 Fallible<void> apply_settings(const std::map<std::string, std::string>& settings, Config& config) {
   for (const auto& [name, text] : settings) {
+    if (is_minimum_name(name)) continue;
     const auto all = declared_settings();
     const auto key = std::ranges::find(all, std::string_view(name), &ConfigKey::name);
     if (key == all.end()) return unknown_setting(name);
@@ -53,6 +62,18 @@ Fallible<void> apply_settings(const std::map<std::string, std::string>& settings
     key->write(config, *value);
   }
   return success();
+}
+
+Fallible<void> apply_minimum(const std::map<std::string, std::string>& settings, std::optional<Protection>& minimum) {
+  MinimumSetting read;
+  for (const std::string_view key : MinimumSetting::kKeys) {
+    const auto given = settings.find(minimum_name(key));
+    if (given == settings.end()) continue;
+    BOOST_OUTCOME_TRYV(read.set(key, one_line(given->second.substr(0, kQuotedMax)), "setting " + given->first));
+  }
+  minimum = read.value();
+  if (!minimum || minimum->is_valid()) return success();
+  return misuse(std::string("setting minimum.path_attacker ") + MinimumSetting::kPathRule);
 }
 
 AllowRules to_allow_rules(const std::vector<Allow>& rules) {

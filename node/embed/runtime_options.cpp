@@ -82,6 +82,7 @@ RuntimeOptions to_runtime_options(const NodeOptions& options) {
   }
   Coordinates::kEnabled.write(out.config, options.coordinates ? 1 : 0);
   require(apply_settings(options.settings, out.config));
+  require(apply_minimum(options.settings, out.minimum));
   return out;
 }
 

@@ -53,17 +53,21 @@ TEST_CASE("unknown keys and tables, and what was meant") {
       {"prob_interval = '1s'", "f:1:1: unknown key 'prob_interval'; did you mean 'probe_interval'?"},
       {"\n  zzzzzzzz = 1", "f:2:3: unknown key 'zzzzzzzz'; `quorumor config example` prints all keys"},
       {"[gossip]\nfanout = 3",
-       "f:2:1: unknown key 'gossip.fanout'; the tables are [tags], [events], [keys], [bootstrap], "
+       "f:2:1: unknown key 'gossip.fanout'; the tables are [tags], [events], [keys], [bootstrap], [minimum], "
        "[[allow]], [[health_check]] and [[handler]], and for sites [[pool]], [[forward]] and [[accept]]"},
       {"[gossip]",
-       "f:1:2: unknown table [gossip]; the tables are [tags], [events], [keys], [bootstrap], "
+       "f:1:2: unknown table [gossip]; the tables are [tags], [events], [keys], [bootstrap], [minimum], "
        "[[allow]], [[health_check]] and [[handler]], and for sites [[pool]], [[forward]] and [[accept]]"},
       {"a.b.c = 1",
-       "f:1:3: unknown key 'a.b'; the tables are [tags], [events], [keys], [bootstrap], "
+       "f:1:3: unknown key 'a.b'; the tables are [tags], [events], [keys], [bootstrap], [minimum], "
        "[[allow]], [[health_check]] and [[handler]], and for sites [[pool]], [[forward]] and [[accept]]"},
       {"[bootstrap]\nbetta = 0.1", "f:2:1: unknown key 'bootstrap.betta'; did you mean 'beta'?"},
       {"[bootstrap]\njoin = 'a'", "f:2:1: 'join' does not belong to [bootstrap]; move it above that line"},
-      {"beta = 0.1", "f:1:1: 'beta' belongs under [bootstrap]"},
+      {"beta = 0.1", "f:1:1: 'beta' belongs under [bootstrap] or [minimum]"},
+      {"[minimum]\nbetta = 0.1", "f:2:1: unknown key 'minimum.betta'; did you mean 'beta'?"},
+      {"minimum.defense = 'on'", "f:1:19: minimum.defense: takes true or false, not a string"},
+      {"[minimum]\nbeta = 0.3\npath_attacker = true",
+       "f:3: minimum.path_attacker: needs defense = true and a beta of at most 0.2"},
       {"passphrase_file = 'x'", "f:1:1: 'passphrase_file' belongs under [keys]"},
       {"[keys]\npassphrase_file = 'x'\npassphrase_credential = 'y'",
        "f:3: keys.passphrase_credential: cannot be combined with passphrase_file, which comes from f:2; set only one "

@@ -32,14 +32,15 @@ TEST_CASE("examples/agent.toml is what the table says: write it anew by `quorumo
 TEST_CASE("the example has every key once, and its values are the defaults") {
   const auto given = parse_config(example_file(), "examples/agent.toml");
   REQUIRE(given.has_value());
-  REQUIRE(given.value().size() == all_settings().size());
+  // The keys of [minimum] are commented out, and the empty table is one entry.
+  REQUIRE(given.value().size() == all_settings().size() - MinimumSetting::kKeys.size() + 1);
   for (const Setting& setting : all_settings()) {
     CAPTURE(setting.key());
     int count = 0;
     for (const GivenSetting& g : given.value()) {
       count += g.entry.table == setting.table() && g.entry.key == setting.key() ? 1 : 0;
     }
-    CHECK(count == 1);
+    CHECK(count == (setting.table() == MinimumSetting::kTable ? 0 : 1));
   }
   const EffectiveSettings e = resolved_alone(example_file());
   AgentSettings defaults;
@@ -50,6 +51,7 @@ TEST_CASE("the example has every key once, and its values are the defaults") {
     if (!key.is_flag()) CHECK(example_file().find(key.range()) != std::string::npos);
   }
   CHECK(e.settings.parameters == defaults.parameters);
+  CHECK_FALSE(e.settings.minimum.value());
   CHECK(e.settings.log == defaults.log);
   CHECK(e.settings.log_level == defaults.log_level);
 }
@@ -68,6 +70,7 @@ TEST_CASE("what is shown reads back to the same settings") {
   for (const char* text :
        {"", "preset = 'wan'\nprobe_interval = '7s'", "dir = \"a\\\"b\\\\c\\u0001d\"\njoin = ['a', 'b']",
         "tags.role = 'w\"eb'\n[[handler]]\non = ['user:x', '*']\ncommand = ['a', 'b c']\ntimeout = '1500ms'",
+        "minimum.beta = 0.2", "minimum.defense = false",
         "bootstrap.beta = 0.05\nbootstrap.epsilon = 0.001\nbootstrap.suite = 'aes-256-gcm'"}) {
     CAPTURE(text);
     const EffectiveSettings first = resolved_alone(text);

@@ -67,6 +67,8 @@ static void check_bad_options(const char* directory) {
                                   {"probe_interval", "1ms", "allowed: 20ms to 1m"},
                                   {"probe_interval", "soon", "cannot be 'soon'"},
                                   {"suspicion_mult", "-1", "allowed: 1 to 100"},
+                                  {"minimum.beta", "0.5", "give a fraction from 0 to 0.333333"},
+                                  {"minimum.defence", "true", "did you mean minimum.defense?"},
                                   {"probe_timeout", "20s", "probe_interval"},
                                   {"invitation_timeout", "2h", "1ms to 1h"},
                                   {"root", "abcd", "64 hexadecimal digits"}};
