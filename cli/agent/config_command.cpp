@@ -10,6 +10,7 @@
 #include "cli/common/commands.h"
 #include "cli/common/path_option.h"
 #include "cli/common/suggestions.h"
+#include "cli/keys/protection_view.h"
 
 #include <memory>
 
@@ -30,6 +31,9 @@ int check_config(const AgentFlags& o) {
   if (const auto file = read_config_file(o.config)) {
     for (const std::string& line : advise_on_tags(file.value())) warn(line);
   }
+  const AgentSettings& settings = loaded.value().settings;
+  if (const auto note = unstorable_note(protection_of(settings.parameters))) warn("[bootstrap]: " + *note);
+  if (const auto note = unstorable_note(settings.minimum.value().value_or(Protection{}))) warn("[minimum]: " + *note);
   const char* const needed = loaded.value().settings.dir.empty() ? "; the agent needs --dir" : "";
   return print_answer(false, o.config + " is valid" + needed + "\n", {});
 }

@@ -66,11 +66,14 @@ RotationOrder order_of(const KeyOptions& o) {
 std::string rotated_text(const RotationResult& done, bool kept) {
   char seconds[32];
   std::snprintf(seconds, sizeof seconds, "%.1f", done.seconds);
+  std::string notes;
+  for (const std::string& line : done.notes.value_or(api::Texts{})) notes += line + "\n";
   return "Epoch " + text(done.epoch) + ": every alive member (" + text(done.alive) + ") held it after " + seconds +
          " s; " +
          (kept ? complete_suggestions("the older epochs are kept: `quorumor keys retire " +
                                       text(done.epoch.value() - 1) + "` retires them.\n")
-               : "epochs up to " + text(done.retired_through) + " retire by themselves now.\n");
+               : "epochs up to " + text(done.retired_through) + " retire by themselves now.\n") +
+         notes;
 }
 
 // What the agent would refuse only once the minimum interval is over; after an eviction, with the member revoked and no
@@ -287,7 +290,10 @@ void add_key_commands(CLI::App& app, Chosen& chosen) {
       group->add_subcommand("rotate",
                             "Give the cluster a new key, wait until all members hold it, then retire the old ones");
   add_rotation(c, *add(c, chosen, rotate));
-  c->footer("Needs a node whose credential has the role keymaster. Ending this command does not end the rotation.");
+  c->footer(
+      "Needs a node whose credential has the role keymaster. Ending this command does not end the rotation. "
+      "A rotation also restores the protection that a revoked keymaster has lowered, and never goes below this node's "
+      "minimum.");
   c = group->add_subcommand("list", "List epochs, and which members hold and use them; prints no key");
   add(c, chosen, list_keys);
   c = group->add_subcommand("status", "Like `list`; --watch refreshes the list");

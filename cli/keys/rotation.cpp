@@ -3,6 +3,7 @@
 #include "cli/client/asking.h"
 #include "cli/common/suggestions.h"
 #include "cli/common/table.h"
+#include "cli/keys/protection_view.h"
 #include "pki/files/file.h"
 #include "services/keys/keymaster/operations.h"
 
@@ -51,6 +52,7 @@ class Rotation {
 
   Fallible<RotationResult> run() {
     BOOST_OUTCOME_TRYV(wait_for_interval());
+    BOOST_OUTCOME_TRY(const auto before, ask_keys(o_.dir));
     begun_ = Steady::now();
     BOOST_OUTCOME_TRY(const auto begun, call_agent(o_.dir, o_.request));
     out_.epoch = begun.epoch;
@@ -59,6 +61,8 @@ class Rotation {
     if (!o_.keep) {
       BOOST_OUTCOME_TRYV(retire());
     }
+    BOOST_OUTCOME_TRY(const auto after, ask_keys(o_.dir));
+    if (api::Texts notes = rotation_notes(before, after); !notes.empty()) out_.notes = std::move(notes);
     return std::move(out_);
   }
 
@@ -173,6 +177,8 @@ std::string keys_text(const api::Keys& keys) {
                         ? "This node holds no epoch yet.\n"
                         : render_table({"EPOCH", "STATE", "AGE", "HELD BY", "USED BY", "SUITE", "SIGNED BY"}, rows);
   if (!rows.empty()) out += "chain: " + printable(text(keys.chain)) + "\n";
+  if (keys.protection) out += "protection: " + printable(protection_summary(*keys.protection)) + "\n";
+  for (const std::string& line : protection_notes(keys, /*lists_all=*/true)) out += line + "\n";
   for (const api::ForeignChain& c : keys.foreign_chains) {
     out += "another chain, which does not meet this one: " + printable(text(c.chain)) + ", epoch " + text(c.epoch) +
            ", shown by " + printable(text(c.shown_by)) +

@@ -22,7 +22,7 @@ struct RotationOrder {
   Duration timeout = 60s;  // until all members hold the key
 };
 QUORUMOR_JSON_OBJECT(RotationResult, (api::U64, epoch), (api::Count, holders), (api::Count, alive), (double, seconds),
-                     (api::Omittable<api::U64>, retired_through));
+                     (api::Omittable<api::U64>, retired_through), (api::Omittable<api::Texts>, notes));
 // A failure says in which state the rotation is.
 Fallible<RotationResult> run_rotation(const RotationOrder& order);
 Fallible<void> retire_through(const std::string& dir, std::uint64_t epoch);
