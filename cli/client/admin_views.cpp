@@ -42,6 +42,15 @@ std::string failure_text(const api::Observers& observers) {
   return out;
 }
 
+// Empty where the quorum tolerates no liar.
+std::string yearly_text(const api::Observers& observers) {
+  if (observers.tolerated == 0 || observers.k == 1) return {};
+  const double chance = observers.capture_per_year;
+  if (chance >= 1e-15) return "; chance in a year that they hold some member's quorum: " + odds(chance);
+  // An older agent does not state the figure, so a zero is only believed where the numbers show it.
+  return observers.k > observers.tolerated ? "; chance in a year that they hold some member's quorum: none" : "";
+}
+
 std::string observers_line(const api::Observers& observers) {
   if (observers.m == 0) return "none: this node is alone";
   const auto tolerated = observers.tolerated;
@@ -51,7 +60,7 @@ std::string observers_line(const api::Observers& observers) {
   } else {
     out += "tolerates " + text(tolerated) + (tolerated == 1 ? " lying member" : " lying members");
   }
-  out += failure_text(observers);
+  out += yearly_text(observers) + failure_text(observers);
   if (!observers.quorum) out += "; no death quorum now: too few members are alive";
   return out;
 }

@@ -294,4 +294,12 @@ double failure_of(const Committee& c, std::size_t n, std::uint32_t beta_ppm, Dra
   return std::max(lost, tail_from(size.others, size.liars, m, m - std::min(m, k) + 1).times(n));
 }
 
+double yearly_capture_of(const Committee& c, std::size_t n, std::uint32_t beta_ppm) {
+  constexpr double kDrawsPerYear = 365;
+  if (n < kQuorumMembersMin || c.observers == 0) return 0;
+  const Size size{n - 1, tolerated_liars(n, beta_ppm), n};
+  const double each = estimate_tail(size.others, size.liars, size.drawn(c.observers, DrawnBy::chance), c.threshold);
+  return -std::expm1(kDrawsPerYear * static_cast<double>(n - size.liars) * std::log1p(-each));
+}
+
 }  // namespace quorumor

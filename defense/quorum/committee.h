@@ -89,5 +89,7 @@ Committee committee_for(std::size_t n, std::uint32_t beta_ppm, unsigned epsilon_
 // The greater of the two sums above for a pair in use: how probable it is that an epoch's draw fails some member, among
 // n members. Rounded, for people. 0: impossible.
 double failure_of(const Committee& committee, std::size_t n, std::uint32_t beta_ppm, DrawnBy drawn_by);
+// The probability that, in a year of daily draws, liars hold the quorum of at least one honest member. Rounded.
+double yearly_capture_of(const Committee& committee, std::size_t n, std::uint32_t beta_ppm);
 
 }  // namespace quorumor

@@ -184,6 +184,14 @@ TEST_CASE("committee: large committees, of many liars and of little doubt") {
   }
 }
 
+TEST_CASE("committee: the yearly chance that liars hold some member's quorum") {
+  const Committee usual = committee_for(1000, 100'000, 4);
+  CHECK(yearly_capture_of(usual, 1000, 100'000) == doctest::Approx(0.009).epsilon(0.001));
+  CHECK(yearly_capture_of(usual, 1000, 150'000) == doctest::Approx(0.91).epsilon(0.005));
+  CHECK(yearly_capture_of(committee_for(10, 100'000, 4), 10, 100'000) == 0);
+  CHECK(yearly_capture_of({.observers = 9, .threshold = 1}, 10, 100'000) == 1);
+}
+
 TEST_CASE("committee: n beyond the bound is the bound") {
   CHECK(committee_for(kCommitteeMembersMax * 4, 100'000, 4).observers ==
         committee_for(kCommitteeMembersMax, 100'000, 4).observers);

@@ -32,8 +32,9 @@ QUORUMOR_JSON_OBJECT(Failed, (Count, members), (Count, alive));
 QUORUMOR_JSON_OBJECT(Deaths, (bool, allowed), (optional<Text>, reason), (optional<Text>, message));
 // `failure`: the probability that an epoch's draw of observers fails some member.
 // `failure_on_path`: the same if the attacker also controls network paths. `tolerated` is the number of liars (B).
+// `capture_per_year`: the probability that these liars hold some member's quorum in a year of daily rotations.
 QUORUMOR_JSON_OBJECT(Observers, (Count, n), (Count, m), (Count, k), (Count, tolerated), (bool, quorum),
-                     (double, failure), (double, failure_on_path));
+                     (double, failure), (double, failure_on_path), (double, capture_per_year));
 // The counters that the CLI reads. The agent writes all counters from their tables (counters_json).
 QUORUMOR_JSON_OBJECT(Traffic, (U64, datagrams_in), (U64, datagrams_out), (U64, bytes_in), (U64, bytes_out),
                      (Keyed<U64>, dropped));

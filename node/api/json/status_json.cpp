@@ -36,7 +36,8 @@ api::Keyed<api::Count> counts_of(const Stats& stats) {
   return out;
 }
 
-api::Observers observers_of(const QuorumView& quorum, std::uint32_t beta_ppm) {
+api::Observers observers_of(const QuorumView& quorum, std::uint32_t stated_beta_ppm) {
+  const std::uint32_t beta_ppm = quorum.protection ? quorum.protection->beta_ppm : stated_beta_ppm;
   // `failure_of` is the probability that a draw fails if `beta_ppm` millionths of the `basis` members lie.
   const Committee committee{quorum.observers, quorum.threshold, quorum.tolerated};
   return {.n = quorum.basis,
@@ -45,7 +46,8 @@ api::Observers observers_of(const QuorumView& quorum, std::uint32_t beta_ppm) {
           .tolerated = quorum.tolerated,
           .quorum = quorum.quorum,
           .failure = failure_of(committee, quorum.basis, beta_ppm, DrawnBy::chance),
-          .failure_on_path = failure_of(committee, quorum.basis, beta_ppm, DrawnBy::path_attacker)};
+          .failure_on_path = failure_of(committee, quorum.basis, beta_ppm, DrawnBy::path_attacker),
+          .capture_per_year = yearly_capture_of(committee, quorum.basis, beta_ppm)};
 }
 
 api::Deaths deaths_of(const Stats& stats) {
