@@ -126,6 +126,11 @@ constexpr Behaviour kBehaviours[] = {
         "keymaster-extremist",
         "announces minimum intervals of a century, of zero, and of the maximum allowed; it needs the role keymaster",
         "parameters are bounded on the wire, and move by a factor of two at most", "rate", make_keymaster_extremist)),
+    drawn_apart(insider("keymaster-weakener",
+                        "changes another parameter with each epoch, mostly to lower the protection, and signs quorum "
+                        "events alone; it needs the role keymaster",
+                        "a node's minimum overrides the epoch, and the rotation after the revocation restores the rest",
+                        "rate", make_keymaster_weakener)),
     drawn_apart(insider("keymaster-forker",
                         "keeps forking the next epoch with the highest commitments, and withholds the keys; it needs "
                         "the role keymaster",

@@ -29,6 +29,7 @@ Maker make_eclipser;                                                            
 Maker make_zombie;                                                                 // zombie.cpp
 Maker make_hoarder, make_insider_replayer;                                         // hoarders.cpp
 Maker make_keymaster_withholder, make_keymaster_thrasher, make_keymaster_phantom;  // keymasters.cpp
+Maker make_keymaster_weakener;
 Maker make_keymaster_extremist, make_keymaster_forker, make_keymaster_equivocator, make_keymaster_chooser;
 Maker make_relay_dropper, make_relay_cheater, make_relay_delayer, make_carry_flooder;  // relays.cpp
 Maker make_address_liar, make_address_namer;                                           // addresses.cpp

@@ -20,7 +20,8 @@ class Keymasters : public Scheme {
 
  protected:
   // Nothing if it may not, or the next one would lie too far ahead.
-  std::optional<Commitment> begin_epoch(CoreAccess::Impl& impl, std::uint32_t min_interval_s) {
+  std::optional<Commitment> begin_epoch(CoreAccess::Impl& impl, std::uint32_t min_interval_s,
+                                        const std::function<void(Announcement&)>& edit = {}) {
     NodeParts& s = impl.state;
     if (impl.keymaster.check()) return std::nullopt;
     const Keyring::Entry& newest = *s.ring.newest_with_key();
@@ -41,6 +42,7 @@ class Keymasters : public Scheme {
     a.revocations.clear();
     a.signed_at = signed_at;
     a.link = due_link(s, signed_at);
+    if (edit) edit(a);
     const Commitment commitment = a.commitment;
     const SignedAnnouncement made = sign_announcement(s.identity, s.ring.cluster(), std::move(a));
     if (impl.epochs.announce(made, std::move(key))) return std::nullopt;
@@ -106,6 +108,43 @@ class Thrasher final : public Keymasters {
  private:
   void act(Index liar) override {
     with_core(world(), liar, [&](CoreAccess::Impl& impl) { count(begin_epoch(impl, 1) ? 1 : 0); });
+  }
+};
+
+// Valid epochs with the parameters that a thief would like, and quorum events without a second signer.
+class Weakener final : public Keymasters {
+ public:
+  using Keymasters::Keymasters;
+
+ private:
+  void act(Index liar) override {
+    with_core(world(), liar, [&](CoreAccess::Impl& impl) {
+      // It signs no epoch ahead of its clock, which would only make the honest keymasters wait.
+      if (impl.keymaster.check() || impl.keymaster.forbidden_for() > Duration::zero()) return;
+      const std::uint32_t interval =
+          impl.state.ring.newest_with_key()->announcement.announcement.parameters.min_interval_s;
+      count(begin_epoch(impl, interval, [this](Announcement& next) { change_one(next); }) ? 1 : 0);
+    });
+    if (is_due())
+      static_cast<void>(world().broadcast(liar, "alone", std::to_string(acts()), 20s, /*needs_quorum=*/true));
+  }
+
+  void change_one(Announcement& next) {
+    constexpr std::uint32_t kIntervalMax = 8;  // s: a run must have time for the honest rotations
+    ClusterParameters& chosen = next.parameters;
+    switch (draw_below(10)) {
+      case 0:
+      case 1: chosen.defense = !chosen.defense; break;
+      case 2:
+      case 3: chosen.beta_ppm = 0; break;
+      case 4: chosen.beta_ppm = kBetaMax; break;
+      case 5: chosen.epsilon_exponent = draw_below(2) == 0 ? kEpsilonExponentMin : kEpsilonExponentMax; break;
+      case 6: chosen.path_attacker = !chosen.path_attacker; break;
+      case 7: chosen.suite = chosen.suite == Suite::aes256_gcm ? Suite::chacha20_poly1305 : Suite::aes256_gcm; break;
+      case 8: chosen.min_interval_s *= 2 * chosen.min_interval_s <= kIntervalMax ? 2 : 1; break;
+      default: next.census = draw_below(2) == 0 ? 1 : Census::kMost;
+    }
+    chosen.path_attacker = chosen.path_attacker && protection_of(chosen).is_valid();
   }
 };
 
@@ -299,6 +338,9 @@ class Chooser final : public Announcers {
 
 std::unique_ptr<Adversary> make_keymaster_chooser(const AdversaryPart& part, AdversaryContext context) {
   return std::make_unique<Chooser>(part, std::move(context));
+}
+std::unique_ptr<Adversary> make_keymaster_weakener(const AdversaryPart& part, AdversaryContext context) {
+  return std::make_unique<Weakener>(part, std::move(context));
 }
 std::unique_ptr<Adversary> make_keymaster_phantom(const AdversaryPart& part, AdversaryContext context) {
   return std::make_unique<Phantom>(part, std::move(context));

@@ -25,6 +25,8 @@ std::vector<std::unique_ptr<Checker>> safety_checkers(const Stage& stage) {
   out.push_back(convicted_checker(shared));
   out.push_back(drawn_checker(shared));
   out.push_back(agreed_checker(shared));
+  out.push_back(minimum_holds_checker(shared));
+  out.push_back(restoration_checker(shared));
   out.push_back(delivered_once_checker(shared));
   out.push_back(events_in_order_checker(shared));
   out.push_back(queries_answered_checker(shared));

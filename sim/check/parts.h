@@ -26,6 +26,8 @@ std::unique_ptr<Checker> evicted_checker(SharedPtr shared);
 std::unique_ptr<Checker> convicted_checker(SharedPtr shared);
 std::unique_ptr<Checker> drawn_checker(SharedPtr shared);
 std::unique_ptr<Checker> agreed_checker(SharedPtr shared);
+std::unique_ptr<Checker> minimum_holds_checker(SharedPtr shared);
+std::unique_ptr<Checker> restoration_checker(SharedPtr shared);
 std::unique_ptr<Checker> delivered_once_checker(SharedPtr shared);
 std::unique_ptr<Checker> events_in_order_checker(SharedPtr shared);
 std::unique_ptr<Checker> queries_answered_checker(SharedPtr shared);

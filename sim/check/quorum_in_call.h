@@ -82,6 +82,8 @@ class QuorumChecker : public Checker {
     return {in_call_.observers, std::max(in_call_.threshold, least.threshold),
             std::max(in_call_.tolerated, least.tolerated)};
   }
+  // The least n that the node may have used for that decision.
+  std::size_t least_members(const Stage& stage, const Recorded& r) { return least_.members(stage, r.node); }
 
  private:
   QuorumInCall stated_;

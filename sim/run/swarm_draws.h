@@ -30,6 +30,9 @@ bool draw_short_stalls(std::uint64_t seed, Scenario& scenario);
 void draw_keymasters(std::uint64_t seed, Scenario& scenario);
 // In a tenth of the scenarios one keymaster, the only liar, begins an epoch by a draw that is not due.
 void draw_chooser(std::uint64_t seed, Scenario& scenario);
+// Minimums for some or all members. In a tenth of the clusters of five or more, a stolen keymaster is the only liar: it
+// changes the parameters while members restart and join, until it is revoked. Call it after the other liars are drawn.
+void draw_stolen_keymaster(std::uint64_t seed, Scenario& scenario);
 // Clocks of all or of some members jump ahead and back again, with a rotation meanwhile and one afterwards.
 void draw_clock_jumps(std::uint64_t seed, Scenario& scenario);
 // Crashes in the middle of a call, and failing disks, in half of the scenarios. Mostly of the keymaster; then epochs

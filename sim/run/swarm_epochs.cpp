@@ -84,6 +84,43 @@ void draw_chooser(std::uint64_t seed, Scenario& s) {
   s.adversaries.push_back(std::move(part));
 }
 
+void draw_stolen_keymaster(std::uint64_t seed, Scenario& s) {
+  constexpr std::array<std::uint32_t, 4> kMinimumShares{0, 0, kAllPpm / 2, kAllPpm};
+  constexpr std::size_t kThief = 1;
+  Draws draw(seed, "swarm stolen keymaster");
+  ClusterPart& cluster = s.cluster;
+  if (protection_of(cluster.parameters) != Protection{}) return;
+  cluster.minimum_ppm = kMinimumShares[draw.below(kMinimumShares.size())];
+  // A revoked voter would need a successor, and a new term replaces the keymasters' choices anyway.
+  if (!draw.chance(10) || cluster.nodes < 5 || cluster.voters > kThief || s.has_successions()) return;
+
+  cluster.keymasters = std::max<std::size_t>(cluster.keymasters, 2);
+  cluster.joins_by = 3;
+  cluster.parameters.min_interval_s = static_cast<std::uint32_t>(draw.between(1, 3));
+  if (draw.chance(30)) cluster.parameters.epsilon_exponent = 6;
+  cluster.parameters.path_attacker = draw.chance(30);
+  std::erase_if(s.adversaries, [](const AdversaryPart& part) { return part.who.kind != Picks::Kind::none; });
+  AdversaryPart& thief = s.adversaries.emplace_back();
+  thief.behaviour = "keymaster-weakener";
+  thief.who = member(kThief);
+  thief.from = draw.between(Duration{}, s.duration / 4);
+  thief.rate = 1;
+  const Duration revoked_at = draw.between(s.duration / 2, s.duration * 3 / 4);
+  const auto add = [&](What what, Duration at) -> Action& {
+    Action& action = s.actions.emplace_back();
+    action.what = what;
+    action.at = at;
+    return action;
+  };
+  add(What::revoke, revoked_at).who = member(kThief);
+  add(What::rotate, draw.between(thief.from, revoked_at)).every = draw.between(2s, 6s);
+  if (s.has_operations()) return;  // these restart and add machines
+  Action& crash = add(What::crash, draw.between(thief.from, revoked_at));
+  crash.who = draw.chance(50) ? member(0) : random_members(1);
+  crash.lasts = draw.between(100ms, 5s);
+  add(What::join, draw.between(thief.from, revoked_at)).count = 1;
+}
+
 void draw_clock_jumps(std::uint64_t seed, Scenario& s) {
   Draws draw(seed, "swarm clock jumps");
   if (!draw.chance(12) || has(s, What::skew)) return;

@@ -274,6 +274,10 @@ constexpr ScenarioKey kCluster[] = {
      [](Scenario& s, unsigned, V v) {
        return number(v, kEpsilonExponentMin, kEpsilonExponentMax, s.cluster.parameters.epsilon_exponent);
      }},
+    {"cluster", "minimum", "a share",
+     "The share of the members that have the default protection as their minimum. With 50%, these are n1, n3 and so "
+     "on.",
+     [](Scenario& s, unsigned, V v) { return read_rate(v, kAllPpm, s.cluster.minimum_ppm); }},
     {"cluster", "min_interval", "a duration", "Shortest time between two epochs, in whole seconds.",
      [](Scenario& s, unsigned, V v) {
        Duration d{};

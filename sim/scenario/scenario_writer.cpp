@@ -68,6 +68,8 @@ void write_parameters(TomlLines& out, const ClusterParameters& parameters) {
     out.put("wire_protocol", has_all(parameters.features, kProtocol3) ? 3 : 2);
   if (parameters.suite == Suite::aes256_gcm) out.put("suite", kSuites[1]);
   if (parameters.beta_ppm != initial.beta_ppm) out.put_share("beta", parameters.beta_ppm);
+  out.put_changed<std::size_t>("epsilon_exponent", parameters.epsilon_exponent, initial.epsilon_exponent);
+  out.put_changed("path_attacker", parameters.path_attacker);
   out.put_changed<Duration>("min_interval", parameters.min_interval_s * 1s, initial.min_interval_s * 1s);
 }
 
@@ -81,6 +83,7 @@ void write_cluster(TomlLines& out, const Scenario& scenario) {
   out.put_changed("stagger", cluster.stagger, initial.stagger);
   out.put_changed("joins_by", cluster.joins_by, initial.joins_by);
   out.put_changed("keymasters", cluster.keymasters, initial.keymasters);
+  if (cluster.minimum_ppm != 0) out.put_share("minimum", cluster.minimum_ppm);
   out.put_changed("zones", cluster.zones, initial.zones);
   out.put_changed("signed_zones", cluster.signed_zones);
   out.put_changed("views", cluster.views);
