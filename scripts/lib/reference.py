@@ -303,7 +303,7 @@ def scenarios(programs: Path) -> str:
 # The sections of the ADR index. Add a new ADR's number to one of them.
 SUBJECTS = {
     "Failure detection": [11, 12, 19, 21, 28, 60, 73, 76, 78, 98, 144],
-    "Observers and the death quorum": [8, 9, 10, 18, 31, 40, 41, 42, 70, 75, 95, 99],
+    "Observers and the death quorum": [8, 9, 10, 18, 31, 40, 41, 42, 70, 75, 95, 99, 172],
     "Identity, admission and the authority": [17, 20, 38, 43, 69, 96, 97, 120, 121, 122, 123, 126, 131, 146, 147, 150],
     "Encryption and key rotation": [3, 13, 15, 23, 24, 29, 51, 59, 63, 115, 148, 149],
     "Joins, syncs and eclipse": [25, 27, 44, 45, 50, 65, 68, 77, 80, 114],
