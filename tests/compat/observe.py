@@ -19,8 +19,22 @@ from release import CONFIG, PATIENCE, Cluster, agents, wait
 TYPES = {bool: "boolean", int: "number", float: "number", str: "string", list: "array", dict: "object"}
 # What these report varies from run to run.
 UNSTABLE = re.compile(r"^json (\S*why\S*|audit\S*) \.(accusers|silent_observers|muted|history)\[\]\.|"
-                      r"^json \S*(peers|sync)\S* \S*\[\]\.(refused|used|channels)\.")
+                      r"^json \S*(peers|sync)\S* \S*\[\]\.(refused|used|channels)\.|^json /v1/lease \.in_use")
 VOTER_CONFIG = CONFIG + '[tags]\nrole = "web"\n[[health_check]]\nname = "web"\nshell = "true"\n'
+CALL_CONFIG = """[[handler]]
+on = "call:env"
+shell = "env"
+[[handler]]
+on = "call:echo"
+shell = "cat"
+[[handler]]
+on = "call:fail"
+shell = "exit 3"
+[[allow]]
+on = "user:pair"
+from = ["role:voter"]
+signers = 2
+"""
 # Every name that a template can use.
 TEMPLATE = """options {{service}} {{port}} {{domain}}
 leader {{#leader}}{{name}}{{/leader}}
@@ -277,6 +291,23 @@ class Observer:
         self.use("apply-renewals", "apply", "@renewals", *at)
         self.use("apply-no-order", "apply", "@export", "--dir", "@v1")
 
+    def calls(self) -> None:
+        """Restarts the voter, because earlier releases refuse these handlers."""
+        c = self.c
+        c.down("v1")
+        c.write("agent.toml", VOTER_CONFIG + CALL_CONFIG)
+        c.up("v1")
+        c.agreed(["v1"])
+        at = ["--dir", "@v1", "--json"]
+        self.environment("call", self.use("call-text", "call", "v1", "env", "--timeout", "30s", "--dir", "@v1"))
+        for name in ("echo", "fail", "unhandled"):
+            self.use(f"call-{name}", "call", "v1", name, "text", "--timeout", "30s", *at)
+        self.use("call-unknown", "call", "nobody", "echo", "--dir", "@v1")
+        self.use("event-of-two", "event", "pair", "text", "--ttl", "10m", *at)
+        wait(lambda: "pair" in c.at("v1", "signers"), PATIENCE)
+        self.use("signers", "signers", *at)
+        self.facts |= fields("/v1/access/own", c.ask("v1", "access/own?kind=user&name=deploy"))
+
     def root(self) -> None:
         at, by = ["--dir", "@v1", "--json"], ["--authority", "@first", "--json"]
         self.use("root-keygen", "root", "keygen", "--key", "@key", "--json")
@@ -315,6 +346,8 @@ def observe(program, routes):
             if observer.has("export"):
                 observer.rights()
             observer.root()
+        if observer.has("call"):
+            observer.calls()
     finally:
         observer.c.close()
     return {fact for fact in observer.facts if not UNSTABLE.search(fact)}

@@ -14,7 +14,7 @@ PATIENCE = 60  # seconds, for any one step
 CENTURY = ["--days", "36500"]
 # Member lists contain addresses, so a stored cluster must come back where it was.
 NETWORKS = {"ca616dc": "127.202.97", "f2065456": "127.242.6", "16136ea5": "127.161.36", "102bc171": "127.102.171",
-            "7d0dea34": "127.125.13"}
+            "7d0dea34": "127.125.13", "eced51f6": "127.236.237"}
 CONFIG = 'preset = "local"\nrotate_interval = "0s"\n[bootstrap]\nepoch_interval_min = "1s"\n'
 
 
@@ -101,6 +101,9 @@ class Cluster(agents.Place):
 
     def request(self, name):
         return json.loads(self.at(name, "node", "show", "--json", *self.unlock(name)))["request"]
+
+    def public_key(self, name: str) -> str:
+        return self.at(name, "node", "public-key").strip()
 
     def epochs(self, name):
         """The live epochs whose keys the node holds."""

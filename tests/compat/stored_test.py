@@ -4,6 +4,7 @@ import json
 import pathlib
 import re
 import shlex
+import shutil
 import sys
 import unittest
 
@@ -14,6 +15,7 @@ STORED = HERE / RELEASE / "stored"
 PROTOCOL2 = HERE / RELEASE / "stored_protocol2"
 PROTOCOL3 = HERE / RELEASE / "stored_protocol3"
 RIGHTS = HERE / RELEASE / "stored_rights"
+NAMES = HERE / RELEASE / "stored_names"
 IS_FIRST = RELEASE == "ca616dc"
 
 
@@ -277,6 +279,84 @@ class Rights(unittest.TestCase):
 
     def test_the_export_of_a_stopped_node_opens(self):
         self.check_export("stopped.export")
+
+
+@unittest.skipUnless(NAMES.exists(), "this release stores no namesakes, applicants or credentials of waiting runs")
+class Names(unittest.TestCase):
+    """make_names_fixtures.py describes this cluster."""
+
+    def setUp(self):
+        self.c = Cluster(PROGRAM, RELEASE)
+        self.addCleanup(self.c.close)
+        self.c.load(NAMES)
+        self.expected = json.loads(self.c.read("expected.json"))
+        self.ids = self.expected["ids"]
+
+    def finish_runs(self):
+        """Returns the payloads that n1's handler gets. They come in order, and the last run has two signers."""
+        c = self.c
+        c.write("n1.got", "")
+        c.write("n1.go", "")
+        wait(lambda: b"two-signers" in c.read("n1.got"), PATIENCE)
+        return c.read("n1.got").decode().split()
+
+    def revoke(self, *words):
+        return json.loads(self.c.by("authority", "revoke", *words, "--reason", "stolen", "--json",
+                                    "--out", self.c.path("order")))
+
+    def test_waiting_runs_go_on(self):
+        self.c.up("n1")
+        self.assertEqual(self.finish_runs(), ["direct", "voided", "invited", "two-signers"])
+
+    def test_a_closure_drops_the_waiting_run_of_its_member(self):
+        c = self.c
+        pathlib.Path(c.path("n1/members")).unlink()  # now only `pending` says how the senders were admitted
+        c.up("n1", join=["n2"])
+        c.at("n1", "apply", c.path("n5.closed"), "--force")
+        wait(lambda: "waiting runs are dropped" in c.log("n1"), PATIENCE)
+        self.assertEqual(self.finish_runs(), ["direct", "invited", "two-signers"])
+
+    def test_a_name_revokes_its_namesake_too(self):
+        listed = json.loads(self.c.by("authority", "list", "--json"))
+        self.assertEqual([(one["name"], one["id"]) for one in listed["namesakes"]], [("web", self.ids["n6"])])
+        revoked = self.revoke("web", "--from", self.c.path("n7/credential"))  # this file says nothing of n6
+        self.assertCountEqual(revoked["ids"], [self.ids["n6"], self.ids["n7"]])
+
+    def test_members_that_share_a_key_stay_apart(self):
+        revoked = self.revoke(self.ids["n8"])
+        self.assertEqual(revoked["ids"], [self.ids["n8"]])
+        self.assertEqual(len(revoked["same_key"]), 1)
+        self.assertIn(self.ids["n9"], revoked["same_key"][0])
+        self.c.by("authority", "renew", self.ids["n9"], "--out", self.c.path("n9.renewed"))
+
+    def test_no_renewal_expires_before_the_credential_with_the_removed_role(self):
+        c = self.c
+        c.by("authority", "renew", "n3", "--days", "1", "--out", c.path("short"))
+        (renewed,) = json.loads(c.run("decode", "--json", c.path("short")))["credentials"]
+        self.assertEqual(renewed["roles"], [])
+        self.assertGreaterEqual(renewed["not_after"], c.stored("n3", "credential")["credential"]["not_after"])
+
+    def test_an_applicant_keeps_its_key_only_under_its_name(self):
+        c = self.c
+        shutil.copytree(c.path("n10"), c.path("n11"))
+        c.up("n1")
+        c.up("n3")
+        c.formed(["n1", "n3"])
+        for name in ("n10", "n11"):
+            c.invite(name)
+            wait(lambda: (c.ask(name, "status") or {}).get("joined"), PATIENCE)
+            self.assertFalse(pathlib.Path(c.path(f"{name}/applicant")).exists())
+        self.assertEqual(c.public_key("n10"), self.expected["applicant"])
+        self.assertNotEqual(c.public_key("n11"), self.expected["applicant"])
+
+    def test_the_isolation_of_a_keymaster_opens(self):
+        self.assertEqual(self.c.stored("n2", "isolation").get("last_shared_epoch"), "1")
+
+    def test_an_absent_member_follows_the_root_that_a_standby_named(self):
+        c = self.c
+        c.up("n12")
+        c.up("n13")
+        wait(lambda: c.term("n13").get("number") == 2, PATIENCE)
 
 
 @unittest.skipUnless(IS_FIRST, "the files of later releases need no migration")

@@ -33,7 +33,7 @@ class Surface(unittest.TestCase):
         self.assertEqual(sorted(wanted - present), [], "a release offered these: restore them beside any new names")
 
     def test_program(self):
-        in_source = ("cpp ", "stat ", "word ", "python ", "go ")
+        in_source = ("cpp ", "asio ", "stat ", "word ", "python ", "go ")
         wanted = {f for f in PROMISED if not is_of_simulator(f) and not f.startswith(in_source)}
         self.keeps(wanted, observe.observe(PROGRAM, [route.split() for route in promised("route")]))
 
@@ -59,8 +59,10 @@ class Surface(unittest.TestCase):
         self.keeps(promised("word"), words)
 
     def test_headers(self):
-        lines = [f"#include <quorumor/{header}.h>" for header in ("fuzz", "node", "quorumor", "version")]
-        lines += ["using namespace quorumor;", "using namespace quorumor::fuzz;"]
+        headers = ("asio", "asio_time", "fuzz", "node", "quorumor", "simulation", "simulation_asio", "version")
+        lines = [f"#include <quorumor/{header}.h>" for header in headers]
+        lines += [f"using namespace {name};" for name in ("quorumor", "quorumor::fuzz", "quorumor::simulation")]
+        lines += ["struct Methods : AsioNode {", *(f"using AsioNode::{name};" for name in promised("asio")), "};"]
         lines += [f"static_assert({assertion});" for assertion in sorted(promised("cpp"))]
         done = subprocess.run([COMPILER, "-std=c++20", "-fsyntax-only", f"-I{SOURCE}/include", "-xc++", "-"],
                               input="\n".join(lines), capture_output=True, text=True)
