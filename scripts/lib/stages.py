@@ -8,7 +8,7 @@ import sys
 import stage_runner
 from stage_runner import Stage
 
-LAST_RELEASE = "7d0dea34"  # 0.5
+LAST_RELEASE = "eced51f6"  # 0.6
 SEED = random.randrange(10**9)
 FUZZ_SECONDS = os.environ.get("QUORUMOR_FUZZ_SECONDS") or "10"
 SWARM = f"build/release/bin/quorumor-sim swarm --first-seed {SEED} --seeds 200 --fast-crypto --quiet"
