@@ -70,3 +70,8 @@ endforeach()
 quorumor_command_test(compat_surface LABELS e2e main COST 20
   COMMAND surface_test.py $<TARGET_FILE:quorumor> $<TARGET_FILE:quorumor-sim> ${CMAKE_CXX_COMPILER}
     $<TARGET_FILE:compat_library_user> ${embed_examples})
+foreach(language C Python Go)
+  string(TOLOWER compat_examples_${language} name)
+  quorumor_command_test(${name} LABELS e2e COST 20
+    COMMAND ${PROJECT_SOURCE_DIR}/tests/e2e/run ${CMAKE_CURRENT_SOURCE_DIR}/examples_test.py ${CMAKE_BINARY_DIR} ${language})
+endforeach()
