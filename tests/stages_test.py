@@ -22,15 +22,17 @@ enable_testing()
 add_custom_target(good COMMAND touch built)
 add_custom_target(bad COMMAND echo no such type COMMAND false)
 add_custom_target(endless COMMAND sh -c "echo $$ >pid.new && mv pid.new pid && exec sleep 600" VERBATIM)
+add_custom_target(test_missing)
 add_test(NAME passes COMMAND test -e built)
 add_test(NAME fails+too COMMAND false)
 add_test(NAME missing COMMAND ./missing)
 add_test(NAME skips COMMAND sh -c "exit 77")
 set_tests_properties(skips PROPERTIES SKIP_RETURN_CODE 77)
 """
-PRESETS = {"version": 6, "configurePresets": [{"name": "p", "generator": "Ninja", "binaryDir": "b"}],
-           "buildPresets": [{"name": "p", "configurePreset": "p"}],
-           "testPresets": [{"name": "p", "configurePreset": "p"}]}
+NAMES = ("p", "release")
+PRESETS = {"version": 6, "configurePresets": [{"name": n, "generator": "Ninja", "binaryDir": "b"} for n in NAMES],
+           "buildPresets": [{"name": n, "configurePreset": n} for n in NAMES],
+           "testPresets": [{"name": n, "configurePreset": n} for n in NAMES]}
 DRIVER = """
 import json, sys
 import stage_runner
@@ -78,6 +80,14 @@ class Runner(unittest.TestCase):
         again = subprocess.run(next(each for each in repeats if "fails" in each), shell=True, cwd=self.folder,
                                capture_output=True, text=True)
         self.assertIn("1 tests failed out of 1", again.stdout)
+
+    def test_a_failed_test_with_its_own_target_gets_a_command_of_the_dev_preset(self):
+        _, said, _ = self.run_stages(["one", "release good", "ctest --preset release"])
+        self.assertEqual(re.findall(r"^  (cmake .*)$", said, re.MULTILINE),
+                         ["cmake --build --preset dev --target test_missing && ctest --preset dev -R '^missing$'"])
+        self.assertRegex(said, r"2 tests failed out of 3\n\nTotal Test time .*\n$")
+        # The dev preset would not repeat a failure under a sanitizer.
+        self.assertNotIn("preset dev", self.run_stages(["one", "p good", "ctest --preset p"])[1])
 
     def begin_release_run(self):
         """Returns the commit."""

@@ -42,6 +42,7 @@ class Outcome:
     passed: int = 0
     skipped: list[str] = dataclasses.field(default_factory=list)
     failed: list[str] = dataclasses.field(default_factory=list)  # the command that repeats each
+    failed_in_release: list[str] = dataclasses.field(default_factory=list)  # names of ctest's tests
 
     def counts(self) -> str:
         skipped = f", skipped: {' '.join(self.skipped)}" if self.skipped else ""
@@ -111,6 +112,10 @@ def succeeds(words: list[str]) -> bool:
         process.terminate()  # does nothing unless a signal has ended the wait
 
 
+def ctest_command(preset: str, test: str) -> str:
+    return shlex.join(["ctest", "--preset", preset, "-R", f"^{re.escape(test)}$"])
+
+
 def run_ctest(command: str, outcome: Outcome, report: pathlib.Path) -> None:
     """Requires a command that begins with `ctest --preset NAME`."""
     words = shlex.split(command)
@@ -125,7 +130,9 @@ def run_ctest(command: str, outcome: Outcome, report: pathlib.Path) -> None:
         elif skipped is not None and skipped.get("message", "").startswith("SKIP_"):  # not a missing program
             outcome.skipped.append(name)
         else:
-            failed.append(shlex.join([*words[:3], "-R", f"^{re.escape(name)}$"]))
+            failed.append(ctest_command(words[2], name))
+            if words[2] == "release":
+                outcome.failed_in_release.append(name)
     outcome.failed += failed if failed or has_passed else [command]
 
 
@@ -151,6 +158,16 @@ def minutes(seconds: float) -> str:
     return f"{int(seconds) // 60} min {int(seconds) % 60:02} s"
 
 
+def dev_commands(tests: list[str]) -> list[str]:
+    """Returns a command that rebuilds and runs a test with the dev preset, for each that has a target test_NAME."""
+    if not tests:
+        return []
+    targets = subprocess.run(["cmake", "--build", "--preset", "release", "--target", "help"], capture_output=True,
+                             text=True).stdout
+    return [f"cmake --build --preset dev --target test_{test} && {ctest_command('dev', test)}"
+            for test in tests if f"\ntest_{test}:" in targets]
+
+
 def print_summary(outcomes: list[Outcome]) -> None:
     """The last lines have the form of ctest's summary, which CI reads."""
     print("\n==> Summary")
@@ -159,6 +176,9 @@ def print_summary(outcomes: list[Outcome]) -> None:
     failed = [f"  {command}    # {each.stage.name}" for each in outcomes for command in each.failed]
     if failed:
         print("\nThese commands repeat the failures:", *failed, sep="\n")
+    if commands := dev_commands([test for each in outcomes for test in each.failed_in_release]):
+        print("\nTo try a fix, use the dev preset. After its first build, it recompiles only what an edit affects:",
+              "scripts/prepare --with-clang && cmake --preset dev", *commands, sep="\n  ")
     total = sum(each.passed for each in outcomes) + len(failed)
     share = 100 * (total - len(failed)) // total if total else 100
     print(f"\n{share}% tests passed, {len(failed)} tests failed out of {total}")
