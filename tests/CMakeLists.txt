@@ -93,6 +93,7 @@ quorumor_command_test(crypto_vectors COMMAND vectors/generate_crypto.py --check)
 quorumor_command_test(first_frame_vector COMMAND vectors/generate_first_frame.py --check)
 
 quorumor_command_test(tidy COMMAND tidy.py ${PROJECT_SOURCE_DIR})
+quorumor_command_test(audit_guide COMMAND audit_guide_test.py)
 quorumor_command_test(prepare COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/packages/unsupported)
 quorumor_command_test(stages COMMAND stages_test.py)
 

@@ -47,7 +47,8 @@ AT_FIVE = [*guides("access", "members", "keys", "protection", "data", "events", 
 # These build fuzzers or run long simulations, which have tests of their own.
 NOT_RUN = ["docs/development/fuzzing.md", "fuzz/README.md", "docs/reference/attacks.md"]
 # For developers of one folder. They are checked like the manual, but are not part of it.
-FOLDER_PAGES = ["fuzz/README.md", "scripts/README.md", "services/README.md", "sim/README.md"]
+FOLDER_PAGES = ["fuzz/README.md", "scripts/README.md", "services/README.md", "sim/README.md", "crypto/README.md",
+                "wire/README.md", "membership/README.md", "defense/README.md", "node/README.md"]
 SECONDS = 300  # for one page
 
 # Agents end with the shell that started them, however that ends; `settle N` waits until N agents see one another.
