@@ -89,6 +89,7 @@ set_tests_properties(services_keys services_joining services_events membership_d
 # Values that another program computes again.
 quorumor_program(committee_table COLD SOURCES defense/committee_table.cpp LINKS quorumor_membership)
 quorumor_command_test(committees LABELS slow COMMAND defense/committee_check.py $<TARGET_FILE:committee_table>)
+quorumor_command_test(docs_odds COMMAND ${PROJECT_SOURCE_DIR}/scripts/lib/odds.py check $<TARGET_FILE:committee_table>)
 quorumor_command_test(crypto_vectors COMMAND vectors/generate_crypto.py --check)
 quorumor_command_test(first_frame_vector COMMAND vectors/generate_first_frame.py --check)
 
