@@ -10,6 +10,23 @@
 #include <algorithm>
 
 namespace quorumor {
+namespace {
+
+// Working views remove an evicted voter within a few probe periods.
+constexpr int kRemovalPeriodsMax = 60;
+
+// A voter that the view should have lost long ago, or nullptr. It shows every member that the views have stalled,
+// whatever that voter did to them before its eviction.
+const ViewVoter* find_overdue_voter(const AgreedView& view, const Needs<ReadsClock, ReadsConfig, ReadsTable>& node) {
+  const auto found = std::ranges::find_if(view.voters, [&node](const ViewVoter& voter) {
+    const Member* const member = node.table.find(voter.id);
+    return member != nullptr && member->state == MemberState::evicted &&
+           node.now >= member->state_since + kRemovalPeriodsMax * node.config.probe_interval;
+  });
+  return found != view.voters.end() ? &*found : nullptr;
+}
+
+}  // namespace
 
 ViewStatus Views::status() const {
   ViewStatus out{.self = s_.id(), .is_on = is_on(), .view = view(), .reason = trouble()};
@@ -87,8 +104,18 @@ std::string Views::trouble() const {
   if (!is_confirmed()) {
     return "too few voters have confirmed that " + to_string(view()->number) + " is the newest view; try again shortly";
   }
-  return is_disk_failing() ? "this node cannot write its views or votes to disk, so it does not vote; free some space"
-                           : "";
+  if (is_disk_failing())
+    return "this node cannot write its views or votes to disk, so it does not vote; free some space";
+  // With f = 0, one vote for the last round takes the other voters there, and no round follows it.
+  if (voter_ && voter_->state().round == agreement::kLastRound) {
+    return "views have stopped at " + to_string(view()->number) +
+           ": a lying voter has skipped to the last round; revoke that voter, and " + kRestartViews;
+  }
+  if (const ViewVoter* const overdue = find_overdue_voter(*view(), s_)) {
+    return "views have stopped at " + to_string(view()->number) + ": the evicted member " + name_of(*overdue) +
+           " is still a voter; if other members report this too, " + kRestartViews;
+  }
+  return "";
 }
 
 // True if this node can go for good without leaving a vote behind. Where everybody votes, a leave ends the vote anyway.

@@ -116,6 +116,7 @@ quorumor_e2e(render_servers COST 50)
 # Views and the leader
 quorumor_e2e(views)
 quorumor_e2e(agreed_views LABELS main COST 55)
+quorumor_e2e(stolen_roles LABELS main COST 30)
 foreach(part Commands Crashes)
   quorumor_e2e(one_job_${part} LABELS main COST 35 SCRIPT one_job WITH ${part})
 endforeach()
