@@ -6,6 +6,7 @@
 #include "services/keys/cluster_options.h"
 #include "services/views/chain/view.h"
 #include "services/views/operations.h"
+#include "services/views/view_reasons.h"
 
 #include <algorithm>
 #include <chrono>
@@ -18,6 +19,8 @@ Fallible<void> check_voters_remain(const std::string& dir, std::span<const NodeI
   if (!answer) return success();
   const api::WholeView& view = answer.value();
   if (view.named_voters.empty()) return success();
+  // Orphaned views have stopped for good. A stolen keymaster can cause that, and must not delay its revocation by it.
+  if (view.reason && view.reason->starts_with(kOrphanedReason)) return success();
   // A voter that has just left counts as reachable, because it may still be voting on its own removal.
   BOOST_OUTCOME_TRY(const api::Members listed, ask_members(dir));
   const auto has_left = [&listed](const api::NamedVoter& voter) {

@@ -4,6 +4,7 @@
 #include "membership/parts/cluster_features.h"
 #include "membership/state/self_claim.h"
 #include "services/views/view_objects.h"
+#include "services/views/view_reasons.h"
 #include "services/views/view_roles.h"
 #include "services/views/views.h"
 
@@ -85,8 +86,7 @@ std::string Views::trouble() const {
            ", and if no member has a view, " + kRestartViews;
   }
   if (log_.is_orphaned()) {
-    return std::string("two nodes were bootstrapped, and this node's views are of the one whose keys lost; ") +
-           kRestartViews;
+    return std::string(kOrphanedReason) + ", and this node's views are of the one whose keys lost; " + kRestartViews;
   }
   if (out_of_touch_since_ && poll_.has_newer_answer()) {
     return "members hold newer views than " + to_string(view()->number) +

@@ -82,6 +82,35 @@ class Voter(Case):
             self.assertNotIn("FAILED", self.views_check(name))
 
 
+class Keymaster(Case):
+    def bootstrap_until(self, name: str, wins: bool) -> None:
+        """Of two first epochs, the one with the lower commitment to its random key wins."""
+        c = self.c
+        while True:
+            for file in ("ring", "views", "votes", "members"):
+                Path(c.path(f"{name}/{file}")).unlink(missing_ok=True)
+            c.ports.pop(name, None)  # the others must not find it yet
+            c.launch(name, more=BOOTSTRAP)
+            wait(lambda: c.stored(name, "ring"), 20, "a first epoch")
+            if (c.stored(name, "ring")["epochs"][0]["commitment"] < "8") == wins:
+                return
+            c.kill(name)
+
+    def test_a_keymaster_that_has_stopped_the_views_is_revoked_without_force(self) -> None:
+        c = self.c
+        c.admit("k1", *DURABLE)
+        self.bootstrap_until("k1", wins=False)
+        self.add_two_voters()
+        c.kill("k3")
+        self.bootstrap_until("k3", wins=True)
+        c.at("k3", "join", c.address("k1"))
+        wait(lambda: "keys lost" in self.views_check("k1"), 40, "the views to stop")
+        self.order("revocation", "revoke", "k3", "--reason", "stolen")
+        wait(lambda: c.states("k2")["k3"]["state"] == "evicted", 20, "the revocation to spread")
+        self.order("era", "start-views")
+        c.agree(["k1", "k2"], era=2)
+
+
 if __name__ == "__main__":
     PROGRAM = str(Path(sys.argv.pop(1)).resolve())
     end_well_on_signals()

@@ -1,0 +1,12 @@
+// Reasons in the status of the views that the command line recognizes. It also reads them from older agents, so their
+// wording must stay.
+#pragma once
+
+#include <string_view>
+
+namespace quorumor {
+
+// Begins the reason of an orphaned node (fork_watch.h).
+inline constexpr std::string_view kOrphanedReason = "two nodes were bootstrapped";
+
+}  // namespace quorumor
