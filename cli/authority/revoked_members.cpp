@@ -6,6 +6,7 @@
 #include "cli/common/suggestions.h"
 #include "cli/keys/order_commands.h"
 #include "pki/member_names.h"
+#include "pki/times.h"
 
 #include <boost/json/value.hpp>
 
@@ -13,6 +14,21 @@
 #include <set>
 
 namespace quorumor {
+namespace {
+
+// A new node trusts the grants in its invitation, and hears of the revocation only from an honest member.
+void warn_of_usable_grants(const Ledger& ledger, const Credential& revoked) {
+  for (const LedgerInvitation& invitation : ledger.invitations()) {
+    const bool has_grant =
+        std::ranges::count(invitation.ranges, revoked.identity, &LedgerInvitation::Range::keymaster) != 0;
+    const bool is_spent = invitation.expires < wall_now() || invitation.used() >= invitation.uses();
+    if (!has_grant || is_spent || invitation.is_closed()) continue;
+    warn("a thief of " + revoked.name + " can still lure nodes that use the invitation " + invitation.id() +
+         " into a false cluster; if it was stolen, give new nodes a new invitation without its address");
+  }
+}
+
+}  // namespace
 
 std::vector<NodeId> ids_of_members(std::span<const Credential> members) {
   std::vector<NodeId> out;
@@ -50,6 +66,7 @@ Fallible<std::string> report_revoked(const AuthorityDirectory& authority, std::s
   std::vector<std::string> ids;
   for (const Credential& member : members) {
     ids.push_back(to_hex(member.id));
+    warn_of_usable_grants(ledger, member);
     if (!invitations.insert(invitation_of(ledger, member.id)).second) continue;
     BOOST_OUTCOME_TRYV(warn_of_open_invitation(authority, member.id));
   }

@@ -110,6 +110,17 @@ class Keymaster(Case):
         self.order("era", "start-views")
         c.agree(["k1", "k2"], era=2)
 
+    def test_a_revocation_names_the_invitations_that_still_trust_the_keymaster(self) -> None:
+        c = self.c
+        for name in ("k1", "k2"):
+            c.admit(name, "--role", "keymaster")
+        c.admit("n3")
+        c.launch("k1", more=["--bootstrap"])
+        self.authority("invite", "--name", "web-*", "--uses", "4", "--introduce", c.address("k1"),
+                       "--out", c.path("invitation"))
+        self.assertNotIn("new invitation", self.order("n3.revoked", "revoke", "n3", "--reason", "stolen"))
+        self.assertRegex(self.order("k2.revoked", "revoke", "k2", "--reason", "stolen"), "thief of k2.*new invitation")
+
 
 if __name__ == "__main__":
     PROGRAM = str(Path(sys.argv.pop(1)).resolve())
