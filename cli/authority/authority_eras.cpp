@@ -131,6 +131,11 @@ Fallible<int> sign_era(const EraOptions& o) {
         "with this order all members vote, even if the cluster has named voters; to keep those, run this command "
         "again with --voters");
   }
+  // The agent's beta may be a stolen keymaster's choice, and no later rotation changes the beta of an era.
+  if (const std::uint32_t usual = ClusterParameters{}.beta_ppm; o.beta.empty() && request.beta_ppm < usual) {
+    warn("this order copies beta " + beta_text(request.beta_ppm) + " from --from, so the views tolerate fewer liars " +
+         "than by default; unless you chose that, run this command again with --beta " + beta_text(usual));
+  }
   // A backup and a standby lack the last era, so they begin again with the term's second.
   const std::uint32_t era = order.first.view->number.era;
   if (o.from.empty() && o.era == 0 && era == first_era_of(authority.term().number) + 1) {

@@ -1,5 +1,6 @@
 #include "pki/succession/term_plan.h"
 
+#include "base/beta_text.h"
 #include "base/text.h"
 #include "pki/admission.h"
 #include "pki/files/file_kind.h"
@@ -106,6 +107,20 @@ class TermPlanner {
       warnings_.emplace_back(
           "the first view has the default lease and beta; to get others, start the views again afterwards");
     }
+  }
+
+  // Any keymaster can choose the parameters that a planned order copies.
+  void warn_of_weak_defense(const ClusterParameters& held) {
+    const ClusterParameters usual;
+    std::string options;
+    if (!held.defense) options += " --defense on";
+    if (held.beta_ppm < usual.beta_ppm) options += " --beta " + beta_text(usual.beta_ppm);
+    if (held.epsilon_exponent < usual.epsilon_exponent)
+      options += " --epsilon 1e-" + std::to_string(usual.epsilon_exponent);
+    if (options.empty()) return;
+    warnings_.push_back("the order copies a weaker defense than the default from " + node_.place +
+                        "; unless you chose that, run `quorumor keys rotate" + options +
+                        "` on a keymaster, and propose again from a new export");
   }
 
   Fallible<void> check_former() const {
@@ -216,7 +231,10 @@ class TermPlanner {
       return fail(node_.place + " has not been in its cluster; give --from an export of a member");
     }
     const ClusterParameters& held = node_.parameters ? *node_.parameters : before.orders.back().parameters;
-    if (wishes_.is_planned) return held;
+    if (wishes_.is_planned) {
+      warn_of_weak_defense(held);
+      return held;
+    }
     ClusterParameters out;
     out.interval_floor_s = (before.orders.empty() ? held : before.orders.back().parameters).interval_floor_s;
     out.min_interval_s = std::max(out.min_interval_s, out.interval_floor_s);

@@ -355,6 +355,18 @@ TEST_CASE("succession: after a leak the node's root, features, parameters and vi
   CHECK(c.plan().value().view->beta_ppm == ClusterParameters{}.beta_ppm);
 }
 
+TEST_CASE("succession: a planned order warns of a defense that a keymaster has weakened") {
+  RootedCluster c;
+  c.wishes.is_planned = true;
+  c.node.parameters = ClusterParameters{.beta_ppm = 200'000, .epsilon_exponent = 6};
+  CHECK(warning_with(c.plan().value(), "weaker defense") == "");
+  c.node.parameters = ClusterParameters{.beta_ppm = 0};
+  check_message(warning_with(c.plan().value(), "weaker defense"), {"keys rotate --beta 0.1`"});
+  c.node.parameters = ClusterParameters{.defense = false, .epsilon_exponent = 2};
+  check_message(warning_with(c.plan().value(), "weaker defense"), {"keys rotate --defense on --epsilon 1e-4`"});
+  CHECK_FALSE(c.plan().value().order.parameters.defense);
+}
+
 TEST_CASE("succession: a later proposal needs a trusted authority or root for the earlier orders") {
   RootedCluster c;
   const AuthorityDirectory second = c.succeed("second");

@@ -121,6 +121,16 @@ class Keymaster(Case):
         self.assertNotIn("new invitation", self.order("n3.revoked", "revoke", "n3", "--reason", "stolen"))
         self.assertRegex(self.order("k2.revoked", "revoke", "k2", "--reason", "stolen"), "thief of k2.*new invitation")
 
+    def test_start_views_warns_of_a_beta_that_a_keymaster_has_lowered(self) -> None:
+        c = self.c
+        Path(c.path("fast.toml")).write_text('[bootstrap]\nepoch_interval_min = "1s"\n', encoding="utf-8")
+        c.add("k1", more=["--config", c.path("fast.toml")])
+        signing = ("start-views", "--from", c.path("k1"), "--out")
+        self.assertNotIn("fewer liars", self.authority(*signing, c.path("usual")))
+        wait(lambda: c.call("keys", "rotate", "--beta", "0", "--dir", c.path("k1")).returncode == 0, 20, "a rotation")
+        self.assertIn("again with --beta 0.1", self.authority(*signing, c.path("copied")))
+        self.assertNotIn("fewer liars", self.authority(*signing, c.path("chosen"), "--beta", "0"))
+
 
 if __name__ == "__main__":
     PROGRAM = str(Path(sys.argv.pop(1)).resolve())
