@@ -14,6 +14,11 @@ x-quorumor: &quorumor
   security_opt: ["no-new-privileges:true"]
   stop_grace_period: 20s
 
+x-settings: &settings
+  QUORUMOR_HTTP: ":9947"
+  # Sets the default protection as the minimum, so that a keymaster cannot lower it (docs/guide/protection.md).
+  QUORUMOR_MINIMUM_DEFENSE: "true"
+
 services:
   # Runs at each `up`: creates what is missing, and writes a new invitation.
   setup:
@@ -43,7 +48,7 @@ services:
     command: [agent, --bootstrap]
     restart: on-failure:10
     environment:
-      QUORUMOR_HTTP: ":9947"
+      <<: *settings
     ports: ["127.0.0.1:9947:9947"]
     volumes: ["keymaster:/var/lib/quorumor"]
     depends_on:
@@ -55,7 +60,7 @@ services:
     restart: on-failure:10
     deploy: {replicas: 3}
     environment:
-      QUORUMOR_HTTP: ":9947"
+      <<: *settings
       QUORUMOR_INVITATION: /var/lib/quorumor-invitation/invitation
       QUORUMOR_JOIN: keymaster
     volumes: ["invitation:/var/lib/quorumor-invitation:ro"]

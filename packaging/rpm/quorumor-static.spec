@@ -29,6 +29,15 @@ sed -i 's|/usr/local/bin/|/usr/bin/|' usr/lib/systemd/system/quorumor.service
 # The scripts use rpm's own Lua, so that the package also installs where there is no shell. Their arg[2] is the number
 # of versions that remain installed. Installing starts nothing, and an upgrade restarts a running agent.
 %post -p <lua>
+-- The configuration is a ghost file, because rpm would replace an unedited one at an upgrade and so change settings.
+if not posix.stat("/etc/quorumor/agent.toml") then
+  local template = assert(io.open("/usr/share/quorumor/agent.toml"))
+  local configuration = assert(io.open("/etc/quorumor/agent.toml", "w"))
+  assert(configuration:write(template:read("*a")))
+  assert(configuration:close())
+  template:close()
+  posix.chmod("/etc/quorumor/agent.toml", "rw-r--r--")
+end
 if posix.access("/usr/bin/systemd-sysusers", "x") then
   os.execute("systemd-sysusers quorumor.conf")
   -- This directory holds the node's identity, so the package does not own it.
@@ -51,7 +60,7 @@ end
 %files
 %dir /etc/quorumor
 %dir /etc/quorumor/agent.d
-%config(noreplace) /etc/quorumor/agent.toml
+%ghost %config(noreplace) /etc/quorumor/agent.toml
 /usr/bin/quorumor
 /usr/lib/systemd/system/quorumor.service
 /usr/lib/sysusers.d/quorumor.conf

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The package's configuration file, its unit's reload, and commands without --dir. No package is built.
+"""The package's configuration file, its unit's reload, and commands without --dir. The program is not packaged.
 
     packaged.py PATH_TO_QUORUMOR
 
@@ -9,6 +9,7 @@ import os
 import pathlib
 import re
 import shlex
+import shutil
 import subprocess
 import sys
 import unittest
@@ -66,6 +67,44 @@ class Packaged(unittest.TestCase):
         self.place.run("config", "check", self.config)
         self.install()
         self.assertEqual(self.config.read_text(encoding="utf-8"), edited)
+
+    def test_a_new_installation_has_the_default_protection_as_its_minimum(self):
+        def minimum(*words, **variables):
+            shown = self.call("config", "show", *words, **variables)
+            table = re.search(r"(?ms)^\[minimum\]$(.*?)(?:^\[|\Z)", shown)[1]
+            return re.findall(r"(?m)^\w+ = \S+", table)
+
+        self.install()
+        defaults = minimum(QUORUMOR_MINIMUM_DEFENSE="true")
+        self.assertIn("defense = true", defaults)
+        self.assertEqual(minimum("--config", self.config), defaults)
+        self.assertIn('QUORUMOR_MINIMUM_DEFENSE: "true"', self.shipped("container/compose.yaml"))
+
+    @unittest.skipUnless(shutil.which("rpmbuild"), "no rpmbuild here")
+    def test_an_upgrade_of_the_rpm_keeps_an_unedited_file(self):
+        """The packages have the real spec and empty files. Up to 0.6.0, the configuration was not a ghost file."""
+        spec = (PACKAGING / "rpm/quorumor-static.spec").read_text(encoding="utf-8")
+        files, top = pathlib.Path(self.place.path("files")), self.place.path("rpm")
+        for name in re.findall(r"(?m)^(?:%doc |%license )?/usr/(?!share/quorumor$)(\S+)$", spec):
+            (files / name).parent.mkdir(parents=True, exist_ok=True)
+            (files / name.replace("*", "page")).touch()
+        (files / "share/quorumor").mkdir()
+
+        def rpm(*words):
+            done = subprocess.run(words, capture_output=True, text=True, timeout=120)
+            self.assertEqual(done.returncode, 0, done.stderr)
+
+        for version in "123":
+            (files / "share/quorumor/agent.toml").write_text(version)
+            pathlib.Path(self.place.path("spec")).write_text(spec.replace("%ghost ", "") if version == "1" else spec)
+            rpm("rpmbuild", "-bb", "--dbpath", f"{top}/database", "-D", f"_topdir {top}",
+                "-D", f"quorumor_files {files}", "-D", f"quorumor_version {version}", self.place.path("spec"))
+        for versions in ("123", "23"):
+            root = pathlib.Path(self.place.path(versions))
+            for version in versions:
+                rpm("rpm", "--root", root, "--dbpath", "/var/lib/rpm", "--upgrade",
+                    *pathlib.Path(top).glob(f"RPMS/*/quorumor-static-{version}-*.rpm"))
+                self.assertEqual((root / "etc/quorumor/agent.toml").read_text(), versions[0])
 
     def test_a_reload_fails_with_an_invalid_file_and_needs_no_other_program(self):
         variables = {"MAINPID": str(self.start().pid), "PATH": self.place.root}
