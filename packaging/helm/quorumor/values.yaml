@@ -10,6 +10,10 @@ settings:
   reap_after: 1h
 # A configuration file for all agents, for handlers: TOML in one string, as from --set-file config=agent.toml.
 config: ""
+# Whether the agents have the default protection as their minimum, so that a keymaster cannot lower it.
+# auto: true at `helm install`, and unchanged by `helm upgrade`. `helm template` sees no release, so it assumes true.
+# A minimum in settings or config, such as {minimum: {beta: 0.2}}, replaces the default one.
+defaultMinimum: auto
 
 # Keymasters are the seeds, and countersign invitations. The authority admits each one.
 # With the role voter they also keep the agreed views, whatever happens to the members. Three survive the loss of one.

@@ -5,6 +5,7 @@
 
 Exit code 77: helm is not in PATH. conda-forge's package is kubernetes-helm.
 """
+import http.server
 import json
 import os
 import pathlib
@@ -12,6 +13,7 @@ import re
 import shutil
 import subprocess
 import sys
+import threading
 import unittest
 
 from agents import Place, die_with_parent, end_well_on_signals, wait
@@ -29,6 +31,59 @@ settings:
   tags: {role: web, rack: 7}
   bootstrap: {defense: false}
 """
+DEFAULT_MINIMUM = {"defense": "true", "beta": "0.1", "epsilon": "1e-4", "path_attacker": "false"}
+# These mention a minimum, but set none.
+NO_MINIMUM = """# minimum.defense = false
+[minimum]
+# beta = 0.2
+[tags]
+minimum = "3"
+[[handler]]
+on = "user"
+shell = '''
+minimum.beta=3
+'''
+"""
+
+
+class ApiServer(http.server.ThreadingHTTPServer):
+    """As much of Kubernetes as the template function `lookup` needs. It holds the release's ConfigMap."""
+
+    KINDS = {"v1": ["ConfigMap", "Service"], "apps/v1": ["StatefulSet"], "policy/v1": ["PodDisruptionBudget"]}
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            answer = self.server.objects.get(self.path.partition("?")[0])
+            self.send_response(200 if answer else 404)
+            self.send_header("Content-Type", "application/json")
+            self.end_headers()
+            self.wfile.write(json.dumps(answer or {}).encode())
+
+        def log_message(self, *_):
+            pass
+
+    def __init__(self):
+        super().__init__(("127.0.0.1", 0), self.Handler)
+        self.objects = {"/version": {"major": "1", "minor": "30", "gitVersion": "v1.30.0"},
+                        "/api": {"versions": ["v1"]},
+                        "/apis": {"groups": [{"name": version.split("/")[0], "versions": [
+                            {"groupVersion": version, "version": "v1"}]} for version in self.KINDS if "/" in version]}}
+        for version, kinds in self.KINDS.items():
+            self.objects[("/apis/" if "/" in version else "/api/") + version] = {"groupVersion": version, "resources": [
+                {"name": kind.lower() + "s", "kind": kind, "namespaced": True, "verbs": ["get"]} for kind in kinds]}
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def kubeconfig(self):
+        return json.dumps({"clusters": [{"name": "c", "cluster": {"server": f"http://127.0.0.1:{self.server_port}"}}],
+                           "contexts": [{"name": "c", "context": {"cluster": "c"}}], "current-context": "c"})
+
+    def store(self, manifests):
+        config_map = re.search(r"(?s)kind: ConfigMap.*?\ndata:", manifests)[0]
+        metadata = {"name": "x"}
+        if annotations := re.findall(r'(quorumor/\S+): "(.*)"', config_map):
+            metadata["annotations"] = dict(annotations)
+        self.objects["/api/v1/namespaces/default/configmaps/x"] = {
+            "apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata}
 
 
 class Templates(unittest.TestCase):
@@ -56,26 +111,73 @@ class Templates(unittest.TestCase):
     def render(self, *words, name="x", code=0):
         return self.helm("template", name, CHART, "--kube-version", "1.30.0", *words, code=code)
 
-    def settings(self, *words):
-        """What the members' agent makes of its variables."""
-        members = self.render(*words).split("kind: StatefulSet")[-1]
-        pairs = re.findall(r'name: (QUORUMOR_\w+)\s+value: (".*")', members)
-        self.assertEqual(len(pairs), members.count("QUORUMOR_"))
+    def settings(self, manifests, role="member"):
+        """What an agent makes of its variables and its file."""
+        pod = re.search(rf"(?s)kind: StatefulSet\s+metadata:\s+name: x-{role}.*?env:(.*?)ports:", manifests)[1]
+        pairs = re.findall(r'name: (QUORUMOR_\w+)\s+value: (".*")', pod)
+        self.assertEqual(len(pairs), pod.count("QUORUMOR_"))
         variables = {name: json.loads(value) for name, value in pairs}
         self.assertEqual(len(variables), len(pairs))
-        shown = subprocess.run([PROGRAM, "config", "show"], env=variables, capture_output=True, text=True, timeout=60)
+        file = self.write("agent.toml", json.loads(re.search(r'agent.toml: (".*")', manifests)[1]))
+        shown = subprocess.run([PROGRAM, "config", "show", "--config", file], env=variables, capture_output=True,
+                               text=True, timeout=60)
         self.assertEqual(shown.returncode, 0, shown.stderr)
         return shown.stdout
+
+    def minimum(self, manifests):
+        """The keys of [minimum], which must be the same for all agents."""
+        tables = [re.search(r"(?ms)^\[minimum\]$(.*?)(?:^\[|\Z)", self.settings(manifests, role))[1]
+                  for role in ("keymaster", "member")]
+        self.assertEqual(*tables)
+        return dict(re.findall(r"(?m)^(\w+) = (\S+)", tables[0]))
 
     def test_lint(self):
         self.helm("lint", "--strict", CHART)
 
     def test_settings_reach_the_agent(self):
-        shown = self.settings("--values", self.write("values.yaml", ODD_VALUES))
+        shown = self.settings(self.render("--values", self.write("values.yaml", ODD_VALUES)))
         for part in ('http = "0.0.0.0:9947"', 'join = ["a.example.org:7947", "b.example.org:7947"]', 'log = "text"',
                      "payload_memory = 268435456", '"role" = "web"', '"rack" = "7"', "defense = false"):
             self.assertIn(part, shown)
-        self.assertIn('join = ["x-keymaster.default.svc:7947"]', self.settings("--set", "settings=null"))
+        self.assertIn('join = ["x-keymaster.default.svc:7947"]', self.settings(self.render("--set", "settings=null")))
+
+    def test_an_installation_has_the_default_minimum_unless_it_has_its_own(self):
+        def config(text):
+            return "--set-file", "config=" + self.write("own.toml", text)
+
+        self.assertEqual(self.minimum(self.render()), DEFAULT_MINIMUM)
+        self.assertEqual(self.minimum(self.render(*config(NO_MINIMUM))), DEFAULT_MINIMUM)
+        self.assertEqual(self.minimum(self.render("--set", "settings.minimum.defense=")), DEFAULT_MINIMUM)
+        self.assertEqual(self.minimum(self.render("--set", "defaultMinimum=false")), {})
+        self.assertEqual(self.minimum(self.render("--set", "settings.minimum.beta=0.2")),
+                         {**DEFAULT_MINIMUM, "beta": "0.2"})
+        self.assertEqual(self.minimum(self.render("--set", "settings.minimum.defense=false"))["defense"], "false")
+        for text in ("[minimum]\ndefense = false", "minimum.defense = false", "minimum = { defense = false }",
+                     "tags.a = \"'''#\"\r\n[ 'minimum' ]  # ours\r\n\r\n# plain SWIM\r\n\"defense\" = false  # '''"):
+            self.assertEqual(self.minimum(self.render(*config(text)))["defense"], "false", text)
+        self.assertNotIn("QUORUMOR_MINIMUM", self.render(*config("[[pool]]\n[pool.minimum]\ndefense = false")))
+
+    def test_an_upgrade_keeps_the_default_minimum_and_adds_none(self):
+        server = ApiServer()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        self.write("kubeconfig", server.kubeconfig())
+
+        def upgrade(*words):
+            manifests = self.render("--is-upgrade", "--dry-run=server", "--disable-openapi-validation",
+                                    "--take-ownership", *words)
+            server.store(manifests)
+            return self.minimum(manifests)
+
+        server.store(self.render())
+        self.assertEqual([upgrade(), upgrade()], [DEFAULT_MINIMUM] * 2)
+        self.assertEqual([upgrade("--set", "settings.minimum.beta=0.2")["beta"], upgrade()], ["0.2", DEFAULT_MINIMUM])
+        self.assertEqual([upgrade("--set", "defaultMinimum=false"), upgrade()], [{}] * 2)
+
+        server.store("kind: ConfigMap\ndata:")  # as chart 0.6.0 left it
+        # With --reuse-values, Helm takes the older chart's defaults, which lack the value.
+        self.assertEqual([upgrade("--set", "defaultMinimum=null"), upgrade(), upgrade()], [{}] * 3)
+        self.assertEqual([upgrade("--set", "defaultMinimum=true"), upgrade()], [DEFAULT_MINIMUM] * 2)
 
     def test_voters_are_spread_and_drained_one_at_a_time(self):
         def labels(text, after):
@@ -95,6 +197,7 @@ class Templates(unittest.TestCase):
                                   ("--set", r"settings.tags.a=1\,b=2", "settings.tags.a has a comma"),
                                   ("--set", "image.tag=1", "image"), ("--set", "config.log=json", "config"),
                                   ("--set", "members=null", "members"),
+                                  ("--set", "defaultMinimum=no", "defaultMinimum"),
                                   ("--set-string", "keymasters.bootstrap=false", "boolean")):
             self.assertIn(part, self.render(flag, value, code=1))
         self.assertIn("begin it with a letter", self.render(name="1st", code=1))

@@ -13,6 +13,11 @@
 {{- $_ := set $variables "QUORUMOR_JOIN" (include "quorumor.seeds" $) }}
 {{- end }}
 {{- include "quorumor.addSettings" (dict "variables" $variables "prefix" "QUORUMOR" "settings" $.Values.settings) }}
+{{- /* A variable overrides the file, so the default must not be set beside the operator's minimum. */}}
+{{- $hasOwnMinimum := include "quorumor.hasOwnMinimum" (dict "variables" $variables "config" ($.Values.config | default "")) }}
+{{- if and (not $hasOwnMinimum) (eq (include "quorumor.defaultMinimum" $) "true") }}
+{{- $_ := set $variables "QUORUMOR_MINIMUM_DEFENSE" "true" }}
+{{- end }}
 {{- if not (hasSuffix ":9947" $variables.QUORUMOR_HTTP) }}
 {{- fail "the probes and Services use port 9947; remove settings.http" }}
 {{- end }}
