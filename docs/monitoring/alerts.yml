@@ -68,6 +68,23 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} knows a small part of its cluster; quorumor status says what to do"
+      - alert: QuorumorProtectionBelowMinimum
+        expr: quorumor_protection_below_minimum == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "The cluster's protection is below the minimum of {{ $labels.instance }}; quorumor keys list names the keymaster that lowered it"
+      # A node without a minimum applies the lower protection, so this is no less urgent.
+      - alert: QuorumorProtectionLowered
+        expr: quorumor_protection_lowered == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "A keymaster has lowered the protection, and {{ $labels.instance }} has no minimum; quorumor keys list names the keymaster"
+      - alert: QuorumorQuorumUnstorable
+        expr: quorumor_quorum_unstorable == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "A death needs more accusations than {{ $labels.instance }} can store; quorumor check says how to lower beta"
       - alert: QuorumorMembersDead
         expr: delta(quorumor_members{state="dead"}[10m]) > 0
         labels: {severity: warning}

@@ -76,3 +76,24 @@ tests:
       - {series: 'quorumor_joined{instance="new"}', values: '1x40'}
     promql_expr_test:
       - {expr: 'count_over_time(ALERTS[40m])', eval_time: 40m, exp_samples: []}
+  - interval: 1m
+    input_series:
+      # A keymaster lowers the protection for ten minutes. Only n1 has a minimum. Then it raises beta too far.
+      - {series: 'quorumor_protection_below_minimum{instance="n1"}', values: '0x9 1x9 0x20'}
+      - {series: 'quorumor_protection_below_minimum{instance="n2"}', values: '0x40'}
+      - {series: 'quorumor_protection_lowered{instance="n1"}', values: '0x40'}
+      - {series: 'quorumor_protection_lowered{instance="n2"}', values: '0x9 1x9 0x20'}
+      - {series: 'quorumor_quorum_unstorable{instance="n1"}', values: '0x24 1x15'}
+      - {series: 'quorumor_joined{instance="n1"}', values: '1x40'}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 9m, exp_samples: []}
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="QuorumorProtectionBelowMinimum",instance="n1"}', value: 1}
+          - {labels: '{alertname="QuorumorProtectionLowered",instance="n2"}', value: 1}
+      - {expr: ALERTS, eval_time: 20m, exp_samples: []}
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="QuorumorQuorumUnstorable",instance="n1"}', value: 1}
