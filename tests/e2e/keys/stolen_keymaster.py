@@ -1,0 +1,221 @@
+#!/usr/bin/env python3
+"""A stolen keymaster lowers the protection, among real agents with the packaged minimum and without a minimum.
+
+    stolen_keymaster.py [OLD_QUORUMOR] QUORUMOR [-k PATTERN]
+
+With OLD_QUORUMOR, one more member runs that older release, which has no minimum and reports no change.
+"""
+import argparse
+import json
+import os
+import pathlib
+import re
+import sys
+import unittest
+
+from agents import TOLERATE_STALLS, Place, end_well_on_signals, wait
+
+PROGRAM, OLD_PROGRAM = "", None
+PACKAGED = pathlib.Path(__file__).resolve().parents[3] / "packaging/systemd/agent.toml"
+PATIENCE = 60
+KEYMASTERS = ["strict-master", "plain-master", "thief"]
+WITH_MINIMUM = ["strict-master", "strict1", "strict2"]
+WITHOUT_MINIMUM = ["plain-master", "plain1", "plain2"]
+HONEST = WITH_MINIMUM + WITHOUT_MINIMUM
+CHANGES = ["thief changed defense from on to off in epoch 2", "thief changed beta from 0.1 to 0.05 in epoch 2"]
+GAUGES = ["protection_below_minimum", "protection_lowered", "quorum_unstorable"]
+SETTINGS = f"""preset = "local"
+{TOLERATE_STALLS}
+[bootstrap]
+epoch_interval_min = "1s"
+
+[events]
+quorum = ["deploy"]
+
+[[handler]]
+on = "quorum:deploy"
+shell = 'cat >> "$QUORUMOR_DIR.deployed"; echo >> "$QUORUMOR_DIR.deployed"'
+"""
+
+
+def minimum_of(name):
+    if name in WITH_MINIMUM:
+        return "".join(re.findall(r"(?m)^minimum\..*\n", PACKAGED.read_text(encoding="utf-8")))
+    # The thief removes every check from its own node.
+    return "minimum.defense = false\n" if name == "thief" else ""
+
+
+class StolenKeymaster(unittest.TestCase):
+    def setUp(self):
+        self.place = p = Place(PROGRAM)
+        self.addCleanup(p.close)
+        self.running = [*HONEST, "thief", *(["old"] if OLD_PROGRAM else [])]
+        p.authority()
+        for name in self.running:
+            p.node(name, roles=["keymaster"] if name in KEYMASTERS else [])
+            pathlib.Path(p.path(f"{name}.toml")).write_text(minimum_of(name) + SETTINGS, encoding="utf-8")
+            self.start(name, bootstrap=name == "strict-master")
+        self.wait_for_all()
+        for name in HONEST:
+            wait(lambda n=name: self.metrics(n)["liars_tolerated"] == 1, PATIENCE)
+        self.before = {name: self.protection(name) for name in HONEST}
+
+    def start(self, name, bootstrap=False):
+        p = self.place
+        p.program = OLD_PROGRAM if name == "old" else PROGRAM
+        agent = p.start(name, [] if bootstrap else ["strict-master"], bootstrap, ["--config", p.path(f"{name}.toml")])
+        p.program = PROGRAM
+        wait(lambda: agent.poll() is not None or p.ask(name, "status"), PATIENCE)
+        self.assertIsNone(agent.poll(), p.log(name))
+
+    def restart(self, *names):
+        for name in names:
+            self.place.agents[name].terminate()
+            self.place.agents[name].wait(PATIENCE)
+            self.start(name)
+        self.wait_for_all()
+
+    def wait_for_all(self):
+        wait(lambda: self.place.all_alive_of(self.running), PATIENCE)
+
+    def at(self, name, *words):
+        return self.place.run(*words, "--dir", self.place.path(name))
+
+    def keys(self, name):
+        return self.place.ask(name, "keys") or {}
+
+    def metrics(self, name):
+        return {key: float(value) for key, value in re.findall(r"(?m)^quorumor_(\w+) (\S+)$", self.at(name, "metrics"))}
+
+    def protection(self, name):
+        """The node's report, without the history."""
+        report = json.loads(self.at(name, "status", "--json")).get("protection", {})
+        return {key: value for key, value in report.items() if key != "changes"}
+
+    def check(self, name):
+        """The exit code of `check`, and its line about the protection."""
+        done = self.place.call("check", "--dir", self.place.path(name))
+        line = re.search(r"(?m)^\S+ +protection .*", done.stdout)
+        self.assertTrue(line, done)
+        return done.returncode, line[0]
+
+    def wait_for_turn(self, name):
+        wait(lambda: self.keys(name).get("rotation_allowed_in_ms") == 0, PATIENCE)
+
+    def rotate(self, name, *options):
+        """Returns the command's output, once every running member holds the new epoch."""
+        def newest(member):
+            epochs = self.keys(member).get("epochs", [])
+            return next((int(epoch["epoch"]) for epoch in epochs if epoch["state"] == "newest"), 0)
+
+        self.wait_for_turn(name)
+        former = newest(name)
+        printed = self.at(name, "keys", "rotate", *options)
+        wait(lambda: all(newest(member) > former for member in self.running), PATIENCE)
+        return printed
+
+    def lower(self):
+        self.rotate("thief", "--defense", "off", "--beta", "0.05")
+
+    def deployed(self, name):
+        file = pathlib.Path(self.place.path(f"{name}.deployed"))
+        return file.read_text(encoding="utf-8").split() if file.exists() else []
+
+    def expect_lowered(self):
+        for name in HONEST:
+            with self.subTest(name):
+                has_minimum = name in WITH_MINIMUM
+                code, line = self.check(name)
+                self.assertEqual(line.split()[0], "FAILED" if has_minimum else "warning", line)
+                if has_minimum:
+                    self.assertEqual(code, 1)
+                else:
+                    wait(lambda n=name: self.check(n)[0] == 0, PATIENCE)
+                listed = self.at(name, "keys", "list")
+                for change in CHANGES:
+                    self.assertIn(change, listed)
+                    self.assertIn(change, line)
+                metrics, report = self.metrics(name), self.protection(name)
+                self.assertEqual([metrics[gauge] for gauge in GAUGES], [has_minimum, not has_minimum, 0])
+                self.assertEqual((report["stated"]["defense"], report["stated"]["beta"]), (False, "0.05"))
+                self.assertEqual(report["in_force"], self.before[name]["in_force"] if has_minimum else report["stated"])
+
+    def expect_as_before(self):
+        for name in HONEST:
+            with self.subTest(name):
+                wait(lambda n=name: self.metrics(n)["liars_tolerated"] == 1, PATIENCE)
+                self.assertEqual(self.protection(name), self.before[name])
+                self.assertEqual([self.metrics(name)[gauge] for gauge in GAUGES], [0, 0, 0])
+                self.assertRegex(self.check(name)[1], "^ok ")
+                wait(lambda n=name: self.check(n)[0] == 0, PATIENCE)
+        if OLD_PROGRAM:
+            wait(lambda: self.metrics("old")["liars_tolerated"] == 1, PATIENCE)
+        self.wait_for_all()
+
+    def expect_no_lone_event(self, label):
+        """The thief signs one event alone, and then all sign another. Only the second may run."""
+        self.at("thief", "event", "--quorum", "--ttl", "10m", "deploy", f"alone-{label}")
+        wait(lambda: f"alone-{label}" in self.deployed("thief"), PATIENCE)
+        for name in self.running:
+            wait(lambda n=name: self.metrics(n)["quorum"] == 1, PATIENCE)
+            self.at(name, "event", "--quorum", "--ttl", "10m", "deploy", f"agreed-{label}")
+        wait(lambda: all(f"agreed-{label}" in self.deployed(name) for name in HONEST), PATIENCE)
+        self.assertEqual([(name, event) for name in HONEST for event in self.deployed(name) if "alone" in event], [])
+
+    def test_a_change_is_reported_and_a_keymaster_keeps_its_minimum(self):
+        self.lower()
+        for name in HONEST:
+            wait(lambda n=name: all(change in self.place.log(n) for change in CHANGES), PATIENCE)
+        self.expect_lowered()
+
+        self.wait_for_turn("strict-master")
+        refused = self.place.call("keys", "rotate", "--defense", "off", "--dir", self.place.path("strict-master"))
+        self.assertNotEqual(refused.returncode, 0)
+        self.assertIn("below this keymaster's minimum", refused.stderr)
+        self.assertIn("Epoch 3:", self.rotate("strict-master"))
+        self.expect_as_before()
+
+    def test_one_keymaster_causes_no_quorum_event(self):
+        self.lower()
+        self.expect_no_lone_event("first")
+        self.rotate("thief")
+        self.restart("strict1", "plain1")
+        self.expect_no_lone_event("restarted")
+
+    def test_a_crash_is_reported(self):
+        self.lower()
+        self.place.agents["plain2"].kill()
+        self.running.remove("plain2")
+        for name in self.running:
+            wait(lambda n=name: self.place.states(n).get("plain2", {}).get("failed"), PATIENCE, f"failed at {name}")
+        self.wait_for_all()
+
+    def test_the_revocation_restores_the_protection(self):
+        p = self.place
+        self.lower()
+        # This keymaster has no minimum, so it copies the thief's values, and only its history can restore them.
+        self.rotate("plain-master")
+        self.restart("plain-master", "strict1", "plain1")
+        self.expect_lowered()
+
+        # The steps of "A stolen node" in docs/guide/recovery.md.
+        self.at("plain-master", "export", "--out", p.path("export"))
+        p.run("authority", "revoke", "thief", "--reason", "stolen", "--authority", p.path("authority"),
+              "--from", p.path("export"), "--out", p.path("order"))
+        self.at("plain-master", "apply", p.path("order"))
+        self.running.remove("thief")
+        printed = self.rotate("plain-master")
+        self.assertIn("Changed defense from off to on.", printed)
+        self.assertIn("Changed beta from 0.05 to 0.1.", printed)
+        self.expect_as_before()
+
+
+if __name__ == "__main__":
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("old", nargs="?", type=os.path.abspath)
+    parser.add_argument("program", type=os.path.abspath)
+    parser.add_argument("-k", default="*", metavar="PATTERN", help="run only the tests that match")
+    arguments = parser.parse_args()
+    PROGRAM, OLD_PROGRAM = arguments.program, arguments.old
+    end_well_on_signals()
+    unittest.main(argv=[sys.argv[0], "-k", arguments.k])
