@@ -6,8 +6,8 @@
 //    the keymaster knew the cluster first, a census of at most the machines that exist, and an interval that is back at
 //    the first one or halved.
 //
-// The second rule is not demanded of a keymaster that has lost writes to its disk, or has not held an epoch's
-// predecessor: it may not know who made a change. Bound: one entry for each keymaster.
+// The second rule is not demanded of a keymaster that has lost writes to its disk.
+// Bound: one entry for each keymaster.
 #include "sim/check/parts.h"
 
 #include <algorithm>
@@ -38,10 +38,9 @@ class Restoration final : public Checker {
 
  private:
   struct Known {
-    ClusterParameters first;
+    Announcement first;
     Announcement last;
     ClusterId term{};
-    bool has_gap = false;
     bool knew_of_eviction = false;  // at the end of its previous call
   };
 
@@ -66,13 +65,12 @@ class Restoration final : public Checker {
   void note_epoch(const Stage& stage, World::Index node, const Keyring::Entry& newest) {
     const NodeParts& state = look_into(stage.world, node);
     const Announcement& epoch = newest.announcement.announcement;
-    const Known fresh{epoch.parameters, epoch, state.ring.cluster()};
+    const Known fresh{epoch, epoch, state.ring.cluster()};
     Known& known = known_.try_emplace(node, fresh).first->second;
     if (known.term != fresh.term) known = fresh;
     if (epoch.commitment != known.last.commitment) {
       const Announcement* const before = state.ring.predecessor_of(epoch);
       const bool follows = before != nullptr && *before == known.last;
-      known.has_gap = known.has_gap || !follows;
       // An epoch counts as signed only when this process has just made it.
       const bool is_own = epoch.signer == state.id() && epoch.generation == state.generation;
       if (follows && is_own && stage.cast.is_honest(node)) check(stage, node, known, epoch);
@@ -98,15 +96,15 @@ class Restoration final : public Checker {
 
   void check(const Stage& stage, World::Index node, const Known& known, const Announcement& epoch) {
     const Protection next = protection_of(epoch.parameters), before = protection_of(known.last.parameters);
-    const Protection first = protection_of(known.first);
+    const Protection first = protection_of(known.first.parameters);
     if (!keeps(next, before, first)) return complain(stage, node, epoch, "lowers the protection");
-    if (!known.knew_of_eviction || !in_force(!known.has_gap)) return;
+    if (!in_force(known.knew_of_eviction)) return;
     const std::uint32_t halved = (known.last.parameters.min_interval_s + 1) / 2;
     if (!keeps(next, first, before)) {
       complain(stage, node, epoch, "keeps the protection that an evicted keymaster has lowered");
-    } else if (epoch.census > stage.world.size() && known.last.census == Census::kMost) {
+    } else if (epoch.census > std::max<std::size_t>(stage.world.size(), known.first.census)) {
       complain(stage, node, epoch, "builds on the census of an evicted keymaster");
-    } else if (epoch.parameters.min_interval_s > std::max(halved, known.first.min_interval_s)) {
+    } else if (epoch.parameters.min_interval_s > std::max(halved, known.first.parameters.min_interval_s)) {
       complain(stage, node, epoch, "keeps the interval of an evicted keymaster");
     }
   }

@@ -3,13 +3,21 @@
 #include <algorithm>
 
 namespace quorumor {
+namespace {
+
+bool has_same_signer(const ParameterChange& a, const ParameterChange& b) noexcept {
+  return a.is_unproven == b.is_unproven && (a.is_unproven || a.signer == b.signer);
+}
+
+}  // namespace
 
 void ParameterHistory::follow(const Keyring& ring, const NodeId& own) {
   const Keyring::Entry* const newest = ring.newest_with_key();
   if (newest == nullptr) return;
-  std::vector<Step> chain{{&newest->announcement.announcement, newest->announcement.digest()}};
+  std::vector<Step> chain{{&newest->announcement.announcement, newest->announcement.digest(), true}};
   while (const Announcement* const before = ring.predecessor_of(*chain.back().announcement)) {
-    chain.push_back({before, chain.back().announcement->predecessor});
+    const Digest digest = chain.back().announcement->predecessor;
+    chain.push_back({before, digest, ring.has_verified(digest)});
   }
   std::ranges::reverse(chain);
 
@@ -46,7 +54,7 @@ void ParameterHistory::begin_at(const Step& step) {
 void ParameterHistory::compare(const Step& step, const NodeId& own, bool is_news) {
   const Announcement& announcement = *step.announcement;
   const ParameterValues values(announcement.parameters, announcement.census);
-  if (announcement.signer == own) {  // it has counted the members anew
+  if (announcement.signer == own && step.is_verified) {  // it has counted the members anew
     const auto is_recounted = [](const auto& change) {
       return change.parameter == Parameter::census && change.is_revoked;
     };
@@ -60,7 +68,7 @@ void ParameterHistory::compare(const Step& step, const NodeId& own, bool is_news
                            .epoch = announcement.epoch,
                            .signer = announcement.signer,
                            .serial = announcement.signer_serial,
-                           .follows_gap = announcement.predecessor != stored_.digest};
+                           .is_unproven = !step.is_verified || announcement.predecessor != stored_.digest};
     if (is_news && parameter != Parameter::census && news_.size() < kChangesMax) news_.push_back(change);
     note(std::move(change));
     is_changed_ = true;
@@ -73,41 +81,40 @@ void ParameterHistory::compare(const Step& step, const NodeId& own, bool is_news
 void ParameterHistory::note(ParameterChange change) {
   if (change.is_setback()) return keep(std::move(change));
   const Parameter parameter = change.parameter;
-  bool has_setback = false;
   std::erase_if(stored_.changes, [&](const ParameterChange& held) {
     if (held.parameter != parameter || !held.is_setback()) return false;
     const bool is_undone = !is_worse(parameter, change.after, held.before);
-    if (is_undone && is_worse(parameter, change.before, held.before)) change.before = held.before;
-    has_setback = has_setback || !is_undone;
+    const bool is_repair = held.is_revoked || has_same_signer(held, change) || change.after == held.before;
+    if (is_repair && is_worse(parameter, change.before, held.before)) {
+      change.before = is_undone ? held.before : change.after;
+    }
     return is_undone;
   });
-  // What remains of the change goes beyond all setbacks.
-  if (has_setback || change.before == change.after || parameter == Parameter::census) return;
+  // Nobody is to be told how to switch the defense off again.
+  if (change.before == change.after || parameter == Parameter::census || parameter == Parameter::defense) return;
   std::erase_if(stored_.changes, [&](const ParameterChange& held) {
-    return held.parameter == parameter && (held.signer != change.signer || parameter == Parameter::suite);
+    return held.parameter == parameter && !held.is_setback() && !has_same_signer(held, change);
   });
   keep(std::move(change));
 }
 
 void ParameterHistory::keep(ParameterChange change) {
   auto& changes = stored_.changes;
-  const auto same = std::ranges::find_if(changes, [&](const ParameterChange& held) {
-    return held.parameter == change.parameter && held.signer == change.signer &&
+  const auto is_same = [&change](const ParameterChange& held) {
+    return held.parameter == change.parameter && has_same_signer(held, change) &&
            held.is_setback() == change.is_setback();
-  });
-  if (same != changes.end()) {
-    // The span from the earlier former value to the present one must keep its direction.
-    if (is_worse(change.parameter, change.before, same->before) == change.is_setback()) change.before = same->before;
-    change.serial = std::min(change.serial, same->serial);
-    change.follows_gap = change.follows_gap || same->follows_gap;
+  };
+  const bool has_room = changes.size() + 2 * kParameters.size() < kChangesMax || std::ranges::any_of(changes, is_same);
+  change.is_unproven = change.is_unproven || !has_room;
+  if (const auto same = std::ranges::find_if(changes, is_same); same != changes.end()) {
+    const bool extends =
+        change.is_setback() ? is_worse(change.parameter, change.before, same->before) : change.before == same->after;
+    if (extends) change.before = same->before;
+    if (same->signer == change.signer) change.serial = std::min(change.serial, same->serial);
+    change.is_revoked = same->is_revoked;
     changes.erase(same);
   }
-  if (changes.size() == kChangesMax) {
-    const auto spare = std::ranges::find(changes, false, &ParameterChange::lowers_protection);
-    if (spare == changes.end()) return;
-    changes.erase(spare);
-  }
-  changes.push_back(std::move(change));
+  if (change.before != change.after && changes.size() < kChangesMax) changes.push_back(std::move(change));
 }
 
 Protection ParameterHistory::strongest() const noexcept {

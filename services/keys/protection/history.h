@@ -7,13 +7,16 @@
 //    drops another keymaster's change counts as a change by the fork's signer.
 //  * A setback stays until the parameter is as good as it was, whoever has rotated meanwhile. Of several by one signer,
 //    the best former value is kept.
-//  * Any other change is kept only to be reported, until another signer makes one. Undoing a setback is no such change.
+//  * Any other change is kept only to be reported, until another signer makes one. That excludes a *repair*: a change
+//    that takes back a setback exactly, or one of its own signer or of a revoked one.
+//  * A change is *unproven* if this node has not verified the epoch's signature, or did not hold the predecessor last.
+//    A thief can then put any name on it, so all unproven changes count as those of one unknown signer.
 //  * A node starts from the oldest announcement of the chain that its ring knows. So a newcomer learns the changes of
 //    up to kRememberedLinksMax earlier epochs.
 //  * The first epoch of a new term is compared too, because nothing forces its signer to follow the root's order.
 //
-// Bound: two changes for each signer and parameter, and kChangesMax in all. When that is reached, setbacks of the
-// protection displace the other changes. Pure: it reads no clock, and reports through `take_news`.
+// Bound: two changes for each signer and parameter, and kChangesMax in all. The last places are kept for the
+// unknown signer, who takes the changes that find no room. Pure: it reads no clock, and reports through `take_news`.
 #pragma once
 
 #include "crypto/keys/keyring.h"
@@ -31,8 +34,8 @@ struct ParameterChange {
   NodeId signer{};
   Serial serial{};           // of the signer's credential
   std::string name{};        // of the signer; empty until this node knows it
-  bool follows_gap = false;  // this node did not hold the epoch's predecessor last, which may have made the change
-  bool is_revoked = false;   // the signer
+  bool is_unproven = false;  // another keymaster than `signer` may have made it
+  bool is_revoked = false;   // the signer; for an unproven change, any keymaster
 
   bool is_setback() const noexcept { return is_worse(parameter, after, before); }
   bool lowers_protection() const noexcept { return is_protection(parameter) && is_setback(); }
@@ -75,6 +78,7 @@ class ParameterHistory {
   struct Step {
     const Announcement* announcement;
     Digest digest;
+    bool is_verified;
   };
   void begin_at(const Step& step);
   void compare(const Step& step, const NodeId& own, bool is_news);

@@ -6,7 +6,7 @@ namespace quorumor {
 namespace {
 
 constexpr std::string_view kHistoryDomain = "quorumor parameters";
-constexpr unsigned kFollowsGapFlag = 1, kSignerRevokedFlag = 2;
+constexpr unsigned kUnprovenFlag = 1, kSignerRevokedFlag = 2;
 
 std::optional<ParameterChange> read_parameter_change(Reader& in) {
   const std::uint8_t number = in.u8();
@@ -19,11 +19,11 @@ std::optional<ParameterChange> read_parameter_change(Reader& in) {
   change.serial = Serial{in.u64()};
   change.name = as_text(in.bytes8());
   const unsigned flags = in.u8();
-  change.follows_gap = (flags & kFollowsGapFlag) != 0;
+  change.is_unproven = (flags & kUnprovenFlag) != 0;
   change.is_revoked = (flags & kSignerRevokedFlag) != 0;
   const bool is_sound = is_in_range(change.parameter, change.before) && is_in_range(change.parameter, change.after) &&
                         (change.name.empty() || is_valid_member_name(change.name)) &&
-                        flags <= (kFollowsGapFlag | kSignerRevokedFlag);
+                        flags <= (kUnprovenFlag | kSignerRevokedFlag);
   return is_sound ? std::optional(std::move(change)) : std::nullopt;
 }
 
@@ -47,7 +47,7 @@ ByteVector encode_history(const ClusterId& cluster, const ParameterHistory::Stor
     out.raw(change.signer);
     out.u64(change.serial.value);
     out.bytes8(as_bytes(change.name));
-    out.u8(static_cast<std::uint8_t>((change.follows_gap ? kFollowsGapFlag : 0) |
+    out.u8(static_cast<std::uint8_t>((change.is_unproven ? kUnprovenFlag : 0) |
                                      (change.is_revoked ? kSignerRevokedFlag : 0)));
   }
   return to_vector(Bytes(file).first(out.close(kHistoryDomain)));

@@ -3,7 +3,7 @@
 //   "QPARM1" | cluster id 32 | term id 32 | first epoch u64 | last epoch u64 | its digest 32 | value u32 x 7
 //   | count u8 | change ... | checksum (container.h)
 //   change: parameter u8 | before u32 | after u32 | epoch u64 | signer id 16 | serial u64 | name bytes8
-//           | flags u8 (1: follows a gap, 2: the signer is revoked)
+//           | flags u8 (1: unproven, 2: the signer is revoked)
 #pragma once
 
 #include "base/names.h"

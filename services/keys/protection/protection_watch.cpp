@@ -94,17 +94,30 @@ void ProtectionWatch::name_signer(ParameterChange& change) const {
   if (signer != nullptr) change.name = signer->credential->credential.name;
 }
 
+// A newcomer may lack the credential, but then it has the announcements that the keymaster had to sign.
+bool ProtectionWatch::knows_evicted_keymaster() const {
+  const Keyring::Entry* const newest = s_.ring.newest_with_key();
+  const Announcement* link = newest != nullptr ? &newest->announcement.announcement : nullptr;
+  for (; link != nullptr; link = s_.ring.predecessor_of(*link)) {
+    if (s_.verdicts.is_evicted(link->signer, link->signer_serial)) return true;
+  }
+  return std::ranges::any_of(s_.table.all(), [this](const Member* member) {
+    const HeldCredential::Parsed& held = member->credential->credential;
+    return held.is_keymaster && s_.verdicts.is_evicted(member->id(), held.serial);
+  });
+}
+
 // The flag is stored, because a new term drops the former revocations.
 void ProtectionWatch::judge_signers() {
   for (ParameterChange& change : s_.history.changes()) {
     const ParameterChange before = change;
     name_signer(change);
-    change.is_revoked = change.is_revoked || s_.verdicts.is_evicted(change.signer, change.serial);
+    change.is_revoked = change.is_revoked || s_.verdicts.is_evicted(change.signer, change.serial) ||
+                        (change.is_unproven && knows_evicted_keymaster());
     if (change != before) s_.history.mark_changed();
-    const std::uint32_t present = s_.history.stored().values[change.parameter];
-    const bool has_effect = change.parameter != Parameter::census && (change.is_setback() || change.after == present);
-    if (change.is_revoked && !before.is_revoked && has_effect) {
-      s_.event(kProtectionWarningNotice, *s_.self, change_advice(changed_parameter(change, present)));
+    if (change.is_revoked && !before.is_revoked && is_in_effect(change, s_.history.stored())) {
+      s_.event(kProtectionWarningNotice, *s_.self,
+               change_advice(changed_parameter(change, s_.history.stored().values)));
     }
   }
 }
@@ -114,7 +127,7 @@ void ProtectionWatch::tell_changes() {
     name_signer(change);
     const Member* const signer = s_.table.find(change.signer);
     s_.event(kParametersChangedNotice, signer != nullptr ? *signer : *s_.self,
-             change_text(changed_parameter(change, change.after)));
+             change_text(changed_parameter(change, s_.history.stored().values)));
   }
 }
 

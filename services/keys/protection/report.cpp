@@ -29,25 +29,52 @@ std::string flags_to_reach(const Protection& present, const Protection& wanted) 
   return out;
 }
 
-std::string rotation_command(const std::string& flags) {
-  return "`quorumor keys rotate " + flags + " --dir KEYMASTERDIR`";
+// Another field changes too where the former value would be invalid without that.
+std::string undo_flags(const ParameterChange& change, const ParameterValues& present) {
+  const Parameter parameter = change.parameter;
+  if (parameter == Parameter::interval)
+    return rotation_flag(parameter, next_interval(present[parameter], change.before));
+  if (!is_protection(parameter)) return rotation_flag(parameter, change.before);
+  ParameterValues values = present;
+  values[parameter] = change.before;
+  Protection wanted = values.protection();
+  if (wanted.path_attacker && parameter == Parameter::path_attacker) {
+    wanted.defense = true;
+    wanted.beta_ppm = std::min(wanted.beta_ppm, kBetaMaxOnPath);
+  }
+  wanted.path_attacker = wanted.path_attacker && wanted.is_valid();
+  return flags_to_reach(present.protection(), wanted);
 }
 
-// The changes that have lowered the protection, each followed by "; ".
-std::string lowerings_text(const api::ProtectionReport& report) {
-  std::string out;
+std::string rotation_command(const std::string& flags) {
+  const std::string rest = flags.empty() ? flags : " " + flags;
+  return "`quorumor keys rotate --dir KEYMASTERDIR" + rest + "`";
+}
+
+struct Lowerings {
+  std::string text;            // each is followed by "; "
+  bool has_unrevoked = false;  // signer
+};
+
+// The changes that have lowered the protection; if it is below the minimum, only those of the fields that are.
+Lowerings lowerings_of(const api::ProtectionReport& report) {
+  Lowerings out;
   std::size_t count = 0;
   for (auto change = report.changes.rbegin(); change != report.changes.rend(); ++change) {
-    if (change->lowers && ++count <= kChangesNamedMax) out += change_text(*change) + "; ";
+    std::string option = change->parameter;
+    std::ranges::replace(option, '_', '-');
+    if (!change->lowers || (report.raise && report.raise->find(option) == std::string::npos)) continue;
+    out.has_unrevoked = out.has_unrevoked || !change->signer_revoked;
+    if (++count <= kChangesNamedMax) out.text += change_text(*change) + "; ";
   }
-  return count > kChangesNamedMax ? out + "`quorumor keys list` has more; " : out;
+  if (count > kChangesNamedMax) out.text += "`quorumor keys list` has more; ";
+  return out;
 }
 
 }  // namespace
 
-api::ChangedParameter changed_parameter(const ParameterChange& change, std::uint32_t present) {
+api::ChangedParameter changed_parameter(const ParameterChange& change, const ParameterValues& present) {
   const Parameter parameter = change.parameter;
-  const std::uint32_t back = parameter == Parameter::interval ? next_interval(present, change.before) : change.before;
   return {.parameter = parameter_name(parameter),
           .before = parameter_text(parameter, change.before),
           .after = parameter_text(parameter, change.after),
@@ -55,8 +82,18 @@ api::ChangedParameter changed_parameter(const ParameterChange& change, std::uint
           .signer = change.name.empty() ? to_hex(change.signer) : change.name,
           .signer_revoked = change.is_revoked,
           .lowers = change.lowers_protection(),
-          .follows_gap = change.follows_gap,
-          .undo = rotation_flag(parameter, back)};
+          .proven = !change.is_unproven,
+          .undo = undo_flags(change, present)};
+}
+
+bool is_in_effect(const ParameterChange& change, const ParameterHistory::Stored& history) noexcept {
+  const Parameter parameter = change.parameter;
+  if (parameter == Parameter::census) return false;
+  if (!change.is_setback()) return change.after == history.values[parameter];
+  return change.is_revoked || std::ranges::none_of(history.changes, [&](const ParameterChange& raise) {
+           return raise.parameter == parameter && raise.is_revoked && !raise.is_setback() &&
+                  raise.after == change.before && !is_worse(parameter, change.after, raise.before);
+         });
 }
 
 api::ProtectionReport protection_report(const ParameterHistory& history, const std::optional<Protection>& minimum,
@@ -71,9 +108,8 @@ api::ProtectionReport protection_report(const ParameterHistory& history, const s
     out.raise = flags_to_reach(stated, protection_of(restored_parameters(with_protection({}, stated), {}, minimum)));
   }
   for (const ParameterChange& change : history.stored().changes) {
-    const std::uint32_t present = values[change.parameter];
-    if (change.parameter == Parameter::census || !(change.is_setback() || change.after == present)) continue;
-    out.changes.push_back(changed_parameter(change, present));
+    if (!is_in_effect(change, history.stored())) continue;
+    out.changes.push_back(changed_parameter(change, values));
     out.lowered = out.lowered || (!minimum && change.lowers_protection());
   }
   return out;
@@ -81,13 +117,13 @@ api::ProtectionReport protection_report(const ParameterHistory& history, const s
 
 std::string change_text(const api::ChangedParameter& change) {
   return change.signer + " changed " + change.parameter + " from " + change.before + " to " + change.after +
-         " in epoch " + change.epoch + (change.follows_gap ? " (or an epoch that this node has missed did)" : "");
+         " in epoch " + change.epoch + (change.proven ? "" : " (or another keymaster did: this node has no proof)");
 }
 
 std::string change_advice(const api::ChangedParameter& change) {
   const std::string undo = "; to undo that, run " + rotation_command(change.undo);
   if (!change.signer_revoked) return change_text(change) + (change.lowers ? undo : "");
-  return change_text(change) + ", and is revoked" + undo;
+  return change_text(change) + (change.proven ? ", and is revoked" : ", and a keymaster is revoked") + undo;
 }
 
 std::string protection_summary(const api::ProtectionReport& report) {
@@ -99,9 +135,12 @@ std::string protection_summary(const api::ProtectionReport& report) {
 
 std::string protection_problem(const api::ProtectionReport& report) {
   const std::string stated = protection_values_text(report.stated);
-  if (report.raise) {
-    return "the newest epoch is below this node's minimum, with " + stated + "; " + lowerings_text(report) +
-           "revoke a keymaster that should not have done that, or run " + rotation_command(*report.raise);
+  const Lowerings lowerings = lowerings_of(report);
+  const std::string revoke = lowerings.has_unrevoked ? "revoke a keymaster that should not have done that, or " : "";
+  if (report.raise && report.minimum) {
+    return "the newest epoch (" + stated + ") is below this node's minimum (" +
+           protection_values_text(*report.minimum) + "); " + lowerings.text + revoke + "run " +
+           rotation_command(*report.raise);
   }
   if (!report.storable) {
     return "with " + stated + ", a death in a cluster of this size needs more accusations than a node can store; " +
@@ -109,8 +148,9 @@ std::string protection_problem(const api::ProtectionReport& report) {
            "; lower beta with `quorumor keys rotate --beta BETA --dir KEYMASTERDIR`";
   }
   if (!report.lowered) return {};
-  return "the protection was lowered: " + lowerings_text(report) +
-         "revoke a keymaster that should not have done that, or accept it with the setting [minimum]";
+  return "the protection was lowered: " + lowerings.text +
+         (lowerings.has_unrevoked ? revoke + "accept it with the setting [minimum]"
+                                  : "to restore it, run " + rotation_command({}));
 }
 
 bool is_protection_fault(const api::ProtectionReport& report) noexcept {

@@ -10,11 +10,11 @@ namespace api {
 
 // The values are written as `quorumor keys rotate` takes them.
 QUORUMOR_JSON_OBJECT(ProtectionValues, (bool, defense), (Text, beta), (Text, epsilon), (bool, path_attacker));
-// A keymaster's change of one parameter. `lowers` is true if it lowered the protection, and `follows_gap` if an epoch
-// that this node has missed may have made it. `undo` has the option of `quorumor keys rotate` that takes it back; for
-// `epoch_interval_min`, as far as one rotation can.
+// A keymaster's change of one parameter. `lowers` is true if it lowered the protection. If `proven` is false, another
+// keymaster may have made it, and `signer_revoked` says whether any keymaster is revoked. `undo` has the options of
+// `quorumor keys rotate` that take it back; for `epoch_interval_min`, as far as one rotation can.
 QUORUMOR_JSON_OBJECT(ChangedParameter, (Text, parameter), (Text, before), (Text, after), (U64, epoch), (Text, signer),
-                     (bool, signer_revoked), (bool, lowers), (bool, follows_gap), (Text, undo));
+                     (bool, signer_revoked), (bool, lowers), (bool, proven), (Text, undo));
 // `stated` is the protection of the newest epoch, and `in_force` what this node applies. `raise` has the options of
 // `quorumor keys rotate` that meet the minimum, and is null unless the epoch is below it. `lowered` is true while a
 // keymaster has lowered the protection and this node has no minimum. `storable` is false if the epoch's quorum needs
@@ -28,7 +28,9 @@ QUORUMOR_JSON_OBJECT(ProtectionReport, (ProtectionValues, stated), (ProtectionVa
 // Requires: the history has an epoch.
 api::ProtectionReport protection_report(const ParameterHistory& history, const std::optional<Protection>& minimum,
                                         std::size_t members);
-api::ChangedParameter changed_parameter(const ParameterChange& change, std::uint32_t present);
+api::ChangedParameter changed_parameter(const ParameterChange& change, const ParameterValues& present);
+// False for the census, for a raise that no longer holds, and for a setback that only undoes a revoked signer's raise.
+bool is_in_effect(const ParameterChange& change, const ParameterHistory::Stored& history) noexcept;
 
 // "k2 changed beta from 0.1 to 0.05 in epoch 7".
 std::string change_text(const api::ChangedParameter& change);

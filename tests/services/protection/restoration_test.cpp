@@ -61,7 +61,11 @@ TEST_CASE("restoration: another keymaster's choice stays, and nothing is lowered
     if (change.signer_revoked) undo.push_back(change.undo);
   }
   CHECK(undo == std::vector<std::string>{"--epsilon 1e-4", "--suite chacha20-poly1305"});
-  CHECK(lab.has_logged(3, kProtectionWarningNotice, "quorumor keys rotate --suite chacha20-poly1305"));
+  CHECK(lab.has_logged(3, kProtectionWarningNotice, "KEYMASTERDIR --suite chacha20-poly1305`"));
+
+  // Taking back the thief's raise is no reason for a warning.
+  lab.change(ProtectionLab::kHonest, options_for({.beta_ppm = 50'000}));
+  for (const auto& change : lab.report(3).changes) CHECK(change.parameter != "epsilon");
 }
 
 TEST_CASE("restoration: the interval returns by halving, and the wait is waived only after the thief's own epoch") {
@@ -109,6 +113,7 @@ TEST_CASE("restoration: path_attacker and a high beta never meet") {
   CHECK(restored(kThird, {path_dropped, by(true, Parameter::beta, 100'000, kBetaMax)}) == kBoth);
   CHECK(restored(kThird, {path_dropped, by(false, Parameter::beta, 100'000, kBetaMax)}) == kThird);
   CHECK(restored(kThird, {path_dropped, by(true, Parameter::beta, 100'000, kBetaMax)}, kThird) == kThird);
+  CHECK(restored(kThird, {by(false, Parameter::beta, 100'000, kBetaMax), path_dropped}) == kBoth);
   CHECK(restored(kOnPath, {by(true, Parameter::beta, kBetaMax, 100'000), by(true, Parameter::path_attacker, 0, 1)}) ==
         kThird);
   CHECK(restored(kDefenseOff, {path_dropped, by(false, Parameter::defense, 1, 0)}) == kDefenseOff);
@@ -130,6 +135,75 @@ TEST_CASE("history: a fork that drops a raise counts as a change by the fork's s
   lab.revoke_thief();
   lab.change(ProtectionLab::kHonest);
   CHECK(lab.stated() == kStrong);
+}
+
+TEST_CASE("history: a raise is reported also where it ends another keymaster's setback") {
+  ProtectionLab lab(4);
+  lab.change(ProtectionLab::kHonest, options_for({.beta_ppm = 50'000}));
+  lab.change(ProtectionLab::kThief, options_for({.beta_ppm = kBetaMax}));
+  const auto changes = lab.report(3).changes;
+  REQUIRE(changes.size() == 1);
+  CHECK(changes[0].undo == "--beta 0.05");
+}
+
+TEST_CASE("history: an undo is always a valid protection") {
+  const auto undo = [](const ParameterChange& change, const Protection& present) {
+    return changed_parameter(change, ParameterValues(with_protection({}, present))).undo;
+  };
+  CHECK(undo({Parameter::beta, 300'000, 100'000}, {.path_attacker = true}) == "--beta 0.3 --path-attacker off");
+  CHECK(undo({Parameter::path_attacker, 1, 0}, {false, 300'000}) == "--defense on --beta 0.2 --path-attacker on");
+}
+
+TEST_CASE("history: a fork that hides a setback until the revocation launders nothing") {
+  ProtectionLab lab(6);
+  lab.change(ProtectionLab::kThief, options_for(kDefenseOff));
+  lab.world.run_for(1100ms);
+  lab.world.set_reachable(
+      [](std::size_t a, std::size_t b) { return a != ProtectionLab::kThief && b != ProtectionLab::kThief; });
+  REQUIRE_FALSE(lab.rotate(ProtectionLab::kHonest));
+  ParameterHistory history = lab.state(3).history;
+  REQUIRE_FALSE(lab.rotate(ProtectionLab::kThief, options_for({})));
+  lab.world.run_for(2s);
+  // A node that ranks the thief's branch first, and then the other one.
+  history.follow(lab.state(ProtectionLab::kThief).ring, {});
+  REQUIRE(history.stored().values.protection() == Protection{});
+  history.follow(lab.state(ProtectionLab::kHonest).ring, {});
+  const auto& changes = history.stored().changes;
+  const auto setback = std::ranges::find(changes, true, &ParameterChange::lowers_protection);
+  REQUIRE(setback != changes.end());
+  CHECK(setback->is_unproven);
+}
+
+TEST_CASE("restoration: a change that a keymaster has missed is undone, whichever name it has") {
+  ProtectionLab lab(6, 3);
+  lab.world.run_for(11s);  // for its snapshot
+  lab.world.crash(ProtectionLab::kHonest);
+  const auto rotate_at = [&lab](std::size_t keymaster, const RotateOptions& options) {
+    lab.world.run_for(2s);
+    REQUIRE_FALSE(lab.rotate(keymaster, options));
+  };
+  rotate_at(ProtectionLab::kThief, options_for(kDefenseOff));
+  for (std::size_t i = 0; i < kRememberedLinksMax + 2 * kReadableEpochsMax; ++i) rotate_at(2, {});
+  lab.world.start(ProtectionLab::kHonest);
+  REQUIRE(lab.world.run_until([&] { return lab.all_agree(); }, 2min));
+  const auto changes = lab.report(ProtectionLab::kHonest).changes;
+  REQUIRE(changes.size() == 1);
+  CHECK(changes[0].signer == "n2");
+  CHECK_FALSE(changes[0].proven);
+  lab.revoke_thief();
+  lab.change(ProtectionLab::kHonest);
+  CHECK(lab.stated() == Protection{});
+}
+
+TEST_CASE("history: a full list loses no setback") {
+  ProtectionLab lab(4);
+  ParameterHistory::Stored stored = lab.state(3).history.stored();
+  stored.changes.assign(ParameterHistory::kChangesMax - 2 * kParameters.size(), {Parameter::epsilon, 5, 4});
+  ParameterHistory history(stored);
+  lab.change(ProtectionLab::kThief, options_for(kDefenseOff));
+  history.follow(lab.state(3).ring, {});
+  CHECK(history.strongest().defense);
+  CHECK(history.stored().changes.back().is_unproven);
 }
 
 TEST_CASE("history: a thief that keeps changing needs no more room, and displaces no other change") {
