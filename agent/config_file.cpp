@@ -26,10 +26,8 @@ constexpr std::string_view kTables[] = {"keys", "events", kBootstrapName, Minimu
 constexpr std::string_view kArrays[] = {kPoolTable, kForwardTable, kAcceptTable, kHealthCheckTable, kAllowTable};
 constexpr const char* kAllTables =
     "; the tables are [tags], [events], [keys], [bootstrap], [minimum], [[allow]], [[health_check]] and [[handler]], "
-    "and for "
-    "sites [[pool]], "
-    "[[forward]] and "
-    "[[accept]]";
+    "and for sites [[pool]], [[forward]] and [[accept]]";
+constexpr const char* kMinimumPlace = "write minimum.defense = true above the first table, or the table [minimum]";
 constexpr std::size_t kKeyMax = 64;  // of an unknown key, in a message
 
 // A mistake above the tables is found once for each pool.
@@ -81,6 +79,7 @@ std::string unknown(const TomlEntry& e) {
   if (e.table.empty() && e.key == kBootstrapName) {
     return "[bootstrap] is a table, with beta, epsilon and so on; to start a cluster, give the flag --bootstrap";
   }
+  if (e.key == MinimumSetting::kTable) return "unknown key '" + name + "'; " + kMinimumPlace;
   if (e.table == kHandlerTable || e.key == kHandlerTable) {
     return "a handler is an entry of an array of tables; write [[handler]], with two brackets";
   }
@@ -127,7 +126,8 @@ void set_tag(const GivenSetting& given, Tags& out, Problems& problems) {
   const TomlEntry& e = given.entry;
   const std::string where = given.file.empty() ? what_of(given) + ": " : given.at_value();
   if (e.value.kind != Kind::text) {
-    const std::string advice = tag_as_setting(e, false);
+    const bool is_minimum = e.key == MinimumSetting::kTable && e.value.kind == Kind::table;
+    const std::string advice = is_minimum ? kMinimumPlace : tag_as_setting(e, false);
     problems.push_back(where + "tags." + e.key + ": takes text; " +
                        (advice.empty() ? "put the value in quotes" : advice));
   } else if (const auto checked = check_tag(e.key, e.value.text); !checked) {

@@ -32,8 +32,8 @@ constexpr const char* kBootstrapOpening =
 
 constexpr const char* kMinimumOpening =
     "The least protection that this node applies, whatever a keymaster announces (docs/guide/protection.md). A node "
-    "has "
-    "no minimum by default, so these keys are commented out. Once one is set, the others have the values shown here.";
+    "has no minimum by default, so these keys are commented out. Once one is set, the others have the values shown "
+    "here.";
 
 constexpr const char* kEventsOpening =
     "Which members' events this node's application believes. Any member may sign an event of any name.";

@@ -121,8 +121,7 @@ constexpr Setting kEventSettings[] = {
 constexpr Setting kMinimumSettings[] = {
     {kMinimum, "defense", Setting::Cluster::defense,
      "Whether this node needs several witnesses for a death or a quorum event, even if a keymaster switches the "
-     "defense "
-     "off. With false, the keys that you leave out demand nothing."},
+     "defense off. With false, the keys that you leave out demand nothing."},
     {kMinimum, "beta", Setting::Cluster::beta, "This node withstands at least this fraction of lying members."},
     {kMinimum, "epsilon", Setting::Cluster::epsilon,
      "This node accepts at most this probability of a bad draw of observers in an epoch."},

@@ -59,8 +59,8 @@ const char* to_string(KeysError error) noexcept {
     case KeysError::being_written:
       return "this node is writing to its disk what must be there before it announces anything: try again in a moment";
     case KeysError::below_minimum:
-      return "that is below this keymaster's minimum protection; to lower the protection, first change [minimum] on "
-             "every node and restart it";
+      return "that is below this keymaster's minimum protection, which `quorumor status` shows; to lower the "
+             "protection, first change [minimum] on every node and restart it";
   }
   return "?";
 }
