@@ -119,7 +119,7 @@ class TermPlanner {
       options += " --epsilon 1e-" + std::to_string(usual.epsilon_exponent);
     if (options.empty()) return;
     warnings_.push_back("the order copies a weaker defense than the default from " + node_.place +
-                        "; unless you chose that, run `quorumor keys rotate" + options +
+                        "; unless you chose that, run `quorumor keys rotate --dir KEYMASTERDIR" + options +
                         "` on a keymaster, and propose again from a new export");
   }
 

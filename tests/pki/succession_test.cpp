@@ -361,9 +361,9 @@ TEST_CASE("succession: a planned order warns of a defense that a keymaster has w
   c.node.parameters = ClusterParameters{.beta_ppm = 200'000, .epsilon_exponent = 6};
   CHECK(warning_with(c.plan().value(), "weaker defense") == "");
   c.node.parameters = ClusterParameters{.beta_ppm = 0};
-  check_message(warning_with(c.plan().value(), "weaker defense"), {"keys rotate --beta 0.1`"});
+  check_message(warning_with(c.plan().value(), "weaker defense"), {"KEYMASTERDIR --beta 0.1`"});
   c.node.parameters = ClusterParameters{.defense = false, .epsilon_exponent = 2};
-  check_message(warning_with(c.plan().value(), "weaker defense"), {"keys rotate --defense on --epsilon 1e-4`"});
+  check_message(warning_with(c.plan().value(), "weaker defense"), {"KEYMASTERDIR --defense on --epsilon 1e-4`"});
   CHECK_FALSE(c.plan().value().order.parameters.defense);
 }
 

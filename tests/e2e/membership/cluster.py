@@ -78,7 +78,7 @@ class Cluster(WithPlace):
         self.assertRegex(metrics, r'(?m)^quorumor_members\{state="alive"\} 3$')
         self.assertRegex(metrics, r"quorumor_credential_expiry_seconds \d+\n")
         self.assertEqual(set(status["observers"]),
-                         {"n", "m", "k", "tolerated", "quorum", "failure", "failure_on_path"})
+                         {"n", "m", "k", "tolerated", "quorum", "failure", "failure_on_path", "capture_per_year"})
         self.assertEqual(status["name"], "n2")
         events = p.run("events", "--dir", p.path("n2"), "--since", "0", "--count", "3", "--json").splitlines()
         self.assertEqual(len(events), 3)
