@@ -237,6 +237,9 @@ void play_small_calls(Conversation& c) {
   c.call({.from = kFourth, .to = kLiar, .is_guarded = true});
   c.operate(kLiarsPeer, CancelCall{c.call({kNoTicket, kLiarsPeer, kLiar, 20, 20})});
   c.wait(150ms);
+  // The liar tells its callers that it leaves, and they confirm that.
+  c.leave(kLiar);
+  c.wait(50ms);
 }
 
 // Both directions carry enough for a credit.

@@ -22,7 +22,9 @@ void make_call_seeds() {
   save_one("piece", {.type = Type::request_piece, .data = data});
   save_one("piece-empty", {.type = Type::answer_piece});
   save_one("piece-too-long", {.type = Type::answer_piece, .size = limits::kLargePayload, .data = data});
-  save_one("unknown", {.type = Type{5}});
+  save_one("cancel", {.type = Type::cancel, .id = 1, .size = 5});
+  save_one("probe-with-data", {.type = Type::probe, .id = 1, .data = data});
+  save_one("unknown", {.type = Type{9}});
 }
 
 }  // namespace quorumor::fuzz

@@ -17,6 +17,15 @@ inline constexpr Rate kStrayMessageRate{1000, 1s, 1000};  // for each connection
 // The deadline for progress, while a payload arrives or answers wait to be read.
 inline constexpr Duration kCallStallMax = 30s;
 inline constexpr Duration kCallSweepInterval = 500ms;  // between checks for stalls and unused entries
+// A stalled caller gets so many further slots at each sweep, while no cycle is proven (incoming_calls.h).
+inline constexpr std::size_t kCallReserveStep = 4;
+inline constexpr std::size_t kCallProbesMax = 64;  // that a node forwards between two sweeps
+// Cancellations of requests that are still unread, for each channel of a caller. Further ones are ignored.
+inline constexpr std::size_t kEarlyCancellationsMax = kCallsToMemberMax;
+// After its last answer, a leaving node waits so long for callers to confirm. Those of release 0.6 never do.
+inline constexpr Duration kCallDrainWait = 1s;
+inline constexpr Duration kAbandonedCallHold = 1s;  // see ExpireCalls
+inline constexpr Duration kCallOwnerCheck = 25ms;   // see CallMember::owner
 
 inline constexpr ConfigKey kCallSlotsSetting{
     "call_slots", 256, 1, 4096,
@@ -32,9 +41,9 @@ inline constexpr ServiceCounter kCallCounters[] = {
     {"calls_unanswered", "Calls of this node that have ended with another outcome than `answered`."},
     {"calls_delivered", "Calls to this node that its application has got."},
     {"calls_refused", "Calls to this node that a rule has refused."},
-    {"calls_expired", "Calls to this node whose deadline passed before they had their turn."},
+    {"calls_expired", "Calls to this node that were cancelled, or whose deadline passed, before they had their turn."},
     {"calls_delayed", "Times that this node has stopped reading a member's calls because of a limit."},
-    {"call_answers_dropped", "Large answers that did not fit in payload_memory, or were not read in time."},
+    {"call_answers_dropped", "Large answers that exceeded the bound on their memory, or were not read in time."},
     {"call_connections_closed", "Connections that were closed for a stalled transfer or a malformed call."},
 };
 

@@ -3,15 +3,17 @@
 
 #include "services/calls/call_message.h"
 
+#include <atomic>
 #include <utility>
 #include <vector>
 
 namespace quorumor {
 
-// A number of bytes in use, which may be part of a larger account.
+// A number of bytes in use, which may be part of a larger account. Handlers charge their answers on other threads.
 struct CallAccount {
   CallAccount* parent = nullptr;
-  std::size_t used = 0;
+  std::atomic<std::size_t> used = 0;
+  std::atomic<bool> has_shrunk = false;  // since its owner last cleared this
 };
 
 // Counts a payload in an account for as long as this object lives. Small payloads count as nothing, because their
@@ -26,7 +28,10 @@ class CallCharge {
   CallCharge(CallCharge&& other) noexcept : account_(std::exchange(other.account_, nullptr)), size_(other.size_) {}
   CallCharge& operator=(CallCharge&&) = delete;
   ~CallCharge() {
-    for (CallAccount* at = account_; at != nullptr; at = at->parent) at->used -= size_;
+    for (CallAccount* at = account_; at != nullptr; at = at->parent) {
+      at->used -= size_;
+      at->has_shrunk = true;
+    }
   }
 
  private:

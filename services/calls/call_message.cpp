@@ -11,7 +11,7 @@ Bytes encode_call_message(const CallMessage& message, CallMessageBuffer& buffer)
   using Type = CallMessage::Type;
   Writer out(buffer);
   out.u8(static_cast<std::uint8_t>(message.type));
-  if (message.type == Type::request || message.type == Type::answer) {
+  if (message.type == Type::request || message.type == Type::answer || message.is_signal()) {
     out.u64(message.id);
     out.u32(message.size);
   }
@@ -35,6 +35,7 @@ std::optional<CallMessage> decode_call_message(Bytes bytes) noexcept {
   }
   out.id = in.u64();
   out.size = in.u32();
+  if (out.is_signal()) return in.finish() && out.size <= limits::kLargePayload ? std::optional(out) : std::nullopt;
   if (out.type == Type::request) {
     out.timeout = std::chrono::milliseconds(in.u32());
     out.gap_us = in.u32();

@@ -74,8 +74,15 @@ void CallWriter::rewind() noexcept {
   forget_last_request();
 }
 
+void send_call_signal(Channels& channels, const Member* to, const CallMessage& signal) {
+  if (to == nullptr || channels.connection_to(to->id()) == nullptr) return;
+  CallMessageBuffer buffer;
+  channels.send(*to, kCallSignalChannel, encode_call_message(signal, buffer));
+}
+
 void resume_call_channels(Channels& channels, const NodeId& member) {
-  for (ChannelId channel = kLargeRequestChannel; channel <= kAnswerChannel; ++channel) channels.resume(member, channel);
+  for (ChannelId channel = kLargeRequestChannel; channel <= kCallSignalChannel; ++channel)
+    channels.resume(member, channel);
 }
 
 }  // namespace quorumor

@@ -53,7 +53,9 @@ class CallWriter {
   std::optional<Instant> last_request_at_;
 };
 
-// Resumes all four channels, because a liar may have sent the message that paused one on any of them.
+// Does nothing without an open connection, or if the channel is full. So no rule may depend on a signal's arrival.
+void send_call_signal(Channels& channels, const Member* to, const CallMessage& signal);
+// Resumes all channels of calls, because a liar may have sent the message that paused one on any of them.
 void resume_call_channels(Channels& channels, const NodeId& member);
 
 }  // namespace quorumor

@@ -16,11 +16,11 @@ std::size_t call_memory_max(const Config& config) {
 
 }  // namespace
 
-// The service owns four consecutive stream channels: large requests, small requests, large answers and small answers.
+// The service owns five consecutive stream channels: large and small requests, large and small answers, and signals.
 constexpr ServiceDeclaration Calls::kDeclaration{.name = "calls",
                                                  .make = make_service<Calls>,
                                                  .stream_channel = kLargeRequestChannel,
-                                                 .further_channels = kAnswerChannel - kLargeRequestChannel,
+                                                 .further_channels = kCallSignalChannel - kLargeRequestChannel,
                                                  .counters = kCallCounters,
                                                  .settings = kCallSettings,
                                                  .interface = calls_interface};
@@ -35,13 +35,24 @@ void Calls::begin(const CallMember& call, Ticket ticket) {
   if (const auto own = outgoing.begin(call, ticket, incoming.running() > 0)) incoming.on_own_call(*own, call);
 }
 
-Reading Calls::on_channel_message(const Member& from, Bytes bytes) {
+std::optional<Reading> Calls::dispatch(const Member& from, const CallMessage& message) {
   using Type = CallMessage::Type;
-  std::optional<Reading> reading;
-  if (const auto message = decode_call_message(bytes)) {
-    const bool is_request = message->type == Type::request || message->type == Type::request_piece;
-    reading = is_request ? incoming.on_message(from, *message) : outgoing.on_message(from, *message);
+  switch (message.type) {
+    case Type::request:
+    case Type::request_piece: return incoming.on_message(from, message);
+    case Type::answer:
+    case Type::answer_piece: return outgoing.on_message(from, message);
+    case Type::leaving: return outgoing.on_leaving(from.id());
+    case Type::cancel:
+    case Type::drained:
+    case Type::probe: break;
   }
+  return incoming.on_signal(from.id(), message);
+}
+
+Reading Calls::on_channel_message(const Member& from, Bytes bytes) {
+  const auto message = decode_call_message(bytes);
+  const std::optional<Reading> reading = message ? dispatch(from, *message) : std::nullopt;
   if (!reading) to_close_.insert(from.id());
   return reading.value_or(Reading::paused);
 }
@@ -86,15 +97,19 @@ std::optional<Instant> Calls::next_deadline() const {
 // A silent node runs no timers. Members close their channels to a node once its claim says that it leaves.
 void Calls::on_call_end() {
   if (outgoing.open() > 0 && (s_.silent || s_.self->core->core.leaving)) outgoing.end_all();
+  for (const CallId id : outgoing.take_cancelled_own_calls()) incoming.cancel_running(s_.id(), id);
+  outgoing.confirm_drained();
   outgoing.resume_waiting();
+  if (s_.leaving) incoming.drain();
   incoming.resume_waiting();
+  incoming.wake_application();
   if (sweep_at_ || (outgoing.is_unused() && incoming.is_unused())) return;
   // The sweep repeats failed dials. It starts at a random time, so that callers that were refused together spread out.
   sweep_at_ = s_.now + kCallSweepInterval * static_cast<Duration::rep>(1 + s_.public_rng.below(1000)) / 1000;
 }
 
 bool Calls::delays_leave(LeaveStep step) const noexcept {
-  return step == LeaveStep::claim && (outgoing.open() > 0 || incoming.owes_answers());
+  return step == LeaveStep::claim && (outgoing.open() > 0 || incoming.delays_leave());
 }
 
 }  // namespace quorumor

@@ -12,6 +12,7 @@
 //  * operations.h has what applications use, and call_limits.h the limits, settings and counters.
 //  * outgoing_calls.h is the caller's side, and incoming_calls.h the receiver's.
 //  * call_message.h has the messages, call_writer.h sends them, and call_memory.h accounts for large payloads.
+//  * served_call.h is for applications that queue calls, or answer them on other threads.
 //  * stray_messages.h limits the messages that belong to no call.
 #pragma once
 
@@ -42,7 +43,9 @@ class Calls final : public Service {
   IncomingCalls incoming;
 
  private:
-  Needs<ReadsClock, ReadsSelf, ReadsSilent, UsesPublicRng, UsesServices> s_;
+  std::optional<Reading> dispatch(const Member& from, const CallMessage& message);
+
+  Needs<ReadsClock, ReadsSelf, ReadsLeaving, ReadsSilent, UsesPublicRng, UsesServices> s_;
   OwnCounters<kCallCounters> counters_;
   std::set<NodeId> to_close_;  // at the next timer, because a connection must not close while it is read
   std::optional<Instant> sweep_at_;

@@ -1,5 +1,6 @@
 #include "services/calls/incoming_calls.h"
 
+#include "base/codec.h"
 #include "membership/parts/names.h"
 #include "membership/streams/channels.h"
 #include "services/calls/outgoing_calls.h"
@@ -32,13 +33,12 @@ IncomingCalls::IncomingCalls(const ServiceHost& host, std::size_t memory_max, Ou
 IncomingCalls::Caller& IncomingCalls::caller_of(const NodeId& id) {
   Caller& caller = callers_[id];
   caller.requests.parent = &requests_;
-  caller.answers.parent = &answers_;
+  if (!caller.answers) caller.answers = std::make_shared<AnswerShare>(answers_, memory_max_);
   return caller;
 }
 
 bool IncomingCalls::Caller::is_busy() const noexcept {
-  return running > 0 || arriving || small_requests.waiting_size || large_requests.waiting_size ||
-         !small_answers.is_idle() || !large_answers.is_idle();
+  return running > 0 || arriving || has_waiting_request() || !small_answers.is_idle() || !large_answers.is_idle();
 }
 
 // --- limits ---
@@ -52,24 +52,60 @@ Instant IncomingCalls::Inbox::note_arrival(const CallMessage& request, Instant n
                                                                             : now);
 }
 
+bool IncomingCalls::Inbox::note_read(CallId id) {
+  waiting_size.reset();
+  last_read = id;
+  const bool is_cancelled = cancelled.contains(id);
+  cancelled.erase(cancelled.begin(), cancelled.upper_bound(id));
+  return !is_cancelled;
+}
+
 bool IncomingCalls::has_room(const Caller& caller, std::size_t size) const noexcept {
   if (caller.small_answers.size() + caller.large_answers.size() >= slots_) return false;
+  if (s_.leaving) return true;  // a refusal needs no slot and no memory
+  if (caller.answers->is_full()) return false;
   const std::size_t memory = caller.memory_used();
   if (needs_pieces(size) && memory > 0 && memory + size > memory_max_ / 4) return false;
   const std::size_t used = caller.running + (caller.arriving ? 1 : 0);
-  const std::size_t reserve = caller.has_reserve && outgoing_.nested() > 0 ? kCallsToMemberMax : 0;
+  const std::size_t reserve = outgoing_.nested() > 0 ? caller.reserve : 0;
   return used == 0 || (used < slots_ + reserve && running_.size() < kRunningCallsMax);
 }
 
-std::size_t IncomingCalls::room_for_requests() const noexcept {
-  return std::min(memory_max_ / 2 - requests_.used, memory_max_ - memory_used());
-}
+std::size_t IncomingCalls::room_for_requests() const noexcept { return memory_max_ / 2 - requests_.used; }
 
 // The handlers may wait for the caller itself, or each for another member that in turn waits for the caller.
-void IncomingCalls::update_reserve(const NodeId& id, Caller& caller) const {
-  const bool may_wait = outgoing_.has_nested_call_to(id) || outgoing_.nested() >= std::min(caller.running, slots_);
-  const bool has_stalled = !std::exchange(caller.has_progress, false) && caller.running >= slots_;
-  caller.has_reserve = caller.running > 0 && may_wait && (caller.has_reserve || has_stalled);
+bool IncomingCalls::may_wait_in_cycle(const NodeId& id, const Caller& caller) const {
+  return caller.running > 0 &&
+         (outgoing_.has_nested_call_to(id) || outgoing_.nested() >= std::min(caller.running, slots_));
+}
+
+void IncomingCalls::update_reserve(const NodeId& id, Caller& caller) {
+  const bool has_progress = std::exchange(caller.has_progress, false);
+  if (!may_wait_in_cycle(id, caller)) {
+    caller.reserve = 0;
+    caller.probe.reset();
+    return;
+  }
+  if (has_progress || caller.running < slots_ + caller.reserve || !caller.has_waiting_request()) return;
+  caller.reserve = std::min(caller.reserve + kCallReserveStep, kCallsToMemberMax);
+  // The id stays the same, because a round trip may take longer than a sweep.
+  if (!caller.probe) caller.probe = load_le<CallId>(s_.id().data()) + ++last_number_;
+  signal(id, {CallMessage::Type::probe, *caller.probe});
+}
+
+// `from` holds back this node's requests. If handlers wait for those, so do the callers that this node holds back.
+void IncomingCalls::on_probe(const NodeId& from, CallId probe) {
+  if (!outgoing_.has_nested_call_to(from)) return;
+  for (auto& [id, caller] : callers_) {
+    if (caller.probe != probe) continue;
+    caller.reserve = kCallsToMemberMax;
+    return;
+  }
+  if (forwarded_probes_.size() >= kCallProbesMax || !forwarded_probes_.insert(probe).second) return;
+  for (const auto& [id, caller] : callers_) {
+    if (caller.running >= slots_ && caller.has_waiting_request() && may_wait_in_cycle(id, caller))
+      signal(id, {CallMessage::Type::probe, probe});
+  }
 }
 
 // True if the request may be read now. Otherwise `resume_waiting` has it offered again.
@@ -82,7 +118,7 @@ bool IncomingCalls::take_turn(const NodeId& id, Caller& caller, std::size_t size
     return false;
   }
   if (is_large) {
-    if (!memory_queue_.has_turn(id, size <= room_for_requests())) return false;
+    if (!s_.leaving && !memory_queue_.has_turn(id, size <= room_for_requests())) return false;
     memory_queue_.leave(id);
   }
   return caller.calls.take(s_.now, rate_);
@@ -120,6 +156,7 @@ std::optional<Reading> IncomingCalls::on_message(const Member& from, const CallM
   }
   if (needs_pieces(message.size) && caller.arriving) return std::nullopt;
   s_.services.channels().keep_for_calls(from.id());
+  if (undrained_.insert(from.id()).second && s_.leaving) signal(from.id(), {CallMessage::Type::leaving});
   Inbox& inbox = needs_pieces(message.size) ? caller.large_requests : caller.small_requests;
   // Only a request on a wrong channel can pass the waiting one. The two could then resume each other without end.
   if (inbox.waiting_size.value_or(message.size) != message.size) return std::nullopt;
@@ -128,8 +165,7 @@ std::optional<Reading> IncomingCalls::on_message(const Member& from, const CallM
     if (!std::exchange(inbox.waiting_size, message.size)) ++counters_["calls_delayed"];
     return Reading::paused;
   }
-  inbox.waiting_size.reset();
-  on_request(from, caller, message, deadline);
+  on_request(from, caller, message, inbox.note_read(message.id) ? deadline : s_.now);
   return Reading::taken;
 }
 
@@ -215,9 +251,12 @@ void IncomingCalls::deliver(Caller& caller, const Request& request, Delivery del
   delivery.sent_at = s_.wall_now();
   delivery.ttl = std::chrono::ceil<std::chrono::milliseconds>(request.deadline - s_.now);
   running_.emplace_hint(running_.end(), last_number_,
-                        Running{request, caller.connection, {caller.requests, delivery.data().size()}});
-  ++caller.running;
-  caller.has_progress = true;
+                        Running{request,
+                                caller.connection,
+                                {caller.requests, delivery.data().size()},
+                                std::make_shared<ServedCall>(caller.answers)});
+  caller.cancellable.emplace_hint(caller.cancellable.end(), request.id, last_number_);
+  if (++caller.running <= slots_) caller.has_progress = true;
   ++counters_["calls_delivered"];
   s_.out.push(std::move(delivery));
 }
@@ -227,32 +266,42 @@ void IncomingCalls::deliver(Caller& caller, const Request& request, Delivery del
 void IncomingCalls::answer(const AnswerCall& given) {
   const auto found = running_.find(given.call.value);
   if (found == running_.end()) return;
-  const Request request = found->second.request;
-  Caller& caller = callers_.at(request.from);
-  const bool is_connected = found->second.connection == caller.connection;
-  running_.erase(found);
-  --caller.running;
-  caller.has_progress = true;
-  if (!is_connected) return;
-  if (!has_payload(given.ending)) return reply(caller, request, given.ending);
-  if (bytes_of(given.payload).size() > limits::kLargePayload) {
-    return reply(caller, request, CallEnding::failed, make_payload(std::string("the answer has more than 16 MiB")));
-  }
-  reply(caller, request, given.ending, given.payload);
+  Running& call = found->second;
+  if (std::exchange(call.needs_answer, false) && call.connection == callers_.at(call.request.from).connection)
+    send_answer(call, given);
+  call.served->take_charge();  // of an answer that is not sent
+  if (!given.keeps_slot) free_slot(found);
 }
 
-void IncomingCalls::reply(Caller& caller, const Request& request, CallEnding ending, Payload payload) {
-  if (request.from == s_.id()) return outgoing_.on_answer(request.from, request.id, ending, std::move(payload));
-  std::size_t size = bytes_of(payload).size();
-  if (needs_pieces(size) && (memory_used() + size > memory_max_ || caller.memory_used() + size > memory_max_ / 2)) {
-    ++counters_["call_answers_dropped"];
-    ending = CallEnding::may_have_run;
-    payload = nullptr;
-    size = 0;
+void IncomingCalls::send_answer(Running& call, const AnswerCall& given) {
+  Caller& caller = callers_.at(call.request.from);
+  const std::size_t size = has_payload(given.ending) ? bytes_of(given.payload).size() : 0;
+  if (size > limits::kLargePayload) {
+    return reply(caller, call.request, CallEnding::failed,
+                 make_payload(std::string("the answer has more than 16 MiB")));
   }
-  CallWriter& writer = needs_pieces(size) ? caller.large_answers : caller.small_answers;
-  writer.add(++last_number_, {request.id, request.deadline, {}, ending, std::move(payload), {caller.answers, size}},
-             s_.now);
+  if (given.ending == CallEnding::may_have_run || !call.served->count_answer(size)) {
+    ++counters_["call_answers_dropped"];
+    return reply(caller, call.request, CallEnding::may_have_run);
+  }
+  if (!has_payload(given.ending)) return reply(caller, call.request, given.ending);
+  reply(caller, call.request, given.ending, given.payload, call.served->take_charge());
+}
+
+void IncomingCalls::free_slot(RunningMap::iterator call) {
+  Caller& caller = callers_.at(call->second.request.from);
+  const auto entry = caller.cancellable.find(call->second.request.id);
+  if (entry != caller.cancellable.end() && entry->second == call->first) caller.cancellable.erase(entry);
+  running_.erase(call);
+  --caller.running;
+  caller.has_progress = true;
+}
+
+void IncomingCalls::reply(Caller& caller, const Request& request, CallEnding ending, Payload payload,
+                          CallCharge charge) {
+  if (request.from == s_.id()) return outgoing_.on_answer(request.from, request.id, ending, std::move(payload));
+  CallWriter& writer = needs_pieces(bytes_of(payload).size()) ? caller.large_answers : caller.small_answers;
+  writer.add(++last_number_, {request.id, request.deadline, {}, ending, std::move(payload), std::move(charge)}, s_.now);
   write(request.from);
 }
 
@@ -265,28 +314,125 @@ void IncomingCalls::write(const NodeId& to) {
 }
 
 bool IncomingCalls::owes_answers() const noexcept {
-  const auto is_awaited = [this](const auto& entry) { return s_.now < entry.second.request.deadline; };
+  const auto is_awaited = [this](const auto& entry) {
+    return entry.second.needs_answer && s_.now < entry.second.request.deadline;
+  };
   const auto has_unsent = [](const auto& entry) {
-    return entry.second.small_answers.size() + entry.second.large_answers.size() > 0;
+    const Caller& caller = entry.second;
+    return caller.small_answers.size() + caller.large_answers.size() > 0 || caller.arriving ||
+           caller.has_waiting_request();
   };
   return std::ranges::any_of(running_, is_awaited) || std::ranges::any_of(callers_, has_unsent);
+}
+
+// --- signals ---
+
+void IncomingCalls::signal(const NodeId& to, const CallMessage& message) {
+  send_call_signal(s_.services.channels(), s_.table.find(to), message);
+}
+
+// The rate of calls limits the cancellations of running calls. All other signals count as stray messages.
+Reading IncomingCalls::on_signal(const NodeId& from, const CallMessage& message) {
+  using Type = CallMessage::Type;
+  if (message.type == Type::cancel && cancel_running(from, message.id)) return Reading::taken;
+  if (strays_.on_message(from, s_.now) == Reading::paused) return Reading::paused;
+  if (message.type == Type::cancel) on_early_cancel(from, message);
+  if (message.type == Type::drained) undrained_.erase(from);
+  if (message.type == Type::probe) on_probe(from, message.id);
+  return Reading::taken;
+}
+
+bool IncomingCalls::cancel_running(const NodeId& from, CallId id) {
+  const auto caller = callers_.find(from);
+  if (caller == callers_.end()) return false;
+  const auto entry = caller->second.cancellable.extract(id);
+  if (!entry) return false;
+  Running& call = running_.at(entry.mapped());
+  call.needs_answer = false;
+  abandon(call);
+  return true;
+}
+
+void IncomingCalls::on_early_cancel(const NodeId& from, const CallMessage& cancel) {
+  Caller& caller = caller_of(from);
+  // The next sweep or the last piece ends it, so the pieces on their way are not stray.
+  if (caller.arriving && caller.arriving->request.id == cancel.id) caller.arriving->request.deadline = s_.now;
+  Inbox& inbox = needs_pieces(cancel.size) ? caller.large_requests : caller.small_requests;
+  if (cancel.id > inbox.last_read && inbox.cancelled.size() < kEarlyCancellationsMax) inbox.cancelled.insert(cancel.id);
+}
+
+void IncomingCalls::abandon(Running& call) {
+  if (call.served->is_abandoned()) return;
+  call.served->abandon();
+  call.request.deadline = std::min(call.request.deadline, s_.now);
+  has_withdrawn_ = true;
+}
+
+// --- the application's queue ---
+
+std::shared_ptr<ServedCall> IncomingCalls::served(Sequence call) const {
+  if (const auto found = running_.find(call.value); found != running_.end()) return found->second.served;
+  auto ended = std::make_shared<ServedCall>(std::make_shared<AnswerShare>(answers_, memory_max_));
+  ended->abandon();
+  return ended;
+}
+
+void IncomingCalls::wake_application() {
+  if (!is_purge_due_ && !answers_->has_shrunk) return;
+  answers_->has_shrunk = false;
+  const auto change = std::exchange(is_purge_due_, false) ? WatchCalls::Change::withdrawn : WatchCalls::Change::room;
+  if (wake_ && !running_.empty()) wake_(change);
+}
+
+// --- the leave ---
+
+void IncomingCalls::drain() {
+  if (!drain_until_) {
+    for (auto& [number, call] : running_) call.served->withdraw();
+    is_purge_due_ = true;
+    for (const NodeId& caller : undrained_) {
+      signal(caller, {CallMessage::Type::leaving});
+      resume_call_channels(s_.services.channels(), caller);
+    }
+  }
+  if (!drain_until_ || owes_answers()) drain_until_ = s_.now + kCallDrainWait;
+}
+
+bool IncomingCalls::delays_leave() const noexcept {
+  return owes_answers() || (!undrained_.empty() && (!drain_until_ || s_.now < *drain_until_));
 }
 
 // --- connections ---
 
 void IncomingCalls::on_closed(const NodeId& member) {
+  undrained_.erase(member);
   const auto found = callers_.find(member);
   if (found == callers_.end()) return;
   Caller& caller = found->second;
   memory_queue_.leave(member);
   ++caller.connection;
+  for (const auto& [id, number] : std::exchange(caller.cancellable, {})) abandon(running_.at(number));
   caller.small_requests = caller.large_requests = {};
   caller.arriving.reset();
   caller.small_answers = CallWriter(kAnswerChannel);
   caller.large_answers = CallWriter(kLargeAnswerChannel);
 }
 
+void IncomingCalls::sweep_running() {
+  for (auto next = running_.begin(); next != running_.end();) {
+    const auto call = next++;
+    const Instant deadline = call->second.request.deadline;
+    // The application has had one sweep to drop the call from its queue.
+    const bool was_abandoned = call->second.served->is_abandoned();
+    if (s_.now >= deadline) abandon(call->second);
+    if (expires_abandoned_calls_ && was_abandoned && s_.now >= deadline + kAbandonedCallHold) free_slot(call);
+  }
+  if (std::exchange(has_withdrawn_, false)) is_purge_due_ = true;
+}
+
 void IncomingCalls::sweep(std::set<NodeId>& stalled) {
+  sweep_running();
+  forwarded_probes_.clear();
   for (auto& [id, caller] : callers_) {
     if (caller.arriving && s_.now >= caller.arriving->payload.moved_at() + kCallStallMax) stalled.insert(id);
     if (caller.small_answers.stalled_for(s_.now) >= kCallStallMax) stalled.insert(id);

@@ -89,7 +89,9 @@ Fallible<void> CallMember::begin(const Services& services, Ticket ticket) const 
 Fallible<RouteAnswer> CallMember::serve(const RouteContext& context) const {
   // The limit leaves room for the largest answer with the rest of its line.
   const auto lines = std::make_shared<LineQueue>(2 * limits::kLargePayload);
-  BOOST_OUTCOME_TRYV(context.stream(*this, lines, write_call_line));
+  CallMember call = *this;
+  call.owner = lines;  // the server drops them when the client hangs up
+  BOOST_OUTCOME_TRYV(context.stream(std::move(call), lines, write_call_line));
   return RouteAnswer{.lines = lines};
 }
 
@@ -102,6 +104,14 @@ Fallible<NoResult> AnswerCall::run(const Services& services) const {
   services.get<Calls>().incoming.answer(*this);
   return NoResult{};
 }
+
+std::shared_ptr<ServedCall> ReadServedCall::read(const Services& services) const {
+  return services.get<Calls>().incoming.served(call);
+}
+
+void WatchCalls::apply(const Services& services) const { services.get<Calls>().incoming.watch(wake); }
+
+void ExpireCalls::apply(const Services& services) const { services.get<Calls>().incoming.expire_abandoned_calls(); }
 
 const ServiceInterface& calls_interface() {
   static const ServiceInterface offered{.routes = {route_of<CallMember>()},

@@ -5,6 +5,7 @@
 #include "services/operations/interface.h"
 
 #include <chrono>
+#include <memory>
 
 namespace quorumor {
 
@@ -48,6 +49,8 @@ struct CallMember {
   QUORUMOR_FIELDS(CallMember, (api::Text, member), (api::Text, name), (Payload, payload),
                   (api::Omittable<std::chrono::milliseconds>, timeout_ms));
   std::uint64_t handle = 0;  // the application's unique number for CancelCall; 0 if it never cancels
+  // If set, the call is cancelled within kCallOwnerCheck after this object is destroyed.
+  std::optional<std::weak_ptr<const void>> owner{};
   using Result = CallNews;
   static constexpr OperationInfo kInfo{
       .method = "POST",
@@ -69,7 +72,7 @@ struct CallMember {
 };
 
 // Ends the open call with this handle, if there is one. Its result is `not_sent` or `may_have_run`, with the code
-// `cancelled`. A handler that has begun is not stopped.
+// `cancelled`. The member then does not start its handler, but does not stop one that has begun.
 struct CancelCall {
   std::uint64_t handle = 0;
   using Result = NoResult;
@@ -83,6 +86,7 @@ struct AnswerCall {
   Sequence call{};                             // Delivery::sequence
   CallEnding ending = CallEnding::no_handler;  // `not_sent` if the call was dropped before its handler began
   Payload payload{};                           // for `answered` and `failed`; null counts as empty
+  bool keeps_slot = false;  // other handlers still run; a second AnswerCall frees the slot, and sends nothing
   using Result = NoResult;
 
   Fallible<Result> run(const Services& services) const;

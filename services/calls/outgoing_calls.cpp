@@ -43,6 +43,9 @@ Fallible<const Member*> OutgoingCalls::find_callee(const CallMember& call) const
     return not_found("several members are named '" + call.member +
                      "'; give the id of one, from `quorumor members --detailed`");
   }
+  if (leavers_.contains(found->id())) {
+    return fail(ErrorCode::busy, reported_name(*found) + " is leaving; call another member");
+  }
   BOOST_OUTCOME_TRYV(check_room(found->id(), bytes_of(call.payload).size()));
   return found;
 }
@@ -79,7 +82,13 @@ std::optional<CallId> OutgoingCalls::begin(const CallMember& call, Ticket ticket
   const Member& to = *found.value();
   const CallId id = ++last_id_;
   const Instant deadline = s_.now + call.timeout();
-  open_.emplace_hint(open_.end(), id, Open{ticket, call.handle, to.id(), deadline, may_be_nested});
+  const std::size_t size = bytes_of(call.payload).size();
+  open_.emplace_hint(open_.end(), id,
+                     Open{ticket, call.handle, to.id(), deadline, may_be_nested, static_cast<std::uint32_t>(size)});
+  if (call.owner) {
+    if (owners_.empty()) check_owners_at_ = s_.now + kCallOwnerCheck;
+    owners_.emplace(id, *call.owner);
+  }
   deadlines_.emplace_hint(deadlines_.end(), deadline, id);
   nested_ += may_be_nested ? 1 : 0;
   Callee& callee = callees_[to.id()];
@@ -88,7 +97,6 @@ std::optional<CallId> OutgoingCalls::begin(const CallMember& call, Ticket ticket
   ++callee.open;
   callee.nested += may_be_nested ? 1 : 0;
   if (&to == s_.self) return id;
-  const std::size_t size = bytes_of(call.payload).size();
   CallWriter& writer = needs_pieces(size) ? callee.large : callee.small;
   writer.add(
       id,
@@ -168,6 +176,27 @@ void OutgoingCalls::resume_waiting() {
     resume_call_channels(s_.services.channels(), *member);
 }
 
+// --- members that leave ---
+
+Reading OutgoingCalls::on_leaving(const NodeId& member) {
+  if (!leavers_.try_emplace(member, false).second) return strays_.on_message(member, s_.now);
+  for (auto next = open_.begin(); next != open_.end();) {
+    const auto call = next++;
+    if (call->second.to == member && callees_.at(member).is_unsent(call->first))
+      give_up(call, ErrorCode::busy, "it is leaving; call another member");
+  }
+  return Reading::taken;
+}
+
+void OutgoingCalls::confirm_drained() {
+  for (auto& [member, is_confirmed] : leavers_) {
+    const auto callee = callees_.find(member);
+    if (is_confirmed || (callee != callees_.end() && callee->second.open > 0)) continue;
+    is_confirmed = true;
+    send_call_signal(s_.services.channels(), s_.table.find(member), {CallMessage::Type::drained});
+  }
+}
+
 // --- endings ---
 
 void OutgoingCalls::report(Ticket ticket, CallNews news) {
@@ -187,6 +216,7 @@ void OutgoingCalls::finish(OpenMap::iterator call, CallNews news) {
   if (callee.arriving && callee.arriving->id == id) callee.arriving.reset();
   callee.nested -= call->second.may_be_nested ? 1 : 0;
   nested_ -= call->second.may_be_nested ? 1 : 0;
+  owners_.erase(id);
   deadlines_.erase({call->second.deadline, id});
   report(call->second.ticket, std::move(news));
   open_.erase(call);
@@ -196,8 +226,15 @@ void OutgoingCalls::give_up(OpenMap::iterator call, ErrorCode code, std::string_
   const Callee& callee = callees_.at(call->second.to);
   const bool is_unsent = callee.is_unsent(call->first);
   if (!is_unsent) strays_.expect_late_answer(call->second.to);
+  if (!is_unsent && (code == ErrorCode::cancelled || code == ErrorCode::timed_out))
+    tell_cancelled(call->first, call->second);
   finish(call, {is_unsent ? CallEnding::not_sent : CallEnding::may_have_run, nullptr, code,
                 "the call to " + callee.name + (is_unsent ? " was not sent: " : " may have run: ") + std::string(why)});
+}
+
+void OutgoingCalls::tell_cancelled(CallId id, const Open& call) {
+  if (call.to == s_.id()) return cancelled_own_calls_.push_back(id);
+  send_call_signal(s_.services.channels(), s_.table.find(call.to), {CallMessage::Type::cancel, id, call.size});
 }
 
 void OutgoingCalls::give_up_on(const NodeId& member, ErrorCode code, std::string_view why) {
@@ -218,6 +255,7 @@ void OutgoingCalls::end_all() {
 
 void OutgoingCalls::on_closed(const NodeId& member) {
   memory_queue_.leave(member);
+  leavers_.erase(member);
   const auto found = callees_.find(member);
   if (found == callees_.end()) return;
   Callee& callee = found->second;
@@ -240,10 +278,21 @@ void OutgoingCalls::on_closed(const NodeId& member) {
 // --- timers ---
 
 std::optional<Instant> OutgoingCalls::next_deadline() const {
-  return deadlines_.empty() ? std::nullopt : std::optional(deadlines_.begin()->first);
+  if (deadlines_.empty()) return std::nullopt;
+  const Instant first = deadlines_.begin()->first;
+  return owners_.empty() ? first : std::min(first, check_owners_at_);
+}
+
+void OutgoingCalls::cancel_ownerless() {
+  check_owners_at_ = s_.now + kCallOwnerCheck;
+  for (auto next = owners_.begin(); next != owners_.end();) {
+    const auto owner = next++;
+    if (owner->second.expired()) give_up(open_.find(owner->first), ErrorCode::cancelled, "its client has gone");
+  }
 }
 
 void OutgoingCalls::expire() {
+  cancel_ownerless();
   while (!deadlines_.empty() && deadlines_.begin()->first <= s_.now) {
     const auto call = open_.find(deadlines_.begin()->second);
     const NodeId& to = call->second.to;

@@ -7,6 +7,8 @@
 //  * Small answers are always read. A large one waits only for other large answers to arrive, never for a handler.
 //  * Unsent large requests may use payload_memory, and those to one member half of it. Arriving large answers have
 //    a separate half.
+//  * The member is told of a sent call that is cancelled or times out, so that it does not start the handler.
+//  * Once a member says that it leaves, no request is sent to it. It is told when its last answer has arrived.
 #pragma once
 
 #include "services/calls/call_limits.h"
@@ -31,6 +33,10 @@ class OutgoingCalls {
 
   // Takes an answer or a piece of one. Empty if the member has broken the protocol.
   std::optional<Reading> on_message(const Member& from, const CallMessage& message);
+  Reading on_leaving(const NodeId& member);
+  void confirm_drained();
+  // The calls of this node to itself that it has given up since the last call of this function.
+  std::vector<CallId> take_cancelled_own_calls() { return std::exchange(cancelled_own_calls_, {}); }
   void write(const NodeId& to);
   void on_closed(const NodeId& member);
   void resume_waiting();
@@ -52,6 +58,7 @@ class OutgoingCalls {
     NodeId to{};
     Instant deadline{};
     bool may_be_nested = false;
+    std::uint32_t size = 0;  // of the request
   };
   using OpenMap = std::map<CallId, Open>;
   struct ArrivingAnswer {
@@ -74,6 +81,8 @@ class OutgoingCalls {
   bool is_open(const NodeId& to, CallId id) const;
   std::optional<Reading> on_piece(const NodeId& from, Callee& callee, Bytes piece);
   void give_up(OpenMap::iterator call, ErrorCode code, std::string_view why);
+  void tell_cancelled(CallId id, const Open& call);
+  void cancel_ownerless();
   void give_up_on(const NodeId& member, ErrorCode code, std::string_view why);
   void finish(OpenMap::iterator call, CallNews news);
   void report(Ticket ticket, CallNews news);
@@ -87,6 +96,10 @@ class OutgoingCalls {
   std::map<NodeId, Callee> callees_;  // has the member of each open call; only `sweep` removes entries
   OpenMap open_;
   std::set<std::pair<Instant, CallId>> deadlines_;
+  std::map<CallId, std::weak_ptr<const void>> owners_;  // of the open calls that have one
+  Instant check_owners_at_{};
+  std::vector<CallId> cancelled_own_calls_;
+  std::map<NodeId, bool> leavers_;  // until their connections close; true once they have got `drained`
   std::size_t nested_ = 0;
   CallId last_id_ = 0;
 };

@@ -69,6 +69,9 @@ struct CallLab : Site {
       core.channels.send(member(to, from), channel, encode_call_message(message, buffer));
     });
   }
+  std::shared_ptr<ServedCall> served(std::size_t at) {
+    return world.peek(delivered.at(at).node).read(ReadServedCall{delivered.at(at).delivery.sequence});
+  }
   Calls& calls(Index node) { return state(node).services.get<Calls>(); }
   std::uint64_t count(Index node, const char* name) { return counter_named(state(node).counters, name); }
 };
@@ -100,9 +103,10 @@ TEST_CASE("a call's result says whether it may have run") {
   CHECK(lab.outcome(lab.call(0, 1, 8, 500ms)) == "may_have_run timed_out");
   lab.run(0, CancelCall{lab.call(0, 1, kMiB)});
   CHECK(lab.outcome(lab.tickets) == "not_sent cancelled");
-  lab.run(0, CancelCall{lab.call(0, 1)});
-  CHECK(lab.outcome(lab.tickets) == "may_have_run cancelled");
+  lab.call(0, 1);
   REQUIRE(lab.delivered_after(1s) == 2);
+  lab.run(0, CancelCall{lab.tickets});
+  CHECK(lab.outcome(lab.tickets) == "may_have_run cancelled");
   CHECK(lab.calls(1).incoming.memory_used() == 0);
   lab.call(0, 1);
   REQUIRE(lab.delivered_after(1s) == 3);
@@ -150,6 +154,8 @@ TEST_CASE("a caller gets no slot back by cancelling or reconnecting, and blocks 
   }
   lab.call(2, 1);
   CHECK(lab.delivered_after(1s) == 5);
+  lab.call(0, 1);
+  CHECK(lab.delivered_after(1s) == 5);
   lab.echo(0);
   CHECK(lab.delivered_after(1ms) == 6);
 }
@@ -181,15 +187,16 @@ TEST_CASE("calls wait for their rate, and refused calls for a lower one") {
 }
 
 TEST_CASE("full nodes whose handlers call each other do not deadlock") {
-  std::size_t nodes = 2, workers = 100;  // on each node
+  std::size_t nodes = 2, workers = 1000;  // on each node
   SUBCASE("two nodes") {}
   SUBCASE("one handler at a time") { workers = 1; }
   SUBCASE("a ring") { nodes = 3; }
   CallLab lab(nodes, {{"call_slots", 2}});
   lab.echoes = false;
-  for (Site::Index i = 0; i < 40; ++i) lab.call(i % nodes, (i + 1) % nodes, 8, 60s, "outer");
+  // These are more calls than a reserve covers in this time without the proof of a cycle.
+  for (Site::Index i = 0; i < 50 * nodes; ++i) lab.call(i % nodes, (i + 1) % nodes, 8, 60s, "outer");
   std::vector<std::map<std::size_t, Ticket>> waiting(nodes);  // each outer delivery, and the call of its handler
-  for (std::size_t step = 0, next = 0; step < 400; ++step) {
+  for (std::size_t step = 0, next = 0; step < (workers == 1 ? 800 : 400); ++step) {
     for (const std::size_t end = lab.delivered_after(10ms); next < end; ++next) {
       if (lab.delivered[next].delivery.topic == "outer") {
         waiting[lab.delivered[next].node][next] = kNoTicket;
@@ -209,6 +216,124 @@ TEST_CASE("full nodes whose handlers call each other do not deadlock") {
     }
   }
   CHECK(lab.answers_all(1s));
+}
+
+TEST_CASE("handlers that wait for a slow member get only a slowly growing reserve") {
+  Site::Index backend = 2;
+  SUBCASE("a third member") {}
+  SUBCASE("the caller itself") { backend = 0; }
+  CallLab lab(3, {{"call_slots", 100}});
+  lab.echoes = false;
+  for (int i = 0; i < 500; ++i) lab.call(0, 1);
+  REQUIRE(lab.delivered_after(200ms) == 100);
+  for (int i = 0; i < 100; ++i) lab.call(1, backend);
+  lab.world.run_for(10 * kCallSweepInterval);
+  CHECK(lab.calls(1).incoming.running() > 100);
+  CHECK(lab.calls(1).incoming.running() <= 100 + 10 * kCallReserveStep);
+}
+
+TEST_CASE("a receiver learns that nobody waits for a call") {
+  CallLab lab(2, {{"call_slots", 1}});
+  lab.echoes = false;
+  std::size_t purges = 0;
+  lab.calls(1).incoming.watch([&](WatchCalls::Change change) { purges += change == WatchCalls::Change::withdrawn; });
+  auto owner = std::make_shared<int>();
+  CallMember call{"n1", "get", nullptr, 5s, 1};
+  call.owner = owner;
+  lab.run(0, call, ++lab.tickets);
+  REQUIRE(lab.delivered_after(1s) == 1);
+  CHECK_FALSE(lab.served(0)->is_withdrawn());
+  SUBCASE("a cancellation") { lab.run(0, CancelCall{1}); }
+  SUBCASE("the end of its owner") { owner.reset(); }
+  SUBCASE("a closed connection") { lab.world.reset_streams(0); }
+  SUBCASE("the deadline") {
+    lab.world.set_pause(0, true);
+    lab.world.run_for(4s);
+  }
+  lab.world.run_for(1s);
+  CHECK(lab.served(0)->is_abandoned());
+  CHECK(purges == 1);
+  lab.world.run_for(5s);
+  REQUIRE(lab.calls(1).incoming.running() == 1);
+  lab.calls(1).incoming.expire_abandoned_calls();
+  lab.world.run_for(1s);
+  CHECK(lab.calls(1).incoming.running() == 0);
+}
+
+TEST_CASE("a cancelled call that waits for a slot is not delivered") {
+  for (const std::size_t size : {8U, 40'000U}) {
+    CallLab lab(2, {{"call_slots", 1}});
+    lab.echoes = false;
+    lab.call(0, 1);
+    REQUIRE(lab.delivered_after(1s) == 1);
+    const Ticket cancelled = lab.call(0, 1, size);
+    lab.call(0, 1, size, 60s, "last");
+    lab.world.run_for(1s);
+    lab.run(0, CancelCall{cancelled});
+    lab.world.run_for(1s);
+    lab.echo(0);
+    REQUIRE(lab.delivered_after(1s) == 2);
+    CHECK(lab.delivered.back().delivery.topic == "last");
+  }
+}
+
+TEST_CASE("a node's cancelled call to itself is abandoned") {
+  CallLab lab(1);
+  lab.echoes = false;
+  lab.run(0, CancelCall{lab.call(0, 0)});
+  CHECK(lab.served(0)->is_abandoned());
+}
+
+TEST_CASE("an answer counts when it is given, and holds back only its caller") {
+  CallLab lab(3, {{"payload_memory", 32 * kMiB}});
+  lab.echoes = false;
+  for (const Site::Index from : {0U, 0U, 2U}) {
+    lab.call(from, 1);
+    REQUIRE(lab.delivered_after(1s) == lab.tickets);
+  }
+  REQUIRE(lab.served(0)->count_answer(8 * kMiB));
+  CHECK(lab.served(1)->must_wait());
+  CHECK_FALSE(lab.served(2)->must_wait());
+  lab.call(0, 1);
+  CHECK(lab.delivered_after(1s) == 3);
+  lab.answer(0, CallEnding::answered, sample_payload(8 * kMiB));
+  CHECK(lab.outcome(1, 30s) == "answered");
+  CHECK_FALSE(lab.served(1)->must_wait());
+  CHECK(lab.delivered.size() == 4);
+}
+
+TEST_CASE("an answer can be sent before the slot is free") {
+  CallLab lab(2, {{"call_slots", 1}});
+  lab.echoes = false;
+  for (int i = 0; i < 2; ++i) lab.call(0, 1);
+  REQUIRE(lab.delivered_after(1s) == 1);
+  lab.run(1, AnswerCall{lab.delivered[0].delivery.sequence, CallEnding::answered, nullptr, /*keeps_slot=*/true});
+  CHECK(lab.outcome(1) == "answered");
+  CHECK(lab.delivered_after(1s) == 1);
+  lab.answer(0, CallEnding::failed);
+  CHECK(lab.delivered_after(1s) == 2);
+}
+
+TEST_CASE("a leave under load ends every call with a certain outcome") {
+  CallLab lab(3, {{"call_slots", 4}});
+  lab.echoes = false;
+  for (int i = 0; i < 20; ++i) lab.call(0, 1, i == 10 ? 100'000 : 8);
+  REQUIRE(lab.delivered_after(1s) == 4);
+  lab.world.leave(1);
+  CHECK(lab.served(0)->is_withdrawn());
+  CHECK_FALSE(lab.served(0)->is_abandoned());
+  CHECK(lab.outcome(20) == "not_sent busy");
+  for (std::size_t i = 0; i < 4; ++i) lab.answer(i, CallEnding::answered, sample_payload(200'000));
+  for (int i = 0; i < 1000; ++i) {
+    lab.call(0, 1, 8, 5s);
+    lab.world.run_for(200us);
+  }
+  REQUIRE(lab.world.run_until([&] { return lab.results.size() == lab.tickets; }, 10s));
+  const auto count = [&](CallEnding ending) {
+    return std::ranges::count(lab.results, ending, [](const auto& entry) { return entry.second.ending; });
+  };
+  CHECK(count(CallEnding::answered) == 4);
+  CHECK(count(CallEnding::may_have_run) == 0);
 }
 
 TEST_CASE("a member that does not answer leaves room for calls to others") {
@@ -246,10 +371,10 @@ TEST_CASE("a request that passes a waiting one on another channel closes the con
   CHECK(lab.outcome(lab.tickets) == "may_have_run interrupted");
 }
 
-TEST_CASE("stray pieces and answers are read at a low rate") {
+TEST_CASE("stray pieces, answers and signals are read at a low rate") {
   using Type = CallMessage::Type;
   CallLab lab(2);
-  for (const Type type : {Type::request_piece, Type::answer, Type::answer_piece}) {
+  for (const Type type : {Type::request_piece, Type::answer, Type::answer_piece, Type::cancel, Type::probe}) {
     for (std::uint32_t i = 0; i < 3 * kStrayMessageRate.burst(); ++i) lab.forge(0, 1, kRequestChannel, {.type = type});
     CHECK(lab.outcome(lab.call(0, 1)) == "open");
     CHECK(lab.outcome(lab.tickets, 3s) == "answered");
@@ -261,22 +386,22 @@ TEST_CASE("the answers to cancelled calls do not delay other answers") {
   REQUIRE(lab.outcome(lab.call(0, 1)) == "answered");
   for (std::uint32_t i = 0; i < 2 * kStrayMessageRate.burst(); ++i) lab.run(0, CancelCall{lab.call(0, 1)});
   CHECK(lab.outcome(lab.call(0, 1), 500ms) == "answered");
-  CHECK(lab.delivered.size() == lab.tickets);
 }
 
-TEST_CASE("answers that a caller does not read stay within its share of memory") {
+TEST_CASE("answers that a caller does not read stay within a bound, and leave room for other callers") {
   CallLab lab(3, {{"payload_memory", 32 * kMiB}});
   lab.echoes = false;
-  for (int i = 0; i < 40; ++i) lab.call(0, 1);
-  REQUIRE(lab.delivered_after(1s) == 40);
+  for (int i = 0; i < 80; ++i) lab.call(0, 1);
+  REQUIRE(lab.delivered_after(1s) == 80);
   lab.world.set_pause(0, true);
   const Payload answer = sample_payload(kMiB);
-  for (std::size_t i = 0; i < 40; ++i) lab.answer(i, CallEnding::answered, answer);
-  CHECK(lab.calls(1).incoming.memory_used() == 16 * kMiB);
-  CHECK(lab.count(1, "call_answers_dropped") == 24);
+  for (std::size_t i = 0; i < 80; ++i) lab.answer(i, CallEnding::answered, answer);
+  CHECK(lab.calls(1).incoming.memory_used() == 64 * kMiB);
+  CHECK(lab.count(1, "call_answers_dropped") == 16);
   lab.call(2, 1, 100'000);
-  CHECK(lab.delivered_after(1s) == 41);
-  lab.echo(40);
+  CHECK(lab.delivered_after(1s) == 81);
+  lab.answer(80, CallEnding::answered, sample_payload(limits::kLargePayload));
+  CHECK(lab.count(1, "call_answers_dropped") == 16);
   lab.world.run_for(kCallStallMax + 1s);
   CHECK(lab.calls(1).incoming.memory_used() == 0);
 }
