@@ -6,7 +6,7 @@
 //   const auto result = co_await node.async_call("n2", "get", "key", 1s, asio::use_awaitable);
 //   for (const auto& member : node->members()) use(member);
 //
-// The protocol keeps its own thread. Callbacks run on the executor, one at a time and in order, by the rules of
+// The protocol keeps its own thread. Callbacks run on the executor, one at a time, by the rules of
 // NodeOptions::polled. A callback's exception leaves the executor's `run`. Use a strand if several threads run it.
 //
 // Each operation takes the arguments of the Node method with its name, and a completion token. The signature is

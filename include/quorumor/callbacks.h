@@ -48,7 +48,7 @@ struct Callbacks {
   std::function<void(std::uint64_t dropped)> on_overflow{};
   // A member calls this node (Node::call), with a Payload of any size, which is never null. Without this callback,
   // on_question or on_query gets the calls of at most 512 bytes. A call counts against its caller's limits until the
-  // Reply is used or destroyed. A polled node skips a call whose timeout has ended in the queue.
+  // Reply is used or destroyed. A waiting call is skipped if its caller has given up, or this node leaves.
   std::function<void(const UserEvent&, const Payload&, Reply)> on_call{};
   // Only with NodeOptions::polled, in place of Node::descriptor: callbacks are waiting. It runs on the node's thread,
   // perhaps before Node::start returns, or at the end of a `dispatch` that has left some. It must only arrange for one

@@ -37,6 +37,8 @@ struct UserEvent {
   std::vector<std::string> member_roles{};  // from the sender's credential
   std::string member_zone{};                // likewise
   bool is_call = false;                     // the member has asked only this node, with Node::call
+  // Only for a call: when its caller stops waiting, by this machine's clock. Time in transit is not subtracted.
+  std::chrono::system_clock::time_point deadline{};
 };
 
 // Whom a query asks: every live member, this node included, unless something is listed.
@@ -69,15 +71,21 @@ class Reply {
  public:
   // To test your callback, pass a function that records the answer. Its `member` is empty.
   explicit Reply(std::function<void(Answer)> send) : send_(std::move(send)) {}
+  Reply(std::function<void(Answer)> send, std::function<bool()> skip)
+      : send_(std::move(send)), skip_(std::move(skip)) {}
 
   // A payload over the asker's limit (QueryOptions::large_answers) is cut to 900 bytes. The answer to a call may have
   // 16 MiB, and a larger one fails the call.
   void answer(std::string payload) const { send_({.member = {}, .payload = std::move(payload)}); }
   void fail(std::string payload = {}) const { send_({.member = {}, .payload = std::move(payload), .failed = true}); }
   void decline() const { send_({}); }  // this node does not answer queries of this name
+  // For a program that queues calls itself. If the caller no longer waits, or this node leaves, it ends the call as
+  // `not_sent` and returns true. Use it only before you begin the work. For a query, it returns false.
+  bool skip_if_withdrawn() const { return skip_ && skip_(); }
 
  private:
   std::function<void(Answer)> send_;
+  std::function<bool()> skip_;
 };
 
 // The result of Node::send_async: empty if the member has acknowledged the message, otherwise one line that says why

@@ -10,10 +10,11 @@
 //   for (const auto& m : node->members()) use(m.name, m.state);
 //
 // Thread rules. A Node owns one thread for its protocol. Every method may be called from any thread and, unless stated
-// otherwise, from a callback. Callbacks run on the node's thread, one at a time, in order: keep them short and do not
-// block. Queries from another thread wait for the node's thread: never call a query while holding a lock that a
-// callback takes. `close` (and the destructor) returns after the last callback has returned; called from a callback, it
-// only starts the shutdown. After `close`, queries return the last known values.
+// otherwise, from a callback. Callbacks run on the node's thread, one at a time: keep them short and do not block.
+// They run in order, except that waiting calls and queries take turns by sender, and other callbacks may pass them.
+// Queries from another thread wait for the node's thread: never call a query while holding a lock that a callback
+// takes. `close` (and the destructor) returns after the last callback has returned; called from a callback, it only
+// starts the shutdown. After `close`, queries return the last known values.
 //
 // With NodeOptions::polled, callbacks run in Node::dispatch instead, on the thread that calls it. They may then block,
 // and may call the methods that other callbacks must not call. `dispatch` still runs the waiting callbacks after

@@ -12,6 +12,7 @@
 #include "node/embed/told_views.h"
 #include "node/io/runtime/boot.h"
 #include "services/access/access.h"
+#include "services/calls/served_call.h"
 #include "services/coordinates/operations.h"
 #include "services/events/operations.h"
 #include "services/messages/operations.h"
@@ -327,6 +328,10 @@ class Facade final : public Node {
 
   void report_results_directly() const noexcept { host_->results_skip_mailbox_ = true; }
 
+  void expire_ignored_calls() const {
+    driver_.post([&driver = driver_] { driver.call(ExpireCalls{}); });
+  }
+
  private:
   // Whether a task is refused while too many are open. A waiting method needs no limit: it has one task per thread.
   enum class Limit : std::uint8_t { none, open_tasks };
@@ -450,5 +455,7 @@ class Facade final : public Node {
 std::unique_ptr<Node> make_node(std::shared_ptr<Host> host) { return std::make_unique<Facade>(std::move(host)); }
 
 void report_results_directly(Node& node) { dynamic_cast<Facade&>(node).report_results_directly(); }
+
+void expire_ignored_calls(Node& node) { dynamic_cast<Facade&>(node).expire_ignored_calls(); }
 
 }  // namespace quorumor

@@ -14,5 +14,7 @@ std::unique_ptr<Node> make_node(std::shared_ptr<Host> host);
 // From now on, the `done` of each operation runs on the node's thread, even if the node is polled. The C library needs
 // this for its own queue of outcomes. Requires: make_node has made the node.
 void report_results_directly(Node& node);
+// See ExpireCalls in services/calls/served_call.h. Requires: make_node has made the node.
+void expire_ignored_calls(Node& node);
 
 }  // namespace quorumor

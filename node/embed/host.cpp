@@ -4,6 +4,7 @@
 #include "node/embed/mailbox.h"
 #include "node/embed/notice_kinds.h"
 #include "node/embed/queued_data.h"
+#include "node/embed/report_backlog.h"
 #include "node/embed/task.h"
 #include "node/embed/told.h"
 #include "node/embed/told_views.h"
@@ -25,6 +26,21 @@ constexpr const char* kDoneName = "an operation's `done`";
 // Twice the limit on a node's open calls. Tasks beyond the services' limits only queue for the node's thread, and delay
 // its probes.
 constexpr std::size_t kTasksMax = 16'384;
+// Calls and queries wait once the callbacks of a turn have taken this long. A short turn lets a new caller be read
+// soon.
+constexpr Duration kTurnTime = 1ms;
+// Other deliveries wait only after this time, so that a program with quick callbacks gets them at once.
+constexpr Duration kTurnTimeMax = 50ms;
+// How often the loop polls its sockets between two turns. A handshake or a transfer takes one step in each poll.
+constexpr unsigned kPollsBetweenTurns = 8;
+
+// Applies what a review has removed from the source of a delivery.
+Delivery reviewed_delivery(const Delivery& waiting, const QueuedData& source) {
+  Delivery out = source.event;
+  out.payload = waiting.payload;
+  out.large = waiting.large;
+  return out;
+}
 
 }  // namespace
 
@@ -64,8 +80,9 @@ class Host::OpenQuery {
 // A call that waits for its Reply, like OpenQuery. It answers on every path, because that frees the caller's slot.
 class Host::OpenCall {
  public:
-  OpenCall(std::weak_ptr<Host> host, Sequence number, std::shared_ptr<QueuedData> source)
-      : host_(std::move(host)), number_(number), source_(std::move(source)) {}
+  OpenCall(std::weak_ptr<Host> host, Sequence number, std::shared_ptr<ServedCall> served,
+           std::shared_ptr<QueuedData> source)
+      : host_(std::move(host)), number_(number), served_(std::move(served)), source_(std::move(source)) {}
   OpenCall(const OpenCall&) = delete;
   OpenCall& operator=(const OpenCall&) = delete;
   ~OpenCall() {
@@ -82,16 +99,26 @@ class Host::OpenCall {
     if (has_ended_.exchange(true)) return;
     const std::shared_ptr<Host> host = host_.lock();
     if (!host) return;
+    const AnswerCall answer = served_->count_answer(payload.size())
+                                  ? AnswerCall{number_, ending, make_payload(std::move(payload))}
+                                  : AnswerCall{number_, CallEnding::may_have_run};
     Driver& driver = host->driver();
-    driver.post([&driver, answer = AnswerCall{number_, ending, make_payload(std::move(payload))}] {
+    driver.post([&driver, answer, served = served_] {
       driver.begin_if_open(answer);
+      served->take_charge();  // the service has forgotten an expired call
     });
+  }
+  bool skip_if_withdrawn() {
+    if (!served_->is_withdrawn() && !(source_ && source_->has_expired())) return false;
+    end(CallEnding::not_sent, {});
+    return true;
   }
 
  private:
   std::weak_ptr<Host> host_;
   Sequence number_;
-  std::shared_ptr<QueuedData> source_;  // only in a polled node
+  std::shared_ptr<ServedCall> served_;
+  std::shared_ptr<QueuedData> source_;  // only if the call was queued
   std::atomic<bool> has_ended_ = false;
 };
 
@@ -105,6 +132,7 @@ void Host::adopt(const NodeOptions& options, Callbacks callbacks) {
     callbacks_ = mailbox_->queueing();
   } else {
     callbacks_ = std::move(callbacks);
+    if (!backlog_) backlog_ = std::make_shared<ReportBacklog>();
   }
 }
 
@@ -116,7 +144,15 @@ void Host::connect() {
     driver().call(LimitMessages{[weak = weak_from_this()](const Delivery& message, std::size_t count) {
       const auto host = weak.lock();
       if (!host || host->is_silent_) return false;
-      return !host->mailbox_ || host->mailbox_->has_room_for_message(count * message.data().size());
+      if (host->mailbox_) return host->mailbox_->has_room_for_message(count * message.data().size());
+      return !host->backlog_ || host->backlog_->has_room_for_message(message.id);
+    }});
+    driver().call(WatchCalls{[weak = weak_from_this()](WatchCalls::Change change) {
+      const auto host = weak.lock();
+      if (!host) return;
+      if (change == WatchCalls::Change::withdrawn) host->has_withdrawn_calls_ = true;
+      if (!std::exchange(host->are_calls_changed_, true))
+        host->driver().post([&self = *host] { self.on_calls_changed(); });
     }});
     if (!mailbox_) return;
     // The core calls this when a member may have lost a right.
@@ -131,6 +167,8 @@ void Host::finish() {
   if (std::exchange(has_finished_, true)) return;
   const auto open = std::exchange(tasks_, {});
   lock.unlock();
+  // Senders have an acknowledgment for the messages that wait, and events are stored as delivered.
+  while (backlog_ && backlog_->has_ordered() && !is_silent_) tell_next_waiting();
   for (const auto& [number, task] : open) task->abort(NodeEnded());
   if (mailbox_) mailbox_->end();
 }
@@ -196,8 +234,11 @@ bool Host::invoke(const char* callback, FunctionRef<void()> work) {
   if (std::exchange(is_invoking_, true)) return guard(callback, work);
   const auto clear = [](bool* flag) { *flag = false; };
   const std::unique_ptr<bool, decltype(clear)> until_return(&is_invoking_, clear);
+  const Duration began = backlog_ ? boot_time() : Duration{};
   const bool has_returned = guard(callback, work);
   tell_held_results();
+  if (backlog_) turn_time_ += boot_time() - began;
+  if (turn_time_ >= kTurnTime) plan_turn();
   return has_returned;
 }
 
@@ -251,13 +292,103 @@ void Host::note_seldom(const std::string& topic, const std::string& line) {
 }
 
 void Host::tell(const Report& report, WallTime at) {
+  // `left` reports the end of this node's own leave.
+  if (report->kind == Event::Kind::left) {
+    leave_ = report.notice().reason == "acknowledged" ? Leave::acknowledged : Leave::unacknowledged;
+  }
+  if (must_queue(report)) {
+    backlog_->push({report, at, source_of(report)});
+    while (backlog_->is_overfull() && tell_next_waiting()) {
+    }
+    return plan_turn();
+  }
   if (!report.is_delivery()) return tell_notice(report.notice(), at);
   if (!mailbox_) return tell_delivery(report, at, /*source=*/nullptr);
-  const auto source = QueuedData::of(report.delivery(), driver().core().services());
+  const auto source = source_of(report);
   mailbox_->set_source(source);
   tell_delivery(report, at, source);
   mailbox_->set_source(nullptr);
 }
+
+std::shared_ptr<QueuedData> Host::source_of(const Report& report) {
+  if (!report.is_delivery()) return nullptr;
+  const Delivery& delivery = report.delivery();
+  auto source = QueuedData::of(delivery, driver().core().services());
+  if (source && delivery.kind == kCallNotice) {
+    source->served = driver().core().read(ReadServedCall{delivery.sequence});
+    source->has_expired = [weak = weak_from_this(), deadline = boot_time() + delivery.ttl] {
+      const auto host = weak.lock();
+      return !host || host->boot_time() >= deadline;
+    };
+  }
+  return source;
+}
+
+// --- turns ---
+
+bool Host::must_queue(const Report& report) {
+  if (!backlog_) return false;
+  if (!is_request(report->kind)) return backlog_->has_ordered() || (report.is_delivery() && turn_time_ >= kTurnTimeMax);
+  if (!backlog_->empty() || turn_time_ >= kTurnTime) return true;
+  return report->kind == kCallNotice && driver().core().read(ReadServedCall{report.delivery().sequence})->must_wait();
+}
+
+bool Host::tell_next_waiting() {
+  const std::optional<ReportBacklog::Waiting> next = backlog_->pop();
+  if (!next) return false;
+  const auto& [report, at, source] = *next;
+  const auto skip_call = [this, &call = report](CallEnding ending) {
+    if (call->kind == kCallNotice) driver().begin_if_open(AnswerCall{call.delivery().sequence, ending});
+  };
+  if (!report.is_delivery()) {
+    tell_notice(report.notice(), at);
+  } else if (!source) {
+    tell_delivery(report, at, source);
+  } else if (source->is_withdrawn() || (source->served && driver().is_closed())) {
+    skip_call(CallEnding::not_sent);
+  } else if (source->review(driver().core().services())) {
+    tell_delivery(reviewed_delivery(report.delivery(), *source), at, source);
+  } else {
+    skip_call(CallEnding::refused);
+    if (report->kind == Delivery::Kind::query)
+      driver().begin_if_open(SendAnswer{report.delivery(), AnswerStatus::failed});
+    note_seldom("dropped", "waiting callbacks are dropped, because their senders have lost the right");
+  }
+  return true;
+}
+
+void Host::plan_turn() {
+  if (!std::exchange(is_turn_planned_, true)) driver().post([this] { take_turn(kPollsBetweenTurns); });
+}
+
+// Work that is posted runs after the loop has polled once more.
+void Host::take_turn(unsigned polls_left) {
+  if (driver().is_closed()) return;
+  if (polls_left > 0) return driver().post([this, polls_left] { take_turn(polls_left - 1); });
+  is_turn_planned_ = false;
+  turn_time_ = {};
+  const Duration began = boot_time();
+  while (!driver().is_closed() && tell_next_waiting()) {
+    if (boot_time() - began >= kTurnTime) return plan_turn();
+  }
+}
+
+void Host::on_calls_changed() {
+  are_calls_changed_ = false;
+  const bool has_withdrawn = std::exchange(has_withdrawn_calls_, false);
+  if (mailbox_) {
+    if (has_withdrawn) mailbox_->drop_withdrawn();
+    return mailbox_->wake();
+  }
+  if (!backlog_ || backlog_->empty()) return;
+  if (has_withdrawn) {
+    for (const auto& call : backlog_->take_withdrawn_calls())
+      driver().begin_if_open(AnswerCall{call.report.delivery().sequence, CallEnding::not_sent});
+  }
+  plan_turn();
+}
+
+// --- deliveries and notices ---
 
 void Host::tell_delivery(const Report& report, WallTime at, const std::shared_ptr<QueuedData>& source) {
   const Delivery& event = report.delivery();
@@ -281,10 +412,6 @@ void Host::tell_notice(const Event& event, WallTime at) {
   if (const NewView* const news = new_view_in(event)) {
     if (callbacks_.on_view) invoke("on_view", [&] { callbacks_.on_view(to_view(*news->view, driver().core().id())); });
     return;
-  }
-  // `left` reports the end of this node's own leave.
-  if (event.kind == Event::Kind::left) {
-    leave_ = event.reason == "acknowledged" ? Leave::acknowledged : Leave::unacknowledged;
   }
   Notice out = to_notice(event, at);
   using Kind = Event::Kind;
@@ -335,16 +462,14 @@ void Host::tell_question(const Delivery& query) {
 
 // Released programs rely on the size limit of a query, so a large call reaches only on_call.
 void Host::tell_call(const Delivery& call, std::shared_ptr<QueuedData> source) {
-  if (source) {
-    source->has_expired = [weak = weak_from_this(), deadline = boot_time() + call.ttl] {
-      const auto host = weak.lock();
-      return !host || host->boot_time() >= deadline;
-    };
-  }
-  Reply reply([open = std::make_shared<OpenCall>(weak_from_this(), call.sequence, std::move(source))](Answer answer) {
+  auto served = source ? source->served : driver().core().read(ReadServedCall{call.sequence});
+  if (served->is_withdrawn()) return driver().begin_if_open(AnswerCall{call.sequence, CallEnding::not_sent});
+  const auto open = std::make_shared<OpenCall>(weak_from_this(), call.sequence, std::move(served), std::move(source));
+  const auto send = [open](Answer answer) {
     if (!answer.payload) return open->end(CallEnding::no_handler, {});
     open->end(answer.failed ? CallEnding::failed : CallEnding::answered, std::move(*answer.payload));
-  });
+  };
+  Reply reply(send, [held = open.get()] { return held->skip_if_withdrawn(); });  // `send` keeps the call alive
   if (callbacks_.on_call) {
     invoke("on_call", [&] { callbacks_.on_call(to_header(call), to_payload(call), std::move(reply)); });
   } else if (callbacks_.on_question && !call.large) {

@@ -3,6 +3,9 @@
 //
 // A *sink* is code that the driver calls while it carries out the core's outputs, such as a callback. The core is not
 // reentrant, so commands from a sink are deferred or not allowed.
+//
+// Unless the node is polled, callbacks share the thread with the protocol. Once they have used the time of a *turn*,
+// further reports wait in a backlog (report_backlog.h) until the thread has served its sockets and timers.
 #pragma once
 
 #include "base/rate_limiter.h"
@@ -20,6 +23,7 @@
 namespace quorumor {
 
 class Mailbox;
+class ReportBacklog;
 class Task;
 struct QueuedData;
 
@@ -56,7 +60,7 @@ class Host : public std::enable_shared_from_this<Host> {
   void silence();
   void mute();  // the node itself calls the program no more, but `dispatch` still works; never waits
 
-  // Passes an event of the core to the program, and answers it if it is a query or a call.
+  // Passes an event of the core to the program, now or in a later turn, and answers it if it is a query or a call.
   void tell(const Report& report, WallTime at);
   void tell_log(const LogEntry& entry);
   // A notice about this process: `note`, `error` or `stopped`.
@@ -76,6 +80,12 @@ class Host : public std::enable_shared_from_this<Host> {
   // Every callback goes through here. False if it has thrown, or the host is silent.
   bool invoke(const char* callback, FunctionRef<void()> work);
   void notice(const Notice& notice);
+  std::shared_ptr<QueuedData> source_of(const Report& report);
+  bool must_queue(const Report& report);
+  bool tell_next_waiting();  // false if nothing can start
+  void plan_turn();
+  void take_turn(unsigned polls_left);
+  void on_calls_changed();
   void tell_notice(const Event& event, WallTime at);
   void tell_delivery(const Report& report, WallTime at, const std::shared_ptr<QueuedData>& source);
   void tell_event(const Delivery& event);
@@ -94,9 +104,13 @@ class Host : public std::enable_shared_from_this<Host> {
   void forget(std::uint64_t task_number);
 
   Callbacks callbacks_;
-  bool hyphenates_ = false;           // NodeOptions::hyphenated_notices
-  std::shared_ptr<Mailbox> mailbox_;  // only with NodeOptions::polled
-  bool is_review_due_ = false;        // of the mailbox
+  bool hyphenates_ = false;                 // NodeOptions::hyphenated_notices
+  std::shared_ptr<Mailbox> mailbox_;        // only with NodeOptions::polled
+  bool is_review_due_ = false;              // of the mailbox
+  std::shared_ptr<ReportBacklog> backlog_;  // only without a mailbox
+  Duration turn_time_{};                    // that callbacks have used since the last turn began
+  bool is_turn_planned_ = false;
+  bool are_calls_changed_ = false, has_withdrawn_calls_ = false;  // until on_calls_changed has run
   std::atomic<bool> results_skip_mailbox_ = false;
   std::atomic<bool> is_silent_ = false;
   std::atomic<bool> drops_results_ = false;  // the Node is being destroyed, so a `done` could not use it

@@ -9,7 +9,6 @@
 #include <cerrno>
 #include <system_error>
 #include <utility>
-#include <vector>
 
 namespace quorumor {
 namespace {
@@ -112,18 +111,43 @@ bool Mailbox::has_room(Lane lane, std::size_t bytes) const {
 }
 
 std::size_t Mailbox::review(const Services& services) {
-  std::vector<Call> dropped;  // outlives the lock, because a dropped query answers its asker
-  const std::lock_guard lock{mutex_};
-  for (Call& call : calls_) {
-    if (!call.source || call.source->review(services)) continue;
-    call.source->is_dropped = true;
-    unload(call);
-    dropped.push_back(std::exchange(call, {}));  // leaves an empty gap
+  Queue::Entries dropped;  // outlives the lock, because a dropped query answers its asker
+  std::unique_lock lock{mutex_};
+  dropped = calls_.extract_if([&](const Call& call) { return call.source && !call.source->review(services); });
+  for (const auto& entry : dropped) {
+    entry.item.source->is_dropped = true;
+    unload(entry.item);
   }
-  std::erase_if(calls_, [](const Call& call) { return call.lane == Lane::gap && call.dropped == 0; });
   update_descriptor();
+  lock.unlock();
+  if (!dropped.empty()) wake();  // a dropped call may have held back a query
   return dropped.size();
 }
+
+// Requires: `mutex_` is held, and the result outlives the lock, because a skipped call answers its caller.
+Mailbox::Queue::Entries Mailbox::skip_calls(FunctionRef<bool(const QueuedData&)> is_skipped) {
+  auto skipped = calls_.extract_requests_if([&](const Call& call) { return is_skipped(*call.source); });
+  for (const auto& entry : skipped) {
+    entry.item.source->is_skipped = true;
+    unload(entry.item);
+  }
+  return skipped;
+}
+
+void Mailbox::drop_withdrawn() {
+  Queue::Entries skipped;
+  const std::lock_guard lock{mutex_};
+  skipped = skip_calls([](const QueuedData& request) { return request.is_withdrawn(); });
+  update_descriptor();
+}
+
+void Mailbox::wake() {
+  std::unique_lock lock{mutex_};
+  if (calls_.can_pop(may_start)) announce(std::move(lock));
+}
+
+// Requires: the call is a request.
+bool Mailbox::may_start(const Call& call) { return !call.source->must_wait(); }
 
 // Requires: `mutex_` is held.
 void Mailbox::unload(const Call& call) {
@@ -140,38 +164,44 @@ void Mailbox::push(Call call) {
   Load& load = loads_[static_cast<std::size_t>(call.lane)];
   const bool must_keep = call.lane == Lane::result || call.lane == Lane::message || call.lane == Lane::member_call;
   if (must_keep || has_room(call.lane, call.bytes)) {
-    calls_.push_back(std::move(call));
     ++load.calls;
-    load.bytes += calls_.back().bytes;
+    load.bytes += call.bytes;
+    if (call.source && is_request(call.source->event.kind)) {
+      const NodeId caller = call.source->event.id;
+      calls_.push_request(caller, std::move(call));
+    } else {
+      calls_.push_ordered(std::move(call));
+    }
   } else {
-    if (calls_.empty() || calls_.back().lane != Lane::gap) calls_.emplace_back();
-    ++calls_.back().dropped;
+    if (calls_.ordered().empty() || calls_.ordered().back().item.lane != Lane::gap) calls_.push_ordered({});
+    ++calls_.ordered().back().item.dropped;
   }
-  announce(std::move(lock));
+  if (calls_.can_pop(may_start)) announce(std::move(lock));
 }
 
 std::optional<Mailbox::Call> Mailbox::pop() {
   const std::lock_guard lock{mutex_};
-  if (calls_.empty()) return std::nullopt;
-  Call out = std::move(calls_.front());
-  calls_.pop_front();
-  unload(out);
+  std::optional<Call> out = calls_.pop(may_start);
+  if (out) unload(*out);
   update_descriptor();
   return out;
 }
 
+// The connections have closed, so no caller waits any more.
 void Mailbox::end() {
+  Queue::Entries skipped;
   std::unique_lock lock{mutex_};
   has_ended_ = true;
+  skipped = skip_calls([](const QueuedData& request) { return request.served != nullptr; });
   announce(std::move(lock));
 }
 
 void Mailbox::discard() {
-  std::deque<Call> dropped;  // outlives the lock, because it holds the program's functions
+  Queue::Entries dropped;  // outlives the lock, because it holds the program's functions
   {
     const std::lock_guard lock{mutex_};
     has_ended_ = is_discarded_ = true;
-    dropped.swap(calls_);
+    dropped = calls_.extract_all();
   }
   if (!dispatching_.is_mine() && dispatching_.take(WaitStake::end)) dispatching_.release();
 }
@@ -194,7 +224,7 @@ void Mailbox::run_calls(std::size_t most) {
   for (; most > 0; --most) {
     const std::optional<Call> call = pop();
     if (!call) break;
-    if (call->source && call->source->has_expired && call->source->has_expired()) {
+    if (call->source && call->source->is_withdrawn()) {
       call->source->is_skipped = true;
       continue;
     }
@@ -207,7 +237,7 @@ bool Mailbox::end_dispatch(bool has_thrown) {
   std::unique_lock lock{mutex_};
   const bool goes_on = !has_ended_ || !calls_.empty();
   is_announced_ = false;
-  if (has_thrown || !calls_.empty()) announce(std::move(lock));
+  if (has_thrown || calls_.can_pop(may_start)) announce(std::move(lock));
   return goes_on;
 }
 
@@ -232,7 +262,7 @@ void Mailbox::tell_gap(std::uint64_t dropped) const {
 
 // Requires: `mutex_` is held. The counter is only ever 0 or 1, so neither call can fail.
 void Mailbox::update_descriptor() {
-  const bool is_due = has_ended_ || !calls_.empty();
+  const bool is_due = has_ended_ || calls_.can_pop(may_start);
   if (descriptor_ < 0 || std::exchange(is_readable_, is_due) == is_due) return;
   eventfd_t count = 0;
   static_cast<void>(is_due ? ::eventfd_write(descriptor_, 1) : ::eventfd_read(descriptor_, &count));

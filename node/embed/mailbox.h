@@ -7,16 +7,20 @@
 // Three lanes never drop, because their sources are limited: the node acknowledges a message only if there is room,
 // the service limits each member's open calls (Node::call), and the program itself begins the operations with results.
 //
+// Members' calls and queries take turns by their sender (base/fair_queue.h). A member's call does not run while its
+// caller's answers fill their share of memory, and not at all once it is withdrawn (services/calls/served_call.h).
+//
 // A call with a member's data is judged again whenever rights change (queued_data.h).
 //
 // Thread-safe, but only the node's thread may queue calls, or use `set_source` and `review`.
 #pragma once
 
+#include "base/fair_queue.h"
+#include "crypto/identity/cluster.h"
 #include "node/embed/waiting.h"
 #include "quorumor/node.h"
 
 #include <array>
-#include <deque>
 #include <memory>
 #include <mutex>
 
@@ -44,6 +48,8 @@ class Mailbox {
   void set_source(std::shared_ptr<QueuedData> source) noexcept { source_ = std::move(source); }
   // Drops the calls whose senders have lost the right to them, and returns their number.
   std::size_t review(const Services& services);
+  void drop_withdrawn();
+  void wake();     // members' calls that had to wait may now run
   void end();      // no further call will be queued
   void discard();  // the same, and drops the waiting calls, and waits for one that runs on another thread
   void mute() noexcept { is_muted_ = true; }  // on_ready runs no more
@@ -60,6 +66,7 @@ class Mailbox {
     std::shared_ptr<QueuedData> source{};
     std::uint64_t dropped = 0;  // only for a gap
   };
+  using Queue = FairQueue<NodeId, Call>;
   struct Load {
     std::size_t calls = 0, bytes = 0;
   };
@@ -68,6 +75,8 @@ class Mailbox {
   std::function<void(Arguments...)> queueing(Lane lane, const std::function<void(Arguments...)>& callback);
   void push(Call call);
   std::optional<Call> pop();
+  static bool may_start(const Call& call);
+  Queue::Entries skip_calls(FunctionRef<bool(const QueuedData&)> is_skipped);
   void unload(const Call& call);
   void tell_gap(std::uint64_t dropped) const;
   bool has_room(Lane lane, std::size_t bytes) const;
@@ -83,7 +92,7 @@ class Mailbox {
   std::shared_ptr<QueuedData> source_;
 
   std::mutex mutex_;  // guards the members below
-  std::deque<Call> calls_;
+  Queue calls_;
   std::array<Load, static_cast<std::size_t>(Lane::gap) + 1> loads_{};
   bool has_ended_ = false;
   bool is_discarded_ = false;

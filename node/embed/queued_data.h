@@ -1,7 +1,9 @@
-// A member's data that waits in a mailbox (mailbox.h), with all that is needed to judge it again.
+// A member's data that waits in a mailbox (mailbox.h) or a backlog (report_backlog.h), with all that is needed to judge
+// it again.
 #pragma once
 
 #include "services/access/signatory.h"
+#include "services/calls/served_call.h"
 
 #include <functional>
 #include <memory>
@@ -15,9 +17,14 @@ struct QueuedData {
   Delivery event{};                  // without its payload
   std::optional<Signatory> owner{};  // of state and checks; empty if the node no longer listed it
   bool is_reviewed = false;
-  bool is_dropped = false;              // by a review
-  std::function<bool()> has_expired{};  // only for a call: its caller waits no more
-  bool is_skipped = false;              // because it had expired
+  bool is_dropped = false;  // by a review
+  // These three are only for a call.
+  std::shared_ptr<ServedCall> served{};
+  std::function<bool()> has_expired{};
+  bool is_skipped = false;  // because it was withdrawn
+
+  bool must_wait() const noexcept { return served && served->must_wait(); }
+  bool is_withdrawn() const { return served && (served->is_withdrawn() || has_expired()); }
 
   // Null if the event is not a member's event, query, call, message, state or checks.
   static std::shared_ptr<QueuedData> of(const Delivery& given, const Services& services);

@@ -95,6 +95,7 @@ UserEvent to_header(const Delivery& event) {
   out.member_roles = sender_of(event).roles;
   out.member_zone = sender_of(event).zone;
   out.is_call = event.kind == kCallNotice;
+  if (out.is_call) out.deadline = to_system(event.sent_at + event.ttl);
   return out;
 }
 

@@ -191,7 +191,8 @@ TEST_CASE("an AAAA question without an answer does not hold back the A answer") 
   CHECK(lab.server.asked.at("v4.test.") == 2);  // no question had to be repeated
 }
 
-// tests/e2e/networks/search_list.py covers a domain with SERVFAIL. It needs a new process, because glibc caches the list.
+// tests/e2e/networks/search_list.py covers a domain with SERVFAIL. It needs a new process, because glibc caches the
+// list.
 TEST_CASE("the search list does not apply to a service's hosts") {
   struct Search {
     explicit Search(const char* domain) {
