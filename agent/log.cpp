@@ -126,9 +126,14 @@ void Log::put(LogLevel level, std::string_view key, std::string_view message, st
 }
 
 void Log::write(Instant now, LogLevel level, std::string_view key, std::string_view message, std::string_view member) {
+  write_limited_by(key, now, level, key, message, member);
+}
+
+void Log::write_limited_by(std::string_view limit_key, Instant now, LogLevel level, std::string_view key,
+                           std::string_view message, std::string_view member) {
   if (level < least_) return;
   tell_suppressed(now);
-  if (limiter_.admit(key, now)) put(level, key, message, member);
+  if (limiter_.admit(limit_key, now)) put(level, key, message, member);
 }
 
 void Log::write_last(LogLevel level, std::string_view key, std::string_view message) { put(level, key, message, {}); }

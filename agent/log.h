@@ -32,6 +32,9 @@ class Log {
   void set_least(LogLevel least) noexcept { least_ = least; }
   // `key` is the kind of entry ("dead", "note"); `member` may be empty.
   void write(Instant now, LogLevel level, std::string_view key, std::string_view message, std::string_view member = {});
+  // The same, but entries share a rate limit by `limit_key` instead of by `key`.
+  void write_limited_by(std::string_view limit_key, Instant now, LogLevel level, std::string_view key,
+                        std::string_view message, std::string_view member = {});
   // For the last entry of a process, which is never left out.
   void write_last(LogLevel level, std::string_view key, std::string_view message);
   // Logs how many entries were left out, for every key whose window is over. Call it at next_due().

@@ -337,8 +337,12 @@ void PoolNode::on_handler(const HandlerReport& report) {
   using End = HandlerReport::End;
   const LogLevel level = report.end == End::done ? LogLevel::info : LogLevel::warning;
   // The last reports say which events were dropped, so the log's rate limit must not hide them.
-  if (is_finishing_) return log_.write_last(level, "handler", "handler " + report.text);
-  note(level, "handler", "handler " + report.text);
+  const std::string text = "handler " + report.text;
+  if (is_finishing_) return log_.write_last(level, "handler", text);
+  if (report.log_key.empty()) return note(level, "handler", text);
+  log_.write_limited_by(report.log_key, clock_.now(), level, "handler", text);
+  remember(level, "handler", text);
+  arm_limit_timer();
 }
 
 void PoolNode::reload(const AgentSettings& now) {

@@ -133,6 +133,16 @@ bool Handler::serves(std::string_view pool, bool is_first) const {
   return std::any_of(pools.begin(), pools.end(), [pool](const std::string& one) { return one == pool || one == kAll; });
 }
 
+int Handler::specificity(const Report& call) const {
+  int out = 0;
+  for (const Trigger& trigger : on) {
+    if (!trigger.matches(call)) continue;
+    const int of_word = trigger.word == kAll ? 1 : trigger.word == kQuery ? 2 : 3;
+    out = std::max(out, of_word + (trigger.topic.empty() ? 0 : 2));
+  }
+  return out;
+}
+
 bool Handler::wants(const Report& event, Vocabulary vocabulary) const {
   return std::any_of(on.begin(), on.end(), [&](const Trigger& trigger) { return trigger.matches(event, vocabulary); });
 }

@@ -53,6 +53,9 @@ struct Handler {
 
   bool serves(std::string_view pool, bool is_first) const;
   bool wants(const Report& event, Vocabulary vocabulary = Vocabulary::both) const;
+  // How closely its triggers name this call: from 1 for "*" over "query", "call" and "query:NAME" to 5 for "call:NAME".
+  // 0 if it does not want the call.
+  int specificity(const Report& call) const;
   // A handler stays the same when it moves to another line or file.
   bool operator==(const Handler& other) const {
     return on == other.on && command == other.command && timeout == other.timeout && pools == other.pools;

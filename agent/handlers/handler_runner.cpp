@@ -41,14 +41,36 @@ std::string_view input_for(const Handler& handler, const Occasion& occasion) {
   return is_exact ? as_text(occasion.event.delivery().data()) : occasion.standard_input();
 }
 
-// Waiting calls are limited by their callers' slots. They do not count here, or one caller could fill the queue.
-bool is_full_for(const Lane& lane, Event::Kind kind) {
-  const bool is_query = kind == Delivery::Kind::query;
-  const std::size_t waiting = lane.queue.size() - (is_query ? 0 : lane.topic_runs.size());
-  const std::size_t limit = is_query ? HandlerRunner::kWaitingBeforeQuery : HandlerRunner::kWaiting;
-  if (kind == kCallNotice || waiting < limit) return false;
-  const auto is_call = [](const Lane::Waiting& one) { return one.event->kind == kCallNotice; };
-  return waiting - static_cast<std::size_t>(std::ranges::count_if(lane.queue, is_call)) >= limit;
+// Waiting calls are limited by their callers' slots. They do not count here, and neither do the queries of other
+// members, or one member could fill the queue.
+bool is_full_for(const Lane& lane, const Report& event) {
+  if (event->kind == kCallNotice) return false;
+  const std::size_t events = lane.queue.ordered().size();
+  if (event->kind != Delivery::Kind::query) return events - lane.topic_runs.size() >= HandlerRunner::kWaiting;
+  const auto is_query = [](const Lane::Waiting& one) { return one.event->kind == Delivery::Kind::query; };
+  const std::size_t own = lane.queue.count_requests_of(event->id, is_query);
+  return events + own >= HandlerRunner::kWaitingBeforeQuery ||
+         (own > 0 && lane.queue.size() >= HandlerRunner::kWaiting);
+}
+
+// Each handler has two limits in the log, so that its successes displace no failures.
+std::string log_key_of(const Lane& lane, HandlerReport::End end) {
+  return (end == HandlerReport::End::done ? "handler " : "failures of handler ") + std::to_string(lane.id) + ", " +
+         program_of(lane.handler);
+}
+
+// Removes the lanes of less specific handlers, and returns the specificity of the others.
+int keep_most_specific(std::vector<Lane*>& takers, const Report& call) {
+  int most = 0;
+  for (const Lane* const lane : takers) most = std::max(most, lane->handler.specificity(call));
+  std::erase_if(takers, [&](const Lane* lane) { return lane->handler.specificity(call) < most; });
+  return most;
+}
+
+// Null if a handler that answers this call may still start.
+const char* why_withdrawn(const Lane::Query& call) {
+  if (call.served->is_abandoned() || SteadyClock::now() >= call.deadline) return "the caller no longer waits";
+  return call.not_run && call.served->is_withdrawn() ? "the agent leaves" : nullptr;
 }
 
 }  // namespace
@@ -56,13 +78,18 @@ bool is_full_for(const Lane& lane, Event::Kind kind) {
 struct HandlerRunner::Shared {
   using Query = Lane::Query;  // guarded by `mutex`
   using Job = Lane::Job;
+  // The part of one run in a query or a call.
+  struct Part {
+    std::shared_ptr<Query> query;  // null for other runs
+    bool is_follower = false;
+  };
   struct Running {
     std::shared_ptr<Lane> lane;
     Duration timeout;
     std::string what;  // "'notify' for member-failed"
     std::unique_ptr<ChildProcess> process;
     SteadyClock::time_point began;
-    std::shared_ptr<Query> query;
+    Part part;
     Payload payload;  // keeps its share of the budget
   };
 
@@ -73,14 +100,17 @@ struct HandlerRunner::Shared {
   void start_what_waits();
   Lane* member_turn();
   void start_one(const std::shared_ptr<Lane>& lane, const Handler& handler, const Job& job);
-  void report(HandlerReport::End end, std::string text, Query* query, std::string output = {});
+  void report(HandlerReport out, const Part& part, std::string output = {});
+  void skip(const std::string& what, const char* why, const Part& part);
+  void skip_calls(const char* (*why)(const Query& call));
+  void add_followers(const Job& first);
   void release(Lane& lane);
   void drop(Lane& lane, const char* why);
   void forget(std::optional<std::uint64_t>& number) const {
     if (number) journal->remove(*std::exchange(number, std::nullopt));
   }
   void configure(std::vector<Handler> handlers);
-  void enqueue(std::vector<Lane*>& takers, const Occasion& occasion);
+  void enqueue(std::vector<Lane*>& takers, const Occasion& occasion, const std::shared_ptr<Query>& query);
   void wait_for_news();
   bool look_after(Running& run);  // true: it has ended
   void notify() const noexcept { static_cast<void>(!::eventfd_write(wake.get(), 1)); }
@@ -128,20 +158,26 @@ void HandlerRunner::Shared::loop() {
   for (const Running& run : running) {
     run.process->stop();
     const std::lock_guard lock{mutex};
-    report(HandlerReport::End::failed, run.what + ": killed, because the agent ends", run.query.get());
+    report({HandlerReport::End::failed, run.what + ": killed, because the agent ends"}, run.part);
   }
   running.clear();  // which waits for them
 }
 
-// Requires: `mutex` is held.
-void HandlerRunner::Shared::report(HandlerReport::End end, std::string text, Query* query, std::string output) {
-  HandlerReport out{end, std::move(text)};
+// Reports the end of one run, with the answer if that is now known. Requires: `mutex` is held.
+void HandlerRunner::Shared::report(HandlerReport out, const Part& part, std::string output) {
+  Query* const query = part.query.get();
+  if (query == nullptr) return tell(std::move(out));
   auto answer =
-      query != nullptr ? query->answer.on_end(end == HandlerReport::End::done, std::move(output)) : std::nullopt;
+      part.is_follower ? std::nullopt : query->answer.on_end(out.end == HandlerReport::End::done, std::move(output));
+  out.keeps_slot = query->served && --query->runs_left > 0;
+  if (answer || (query->served && !out.keeps_slot)) out.query = query->event;
   if (answer) {
-    out.query = query->event;
-    out.answer = std::move(*answer);
     out.not_run = query->not_run;
+    if (query->served && !query->served->count_answer(answer->text.size())) {
+      out.not_run = CallEnding::may_have_run;
+    } else {
+      out.answer = std::move(*answer);
+    }
   }
   tell(std::move(out));
 }
@@ -161,9 +197,9 @@ void HandlerRunner::Shared::drop(Lane& lane, const char* why) {
   std::deque<Job> lost;
   forget(lane.running_number);
   lane.topic_runs.clear();
-  for (Lane::Waiting& waiting : std::exchange(lane.queue, {})) {
-    forget(waiting.number);
-    lost.push_back(waiting.to_job());
+  for (auto& entry : lane.queue.extract_all()) {
+    forget(entry.item.number);
+    lost.push_back(entry.item.to_job());
   }
   if (lane.member_run) lost.push_back({*std::exchange(lane.member_run, std::nullopt)});
   for (const MemberQueue::Batch& batch : members.batches()) {
@@ -173,10 +209,11 @@ void HandlerRunner::Shared::drop(Lane& lane, const char* why) {
   }
   if (lost.empty()) return;
   RunCounts counts;
-  for (const auto& [occasion, query] : lost) {
+  for (const auto& [occasion, query, is_follower] : lost) {
     ++counts[occasion.description()];
     if (query)
-      report(HandlerReport::End::failed, what_of(lane.handler, occasion) + ": not run, because " + why, &*query);
+      report({HandlerReport::End::failed, what_of(lane.handler, occasion) + ": not run, because " + why},
+             {query, is_follower});
   }
   counters.events_dropped += lost.size();
   tell({HandlerReport::End::failed, name_of(lane.handler) + ": " + std::to_string(lost.size()) +
@@ -214,16 +251,17 @@ void HandlerRunner::Shared::start_what_waits() {
     const Lane* const turn = member_turn();
     for (const auto& lane : lanes) {
       const bool has_turn = lane.get() == turn;
-      if (lane->is_running || (!has_turn && lane->queue.empty())) continue;
+      if (lane->is_running) continue;
+      const std::optional<Lane::Waiting> next = has_turn ? std::nullopt : lane->take();
+      if (!has_turn && !next) continue;
       lane->is_running = true;
       lane->ran_member_last = has_turn;
       if (has_turn) {
         is_member_running = true;
         due.push_back({lane, lane->handler, {*std::exchange(lane->member_run, std::nullopt)}});
       } else {
-        const Lane::Waiting next = lane->take();
-        due.push_back({lane, lane->handler, next.to_job()});
-        lane->running_number = next.number;
+        due.push_back({lane, lane->handler, next->to_job()});
+        lane->running_number = next->number;
       }
     }
     idle.notify_all();  // the last batches may have been for a handler that is gone
@@ -231,16 +269,49 @@ void HandlerRunner::Shared::start_what_waits() {
   for (const Due& one : due) start_one(one.lane, one.handler, one.job);
 }
 
+// A withdrawn call is no failure of the handler, so it has its own limit in the log. Requires: `mutex` is held.
+void HandlerRunner::Shared::skip(const std::string& what, const char* why, const Part& part) {
+  ++counters.events_dropped;
+  report({.end = HandlerReport::End::failed, .text = what + ": not run, because " + why, .log_key = "skipped calls"},
+         part);
+}
+
+// Skips the waiting calls for which `why` gives a reason. Followers stay. Requires: `mutex` is held.
+void HandlerRunner::Shared::skip_calls(const char* (*why)(const Query& call)) {
+  const auto is_skipped = [why](const Lane::Waiting& one) {
+    return one.query && one.query->served && !one.is_follower && why(*one.query) != nullptr;
+  };
+  for (const auto& lane : lanes) {
+    for (const auto& entry : lane->queue.extract_requests_if(is_skipped)) {
+      const Job job = entry.item.to_job();
+      skip(what_of(lane->handler, job.occasion), why(*job.query), {job.query});
+    }
+  }
+}
+
+// Requires: `mutex` is held.
+void HandlerRunner::Shared::add_followers(const Job& first) {
+  const Occasion& call = first.occasion;
+  for (const auto& lane : lanes) {
+    const int specificity = lane->handler.specificity(call.event);
+    if (specificity == 0 || specificity >= first.query->specificity) continue;
+    lane->add(
+        {.event = call.event, .own_environment = call.own_environment, .query = first.query, .is_follower = true});
+    ++first.query->runs_left;
+    notify();
+  }
+}
+
 void HandlerRunner::Shared::start_one(const std::shared_ptr<Lane>& lane, const Handler& handler, const Job& job) {
   std::string what = what_of(handler, job.occasion);
-  if (job.query && job.occasion.event->kind == kCallNotice) {
+  const Part part{job.query, job.is_follower};
+  if (job.query && job.query->served && !job.is_follower) {
     const std::lock_guard lock{mutex};
-    if (SteadyClock::now() >= job.query->deadline) {
-      ++counters.events_dropped;
-      report(HandlerReport::End::failed, what + ": not run, because the caller no longer waits", job.query.get());
+    if (const char* const why = why_withdrawn(*job.query)) {
+      skip(what, why, part);
       return release(*lane);
     }
-    job.query->not_run.reset();
+    if (std::exchange(job.query->not_run, std::nullopt)) add_followers(job);
   }
   std::vector<std::string> environment = job.occasion.environment;
   if (const auto& own = job.occasion.own_environment) environment.insert(environment.end(), own->begin(), own->end());
@@ -253,11 +324,12 @@ void HandlerRunner::Shared::start_one(const std::shared_ptr<Lane>& lane, const H
   const std::lock_guard lock{mutex};
   if (!process) {
     ++counters.failures;
-    report(HandlerReport::End::failed, what + ": " + process.error().message, job.query.get());
+    const auto end = HandlerReport::End::failed;
+    report({.end = end, .text = what + ": " + process.error().message, .log_key = log_key_of(*lane, end)}, part);
     return release(*lane);
   }
   ++counters.runs;
-  running.push_back({lane, handler.timeout, std::move(what), std::move(process).value(), SteadyClock::now(), job.query,
+  running.push_back({lane, handler.timeout, std::move(what), std::move(process).value(), SteadyClock::now(), part,
                      job.occasion.event.large()});
 }
 
@@ -283,7 +355,8 @@ bool HandlerRunner::Shared::look_after(Running& run) {
   using End = HandlerReport::End;
   const End end = is_well ? End::done : has_timed_out ? End::timed_out : End::failed;
   const std::lock_guard lock{mutex};
-  report(end, std::move(text), run.query.get(), process.output().take_head());
+  report({.end = end, .text = std::move(text), .log_key = log_key_of(*run.lane, end)}, run.part,
+         process.output().take_head());
   counters.failures += is_well ? 0 : 1;
   counters.timeouts += has_timed_out ? 1 : 0;
   release(*run.lane);
@@ -299,14 +372,15 @@ void HandlerRunner::Shared::configure(std::vector<Handler> handlers) {
 }
 
 // Removes from `takers` the lanes that have no room. Requires: `mutex` is held.
-void HandlerRunner::Shared::enqueue(std::vector<Lane*>& takers, const Occasion& occasion) {
+void HandlerRunner::Shared::enqueue(std::vector<Lane*>& takers, const Occasion& occasion,
+                                    const std::shared_ptr<Query>& query) {
   Report event = occasion.event;
   if (backlog_of(event->kind) ==
       Backlog::newest_by_topic) {  // needs no room: see lane.h; the core holds the value anyway
     for (Lane* const lane : takers) lane->add({event, occasion.own_environment});
     return;
   }
-  std::erase_if(takers, [&event](const Lane* lane) { return is_full_for(*lane, event->kind); });
+  std::erase_if(takers, [&event](const Lane* lane) { return is_full_for(*lane, event); });
   if (takers.empty()) return;
   if (!budget.has_room(event->id, event.large())) {
     tell({HandlerReport::End::failed, "queue: " + occasion.name() + ":" + event.topic() + " of " + event->name +
@@ -325,7 +399,7 @@ void HandlerRunner::Shared::enqueue(std::vector<Lane*>& takers, const Occasion& 
     if (!number) takers.clear();
   }
   for (Lane* const lane : takers) {
-    lane->add({event, occasion.own_environment, nullptr, number});
+    lane->add({event, occasion.own_environment, query, number});
     if (number) ++*number;
   }
 }
@@ -345,13 +419,15 @@ void HandlerRunner::drop_refused(FunctionRef<bool(Delivery&)> admits) {
   for (const auto& lane : shared_->lanes) {
     Lane refused;
     refused.handler = lane->handler;
-    for (auto at = lane->queue.begin(); at != lane->queue.end();) {
-      const auto waiting = at++;
-      if (!waiting->event.is_delivery()) continue;
-      Delivery& event = waiting->event.delivery();
-      if (signatures_of(event) == nullptr || admits(event)) continue;
-      if (waiting->query && waiting->query->not_run) waiting->query->not_run = CallEnding::refused;
-      refused.queue.splice(refused.queue.end(), lane->queue, waiting);
+    const auto is_refused = [&admits](Lane::Waiting& waiting) {
+      if (!waiting.event.is_delivery()) return false;
+      Delivery& event = waiting.event.delivery();
+      return signatures_of(event) != nullptr && !admits(event);
+    };
+    for (auto& entry : lane->queue.extract_if(is_refused)) {
+      Lane::Waiting& waiting = entry.item;
+      if (waiting.query && waiting.query->not_run) waiting.query->not_run = CallEnding::refused;
+      refused.queue.push_ordered(std::move(waiting));
     }
     if (!refused.queue.empty())
       shared_->drop(refused, "an [[allow]] rule refuses them, or their sender's credential has ended");
@@ -377,10 +453,11 @@ void HandlerRunner::resume(std::shared_ptr<EventJournal> journal, PendingFile st
 
 Fallible<std::size_t> HandlerRunner::suspend() {
   std::unique_lock lock{shared_->mutex};
+  shared_->skip_calls([](const Lane::Query& call) { return call.not_run ? "the agent ends" : nullptr; });
   std::size_t kept = 0;
   for (const auto& lane : shared_->lanes) {
     shared_->forget(lane->running_number);
-    kept += std::erase_if(lane->queue, [](const Lane::Waiting& waiting) { return waiting.number.has_value(); });
+    kept += lane->queue.extract_if([](const Lane::Waiting& waiting) { return waiting.number.has_value(); }).size();
   }
   const std::shared_ptr<EventJournal> journal = shared_->journal;
   shared_->notify();  // member events may have the next turn now
@@ -402,7 +479,7 @@ bool HandlerRunner::has_room(const Delivery& message, std::size_t count) const {
   std::size_t takers = 0;
   for (const auto& lane : shared_->lanes) {
     if (!lane->handler.wants(report)) continue;
-    if (lane->queue.size() - lane->topic_runs.size() + count > kWaiting) return false;
+    if (lane->queue.ordered().size() - lane->topic_runs.size() + count > kWaiting) return false;
     ++takers;
   }
   if (takers == 0) return true;
@@ -415,23 +492,24 @@ bool HandlerRunner::is_backed_up() const {
   return shared_->members.is_backed_up();
 }
 
-bool HandlerRunner::offer(const Occasion& occasion) {
+bool HandlerRunner::offer(const Occasion& occasion, std::shared_ptr<ServedCall> served) {
   const std::lock_guard lock{shared_->mutex};
   std::vector<Lane*> takers;
   for (const auto& lane : shared_->lanes) {
     if (lane->handler.wants(occasion.event, occasion.vocabulary)) takers.push_back(lane.get());
   }
+  const int specificity = served ? keep_most_specific(takers, occasion.event) : 0;
   const std::size_t wanted = takers.size();
   if (!occasion.is_about_member) {
-    shared_->enqueue(takers, occasion);
-    const bool is_call = occasion.event->kind == kCallNotice;
-    if ((is_call || occasion.event->kind == Delivery::Kind::query) && !takers.empty()) {
+    std::shared_ptr<Lane::Query> query;
+    if (is_request(occasion.event->kind)) {
       const Delivery& asked = occasion.event.delivery();
-      const auto query = std::make_shared<Lane::Query>(
-          Lane::Query{asked, QueryAnswer(wanted, is_call), SteadyClock::now() + asked.ttl});
-      for (std::size_t i = takers.size(); i < wanted; ++i) query->answer.on_end(false, {});  // these had no room
-      for (Lane* const lane : takers) lane->queue.back().query = query;
+      query = std::make_shared<Lane::Query>(Lane::Query{asked, QueryAnswer(wanted, asked.kind == kCallNotice),
+                                                        SteadyClock::now() + asked.ttl, CallEnding::not_sent,
+                                                        std::move(served), specificity, wanted});
     }
+    shared_->enqueue(takers, occasion, query);
+    for (std::size_t i = takers.size(); query && i < wanted; ++i) query->answer.on_end(false, {});  // these had no room
   } else if (wanted > 0 && !shared_->members.add(occasion)) {
     takers.clear();
   }
@@ -440,6 +518,12 @@ bool HandlerRunner::offer(const Occasion& occasion) {
   shared_->start_thread();
   shared_->notify();
   return true;
+}
+
+void HandlerRunner::on_calls_changed(WatchCalls::Change change) {
+  const std::lock_guard lock{shared_->mutex};
+  shared_->notify();
+  if (change == WatchCalls::Change::withdrawn) shared_->skip_calls(why_withdrawn);
 }
 
 HandlerCounters HandlerRunner::counters() const {

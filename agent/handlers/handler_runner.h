@@ -1,6 +1,7 @@
 // Runs handlers' programs on a thread of its own, so that nothing that a program does (hang, print without end, load
 // slowly) delays the node. Each handler runs one program at a time. Member events run in one sequence across all
-// handlers, in the order of the configuration. Other events wait only for their own handler.
+// handlers, in the order of the configuration. Other events wait only for their own handler, where calls and queries
+// take turns by sender (base/fair_queue.h).
 //
 // Bounds: the member queue (member_queue.h), and kWaiting other events for each handler, about 1 KiB each, plus their
 // large payloads (payload_budget.h). Overflow is dropped and counted. Runs for member state are bounded by the number
@@ -13,7 +14,7 @@
 #include "agent/handlers/query_answer.h"
 #include "agent/process/program_output.h"
 #include "base/function_ref.h"
-#include "services/calls/operations.h"
+#include "services/calls/served_call.h"
 
 #include <functional>
 #include <memory>
@@ -27,16 +28,18 @@ struct HandlerReport {
   // one byte, which tells the core to mark the answer as truncated.
   std::optional<Delivery> query = {};
   QueryAnswer::Said answer{AnswerStatus::failed, {}};
-  std::optional<CallEnding> not_run = {};  // replaces `answer` if `query` is a call that no handler has started
+  std::optional<CallEnding> not_run = {};  // replaces `answer` if the call has not run, or its answer is discarded
+  bool keeps_slot = false;   // followers of the call still run (lane.h), and a further report has the call again
+  std::string log_key = {};  // reports with the same key share a rate limit in the log; may be empty
 };
 
 class HandlerRunner {
  public:
   static constexpr std::size_t kOutputKept = ProgramOutput::kTailKept;
   static constexpr std::size_t kWaiting = 16'384;  // a node that returns gets its whole backlog of events at once
-  static constexpr std::size_t kWaitingBeforeQuery = 64;  // behind more, a query fails at once: its asker is waiting
+  static constexpr std::size_t kWaitingBeforeQuery = 64;  // events and own queries; behind more, a query fails at once
 
-  // Called on the runner's thread, and by `offer`, `replace` and `finish`; must not call this object.
+  // Called on the runner's thread, and by the methods that drop runs; must not call this object.
   using Tell = std::function<void(HandlerReport)>;
 
   explicit HandlerRunner(Tell tell);
@@ -54,10 +57,12 @@ class HandlerRunner {
   void resume(std::shared_ptr<EventJournal> journal, PendingFile stored, const SharedEnvironment& own);
   // Leaves the waiting user events and messages to the next process, closes the journal, and returns their number.
   // Blocks for the last write. A run that has started counts as done: otherwise a handler that restarts the agent would
-  // do so forever.
+  // do so forever. Calls that have not started are dropped.
   Fallible<std::size_t> suspend();
   // Never blocks. Starts the thread with the first event that a handler wants. False: no handler has room for it.
-  bool offer(const Occasion& occasion);
+  // Requires: `served` is set exactly for a call.
+  bool offer(const Occasion& occasion, std::shared_ptr<ServedCall> served = nullptr);
+  void on_calls_changed(WatchCalls::Change change);
   bool is_wanted(const Report& event) const;
   // True if each handler that wants the message can queue it `count` times.
   bool has_room(const Delivery& message, std::size_t count) const;

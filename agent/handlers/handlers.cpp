@@ -95,6 +95,7 @@ Fallible<void> Handlers::resume(const EventRules& rules) {
   runtime_.call(WatchRights{[this] {
     if (!std::exchange(is_review_due_, true)) runtime_.post([this] { drop_refused(); });
   }});
+  runtime_.call(WatchCalls{[this](WatchCalls::Change change) { runner_.on_calls_changed(change); }});
   BOOST_OUTCOME_TRY(const auto copy, journal_->end_load(refused > 0 || runner_.counters().events_dropped > 0));
   if (!copy.empty()) {
     tell(HandlerReport::End::failed, "the dropped runs are kept in " + copy.string() +
@@ -134,7 +135,7 @@ void Handlers::tell_reports() {
       const CallEnding ending =
           report.answer.status == AnswerStatus::answered ? CallEnding::answered : CallEnding::failed;
       runtime_.begin_if_open(AnswerCall{report.query->sequence, report.not_run.value_or(ending),
-                                        make_payload(std::move(report.answer.text))});
+                                        make_payload(std::move(report.answer.text)), report.keeps_slot});
     } else {
       answer_(*report.query, report.answer.status, as_bytes(report.answer.text));
     }
@@ -143,7 +144,8 @@ void Handlers::tell_reports() {
 
 void Handlers::on_call(const Report& call) {
   const bool is_wanted = runner_.is_wanted(call);
-  if (is_wanted && offer(occasion_of(call, std::nullopt))) return;
+  const auto served = runtime_.core().read(ReadServedCall{call.delivery().sequence});
+  if (is_wanted && offer(occasion_of(call, std::nullopt), served)) return;
   runtime_.begin_if_open(
       AnswerCall{call.delivery().sequence, is_wanted ? CallEnding::not_sent : CallEnding::no_handler});
 }
@@ -185,9 +187,9 @@ const SharedEnvironment& Handlers::environment() {
   return own_environment_;
 }
 
-bool Handlers::offer(Occasion occasion) {
+bool Handlers::offer(Occasion occasion, std::shared_ptr<ServedCall> served) {
   occasion.own_environment = environment();
-  return runner_.offer(occasion);
+  return runner_.offer(occasion, std::move(served));
 }
 
 void Handlers::look_within(Duration pause) {

@@ -47,7 +47,7 @@ class Handlers {
   void set_handlers(std::vector<Handler> handlers);
   void look(bool updates_roster);
   void look_within(Duration pause);
-  bool offer(Occasion occasion);  // as HandlerRunner::offer
+  bool offer(Occasion occasion, std::shared_ptr<ServedCall> served = nullptr);  // as HandlerRunner::offer
   void on_call(const Report& call);
   void offer_if_wanted(const Report& event);
   const SharedEnvironment& environment();

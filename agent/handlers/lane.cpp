@@ -6,18 +6,15 @@
 namespace quorumor {
 namespace {
 
-std::string program_of(const Handler& handler) {
-  const std::string& path = handler.command.front();
-  return path.substr(path.rfind('/') + 1);
-}
+bool may_start_run(const Lane::Waiting& request) { return !request.must_wait(); }
 
 // Gives the lane to `heir`, and returns a lane with the runs that the heir does not want.
 std::shared_ptr<Lane> hand_over(Lane& lane, Handler heir) {
   auto rest = std::make_shared<Lane>();
   lane.topic_runs.clear();
-  for (Lane::Waiting& waiting : std::exchange(lane.queue, {})) {
-    Lane& owner = heir.wants(waiting.event) ? lane : *rest;
-    owner.add(std::move(waiting));
+  for (auto& entry : lane.queue.extract_all()) {
+    Lane& owner = heir.wants(entry.item.event) ? lane : *rest;
+    owner.add(std::move(entry.item));
   }
   std::erase_if(lane.topics_seen, [&heir](const Lane::Topic& topic) {
     Delivery deletion;
@@ -36,30 +33,38 @@ std::shared_ptr<Lane> hand_over(Lane& lane, Handler heir) {
 
 void Lane::add(Waiting waiting) {
   const Event::Kind kind = waiting.event->kind;
-  const Backlog backlog = backlog_of(kind);
-  const auto is_same_kind = [kind](const Waiting& one) { return one.event->kind == kind; };
-  if (backlog == Backlog::newest_few && std::count_if(queue.begin(), queue.end(), is_same_kind) >= kNewestFew) {
-    queue.erase(std::find_if(queue.begin(), queue.end(), is_same_kind));
+  if (is_request(kind)) {
+    const NodeId caller = waiting.event->id;
+    return queue.push_request(caller, std::move(waiting));
   }
-  if (backlog != Backlog::newest_by_topic) return queue.push_back(std::move(waiting));
+  const Backlog backlog = backlog_of(kind);
+  const auto is_same_kind = [kind](const Queue::Entry& one) { return one.item.event->kind == kind; };
+  if (backlog == Backlog::newest_few && std::ranges::count_if(queue.ordered(), is_same_kind) >= kNewestFew) {
+    queue.ordered().erase(std::ranges::find_if(queue.ordered(), is_same_kind));
+  }
+  if (backlog != Backlog::newest_by_topic) {
+    queue.push_ordered(std::move(waiting));
+    return;
+  }
   const auto [run, is_new] = topic_runs.try_emplace({kind, waiting.event->id, waiting.event.topic()});
   if (is_new) {
-    run->second = queue.insert(queue.end(), std::move(waiting));
+    run->second = queue.push_ordered(std::move(waiting));
   } else if (waiting.event.large() || topics_seen.contains(run->first)) {
-    *run->second = std::move(waiting);
+    run->second->item = std::move(waiting);
   } else {
-    queue.erase(run->second);
+    queue.ordered().erase(run->second);
     topic_runs.erase(run);
   }
 }
 
-Lane::Waiting Lane::take() {
-  Waiting out = std::move(queue.front());
-  queue.pop_front();
-  if (backlog_of(out.event->kind) != Backlog::newest_by_topic) return out;
-  const Topic topic{out.event->kind, out.event->id, out.event.topic()};
+bool Lane::can_take() const { return queue.can_pop(may_start_run); }
+
+std::optional<Lane::Waiting> Lane::take() {
+  std::optional<Waiting> out = queue.pop(may_start_run);
+  if (!out || backlog_of(out->event->kind) != Backlog::newest_by_topic) return out;
+  const Topic topic{out->event->kind, out->event->id, out->event.topic()};
   topic_runs.erase(topic);
-  if (out.event.large()) {
+  if (out->event.large()) {
     topics_seen.insert(topic);
   } else {
     topics_seen.erase(topic);
@@ -106,7 +111,7 @@ Lanes stored_lanes(PendingFile&& stored, const SharedEnvironment& own_environmen
     lane.key = handler.key;
     lane.handler.command = {handler.program};
     for (auto& [number, run] : stored.runs) {
-      if (run.handler == id) lane.queue.push_back({std::move(run.event), own_environment, nullptr, number});
+      if (run.handler == id) lane.queue.push_ordered({std::move(run.event), own_environment, nullptr, number});
     }
   }
   return out;
@@ -116,6 +121,11 @@ PendingHandlers handlers_to_store(const Lanes& lanes) {
   PendingHandlers out;
   for (const auto& lane : lanes) out[lane->id] = {lane->key, program_of(lane->handler)};
   return out;
+}
+
+std::string program_of(const Handler& handler) {
+  const std::string& path = handler.command.front();
+  return path.substr(path.rfind('/') + 1);
 }
 
 std::string name_of(const Handler& handler) { return "'" + program_of(handler) + "'"; }

@@ -9,6 +9,7 @@
 //  * QUORUMOR_EVENT, QUORUMOR_REASON: the word of `quorumor events`, and why the event happened, if it says so
 //  * QUORUMOR_FROM, QUORUMOR_FROM_ID: the sender of the user event, query or message, or the owner of the state
 //  * QUORUMOR_FROM_ROLES, QUORUMOR_FROM_ZONE: from that member's credential; the roles have commas between them
+//  * QUORUMOR_DEADLINE: only for a call: when its caller stops waiting (ms since 1970)
 //  * QUORUMOR_MESSAGE: the name of a message
 //  * QUORUMOR_STATE_KEY, QUORUMOR_STATE_CHANGE: a key of member state, and "set" or "delete"
 //  * QUORUMOR_PAYLOAD_SIZE: the bytes of the payload or value, without the newline that standard input may add

@@ -1,6 +1,6 @@
 // Chooses a node's one answer to a query that several handlers may want. The first handler that succeeds and prints
 // something answers at once. Otherwise the answer waits for the last handler, and is a failure if any handler failed.
-// The answer to a call always waits for the last handler, because it frees the caller's slot.
+// The answer to a call always waits for the last of its most specific handlers (lane.h).
 #pragma once
 
 #include "wire/message.h"

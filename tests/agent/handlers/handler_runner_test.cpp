@@ -29,6 +29,7 @@ Handler shell(const char* on, const std::string& line, Duration timeout = 30s) {
 struct Lab {
   std::mutex mutex;
   std::vector<HandlerReport> reports;
+  std::map<std::uint8_t, std::shared_ptr<AnswerShare>> shares;
   HandlerRunner runner{[this](const HandlerReport& report) {
     const std::lock_guard lock{mutex};
     reports.push_back(report);
@@ -38,6 +39,29 @@ struct Lab {
   bool offer(const Report& event, const char* member = nullptr) {
     const auto about = member != nullptr ? std::optional(HandlerMember{member, "192.0.2.1"}) : std::nullopt;
     return runner.offer(occasion_of(event, about));
+  }
+  std::shared_ptr<ServedCall> call(const char* name, const char* payload = "", std::uint8_t caller = 1) {
+    Delivery asked = user_news(name, payload);
+    asked.kind = kCallNotice;
+    asked.id[0] = std::byte{caller};
+    asked.ttl = 1h;
+    auto& share = shares[caller];
+    if (!share) share = std::make_shared<AnswerShare>(std::make_shared<CallAccount>(), 32 << 20);
+    auto served = std::make_shared<ServedCall>(share);
+    CHECK(runner.offer(occasion_of(asked, std::nullopt), served));
+    return served;
+  }
+  void wait_for_runs(std::uint64_t count) const {
+    const auto until = std::chrono::steady_clock::now() + kHandlerWait;
+    while (runner.counters().runs < count && std::chrono::steady_clock::now() < until) std::this_thread::yield();
+    REQUIRE(runner.counters().runs >= count);
+  }
+  // The answers to calls, and a "-" for each that has not run.
+  std::string answers() {
+    runner.finish(kHandlerWait);
+    std::string out;
+    for (const HandlerReport& report : reports) out += report.not_run ? "-" : report.answer.text;
+    return out;
   }
   // What the only program has printed.
   std::string output() {
@@ -136,15 +160,72 @@ TEST_CASE("a flood of events into a program that hangs: the caller never waits, 
   CHECK(std::chrono::steady_clock::now() - began < 20s);
 }
 
-TEST_CASE("waiting calls leave room for a query") {
+TEST_CASE("waiting calls, and the queries of another member, leave room for a query") {
   Lab lab({shell("query", "sleep 1000")});
+  for (std::size_t i = 0; i < 2 * HandlerRunner::kWaitingBeforeQuery; ++i) lab.call("load");
   Delivery asked = user_news("load", "");
-  asked.kind = kCallNotice;
-  asked.ttl = 1h;
-  for (std::size_t i = 0; i < 2 * HandlerRunner::kWaitingBeforeQuery; ++i) CHECK(lab.offer(asked));
   asked.kind = Event::Kind::query;
+  for (std::size_t i = 0; i < HandlerRunner::kWaitingBeforeQuery; ++i) CHECK(lab.offer(asked));
+  CHECK_FALSE(lab.offer(asked));
+  asked.id[0] = std::byte{2};
   CHECK(lab.offer(asked));
   lab.runner.finish(Duration{});
+}
+
+TEST_CASE("callers take turns at a handler, and calls that are withdrawn or over their share do not start") {
+  const auto directory = fresh_directory();
+  const std::string go = (directory / "go").string();
+  Lab lab({shell("call", "until [ -e " + go + " ]; do sleep 0.01; done; cat")});
+  const auto first = lab.call("get", "a");
+  lab.wait_for_runs(1);
+  const auto second = lab.call("get", "b");
+  lab.call("get", "c");
+  lab.call("get", "X", 2);
+  lab.call("get", "Y", 2);
+  std::string expected = "aXbYc";
+  SUBCASE("all are wanted") {}
+  SUBCASE("a cancellation") {
+    second->abandon();
+    expected = "aX-Yc";
+  }
+  SUBCASE("a leave") {
+    first->withdraw();
+    second->withdraw();
+    lab.runner.on_calls_changed(WatchCalls::Change::withdrawn);
+    expected = "-aXcY";
+  }
+  SUBCASE("a full share") {
+    {
+      const CallCharge unsent = lab.shares.at(1)->charge(limits::kLargePayload);
+      std::ofstream(go) << "now";
+      lab.wait_for_runs(3);
+    }
+    lab.runner.on_calls_changed(WatchCalls::Change::room);
+    expected = "aXYbc";
+  }
+  std::ofstream(go) << "now";
+  CHECK(lab.answers() == expected);
+  std::filesystem::remove_all(directory);
+}
+
+TEST_CASE("the most specific handler answers a call, and the others run too") {
+  std::vector<Handler> handlers;
+  for (const char* on : {"*", "query", "call", "query:pay", "call:pay"}) {
+    CAPTURE(on);
+    std::vector<Handler> all = handlers;
+    all.push_back(shell(on, "printf no; false"));
+    Lab lab(all);
+    lab.call("pay");
+    CHECK(lab.answers() == "no");
+    CHECK(lab.runner.counters().runs == all.size());
+    const auto frees_slot = [](const HandlerReport& report) { return report.query && !report.keeps_slot; };
+    CHECK(std::ranges::count_if(lab.reports, frees_slot) == 1);
+    CHECK(frees_slot(lab.reports.back()));
+    std::set<std::string> log_keys;
+    for (const HandlerReport& report : lab.reports) log_keys.insert(report.log_key);
+    CHECK(log_keys.size() == all.size());
+    handlers.push_back(shell(on, "printf seen"));
+  }
 }
 
 TEST_CASE("events about members that wait become one run of each kind, in order; user events keep runs of their own") {
@@ -350,11 +431,11 @@ TEST_CASE("a deletion cancels a waiting run only if the handler has not seen the
     lane.add({state_key_event({}, {"key", nullptr}), nullptr});
   };
   lane.add({state_key_event({}, {"key", make_payload(std::string("1"))}), nullptr});
-  CHECK(lane.take().event.large());
+  CHECK(lane.take()->event.large());
   inherit_lanes(lanes, {shell("state:k", "true")});
   set_and_delete();
   REQUIRE(lane.queue.size() == 1);
-  CHECK_FALSE(lane.take().event.large());
+  CHECK_FALSE(lane.take()->event.large());
   set_and_delete();
   CHECK(lane.queue.empty());
   CHECK(lane.topic_runs.empty());

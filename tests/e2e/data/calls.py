@@ -6,6 +6,8 @@
 scripts/upgrade-test gives the old program."""
 import json
 import os
+import signal
+import subprocess
 import sys
 
 from agents import end_well_on_signals, wait
@@ -22,7 +24,11 @@ shell = 'read -r word && echo "$SERF_EVENT $SERF_QUERY_NAME $word from $QUORUMOR
 
 [[handler]]
 on = "call:broken"
-shell = "echo no disk; exit 3"
+shell = 'test "$(cat)" = ok || {{ echo no disk; exit 3; }}'
+
+[[handler]]
+on = "call:deadline"
+shell = 'echo "$QUORUMOR_DEADLINE $SERF_QUERY_LTIME"'
 
 [[handler]]
 on = "call:back"
@@ -49,6 +55,8 @@ def check_answers(c):
     assert c.ok("n1", "call", "n2", "greet", "hello") == b"query greet hello from n1\n"
     assert c.ok("n1", "call", "n1", "echo", "myself") == b"myself"
     assert c.ok("n1", "call", "n2", "back") == b"returned"
+    deadline, delivered_at = map(int, c.ok("n1", "call", "n2", "deadline", "--timeout", "1h").split())
+    assert 1_800_000 < deadline - delivered_at <= 3_600_000
     for size in (0, 513, 16 << 20):
         payload = os.urandom(size)
         assert c.ok("n1", "call", "n2", "echo", "--file", "-", "--timeout", "1m", given=payload) == payload, size
@@ -80,6 +88,36 @@ def check_expired_call_does_not_start(c):
     wait(lambda: b"\nquorumor_calls_running 0\n" in c.request("n2", "GET", "/metrics")[1], PATIENCE)
 
 
+def running_calls(c, name):
+    return int(c.request(name, "GET", "/metrics")[1].split(b"\nquorumor_calls_running ")[1].split()[0])
+
+
+def check_interrupted_call_does_not_start(c):
+    def begin(payload, running):
+        words = [c.program, "call", "n2", "held", payload, "--timeout", "1h", "--dir", c.path("n1")]
+        command = subprocess.Popen(words, stdout=subprocess.PIPE)
+        wait(lambda: running_calls(c, "n2") == running, PATIENCE)
+        return command
+
+    os.rmdir(c.path("go"))
+    with begin("d", 1) as first:
+        try:
+            with begin("e", 2) as second:
+                second.send_signal(signal.SIGTERM)
+            wait(lambda: running_calls(c, "n2") == 1, PATIENCE)
+        finally:
+            os.mkdir(c.path("go"))
+        assert first.stdout.read().endswith(b"d")
+    assert c.ok("n1", "call", "n2", "held", "f").endswith(b"df")
+
+
+def check_successes_hide_no_failure(c):
+    for _ in range(12):
+        c.ok("n2", "call", "n1", "broken", "ok")
+    assert outcome(c, "n2", "n1", "broken") == ("failed", "failed")
+    wait(lambda: "no disk" in c.log("n1"), PATIENCE)
+
+
 def check_old_member(c, old):
     new, c.program, c.more = c.program, old, ["--preset", "local"]
     c.launch("old")
@@ -100,6 +138,8 @@ def main():
         check_answers(c)
         check_failures(c)
         check_expired_call_does_not_start(c)
+        check_interrupted_call_does_not_start(c)
+        check_successes_hide_no_failure(c)
         for old in olds:
             check_old_member(c, old)
     finally:
