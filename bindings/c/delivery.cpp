@@ -149,6 +149,7 @@ quorumor_status quorumor_start(const quorumor_options* options, quorumor_node** 
     const std::lock_guard lock{delivery->mutex};
     handle->node = quorumor::Node::start(chosen, callbacks_for(delivery));
     quorumor::report_results_directly(*handle->node);
+    if (options->receiver.expires_calls) quorumor::expire_ignored_calls(*handle->node);
     *node = delivery->node = handle.release();
   });
 }
@@ -194,4 +195,13 @@ quorumor_status quorumor_reply(const quorumor_item* query, const void* payload, 
     }
     return QUORUMOR_OK;
   });
+}
+
+bool quorumor_skip_if_withdrawn(const quorumor_item* call) {
+  bool is_skipped = false;
+  guarded([&] {
+    const Arena& arena = arena_of(&required(call, "call"));
+    is_skipped = arena.reply && arena.process == ::getpid() && arena.reply->skip_if_withdrawn();
+  });
+  return is_skipped;
 }

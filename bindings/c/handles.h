@@ -16,6 +16,7 @@ struct Receiver {
   void* handler_context = nullptr;
   quorumor_logger logger = nullptr;
   void* logger_context = nullptr;
+  bool expires_calls = false;
 };
 
 struct Delivery;

@@ -2,6 +2,8 @@
 
 #include "bindings/c/errors.h"
 
+#include <boost/container/small_vector.hpp>
+
 #include <sys/eventfd.h>
 #include <unistd.h>
 
@@ -45,14 +47,24 @@ void Operations::end(std::uint64_t operation, OwnedOutcome queued) {
   open_.erase(operation);
   if (queued) queued_.emplace(operation, std::move(queued));
   update_descriptor();
+  wake_takers(operation, std::move(lock));
+}
+
+// Wakes the threads that wait for this operation or for any. They need the mutex, so it is released first.
+void Operations::wake_takers(std::uint64_t operation, std::unique_lock<std::mutex> lock) {
+  boost::container::small_vector<std::shared_ptr<std::condition_variable>, 2> woken;
+  for (const std::uint64_t awaited : {operation, std::uint64_t{0}}) {
+    const auto [first, last] = takers_.equal_range(awaited);
+    for (auto taker = first; taker != last; ++taker) woken.push_back(taker->second);
+  }
   lock.unlock();
-  changed_.notify_all();
+  for (const auto& taker : woken) taker->notify_one();
 }
 
 void Operations::close() {
   const std::lock_guard lock{mutex_};
   is_closed_ = true;
-  changed_.notify_all();
+  for (const auto& [operation, taker] : takers_) taker->notify_one();
 }
 
 bool Operations::is_closed() {
@@ -74,8 +86,12 @@ quorumor_status Operations::take(std::uint64_t operation, int timeout_ms, const 
     return takes_any ? !queued_.empty() || (is_closed_ && open_.empty()) : !open_.contains(operation);
   };
   std::unique_lock lock{mutex_};
-  if (timeout_ms < 0) changed_.wait(lock, is_decided);
-  if (timeout_ms > 0) changed_.wait_for(lock, std::chrono::milliseconds(timeout_ms), is_decided);
+  if (timeout_ms != 0 && !is_decided()) {
+    const auto taker = takers_.emplace(operation, std::make_shared<std::condition_variable>());
+    if (timeout_ms < 0) taker->second->wait(lock, is_decided);
+    if (timeout_ms > 0) taker->second->wait_for(lock, std::chrono::milliseconds(timeout_ms), is_decided);
+    takers_.erase(taker);
+  }
   if (!is_decided()) return report(QUORUMOR_TIMEOUT, "no outcome has arrived");
   const auto found = takes_any ? queued_.begin() : queued_.find(operation);
   if (found == queued_.end()) {

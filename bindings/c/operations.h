@@ -40,9 +40,11 @@ class Operations {
 
  private:
   void update_descriptor();
+  void wake_takers(std::uint64_t operation, std::unique_lock<std::mutex> lock);
 
   std::mutex mutex_;
-  std::condition_variable changed_;
+  // The threads in `take`, by the operation that they wait for; 0 is any. So an outcome wakes no other thread.
+  std::multimap<std::uint64_t, std::shared_ptr<std::condition_variable>> takers_;
   std::uint64_t last_number_ = 0;
   std::map<std::uint64_t, Cancellation> open_;
   std::map<std::uint64_t, OwnedOutcome> queued_;

@@ -111,6 +111,10 @@ quorumor_status quorumor_options_allow(quorumor_options* options, const char* on
   });
 }
 
+quorumor_status quorumor_options_expire_calls(quorumor_options* options) {
+  return guarded([&] { required(options, "options").receiver.expires_calls = true; });
+}
+
 quorumor_status quorumor_options_receive(quorumor_options* options, uint32_t kinds) {
   return guarded([&] {
     if (kinds >= 2 * std::uint32_t{QUORUMOR_CALL}) {

@@ -126,7 +126,8 @@ quorumor_event to_c(Arena& arena, const UserEvent& event, const std::string& pay
           .signers = to_c(arena, event.signers),
           .member_roles = to_c(arena, event.member_roles),
           .member_zone = event.member_zone.c_str(),
-          .is_call = event.is_call};
+          .is_call = event.is_call,
+          .deadline_ms = to_milliseconds(event.deadline)};
 }
 
 quorumor_answers to_c(Arena& arena, const Answers& answers) {

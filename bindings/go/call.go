@@ -37,13 +37,25 @@ func (n *Node) Call(member, name string, payload []byte, timeout time.Duration) 
 	return n.CallContext(context.Background(), member, name, payload, timeout)
 }
 
-// CallContext is Call with a context. After a cancellation, the *CallError wraps the context's error.
+// CallContext is Call with a context. After a cancellation, the *CallError wraps the context's error. The member
+// gets the context's deadline if that comes before the timeout.
 func (n *Node) CallContext(ctx context.Context, member, name string, payload []byte, timeout time.Duration) ([]byte, error) {
 	var a arguments
 	var answer []byte
 	var unanswered error
 	to, text, wait := a.text(member), a.text(name), a.milliseconds(timeout, 10*time.Second)
-	use := func(outcome *C.quorumor_outcome) { answer, unanswered = toCallAnswer(ctx, outcome.call) }
+	deadline, hasDeadline := ctx.Deadline()
+	left := time.Until(deadline)
+	endsWithContext := hasDeadline && left < time.Duration(wait)*time.Millisecond
+	if endsWithContext {
+		wait = 1
+		if left > 0 {
+			wait = a.milliseconds(left, 0)
+		}
+	}
+	use := func(outcome *C.quorumor_outcome) {
+		answer, unanswered = toCallAnswer(ctx, outcome.call, endsWithContext)
+	}
 	err := n.await(ctx, &a, use, func(h *C.quorumor_node, operation *C.uint64_t) C.quorumor_status {
 		return C.quorumor_begin_call(h, to, text, address(payload), C.size_t(len(payload)), wait, nil, nil, operation)
 	})
@@ -56,7 +68,7 @@ func (n *Node) CallContext(ctx context.Context, member, name string, payload []b
 	return nil, &CallError{Status: CallNotSent, Err: err}
 }
 
-func toCallAnswer(ctx context.Context, result *C.quorumor_call_result) ([]byte, error) {
+func toCallAnswer(ctx context.Context, result *C.quorumor_call_result, endsWithContext bool) ([]byte, error) {
 	payload := toBytes(result.payload, result.size)
 	if result.status == C.QUORUMOR_CALL_ANSWERED {
 		return payload, nil
@@ -66,6 +78,8 @@ func toCallAnswer(ctx context.Context, result *C.quorumor_call_result) ([]byte, 
 		cause = toFailure(C.QUORUMOR_CLOSED, result.code, result.reason)
 	} else if result.code == C.QUORUMOR_ERROR_CANCELLED && ctx.Err() != nil {
 		cause = ctx.Err()
+	} else if result.code == C.QUORUMOR_ERROR_TIMED_OUT && endsWithContext {
+		cause = context.DeadlineExceeded
 	}
 	return nil, &CallError{CallStatus(toText(result.status_name)), payload, cause}
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"runtime"
 	"testing"
 	"time"
 )
@@ -74,6 +75,47 @@ func TestOpenCallsHoldNoThreads(t *testing.T) {
 	for _, call := range unanswered {
 		equal(t, call.Decline(), nil)
 	}
+}
+
+func TestTheMemberGetsTheDeadlineOfTheContext(t *testing.T) {
+	server, caller := pair(t)
+	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Minute)
+	defer cancel()
+	go caller.CallContext(ctx, "n1", "slow", nil, time.Hour)
+	left := time.Until(next(t, server, func(*Call) bool { return true }).Deadline)
+	equal(t, left > 0 && left <= 10*time.Minute+time.Second, true)
+
+	short, cancelShort := context.WithTimeout(context.Background(), 50*time.Millisecond)
+	defer cancelShort()
+	equal(t, callError(caller.CallContext(short, "n1", "slow", nil, time.Hour)).Err, context.DeadlineExceeded)
+}
+
+func TestAnIgnoredCallFreesItsSlotWithoutACollection(t *testing.T) {
+	server := must(Start(Options{TestCluster: t.Name(), Calls: true, Settings: map[string]string{"call_slots": "1"}}))
+	defer server.Close()
+	caller := must(Start(Options{TestCluster: t.Name()}))
+	defer caller.Close()
+	equal(t, caller.WaitJoined(0), nil)
+	ctx, cancel := context.WithCancel(context.Background())
+	go caller.CallContext(ctx, "n1", "ignored", nil, time.Hour)
+	ignored := next(t, server, func(*Call) bool { return true })
+	cancel()
+	go caller.Call("n1", "next", nil, time.Hour)
+	equal(t, next(t, server, func(*Call) bool { return true }).Name, "next")
+	runtime.KeepAlive(ignored)
+}
+
+func TestUnreadCallsAreNotSentAfterALeave(t *testing.T) {
+	server, caller := pair(t)
+	ended := make(chan *CallError, 2)
+	call := func() { ended <- callError(caller.Call("n1", "slow", nil, time.Hour)) }
+	go call()
+	first := next(t, server, func(*Call) bool { return true })
+	go call()
+	eventually(t, func() bool { return must(server.Stats())["calls_delivered"] == 2 })
+	go server.Leave(0)
+	equal(t, (<-ended).Status, CallNotSent)
+	first.Decline()
 }
 
 func TestCloseKeepsAcknowledgedMessages(t *testing.T) {

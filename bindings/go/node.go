@@ -114,12 +114,33 @@ func (n *Node) receive() {
 	close(n.items)
 }
 
+// The item that is offered has left the library's queue, so this package checks whether a call is still wanted.
+const withdrawalCheck = 10 * time.Millisecond
+
 func (n *Node) offer(item Item) (isTaken bool) {
 	select {
 	case n.items <- item:
 		return true
-	case <-n.closing:
-		return false
+	default:
+	}
+	var checks <-chan time.Time
+	call := callIn(item)
+	if call != nil {
+		ticker := time.NewTicker(withdrawalCheck)
+		defer ticker.Stop()
+		checks = ticker.C
+	}
+	for {
+		select {
+		case n.items <- item:
+			return true
+		case <-n.closing:
+			return false
+		case <-checks:
+			if call.skipIfWithdrawn() {
+				return false
+			}
+		}
 	}
 }
 

@@ -123,4 +123,5 @@ func (o *Options) apply(a *arguments, to *C.quorumor_options) {
 		kinds |= C.QUORUMOR_LOG
 	}
 	a.check(func() C.quorumor_status { return C.quorumor_options_receive(to, kinds) })
+	a.check(func() C.quorumor_status { return C.quorumor_options_expire_calls(to) })
 }

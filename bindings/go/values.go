@@ -74,11 +74,13 @@ type Message struct{ Event }
 // Query is a member's question. Reply from any goroutine. Only the first reply counts.
 type Query struct {
 	Event
-	IsCall bool // it comes from Node.Call, and only to this node
-	item   *ownedItem
+	IsCall   bool      // it comes from Node.Call, and only to this node
+	Deadline time.Time // of a call: when its caller stops waiting; otherwise zero
+	item     *ownedItem
 }
 
-// Call is a call to this node, of any size. Always reply: until then, it counts against its caller's limits.
+// Call is a call to this node, of any size. Always reply. Otherwise it counts against its caller's limits until about
+// a second after the caller has given up.
 type Call struct{ Query }
 
 type ownedItem struct {
@@ -195,6 +197,26 @@ func (q *Query) reply(payload unsafe.Pointer, size int, failed bool) error {
 		q.item.free()
 	}
 	return err
+}
+
+// skipIfWithdrawn ends a call that must no longer start. Requires: the program has not got the call.
+func (q *Query) skipIfWithdrawn() bool {
+	if !C.quorumor_skip_if_withdrawn(q.item.pointer) {
+		return false
+	}
+	q.item.free()
+	return true
+}
+
+// callIn returns nil unless the item is a call.
+func callIn(item Item) *Query {
+	if call, ok := item.(*Call); ok {
+		return &call.Query
+	}
+	if query, ok := item.(*Query); ok && query.IsCall {
+		return query
+	}
+	return nil
 }
 
 func convertAll[From, To any](items *From, count C.size_t, convert func(From) To) []To {
@@ -321,7 +343,10 @@ func toTerm(t *C.quorumor_term) Term {
 // finds it unused.
 func takeItem(item *C.quorumor_item) Item {
 	if item.kind == C.QUORUMOR_QUERY || item.kind == C.QUORUMOR_CALL {
-		query := Query{toEvent(item.event), bool(item.event.is_call), &ownedItem{pointer: item}}
+		query := Query{Event: toEvent(item.event), IsCall: bool(item.event.is_call), item: &ownedItem{pointer: item}}
+		if query.IsCall {
+			query.Deadline = time.UnixMilli(int64(item.event.deadline_ms))
+		}
 		runtime.SetFinalizer(query.item, (*ownedItem).free)
 		if item.kind == C.QUORUMOR_CALL {
 			return &Call{query}

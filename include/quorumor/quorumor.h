@@ -210,6 +210,7 @@ typedef struct quorumor_event {
   quorumor_texts member_roles;  // from the sender's credential
   const char* member_zone;      // likewise
   bool is_call;
+  int64_t deadline_ms;  // of a call: when its caller stops waiting, by this machine's clock; otherwise 0
 } quorumor_event;
 
 typedef enum quorumor_call_status {
@@ -374,6 +375,9 @@ quorumor_status quorumor_options_allow(quorumor_options* options, const char* on
 // Chooses the kinds of items. The default is all except QUORUMOR_QUERY, QUORUMOR_CALL and QUORUMOR_LOG. Without
 // QUORUMOR_QUERY, the node declines queries.
 quorumor_status quorumor_options_receive(quorumor_options* options, uint32_t kinds);
+// For languages with a garbage collector, which free an ignored item late. A call then stops counting against its
+// caller's limits 1 to 1.5 s after the caller has given up, even without a reply or quorumor_free.
+quorumor_status quorumor_options_expire_calls(quorumor_options* options);
 
 // Passes items to `handler` on the node's thread, one at a time, in place of the queue. The first call may come before
 // quorumor_start returns. The handler owns each item. It must not block, throw or longjmp, and must not call
@@ -415,6 +419,9 @@ quorumor_status quorumor_next(quorumor_node* node, int timeout_ms, const quorumo
 // Answers a query or a call, at any time before the asker's timeout. Only the first reply counts. A NULL payload
 // declines the query, unless `failed` is set. If you free the item without a reply, the asker gets a failure.
 quorumor_status quorumor_reply(const quorumor_item* query, const void* payload, size_t size, bool failed);
+// For a program that queues calls itself. If the caller no longer waits, or this node leaves, it ends the call as
+// QUORUMOR_CALL_NOT_SENT and returns true. Use it only before you begin the work. For other items, it returns false.
+bool quorumor_skip_if_withdrawn(const quorumor_item* call);
 
 // --- Members and tags ---
 

@@ -1,7 +1,9 @@
 """Calls, cancellation and rules in test clusters. This file also runs on Python 3.9."""
 import ast
 import asyncio
+import contextlib
 import os
+import resource
 import signal
 import subprocess
 import sys
@@ -66,6 +68,43 @@ class Blocking(Case):
         caller = self.start()
         self.assertEqual(caller.call("n1", "echo", bytes(512)), bytes(512))
         self.assertIs(self.error_of(caller, "n1", "echo", bytes(513)).status, CallStatus.NO_HANDLER)
+
+    def test_an_ignored_call_frees_its_slot_without_a_collection(self):
+        server, caller = self.start(calls=True, settings={"call_slots": 1}), self.start()
+        has_arrived = threading.Event()
+
+        def call_until_one_arrives():
+            while not has_arrived.wait(0.01):
+                with contextlib.suppress(quorumor.Error):
+                    caller.call("n1", "ignored", timeout=1)
+
+        self.addCleanup(has_arrived.set)
+        threading.Thread(target=call_until_one_arrives, daemon=True).start()
+        kept = next_of(server, quorumor.Call)  # as the traceback of an exception keeps it
+        has_arrived.set()
+        self.assertTrue(kept.sent < kept.deadline <= kept.sent + 1.001)
+        threading.Thread(target=serve, args=[server], daemon=True).start()
+        self.assertEqual(caller.call("n1", "echo", "next", timeout=60), b"next")
+
+    def test_an_answer_wakes_only_its_own_thread(self):
+        server, caller = self.start(calls=True), self.start()
+        switches = []
+
+        def call_slowly():
+            before, began = resource.getrusage(resource.RUSAGE_THREAD).ru_nvcsw, time.monotonic()
+            caller.call("n1", "slow", timeout=HOUR)
+            waited = time.monotonic() - began  # the thread also wakes once a second
+            switches.append(resource.getrusage(resource.RUSAGE_THREAD).ru_nvcsw - before - 10 * waited)
+
+        waiter = threading.Thread(target=call_slowly, daemon=True)
+        waiter.start()
+        slow = next_of(server, quorumor.Call)
+        threading.Thread(target=serve, args=[server], daemon=True).start()
+        for _ in range(1000):
+            caller.call("n1", "echo", timeout=60)
+        slow.answer("")
+        waiter.join()
+        self.assertLess(switches[0], 200)
 
     def test_rules_can_be_replaced(self):
         server, caller = self.start(True, calls=True), self.start()

@@ -85,7 +85,8 @@ ITEM = struct(
                               ("accusers", TEXTS)))),
     ("event", POINTER(struct(("sent_ms", c_int64), ("name member id zone origin_pool gateway", c_char_p),
                              ("payload", c_void_p), ("size", c_size_t), ("generation sequence", c_uint64),
-                             ("signers member_roles", TEXTS), ("member_zone", c_char_p), ("is_call", c_bool)))),
+                             ("signers member_roles", TEXTS), ("member_zone", c_char_p), ("is_call", c_bool),
+                             ("deadline_ms", c_int64)))),
     ("state", POINTER(ONE_STATE)),
     ("view", POINTER(ONE_VIEW)),
     ("log", POINTER(struct(("time_ms", c_int64), ("level kind member message", c_char_p)))),
@@ -101,6 +102,7 @@ _TYPES = {"p": c_void_p, "s": c_char_p, "z": c_size_t, "u": c_uint32, "q": c_uin
 _WITH_STATUS = {
     "options_create": "p", "options_set": "pss", "options_set_tag": "pss", "options_accept_pool": "psssz",
     "options_set_pool_root": "pss", "options_allow": "pssz", "options_receive": "pu", "scope_begin": "p", "start": "pp",
+    "options_expire_calls": "p",
     "join": "ps", "descriptor": "pp", "next": "pip", "reply": "pszb", "set_tags": "ppz", "set_allow": "ppz",
     "broadcast": "psszus", "propose": "psszus", "release_lease": "pss",
     "get_members": "pp", "get_endpoints": "pp", "get_stats": "pp", "get_round_trip": "pssp", "get_nearest": "psp",

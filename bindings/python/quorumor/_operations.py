@@ -7,6 +7,7 @@ from __future__ import annotations
 import asyncio
 import ctypes
 import math
+import threading
 import time
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any, Generic, TypeVar
@@ -20,6 +21,7 @@ from ._values import Answers, Lease, Result
 T = TypeVar("T")
 
 SIGNAL_CHECK_MS = 100  # Python runs signal handlers only between calls into C
+THREAD_WAIT_MS = 1000  # other threads than the main one run no signal handlers
 CANCEL_WAIT_MS = 1000  # the outcome of a cancelled operation comes with the next turn of the node's thread
 OUTCOMES_IN_TURN_MAX = 256  # so that other tasks run in between
 STALL_MARGIN = 0.25  # seconds; the node's thread enforces a leave's timeout, but a stalled disk can block that thread
@@ -45,9 +47,11 @@ class Operation(Generic[T]):
         outcome = Result(lib.OUTCOME)
         deadline = time.monotonic() + limit
         place = ctypes.byref(outcome.pointer)
+        must_wake = limit < math.inf or threading.current_thread() is threading.main_thread()
+        wait_ms = SIGNAL_CHECK_MS if must_wake else THREAD_WAIT_MS
         try:
             self.begin(node)
-            while (status := c.quorumor_next_outcome(node, self.number, SIGNAL_CHECK_MS, place)) == lib.TIMEOUT:
+            while (status := c.quorumor_next_outcome(node, self.number, wait_ms, place)) == lib.TIMEOUT:
                 if time.monotonic() > deadline:
                     raise Overdue
             check(status)

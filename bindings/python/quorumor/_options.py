@@ -110,6 +110,7 @@ def c_options(options: Options) -> Iterator[ctypes.c_void_p]:
         kinds |= (0 if options.ignore_messages else lib.MESSAGE) | (lib.CALL if options.calls else 0)
         kinds |= (lib.QUERY if options.queries else 0) | (lib.LOG if options.logger else 0)
         check(c.quorumor_options_receive(handle, kinds))
+        check(c.quorumor_options_expire_calls(handle))
         yield handle
     finally:
         c.quorumor_options_destroy(handle)

@@ -89,6 +89,7 @@ class Query(_Signed):
     """A member's question. Reply on any thread. Only the first reply counts, and a dropped query fails."""
     is_call: bool = False  # it comes from `call`, and only to this node
     _item: Any = field(default=None, repr=False, compare=False)
+    deadline: float | None = None  # of a call: when its caller stops waiting, as from time.time()
 
     def answer(self, payload: bytes | str) -> None:
         self._reply(lib.to_bytes(payload), False)
@@ -106,7 +107,10 @@ class Query(_Signed):
 
 @dataclass(frozen=True)
 class Call(Query):
-    """A call to this node, of any size. It counts against its caller's limits until you reply to it or drop it."""
+    """A call to this node, of any size.
+
+    It counts against its caller's limits until you reply to it or drop it, or about 1 s after the caller has given up.
+    """
 
 
 @dataclass(frozen=True)
@@ -305,10 +309,11 @@ def to_item(result: Result) -> Item:
     fields = (decode(e.name), ctypes.string_at(e.payload, e.size), decode(e.member), decode(e.id), decode(e.zone),
               decode(e.origin_pool), decode(e.gateway), to_texts(e.signers), e.generation, e.sequence, e.sent_ms / 1000,
               to_texts(e.member_roles), decode(e.member_zone))
+    deadline = e.deadline_ms / 1000 if e.is_call else None
     if raw.kind == lib.QUERY:
-        return Query(*fields, e.is_call, result)
+        return Query(*fields, e.is_call, result, deadline)
     if raw.kind == lib.CALL:
-        return Call(*fields, e.is_call, result)
+        return Call(*fields, e.is_call, result, deadline)
     if raw.kind == lib.EVENT:
         return Event(*fields)
     return Message(*fields)
