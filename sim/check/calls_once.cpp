@@ -84,7 +84,10 @@ void CallChecker::on_message_end(const Stage& stage, const OperationNews& news) 
                           faults_.may_have_closed(stage, call.from, call.to, open.mapped().in_touch.since());
   const bool is_cancelled = result->code == ErrorCode::cancelled && followed.is_cancelled;
   const bool is_refused = result->ending == CallEnding::refused && call.is_guarded && has_rules(stage, call.to);
-  const bool is_excused = has_closed || is_refused || is_cancelled || call.timeout < kAmpleCallTimeout;
+  const bool is_behind_greed = result->code == ErrorCode::timed_out &&
+                               greedy_pair_ == std::pair<World::Index, World::Index>(std::minmax(call.from, call.to));
+  const bool is_excused =
+      has_closed || is_refused || is_cancelled || is_behind_greed || call.timeout < kAmpleCallTimeout;
   const bool is_in_touch = open && std::ranges::count(open.mapped().in_touch.remaining(stage), call.to) > 0;
   if (in_force(is_in_touch && !is_excused) && !is_answered)
     report(stage, call, "fails without any fault: " + result->reason);

@@ -5,6 +5,8 @@
 //  runs.
 //  * Between members that stay in touch (in_touch.h), a call with enough time is answered, unless the caller
 //    cancels, a rule refuses it, or the run has given the connection a cause to close (ConnectionFaults).
+//    That includes a call whose handler a greedy caller keeps busy for longer than the call's timeout. Only the calls
+//    between the greedy caller and its receiver are excused.
 //  * No caller, honest or not, has more running calls at a member than call_slots, unless that member has a call open.
 #pragma once
 
@@ -13,6 +15,7 @@
 #include "sim/check/checker.h"
 #include "sim/check/in_touch.h"
 
+#include <algorithm>
 #include <map>
 #include <tuple>
 
@@ -41,6 +44,7 @@ class CallChecker final : public Checker {
   // Call each before the core hears of it.
   void on_begin(const Stage& stage, const TestCall& call);
   void on_cancel(Ticket ticket);
+  void on_greed(World::Index caller, World::Index receiver) { greedy_pair_ = std::minmax(caller, receiver); }
   void on_handler_end(const Stage& stage, const TestCall& call);
 
   void on_event(const Stage& stage, const Recorded& r) override;
@@ -66,6 +70,7 @@ class CallChecker final : public Checker {
   void report(const Stage& stage, const TestCall& call, const std::string& what);
 
   ConnectionFaults faults_;
+  std::optional<std::pair<World::Index, World::Index>> greedy_pair_;
   std::map<Ticket, Followed> followed_;
   std::map<Ticket, Open> open_;
   std::map<Pair, Ticket> last_small_;    // with the caller's boot

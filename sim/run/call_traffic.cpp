@@ -9,6 +9,9 @@ namespace {
 
 // These limits keep a run cheap.
 constexpr std::size_t kDrawnCallsMax = 1'200, kCallFloodsMax = 2, kFloodCallsMax = 100;
+constexpr std::size_t kGreedyCalls = 120;
+constexpr Duration kSerialHandlerTime = 500ms, kGreedTimeMax = kAmpleCallTimeout + 5s;
+static_assert(kGreedyCalls * kSerialHandlerTime > kGreedTimeMax, "without turns, the third member's call must fail");
 
 }  // namespace
 
@@ -34,6 +37,7 @@ void CallTraffic::plan_step() {
 
 // The receiver may have stopped.
 void CallTraffic::step() {
+  if (!has_greed_ && stage_.cast.size() >= 3 && draw_greed_.chance(3)) begin_greed();
   const Index from = draw_.below(stage_.cast.size());
   const Index to = draw_.below(stage_.cast.size());
   if (floods_ < kCallFloodsMax && draw_.chance(5)) return flood(from, to);
@@ -52,16 +56,53 @@ void CallTraffic::flood(Index first, Index second) {
   }
 }
 
+void CallTraffic::begin_greed() {
+  has_greed_ = true;
+  const Index to = draw_greed_.below(stage_.cast.size());
+  const Index greedy = (to + 1) % stage_.cast.size(), quiet = (to + 2) % stage_.cast.size();
+  if (checker_ != nullptr) checker_->on_greed(greedy, to);
+  const Ticket first = last_ticket_ + 1;
+  for (std::size_t i = 0; i < kGreedyCalls; ++i) {
+    begin({.call = {kNoTicket, greedy, to, 0, 0, 2 * kAmpleCallTimeout},
+           .handler_time = kSerialHandlerTime,
+           .is_serial = true});
+  }
+  const auto end_greed = [this, greedy, first] {
+    run_later(greedy, Duration{}, [this, greedy, first] {
+      for (Ticket ticket = first; ticket < first + kGreedyCalls; ++ticket) cancel(greedy, ticket);
+    });
+  };
+  run_later(greedy, kGreedTimeMax, end_greed);
+  const Plan plan{.call = {kNoTicket, quiet, to},
+                  .handler_time = kSerialHandlerTime,
+                  .then = end_greed,
+                  .is_serial = true};
+  run_later(quiet, draw_greed_.between(200ms, 2s), [this, plan] { begin(plan); });
+}
+
+void CallTraffic::run_serially(Index member, SerialHandler& handler) {
+  const auto next = handler.queue.pop([](const SerialRun& /*run*/) { return true; });
+  handler.is_running = next.has_value();
+  if (!next) return;
+  run_later(member, next->served->is_abandoned() ? Duration{} : next->time,
+            [this, member, &handler, answer = next->answer] {
+              answer();
+              run_serially(member, handler);
+            });
+}
+
+void CallTraffic::cancel(Index from, Ticket ticket) {
+  if (checker_ != nullptr) checker_->on_cancel(ticket);
+  operate(from, CancelCall{ticket});
+}
+
 void CallTraffic::draw_call(Index from, Index to) {
   Plan plan{{kNoTicket, from, to, draw_size(), draw_size()}, draw_.between(Duration{}, 2s), draw_.chance(10)};
   plan.call.is_guarded = stage_.scenario.has_rules && draw_.chance(40);
   if (draw_.chance(15)) plan.call.timeout = std::chrono::ceil<std::chrono::milliseconds>(draw_.between(1ms, 1s));
   begin(plan);
   if (!draw_.chance(10)) return;
-  run_later(from, draw_.between(Duration{}, 200ms), [this, from, handle = last_ticket_] {
-    if (checker_ != nullptr) checker_->on_cancel(handle);
-    operate(from, CancelCall{handle});
-  });
+  run_later(from, draw_.between(Duration{}, 200ms), [this, from, handle = last_ticket_] { cancel(from, handle); });
 }
 
 // Mostly small, and otherwise around the sizes at which the product changes its path.
@@ -93,6 +134,15 @@ void CallTraffic::on_event(const Stage& /*stage*/, const Recorded& r) {
     if (checker_ != nullptr && node == call.to) checker_->on_handler_end(stage_, call);
     operate(node, AnswerCall{number, CallEnding::answered, make_payload(call.answer())});
   };
+  if (plan.is_serial) {
+    SerialHandler& handler = serial_handlers_[stage_.world.boot(r.node)];
+    // The core is still making its outputs, so it is asked afterwards.
+    return run_later(r.node, Duration{}, [this, &handler, &plan, answer, node = r.node, number = r.delivery.sequence] {
+      const auto served = stage_.world.peek(node).read(ReadServedCall{number});
+      handler.queue.push_request(plan.call.from, {served, plan.handler_time, answer});
+      if (!handler.is_running) run_serially(node, handler);
+    });
+  }
   if (!plan.calls_back) return run_later(r.node, plan.handler_time, answer);
   const Plan back{.call = {kNoTicket, r.node, plan.call.from}, .then = answer};
   run_later(r.node, plan.handler_time, [this, back] { begin(back); });
