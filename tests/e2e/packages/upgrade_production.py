@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A rolling upgrade from release 0.4 or 0.5 in the production layout: named voters, invitations, a root and one job.
+"""A rolling upgrade from 0.4, 0.5 or 0.6 in the production layout: named voters, invitations, a root and one job.
 
     upgrade_production.py OLD_QUORUMOR NEW_QUORUMOR
 

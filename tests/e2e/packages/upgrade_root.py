@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A cluster with nodes of release 0.5 goes through two changes of the root.
+"""A cluster with nodes of release 0.5 or 0.6 goes through two changes of the root.
 
     upgrade_root.py OLD_QUORUMOR NEW_QUORUMOR
 
