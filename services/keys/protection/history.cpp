@@ -84,7 +84,9 @@ void ParameterHistory::note(ParameterChange change) {
   std::erase_if(stored_.changes, [&](const ParameterChange& held) {
     if (held.parameter != parameter || !held.is_setback()) return false;
     const bool is_undone = !is_worse(parameter, change.after, held.before);
-    const bool is_repair = held.is_revoked || has_same_signer(held, change) || change.after == held.before;
+    // Setting `path_attacker` caps beta, so the restoration must know who did that.
+    const bool is_exact = change.after == held.before && parameter != Parameter::path_attacker;
+    const bool is_repair = held.is_revoked || has_same_signer(held, change) || is_exact;
     if (is_repair && is_worse(parameter, change.before, held.before)) {
       change.before = is_undone ? held.before : change.after;
     }
@@ -110,6 +112,7 @@ void ParameterHistory::keep(ParameterChange change) {
     const bool extends =
         change.is_setback() ? is_worse(change.parameter, change.before, same->before) : change.before == same->after;
     if (extends) change.before = same->before;
+    if (extends && change.is_unproven) change.epoch = same->epoch;  // any later signer may be to blame
     if (same->signer == change.signer) change.serial = std::min(change.serial, same->serial);
     change.is_revoked = same->is_revoked;
     changes.erase(same);

@@ -6,6 +6,7 @@
 #include "services/operations/interface.h"
 
 #include <bit>
+#include <limits>
 
 namespace quorumor {
 namespace {
@@ -94,26 +95,34 @@ void ProtectionWatch::name_signer(ParameterChange& change) const {
   if (signer != nullptr) change.name = signer->credential->credential.name;
 }
 
-// A newcomer may lack the credential, but then it has the announcements that the keymaster had to sign.
-bool ProtectionWatch::knows_evicted_keymaster() const {
-  const Keyring::Entry* const newest = s_.ring.newest_with_key();
-  const Announcement* link = newest != nullptr ? &newest->announcement.announcement : nullptr;
-  for (; link != nullptr; link = s_.ring.predecessor_of(*link)) {
-    if (s_.verdicts.is_evicted(link->signer, link->signer_serial)) return true;
-  }
-  return std::ranges::any_of(s_.table.all(), [this](const Member* member) {
+// An evicted keymaster may have made the unproven changes up to this epoch. A newcomer may lack its credential. But
+// honest keymasters extend only verified epochs, so a forged link is followed by one under the thief's own name.
+Epoch ProtectionWatch::last_doubtful_epoch() const {
+  const auto is_evicted_keymaster = [this](const Member* member) {
     const HeldCredential::Parsed& held = member->credential->credential;
     return held.is_keymaster && s_.verdicts.is_evicted(member->id(), held.serial);
-  });
+  };
+  if (std::ranges::any_of(s_.table.all(), is_evicted_keymaster))
+    return Epoch{std::numeric_limits<std::uint64_t>::max()};
+  const Keyring::Entry* const newest = s_.ring.newest_with_key();
+  const Announcement* link = newest != nullptr ? &newest->announcement.announcement : nullptr;
+  while (link != nullptr && !s_.verdicts.is_evicted(link->signer, link->signer_serial)) {
+    link = s_.ring.predecessor_of(*link);
+  }
+  return link != nullptr ? link->epoch : Epoch{};
 }
 
 // The flag is stored, because a new term drops the former revocations.
 void ProtectionWatch::judge_signers() {
+  std::optional<Epoch> doubtful;
   for (ParameterChange& change : s_.history.changes()) {
     const ParameterChange before = change;
     name_signer(change);
-    change.is_revoked = change.is_revoked || s_.verdicts.is_evicted(change.signer, change.serial) ||
-                        (change.is_unproven && knows_evicted_keymaster());
+    change.is_revoked = change.is_revoked || s_.verdicts.is_evicted(change.signer, change.serial);
+    if (!change.is_revoked && change.is_unproven && change.is_setback()) {
+      if (!doubtful) doubtful = last_doubtful_epoch();
+      change.is_revoked = change.epoch <= *doubtful;
+    }
     if (change != before) s_.history.mark_changed();
     if (change.is_revoked && !before.is_revoked && is_in_effect(change, s_.history.stored())) {
       s_.event(kProtectionWarningNotice, *s_.self,

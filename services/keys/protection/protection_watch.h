@@ -42,7 +42,7 @@ class ProtectionWatch final : public Service {
  private:
   void review();
   void name_signer(ParameterChange& change) const;
-  bool knows_evicted_keymaster() const;
+  Epoch last_doubtful_epoch() const;
   void judge_signers();
   void tell_changes();
   void tell_problem();

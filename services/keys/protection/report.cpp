@@ -90,7 +90,8 @@ bool is_in_effect(const ParameterChange& change, const ParameterHistory::Stored&
   const Parameter parameter = change.parameter;
   if (parameter == Parameter::census) return false;
   if (!change.is_setback()) return change.after == history.values[parameter];
-  return change.is_revoked || std::ranges::none_of(history.changes, [&](const ParameterChange& raise) {
+  return change.is_revoked || change.is_unproven ||
+         std::ranges::none_of(history.changes, [&](const ParameterChange& raise) {
            return raise.parameter == parameter && raise.is_revoked && !raise.is_setback() &&
                   raise.after == change.before && !is_worse(parameter, change.after, raise.before);
          });
@@ -149,8 +150,9 @@ std::string protection_problem(const api::ProtectionReport& report) {
   }
   if (!report.lowered) return {};
   return "the protection was lowered: " + lowerings.text +
-         (lowerings.has_unrevoked ? revoke + "accept it with the setting [minimum]"
-                                  : "to restore it, run " + rotation_command({}));
+         (lowerings.has_unrevoked
+              ? revoke + "accept it with the setting [minimum]"
+              : "to restore it, run " + rotation_command({}) + ", and then undo what `quorumor keys list` still shows");
 }
 
 bool is_protection_fault(const api::ProtectionReport& report) noexcept {

@@ -9,19 +9,20 @@ namespace {
 bool keeps_path_attacker(const ClusterParameters& present, std::span<const ParameterChange> changes,
                          const Protection& minimum) {
   if (minimum.path_attacker || minimum.beta_ppm > kBetaMaxOnPath) return minimum.path_attacker;
-  const auto raises = [](const ParameterChange& change, Parameter parameter, std::uint32_t limit) {
-    return change.parameter == parameter && !change.is_setback() && change.after > limit;
+  const auto was_raised_by_revoked = [changes](Parameter parameter, std::uint32_t limit) {
+    return std::ranges::any_of(changes, [&](const ParameterChange& change) {
+      return change.is_revoked && change.parameter == parameter && change.before <= limit && change.after > limit;
+    });
   };
+  if (was_raised_by_revoked(Parameter::beta, kBetaMaxOnPath)) return true;
+  if (was_raised_by_revoked(Parameter::path_attacker, 0)) return false;
+  if (present.path_attacker) return true;
+  // It is being restored, and gives way to a beta that another keymaster has chosen since.
   bool keeps = true;
   for (const ParameterChange& change : changes) {
-    if (present.path_attacker) {
-      if (change.is_revoked && raises(change, Parameter::beta, kBetaMaxOnPath)) return true;
-      keeps = keeps && !(change.is_revoked && raises(change, Parameter::path_attacker, 0));
-    } else if (change.parameter == Parameter::path_attacker) {
-      keeps = keeps || (change.is_revoked && change.is_setback());
-    } else if (!change.is_revoked && !change.is_unproven && raises(change, Parameter::beta, kBetaMaxOnPath)) {
-      keeps = false;
-    }
+    if (change.parameter == Parameter::path_attacker && change.is_revoked) keeps = true;
+    const bool is_chosen = !change.is_revoked && !change.is_unproven && !change.is_setback();
+    if (change.parameter == Parameter::beta && is_chosen && change.after > kBetaMaxOnPath) keeps = false;
   }
   return keeps;
 }

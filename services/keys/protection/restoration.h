@@ -4,9 +4,9 @@
 // The result is always valid and may follow `present`, so no choice of a thief makes a rotation fail, and older
 // releases take the epoch. Therefore:
 //  * The minimum interval returns by halving, one step in each rotation.
-//  * `path_attacker` excludes a beta above kBetaMaxOnPath. If the two meet, the minimum decides. Otherwise
-//    `path_attacker` returns, unless another keymaster has raised beta since; and a high beta returns only if a revoked
-//    keymaster has set `path_attacker`, and has not raised beta.
+//  * `path_attacker` excludes a beta above kBetaMaxOnPath. If the two meet, the minimum decides. Otherwise the one that
+//    a revoked keymaster has raised gives way. If there is none, `path_attacker` stays or returns, unless another
+//    keymaster has raised beta since.
 // No other field is ever lowered.
 #pragma once
 

@@ -43,6 +43,8 @@ TEST_CASE("restoration: a keymaster that joins after the theft restores too") {
   lab.world.set_seeds(ProtectionLab::kHonest, {2});
   lab.world.start(ProtectionLab::kHonest);
   REQUIRE(lab.world.run_until([&] { return lab.state(ProtectionLab::kHonest).joined; }, 20s));
+  lab.world.run_for(5s);
+  CHECK_FALSE(lab.report(ProtectionLab::kHonest).changes.at(0).proven);  // it has seen no signature of that epoch
   lab.change(ProtectionLab::kHonest);
   CHECK(lab.stated() == Protection{});
 }
@@ -116,6 +118,10 @@ TEST_CASE("restoration: path_attacker and a high beta never meet") {
   CHECK(restored(kThird, {by(false, Parameter::beta, 100'000, kBetaMax), path_dropped}) == kBoth);
   CHECK(restored(kOnPath, {by(true, Parameter::beta, kBetaMax, 100'000), by(true, Parameter::path_attacker, 0, 1)}) ==
         kThird);
+  const ParameterChange path_set = by(true, Parameter::path_attacker, 0, 1);
+  CHECK(restored(kThird, {path_set, path_dropped}) == kThird);
+  CHECK(restored(kOnPath, {by(true, Parameter::beta, 300'000, kBetaMax), by(true, Parameter::beta, kBetaMax, 0),
+                           path_set}) == kThird);
   CHECK(restored(kDefenseOff, {path_dropped, by(false, Parameter::defense, 1, 0)}) == kDefenseOff);
 }
 
@@ -154,24 +160,15 @@ TEST_CASE("history: an undo is always a valid protection") {
   CHECK(undo({Parameter::path_attacker, 1, 0}, {false, 300'000}) == "--defense on --beta 0.2 --path-attacker on");
 }
 
-TEST_CASE("history: a fork that hides a setback until the revocation launders nothing") {
-  ProtectionLab lab(6);
-  lab.change(ProtectionLab::kThief, options_for(kDefenseOff));
-  lab.world.run_for(1100ms);
-  lab.world.set_reachable(
-      [](std::size_t a, std::size_t b) { return a != ProtectionLab::kThief && b != ProtectionLab::kThief; });
-  REQUIRE_FALSE(lab.rotate(ProtectionLab::kHonest));
-  ParameterHistory history = lab.state(3).history;
-  REQUIRE_FALSE(lab.rotate(ProtectionLab::kThief, options_for({})));
-  lab.world.run_for(2s);
-  // A node that ranks the thief's branch first, and then the other one.
-  history.follow(lab.state(ProtectionLab::kThief).ring, {});
-  REQUIRE(history.stored().values.protection() == Protection{});
-  history.follow(lab.state(ProtectionLab::kHonest).ring, {});
-  const auto& changes = history.stored().changes;
-  const auto setback = std::ranges::find(changes, true, &ParameterChange::lowers_protection);
-  REQUIRE(setback != changes.end());
-  CHECK(setback->is_unproven);
+TEST_CASE("restoration: a high beta returns although the thief has taken back an honest setback") {
+  constexpr Protection kThird{.beta_ppm = kBetaMax};
+  ProtectionLab lab(4);
+  lab.change(ProtectionLab::kHonest, options_for({.path_attacker = true}));
+  lab.change(ProtectionLab::kHonest, options_for(kThird));
+  lab.change(ProtectionLab::kThief, options_for({.beta_ppm = 0, .path_attacker = true}));
+  lab.revoke_thief();
+  lab.change(ProtectionLab::kHonest);
+  CHECK(lab.stated() == kThird);
 }
 
 TEST_CASE("restoration: a change that a keymaster has missed is undone, whichever name it has") {
