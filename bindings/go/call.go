@@ -54,7 +54,7 @@ func (n *Node) CallContext(ctx context.Context, member, name string, payload []b
 		}
 	}
 	use := func(outcome *C.quorumor_outcome) {
-		answer, unanswered = toCallAnswer(ctx, outcome.call, endsWithContext)
+		answer, unanswered = toCallAnswer(ctx, outcome.call, endsWithContext && !time.Now().Before(deadline))
 	}
 	err := n.await(ctx, &a, use, func(h *C.quorumor_node, operation *C.uint64_t) C.quorumor_status {
 		return C.quorumor_begin_call(h, to, text, address(payload), C.size_t(len(payload)), wait, nil, nil, operation)
@@ -68,7 +68,7 @@ func (n *Node) CallContext(ctx context.Context, member, name string, payload []b
 	return nil, &CallError{Status: CallNotSent, Err: err}
 }
 
-func toCallAnswer(ctx context.Context, result *C.quorumor_call_result, endsWithContext bool) ([]byte, error) {
+func toCallAnswer(ctx context.Context, result *C.quorumor_call_result, isPastDeadline bool) ([]byte, error) {
 	payload := toBytes(result.payload, result.size)
 	if result.status == C.QUORUMOR_CALL_ANSWERED {
 		return payload, nil
@@ -78,7 +78,8 @@ func toCallAnswer(ctx context.Context, result *C.quorumor_call_result, endsWithC
 		cause = toFailure(C.QUORUMOR_CLOSED, result.code, result.reason)
 	} else if result.code == C.QUORUMOR_ERROR_CANCELLED && ctx.Err() != nil {
 		cause = ctx.Err()
-	} else if result.code == C.QUORUMOR_ERROR_TIMED_OUT && endsWithContext {
+	} else if isPastDeadline && (result.code == C.QUORUMOR_ERROR_TIMED_OUT || result.code == C.QUORUMOR_ERROR_BUSY) {
+		// The member's report that it has dropped the expired call can arrive before this node's own timeout.
 		cause = context.DeadlineExceeded
 	}
 	return nil, &CallError{CallStatus(toText(result.status_name)), payload, cause}

@@ -77,7 +77,9 @@ def check_failures(c):
 
 def check_expired_call_does_not_start(c):
     def time_out(payload):
-        assert outcome(c, "n1", "n2", "held", payload, "--timeout", "100ms") == ("may_have_run", "timed_out")
+        ended = outcome(c, "n1", "n2", "held", payload, "--timeout", "100ms")
+        # If the caller's timer is late, n2 can report first that it has dropped the expired call.
+        assert ended in (("may_have_run", "timed_out"), ("not_sent", "busy")), ended
 
     wait(lambda: time_out("a") or os.path.exists(c.path("held")), PATIENCE)
     time_out("b")
