@@ -93,15 +93,17 @@ class FairQueue {
   bool empty() const noexcept { return size() == 0; }
 
  private:
-  // The first caller after `last_caller_` whose oldest request can start.
+  // The first caller after `last_caller_` whose oldest request can start. None if ordered items must go before that
+  // request: passing over it would let each of them admit one more request of a busy caller.
   template <class Self, class MayStart>
   static auto next_caller(Self& self, const MayStart& may_start) {
     auto at = self.requests_.upper_bound(self.last_caller_);
     for (std::size_t left = self.requests_.size(); left > 0; --left, ++at) {
       if (at == self.requests_.end()) at = self.requests_.begin();
       const Entry& oldest = at->second.front();
+      if (!may_start(oldest.item)) continue;
       const bool is_behind_ordered = !self.ordered_.empty() && self.ordered_.front().arrival < oldest.arrival;
-      if (!is_behind_ordered && may_start(oldest.item)) return at;
+      return is_behind_ordered ? self.requests_.end() : at;
     }
     return self.requests_.end();
   }

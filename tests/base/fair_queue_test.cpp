@@ -36,7 +36,7 @@ std::string pop_letters(LetterQueue& queue) {
 TEST_CASE("fair queue: callers take turns, and no request passes an ordered item") {
   constexpr std::pair<const char*, const char*> kRows[] = {
       {"", ""},           {"aaaabcb", "abcabaa"}, {"12a3b", "12a3b"}, {"aaa12", "a1a2a"},
-      {"aaa1b", "a1baa"}, {"Aab1b", "b1b"},       {"aAa1", "a1"},
+      {"aaa1b", "a1baa"}, {"Aab1b", "b1b"},       {"aAa1", "a1"},     {"aaa123b", "a123baa"},
   };
   for (const auto& [pushed, popped] : kRows) {
     LetterQueue queue = queue_of_letters(pushed);
