@@ -295,6 +295,7 @@ void HandlerRunner::Shared::add_followers(const Job& first) {
   for (const auto& lane : lanes) {
     const int specificity = lane->handler.specificity(call.event);
     if (specificity == 0 || specificity >= first.query->specificity) continue;
+    if (std::ranges::count(first.query->answering, lane->id) > 0) continue;
     lane->add(
         {.event = call.event, .own_environment = call.own_environment, .query = first.query, .is_follower = true});
     ++first.query->runs_left;
@@ -507,6 +508,7 @@ bool HandlerRunner::offer(const Occasion& occasion, std::shared_ptr<ServedCall> 
       query = std::make_shared<Lane::Query>(Lane::Query{asked, QueryAnswer(wanted, asked.kind == kCallNotice),
                                                         SteadyClock::now() + asked.ttl, CallEnding::not_sent,
                                                         std::move(served), specificity, wanted});
+      for (const Lane* const lane : takers) query->answering.push_back(lane->id);
     }
     shared_->enqueue(takers, occasion, query);
     for (std::size_t i = takers.size(); query && i < wanted; ++i) query->answer.on_end(false, {});  // these had no room

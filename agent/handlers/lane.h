@@ -24,8 +24,9 @@ struct Lane {
     std::optional<CallEnding> not_run = CallEnding::not_sent;  // a call's outcome until a handler has its turn
     // These are only for a call.
     std::shared_ptr<ServedCall> served{};
-    int specificity = 0;        // of the handlers that answer it
-    std::size_t runs_left = 0;  // including those of followers; the last one frees the caller's slot
+    int specificity = 0;                     // of the handlers that answer it
+    std::size_t runs_left = 0;               // including those of followers; the last one frees the caller's slot
+    std::vector<std::uint64_t> answering{};  // ids of the lanes that got it first; a reload may make them less specific
   };
   struct Job {
     Occasion occasion;

@@ -208,6 +208,21 @@ TEST_CASE("callers take turns at a handler, and calls that are withdrawn or over
   std::filesystem::remove_all(directory);
 }
 
+TEST_CASE("a waiting call runs once although a reload makes its handler less specific") {
+  const auto directory = fresh_directory();
+  const std::string go = (directory / "go").string();
+  const std::string script = "until [ -e " + go + " ]; do sleep 0.01; done; cat";
+  Lab lab({shell("call:pay", script)});
+  lab.call("pay", "a");
+  lab.wait_for_runs(1);
+  lab.call("pay", "b");
+  lab.runner.replace({shell("call", script)});
+  std::ofstream(go) << "now";
+  CHECK(lab.answers() == "ab");
+  CHECK(lab.runner.counters().runs == 2);
+  std::filesystem::remove_all(directory);
+}
+
 TEST_CASE("the most specific handler answers a call, and the others run too") {
   std::vector<Handler> handlers;
   for (const char* on : {"*", "query", "call", "query:pay", "call:pay"}) {
