@@ -376,7 +376,7 @@ quorumor_status quorumor_options_allow(quorumor_options* options, const char* on
 // QUORUMOR_QUERY, the node declines queries.
 quorumor_status quorumor_options_receive(quorumor_options* options, uint32_t kinds);
 // For languages with a garbage collector, which free an ignored item late. A call then stops counting against its
-// caller's limits 1 to 1.5 s after the caller has given up, even without a reply or quorumor_free.
+// caller's limits 1 s after the caller has given up, even without a reply or quorumor_free; at most 8 calls a second.
 quorumor_status quorumor_options_expire_calls(quorumor_options* options);
 
 // Passes items to `handler` on the node's thread, one at a time, in place of the queue. The first call may come before

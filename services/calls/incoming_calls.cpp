@@ -418,14 +418,17 @@ void IncomingCalls::on_closed(const NodeId& member) {
   caller.large_answers = CallWriter(kLargeAnswerChannel);
 }
 
+// An expired call may still be running, so its slots return no faster than a reserve grows.
 void IncomingCalls::sweep_running() {
+  std::map<NodeId, std::size_t> expired;
   for (auto next = running_.begin(); next != running_.end();) {
     const auto call = next++;
     const Instant deadline = call->second.request.deadline;
     // The application has had one sweep to drop the call from its queue.
     const bool was_abandoned = call->second.served->is_abandoned();
     if (s_.now >= deadline) abandon(call->second);
-    if (expires_abandoned_calls_ && was_abandoned && s_.now >= deadline + kAbandonedCallHold) free_slot(call);
+    const bool is_due = expires_abandoned_calls_ && was_abandoned && s_.now >= deadline + kAbandonedCallHold;
+    if (is_due && ++expired[call->second.request.from] <= kCallReserveStep) free_slot(call);
   }
   if (std::exchange(has_withdrawn_, false)) is_purge_due_ = true;
 }

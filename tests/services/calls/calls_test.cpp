@@ -232,6 +232,17 @@ TEST_CASE("handlers that wait for a slow member get only a slowly growing reserv
   CHECK(lab.calls(1).incoming.running() <= 100 + 10 * kCallReserveStep);
 }
 
+TEST_CASE("slots of calls that expire without an answer return slowly") {
+  CallLab lab(2, {{"call_slots", 100}});
+  lab.echoes = false;
+  ExpireCalls{}.apply(lab.state(1).services);
+  for (int i = 0; i < 100; ++i) lab.call(0, 1, 8, 500ms);
+  REQUIRE(lab.delivered_after(200ms) == 100);
+  lab.world.run_for(10 * kCallSweepInterval);
+  CHECK(lab.calls(1).incoming.running() < 100);
+  CHECK(lab.calls(1).incoming.running() >= 100 - 10 * kCallReserveStep);
+}
+
 TEST_CASE("a receiver learns that nobody waits for a call") {
   CallLab lab(2, {{"call_slots", 1}});
   lab.echoes = false;
