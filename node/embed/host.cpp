@@ -168,7 +168,7 @@ void Host::finish() {
   const auto open = std::exchange(tasks_, {});
   lock.unlock();
   // Senders have an acknowledgment for the messages that wait, and events are stored as delivered.
-  while (backlog_ && backlog_->has_ordered() && !is_silent_) tell_next_waiting();
+  flush_backlog();
   for (const auto& [number, task] : open) task->abort(NodeEnded());
   if (mailbox_) mailbox_->end();
 }
@@ -355,6 +355,10 @@ bool Host::tell_next_waiting() {
     note_seldom("dropped", "waiting callbacks are dropped, because their senders have lost the right");
   }
   return true;
+}
+
+void Host::flush_backlog() {
+  while (backlog_ && backlog_->has_ordered() && !is_silent_) tell_next_waiting();
 }
 
 void Host::plan_turn() {

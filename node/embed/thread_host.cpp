@@ -219,6 +219,7 @@ void ThreadHost::leave_by_command() {
 }
 
 void ThreadHost::stop_after_leave() {
+  flush_backlog();
   say("stopped", "a command has asked this node to leave");
   asio::post(loop_, [this] { end(); });
 }
