@@ -29,6 +29,7 @@ CIPHER = "TLS_AES_256_GCM_SHA384"  # quorumor's first choice
 OPENSSL_CONFIG = f"openssl_conf=init\n[init]\nssl_conf=ssl\n[ssl]\nsystem_default=tls\n[tls]\nCiphersuites={CIPHER}\n"
 RAISED_LIMITS = ["call_rate=10000000", "call_slots=4096"]
 DEFAULT_CALL_RATE = 20_000
+SLOW_REQUEST_BYTES = 1  # selects the handler of 1 ms in tests/bench/calls/load.h
 PATIENCE = 60  # seconds
 SYSTEMS = GRPC, DEFAULT, RAISED, MEMBERLIST = "gRPC", "quorumor", "raised limits", "memberlist"
 
@@ -62,6 +63,7 @@ class Row(NamedTuple):
     figures: list[Figure]
     transfer_bytes: int = 0
     route: Route = LOOPBACK
+    busy_calls: int = 0  # that a second client keeps open meanwhile
 
 
 ROWS = {
@@ -70,6 +72,9 @@ ROWS = {
     "many": Row(100, 64, [Figure("calls of 100 bytes, 64 open, 1/s", lambda run: run.calls_a_second, "at least 1.5")]),
     "mixed": Row(100, 1, [Figure("small calls beside 16 MiB transfers, p99, us", lambda run: run.p99_us, "at most 1")],
                  transfer_bytes=16 * MIB),
+    "quiet": Row(SLOW_REQUEST_BYTES, 1,
+                 [Figure("a quiet caller beside a busy one, p99, us", lambda run: run.p99_us, "at most 0.1")],
+                 busy_calls=256),
     "bulk": Row(MIB, 4, [Figure("calls of 1 MiB, 4 open, MiB/s", lambda run: run.calls_a_second, "at least 0.7")]),
     "distant": Row(MIB, 4, [Figure("calls of 1 MiB, 4 open, 50 ms round trip, MiB/s", lambda run: run.calls_a_second)],
                    route=DISTANT),
@@ -132,6 +137,7 @@ class Program:
         self.name = f"{Path(words[0]).name} {words[1]}"
         self.process = stack.enter_context(subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                                                             text=True, env={**os.environ, **environment}))
+        self.busy: Program | None = None  # a second client of the same server
         stack.callback(self.process.kill)
         self.read_line()
 
@@ -142,10 +148,19 @@ class Program:
             raise OSError(f"{self.name} has ended or does not answer")
         return line
 
-    def run(self, row: Row, warm_up: float, seconds: float) -> Run:
+    def begin(self, row: Row, warm_up: float, seconds: float) -> None:
         print(row.request_bytes, row.open_calls, row.transfer_bytes, round(warm_up * 1000), round(seconds * 1000),
               file=self.process.stdin, flush=True)
-        return Run(*map(float, self.read_line(warm_up + seconds).split()))
+
+    def run(self, row: Row, warm_up: float, seconds: float) -> Run:
+        busy = self.busy if row.busy_calls else None
+        if busy:  # it runs longer, because a run ends only with an answer
+            busy.begin(row._replace(open_calls=row.busy_calls), 0, warm_up + seconds + 1)
+        self.begin(row, warm_up, seconds)
+        run = Run(*map(float, self.read_line(warm_up + seconds).split()))
+        if busy:
+            busy.read_line()
+        return run
 
 
 class Pairs:
@@ -167,9 +182,14 @@ class Pairs:
                   "-subj", "/CN=bench", "-addext", "subjectAltName=DNS:bench", "-keyout", key, "-out", certificate)
         config.write_text(OPENSSL_CONFIG)
         port = next(self.ports)
-        for side, host in (("server", self.route.own), ("client", self.route.other)):
-            started = Program(self.stack, self.quorumor.with_name("grpc-calls"), side, f"{host}:{port}", key,
-                              certificate, OPENSSL_CONF=str(config))
+
+        def start(side: str, host: str) -> Program:
+            return Program(self.stack, self.quorumor.with_name("grpc-calls"), side, f"{host}:{port}", key, certificate,
+                           OPENSSL_CONF=str(config))
+
+        start("server", self.route.own)
+        started = start("client", self.route.other)
+        started.busy = start("client", self.route.other)
         context = ssl.create_default_context(cafile=certificate)
         context.load_cert_chain(certificate, key)
         context.set_alpn_protocols(["h2"])
@@ -183,18 +203,24 @@ class Pairs:
         place = self.folder / label
         place.mkdir()
         output_of(self.quorumor, "authority", "init", "--label", label, "--out", place / "authority")
-        for side in ("server", "client"):
+        for side in ("server", "client", "busy"):
             output_of(self.quorumor, "node", "init", "--dir", place / side)
             output_of(self.quorumor, "authority", "admit", "--authority", place / "authority", "--name", side,
                       "--role", "keymaster", "--dir", place / side)
-        return self.start_members("quorumor-calls", place, *settings)
+        return self.start_members("quorumor-calls", place, *settings, has_busy=True)
 
-    def start_members(self, program: str, *more: str | Path) -> Program:
+    def start_members(self, program: str, *more: str | Path, has_busy: bool = False) -> Program:
         own, other = self.route
-        ports = {"server": next(self.ports), "client": next(self.ports)}
-        for side, port in ports.items():
-            started = Program(self.stack, self.quorumor.with_name(program), side, f"{own}:{port}", f"{other}:{port}",
-                              f"{other}:{ports['server']}", *more)
+        server_port = next(self.ports)
+
+        def start(side: str, port: int) -> Program:
+            return Program(self.stack, self.quorumor.with_name(program), side, f"{own}:{port}", f"{other}:{port}",
+                           f"{other}:{server_port}", *more)
+
+        start("server", server_port)
+        started = start("client", next(self.ports))
+        if has_busy:
+            started.busy = start("busy", next(self.ports))
         return started
 
 
@@ -210,11 +236,13 @@ def sustained_run(system: str, client: Program, row: Row, seconds: float) -> Run
 
 
 def measure(clients: dict[str, Program], row: Row, count: int, seconds: float) -> None:
+    clients = {system: client for system, client in clients.items() if client.busy or not row.busy_calls}
     rounds = [{system: sustained_run(system, client, row, seconds) for system, client in clients.items()}
               for _ in range(count)]
     for figure in row.figures:
-        medians = {system: statistics.median(figure.of(runs[system]) for runs in rounds) for system in SYSTEMS}
-        print_cells(figure.title, *(f"{median:.{int(median < 100)}f}" for median in medians.values()),
+        medians = {system: statistics.median(figure.of(runs[system]) for runs in rounds) for system in clients}
+        cells = {system: f"{median:.{int(median < 100)}f}" for system, median in medians.items()}
+        print_cells(figure.title, *(cells.get(system, "-") for system in SYSTEMS),
                     *(f"{medians[ours] / medians[GRPC]:.2f}" for ours in (DEFAULT, RAISED)), figure.goal)
 
 

@@ -5,7 +5,8 @@
 //
 //   REQUEST_BYTES OPEN_CALLS TRANSFER_BYTES WARM_UP_MS MEASURE_MS  ->  CALLS_A_SECOND MEDIAN_US P99_US
 //
-// Unless TRANSFER_BYTES is 0, a second thread keeps one call of that size open during the run.
+// Unless TRANSFER_BYTES is 0, a second thread keeps one call of that size open during the run. A request of
+// kSlowRequestBytes goes to a handler that takes kSlowHandlerTime, and runs one call at a time.
 #pragma once
 
 #include <algorithm>
@@ -14,6 +15,7 @@
 #include <condition_variable>
 #include <cstdlib>
 #include <functional>
+#include <future>
 #include <iostream>
 #include <memory>
 #include <mutex>
@@ -24,6 +26,8 @@
 namespace quorumor::call_load {
 
 constexpr std::size_t kAnswerBytes = 100;
+constexpr std::size_t kSlowRequestBytes = 1;
+constexpr std::chrono::milliseconds kSlowHandlerTime{1};
 constexpr std::chrono::seconds kTimeout{30};
 
 using Clock = std::chrono::steady_clock;
@@ -35,6 +39,12 @@ using StartCall = std::function<void(const Request& request, std::function<void(
 [[noreturn]] inline void give_up(const std::string& reason) {
   std::cerr << reason << std::endl;
   std::_Exit(1);
+}
+
+// The work of the slow handler.
+inline void work_slowly() {
+  std::promise<void> never;
+  never.get_future().wait_for(kSlowHandlerTime);
 }
 
 // Keeps a number of calls open from one application thread. A round trip ends when that thread has seen the answer.

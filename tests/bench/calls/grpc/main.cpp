@@ -11,6 +11,7 @@
 #include <grpcpp/impl/service_type.h>
 #include <grpcpp/support/client_callback.h>
 
+#include <deque>
 #include <fstream>
 #include <iterator>
 
@@ -28,6 +29,37 @@ std::string file_content(const std::string& path) {
   return {std::istreambuf_iterator<char>(file), {}};
 }
 
+// Finishes calls on one thread, in the order of their arrival, so that gRPC's own threads never block.
+class SlowHandler {
+ public:
+  SlowHandler() {
+    std::thread([this] { run(); }).detach();
+  }
+
+  void add(grpc::ServerUnaryReactor* call) {
+    const std::lock_guard lock{mutex_};
+    waiting_.push_back(call);
+    changed_.notify_one();
+  }
+
+ private:
+  [[noreturn]] void run() {
+    for (;;) {
+      std::unique_lock lock{mutex_};
+      changed_.wait(lock, [this] { return !waiting_.empty(); });
+      grpc::ServerUnaryReactor* const call = waiting_.front();
+      waiting_.pop_front();
+      lock.unlock();
+      work_slowly();
+      call->Finish(grpc::Status::OK);
+    }
+  }
+
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  std::deque<grpc::ServerUnaryReactor*> waiting_;
+};
+
 class EchoService final : public grpc::Service {
  public:
   EchoService() {
@@ -36,12 +68,17 @@ class EchoService final : public grpc::Service {
   }
 
  private:
-  static grpc::ServerUnaryReactor* answer(grpc::CallbackServerContext* context, const ByteBuffer* /*request*/,
+  static grpc::ServerUnaryReactor* answer(grpc::CallbackServerContext* context, const ByteBuffer* request,
                                           ByteBuffer* response) {
     static const grpc::Slice kAnswer(std::string(kAnswerBytes, 'x'));
     *response = ByteBuffer(&kAnswer, 1);
     grpc::ServerUnaryReactor* const reactor = context->DefaultReactor();
-    reactor->Finish(grpc::Status::OK);
+    if (request->Length() == kSlowRequestBytes) {
+      static SlowHandler& slow = *new SlowHandler;  // never destroyed, because its thread never ends
+      slow.add(reactor);
+    } else {
+      reactor->Finish(grpc::Status::OK);
+    }
     return reactor;
   }
 };

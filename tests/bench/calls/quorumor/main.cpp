@@ -1,8 +1,8 @@
 // quorumor's side of `scripts/compare --only calls`. It uses only the public C++ library.
 //
-//   quorumor-calls server|client BIND ADVERTISE SERVER_ADDRESS FOLDER [SETTING=VALUE...]
+//   quorumor-calls server|client|busy BIND ADVERTISE SERVER_ADDRESS FOLDER [SETTING=VALUE...]
 //
-// FOLDER has the directories of two admitted nodes, which are named `server` and `client`.
+// FOLDER has the directories of three admitted nodes with these names. `busy` is a second client.
 #include "bench/calls/load.h"
 #include "quorumor/node.h"
 
@@ -27,7 +27,8 @@ NodeOptions options_from(const std::vector<std::string>& words) {
 
 void run_node(const NodeOptions& options) {
   Callbacks callbacks;
-  callbacks.on_call = [](const UserEvent& /*call*/, const Payload& /*request*/, const Reply& reply) {
+  callbacks.on_call = [](const UserEvent& /*call*/, const Payload& request, const Reply& reply) {
+    if (request->size() == kSlowRequestBytes) work_slowly();
     reply.answer(std::string(kAnswerBytes, 'x'));
   };
   const auto node = Node::start(options, callbacks);
@@ -56,7 +57,7 @@ int main(int argc, char** argv) {
   try {
     const std::vector<std::string> words(argv + 1, argv + argc);
     if (words.size() < kFirstSetting) {
-      give_up("usage: quorumor-calls server|client BIND ADVERTISE SERVER_ADDRESS FOLDER [SETTING=VALUE...]");
+      give_up("usage: quorumor-calls server|client|busy BIND ADVERTISE SERVER_ADDRESS FOLDER [SETTING=VALUE...]");
     }
     run_node(options_from(words));
   } catch (const std::exception& error) {
