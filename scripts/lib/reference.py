@@ -144,6 +144,7 @@ def configuration(programs: Path) -> str:
     for block in re.split(r"\n\n+", output(programs / "quorumor", "config", "example").strip())[1:]:
         comment, _, example = block.partition("\n#\n")
         *lines, last = comment.split("\n")
+        last = re.sub(r"^# (?=\w+ = \S+$)", "", last)  # a key that is off by default
         if last.startswith(("#", "[")):  # the introduction to a group of keys
             end_table()
             name = re.search(r"(?m)^(?:# )?(\[+\w+\]+)$", last + "\n" + example)
