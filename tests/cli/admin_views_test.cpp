@@ -129,7 +129,7 @@ TEST_CASE("the status of a real agent") {
   REQUIRE(object);
   const std::string text = status_text(object.value());
   for (const char* part :
-       {"joined, epoch 3, health 0", "4 alive, 1 dead", "the death quorum is 2 of 3, which tolerates 1 lying member\n",
+       {"joined, epoch 3, health 0", "4 alive, 1 dead", "the death quorum is 2 of 3, which tolerates 1 lying member; ",
         "(1 day left)", "12 datagrams (3.4 kB) in", "dropped: 3 replayed", "up 1m01s"}) {
     CAPTURE(part);
     CHECK(text.find(part) != std::string::npos);
@@ -213,7 +213,8 @@ TEST_CASE("the status says plainly how many liars are tolerated") {
   };
   static constexpr Case kCases[] = {
       {{18, 10, 12, true, 128}, "the death quorum is 10 of 18, which tolerates 12 lying members\n"},
-      {{3, 2, 1, true, 4}, "the death quorum is 2 of 3, which tolerates 1 lying member\n"},
+      {{3, 2, 1, true, 4},
+       "2 of 3, which tolerates 1 lying member; chance in a year that they hold some member's quorum: none\n"},
       {{2, 1, 0, true, 3}, "the death quorum is 1 of 2, which is not safe against a lying member\n"},
       {{3, 2, 0, true, 4}, "the death quorum is 2 of 3, which is not safe against a lying member\n"},
       {{0, 1, 0, true, 1}, "observers   none: this node is alone\n"},

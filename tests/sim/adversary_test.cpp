@@ -29,6 +29,7 @@ TEST_CASE("every behaviour acts, ends, and is the same again with the same seed"
     auto setting = b.insider ? by({0, 1}, {}, 20) : by({}, {}, 20);
     if (b.needs_nat && b.insider) setting.liars = {0, 1, 4};  // two relays and a hidden member
     if (b.needs_target) setting.targets = {5};
+    if (b.name == "keymaster-weakener") lab.world.run_for(1min);  // it keeps the minimum interval
     const auto adversary = lab.begin(std::string(b.name), setting);
     lab.world.run_for(500ms);
     // A crash may repeat the deliveries that are not on disk, which is no success of the adversary.

@@ -171,7 +171,7 @@ TEST_CASE("the status") {
         parsed(R"({"alive": 3, "unconfirmed": 2, "suspect": 1, "unreachable": 0, "dead": 2, "left": 0, "evicted": 3,
                     "lapsed": 4})"));
   CHECK(out.at("observers") == parsed(R"({"n": 33, "m": 7, "k": 4, "tolerated": 3, "quorum": true, "failure": 0E0,
-                                                "failure_on_path": 0E0})"));
+                                                "failure_on_path": 0E0, "capture_per_year": 0E0})"));
   CHECK(out.at("queued_rumors") == 6);
   CHECK(out.at("foreign_chains") == 2);
   CHECK(out.at("address_conflicts").at(0).at("silent") == "n2");

@@ -45,8 +45,9 @@ TEST_CASE("a rotation: its key is written, and only then does the node hold it o
   CHECK(lab.core().call(lab.now(), Retire{Epoch{1}}).error() == KeysError::being_written);
 
   SUBCASE("written") {
-    // Not again: what is on disk is what is held.
-    CHECK(lab.told([&](NodeCore& core) { return core.on_written(lab.now(), Persist::What::ring, true); }) == "event");
+    // Not again: what is on disk is what is held. The file is `parameters`, because the census has grown.
+    CHECK(lab.told([&](NodeCore& core) { return core.on_written(lab.now(), Persist::What::ring, true); }) ==
+          "event file");
     CHECK(lab.core().stats().epoch == Epoch{2});
     CHECK(lab.core().ring().serialize() == lab.written(Persist::What::ring));
     lab.world.run_for(3s);

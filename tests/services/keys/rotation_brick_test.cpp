@@ -146,7 +146,9 @@ TEST_CASE("an eviction of the newest epoch's signer is exempt from the interval,
   lab.world.crash(1);
   CHECK(lab.world.run_until([&] { return lab.all_hold(before + 1) && lab.all_agree(); }, 5s));
   CHECK(lab.rotate(0) == KeysError::too_soon);  // its own is the newest now
-  CHECK(lab.world.peek(0).read(ReadKeys{}).rotation_allowed_in > 400s);
+  // That rotation has halved the evicted keymaster's interval.
+  const Duration wait = lab.world.peek(0).read(ReadKeys{}).rotation_allowed_in;
+  CHECK((wait > 250s && wait <= 256s));
 }
 
 TEST_CASE("the interval moves by a factor of two, between the floor of the bootstrap and a day") {

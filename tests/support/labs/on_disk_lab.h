@@ -17,7 +17,8 @@ inline std::string words(std::span<const Output> outputs) {
     if (std::holds_alternative<StreamRequest>(output)) out += "stream";
     if (std::holds_alternative<Report>(output)) out += "event";
     if (const auto* persist = std::get_if<Persist>(&output)) {
-      out += (persist->before_sending ? kUrgent : kQueued)[static_cast<std::size_t>(persist->what)];
+      const auto slot = static_cast<std::size_t>(persist->what);
+      out += slot < std::size(kQueued) ? (persist->before_sending ? kUrgent : kQueued)[slot] : "file";
     }
   }
   return out;
