@@ -17,7 +17,7 @@ inline constexpr Rate kStrayMessageRate{1000, 1s, 1000};  // for each connection
 // The deadline for progress, while a payload arrives or answers wait to be read.
 inline constexpr Duration kCallStallMax = 30s;
 inline constexpr Duration kCallSweepInterval = 500ms;  // between checks for stalls and unused entries
-// A stalled caller gets so many further slots at each sweep, while no cycle is proven (incoming_calls.h).
+// A stalled caller gets so many further slots at each sweep. Each returned probe adds half (incoming_calls.h).
 inline constexpr std::size_t kCallReserveStep = 4;
 inline constexpr std::size_t kCallProbesMax = 64;  // that a node forwards between two sweeps
 // Cancellations of requests that are still unread, for each channel of a caller. Further ones are ignored.

@@ -81,13 +81,18 @@ bool IncomingCalls::may_wait_in_cycle(const NodeId& id, const Caller& caller) co
 
 void IncomingCalls::update_reserve(const NodeId& id, Caller& caller) {
   const bool has_progress = std::exchange(caller.has_progress, false);
+  const bool has_probe_returned = std::exchange(caller.has_probe_returned, false);
   if (!may_wait_in_cycle(id, caller)) {
     caller.reserve = 0;
     caller.probe.reset();
+  }
+  if (has_progress || caller.reserve == 0) caller.reserve_step = kCallReserveStep;
+  if (has_progress || caller.running < slots_ + caller.reserve || !caller.has_waiting_request() ||
+      !may_wait_in_cycle(id, caller)) {
     return;
   }
-  if (has_progress || caller.running < slots_ + caller.reserve || !caller.has_waiting_request()) return;
-  caller.reserve = std::min(caller.reserve + kCallReserveStep, kCallsToMemberMax);
+  if (has_probe_returned) caller.reserve_step = std::min(caller.reserve_step * 3 / 2, kCallsToMemberMax);
+  caller.reserve = std::min(caller.reserve + caller.reserve_step, kCallsToMemberMax);
   // The id stays the same, because a round trip may take longer than a sweep.
   if (!caller.probe) caller.probe = load_le<CallId>(s_.id().data()) + ++last_number_;
   signal(id, {CallMessage::Type::probe, *caller.probe});
@@ -98,7 +103,7 @@ void IncomingCalls::on_probe(const NodeId& from, CallId probe) {
   if (!outgoing_.has_nested_call_to(from)) return;
   for (auto& [id, caller] : callers_) {
     if (caller.probe != probe) continue;
-    caller.reserve = kCallsToMemberMax;
+    caller.has_probe_returned = true;
     return;
   }
   if (forwarded_probes_.size() >= kCallProbesMax || !forwarded_probes_.insert(probe).second) return;

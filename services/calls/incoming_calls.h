@@ -5,8 +5,8 @@
 //  * The calls that two full nodes' handlers make would wait behind requests that wait for those handlers. So a caller
 //    gets a *reserve* of slots if its handlers have stalled while they may be waiting for calls of this node. The
 //    node then sends that caller a probe, which each full node passes on to the callers that it holds back (edge
-//    chasing, after Chandy, Misra and Haas). A probe that returns proves a cycle, and the reserve then covers all calls
-//    that an honest caller can have open. Release 0.6 passes no probes on, so without proof the reserve grows slowly.
+//    chasing, after Chandy, Misra and Haas). The reserve grows slowly. A probe that returns is no proof, because a node
+//    cannot tell which thread has made a call. So it only makes the growth faster, for as long as no handler ends.
 //  * A caller that leaves call_slots answers unread, or whose large answers fill its share (served_call.h), gets no
 //    further slot.
 //  * Large requests may use half of payload_memory. A caller's requests are read only while they and its answers stay
@@ -95,8 +95,9 @@ class IncomingCalls {
     std::map<CallId, std::uint64_t> cancellable;  // the keys in `running_` of the calls of this connection
     std::size_t running = 0;
     bool has_progress = false;  // since the last sweep, a handler has ended, or has begun without the reserve
-    std::size_t reserve = 0;
-    std::optional<CallId> probe;  // this node's search for a cycle, while the caller is stalled
+    std::size_t reserve = 0, reserve_step = kCallReserveStep;
+    bool has_probe_returned = false;  // since the last sweep
+    std::optional<CallId> probe;      // this node's search for a cycle, while the caller is stalled
     Gcra calls, refusals;
     std::uint64_t connection = 0;  // counts closed connections: an id means nothing on the next one
     Inbox small_requests, large_requests;

@@ -193,10 +193,10 @@ TEST_CASE("full nodes whose handlers call each other do not deadlock") {
   SUBCASE("a ring") { nodes = 3; }
   CallLab lab(nodes, {{"call_slots", 2}});
   lab.echoes = false;
-  // These are more calls than a reserve covers in this time without the proof of a cycle.
-  for (Site::Index i = 0; i < 50 * nodes; ++i) lab.call(i % nodes, (i + 1) % nodes, 8, 60s, "outer");
+  // These are more calls than a reserve covers in this time if no probe returns.
+  for (Site::Index i = 0; i < 150 * nodes; ++i) lab.call(i % nodes, (i + 1) % nodes, 8, 60s, "outer");
   std::vector<std::map<std::size_t, Ticket>> waiting(nodes);  // each outer delivery, and the call of its handler
-  for (std::size_t step = 0, next = 0; step < (workers == 1 ? 800 : 400); ++step) {
+  for (std::size_t step = 0, next = 0; step < (workers == 1 ? 1400 : 700); ++step) {
     for (const std::size_t end = lab.delivered_after(10ms); next < end; ++next) {
       if (lab.delivered[next].delivery.topic == "outer") {
         waiting[lab.delivered[next].node][next] = kNoTicket;
@@ -230,6 +230,20 @@ TEST_CASE("handlers that wait for a slow member get only a slowly growing reserv
   lab.world.run_for(10 * kCallSweepInterval);
   CHECK(lab.calls(1).incoming.running() > 100);
   CHECK(lab.calls(1).incoming.running() <= 100 + 10 * kCallReserveStep);
+}
+
+TEST_CASE("two nodes that call each other beside their slow handlers stay near call_slots") {
+  CallLab lab(2, {{"call_slots", 8}});
+  lab.echoes = false;
+  lab.call(0, 1);
+  lab.call(1, 0);
+  REQUIRE(lab.delivered_after(200ms) == 2);
+  for (Site::Index i = 0; i < 2000; ++i) lab.call(i % 2, (i + 1) % 2);
+  lab.world.run_for(2800ms);
+  for (Site::Index node = 0; node < 2; ++node) {
+    CHECK(lab.calls(node).incoming.running() > 8);
+    CHECK(lab.calls(node).incoming.running() <= 64);
+  }
 }
 
 TEST_CASE("slots of calls that expire without an answer return slowly") {
