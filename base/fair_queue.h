@@ -1,7 +1,8 @@
 // The queue in front of an application's handler or callback. It is a round robin among callers, so that one caller
 // with many requests delays another by one request at most.
 //
-// A *request* is a call or a query. All other items, such as events and notices, are *ordered*.
+// A *request* is a call or a query. Events and notices are *ordered*. A message is ordered while the queue is short, so
+// that a program that keeps up sees the order of arrival. Otherwise it is a request.
 //
 //  * The requests of one caller keep their order. So do all ordered items.
 //  * A request never passes an ordered item. A program thus sees a new view or state before a later request.
@@ -29,6 +30,7 @@ class FairQueue {
     std::uint64_t arrival = 0;
   };
   using Entries = std::list<Entry>;
+  static constexpr std::size_t kOrderedBeforeMessageMax = 16;
 
   typename Entries::iterator push_ordered(Item item) {
     return ordered_.insert(ordered_.end(), Entry{std::move(item), ++arrivals_});
@@ -36,6 +38,11 @@ class FairQueue {
   void push_request(const Caller& caller, Item item) {
     requests_[caller].push_back(Entry{std::move(item), ++arrivals_});
     ++request_count_;
+  }
+  void push_message(const Caller& sender, Item item) {
+    if (has_requests_of(sender) || ordered_.size() >= kOrderedBeforeMessageMax)
+      return push_request(sender, std::move(item));
+    push_ordered(std::move(item));
   }
 
   // `may_start` is asked about requests only. Empty if no item can start.
@@ -83,6 +90,7 @@ class FairQueue {
   // The owner may change and erase these entries.
   Entries& ordered() noexcept { return ordered_; }
   const Entries& ordered() const noexcept { return ordered_; }
+  bool has_requests_of(const Caller& caller) const { return requests_.contains(caller); }
   template <class IsCounted>
   std::size_t count_requests_of(const Caller& caller, const IsCounted& is_counted) const {
     const auto found = requests_.find(caller);

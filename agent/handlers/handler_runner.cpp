@@ -4,7 +4,7 @@
 #include "agent/handlers/payload_budget.h"
 #include "agent/process/child_process.h"
 #include "base/duration_text.h"
-#include "node/io/blocked_signals.h"
+#include "node/io/start_thread.h"
 #include "services/access/signatory.h"
 
 #include <poll.h>
@@ -137,12 +137,15 @@ struct HandlerRunner::Shared {
 
 void HandlerRunner::Shared::start_thread() {
   if (thread.joinable() || stopping) return;
-  const BlockedSignals blocked;
-  try {
-    thread = std::thread{[this] { loop(); }};
-  } catch (const std::system_error&) {
-    // No thread to be had: the next event tries again.
+  auto started = quorumor::start_thread([this] { loop(); });
+  if (started) {
+    thread = std::move(started).value();
+    return;
   }
+  ++counters.failures;
+  tell({.end = HandlerReport::End::failed,
+        .text = "runs wait until the next event: " + started.error().message,
+        .log_key = "thread"});
 }
 
 void HandlerRunner::Shared::loop() {
@@ -480,7 +483,9 @@ bool HandlerRunner::has_room(const Delivery& message, std::size_t count) const {
   std::size_t takers = 0;
   for (const auto& lane : shared_->lanes) {
     if (!lane->handler.wants(report)) continue;
-    if (lane->queue.ordered().size() - lane->topic_runs.size() + count > kWaiting) return false;
+    const std::size_t ahead =
+        lane->queue.has_requests_of(message.id) ? lane->queue.size() : lane->queue.ordered().size();
+    if (ahead - lane->topic_runs.size() + count > kWaiting) return false;
     ++takers;
   }
   if (takers == 0) return true;

@@ -1,5 +1,7 @@
 #include "agent/handlers/lane.h"
 
+#include "services/messages/operations.h"
+
 #include <algorithm>
 #include <utility>
 
@@ -33,10 +35,9 @@ std::shared_ptr<Lane> hand_over(Lane& lane, Handler heir) {
 
 void Lane::add(Waiting waiting) {
   const Event::Kind kind = waiting.event->kind;
-  if (is_request(kind)) {
-    const NodeId caller = waiting.event->id;
-    return queue.push_request(caller, std::move(waiting));
-  }
+  const NodeId sender = waiting.event->id;
+  if (is_request(kind)) return queue.push_request(sender, std::move(waiting));
+  if (kind == kMessageNotice) return queue.push_message(sender, std::move(waiting));
   const Backlog backlog = backlog_of(kind);
   const auto is_same_kind = [kind](const Queue::Entry& one) { return one.item.event->kind == kind; };
   if (backlog == Backlog::newest_few && std::ranges::count_if(queue.ordered(), is_same_kind) >= kNewestFew) {

@@ -12,6 +12,7 @@
 // Thread rules. A Node owns one thread for its protocol. Every method may be called from any thread and, unless stated
 // otherwise, from a callback. Callbacks run on the node's thread, one at a time: keep them short and do not block.
 // They run in order, except that waiting calls and queries take turns by sender, and other callbacks may pass them.
+// The same holds for the messages of a polled node, once 16 callbacks wait.
 // Queries from another thread wait for the node's thread: never call a query while holding a lock that a callback
 // takes. `close` (and the destructor) returns after the last callback has returned; called from a callback, it only
 // starts the shutdown. After `close`, queries return the last known values.

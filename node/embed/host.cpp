@@ -144,7 +144,7 @@ void Host::connect() {
     driver().call(LimitMessages{[weak = weak_from_this()](const Delivery& message, std::size_t count) {
       const auto host = weak.lock();
       if (!host || host->is_silent_) return false;
-      if (host->mailbox_) return host->mailbox_->has_room_for_message(count * message.data().size());
+      if (host->mailbox_) return host->mailbox_->has_room_for_message(message.id, count * message.data().size());
       return !host->backlog_ || host->backlog_->has_room_for_message(message.id);
     }});
     driver().call(WatchCalls{[weak = weak_from_this()](WatchCalls::Change change) {

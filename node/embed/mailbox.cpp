@@ -99,9 +99,9 @@ void Mailbox::push_result(std::function<void()> done) {
   push({Lane::result, /*bytes=*/0, [run = std::move(done)](const QueuedData* /*source*/) { run(); }});
 }
 
-bool Mailbox::has_room_for_message(std::size_t bytes) {
+bool Mailbox::has_room_for_message(const NodeId& sender, std::size_t bytes) {
   const std::lock_guard lock{mutex_};
-  return has_room(Lane::message, bytes);
+  return has_room(Lane::message, bytes) || (bytes <= limits::kEventPayload && !calls_.has_requests_of(sender));
 }
 
 // Requires: `mutex_` is held.
@@ -166,9 +166,11 @@ void Mailbox::push(Call call) {
   if (must_keep || has_room(call.lane, call.bytes)) {
     ++load.calls;
     load.bytes += call.bytes;
+    const NodeId sender = call.source ? call.source->event.id : NodeId{};
     if (call.source && is_request(call.source->event.kind)) {
-      const NodeId caller = call.source->event.id;
-      calls_.push_request(caller, std::move(call));
+      calls_.push_request(sender, std::move(call));
+    } else if (call.source && call.lane == Lane::message) {
+      calls_.push_message(sender, std::move(call));
     } else {
       calls_.push_ordered(std::move(call));
     }

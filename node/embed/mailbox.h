@@ -7,8 +7,9 @@
 // Three lanes never drop, because their sources are limited: the node acknowledges a message only if there is room,
 // the service limits each member's open calls (Node::call), and the program itself begins the operations with results.
 //
-// Members' calls and queries take turns by their sender (base/fair_queue.h). A member's call does not run while its
-// caller's answers fill their share of memory, and not at all once it is withdrawn (services/calls/served_call.h).
+// Members' calls, queries and messages take turns by their sender (base/fair_queue.h). A member's call does not run
+// while its caller's answers fill their share of memory, and not at all once it is withdrawn
+// (services/calls/served_call.h).
 //
 // A call with a member's data is judged again whenever rights change (queued_data.h).
 //
@@ -43,7 +44,8 @@ class Mailbox {
   // Callbacks that queue a call of the program's callbacks. They must not outlive this object.
   Callbacks queueing();
   void push_result(std::function<void()> done);
-  bool has_room_for_message(std::size_t bytes);
+  // A sender that has no request waiting always has room for a small message, so that others cannot lock it out.
+  bool has_room_for_message(const NodeId& sender, std::size_t bytes);
   // The data from which the next call is made; null if it is not a member's.
   void set_source(std::shared_ptr<QueuedData> source) noexcept { source_ = std::move(source); }
   // Drops the calls whose senders have lost the right to them, and returns their number.

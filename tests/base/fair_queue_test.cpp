@@ -45,6 +45,16 @@ TEST_CASE("fair queue: callers take turns, and no request passes an ordered item
   }
 }
 
+TEST_CASE("fair queue: messages keep their place until the queue is long, and then take turns") {
+  LetterQueue queue = queue_of_letters("1");
+  for (const char sender : std::string_view("aab")) queue.push_message(sender, sender);
+  queue.push_ordered('2');
+  CHECK(pop_letters(queue) == "1aab2");
+  for (int i = 0; i < 1000; ++i) queue.push_message('a', 'a');
+  queue.push_message('b', 'b');
+  CHECK(pop_letters(queue).find('b') <= LetterQueue::kOrderedBeforeMessageMax + 1);
+}
+
 TEST_CASE("fair queue: extracted items are in the order of their arrival") {
   LetterQueue queue = queue_of_letters("B1Aa2b");
   std::string extracted;

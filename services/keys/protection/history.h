@@ -5,7 +5,7 @@
 // A *setback* is a change for the worse (is_worse). Rules:
 //  * Each epoch that becomes the newest with a key is compared with the one before it at this node. So a fork that
 //    drops another keymaster's change counts as a change by the fork's signer.
-//  * A setback stays until the parameter is as good as it was, whoever has rotated meanwhile. Of several by one signer,
+//  * A setback stays until the parameter is as good as it was, even after further rotations. Of several by one signer,
 //    the best former value is kept.
 //  * Any other change is kept only to be reported, until another signer makes one. That excludes a *repair*: a change
 //    that takes back a setback exactly, or one of its own signer or of a revoked one.

@@ -4,6 +4,7 @@
 #include "agent/handlers/lane.h"
 #include "agent/handlers/payload_budget.h"
 #include "samples.h"
+#include "services/messages/operations.h"
 #include "services/state/state_change.h"
 
 #include <doctest/doctest.h>
@@ -169,6 +170,23 @@ TEST_CASE("waiting calls, and the queries of another member, leave room for a qu
   CHECK_FALSE(lab.offer(asked));
   asked.id[0] = std::byte{2};
   CHECK(lab.offer(asked));
+  lab.runner.finish(Duration{});
+}
+
+TEST_CASE("one sender's messages neither delay another's nor take its room") {
+  const std::string go = (fresh_directory() / "go").string();
+  Lab lab({shell("message", "until [ -e " + go + " ]; do sleep 0.01; done; ! grep -q quiet")});
+  Delivery busy = user_news("m", "busy"), quiet = user_news("m", "quiet");
+  busy.kind = quiet.kind = kMessageNotice;
+  quiet.id[0] = std::byte{2};
+  REQUIRE(lab.offer(busy));
+  lab.wait_for_runs(1);
+  while (lab.runner.has_room(busy, 1)) REQUIRE(lab.offer(busy));
+  REQUIRE(lab.runner.has_room(quiet, 1));
+  REQUIRE(lab.offer(quiet));
+  std::ofstream(go) << "now";
+  lab.wait_for_runs(Lane::Queue::kOrderedBeforeMessageMax + 5);
+  CHECK(lab.runner.counters().failures == 1);
   lab.runner.finish(Duration{});
 }
 

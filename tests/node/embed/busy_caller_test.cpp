@@ -154,6 +154,19 @@ TEST_CASE("messages that wait for a slow callback keep their order, and a close 
   CHECK(names == sent);
 }
 
+TEST_CASE("senders of messages take turns in a polled node that has fallen behind") {
+  std::string order;
+  const auto server =
+      start_joined("mail", {.on_message = [&](const UserEvent& message, const Payload&) { order += message.name; }},
+                   true);
+  const auto busy = start_joined("mail");
+  for (int i = 0; i < 40; ++i) busy->send("n1", "b", "", 1h);
+  server->send("n1", "q", "", 1h);
+  server->dispatch();
+  CHECK(order.size() == 41);
+  CHECK(order.find('q') < 20);
+}
+
 TEST_CASE("a backlog limits the messages of each sender") {
   ReportBacklog backlog;
   Delivery message;
