@@ -19,8 +19,19 @@ Ticket TestCall::ticket_in(const Delivery& call) {
 }
 
 void CallChecker::on_begin(const Stage& stage, const TestCall& call) {
-  followed_[call.ticket] = {call, stage.world.boot(call.from)};
+  note_greed(followed_[call.ticket] = {call, stage.world.boot(call.from)});
   open_[call.ticket] = {InTouch(stage, call.from)};
+}
+
+void CallChecker::on_greed(World::Index caller, World::Index receiver) {
+  greedy_pair_.emplace(caller, receiver);
+  for (const auto& entry : open_) note_greed(followed_.at(entry.first));
+}
+
+void CallChecker::note_greed(Followed& followed) const {
+  const TestCall& call = followed.call;
+  followed.is_behind_greed = greedy_pair_ == std::pair(call.from, call.to) ||
+                             (call.calls_back && greedy_pair_ == std::pair(call.to, call.from));
 }
 
 void CallChecker::on_cancel(Ticket ticket) {
@@ -84,8 +95,7 @@ void CallChecker::on_message_end(const Stage& stage, const OperationNews& news) 
                           faults_.may_have_closed(stage, call.from, call.to, open.mapped().in_touch.since());
   const bool is_cancelled = result->code == ErrorCode::cancelled && followed.is_cancelled;
   const bool is_refused = result->ending == CallEnding::refused && call.is_guarded && has_rules(stage, call.to);
-  const bool is_behind_greed = result->code == ErrorCode::timed_out &&
-                               greedy_pair_ == std::pair<World::Index, World::Index>(std::minmax(call.from, call.to));
+  const bool is_behind_greed = result->code == ErrorCode::timed_out && followed.is_behind_greed;
   const bool is_excused =
       has_closed || is_refused || is_cancelled || is_behind_greed || call.timeout < kAmpleCallTimeout;
   const bool is_in_touch = open && std::ranges::count(open.mapped().in_touch.remaining(stage), call.to) > 0;

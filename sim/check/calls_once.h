@@ -6,7 +6,7 @@
 //  * Between members that stay in touch (in_touch.h), a call with enough time is answered, unless the caller
 //    cancels, a rule refuses it, or the run has given the connection a cause to close (ConnectionFaults).
 //    That includes a call whose handler a greedy caller keeps busy for longer than the call's timeout. Only the calls
-//    between the greedy caller and its receiver are excused.
+//    that share the greedy caller's slots during its burst are excused, and those whose handlers wait for such a call.
 //  * No caller, honest or not, has more running calls at a member than call_slots, unless that member has a call open.
 #pragma once
 
@@ -30,6 +30,7 @@ struct TestCall {
   std::size_t request_size = 0, answer_size = 0;
   std::chrono::milliseconds timeout = kAmpleCallTimeout;
   bool is_guarded = false;  // by a rule (cast/guards.h)
+  bool calls_back = false;  // its handler calls the caller, and waits for the result
 
   std::string name() const { return (is_guarded ? "role-call-" : "call-") + std::to_string(ticket); }
   static Ticket ticket_in(const Delivery& call);
@@ -44,7 +45,8 @@ class CallChecker final : public Checker {
   // Call each before the core hears of it.
   void on_begin(const Stage& stage, const TestCall& call);
   void on_cancel(Ticket ticket);
-  void on_greed(World::Index caller, World::Index receiver) { greedy_pair_ = std::minmax(caller, receiver); }
+  void on_greed(World::Index caller, World::Index receiver);
+  void on_greed_end() { greedy_pair_.reset(); }
   void on_handler_end(const Stage& stage, const TestCall& call);
 
   void on_event(const Stage& stage, const Recorded& r) override;
@@ -57,7 +59,7 @@ class CallChecker final : public Checker {
   struct Followed {
     TestCall call{};
     std::uint64_t boot = 0;  // of the caller
-    bool has_run = false, is_cancelled = false;
+    bool has_run = false, is_cancelled = false, is_behind_greed = false;
     std::optional<CallEnding> ending{};
   };
   struct Open {
@@ -66,11 +68,12 @@ class CallChecker final : public Checker {
   };
   using Pair = std::tuple<World::Index, World::Index, std::uint64_t>;  // caller, receiver, and the boot of one
 
+  void note_greed(Followed& followed) const;
   void check_slots(const Stage& stage, const TestCall& call);
   void report(const Stage& stage, const TestCall& call, const std::string& what);
 
   ConnectionFaults faults_;
-  std::optional<std::pair<World::Index, World::Index>> greedy_pair_;
+  std::optional<std::pair<World::Index, World::Index>> greedy_pair_;  // caller and receiver, during the burst
   std::map<Ticket, Followed> followed_;
   std::map<Ticket, Open> open_;
   std::map<Pair, Ticket> last_small_;    // with the caller's boot

@@ -49,7 +49,8 @@ void CallTraffic::flood(Index first, Index second) {
   const bool calls_back = draw_.chance(50);
   const bool is_mutual = draw_.chance(60);
   for (std::size_t left = draw_.between(20, kFloodCallsMax); left > 0; --left) {
-    Plan plan{{kNoTicket, first, second, draw_.below(600), draw_.below(600)}, draw_.between(1ms, 20ms), calls_back};
+    Plan plan{{kNoTicket, first, second, draw_.below(600), draw_.below(600)}, draw_.between(1ms, 20ms)};
+    plan.call.calls_back = calls_back;
     begin(plan);
     std::swap(plan.call.from, plan.call.to);
     if (is_mutual) begin(plan);
@@ -70,6 +71,7 @@ void CallTraffic::begin_greed() {
   const auto end_greed = [this, greedy, first] {
     run_later(greedy, Duration{}, [this, greedy, first] {
       for (Ticket ticket = first; ticket < first + kGreedyCalls; ++ticket) cancel(greedy, ticket);
+      if (checker_ != nullptr) checker_->on_greed_end();
     });
   };
   run_later(greedy, kGreedTimeMax, end_greed);
@@ -97,7 +99,8 @@ void CallTraffic::cancel(Index from, Ticket ticket) {
 }
 
 void CallTraffic::draw_call(Index from, Index to) {
-  Plan plan{{kNoTicket, from, to, draw_size(), draw_size()}, draw_.between(Duration{}, 2s), draw_.chance(10)};
+  Plan plan{{kNoTicket, from, to, draw_size(), draw_size()}, draw_.between(Duration{}, 2s)};
+  plan.call.calls_back = draw_.chance(10);
   plan.call.is_guarded = stage_.scenario.has_rules && draw_.chance(40);
   if (draw_.chance(15)) plan.call.timeout = std::chrono::ceil<std::chrono::milliseconds>(draw_.between(1ms, 1s));
   begin(plan);
@@ -143,7 +146,7 @@ void CallTraffic::on_event(const Stage& /*stage*/, const Recorded& r) {
       if (!handler.is_running) run_serially(node, handler);
     });
   }
-  if (!plan.calls_back) return run_later(r.node, plan.handler_time, answer);
+  if (!plan.call.calls_back) return run_later(r.node, plan.handler_time, answer);
   const Plan back{.call = {kNoTicket, r.node, plan.call.from}, .then = answer};
   run_later(r.node, plan.handler_time, [this, back] { begin(back); });
 }

@@ -34,7 +34,6 @@ class CallTraffic final : public Watcher {
   struct Plan {
     TestCall call{};
     Duration handler_time{};
-    bool calls_back = false;
     std::function<void()> then{};  // runs at the caller after the result
     bool is_serial = false;        // its handler runs one call at a time
   };
