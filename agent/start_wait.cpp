@@ -1,7 +1,7 @@
 #include "agent/start_wait.h"
 
-#include "node/io/blocked_signals.h"
 #include "node/io/runtime/boot.h"
+#include "node/io/start_thread.h"
 #include "node/io/store/writability.h"
 #include "node/io/udp/binding.h"
 #include "node/io/udp/own_addresses.h"
@@ -83,12 +83,9 @@ void StartWait::after(Duration pause, void (StartWait::*step)()) {
 void StartWait::begin_look() {
   std::packaged_task<Obstacle()> task(look_);
   result_ = task.get_future();
-  try {
-    const BlockedSignals blocked;
-    std::thread(std::move(task)).detach();
-  } catch (const std::system_error&) {  // the limit on threads is reached
-    return after(kPauses.longest, &StartWait::begin_look);
-  }
+  auto thread = start_thread(std::move(task));
+  if (!thread) return continue_with(thread.error().message);
+  thread.value().detach();
   after(kResultPoll, &StartWait::take_result);
 }
 

@@ -31,6 +31,7 @@ EventJournal::EventJournal(std::filesystem::path file, const SigningKey& identit
     : file_(std::move(file)), key_(pending_key(identity)) {}
 
 Fallible<PendingFile> EventJournal::load(std::string& note) {
+  BOOST_OUTCOME_TRYV(writer_.start());
   BOOST_OUTCOME_TRY(auto bytes, read_file(file_, kFileBytesMax, Privacy::secret));
   if (!bytes) return PendingFile{};
   std::optional<PendingFile> stored = decode_pending(key_, *bytes);

@@ -7,7 +7,7 @@
 #include "node/api/admin_socket.h"
 #include "node/api/http_server.h"
 #include "node/io/asio_endpoint.h"
-#include "node/io/blocked_signals.h"
+#include "node/io/start_thread.h"
 #include "node/io/store/host_port.h"
 #include "node/io/tcp_listener.h"
 
@@ -115,8 +115,7 @@ Fallible<std::unique_ptr<Server>> Server::start(const ServerSettings& settings,
   impl.gate = std::move(binding.gate);
   impl.url = "http://" + impl.http.accept_from(std::move(acceptor)) + "/";
   BOOST_OUTCOME_TRYV(server->show(node_directory));
-  const BlockedSignals blocked;
-  impl.thread = std::thread([&impl] { impl.loop.run(); });
+  BOOST_OUTCOME_TRY(impl.thread, start_thread([&impl] { impl.loop.run(); }));
   return server;
 }
 

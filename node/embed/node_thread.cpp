@@ -1,6 +1,6 @@
 #include "node/embed/node_thread.h"
 
-#include "node/io/blocked_signals.h"
+#include "node/io/start_thread.h"
 
 #include <cstdlib>
 #include <vector>
@@ -37,14 +37,15 @@ void NodeThread::start(const std::shared_ptr<NodeThread>& thread, std::shared_pt
   });
   list.threads.reserve(list.threads.size() + 1);  // nothing may throw once the thread runs
   thread->body_ = body;
-  // The new thread inherits this mask, so the program's signals go to its own threads. Faults such as SIGSEGV stay
-  // unblocked, so that a crash handler still runs.
-  const BlockedSignals blocked(BlockedSignals::Except::faults);
-  thread->thread_ = std::thread([&finished = thread->finished_, held = std::move(body)]() mutable {
+  auto run = [&finished = thread->finished_, held = std::move(body)]() mutable {
     held->run_loop();
     held.reset();
     finished.set();
-  });
+  };
+  // The program's signals go to its own threads. Faults such as SIGSEGV stay unblocked, so that a crash handler runs.
+  auto started = start_thread(std::move(run), BlockedSignals::Except::faults);
+  if (!started) throw std::runtime_error(started.error().message);
+  thread->thread_ = std::move(started).value();
   list.threads.push_back(thread);
 }
 

@@ -1,11 +1,10 @@
 #include "node/io/helper_thread.h"
 
-#include "node/io/blocked_signals.h"
+#include "node/io/start_thread.h"
 
 #include <condition_variable>
 #include <deque>
 #include <mutex>
-#include <system_error>
 #include <thread>
 
 namespace quorumor {
@@ -48,18 +47,20 @@ HelperThread::HelperThread() : shared_(std::make_shared<Shared>()) {}
 
 HelperThread::~HelperThread() { stop(); }
 
+Fallible<void> HelperThread::start() {
+  const std::lock_guard lock{shared_->mutex};
+  if (shared_->stopping || shared_->thread.joinable()) return success();
+  BOOST_OUTCOME_TRY(shared_->thread,
+                    start_thread([shared = shared_] { shared->loop(); }, BlockedSignals::Except::faults));
+  return success();
+}
+
 void HelperThread::run(std::function<void()> job) {
+  static_cast<void>(start());
   const std::lock_guard lock{shared_->mutex};
   if (shared_->stopping) return;
   shared_->jobs.push_back(std::move(job));
   shared_->changed.notify_all();
-  if (shared_->thread.joinable()) return;
-  const BlockedSignals blocked(BlockedSignals::Except::faults);
-  try {
-    shared_->thread = std::thread{[shared = shared_] { shared->loop(); }};
-  } catch (const std::system_error&) {
-    // No thread to be had: the next job tries again, and `stop` runs what must not be lost.
-  }
 }
 
 void HelperThread::stop() {

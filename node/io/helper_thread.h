@@ -1,5 +1,7 @@
-// The one thread for blocking work: fsync of snapshots and rings. The first job starts it.
+// The one thread for blocking work: fsync of snapshots and rings.
 #pragma once
+
+#include "base/failure.h"
 
 #include <functional>
 #include <memory>
@@ -13,6 +15,8 @@ class HelperThread {
   HelperThread(const HelperThread&) = delete;
   HelperThread& operator=(const HelperThread&) = delete;
 
+  // The first job calls it too, but cannot report a failure. So call it before you depend on a job.
+  Fallible<void> start();
   // Runs jobs in order, one at a time. Jobs must not throw. Ignored after stop.
   void run(std::function<void()> job);
   // Returns once every job has run. Idempotent.

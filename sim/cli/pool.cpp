@@ -1,5 +1,7 @@
 #include "sim/cli/pool.h"
 
+#include "node/io/start_thread.h"
+
 #include <malloc.h>
 
 #include <algorithm>
@@ -87,7 +89,12 @@ void run_pool(const std::vector<Job>& jobs, unsigned threads, const std::atomic<
   Shared shared;
   shared.shares.resize(jobs.size());
   std::vector<std::thread> workers;
-  for (unsigned i = 0; i < threads; ++i) workers.emplace_back([&] { work(jobs, stop, shared); });
+  workers.reserve(threads);
+  for (unsigned i = 0; i < threads; ++i) {
+    auto worker = start_thread([&] { work(jobs, stop, shared); }, BlockedSignals::Except::faults);
+    if (!worker && workers.empty()) throw std::runtime_error(worker.error().message);
+    if (worker) workers.push_back(std::move(worker).value());
+  }
   PoolProgress progress;
   progress.all = jobs.size();
   std::size_t handed = 0;

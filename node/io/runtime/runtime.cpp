@@ -80,6 +80,7 @@ Runtime::Runtime(asio::io_context& loop, Clock clock, Boot& booted, EventSink on
       on_error_(std::move(on_error)) {}
 
 Fallible<void> Runtime::open(const RuntimeOptions& options, Boot& booted) {
+  BOOST_OUTCOME_TRYV(helper_.start());
   std::vector<std::string> missing;
   BOOST_OUTCOME_TRY(std::vector<Binding> bindings, bind_available(loop_, options.bind, missing));
   for (const std::string& text : missing) {
