@@ -30,7 +30,7 @@ constexpr std::size_t kReadOnlyWatchersMax = kReadOnlyLimits.connections / 2;
 
 // The output of a health check may hold a secret, such as a connection string.
 void hide_check_reasons(std::string& status_text) {
-  boost::json::error_code error;
+  boost::system::error_code error;
   boost::json::value status = boost::json::parse(status_text, error);
   if (error) return status_text.clear();
   boost::json::value* const checks = status.as_object().if_contains("health_checks");
