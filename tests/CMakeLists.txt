@@ -46,7 +46,7 @@ quorumor_unit_test(node_io node/io/*.cpp)
 quorumor_unit_test(node_io_store node/io/store/*.cpp LABELS slow)
 quorumor_unit_test(node_embed node/embed/errors_test.cpp node/embed/events_test.cpp node/embed/node_facade_test.cpp)
 quorumor_unit_test(node_embed_admin node/embed/admin_socket_test.cpp)
-quorumor_unit_test(node_embed_asio node/embed/asio_test.cpp)
+quorumor_unit_test(node_embed_asio node/embed/asio_test.cpp node/embed/io_object_test.cpp)
 quorumor_unit_test(node_embed_exit node/embed/exit_test.cpp)
 quorumor_unit_test(node_embed_tasks node/embed/guest_test.cpp node/embed/tasks_test.cpp)
 quorumor_unit_test(node_embed_busy_caller node/embed/busy_caller_test.cpp LABELS slow)
@@ -74,7 +74,7 @@ quorumor_unit_test(sim_views_zones sim/views_test.cpp sim/zones_test.cpp FAST_CR
 quorumor_unit_test(sim_operations sim/operations_test.cpp FAST_CRYPTO)
 quorumor_unit_test(sim_memo sim/memo_test.cpp LABELS slow)
 quorumor_unit_test(sim_embed sim/embed_test.cpp)
-quorumor_unit_test(sim_simulation sim/simulation_test.cpp LABELS slow)
+quorumor_unit_test(sim_simulation sim/simulation_test.cpp sim/real_and_simulated_test.cpp LABELS slow)
 quorumor_test_program(sim LINKS quorumor_fuzz FIRST ${cluster_libraries} quorumor_sim quorumor_adversary)
 
 # For scripts/armv7-test: the tests of what a node sends and stores.

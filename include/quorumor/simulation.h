@@ -16,6 +16,7 @@
 
 #include <any>
 #include <chrono>
+#include <concepts>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -54,7 +55,8 @@ class Process {
   virtual SystemTime wall_time() const = 0;
   virtual std::uint64_t random() = 0;
 
-  // Stands for the program's files. Each change is durable at once, and the member's next process sees it.
+  // Stands for the program's files. Each change is durable at once, and the member's next process sees it. A crash
+  // runs no destructors in reality, so what the program's destructors write is lost.
   virtual std::map<std::string, std::string>& disk() = 0;
   // Adds a line to the simulation's log. Options::twice compares these lines too.
   virtual void log(const std::string& line) = 0;
@@ -135,12 +137,26 @@ class Cluster {
   // from `quorumor-sim list --behaviours`, such as "false-accuser". It replaces the member's earlier behaviour.
   virtual void lie(const std::string& name, const std::string& behaviour, const LiarOptions& options = {}) = 0;
   virtual void stop_lying(const std::string& name) = 0;
+  // How often the member has attacked, in all its behaviours. Check it, or a test may pass because its liar was idle.
+  virtual std::uint64_t acts_of(const std::string& /*name*/) const {
+    throw Error("this subclass of Cluster does not override acts_of");
+  }
 
   // --- time and chance ---
 
   virtual void run_for(Time duration) = 0;
   // Checks `condition` after each step. Throws Error with the code `timed_out` if it does not hold within `limit`.
   virtual void run_until(const std::function<bool()>& condition, Time limit = std::chrono::seconds{60}) = 0;
+  // The same, but the error names the wait: by `what`, or by the file and line of a lambda's call.
+  virtual void run_until(const std::string& /*what*/, const std::function<bool()>& condition,
+                         Time limit = std::chrono::seconds{60}) {
+    run_until(condition, limit);
+  }
+  template <std::invocable Condition>
+  void run_until(Condition condition, Time limit = std::chrono::seconds{60}, const char* file = __builtin_FILE(),
+                 int line = __builtin_LINE()) {
+    run_until(std::string(file) + ":" + std::to_string(line), std::move(condition), limit);
+  }
   // Calls `check` after each step from now on. It throws to fail the test, and must not let time pass.
   virtual void always(std::function<void()> check) = 0;
   virtual Time elapsed() const = 0;

@@ -4,6 +4,7 @@
 //   const std::string value = run_on(cluster, "a", cluster.program<MyServer>("a").get("key"));
 //
 // Asio's own timers and sockets follow real time, so the program must use those of asio_time.h and its node instead.
+// The first one in a simulated process causes a warning on stderr.
 #pragma once
 
 #include "quorumor/asio_time.h"
@@ -11,24 +12,42 @@
 
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/co_spawn.hpp>
+#include <boost/asio/detail/timer_scheduler.hpp>
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/use_future.hpp>
 
+#include <atomic>
+#include <cstdio>
 #include <future>
 
 namespace quorumor::asio_detail {
 
 class SimulatedLoop final : public simulation::EventLoop {
  public:
-  explicit SimulatedLoop(simulation::Process& process) {
+  explicit SimulatedLoop(simulation::Process& process) : process_(process) {
     boost::asio::use_service<SimulatedContext>(static_cast<boost::asio::execution_context&>(context_)).process =
         &process;
   }
-  bool run_one() override { return context_.poll_one() > 0; }
+  bool run_one() override {
+    report_real_timer();
+    return context_.poll_one() > 0;
+  }
   boost::asio::io_context::executor_type executor() { return context_.get_executor(); }
 
  private:
+  // It is no failure, because a timer that never expires is Asio's usual condition variable, and works here.
+  void report_real_timer() {
+    static std::atomic<bool> is_reported = false;
+    if (is_reported || !boost::asio::has_service<boost::asio::detail::timer_scheduler>(context_)) return;
+    is_reported = true;
+    static_cast<void>(std::fprintf(stderr,
+                                   "quorumor: %s uses a real timer or socket, which does not follow the simulated "
+                                   "clock; use quorumor::async_sleep\n",
+                                   process_.name().c_str()));
+  }
+
+  simulation::Process& process_;
   boost::asio::io_context context_;
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_{context_.get_executor()};
 };
@@ -50,10 +69,12 @@ inline boost::asio::io_context::executor_type executor_of(Process& process) {
 // exception. Throws as Cluster::run_until does; the coroutine then goes on.
 template <class T>
 T run_on(Cluster& cluster, const std::string& name, boost::asio::awaitable<T> coroutine,
-         Time limit = std::chrono::seconds{60}) {
+         Time limit = std::chrono::seconds{60}, const char* file = __builtin_FILE(), int line = __builtin_LINE()) {
   auto result =
       boost::asio::co_spawn(executor_of(cluster.process(name)), std::move(coroutine), boost::asio::use_future);
-  cluster.run_until([&] { return result.wait_for(Time{0}) == std::future_status::ready; }, limit);
+  cluster.run_until(
+      "run_on " + name + " at " + file + ":" + std::to_string(line),
+      [&] { return result.wait_for(Time{0}) == std::future_status::ready; }, limit);
   return result.get();
 }
 

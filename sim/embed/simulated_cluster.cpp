@@ -143,7 +143,10 @@ void SimulatedCluster::crash(const std::string& name, simulation::Crash kind) {
   const bool is_machine = kind == simulation::Crash::machine;
   note((is_machine ? "crash the machine of " : "crash ") + name);
   victim.crash_node(is_machine ? Ending::machine : Ending::process);
-  machines_[index_of(name)].process.reset();
+  Machine& machine = machines_[index_of(name)];
+  SimulatedProcess::Files saved = machine.files;  // a real crash runs no destructors
+  machine.process.reset();
+  machine.files = std::move(saved);
 }
 
 void SimulatedCluster::restart(const std::string& name) {
@@ -243,7 +246,8 @@ void SimulatedCluster::rotate_key() {
   const std::uint64_t before = node(name).keys().epoch;
   const auto result = std::make_shared<Expected<std::uint64_t>>();
   node(name).begin_rotate_key(std::chrono::hours(1), [result](const Expected<std::uint64_t>& end) { *result = end; });
-  run_until([&] { return !*result || node(name).keys().epoch > before; }, std::chrono::minutes(1));
+  run_until(
+      "the rotation at " + name, [&] { return !*result || node(name).keys().epoch > before; }, std::chrono::minutes(1));
   if (!*result) throw Error(result->error());
 }
 
@@ -274,12 +278,23 @@ void SimulatedCluster::stop_lying(const std::string& name) {
   if (!liar) return;
   liar->stop();
   note(name + " stops lying after " + std::to_string(liar->acts()) + " acts");
+  machines_[index_of(name)].former_acts += liar->acts();
   former_liars_.push_back(std::move(liar));
 }
 
+std::uint64_t SimulatedCluster::acts_of(const std::string& name) const {
+  const Machine& machine = machines_[index_of(name)];
+  return machine.former_acts + (machine.liar ? machine.liar->acts() : 0);
+}
+
 void SimulatedCluster::run_until(const std::function<bool()>& condition, Duration limit) {
+  run_until("unnamed", condition, limit);
+}
+
+void SimulatedCluster::run_until(const std::string& what, const std::function<bool()>& condition, Duration limit) {
   if (shared_.scheduler.run_until(condition, limit)) return;
-  throw Error(ErrorCode::timed_out, "the condition of run_until did not hold within " + Journal::time_text(limit));
+  throw Error(ErrorCode::timed_out, "the condition of run_until did not hold within " + Journal::time_text(limit) +
+                                        " (" + one_line(what) + ")");
 }
 
 std::uint64_t SimulatedCluster::random(std::uint64_t bound) {

@@ -46,9 +46,11 @@ class SimulatedCluster final : public simulation::Cluster {
   void rotate_key() override;
   void lie(const std::string& name, const std::string& behaviour, const simulation::LiarOptions& options) override;
   void stop_lying(const std::string& name) override;
+  std::uint64_t acts_of(const std::string& name) const override;
 
   void run_for(Duration duration) override { shared_.scheduler.run_for(duration); }
   void run_until(const std::function<bool()>& condition, Duration limit) override;
+  void run_until(const std::string& what, const std::function<bool()>& condition, Duration limit) override;
   void always(std::function<void()> check) override { checks_.push_back(std::move(check)); }
   Duration elapsed() const override { return shared_.elapsed(); }
   std::uint64_t seed() const override { return seed_; }
@@ -61,6 +63,7 @@ class SimulatedCluster final : public simulation::Cluster {
     SimulatedProcess::Files files{};
     std::unique_ptr<SimulatedProcess> process{};
     std::unique_ptr<Adversary> liar{};
+    std::uint64_t former_acts = 0;  // of behaviours that have stopped
   };
 
   void add(const std::string& name, MakeProgram make, const simulation::MemberOptions& options) override;

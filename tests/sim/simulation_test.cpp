@@ -156,8 +156,12 @@ TEST_CASE("simulation: a liar attacks until it is stopped") {
     start_echoes(cluster, {"a", "b", "c", "d"});
     cluster.lie("d", "victim-accuser", {.targets = {"a"}});
     wait_to_hear(cluster, "b", "suspect a");
+    const std::uint64_t acts = cluster.acts_of("d");
+    CHECK(acts > 0);
+    CHECK(cluster.acts_of("a") == 0);
     cluster.lie("d", "delayer", {.delay = 200ms});
     cluster.stop_lying("d");
+    CHECK(cluster.acts_of("d") >= acts);
     CHECK(cluster.node("a").call("d", "echo", "", 100ms).answered());
     cluster.lie("d", "equivocator");
     wait_to_hear(cluster, "b", "evicted d");
@@ -256,6 +260,29 @@ TEST_CASE("simulation: a failure names its time, process and seed, and no waitin
   CHECK(failure_of(test) == "QUORUMOR_SIM_SEED is 'x'; set it to a whole number");
   ::unsetenv("QUORUMOR_SIM_SEED");
   // NOLINTEND(concurrency-mt-unsafe)
+}
+
+TEST_CASE("simulation: a timeout names its wait") {
+  const auto never = [] { return false; };
+  CHECK(failure_of([&](Cluster& cluster) { cluster.run_until("b leads", never); }).find("(b leads)") !=
+        std::string::npos);
+  const std::string place = "simulation_test.cpp:" + std::to_string(__LINE__ + 1) + ")";
+  CHECK(failure_of([&](Cluster& cluster) { cluster.run_until(never); }).find(place) != std::string::npos);
+}
+
+TEST_CASE("simulation: a crash keeps what the program has written, but not what its destructor writes") {
+  Crash kind = Crash::machine;
+  SUBCASE("a power cut") {}
+  SUBCASE("a kill") { kind = Crash::process; }
+  simulate([&](Cluster& cluster) {
+    cluster.start("a", [](Process& process) {
+      return std::shared_ptr<Process>(&process, [](Process* ending) { ending->disk()["jobs"] = "late"; });
+    });
+    cluster.process("a").disk()["jobs"] = "saved";
+    cluster.crash("a", kind);
+    cluster.restart("a");
+    CHECK(cluster.process("a").disk().at("jobs") == "saved");
+  });
 }
 
 TEST_CASE("simulation: running twice finds a program that does not follow the seed") {
