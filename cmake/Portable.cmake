@@ -1,8 +1,9 @@
-# Two targets that run on other distributions. scripts/package builds them on Debian 12.
+# Three targets that run on other distributions. scripts/package builds them on Debian 12.
 #   quorumor_static  portable/quorumor, the fully static program
+#   quorumor_pkcs11  portable/quorumor-pkcs11, the same with the system's glibc, so that it can load a token's module
 #   quorumor_wheel   portable/libquorumor-c.so.0, the library of the Python wheel
 #
-# Both link the ordinary objects with a later OpenSSL than they were compiled for. OpenSSL 3 keeps its ABI, and the node
+# All link the ordinary objects with a later OpenSSL than they were compiled for. OpenSSL 3 keeps its ABI, and the node
 # looks for ML-KEM at run time. All other differences are in packaging/portable.
 set(QUORUMOR_PORTABLE_OPENSSL "" CACHE PATH "An unpacked libssl-dev of OpenSSL 3.5 or later; enables the portable targets")
 set(QUORUMOR_PORTABLE_GLIBC "" CACHE PATH "An unpacked libc6-dev for the static program; empty: the compiler's")
@@ -42,6 +43,14 @@ if(QUORUMOR_PORTABLE_GLIBC)
   target_link_options(quorumor_static PRIVATE --sysroot=${QUORUMOR_PORTABLE_GLIBC} -B${glibc} -L${glibc})
   set_target_properties(quorumor_static PROPERTIES LINK_DEPENDS ${glibc}/libc.a)
 endif()
+
+add_executable(quorumor_pkcs11)
+quorumor_portable(quorumor_pkcs11 quorumor_main)
+quorumor_link_first(quorumor_pkcs11 quorumor_wire quorumor_membership quorumor_core)
+target_link_libraries(quorumor_pkcs11 PRIVATE CapnProto::capnp Sodium::sodium Cares::cares Re2::re2 MaxMindDB::MaxMindDB)
+set_target_properties(quorumor_pkcs11 PROPERTIES OUTPUT_NAME quorumor-pkcs11)
+# The static libgcc would need glibc 2.35. The shared one is on every system with glibc 2.34.
+target_link_options(quorumor_pkcs11 PRIVATE -static-libstdc++ LINKER:--as-needed)
 
 add_library(quorumor_wheel SHARED)
 quorumor_portable(quorumor_wheel quorumor_bindings packaging/portable/older_libstdcxx.cpp)

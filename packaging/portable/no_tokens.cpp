@@ -5,8 +5,8 @@ namespace quorumor {
 
 Fallible<SigningKey> open_token_key(const std::string& /*uri*/, const Passphrase& /*pin*/) {
   return fail(
-      "quorumor-static cannot use PKCS#11 tokens; run this command with the program from the Debian package "
-      "'quorumor' or its tarball, or with one built from source");
+      "quorumor-static cannot use PKCS#11 tokens; run this command with quorumor-pkcs11, which is in the tarball of "
+      "quorumor-static and needs glibc 2.34, or with the program of the Debian package 'quorumor'");
 }
 
 Fallible<TokenKey> open_or_generate_token_key(const std::string& uri, const Passphrase& pin, const TokenKeyUse& /*use*/,
