@@ -3,8 +3,23 @@ cmake_minimum_required(VERSION 3.25)
 project(quorumor VERSION 0.6.0 LANGUAGES C CXX
   DESCRIPTION "Secure, Byzantine-hardened gossip membership")
 
-option(QUORUMOR_PROGRAMS "Build the programs quorumor and quorumor-sim" ${PROJECT_IS_TOP_LEVEL})
-option(QUORUMOR_INSTALL "In a subproject: build and install all targets with the parent" ${QUORUMOR_PROGRAMS})
+if(NOT CMAKE_SYSTEM_NAME STREQUAL "Linux")
+  message(FATAL_ERROR "quorumor runs only on Linux, not on ${CMAKE_SYSTEM_NAME}; use a Linux machine or container")
+endif()
+
+if(PROJECT_IS_TOP_LEVEL)
+  set(programs_default ON)
+else()
+  set(programs_default AUTO)
+endif()
+set(QUORUMOR_PROGRAMS ${programs_default} CACHE STRING
+  "The programs quorumor and quorumor-sim: ON, OFF, or AUTO for targets that exist if their dependencies are found")
+if(QUORUMOR_PROGRAMS AND NOT QUORUMOR_PROGRAMS STREQUAL "AUTO")
+  set(install_default ON)
+else()
+  set(install_default OFF)
+endif()
+option(QUORUMOR_INSTALL "In a subproject: build and install all targets with the parent" ${install_default})
 option(QUORUMOR_TESTS "Build tests" ${PROJECT_IS_TOP_LEVEL})
 option(QUORUMOR_BENCH "Build benchmarks" OFF)
 option(QUORUMOR_FUZZ "Build libFuzzer targets (clang)" OFF)
@@ -12,11 +27,12 @@ set(QUORUMOR_FUZZ_ENGINE "-fsanitize=fuzzer" CACHE STRING "How fuzz targets link
 set(QUORUMOR_FUZZED "" CACHE STRING "The folders that fuzzers see, as a regular expression; empty: all")
 set(QUORUMOR_FUZZ_EDGES_ONLY "" CACHE STRING "The folders that show fuzzers no operands, as a regular expression")
 # Off in a subproject, because the distribution's archives cannot be linked into a shared object.
-option(QUORUMOR_STATIC "Link third-party libraries and the C++ runtime into the programs" ${PROJECT_IS_TOP_LEVEL})
+option(QUORUMOR_STATIC "Link third-party libraries and the C++ runtime into the programs, if all archives exist"
+  ${PROJECT_IS_TOP_LEVEL})
 option(QUORUMOR_SHARED "Make quorumor::quorumor a shared library; needs QUORUMOR_STATIC=OFF" OFF)
 set(QUORUMOR_SANITIZE "" CACHE STRING "address,undefined | thread | empty")
 option(QUORUMOR_SMALL_UNITS "Compile each folder on its own, for quick rebuilds" OFF)
-option(QUORUMOR_WERROR "Warnings are errors" ${PROJECT_IS_TOP_LEVEL})
+option(QUORUMOR_WERROR "Warnings are errors; scripts/test switches it on" OFF)
 
 if(QUORUMOR_TESTS OR QUORUMOR_BENCH OR QUORUMOR_FUZZ)
   set(QUORUMOR_PROGRAMS ON)
@@ -28,6 +44,7 @@ list(PREPEND CMAKE_MODULE_PATH ${CMAKE_CURRENT_SOURCE_DIR}/cmake)  # a parent ma
 include(GNUInstallDirs)
 include(Toolchain)
 include(Dependencies)
+include(PrivateBoost)
 include(Targets)  # explains HOT, COLD and APART
 include(Generated)
 

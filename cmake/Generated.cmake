@@ -23,13 +23,7 @@ add_custom_target(quorumor_commit BYPRODUCTS ${generated}/commit.cpp VERBATIM
   COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DOUT=${generated}/commit.cpp
     -P ${CMAKE_CURRENT_LIST_DIR}/Commit.cmake)
 
-# The files of the dashboard.
-set(page ${PROJECT_SOURCE_DIR}/cli/dashboard/page)
-file(GLOB page_files CONFIGURE_DEPENDS ${page}/*.html ${page}/*.css ${page}/*.js ${page}/*.svg)
-add_custom_command(OUTPUT ${generated}/dashboard_page.cpp VERBATIM
-  DEPENDS ${page_files} ${CMAKE_CURRENT_LIST_DIR}/EmbedPage.cmake
-  COMMAND ${CMAKE_COMMAND} "-DFILES=${page_files}" -DOUT=${generated}/dashboard_page.cpp
-    -P ${CMAKE_CURRENT_LIST_DIR}/EmbedPage.cmake)
+include(EmbedPage)
 
 # The simulator's scenarios, as raw strings.
 file(GLOB_RECURSE scenarios RELATIVE ${PROJECT_SOURCE_DIR}/sim/scenarios CONFIGURE_DEPENDS sim/scenarios/*.toml)

@@ -9,7 +9,6 @@
 #   e2e        real agents
 #   main       with e2e: one of the product's main jobs, which the default depth runs
 #   full       runs only with --full
-find_package(doctest REQUIRED)
 find_package(Python3 REQUIRED COMPONENTS Interpreter GLOBAL)
 
 # What the stages build: the first for the labels e2e and simulator, the second for unit tests.

@@ -17,8 +17,9 @@ endif()
 find_program(QUORUMOR_CCACHE ccache)
 if(QUORUMOR_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   # Paths below the source directory are hashed as relative paths, so checkouts share one cache.
+  # So do builds with and without -Werror: scripts/test also fails for a warning that the cache repeats.
   # Huge pages make the compiler faster.
-  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_IGNOREOPTIONS=-Werror
     GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864 ${QUORUMOR_CCACHE})
 endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)

@@ -1,6 +1,6 @@
 # Sourced by the scripts beside it: a place to stand, and one way to build a preset with progress.
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
-jobs=${CMAKE_BUILD_PARALLEL_LEVEL:-$(nproc)}
+jobs=${CMAKE_BUILD_PARALLEL_LEVEL:-$(nproc 2>/dev/null || echo 1)}
 
 say() { printf '\n==> %s\n' "$*"; }
 

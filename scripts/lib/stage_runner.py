@@ -9,6 +9,7 @@ import dataclasses
 import os
 import pathlib
 import re
+import re
 import shlex
 import signal
 import subprocess
@@ -74,10 +75,14 @@ class Builder:
     def build(self, stage: Stage) -> bool:
         preset, *targets = stage.build.split()
         # Only once, because ctest may be reading the folder during a later build.
-        if preset not in self.configured and not self.run(stage, ["cmake", "--preset", preset, "--log-level=WARNING"]):
+        configure = ["cmake", "--preset", preset, "--log-level=WARNING", "-DQUORUMOR_WERROR=ON"]
+        if preset not in self.configured and not self.run(stage, configure):
             return False
         self.configured.add(preset)
-        return self.run(stage, ["cmake", "--build", "--preset", preset, "-j", str(PROCESSORS), "--target", *targets])
+        if not self.run(stage, ["cmake", "--build", "--preset", preset, "-j", str(PROCESSORS), "--target", *targets]):
+            return False
+        # The compiler cache repeats the warnings of a build without -Werror, such as the demo's, and succeeds.
+        return not re.search(rb":\d+: warning: ", (self.folder / stage.name).read_bytes())
 
     def wait_for(self, stage: Stage) -> bool:
         self.awaited = stage.name

@@ -1,6 +1,3 @@
-find_package(benchmark REQUIRED)
-find_package(doctest REQUIRED)
-
 add_custom_target(benchmarks)
 function(quorumor_bench name)
   quorumor_program(quorumor-${name} HOT ${ARGN})

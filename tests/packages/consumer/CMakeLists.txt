@@ -7,6 +7,9 @@ if(WITH_FUZZ)
   enable_language(C)  # Cap'n Proto's package needs it
 endif()
 
+# This macro changes the layout of Asio's operations, and the library must not notice.
+add_compile_definitions(BOOST_ASIO_ENABLE_HANDLER_TRACKING)
+
 if(GIT_URL)
   include(FetchContent)
   FetchContent_Declare(quorumor GIT_REPOSITORY ${GIT_URL} GIT_TAG ${GIT_TAG})
@@ -24,4 +27,6 @@ target_link_libraries(host PRIVATE plugin)
 if(WITH_FUZZ)
   add_executable(simulated simulated.cpp)
   target_link_libraries(simulated PRIVATE quorumor::fuzz)
+  add_executable(with_asio EXCLUDE_FROM_ALL with_asio.cpp)
+  target_link_libraries(with_asio PRIVATE quorumor::simulation)
 endif()
