@@ -39,6 +39,8 @@ CI = [
           MORE_AGENTS_NEED, "release products"),
     Stage("tidy", "clang-tidy without its analyzer, on the files that changed since the last release",
           [f"scripts/lint --only matchers --since {LAST_RELEASE}"], "--with-tidy"),
+    Stage("newest-boost", "the syntax with the newest Boost, where micromamba exists",
+          ["scripts/toolchain-test syntax"]),
 ]
 
 FULL = [
@@ -63,6 +65,10 @@ FULL = [
     Stage("fuzz", "all fuzzers, for QUORUMOR_FUZZ_SECONDS (default: 10) each",
           [f"scripts/fuzz --all --seconds {FUZZ_SECONDS} --jobs 2 --packaged-capnp"]),
     Stage("upgrade", "rolling upgrades from earlier releases", ["scripts/upgrade-test"]),
+    Stage("newest", "the build and the demo with conda-forge's compiler, CMake and libraries",
+          ["scripts/toolchain-test newest"]),
+    Stage("examples", "the C++ examples with the static and the shared library, and with two versions of Boost",
+          ["scripts/toolchain-test examples"]),
     Stage("packages", "the packages, also under systemd", ["scripts/package-test"]),
     Stage("static", "the static program in a bare root, its .rpm and its idle cost", ["scripts/static-test"]),
     Stage("arm64", "the static program for arm64 under qemu, also with native agents", ["scripts/arm64-test"]),
