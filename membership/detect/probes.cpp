@@ -397,6 +397,9 @@ void Probes::probe_again(Member& target, Flight& probe) {
 // TCP. So an early probe ends like a first probe unless a relay has tried in vain: it accuses nobody, and the member is
 // probed again. A node with a single peer does not wait, because no other member could give it a first ack.
 void Probes::on_timer() {
+  for (const auto& [id, kind] : std::exchange(interrupted_, {})) {
+    if (Member* const target = s_.table.find(id)) begin(*target, kind);
+  }
   const auto is_inconclusive = [this](const Flight& probe) {
     const bool may_accuse = probe.kind == ProbeKind::cycle || probe.kind == ProbeKind::verify ||
                             (probe.kind == ProbeKind::check && s_.services.get<Triage>().is_on());
@@ -427,9 +430,16 @@ void Probes::on_erase(const Member& member) {
   conflicts_.on_erase(member);
 }
 
-void Probes::on_gap() { probes_.clear(); }
+void Probes::on_gap() {
+  for (const Flight& probe : probes_) {
+    if (!is_urgent(probe.kind) && interrupted_.size() < kProbesMost)
+      interrupted_.emplace_back(probe.target, probe.kind);
+  }
+  probes_.clear();
+}
 
 std::optional<Instant> Probes::next_deadline() const {
+  if (!interrupted_.empty()) return s_.now;
   std::optional<Instant> next;
   for (const Flight& probe : probes_) keep_earlier(next, probe.due());
   return next;

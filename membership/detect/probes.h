@@ -93,7 +93,8 @@ class Probes {
   void on_stream_answer(const NodeId& from);  // it has authenticated in a TLS session
   void on_timer();
   void on_erase(const Member& member);
-  // The process was paused: running probes prove nothing and are dropped.
+  // The process was paused, so running probes prove nothing. They begin again at the next timer, except for last and
+  // crash probes, whose owners decide that.
   void on_gap();
   std::optional<Instant> next_deadline() const;
 
@@ -169,6 +170,7 @@ class Probes {
   AddressConflicts conflicts_;
   PerMember<RoundTrips> round_trips_{s_.table};
   std::vector<Flight> probes_;
+  std::vector<std::pair<NodeId, ProbeKind>> interrupted_;  // by a pause; at most kProbesMost
   // One bit for each of the last 16 answered cycle probes: the first ping was answered directly. Shows whether this
   // node's own paths lose datagrams; unanswered probes do not show that and are left out.
   std::uint16_t first_pings_ = 0xffff;

@@ -65,7 +65,7 @@ void NodeCore::Impl::begin(Instant now) {
 }
 
 // This process did not run when it should have: it was stopped, or its machine was. What it did not hear meanwhile
-// waits in its sockets, so nothing is concluded from it: probes are forgotten, windows start again.
+// waits in its sockets, so nothing is concluded from it: probes and windows start again.
 // The probes of an overloaded node outwait its stalls instead. If each stall ended them, it would detect no crash.
 // It also keeps the nacks that it owes as a relay. Without them, the last probes of others would all be extended.
 void NodeCore::Impl::on_gap(Duration delay) {

@@ -159,7 +159,7 @@ Member* Crashes::subject_of(const Inquiry& inquiry) const {
 
 bool Crashes::may_inquire(const Member& member) {
   // After a mass crash, each inquiry asks crashed relays, whose refusals start more inquiries. On a node with a lag,
-  // that burst causes a stall, which cancels them all.
+  // that burst causes a stall, after which they all begin again.
   const bool is_busy =
       s_.services.get<Triage>().is_on() || inquiries_.size() + s_.services.probes().running() >= kLaggingProbesMax;
   // A patience above the probe timeout means that this node has a lag.
@@ -255,6 +255,7 @@ void Crashes::on_dial_refused(const NodeId& peer, const Endpoint& at) {
   if (member == nullptr || !member->core) return;
   Inquiry* const inquiry = inquiry_about(peer);
   if (inquiry == nullptr) return distrust(*member, &Process::tcp_address);
+  if (inquiry->is_repeated && !inquiry->has_dialled) return;  // this refusal may have waited during the pause
   if (dial_address(*inquiry, *member) == at) on_own_refusal(*inquiry, *member, &Process::tcp_address);
 }
 
@@ -288,6 +289,16 @@ void Crashes::ping(Inquiry& inquiry, Member& member) {
   const auto* const sent = std::get_if<Transmit>(&s_.out.list().back());
   if (sent == nullptr || sent->to != process.udp_address || sent->datagram.size() < kQuoteBytes) return;
   std::ranges::copy(sent->datagram.first(kQuoteBytes), inquiry.quotes.emplace_back().begin());
+}
+
+void Crashes::on_gap() {
+  for (Inquiry& inquiry : inquiries_) {
+    inquiry = {.member = inquiry.member,
+               .generation = inquiry.generation,
+               .due = s_.now,
+               .is_hinted = inquiry.is_hinted,
+               .is_repeated = true};
+  }
 }
 
 void Crashes::on_timer() {

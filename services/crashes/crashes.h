@@ -79,8 +79,9 @@ class Crashes final : public Service, public IdleConnections::Listener {
   void on_erase(const Member& member) override { idle_connections_.on_member(member); }
   void on_effect(const Effect& effect) override;
   void on_start() override;
-  // This node was paused, so the silence during its inquiries proves nothing.
-  void on_gap() override { inquiries_.clear(); }
+  // This node was paused, so the silence during its inquiries proves nothing. Each begins again, and needs a fresh
+  // refusal and a whole probe.
+  void on_gap() override;
   void on_timer() override;
   void on_call_end() override;
   std::optional<Instant> next_deadline() const override;
@@ -108,7 +109,7 @@ class Crashes final : public Service, public IdleConnections::Listener {
     // The first bytes of each ping to Process::udp_address.
     boost::container::static_vector<ByteArray<kQuoteBytes>, kPingsMax> quotes{};
     std::optional<Instant> refused_at{};
-    bool is_hinted = false, has_dialled = false;
+    bool is_hinted = false, has_dialled = false, is_repeated = false;
     AddressField refusing = nullptr;  // the address that has refused, if one has
   };
 

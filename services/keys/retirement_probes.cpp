@@ -23,7 +23,8 @@ void RetirementProbes::on_timer() {
 bool RetirementProbes::probe_next() {
   const auto pending = epochs_.retirement();
   if (!pending || pending->acked >= pending->needed || !s_.joined || s_.leaving) return false;
-  if (probed_.size() == kProbesMax || probes_.running() >= Probes::kProbesMost / 2) return false;
+  if (probed_.size() == kProbesMax) return false;
+  if (probes_.running() >= Probes::kProbesMost / 2) return true;
   Member* const member = s_.sampler.draw_one(s_.table.all(), [this](const Member& m) {
     return is_peer(s_, m) && m.state == MemberState::alive && epochs_.acked_by(m) <= retiring_through_ &&
            std::ranges::count(probed_, m.id()) == 0;

@@ -349,19 +349,21 @@ TEST_CASE("probes: one that began before the core moved accuses nobody") {
   }
 }
 
-TEST_CASE("probes: after a gap those in flight are forgotten") {
+TEST_CASE("probes: after a gap those in flight begin again, and have their whole time") {
   ProbesLab lab(6, without_streams());
   lab.answers.clear();
   const std::size_t subject = lab.subject(true);
   lab.probe(subject, ProbeKind::cycle);
   lab.probe(subject, ProbeKind::verify);
   lab.f.advance(10s);  // nobody called
-  lab.pass(2s);
+  lab.pass(900ms);
   CHECK(lab.counters().gaps == 1);
-  CHECK(lab.impl.probes.running() == 0);
+  CHECK(lab.impl.probes.running() == 2);
   CHECK(lab.counters().accusations_signed == 0);
   CHECK(lab.state(subject) == MemberState::alive);
   CHECK(lab.health() == 0);
+  lab.pass(5s);
+  CHECK(lab.counters().accusations_signed == 1);
 }
 
 TEST_CASE("probes: one of a kind at a member, and no more than there is room for") {

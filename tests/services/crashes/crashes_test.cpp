@@ -76,6 +76,23 @@ TEST_CASE("early failure: a killed process fails everywhere within a second, and
   CHECK(lab.world.count(Kind::member_failed) == 19);
 }
 
+TEST_CASE("early failure: a member that stalls during its inquiry repeats all of it") {
+  CrashLab lab(20);
+  lab.world.crash(7, Ending::process);
+  const NodeParts& stalled = sim::state_of(lab.world, 3);
+  const auto is_probing = [&] {
+    return stalled.services.get<Crashes>().is_refusing(*stalled.table.find(lab.world.id(7)));
+  };
+  REQUIRE(lab.world.run_until(is_probing, 400ms));
+  lab.world.set_pause(3, true);
+  lab.world.run_for(1500ms);
+  lab.world.set_pause(3, false);
+  lab.world.run_for(450ms);
+  CHECK(lab.early(7) == 18);
+  lab.world.run_for(750ms);
+  CHECK(lab.early(7) == 19);
+}
+
 TEST_CASE("early failure: a frame that the refusal has overtaken only delays it") {
   CrashLab lab(3);
   lab.world.set_path([](Index from, Index, Bytes) { return sim::PathEffect{false, from == 2 ? 100ms : 0ms}; });
