@@ -42,7 +42,7 @@ struct NodeCore::Impl {
   LateClaims late{state, sender};
   Intake intake{state, self, renewal, transitions, late};
   KeyExchange keys{state, sender};
-  KeyService key_service{state, epochs, keys};
+  KeyService key_service{state, epochs, keys, sender};
   FrameIntake frames{state, reaper, sender, intake};
   Connections connections{state, intake};
   Visits visits{state, connections};

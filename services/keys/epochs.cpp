@@ -327,8 +327,8 @@ void Epochs::step_retirement() {
            "through epoch " + std::to_string(pending->through.value));
 }
 
-// Nothing but a sync tells of a retirement whom gossip has missed, so as long as what has retired is readable everybody
-// who obeys tells it again, a few times.
+// Releases up to 0.6 do not ask for a retirement that gossip has missed (missed_retirements.h). So each member repeats
+// it a few times, for as long as the retired key is readable.
 void Epochs::tell_retirement_again() {
   tell_at_ = s_.now + 3 * transitions_.window_min();
   if (!s_.ring.retirement()) return;

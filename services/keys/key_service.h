@@ -11,7 +11,8 @@
 //
 // Files:
 //  * epochs.h takes announcements, by the rules of epoch_rules.h and at the rate of epoch_pace.h.
-//  * key_exchange.h passes keys between members. retirement_probes.h tests that a key is no longer needed.
+//  * key_exchange.h passes keys between members. retirement_probes.h tests that a key is no longer needed, and
+//    missed_retirements.h tells a member that gossip has missed.
 //  * provisional.h, grafts.h and foreign_chains.h decide when a node changes to another chain.
 //  * keymaster/ decides when to rotate. own_announcements.h stores a keymaster's announcements before they take effect.
 //  * keys.h has the types of the operator's commands.
@@ -21,19 +22,21 @@
 #include "membership/state/signed_by.h"
 #include "services/keys/epochs.h"
 #include "services/keys/key_exchange.h"
+#include "services/keys/missed_retirements.h"
 
 namespace quorumor {
 
 class KeyService final : public Service {
  public:
-  using Needs = quorumor::Needs<ReadsClock, ReadsSelf, ReadsRing, ReadsTable, ReadsContacts, ReadsVerdicts,
+  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsRing, ReadsTable, ReadsContacts, ReadsVerdicts,
                                 ReadsForeign, UsesServices>;
 
   static constexpr RumorKind kRumors[] = {RumorKind::announcement};
   static constexpr MessageRule kMessages[] = {{MessageKind::epoch_key_request}, {MessageKind::epoch_key}};
   static constexpr ServiceDeclaration kDeclaration{.name = "keys", .rumors = kRumors, .messages = kMessages};
 
-  KeyService(const Needs& needs, Epochs& epochs, KeyExchange& keys) : s_(needs), epochs_(epochs), keys_(keys) {
+  KeyService(const Needs& needs, Epochs& epochs, KeyExchange& keys, Sender& sender)
+      : s_(needs), epochs_(epochs), keys_(keys), missed_(needs, sender) {
     s_.services.add(kDeclaration, *this);
   }
 
@@ -60,9 +63,11 @@ class KeyService final : public Service {
     }
     return keys_.on_request(sender, from, message.epoch) ? MessageResult::taken : MessageResult::over_limit;
   }
-  void on_frame(Member& sender, const std::optional<Endpoint>& from, const Message& /*message*/) override {
+  void on_frame(Member& sender, const std::optional<Endpoint>& from, const Message& message) override {
     keys_.on_stated(sender, from);
+    missed_.on_frame(sender, message);
   }
+  void fill_notes(const Member& /*to*/, MessageKind kind, Notes& notes) override { missed_.fill_notes(kind, notes); }
   void on_probe_acked(const Member& member, Epoch under) override { epochs_.on_probe_acked(member, under); }
   void on_restart(const Member& member) override { epochs_.on_restart(member); }
   void on_effect(const Effect& effect) override {
@@ -75,6 +80,7 @@ class KeyService final : public Service {
   Needs s_;
   Epochs& epochs_;
   KeyExchange& keys_;
+  MissedRetirements missed_;
   // The rumors that answer a want point into these records, so they are kept until the call ends.
   std::vector<ByteVector> sent_announcements_;
 };

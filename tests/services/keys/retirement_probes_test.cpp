@@ -1,4 +1,5 @@
 // A held retirement makes a node probe for the acks that it needs (services/keys/retirement_probes.h).
+#include "sim/world/process.h"
 #include "support/labs/rotation_lab.h"
 
 #include <algorithm>
@@ -36,6 +37,43 @@ TEST_CASE("all of 70 members obey a retirement within 2 s, for about 32 probes e
   CHECK(lab.sum(drops_of) == drops_before);
   CHECK(lab.sum([](const Stats& s) { return std::ranges::max(s.over_budget); }) == 0);
   CHECK(lab.world.count(Event::Kind::member_suspect) == 0);
+}
+
+TEST_CASE("a member that has missed a retirement gets it at its next probe") {
+  RotationLab lab(33, 30, 1, lan_by_command(), initial_features(3));
+  lab.world.run_for(5s);
+  REQUIRE_FALSE(lab.rotate(0));
+  lab.world.run_for(30s);
+  lab.world.set_reachable([](std::size_t a, std::size_t b) { return a != 9 && b != 9; });
+  REQUIRE_FALSE(lab.retire(0, 1));
+  lab.world.run_for(2s);
+  REQUIRE_FALSE(lab.world.peek(9).ring().retirement());
+  lab.world.set_reachable([](std::size_t, std::size_t) { return true; });
+  CHECK(lab.world.run_until([&] { return lab.all_retired(1); }, 5s));
+}
+
+TEST_CASE("a false note about retirements changes nothing, and gets few replies") {
+  RotationLab lab(34, 4, 1, lan_by_command(), initial_features(3));
+  REQUIRE_FALSE(lab.rotate(0));
+  lab.world.run_for(5s);
+  REQUIRE_FALSE(lab.retire(0, 1));
+  lab.world.run_for(5s);
+  REQUIRE_FALSE(lab.rotate(0));
+  lab.world.run_for(5s);
+  const auto replies = [&] {
+    return lab.world.peek(1).stats().counters.messages_out[static_cast<std::size_t>(MessageKind::want)];
+  };
+  const std::uint64_t before = replies();
+  for (const std::byte claimed : {std::byte{2}, std::byte{0}, std::byte{0}, std::byte{0}}) {
+    const auto fill = [&](NodeParts&, const Member&, Message& message) {
+      message.kind = MessageKind::ping;
+      return message.notes.add(kRetiredNote, ByteArray<4>{claimed});
+    };
+    REQUIRE(sim::tell(lab.world, 3, std::array<sim::World::Index, 1>{1}, fill) == 1);
+    lab.world.run_for(500ms);
+  }
+  CHECK(replies() == before + 1);
+  CHECK(lab.world.peek(1).ring().retired_floor() == Epoch{1});
 }
 
 TEST_CASE("a node that cannot get the acks for a retirement probes each member once, and does not obey") {
