@@ -54,6 +54,11 @@ const char* to_string(BroadcastError error) noexcept {
 
 Rate Events::own_rate() const { return budgets::own_events(s_.quotas.crowd()); }
 
+std::string Events::refuse_too_fast() {
+  demand_.on_attempt(s_.now, /*is_limit_unused=*/false);
+  return demand_.refusal(s_.now, s_.quotas.crowd());
+}
+
 std::optional<BroadcastError> Events::check(std::string_view name, std::size_t payload, std::chrono::milliseconds ttl,
                                             EventPolicy policy, std::string_view zone) const {
   static_assert(limits::kEventPayload == 512 && EventStore::kShare == 4096, "the messages above say so");
@@ -118,6 +123,7 @@ void Events::send(std::string_view name, Bytes payload, bool is_large, std::chro
   const ByteVector record = join_record(content, s_.identity.sign(SignDomain::event, s_.cluster, content));
   s_.next_event = *s_.next_event.next();
   ++counters_["events_sent"];
+  demand_.on_attempt(s_.now, own_.allows(s_.now, own_rate(), own_rate().burst()));
   own_.take(s_.now, own_rate());
   const Rumor rumor{RumorKind::event, record, payload};
   store.add(*store.open(s_.self->credential), event, rumor);

@@ -33,6 +33,7 @@
 #include "membership/table/snapshot.h"
 #include "services/broadcast/broadcast.h"
 #include "services/events/counters.h"
+#include "services/events/event_demand.h"
 #include "services/events/event_handover.h"
 #include "services/events/event_repair.h"
 #include "services/events/event_sequencer.h"
@@ -62,6 +63,8 @@ class Events final : public Service {
   std::optional<BroadcastError> check(std::string_view name, std::size_t payload, std::chrono::milliseconds ttl,
                                       EventPolicy policy = EventPolicy::origin_signed,
                                       std::string_view zone = {}) const;
+  // Counts an attempt that `check` has refused as too fast, and returns the message for the application.
+  std::string refuse_too_fast();
   // Signs and queues the event, and delivers it to this node's application too; re-issues the own core every
   // kReissueAfter. Requires: `check` returns nullopt.
   void broadcast(std::string_view name, Bytes payload, std::chrono::milliseconds ttl,
@@ -153,6 +156,7 @@ class Events final : public Service {
   Gcra loss_notices_;
   bool has_restored_own_ = false;  // until resume_own
   Gcra own_;                       // this node's own events
+  EventDemand demand_;
   EventPosition own_newest_, own_written_;
   Instant warn_at_;
   WallTime highest_reading_;  // of the wall clock; counts until `reading_expires_at_`
