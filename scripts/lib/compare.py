@@ -2,10 +2,10 @@
 
     compare.py PATH_TO_QUORUMOR [MEMBERS...] [--only PART,...]
 
-The default is 10 and 100 members, and all parts: start, idle, events, queries, rotation, leave, kill, lost, leader,
-which compares failovers with etcd, and calls (compare_calls.py).
+The default is 10 and 100 members, and all parts: start, events, sender, rotation, kill, idle, queries, leave, lost,
+leader, which compares failovers with etcd, and calls (compare_calls.py).
 
-For start and events, one cluster runs at a time. Otherwise both run, and their figures are taken together or in turns: a busy
+For the first five parts, one cluster runs at a time. Otherwise both run, and their figures are taken together or in turns: a busy
 machine changes both. So the ratios carry over to other machines, and the figures less so. Needs root, for namespaces and PSS.
 """
 import argparse
@@ -22,6 +22,7 @@ from typing import Any, Callable, Iterable
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import compare_calls  # noqa: E402
+import compare_sender  # noqa: E402
 from compare_clusters import Cluster, Electing, Etcd, Quorumor, QuorumorViews, QuorumorVoters, Serf  # noqa: E402
 from agents import Watchdog, cpu_seconds, end_well_on_signals  # noqa: E402
 from networks import Namespaces, Refused, own_namespace  # noqa: E402
@@ -35,7 +36,10 @@ QUERIES = 5
 MASS_START = 20       # seconds at most
 STARTS = 3
 LEAVES = 10
-FAILURES = 9          # of killed processes, and of lost machines
+ROTATIONS = 10
+KILLS = 20
+LOSSES = 9
+PAUSES = 5
 LEAVE_LIMIT = 20      # seconds
 FAILURE_LIMIT = 30    # seconds
 JOIN_LIMIT = 10       # seconds for a replacement; a member that missed it learns of it later by a sync
@@ -174,17 +178,6 @@ def measure_queries(table, clusters):
         table.add(what, 0, *(statistics.median(pair[which] for pair in each) for each in took))
 
 
-def arrivals(cluster, sent):
-    """Of each event at each member: the seconds that it took; and how many did not arrive."""
-    took = []
-    for name in cluster.names:
-        for at, line in cluster.lines.said[name]:
-            begin = line.find(b"compare-")
-            if begin >= 0 and (topic := line[begin:begin + 12].decode()) in sent and cluster.needle("event", topic) in line:
-                took.append(at - sent[topic])
-    return sorted(took), len(sent) * len(cluster.names) - len(took)
-
-
 def send_events(cluster: Cluster) -> Figures:
     rate = max(1, min(30, EVENTS_HEARD // len(cluster.names)))  # quorumor takes 40 a second of all members together
     count = min(EVENTS, EVENTS_FOR * rate)
@@ -198,41 +191,60 @@ def send_events(cluster: Cluster) -> Figures:
         time.sleep(max(0.0, begun + (i + 1) / rate - time.monotonic()))
     figures = costs.figures(f"{rate} events/s")
     time.sleep(5)
-    took, lost = arrivals(cluster, sent)
+    took, lost = cluster.arrivals(sent)
     for what, part in (("median", 0.5), ("p99", 0.99)):
         figures[f"{count} events: sent to arrived, ms, {what}", 0] = took[int(part * (len(took) - 1))] * 1000
     return {**figures, (f"{count} events: deliveries that are missing", 0): lost}
 
 
-def measure_events(table: Table, clusters: list[Cluster]) -> None:
-    """One cluster runs at a time, because the events of two large ones starve two processors."""
+def measure_alone(table: Table, clusters: list[Cluster], what: str, measure: Callable[[Cluster], Figures]) -> None:
+    """One cluster runs at a time, because two large ones starve two processors."""
     def run_alone(cluster: Cluster) -> Figures:
         try:
             cluster.form()
             cluster.prepare()
             time.sleep(SETTLE)
-            return send_events(cluster)
+            return measure(cluster)
         finally:
             cluster.disconnect()
             cluster.stop()
 
-    results = [table.attempt("the events", cluster, run_alone, cluster) for cluster in clusters]
+    results = [table.attempt(f"the {what}", cluster, run_alone, cluster) for cluster in clusters]
     if TIMED_OUT in results:
-        table.add("events", 0, *(TIMED_OUT if result == TIMED_OUT else math.nan for result in results))
+        table.add(what, 0, *(TIMED_OUT if result == TIMED_OUT else math.nan for result in results))
     else:
         table.add_all(*results)
 
 
-def measure_rotation(table, clusters):
-    results = [table.attempt("a rotation", c, c.rotate) for c in clusters]
-    rotations = list(zip(*((TIMED_OUT, TIMED_OUT) if result == TIMED_OUT else result for result in results)))
-    table.add("rotation: all have the new key, s", 2, *rotations[0])
-    table.add("rotation: none takes the old key, s", 2, *rotations[1])
+def measure_events(table: Table, clusters: list[Cluster]) -> None:
+    measure_alone(table, clusters, "events", send_events)
+
+
+def measure_sender(table: Table, clusters: list[Cluster]) -> None:
+    serf, ours = clusters
+    peer = table.attempt("one sender", serf, compare_sender.highest_rate, serf, None)
+    for order in (None, "event-rate-2000"):
+        rate = table.attempt("one sender", ours, compare_sender.highest_rate, ours, order)
+        table.add(f"one sender: highest rate at which all get every event, 1/s, {order or 'defaults'}", 1, peer, rate)
+
+
+def measure_rotation(table: Table, clusters: list[Cluster]) -> None:
+    def rotate(cluster: Cluster) -> Figures:
+        rounds = []
+        for _ in range(ROTATIONS):
+            rounds.append(cluster.rotate())
+            table.say_round(f"{cluster.system}'s rotation", rounds[-1])
+            time.sleep(PAUSE)
+        held, retired = zip(*rounds)
+        return {(f"rotation: all have the new key, s, median of {ROTATIONS}", 2): statistics.median(held),
+                (f"rotation: none takes the old key, s, median of {ROTATIONS}", 2): statistics.median(retired),
+                (f"rotation: none takes the old key, s, worst of {ROTATIONS}", 2): max(retired)}
+    measure_alone(table, clusters, "rotations", rotate)
 
 
 def end_members(table: Table, clusters: list[Cluster], act: str, kind: str, rounds: int,
-                limit: float) -> list[list[float]]:
-    """In each round the method `act` ends the oldest member after the seed, in both clusters at once, and a new member
+                limit: float, until: Callable[..., float] = Cluster.until_all_say) -> list[list[float]]:
+    """In each round the method `act` ends the oldest member after the seed, in all clusters at once, and a new member
     replaces it. Returns for each cluster the seconds of each round until all others had reported `kind`."""
     took: list[list[float]] = [[] for _ in clusters]
     for number in range(1, rounds + 1):
@@ -242,7 +254,7 @@ def end_members(table: Table, clusters: list[Cluster], act: str, kind: str, roun
             begun.append(time.monotonic())
             table.attempt(what, cluster, getattr(cluster, act), cluster.names[1])
         for cluster, since, each in zip(clusters, begun, took):
-            each.append(table.attempt(what, cluster, cluster.until_all_say, kind, cluster.names[1], since, limit))
+            each.append(table.attempt(what, cluster, until, cluster, kind, cluster.names[1], since, limit))
         table.say_round(what, (each[-1] for each in took))
         replaced = time.monotonic()
         for cluster in clusters:
@@ -260,22 +272,28 @@ def measure_leaves(table: Table, clusters: list[Cluster]) -> None:
 
 
 def measure_kills(table: Table, clusters: list[Cluster]) -> None:
-    took = end_members(table, clusters, "kill", "failed", FAILURES, FAILURE_LIMIT)
-    table.add(f"killed process: failed at all others, s, median of {FAILURES}", 2, *map(statistics.median, took))
+    def kill(cluster: Cluster) -> Figures:
+        took, = end_members(table, [cluster], "kill", "failed", KILLS, FAILURE_LIMIT)
+        return {(f"killed process: failed at all others, s, median of {KILLS}", 2): statistics.median(took),
+                (f"killed process: failed at all others, s, worst of {KILLS}", 2): max(took)}
+    measure_alone(table, clusters, "kills", kill)
 
 
 def measure_losses(table: Table, clusters: list[Cluster]) -> None:
-    took = end_members(table, clusters, "lose", "failed", FAILURES, FAILURE_LIMIT)
-    table.add(f"lost machine: failed at all others, s, median of {FAILURES}", 2, *map(statistics.median, took))
+    """A program can find a lost machine sooner by tolerating shorter pauses, so the two rows belong together."""
+    took = end_members(table, clusters, "lose", "failed", LOSSES, FAILURE_LIMIT)
+    table.add(f"lost machine: failed at all others, s, median of {LOSSES}", 2, *map(statistics.median, took))
+    took = end_members(table, clusters, "pause", "failed", PAUSES, FAILURE_LIMIT, Cluster.until_first_says)
+    table.add(f"lost machine: the longest pause that nobody reports, s, least of {PAUSES}", 2, *map(min, took))
 
 
 # The tables of the part `leader`: the members, quorumor's kind of cluster, the fault and its row.
 FAILOVERS = [(5, QuorumorViews, Electing.fail_over, "kill -9 of the leader: new leader at all others"),
              (3, QuorumorVoters, Electing.lose_job, "lost machine: a job under a 5 s lease runs elsewhere")]
 # The parts that start one cluster at a time, and those that need both formed, in the order in which they run.
-ALONE = {"start": measure_mass_start, "events": measure_events}
-FORMED = {"idle": measure_idle, "queries": measure_queries, "rotation": measure_rotation,
-          "leave": measure_leaves, "kill": measure_kills, "lost": measure_losses}
+ALONE = {"start": measure_mass_start, "events": measure_events, "sender": measure_sender, "rotation": measure_rotation,
+         "kill": measure_kills}
+FORMED = {"idle": measure_idle, "queries": measure_queries, "leave": measure_leaves, "lost": measure_losses}
 PARTS = [*ALONE, *FORMED, "leader", "calls"]
 ENDS = ["leave", "kill", "lost"]  # the part `ends`
 
@@ -289,12 +307,14 @@ def compare(program, network, count, folder, parts):
         for part, measure in ALONE.items():
             if part in parts:
                 measure(table, clusters)
+        chosen = [measure for part, measure in FORMED.items() if part in parts]
+        if not chosen:
+            return table
         joins = [table.attempt("the join", c, c.form) for c in clusters]
         table.add("join: all see all after the last start, s", 2, *joins)
-        chosen = [measure for part, measure in FORMED.items() if part in parts]
-        if chosen and TIMED_OUT in joins:
+        if TIMED_OUT in joins:
             table.timeouts.append("The other rows of this size are skipped, because they need complete clusters.")
-        elif chosen:
+        else:
             for cluster in clusters:
                 table.attempt("the first connections", cluster, cluster.prepare)
             time.sleep(SETTLE)

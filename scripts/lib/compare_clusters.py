@@ -25,7 +25,12 @@ from serf_rpc import SerfRpc  # noqa: E402
 
 HOLD = ["sh", "-c", 'kill -STOP $$; exec "$@"', "sh"]  # the command after these words starts at SIGCONT
 JOB = ["sh", "-c", "while echo working; do sleep 1; done"]  # ends when nobody reads its output
+BURST_MAX = 10000  # events; more than any order allows at once
 GROUP_BASE = 50000  # member i runs with this group id plus i, so that nftables can recognise its packets
+
+
+class EventRefused(OSError):
+    """The sender's rate limit has refused an event."""
 
 
 class Lines(threading.Thread):
@@ -175,12 +180,40 @@ class Cluster:
         return self.until_each(lambda name: self.seen(name, kind, about, since), others, since, limit,
                                f"report {about} as {kind}")
 
+    def until_first_says(self, kind: str, about: str, since: float, limit: float) -> float:
+        """Seconds from `since` until the first of the others has said so. It waits for all of them."""
+        self.until_all_say(kind, about, since, limit)
+        return min(self.seen(name, kind, about, since) for name in self.names if name != about) - since
+
+    def arrivals(self, sent: dict[str, float]) -> tuple[list[float], int]:
+        """Of each event at each member: the seconds that it took; and how many did not arrive."""
+        took = {}
+        for name in self.names:
+            for at, line in list(self.lines.said[name]):
+                begin = line.find(b"compare-")
+                topic = line[begin:begin + 12].decode() if begin >= 0 else ""
+                if topic in sent and self.needle("event", topic) in line:
+                    took.setdefault((name, topic), at - sent[topic])
+        return sorted(took.values()), len(sent) * len(self.names) - len(took)
+
+    def is_running(self) -> bool:
+        return bool(self.lines.said)
+
+    def spend_burst(self, name: str) -> None:
+        """Uses up the events that the member may send at once, if the program has such a limit."""
+
+    def enable(self, order: str) -> None:
+        raise NotImplementedError
+
     def kill(self, name: str) -> None:
         self.agents[name].kill()
 
+    def pause(self, name: str) -> None:
+        self.agents[name].send_signal(signal.SIGSTOP)
+
     def lose(self, name: str) -> None:
         """A lost machine: the process stays stopped and its packets are dropped, so no reset or ICMP is sent."""
-        self.agents[name].send_signal(signal.SIGSTOP)
+        self.pause(name)
         self.network.drop_host(self.namespace, self.host(name), self.group(name))
 
     def admit(self, name: str) -> None:
@@ -469,7 +502,19 @@ class Quorumor(Cluster):
         text = answer.read()
         connection.close()
         if answer.status >= 300:
-            raise OSError(f"quorumor's event: {text.decode()}")
+            raise (EventRefused if b"too many events" in text else OSError)(f"quorumor's event: {text.decode()}")
+
+    def spend_burst(self, name: str) -> None:
+        with contextlib.suppress(EventRefused):
+            for _ in range(BURST_MAX):
+                self.send(name, "burst")
+
+    def enable(self, order: str) -> None:
+        file = self.place.path(order)
+        if not os.path.exists(file):
+            self.place.run("authority", "enable", order, "--authority", self.place.path("authority"), "--out", file)
+        self.place.run("apply", file, "--dir", self.place.path(self.names[0]))
+        until(lambda: all(order in json.dumps(self.place.ask(name, "status")) for name in self.names), 60, order)
 
     def query(self, name):
         begun = last = time.monotonic()

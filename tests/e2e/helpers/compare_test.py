@@ -13,7 +13,7 @@ from unittest import mock
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "scripts", "lib"))
 import compare  # noqa: E402
-from compare_clusters import Cluster  # noqa: E402
+from compare_clusters import Cluster, EventRefused  # noqa: E402
 
 
 class Scripted(Cluster):
@@ -33,6 +33,7 @@ class Scripted(Cluster):
                 self.lines.said[name].append((time.monotonic() + self.delay, self.needle(kind, about)))
 
     def form(self):
+        self.lines.said = {name: [] for name in self.names}
         return 1.0
 
     def launch(self, name):
@@ -70,32 +71,33 @@ class Timeouts(unittest.TestCase):
             return compare.main(), out.getvalue().splitlines()
 
     def test_a_row_that_times_out_names_the_system_and_the_run_goes_on(self):
-        code, lines = self.run_main("leave,kill", Scripted("serf", 2, [("left", "n3")]), Scripted("quorumor", 1))
-        self.assertIn("serf timed out in leave 2 of 10: 1 of 3 members did not report n3 as left within 20 s: n1",
+        code, lines = self.run_main("leave,kill", Scripted("serf", 2, [("left", "n23")]), Scripted("quorumor", 1))
+        self.assertIn("serf timed out in leave 2 of 10: 1 of 3 members did not report n23 as left within 20 s: n1",
                       lines)
         self.assertIn("| leave: the slowest member in any of 10, s | timed out | 1.00 | - |", lines)
         self.assertIn("| leave: known to all, s, median of 10 | 2.00 | 1.00 | 0.50 |", lines)
-        self.assertIn("| killed process: failed at all others, s, median of 9 | 2.00 | 1.00 | 0.50 |", lines)
+        self.assertIn("| killed process: failed at all others, s, median of 20 | 2.00 | 1.00 | 0.50 |", lines)
         self.assertEqual(code, 1)
 
     def test_rounds_that_time_out_count_in_the_median(self):
-        for misses, row, expected in ((4, "| 2.00 | 1.00 | 0.50 |", 0), (5, "| 2.00 | timed out | - |", 1)):
+        for misses, row, expected in ((9, "| 2.00 | 1.00 | 0.50 |", 1), (11, "| 2.00 | timed out | - |", 1)):
             missed = [("failed", f"n{2 + i}") for i in range(misses)]
             code, lines = self.run_main("kill", Scripted("serf", 2), Scripted("quorumor", 1, missed))
-            self.assertIn("| killed process: failed at all others, s, median of 9 " + row, lines)
+            self.assertIn("| killed process: failed at all others, s, median of 20 " + row, lines)
+            self.assertIn("| killed process: failed at all others, s, worst of 20 | 2.00 | timed out | - |", lines)
             self.assertEqual(sum(line.startswith("quorumor timed out in kill") for line in lines), misses)
             self.assertEqual(code, expected)
 
     def test_a_report_after_the_limit_does_not_count(self):
         _, lines = self.run_main("kill", Scripted("serf", 2), Scripted("quorumor", compare.FAILURE_LIMIT + 1))
-        self.assertIn("| killed process: failed at all others, s, median of 9 | 2.00 | timed out | - |", lines)
+        self.assertIn("| killed process: failed at all others, s, median of 20 | 2.00 | timed out | - |", lines)
 
     def test_a_cluster_that_does_not_form_skips_only_the_rows_that_need_it(self):
         ours = Scripted("quorumor", 1)
         ours.form = mock.Mock(side_effect=TimeoutError("no answer"))
-        code, lines = self.run_main("kill,leader", Scripted("serf", 2), ours)
+        code, lines = self.run_main("leave,leader", Scripted("serf", 2), ours)
         self.assertIn("quorumor timed out in the join: no answer", lines)
-        self.assertFalse([line for line in lines if line.startswith("| killed")])
+        self.assertFalse([line for line in lines if line.startswith("| leave")])
         self.assertTrue(lines[-1].startswith("leader: "))
         self.assertEqual(code, 1)
 
@@ -119,6 +121,27 @@ class Timeouts(unittest.TestCase):
         self.assertEqual(seen, {("serf", "serf"), ("quorumor", "quorumor")})
         self.assertIn("| 1000 events: sent to arrived, ms, median | 2000 | 1000 | 0.50 |", lines)
         self.assertIn("| 1000 events: deliveries that are missing | 1 | 0 | 0 |", lines)
+
+    def test_one_sender_is_limited_by_losses_and_by_refusals(self):
+        class Limited(Scripted):
+            limit, sent_at = 30, 0.0
+
+            def enable(self, order):
+                self.limit = 200
+
+            def send(self, name, topic):
+                pause, self.sent_at = time.monotonic() - self.sent_at, time.monotonic()
+                if pause > 0.99 / self.limit:
+                    self.report("event", topic, self.names)
+                elif self.system == "quorumor":
+                    raise EventRefused()
+
+        ours = Limited("quorumor", 0)
+        ours.limit = 4
+        _, lines = self.run_main("sender", Limited("serf", 0), ours)
+        row = "| one sender: highest rate at which all get every event, 1/s, "
+        self.assertIn(row + "defaults | 30.0 | 4.0 | 0.13 |", lines)
+        self.assertIn(row + "event-rate-2000 | 30.0 | 200.0 | 6.67 |", lines)
 
     def test_a_missing_etcd_skips_its_row(self):
         self.assertEqual(self.run_main("leader"), (0, [
