@@ -71,7 +71,7 @@ class FairQueue {
   Entries extract_if(const IsChosen& is_chosen) {
     Entries out = extract_requests_if(is_chosen);
     move_if(ordered_, out, is_chosen);
-    out.sort([](const Entry& a, const Entry& b) { return a.arrival < b.arrival; });
+    out.sort(is_earlier);
     return out;
   }
   // The same for requests alone, grouped by caller.
@@ -82,6 +82,12 @@ class FairQueue {
     std::erase_if(requests_, [](const auto& of_caller) { return of_caller.second.empty(); });
     request_count_ -= out.size();
     return out;
+  }
+  // Makes these requests ordered items at the places of their arrival, so that no later item passes them.
+  template <class IsChosen>
+  void order_requests_if(const IsChosen& is_chosen) {
+    ordered_.splice(ordered_.end(), extract_requests_if(is_chosen));
+    ordered_.sort(is_earlier);
   }
   Entries extract_all() {
     return extract_if([](const Item& /*item*/) { return true; });
@@ -115,6 +121,7 @@ class FairQueue {
     }
     return self.requests_.end();
   }
+  static bool is_earlier(const Entry& a, const Entry& b) noexcept { return a.arrival < b.arrival; }
   static Item take_front(Entries& entries) {
     Item out = std::move(entries.front().item);
     entries.pop_front();

@@ -295,6 +295,7 @@ void Host::tell(const Report& report, WallTime at) {
   // `left` reports the end of this node's own leave.
   if (report->kind == Event::Kind::left) {
     leave_ = report.notice().reason == "acknowledged" ? Leave::acknowledged : Leave::unacknowledged;
+    if (mailbox_) mailbox_->order_messages();
   }
   if (must_queue(report)) {
     backlog_->push({report, at, source_of(report)});
@@ -358,6 +359,7 @@ bool Host::tell_next_waiting() {
 }
 
 void Host::flush_backlog() {
+  if (mailbox_) mailbox_->order_messages();
   while (backlog_ && backlog_->has_ordered() && !is_silent_) tell_next_waiting();
 }
 

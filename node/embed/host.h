@@ -65,7 +65,7 @@ class Host : public std::enable_shared_from_this<Host> {
   void tell_log(const LogEntry& entry);
   // A notice about this process: `note`, `error` or `stopped`.
   void say(const char* kind, const std::string& line);
-  // Runs the callbacks of all waiting events, messages and notices.
+  // Runs the callbacks of all waiting events, messages and notices. A polled program gets them before anything later.
   void flush_backlog();
   void note_seldom(const std::string& topic, const std::string& line);  // once in five minutes for each topic
   void check_process() const;                                           // throws Error in a child of fork()

@@ -141,6 +141,11 @@ void Mailbox::drop_withdrawn() {
   update_descriptor();
 }
 
+void Mailbox::order_messages() {
+  const std::lock_guard lock{mutex_};
+  calls_.order_requests_if([](const Call& call) { return call.lane == Lane::message; });
+}
+
 void Mailbox::wake() {
   std::unique_lock lock{mutex_};
   if (calls_.can_pop(may_start)) announce(std::move(lock));

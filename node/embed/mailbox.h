@@ -51,6 +51,8 @@ class Mailbox {
   // Drops the calls whose senders have lost the right to them, and returns their number.
   std::size_t review(const Services& services);
   void drop_withdrawn();
+  // No later call passes the messages that wait now. A program may stop dispatching at the news of its node's end.
+  void order_messages();
   void wake();     // members' calls that had to wait may now run
   void end();      // no further call will be queued
   void discard();  // the same, and drops the waiting calls, and waits for one that runs on another thread

@@ -69,12 +69,12 @@ void CallTraffic::begin_greed() {
            .is_serial = true});
   }
   const auto end_greed = [this, greedy, first] {
+    if (checker_ != nullptr) checker_->on_greed_end();
     run_later(greedy, Duration{}, [this, greedy, first] {
       for (Ticket ticket = first; ticket < first + kGreedyCalls; ++ticket) cancel(greedy, ticket);
-      if (checker_ != nullptr) checker_->on_greed_end();
     });
   };
-  run_later(greedy, kGreedTimeMax, end_greed);
+  stage_.world.call_at(stage_.world.now() + kGreedTimeMax, end_greed);
   const Plan plan{.call = {kNoTicket, quiet, to},
                   .handler_time = kSerialHandlerTime,
                   .then = end_greed,

@@ -167,6 +167,23 @@ TEST_CASE("senders of messages take turns in a polled node that has fallen behin
   CHECK(order.find('q') < 20);
 }
 
+TEST_CASE("the end of a polled node does not pass the messages that take turns") {
+  std::size_t messages = 0, messages_before_end = 0;
+  const auto node = start_joined("last", {.on_message = [&](const UserEvent&, const Payload&) { ++messages; }}, true);
+  for (int i = 0; i < 40; ++i) node->send("n1", "m", "", 1h);
+  const auto on_end = [&](const auto& /*result*/) { messages_before_end = messages; };
+  SUBCASE("a leave") {
+    node->begin_leave(1h, on_end);
+    node->leave(1h);
+  }
+  SUBCASE("a close") {
+    node->begin_close(on_end);
+    node->close();
+  }
+  REQUIRE(holds_soon([&] { return node->dispatch(), messages_before_end > 0; }));
+  CHECK(messages_before_end == 40);
+}
+
 TEST_CASE("a backlog limits the messages of each sender") {
   ReportBacklog backlog;
   Delivery message;
