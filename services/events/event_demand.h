@@ -18,9 +18,8 @@ class EventDemand {
     ++attempts_;
   }
 
-  // One line with the present limit and the lowest order that admits the run. A run of less than a second needs only
-  // the order's burst, and a longer one its rate.
-  std::string refusal(Instant now, Crowd crowd) const;
+  // One line with the present limit, the lowest order that lets the run go on, and the lowest that admits it once.
+  std::string refusal(Instant now, const Crowd& crowd) const;
 
  private:
   Instant since_;

@@ -394,7 +394,7 @@ class Rate(Case):
 
     def test_a_refusal_names_an_order(self):
         _, refused = self.c.send_steadily(200, 1)
-        self.assertRegex(refused[0], rb"50 at once and 8 a second; `quorumor authority enable event-rate-\d+` allows")
+        self.assertRegex(refused[0], rb"50 at once and 8 a second; .*`quorumor authority enable event-rate-\d+`")
 
     def test_a_thousand_events_a_second_reach_each_reader_once(self):
         c = self.c
