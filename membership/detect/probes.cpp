@@ -397,9 +397,7 @@ void Probes::probe_again(Member& target, Flight& probe) {
 // TCP. So an early probe ends like a first probe unless a relay has tried in vain: it accuses nobody, and the member is
 // probed again. A node with a single peer does not wait, because no other member could give it a first ack.
 void Probes::on_timer() {
-  for (const auto& [id, kind] : std::exchange(interrupted_, {})) {
-    if (Member* const target = s_.table.find(id)) begin(*target, kind);
-  }
+  repeat_interrupted();
   const auto is_inconclusive = [this](const Flight& probe) {
     const bool may_accuse = probe.kind == ProbeKind::cycle || probe.kind == ProbeKind::verify ||
                             (probe.kind == ProbeKind::check && s_.services.get<Triage>().is_on());
@@ -430,10 +428,20 @@ void Probes::on_erase(const Member& member) {
   conflicts_.on_erase(member);
 }
 
+// A newer claim has answered the probe's question. Triage postpones verifications and checks, and later begins them
+// itself.
+void Probes::repeat_interrupted() {
+  for (const Flight& probe : std::exchange(interrupted_, {})) {
+    Member* const target = s_.table.find(probe.target);
+    if (target == nullptr || !target->core || target->core->core.at != probe.at) continue;
+    const bool needs_budget = probe.kind == ProbeKind::verify || probe.kind == ProbeKind::check;
+    if (!needs_budget || admit(*target)) begin(*target, probe.kind);
+  }
+}
+
 void Probes::on_gap() {
   for (const Flight& probe : probes_) {
-    if (!is_urgent(probe.kind) && interrupted_.size() < kProbesMost)
-      interrupted_.emplace_back(probe.target, probe.kind);
+    if (!is_urgent(probe.kind) && interrupted_.size() < kProbesMost) interrupted_.push_back(probe);
   }
   probes_.clear();
 }

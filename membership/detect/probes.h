@@ -144,6 +144,7 @@ class Probes {
              std::count(elsewhere.begin(), elsewhere.end(), s) != 0;
     }
   };
+  void repeat_interrupted();
   void second_try(Flight& probe);
   void try_all_paths(Member& target, Flight& probe);
   void third_try(Flight& probe);
@@ -170,7 +171,7 @@ class Probes {
   AddressConflicts conflicts_;
   PerMember<RoundTrips> round_trips_{s_.table};
   std::vector<Flight> probes_;
-  std::vector<std::pair<NodeId, ProbeKind>> interrupted_;  // by a pause; at most kProbesMost
+  std::vector<Flight> interrupted_;  // by a pause; at most kProbesMost
   // One bit for each of the last 16 answered cycle probes: the first ping was answered directly. Shows whether this
   // node's own paths lose datagrams; unanswered probes do not show that and are left out.
   std::uint16_t first_pings_ = 0xffff;

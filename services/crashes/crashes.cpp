@@ -25,7 +25,7 @@ constexpr Budget kCrashBudgets[] = {{"crash_hints", budgets::always<kCrashHintsR
 constexpr MessageRule kCrashMessages[] = {{kCrashHintMessage, &kCrashBudgets[0]}};
 // Anybody can forge an ICMP error, and finding its member costs a pass over the table.
 constexpr Rate kLookupsRate{20, 1s, 64};
-// A node with a lag starts no inquiry while this many inquiries and probes are under way.
+// On a node with a lag, further inquiries wait while this many inquiries and probes are under way.
 constexpr std::size_t kLaggingProbesMax = 3;
 
 // Liars must not make this node exceed a member's limits on pings or relays, or its probes would go unanswered.
@@ -157,13 +157,17 @@ Member* Crashes::subject_of(const Inquiry& inquiry) const {
   return is_open ? member : nullptr;
 }
 
-bool Crashes::may_inquire(const Member& member) {
-  // After a mass crash, each inquiry asks crashed relays, whose refusals start more inquiries. On a node with a lag,
-  // that burst causes a stall, after which they all begin again.
-  const bool is_busy =
-      s_.services.get<Triage>().is_on() || inquiries_.size() + s_.services.probes().running() >= kLaggingProbesMax;
+// After a mass crash, each inquiry asks crashed relays, whose refusals start more inquiries. On a node with a lag, that
+// burst causes a stall, after which they all begin again.
+bool Crashes::must_inquiries_wait() const {
   // A patience above the probe timeout means that this node has a lag.
-  if (is_busy && s_.services.get<Overload>().patience() > s_.config.probe_timeout) return false;
+  if (s_.services.get<Overload>().patience() <= s_.config.probe_timeout) return false;
+  const auto begun = std::ranges::count_if(inquiries_, [](const Inquiry& inquiry) { return inquiry.pings > 0; });
+  return s_.services.get<Triage>().is_on() ||
+         static_cast<std::size_t>(begun) + s_.services.probes().running() >= kLaggingProbesMax;
+}
+
+bool Crashes::may_inquire(const Member& member) {
   const Process& process = process_of(member);
   return (process.udp_address.is_ip() || process.tcp_address.is_ip()) && !process.is_rejected &&
          inquiries_.size() < kInquiriesMax && inquiry_about(member.id()) == nullptr &&
@@ -255,7 +259,7 @@ void Crashes::on_dial_refused(const NodeId& peer, const Endpoint& at) {
   if (member == nullptr || !member->core) return;
   Inquiry* const inquiry = inquiry_about(peer);
   if (inquiry == nullptr) return distrust(*member, &Process::tcp_address);
-  if (inquiry->is_repeated && !inquiry->has_dialled) return;  // this refusal may have waited during the pause
+  if (!inquiry->has_dialled && (inquiry->is_delayed || must_inquiries_wait())) return;
   if (dial_address(*inquiry, *member) == at) on_own_refusal(*inquiry, *member, &Process::tcp_address);
 }
 
@@ -297,7 +301,7 @@ void Crashes::on_gap() {
                .generation = inquiry.generation,
                .due = s_.now,
                .is_hinted = inquiry.is_hinted,
-               .is_repeated = true};
+               .is_delayed = true};
   }
 }
 
@@ -308,7 +312,13 @@ void Crashes::on_timer() {
            (inquiry.pings == kPingsMax || inquiry.refused_at || subject_of(inquiry) == nullptr);
   });
   for (Inquiry& inquiry : inquiries_) {
-    if (s_.now >= inquiry.due) ping(inquiry, *subject_of(inquiry));
+    if (s_.now < inquiry.due) continue;
+    if (inquiry.pings == 0 && must_inquiries_wait()) {
+      inquiry.due = s_.now + s_.config.probe_timeout;
+      inquiry.is_delayed = true;
+    } else {
+      ping(inquiry, *subject_of(inquiry));
+    }
   }
 }
 

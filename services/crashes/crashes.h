@@ -109,7 +109,8 @@ class Crashes final : public Service, public IdleConnections::Listener {
     // The first bytes of each ping to Process::udp_address.
     boost::container::static_vector<ByteArray<kQuoteBytes>, kPingsMax> quotes{};
     std::optional<Instant> refused_at{};
-    bool is_hinted = false, has_dialled = false, is_repeated = false;
+    bool is_hinted = false, has_dialled = false;
+    bool is_delayed = false;          // by a pause or a lag, so a refused dial may be older than the inquiry
     AddressField refusing = nullptr;  // the address that has refused, if one has
   };
 
@@ -123,6 +124,7 @@ class Crashes final : public Service, public IdleConnections::Listener {
   Process& mutable_process(const Member& member);
   Member* subject_of(const Inquiry& inquiry) const;
   Inquiry* inquiry_about(const NodeId& member) noexcept;
+  bool must_inquiries_wait() const;
   bool may_inquire(const Member& member);
   void inquire(const Member& member);
   void inquire_on_hearsay(const Member& member);
