@@ -403,7 +403,7 @@ class Serf(Cluster):
         for command, key in (("install-key", new), ("use-key", new), ("remove-key", self.key)):
             answer = self.connect(self.names[0]).call(command, {"Key": key}, answers=True)
             if answer["NumErr"] or answer["NumResp"] != len(self.names):
-                raise OSError(f"Serf's {command}: {answer}")
+                raise TimeoutError(f"Serf's {command}: {answer}")
             took.append(time.monotonic() - begun)
         self.key = new
         return took[0], took[2]
@@ -514,7 +514,11 @@ class Quorumor(Cluster):
         if not os.path.exists(file):
             self.place.run("authority", "enable", order, "--authority", self.place.path("authority"), "--out", file)
         self.place.run("apply", file, "--dir", self.place.path(self.names[0]))
-        until(lambda: all(order in json.dumps(self.place.ask(name, "status")) for name in self.names), 60, order)
+
+        def has_order(name: str) -> bool:
+            status = self.place.ask(name, "status")
+            return bool(status) and order in status["protocol"]["features"]
+        until(lambda: all(map(has_order, self.names)), 60, order)
 
     def query(self, name):
         begun = last = time.monotonic()

@@ -16,11 +16,14 @@ def sustains(cluster: Cluster, rate: float, topics: Iterator[str]) -> bool:
     """Raises EventRefused. A rate that this script cannot send counts as not sustained."""
     sender, count = cluster.names[-1], max(3, round(TRIAL * rate))
     cluster.spend_burst(sender)
+    time.sleep(1)  # until that burst has arrived
+    cluster.spend_burst(sender)
     sent: dict[str, float] = {}
     begun = time.monotonic()
     for number, topic in enumerate(itertools.islice(topics, count), 1):
         time.sleep(max(0.0, begun + (number + 1) / rate - time.monotonic()))
         if time.monotonic() > begun + (number + 1) / rate + 1:
+            print(f"   the agent's interface or this script cannot send {rate}/s", file=sys.stderr)
             return False
         sent[topic] = time.monotonic()
         cluster.send(sender, topic)
