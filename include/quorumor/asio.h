@@ -8,6 +8,7 @@
 //
 // The protocol keeps its own thread. Callbacks run on the executor, one at a time, by the rules of
 // NodeOptions::polled. A callback's exception leaves the executor's `run`. Use a strand if several threads run it.
+// Completion handlers are posted, so a later callback may run before one.
 //
 // Each operation takes the arguments of the Node method with its name, and a completion token. The signature is
 // void(error_code) or void(error_code, Result). The code is an ErrorCode, except that a cancellation gives
@@ -149,10 +150,15 @@ class BasicAsioNode {
     return initiate_method<void>(std::forward<Token>(token), reason, &Node::begin_change_state, std::move(changes));
   }
 
-  template <class Token = DefaultToken>
-  auto async_ask_lease(AmongOptions among, Token&& token = DefaultToken(), std::string* reason = nullptr) {
+  template <class Token = DefaultToken, std::derived_from<AmongOptions> Among>
+  auto async_ask_lease(Among among, Token&& token = DefaultToken(), std::string* reason = nullptr) {
     return initiate_method<LeaseInfo>(std::forward<Token>(token), reason, &Node::begin_ask_lease,
-                                      asio_detail::take_options(among));
+                                      asio_detail::take_options<AmongOptions>(among));
+  }
+  template <class Token = DefaultToken>
+  auto async_ask_lease(asio_detail::BracedAmong among, Token&& token = DefaultToken(), std::string* reason = nullptr) {
+    return async_ask_lease(AmongOptions{std::string(among.role), std::string(among.zone)}, std::forward<Token>(token),
+                           reason);
   }
 
   template <class Token = DefaultToken>

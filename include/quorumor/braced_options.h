@@ -11,8 +11,14 @@
 #include <cstring>
 #include <iterator>
 #include <memory>
+#include <string_view>
 
 namespace quorumor::asio_detail {
+
+// AmongOptions in bare braces. It has no destructor, so it is safe even if `take_options` could not recognise a copy.
+struct BracedAmong {
+  std::string_view role{}, zone{};
+};
 
 #if defined(__GLIBCXX__) && !defined(__clang__) && __GNUC__ < 13
 // libstdc++ keeps a short string in the last 16 bytes of its object. A copy of a long string cannot be recognised.

@@ -17,7 +17,6 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/use_future.hpp>
 
-#include <atomic>
 #include <cstdio>
 #include <future>
 
@@ -38,9 +37,8 @@ class SimulatedLoop final : public simulation::EventLoop {
  private:
   // It is no failure, because a timer that never expires is Asio's usual condition variable, and works here.
   void report_real_timer() {
-    static std::atomic<bool> is_reported = false;
-    if (is_reported || !boost::asio::has_service<boost::asio::detail::timer_scheduler>(context_)) return;
-    is_reported = true;
+    if (is_reported_ || !boost::asio::has_service<boost::asio::detail::timer_scheduler>(context_)) return;
+    is_reported_ = true;
     static_cast<void>(std::fprintf(stderr,
                                    "quorumor: %s uses a real timer or socket, which does not follow the simulated "
                                    "clock; use quorumor::async_sleep\n",
@@ -48,6 +46,7 @@ class SimulatedLoop final : public simulation::EventLoop {
   }
 
   simulation::Process& process_;
+  bool is_reported_ = false;
   boost::asio::io_context context_;
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_{context_.get_executor()};
 };

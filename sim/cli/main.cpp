@@ -53,5 +53,9 @@ int main(int argc, char** argv) {
     std::fprintf(stderr, "%s", app.help().c_str());
     return 2;
   }
-  return chosen();
+  try {
+    return chosen();
+  } catch (const std::exception& error) {  // no thread, or no memory
+    return quorumor::sim::sim_report(quorumor::fail(error.what()));
+  }
 }

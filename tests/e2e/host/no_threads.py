@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """An agent whose system call filter refuses clone3, as that of an older systemd does: no_threads.py QUORUMOR"""
 import errno
+import platform
 import re
 import subprocess
 import sys
@@ -24,6 +25,7 @@ os.execv(sys.argv[2], sys.argv[2:])
 """
 
 
+@unittest.skipUnless(platform.machine() == "x86_64", "glibc 2.36 uses clone3 only on x86")
 class NoThreads(unittest.TestCase):
     def setUp(self):
         folder = tempfile.TemporaryDirectory(prefix="quorumor-threads-")

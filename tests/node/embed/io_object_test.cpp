@@ -1,11 +1,12 @@
-// The same situations on an Asio timer and on a node.
-#include "node/embed/test_nodes.h"
+// The same situations on an Asio timer and on a node. It uses only public headers, so that it can run with any Boost.
 #include "quorumor/asio.h"
 
+#include <doctest/doctest.h>
 #include <boost/asio/bind_cancellation_slot.hpp>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 #include <boost/asio/io_context.hpp>
+#include <boost/asio/redirect_error.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/strand.hpp>
 #include <boost/asio/thread_pool.hpp>
@@ -16,11 +17,22 @@
 #include <boost/asio/cancel_after.hpp>
 #endif
 
-namespace quorumor::test::io_object {
+#include <future>
+
+namespace quorumor::io_object {
 namespace {
 
 namespace asio = boost::asio;
 using boost::system::error_code;
+using namespace std::chrono_literals;
+
+constexpr auto kWaitMax = 2min;
+
+NodeOptions alone_in(const char* cluster) {
+  NodeOptions options;
+  options.test_cluster = cluster;
+  return options;
+}
 
 // Each subject has an operation that ends soon, and one that ends only after an hour.
 struct TimerSubject {
@@ -31,8 +43,7 @@ struct TimerSubject {
 };
 
 struct NodeSubject {
-  explicit NodeSubject(const asio::any_io_executor& executor)
-      : node(executor, in_test_cluster("io-object"), holding()) {
+  explicit NodeSubject(const asio::any_io_executor& executor) : node(executor, alone_in("io-object"), holding()) {
     node->wait_joined();
   }
   static Callbacks holding() {
@@ -48,7 +59,7 @@ struct NodeSubject {
 };
 
 void run_until(asio::io_context& loop, const bool& is_done) {
-  while (!is_done) REQUIRE(loop.run_one_for(kPatience) == 1);
+  while (!is_done) REQUIRE(loop.run_one_for(kWaitMax) == 1);
 }
 
 template <class Subject>
@@ -83,7 +94,7 @@ TEST_CASE_TEMPLATE("handlers without a strand run at the same time", Subject, Ti
   Subject subject(pool.get_executor());
   subject.soon([&, second = second_began.get_future()](error_code) {
     first_began.set_value();
-    have_met.set_value(second.wait_for(kPatience) == std::future_status::ready);
+    have_met.set_value(second.wait_for(kWaitMax) == std::future_status::ready);
   });
   first_began.get_future().wait();
   subject.soon([&](error_code) { second_began.set_value(); });
@@ -136,7 +147,7 @@ TEST_CASE_TEMPLATE("an operation survives a move, and ends with its object", Sub
     CHECK_FALSE(end);
     second.reset();
   });
-  loop.run_for(kPatience);
+  loop.run_for(kWaitMax);
   CHECK(loop.stopped());
   CHECK(end.value_or(error_code()).failed());
 }
@@ -170,6 +181,9 @@ asio::awaitable<void> use_natural_spellings(AwaitingNode node) {
   CHECK(answers.answers.empty());
   answers = co_await node.async_query("q", "", QueryOptions{.zone = "east"});
   CHECK(answers.answers.empty());
+  error_code code;
+  co_await node.async_ask_lease(AmongOptions{.role = zone}, asio::redirect_error(asio::use_awaitable, code));
+  CHECK(code == ErrorCode::unsupported);
   QueryOptions named{.tags = {{"port", {"80"}}}};
   answers = co_await node.async_query("q", "", {.tags = named.tags});
   CHECK(answers.answers.empty());
@@ -178,18 +192,18 @@ asio::awaitable<void> use_natural_spellings(AwaitingNode node) {
 }
 
 asio::awaitable<void> ask_for_lease(AwaitingNode* node) {
-  co_await node->async_ask_lease({.role = "a-role-with-a-long-name"});
+  co_await node->async_ask_lease({.role = "a-role-with-a-long-name", .zone = "a-zone-with-a-long-name"});
 }
 
 TEST_CASE("a node has default tokens, takes options in braces, and puts its message into exceptions") {
   asio::io_context loop;
-  AwaitingNode node = asio::use_awaitable.as_default_on(AsioNode(loop, in_test_cluster("spellings")));
+  AwaitingNode node = asio::use_awaitable.as_default_on(AsioNode(loop, alone_in("spellings")));
   node->wait_joined();
   auto sent = node.async_send("n9", "m", "", 1s, asio::use_future);
   auto asked = asio::co_spawn(loop, ask_for_lease(&node), asio::use_future);
-  while (asked.wait_for(0s) != std::future_status::ready) REQUIRE(loop.run_one_for(kPatience) == 1);
+  while (asked.wait_for(0s) != std::future_status::ready) REQUIRE(loop.run_one_for(kWaitMax) == 1);
   auto used = asio::co_spawn(loop, use_natural_spellings(std::move(node)), asio::use_future);
-  loop.run_for(kPatience);
+  loop.run_for(kWaitMax);
   REQUIRE(loop.stopped());
   used.get();
   CHECK_THROWS_WITH_AS(sent.get(), doctest::Contains("no member 'n9'"), boost::system::system_error);
@@ -197,4 +211,4 @@ TEST_CASE("a node has default tokens, takes options in braces, and puts its mess
 }
 
 }  // namespace
-}  // namespace quorumor::test::io_object
+}  // namespace quorumor::io_object
