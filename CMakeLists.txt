@@ -7,10 +7,13 @@ if(NOT CMAKE_SYSTEM_NAME STREQUAL "Linux")
   message(FATAL_ERROR "quorumor runs only on Linux, not on ${CMAKE_SYSTEM_NAME}; use a Linux machine or container")
 endif()
 
+# Libraries are shared in a subproject, because the distribution's archives cannot be linked into a shared object.
 if(PROJECT_IS_TOP_LEVEL)
   set(programs_default ON)
+  set(static_default AUTO)
 else()
   set(programs_default AUTO)
+  set(static_default OFF)
 endif()
 set(QUORUMOR_PROGRAMS ${programs_default} CACHE STRING
   "The programs quorumor and quorumor-sim: ON, OFF, or AUTO for targets that exist if their dependencies are found")
@@ -26,9 +29,8 @@ option(QUORUMOR_FUZZ "Build libFuzzer targets (clang)" OFF)
 set(QUORUMOR_FUZZ_ENGINE "-fsanitize=fuzzer" CACHE STRING "How fuzz targets link their engine; empty: none")
 set(QUORUMOR_FUZZED "" CACHE STRING "The folders that fuzzers see, as a regular expression; empty: all")
 set(QUORUMOR_FUZZ_EDGES_ONLY "" CACHE STRING "The folders that show fuzzers no operands, as a regular expression")
-# Off in a subproject, because the distribution's archives cannot be linked into a shared object.
-option(QUORUMOR_STATIC "Link third-party libraries and the C++ runtime into the programs, if all archives exist"
-  ${PROJECT_IS_TOP_LEVEL})
+set(QUORUMOR_STATIC ${static_default} CACHE STRING
+  "Link third-party libraries and the C++ runtime into the programs: ON, OFF, or AUTO if all archives exist")
 option(QUORUMOR_SHARED "Make quorumor::quorumor a shared library; needs QUORUMOR_STATIC=OFF" OFF)
 set(QUORUMOR_SANITIZE "" CACHE STRING "address,undefined | thread | empty")
 option(QUORUMOR_SMALL_UNITS "Compile each folder on its own, for quick rebuilds" OFF)
@@ -38,6 +40,8 @@ if(QUORUMOR_TESTS OR QUORUMOR_BENCH OR QUORUMOR_FUZZ)
   set(QUORUMOR_PROGRAMS ON)
 elseif(NOT PROJECT_IS_TOP_LEVEL AND NOT QUORUMOR_INSTALL)
   set_directory_properties(PROPERTIES EXCLUDE_FROM_ALL ON)  # the parent builds only what it links
+elseif(QUORUMOR_PROGRAMS STREQUAL "AUTO" AND NOT PROJECT_IS_TOP_LEVEL)
+  set(QUORUMOR_PROGRAMS OFF)  # the parent would build and install them unasked
 endif()
 
 list(PREPEND CMAKE_MODULE_PATH ${CMAKE_CURRENT_SOURCE_DIR}/cmake)  # a parent may have modules with the same names

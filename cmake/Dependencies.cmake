@@ -24,7 +24,7 @@ macro(quorumor_find_headers description name header)
   endif()
 endmacro()
 
-if(QUORUMOR_STATIC)
+if(QUORUMOR_STATIC STREQUAL "AUTO")
   include(Archives)
   quorumor_check_archives()
 endif()

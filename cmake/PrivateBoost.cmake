@@ -3,6 +3,10 @@
 # Boost's functions are inline, and the linker keeps one copy of each. A copy from another version, or one that was
 # compiled with other macros, has another layout. So our targets compile Boost in the namespace quorumor_boost.
 target_compile_definitions(quorumor_flags INTERFACE $<BUILD_INTERFACE:boost=quorumor_boost>)
+# This function has C linkage, and its name depends on the version.
+foreach(name boost_asio_detail_posix_thread_function asio_detail_posix_thread_function)
+  target_compile_definitions(quorumor_flags INTERFACE $<BUILD_INTERFACE:${name}=quorumor_${name}>)
+endforeach()
 
 # The macro also changes the folder in Boost's computed includes, such as `#include BOOST_USER_CONFIG`.
 find_path(boost_folder boost/version.hpp HINTS ${Boost_INCLUDE_DIRS} NO_CACHE REQUIRED)

@@ -22,6 +22,7 @@ enable_testing()
 add_custom_target(good COMMAND touch built)
 add_custom_target(bad COMMAND echo no such type COMMAND false)
 add_custom_target(endless COMMAND sh -c "echo $$ >pid.new && mv pid.new pid && exec sleep 600" VERBATIM)
+add_custom_target(warns COMMAND echo "a.cpp:1:2: warning: unused")
 add_custom_target(test_missing)
 add_test(NAME passes COMMAND test -e built)
 add_test(NAME fails+too COMMAND false)
@@ -66,6 +67,11 @@ class Runner(unittest.TestCase):
         self.assertEqual((code, repeats), (0, []), said)
         self.assertRegex(said, r"\ntwo +\d+ min \d\d s +1 passed, 0 failed, skipped: skips\n")
         self.assertRegex(said, r"\n100% tests passed, 0 tests failed out of 2\n\nTotal Test time .*\n$")
+
+    def test_a_warning_fails_its_build(self):
+        code, said, _ = self.run_stages(["one", "p warns", "true"])
+        self.assertEqual(code, 1)
+        self.assertIn("count as errors", said)
 
     def test_a_failure_hides_nothing_later(self):
         code, said, repeats = self.run_stages(["one", "", "false", "./absent", "touch first"],

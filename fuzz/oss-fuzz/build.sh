@@ -17,7 +17,7 @@ fi
 names=${QUORUMOR_TARGETS:-$(sed -n 's/^  "\([A-Za-z0-9_]*\)|.*/\1/p' "$SRC/quorumor/fuzz/CMakeLists.txt")}
 # --as-needed: spdlog names the shared libfmt, which no target uses, and which the runners lack.
 cmake -S "$SRC/quorumor" -B "$WORK/quorumor" -G Ninja -DCMAKE_BUILD_TYPE=None -DQUORUMOR_TESTS=OFF \
-  -DQUORUMOR_WERROR=OFF -DCMAKE_EXE_LINKER_FLAGS="-static-libstdc++ -static-libgcc -Wl,--as-needed" \
+  -DQUORUMOR_STATIC=ON -DCMAKE_EXE_LINKER_FLAGS="-static-libstdc++ -static-libgcc -Wl,--as-needed" \
   -DQUORUMOR_FUZZ=ON "-DQUORUMOR_FUZZ_ENGINE=$LIB_FUZZING_ENGINE" "${re2[@]}" \
   "-DCapnProto_capnp_IMPORTED_LOCATION=$(find "$WORK/capnproto" -name libcapnp.a)" \
   "-DCapnProto_kj_IMPORTED_LOCATION=$(find "$WORK/capnproto" -name libkj.a)"

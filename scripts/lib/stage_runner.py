@@ -9,7 +9,6 @@ import dataclasses
 import os
 import pathlib
 import re
-import re
 import shlex
 import signal
 import subprocess
@@ -82,7 +81,11 @@ class Builder:
         if not self.run(stage, ["cmake", "--build", "--preset", preset, "-j", str(PROCESSORS), "--target", *targets]):
             return False
         # The compiler cache repeats the warnings of a build without -Werror, such as the demo's, and succeeds.
-        return not re.search(rb":\d+: warning: ", (self.folder / stage.name).read_bytes())
+        if not re.search(rb":\d+: warning: ", (self.folder / stage.name).read_bytes()):
+            return True
+        self.run(stage, ["echo", "quorumor: the warnings above count as errors"])
+        self.run(stage, ["cmake", "--build", "--preset", preset, "--target", "clean"])  # so that the next run fails too
+        return False
 
     def wait_for(self, stage: Stage) -> bool:
         self.awaited = stage.name
