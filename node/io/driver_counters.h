@@ -15,6 +15,8 @@ namespace quorumor {
   ONE(streams_displaced, "TCP connections that had not authenticated and made room for another.") \
   ONE(streams_over_rate, "Streams closed by the TLS handshake rate limit.") \
   ONE(streams_undialled, "Streams not opened, over a cap.") \
+  ONE(streams_stalled, "Dialled streams that ended after a silence. Further ones to that host use small segments.") \
+  ONE(tls_key_updates, "Times that this node replaced the TLS keys of a stream after many records.") \
   ONE(accept_failures, "TCP connections that could not be accepted.") \
   ONE(write_failures, "Files that could not be written.") \
   ONE(events_refused, "Events blocked by this node's [events] rules.")

@@ -125,7 +125,7 @@ void Streams::dial(const StreamRequest& request) {
                                             tls_->contexts.client, times_);
   const bool added = streams_.emplace(request.id, Entry{stream, false}).second;
   QUORUMOR_ASSERT(added);  // the core never gives an id twice
-  stream->connect(request.to);
+  stream->connect(request.to, small_segments_.are_needed(clock_.now(), request.to));
 }
 
 void Streams::carry_out(const StreamRequest& request) {
@@ -175,6 +175,11 @@ void Streams::on_dial_failure(const Endpoint& to, DialFailure failure) {
   if (dial_failures_.size() == kDialFailuresMost) dial_failures_.erase(dial_failures_.begin());
   dial_failures_[to] = failure;
   if (lacks_here && on_hybrid_refusal_) on_hybrid_refusal_(failure.message);
+}
+
+void Streams::on_stall(const Endpoint& dialled) {
+  ++counters_.streams_stalled;
+  small_segments_.on_stall(clock_.now(), dialled);
 }
 
 void Streams::on_event(StreamId id, const StreamEvent& event) {

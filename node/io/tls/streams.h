@@ -13,6 +13,7 @@
 #include "node/io/driver_counters.h"
 #include "node/io/listener.h"
 #include "node/io/tls/handshake_budget.h"
+#include "node/io/tls/small_segments.h"
 #include "node/io/tls/tls_stream.h"
 
 #include <map>
@@ -47,6 +48,8 @@ class Streams final : public std::enable_shared_from_this<Streams>, private Stre
   void end_if(const std::function<bool(const Endpoint& local, const Endpoint& peer)>& is_lost);
   // Why the last dial of this address failed; nullptr if it did not, or if that is no longer known.
   const DialFailure* dial_failure(const Endpoint& to) const;
+  // Further dials of this host use small segments.
+  void on_stall(const Endpoint& dialled) override;
   // Closes everything at once; no event is delivered afterwards.
   void close();
 
@@ -66,6 +69,7 @@ class Streams final : public std::enable_shared_from_this<Streams>, private Stre
   void on_event(StreamId id, const StreamEvent& event) override;
   void on_gone(StreamId id) override;
   void on_dial_failure(const Endpoint& to, DialFailure failure) override;
+  void on_key_update() override { ++counters_.tls_key_updates; }
   void take(boost::asio::ip::tcp::socket socket);
   void dial(const StreamRequest& request);
   void refuse_dial(StreamId id);
@@ -84,6 +88,7 @@ class Streams final : public std::enable_shared_from_this<Streams>, private Stre
   std::unordered_map<StreamId, Entry> streams_;    // bounded by admission_
   std::vector<StreamId> undialled_;                // dials whose `closed` event is still to be delivered
   std::map<Endpoint, DialFailure> dial_failures_;  // at most kDialFailuresMost
+  SmallSegments small_segments_;
   StreamId last_inbound_ = kInboundStream;
   bool requires_hybrid_ = false;
   bool closed_ = false;

@@ -3,6 +3,7 @@
 #include "crypto/primitives/secret.h"
 #include "node/io/asio_endpoint.h"
 #include "node/io/close_on_exec.h"
+#include "node/io/tls/small_segments.h"
 #include "node/io/tls/tls.h"
 
 #include <boost/asio/buffer.hpp>
@@ -24,19 +25,28 @@ constexpr std::size_t kTlsRecordOverhead = 22;  // header, content type and tag
 
 TlsStream::TlsStream(StreamOwner& owner, StreamId id, tcp::socket socket, asio::ssl::context& context,
                      const StreamTimes& times)
-    : owner_(&owner), id_(id), stream_(std::move(socket), context), deadline_(stream_.get_executor()), times_(times) {}
+    : owner_(&owner),
+      id_(id),
+      stream_(std::move(socket), context),
+      deadline_(stream_.get_executor()),
+      pacing_timer_(stream_.get_executor()),
+      times_(times) {}
 
-void TlsStream::connect(const Endpoint& to) {
+void TlsStream::connect(const Endpoint& to, bool has_small_segments) {
   peer_ = to;
   arm(times_.handshake);
   const tcp::endpoint there = to_asio<tcp>(to);
   Error failed;  // async_connect tries again, and tells
   socket().open(there.protocol(), failed);
   if (!failed) close_on_exec(socket());
+  const int size = SmallSegments::size_for(to);
+  if (!failed && has_small_segments)
+    ::setsockopt(socket().native_handle(), IPPROTO_TCP, TCP_MAXSEG, &size, sizeof size);
   socket().async_connect(there, [self = shared_from_this()](const Error& error) {
     if (self->state_ != State::opening) return;
     self->refused_ = error == asio::error::connection_refused;
     if (error) return self->fail_opening(false, error.message());
+    self->heard_at_ = asio::steady_timer::clock_type::now();
     self->handshake(asio::ssl::stream_base::client);
   });
 }
@@ -98,7 +108,9 @@ void TlsStream::on_read(const Error& error, std::size_t size) {
   if (state_ == State::shutting_down) return shut_down();
   if (state_ == State::closing) return;  // on_written goes on
   if (state_ != State::open) return;
+  if (error == asio::error::timed_out || error == asio::error::connection_reset) report_stall();
   if (error) return finish();
+  if (heard_at_) heard_at_ = asio::steady_timer::clock_type::now();
   decrypt(size);
   if (state_ != State::open) return;
   if (size == read_buffer_.size()) read_buffer_.resize(std::min(4 * size, lasting_ ? kLastingReadSize : kReadSize));
@@ -119,6 +131,7 @@ void TlsStream::decrypt(std::size_t size) {
       write();  // TLS's alert
       return finish();
     }
+    ++records_;
     owner_->on_event(id_, event);
     wipe(MutableBytes(plain).first(event.data.size()));  // it may hold epoch keys
   }
@@ -132,12 +145,44 @@ void TlsStream::send(Bytes bytes) {
   } else if (state_ == State::opening) {
     early_.insert(early_.end(), bytes.begin(), bytes.end());
   } else {
+    update_keys_if_due();
+    records_ += bytes.size() / kReadSize + 1;
     if (unsent().empty()) unsent().reserve(bytes.size() + (bytes.size() / kReadSize + 1) * kTlsRecordOverhead);
     asio::write(stream_, asio::buffer(bytes.data(), bytes.size()), error);
   }
   if (!error) return write();
   // Not from here: the core is in the middle of a call.
   asio::post(stream_.get_executor(), [self = shared_from_this()] { self->finish(); });
+}
+
+// The request also makes the peer replace its key, which releases up to 0.6 never do by themselves. A side that only
+// receives still sends credits, and so comes here.
+void TlsStream::update_keys_if_due() {
+  if (records_ < times_.records_per_key || SSL_key_update(stream_.native_handle(), SSL_KEY_UPDATE_REQUESTED) != 1)
+    return;
+  records_ = 0;
+  owner_->on_key_update();
+}
+
+void TlsStream::pace() {
+  is_pacing_ = true;
+  pacing_timer_.expires_after(DelayPacing::kInterval);
+  pacing_timer_.async_wait([weak = weak_from_this()](const Error& error) {
+    const auto self = weak.lock();
+    if (!self || error || self->state_ == State::dead) return;
+    const int handle = self->socket().native_handle();
+    const auto tcp_now = sample_tcp(handle);
+    self->is_pacing_ = false;
+    if (!tcp_now || tcp_now->in_flight + tcp_now->unsent == 0) return;
+    if (const auto limit = self->pacing_.on_sample(*tcp_now)) limit_tcp_rate(handle, *limit);
+    self->pace();
+  });
+}
+
+// A lasting stream is silent while it is idle, so it counts only if TCP itself has given up.
+void TlsStream::report_stall() {
+  if (owner_ != nullptr && heard_at_ && asio::steady_timer::clock_type::now() >= *heard_at_ + SmallSegments::kStallTime)
+    owner_->on_stall(peer_);
 }
 
 void TlsStream::make_lasting(bool is_idle) {
@@ -158,6 +203,7 @@ void TlsStream::make_lasting(bool is_idle) {
 void TlsStream::write() {
   if ((state_ != State::open && state_ != State::closing) || !writing_.empty() || unsent().empty()) return;
   writing_.swap(unsent());
+  if (!is_pacing_ && writing_.size() >= DelayPacing::kQueueBytesMin) pace();
   asio::async_write(socket(), asio::buffer(writing_),
                     [self = shared_from_this()](const Error& error, std::size_t) { self->on_written(error); });
 }
@@ -166,6 +212,7 @@ void TlsStream::on_written(const Error& error) {
   writing_.clear();
   if (state_ != State::open && state_ != State::closing) return;
   if (error) {
+    if (error == asio::error::timed_out) report_stall();
     // The peer may have said why before it closed: the read that is pending hears that first, then the end.
     unsent().clear();
     if (state_ == State::open && reading_) return;
@@ -182,6 +229,7 @@ void TlsStream::on_written(const Error& error) {
 }
 
 void TlsStream::close(Farewell farewell) {
+  if (!lasting_) report_stall();
   if (state_ == State::opening) return release();
   if (state_ != State::open) return;
   state_ = State::closing;
@@ -225,6 +273,7 @@ void TlsStream::arm(Duration from_now) {
 void TlsStream::on_deadline() {
   // It may have been armed anew while this call was already on its way.
   if (deadline_.expiry() > asio::steady_timer::clock_type::now()) return;
+  if (state_ == State::opening || state_ == State::open) report_stall();
   if (state_ == State::opening) {
     Error unconnected;
     socket().remote_endpoint(unconnected);
@@ -257,6 +306,7 @@ void TlsStream::release() {
   Error ignored;
   socket().close(ignored);
   deadline_.cancel();
+  pacing_timer_.cancel();
   if (owner_ != nullptr) owner_->on_gone(id_);
   owner_ = nullptr;
 }

@@ -4,6 +4,7 @@
 //    closed.
 //  * Open: events of at most 16 KiB; one write at a time; `drained` when TCP has taken everything that was sent. A
 //    maximum lifetime ends a stream whose peer stalls, independently of the core, unless the core makes it lasting.
+//    Bulk data is paced by delay, and both directions get new keys before TLS's limit on records.
 //  * The core closes: data sent before still goes out (the last byte of a refusal is its reason), then close_notify,
 //    then TCP's half close. What the peer still sends is read and discarded: closing with unread data would reset the
 //    connection, and the peer would lose that last byte. All within `linger`. No more events.
@@ -14,6 +15,7 @@
 #pragma once
 
 #include "membership/parts/output.h"
+#include "node/io/tls/delay_pacing.h"
 #include "node/io/tls/record_socket.h"
 
 #include <boost/asio/ip/tcp.hpp>
@@ -30,6 +32,7 @@ struct StreamTimes {
   Duration handshake = 5s;
   Duration lifetime = 60s;
   Duration linger = 2s;
+  std::uint64_t records_per_key = 1 << 22;  // of both directions; AES-GCM allows 2^24.5 (RFC 8446, section 5.5)
 };
 
 // Why a dial ended before TLS was up.
@@ -46,6 +49,8 @@ class StreamOwner {
   virtual void on_event(StreamId id, const StreamEvent& event) = 0;
   // The stream has released all resources. Called before `closed`, if there is one.
   virtual void on_gone(StreamId id) = 0;
+  virtual void on_stall(const Endpoint& /*dialled*/) {}  // the stream has ended after a silence (small_segments.h)
+  virtual void on_key_update() {}
 
  protected:
   ~StreamOwner() = default;
@@ -63,7 +68,7 @@ class TlsStream : public std::enable_shared_from_this<TlsStream> {
   // Requires: `owner` outlives the stream or calls abandon.
   TlsStream(StreamOwner& owner, StreamId id, boost::asio::ip::tcp::socket socket, boost::asio::ssl::context& context,
             const StreamTimes& times);
-  void connect(const Endpoint& to);
+  void connect(const Endpoint& to, bool has_small_segments = false);
   void accept(const Endpoint& from);
   void send(Bytes bytes);
   // Lifts the maximum lifetime of an open stream. Also keeps the kernel's queue of unsent bytes short, so that the core
@@ -88,6 +93,9 @@ class TlsStream : public std::enable_shared_from_this<TlsStream> {
   void decrypt(std::size_t size);
   void write();
   void on_written(const Error& error);
+  void update_keys_if_due();
+  void pace();
+  void report_stall();
   void shut_down();
   void discard();
   void arm(Duration from_now);
@@ -99,12 +107,16 @@ class TlsStream : public std::enable_shared_from_this<TlsStream> {
   StreamOwner* owner_;
   StreamId id_;
   boost::asio::ssl::stream<RecordSocket> stream_;
-  boost::asio::steady_timer deadline_;
+  boost::asio::steady_timer deadline_, pacing_timer_;
+  DelayPacing pacing_;
+  std::optional<boost::asio::steady_timer::time_point> heard_at_;  // set once a dial has connected
+  std::uint64_t records_ = 0;                                      // since the keys were last replaced
   StreamTimes times_;
   State state_ = State::opening;
   bool reading_ = false;
   bool lasting_ = false;
   bool refused_ = false;
+  bool is_pacing_ = false;
   Farewell farewell_ = Farewell::full;
   Endpoint peer_;
   ByteVector read_buffer_;

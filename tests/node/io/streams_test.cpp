@@ -27,6 +27,38 @@ TEST_CASE("dial, accept, the same exporter, data both ways, drained") {
   CHECK(t.b.counters.streams_accepted == 1);
 }
 
+TEST_CASE("a stream replaces its keys after many records, also if only its peer sends them") {
+  asio::io_context loop{1};
+  StreamsOptions options = Side::default_options();
+  options.times.records_per_key = 8;
+  Side a{loop, options}, b{loop};
+  a.dial(1, b.listen());
+  REQUIRE(run_until(loop, [&] { return a.seen[1].connected == 1 && b.seen[kFirstInbound].connected == 1; }));
+  const std::string bulk(10 * TlsStream::kReadSize, 'x');
+  for (std::size_t round = 1; round <= 3; ++round) {
+    b.send(kFirstInbound, bulk);
+    REQUIRE(run_until(loop, [&] { return a.seen[1].data.size() == round * bulk.size(); }));
+    a.send(1, "c");
+    REQUIRE(run_until(loop, [&] { return b.seen[kFirstInbound].data.size() == round; }));
+  }
+  CHECK(a.counters.tls_key_updates == 3);
+  CHECK(a.seen[1].data == bulk + bulk + bulk);
+}
+
+TEST_CASE("pacing by delay limits a stream only once it has a long queue, and then holds it short") {
+  constexpr std::uint64_t kRate = 1'000'000;  // the path holds 20,000 bytes, and the target is 100,000 more
+  DelayPacing pacing;
+  const auto limit_at = [&](std::uint64_t in_flight, Duration round_trip) {
+    return pacing.on_sample({in_flight, 0, kRate, false, round_trip, 20ms}).value_or(0);
+  };
+  CHECK(limit_at(100'000, 100ms) == 0);
+  CHECK(limit_at(220'000, 20ms) == 0);  // as in slow start
+  CHECK(limit_at(220'000, 220ms) == kRate - 200'000);
+  CHECK(limit_at(2'000'000, 2s) == kRate / 4);
+  CHECK(limit_at(120'000, 120ms) == kRate);
+  CHECK(limit_at(20'000, 20ms) == kRate + 200'000);
+}
+
 TEST_CASE("who closes hears nothing more; the other hears closed, once") {
   TwoSides t;
   t.connect();

@@ -1,0 +1,56 @@
+// Limits a TCP stream's rate so that it keeps only a short queue at its bottleneck, as TCP Vegas does. Linux's default
+// congestion control fills any queue, and probes, votes and lease rounds would wait in it for seconds.
+//
+// A stream's own bytes in the queue are those in flight, less those that the path holds at its shortest round trip. The
+// limit is the delivery rate, plus what brings those bytes to the target within kSettleTime. A stream gets its first
+// limit only when it exceeds the target, so slow start and fast links are not affected. Pure.
+#pragma once
+
+#include "base/time.h"
+
+#include <algorithm>
+#include <optional>
+
+namespace quorumor {
+
+struct TcpSample {
+  std::uint64_t in_flight = 0, unsent = 0;  // bytes
+  std::uint64_t delivery_rate = 0;          // bytes a second; 0: not known
+  bool is_app_limited = false;              // the sender lacked data, so the path may be faster
+  Duration round_trip{}, round_trip_min{};
+};
+
+class DelayPacing {
+ public:
+  static constexpr Duration kInterval = 50ms;  // between samples, while a stream has bulk data
+  static constexpr Duration kQueueTime = 100ms, kSettleTime = 500ms;
+  static constexpr std::uint64_t kQueueBytesMin = 8192;
+
+  // The new limit in bytes a second, if it changes.
+  std::optional<std::uint64_t> on_sample(const TcpSample& tcp) noexcept {
+    const std::uint64_t rate = tcp.delivery_rate;
+    if (rate == 0) return std::nullopt;
+    const std::uint64_t queued = tcp.in_flight - std::min(tcp.in_flight, bytes_in(tcp.round_trip_min, rate));
+    const std::uint64_t target = std::max(kQueueBytesMin, bytes_in(kQueueTime, rate));
+    const bool is_long = queued > target && tcp.round_trip > tcp.round_trip_min + kQueueTime / 2;
+    if (limit_ == 0 && !is_long) return std::nullopt;
+    const std::uint64_t correction = (std::max(queued, target) - std::min(queued, target)) * (1s / kSettleTime);
+    if (is_long) return limit_ = rate - std::min(correction, rate * 3 / 4);
+    // Without a queue, a low rate only shows a lack of data, or the limit itself.
+    const std::uint64_t raised = queued < target ? rate + correction : rate;
+    return limit_ = tcp.is_app_limited || queued < target / 2 ? std::max(limit_, raised) : raised;
+  }
+
+ private:
+  static std::uint64_t bytes_in(Duration time, std::uint64_t rate) noexcept {
+    return rate / 1000 * static_cast<std::uint64_t>(time / 1ms);
+  }
+
+  std::uint64_t limit_ = 0;
+};
+
+// Empty if the kernel is older than Linux 4.9.
+std::optional<TcpSample> sample_tcp(int socket) noexcept;
+void limit_tcp_rate(int socket, std::uint64_t bytes_per_second) noexcept;
+
+}  // namespace quorumor

@@ -1,0 +1,42 @@
+// Remembers the hosts to which a TCP stream has stalled, so that the next dials use small segments. A link that drops
+// large packets without an ICMP error, such as a PPPoE line, lets TCP connect and then passes no bulk data (RFC 2923).
+//
+// The dialling side states its segment size, so both directions get it. A stall can have other causes, but small
+// segments cost only about 7 % of the rate. Bound: kHostsMax entries. Pure.
+#pragma once
+
+#include "base/endpoint.h"
+#include "base/time.h"
+
+#include <algorithm>
+#include <map>
+
+namespace quorumor {
+
+class SmallSegments {
+ public:
+  static constexpr Duration kStallTime = 2s;  // without any byte from the peer, before the stream ends
+  static constexpr Duration kMemory = 6h;
+  static constexpr std::size_t kHostsMax = 1024;
+
+  // The size that every link of this IP version must pass.
+  static int size_for(const Endpoint& to) noexcept { return to.family == Endpoint::Family::v4 ? 536 : 1220; }
+
+  void on_stall(Instant now, const Endpoint& to) {
+    if (to.is_loopback()) return;
+    if (until_.size() >= kHostsMax) until_.erase(std::ranges::min_element(until_, {}, &Hosts::value_type::second));
+    until_[host_of(to)] = now + kMemory;
+  }
+  bool are_needed(Instant now, const Endpoint& to) const {
+    const auto found = until_.find(host_of(to));
+    return found != until_.end() && now < found->second;
+  }
+
+ private:
+  using Hosts = std::map<Endpoint, Instant>;
+  static Endpoint host_of(const Endpoint& to) noexcept { return {to.family, to.address, /*port=*/0}; }
+
+  Hosts until_;
+};
+
+}  // namespace quorumor
