@@ -104,6 +104,12 @@ std::vector<CheckResult> judge_seed(const SeedReport& report, const Subject& sel
     out.push_back(CheckResult::warning("udp", "cannot test UDP, NAT or the MTU against " + seed +
                                                   ", whose release is too old; upgrade that member"));
   }
+  if (report.loses_large_segments) {
+    out.push_back(CheckResult::warning(
+        "mtu", "large TCP segments to " + seed_text(report) +
+                   " are lost, and small ones pass; the agent will use small ones after its first stream to each host "
+                   "has stalled. To avoid that, lower this machine's MTU, or clamp the MSS at the router"));
+  }
   if (!has_ticket(report)) return out;
   if (!report.socket) {
     out.push_back(judge_detour(report, "udp", "no UDP socket has the IP version of " + report.at.to_string(), "use TCP",
@@ -113,6 +119,7 @@ std::vector<CheckResult> judge_seed(const SeedReport& report, const Subject& sel
                                "open UDP in both directions between this machine and " + report.at.to_string()));
   } else {
     out.push_back({"udp", true, seed + " answers UDP"});
+    if (report.largest_echo == limits::kDatagram && report.loses_large_segments) return out;
     const std::string full = "datagrams of " + std::to_string(limits::kDatagram) + " bytes ";
     out.push_back(report.largest_echo == limits::kDatagram
                       ? CheckResult{"mtu", true, full + "pass to " + seed + " and back"}

@@ -27,8 +27,9 @@ struct SeedReport {
   Endpoint at;
   Stage stage = Stage::unresolved;
   std::string error;
-  bool needs_hybrid = false;  // no_tls: the seed requires hybrid TLS
-  bool is_hybrid = false;     // from `tls` on
+  bool needs_hybrid = false;          // no_tls: the seed requires hybrid TLS
+  bool is_hybrid = false;             // from `tls` on
+  bool loses_large_segments = false;  // of TCP
   VisitAnswer answer;
   // The rest is set if the answer is a ticket.
   std::optional<Endpoint> socket;    // the UDP socket that sent the echoes; empty: none has the seed's IP version

@@ -1,5 +1,6 @@
 #include "cli/agent/seed_visit.h"
 
+#include "cli/agent/segment_test.h"
 #include "node/io/dns/name_lookup.h"
 #include "node/io/tls/streams.h"
 #include "node/io/udp/own_addresses.h"
@@ -66,6 +67,8 @@ SeedReport SeedVisits::visit(const HostPort& seed) {
     report.name = best.name;
     report.at = at;
     greet(report);
+    report.loses_large_segments = report.stage >= SeedReport::Stage::no_tls && loses_large_segments(at);
+    if (report.loses_large_segments && report.answer.kind == VisitAnswer::Kind::none) greet(report);
     if (report.answer.kind == VisitAnswer::Kind::ticket) echo(report);
     if (progress_of(report) > progress_of(best)) best = std::move(report);
     if (best.largest_echo == limits::kDatagram) break;
@@ -106,6 +109,7 @@ void SeedVisits::greet(SeedReport& report) {
     return;
   }
   Streams& streams = *made.value();
+  if (report.loses_large_segments) streams.on_stall(report.at);
   streams.carry_out({.action = StreamRequest::Action::dial, .id = kVisitStream, .to = report.at, .bytes = {}});
   run_until([&] { return exporter || is_closed; }, 2 * patience_);
   if (!exporter) {

@@ -40,6 +40,12 @@ std::string nat_line(const std::vector<SeedReport>& reports, const char* adverti
 
 }  // namespace
 
+TEST_CASE("lost TCP segments are a warning, although datagrams pass") {
+  SeedReport report = healthy_report(kProtocol2);
+  report.loses_large_segments = true;
+  CHECK(verdicts_of(report) == "seed+ mtu? udp+ ");
+}
+
 TEST_CASE("blocked UDP and a small MTU are warnings with protocol-2, and failures without") {
   for (const Features features : {kProtocol2, Features{0}}) {
     SeedReport report = healthy_report(features);

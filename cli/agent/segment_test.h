@@ -1,0 +1,11 @@
+// Tests whether TCP segments of the full size reach a seed, for `doctor` (docs/protocol/visits.md).
+#pragma once
+
+#include "base/endpoint.h"
+
+namespace quorumor {
+
+// True if the seed acknowledges small segments, but not large ones. Blocks for up to 8 s.
+bool loses_large_segments(const Endpoint& seed);
+
+}  // namespace quorumor
