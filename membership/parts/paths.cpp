@@ -13,10 +13,12 @@ void add_relays(const PathNeeds& own, const Member& to, std::span<const NodeId> 
   const std::size_t first = relays.empty() || relays.size() == Reach::kRelaysMax
                                 ? 0
                                 : static_cast<std::size_t>(id_prefix(own.id()) % relays.size());
+  std::ptrdiff_t working_end = std::ssize(out);  // failed relays come last
   for (std::size_t i = 0; i < relays.size(); ++i) {
     const Member* const relay = own.table.find(relays[(first + i) % relays.size()]);
     if (relay == nullptr || relay == &to || !relay->is_live() || !has_direct_path(own, *relay)) continue;
-    if (!needs_udp || !reach_of(*relay).lacks_udp) out.push_back(by_relay(relay->id()));
+    if (needs_udp && reach_of(*relay).lacks_udp) continue;
+    out.insert(relay->is_failed() ? out.end() : out.begin() + working_end++, by_relay(relay->id()));
   }
 }
 
@@ -102,7 +104,8 @@ std::optional<Endpoint> path_to(const PathNeeds& own, const Member& member) {
   if (has_direct_path(own, member)) return proven;
   const Paths indirect = indirect_paths_to(own, member);
   if (indirect.empty()) return endpoint_of(own, member);
-  return proven && contains(indirect, *proven) ? *proven : indirect.front();
+  if (!proven || !contains(indirect, *proven)) return indirect.front();
+  return own.table.find(member_of(*proven))->is_failed() ? indirect.front() : *proven;
 }
 
 bool is_validated(const PathNeeds& own, const Member& member, const Endpoint& path) {

@@ -8,9 +8,9 @@ namespace {
 // The bytes that the outer frame and the carry message add to a relayed datagram.
 constexpr std::size_t kCarryOverhead = limits::kDatagram - path::kCarriedMax;
 
-Rate bytes_per_second(std::size_t bytes) {
+Rate bytes_per_second(std::size_t bytes, std::uint32_t burst_seconds = 1) {
   const auto units = static_cast<std::uint32_t>(std::max<std::size_t>(bytes, 1));
-  return {units, 1s, std::max<std::uint32_t>(units, limits::kDatagram)};
+  return {units, 1s, burst_seconds * std::max<std::uint32_t>(units, limits::kDatagram)};
 }
 
 }  // namespace
@@ -20,7 +20,8 @@ Carrier::Carrier(const Needs& needs, Sender& sender, Routes& routes)
       sender_(sender),
       routes_(routes),
       half_bandwidth_(bytes_per_second(s_.config.relay_bandwidth / 2)),
-      quarter_bandwidth_(bytes_per_second(s_.config.relay_bandwidth / 4)) {}
+      quarter_bandwidth_(bytes_per_second(s_.config.relay_bandwidth / 4)),
+      whole_bandwidth_(bytes_per_second(s_.config.relay_bandwidth, /*burst_seconds=*/2)) {}
 
 bool Carrier::accepts(const Member& client) {
   if (s_.config.relay_bandwidth == 0 || s_.leaving || s_.reach.is_hidden || !s_.reach.relays.empty()) return false;
@@ -69,6 +70,13 @@ void Carrier::on_response(const Member& client, const Endpoint& from, Sequence t
 
 bool Carrier::take_bandwidth(Source& source, const Member& target, std::uint32_t bytes) {
   if (s_.without.relay_shares) return shared_.take(s_.now, bytes_per_second(s_.config.relay_bandwidth), bytes);
+  const bool may_borrow = whole_.allows(s_.now, whole_bandwidth_, whole_bandwidth_.burst() / 4 * 3 + bytes);
+  if (!take_share(source, target, bytes) && !may_borrow) return false;
+  whole_.take(s_.now, whole_bandwidth_, bytes);
+  return true;
+}
+
+bool Carrier::take_share(Source& source, const Member& target, std::uint32_t bytes) {
   Gcra& pair = source.to[target.slot % source.to.size()];
   if (pair.allows(s_.now, kReservedPairRate, bytes) && source.reserved.allows(s_.now, kReservedRate, bytes) &&
       reserved_.take(s_.now, half_bandwidth_, bytes)) {
@@ -79,10 +87,11 @@ bool Carrier::take_bandwidth(Source& source, const Member& target, std::uint32_t
 }
 
 // The socket now holds what each sender has spread over the whole pause. Passed on at once, it would make that sender
-// look like a flooder. So the shared half stays empty, and the reserve limits the burst.
+// look like a flooder. So the shared half stays empty, nothing is lent, and the reserve limits the burst.
 void Carrier::on_backlog() {
   shared_ = {};
   shared_.take(s_.now, half_bandwidth_, half_bandwidth_.burst());
+  whole_.take(s_.now, whole_bandwidth_, whole_bandwidth_.burst() / 4);
 }
 
 void Carrier::on_carry(const Member& sender, const Endpoint& from, const path::Carry& carry) {

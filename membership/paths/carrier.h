@@ -9,6 +9,8 @@
 //  * Half of `relay_bandwidth` is reserved: each sender may use it at kReservedRate, which covers probes. All other
 //    traffic shares the second half, and one sender gets at most half of that. So a flood cannot starve the failure
 //    detector.
+//  * Bandwidth that nobody has used in the last half second is lent to any sender. That takes nothing from the two
+//    halves, and the total stays within `relay_bandwidth`.
 //  * A sender's reserved traffic to one receiver is limited to kReservedPairRate. Otherwise a liar could use up an
 //    honest sender's reserve by asking it for long answers.
 //
@@ -59,7 +61,8 @@ class Carrier {
   void challenge(const Member& client, const Endpoint& address);
   // Charges a frame to the reserved half if it fits there, otherwise to the shared half. Returns false if neither has
   // room.
-  bool take_bandwidth(Source& source, const Member& target, std::uint32_t bytes);
+  bool take_share(Source& source, const Member& target, std::uint32_t bytes);
+  bool take_bandwidth(Source& source, const Member& target, std::uint32_t bytes);  // a share, or lent bandwidth
   // Tries a validated direct path, then the target's recent source address, then a second relay. Returns true if the
   // frame was sent.
   bool forward_frame(const Member& target, const path::Carry& carry, std::size_t bytes);
@@ -73,6 +76,9 @@ class Carrier {
   PerMember<Source> upstream_relays_{s_.table};
   Rate half_bandwidth_, quarter_bandwidth_;  // of relay_bandwidth
   Gcra reserved_, shared_;                   // the two halves of the bandwidth, over all senders
+  // All traffic. Lending may use only the first quarter of its burst of 2 s, so that both halves always fit.
+  Rate whole_bandwidth_;
+  Gcra whole_;
 };
 
 }  // namespace quorumor
