@@ -1,17 +1,26 @@
 #include "membership/paths/reliable_stream.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace quorumor {
 
 using SegmentType = path::Segment::Type;
+
+namespace {
+constexpr std::uint32_t kTunnelWindowMin = 2;
+constexpr unsigned kTunnelBackoffMax = 5;
+constexpr Duration kTunnelTimeoutLimit = 5s;
+}  // namespace
 
 ReliableStream::ReliableStream(Duration timeout) : retransmit_timeout_(timeout) { in_flight_.emplace_back(); }
 
 // True if a new segment may go. Numbers do not wrap: a stream stalls after 4 TiB.
 bool ReliableStream::can_add_segment() const noexcept {
   const bool has_more = !is_drained() || (is_finished_ && !has_sent_end_);
-  return has_more && in_flight_.size() < congestion_window_ && first_in_flight_ < ~std::uint32_t{0} - 2 * kWindowMax;
+  const auto waiting = std::ranges::count(in_flight_, false, &Sent::is_acknowledged);
+  return has_more && std::cmp_less(waiting, congestion_window_) && in_flight_.size() < kWindowMax &&
+         first_in_flight_ < ~std::uint32_t{0} - 2 * kWindowMax;
 }
 
 path::Segment ReliableStream::acknowledgement() const noexcept {
@@ -35,57 +44,107 @@ void ReliableStream::fill_window() {
   }
 }
 
+void ReliableStream::keep_alive() {
+  if (in_flight_.empty() && !is_finished_) in_flight_.emplace_back();
+}
+
+Duration ReliableStream::timeout() const noexcept {
+  return std::min(retransmit_timeout_ * (1 << backoff_), std::max(kTimeoutMax, retransmit_timeout_));
+}
+
+void ReliableStream::on_loss(Sent& sent) {
+  sent.is_due = true;
+  if (sent.order <= reduced_at_) return;
+  reduced_at_ = transmitted_;
+  congestion_window_ = slow_start_end_ = std::max(kTunnelWindowMin, congestion_window_ / 2);
+}
+
 void ReliableStream::transmit(Instant now, FunctionRef<void(path::Segment&)> send) {
+  if (timer_at_ && now >= *timer_at_) {
+    timer_at_.reset();
+    backoff_ = std::min(backoff_ + 1, kTunnelBackoffMax);
+    on_loss(in_flight_.front());
+  }
   fill_window();
-  bool has_lost = false;
   path::Segment segment = acknowledgement();
   segment.number = first_in_flight_;
   for (auto sent = in_flight_.begin(); sent != in_flight_.end(); ++sent, ++segment.number) {
-    if (sent->is_acknowledged || now < sent->due) continue;
-    has_lost = has_lost || sent->transmissions > 0;
+    if (!std::exchange(sent->is_due, false)) continue;
     sent->sent_at = now;
-    sent->due = now + std::min<Duration>(retransmit_timeout_ * (1 + sent->transmissions++), kTimeoutMax);
+    sent->order = ++transmitted_;
+    ++sent->transmissions;
     segment.type = sent->piece.is_end ? SegmentType::end : SegmentType::data;
     segment.bytes = sent->piece.bytes;
     if (!stalled_since_) stalled_since_ = now;
+    if (!timer_at_) timer_at_ = now + timeout();
     owes_acknowledgement_ = false;
     send(segment);
   }
-  if (has_lost) congestion_window_ = std::max(2U, congestion_window_ / 2);
   if (!std::exchange(owes_acknowledgement_, false)) return;
   segment = acknowledgement();
   send(segment);
 }
 
 std::optional<Instant> ReliableStream::next_deadline() const noexcept {
-  if (owes_acknowledgement_ || can_add_segment()) return Instant{};  // at once
-  std::optional<Instant> next;
-  for (const Sent& sent : in_flight_) {
-    if (!sent.is_acknowledged && (!next || sent.due < *next)) next = sent.due;
+  if (owes_acknowledgement_ || can_add_segment() || std::ranges::any_of(in_flight_, &Sent::is_due))
+    return Instant{};  // at once
+  return timer_at_;
+}
+
+// RFC 6298, section 2.
+void ReliableStream::on_round_trip(Duration took) {
+  const Duration smoothed = smoothed_round_trip_.value_or(took);
+  round_trip_variation_ =
+      smoothed_round_trip_ ? (3 * round_trip_variation_ + std::chrono::abs(smoothed - took)) / 4 : took / 2;
+  round_trip_min_ = smoothed_round_trip_ ? std::min(round_trip_min_, took) : took;
+  smoothed_round_trip_ = (7 * smoothed + took) / 8;
+  retransmit_timeout_ =
+      std::min(*smoothed_round_trip_ + std::max(kTimeoutMin, 4 * round_trip_variation_), kTunnelTimeoutLimit);
+  backoff_ = 0;
+  if (took <= round_trip_min_ + kQueueTime) {
+    const bool grows = congestion_window_ < slow_start_end_ || ++acknowledged_at_this_size_ >= congestion_window_;
+    if (!grows) return;
+    acknowledged_at_this_size_ = 0;
+    congestion_window_ = std::min(kWindowMax, congestion_window_ + 1);
+  } else if (congestion_window_ > kTunnelWindowMin) {
+    slow_start_end_ = --congestion_window_;
+  } else {
+    round_trip_min_ += (took - round_trip_min_) / 8;  // this stream causes no queue, so its path has become longer
   }
-  return next;
+}
+
+// Three later segments, or a quarter of a round trip, leave room for reordering.
+void ReliableStream::find_losses(Instant now) {
+  const Duration overdue = smoothed_round_trip_.value_or(retransmit_timeout_) * 5 / 4;
+  for (Sent& sent : in_flight_) {
+    if (sent.is_acknowledged || sent.is_due || sent.order >= newest_arrived_) continue;
+    if (sent.order + 3 <= newest_arrived_ || now > sent.sent_at + overdue) on_loss(sent);
+  }
 }
 
 void ReliableStream::take_acknowledgements(Instant now, const path::Segment& segment) {
+  bool has_news = false;
   std::uint32_t number = first_in_flight_;
   for (auto sent = in_flight_.begin(); sent != in_flight_.end(); ++sent, ++number) {
     const bool peer_has_it = number < segment.next || (number - segment.next < kWindowMax &&
                                                        (segment.later >> (number - segment.next) & 1U) != 0);
     if (!peer_has_it || sent->is_acknowledged || sent->transmissions == 0) continue;
-    sent->is_acknowledged = true;
-    stalled_since_ = now;
-    congestion_window_ = std::min(kWindowMax, congestion_window_ + 1);
-    if (sent->transmissions > 1) continue;  // Karn's rule: it is not known which copy has arrived
+    has_news = sent->is_acknowledged = true;
+    sent->is_due = false;
     const Duration took = now - sent->sent_at;
-    // A moving average with a gain of 1/8, as in TCP.
-    smoothed_round_trip_ = smoothed_round_trip_ ? (7 * *smoothed_round_trip_ + took) / 8 : took;
-    retransmit_timeout_ = std::clamp<Duration>(2 * *smoothed_round_trip_, kTimeoutMin, kTimeoutMax);
+    // Karn's rule: of several copies, it is not known which has arrived. It was not the last one if that is too young.
+    if (sent->transmissions == 1) on_round_trip(took);
+    if (took >= round_trip_min_) newest_arrived_ = std::max(newest_arrived_, sent->order);
   }
+  if (!has_news) return;
   for (; !in_flight_.empty() && in_flight_.front().is_acknowledged; ++first_in_flight_) {
     wipe(in_flight_.front().piece.bytes);  // a sync carries epoch keys
     in_flight_.pop_front();
   }
-  if (in_flight_.empty()) stalled_since_.reset();
+  find_losses(now);
+  const bool awaits_more = !in_flight_.empty() && in_flight_.front().transmissions > 0;
+  stalled_since_ = awaits_more ? std::optional(now) : std::nullopt;
+  timer_at_ = awaits_more ? std::optional(now + timeout()) : std::nullopt;
 }
 
 void ReliableStream::receive(Instant now, const path::Segment& segment) {

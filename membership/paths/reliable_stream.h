@@ -1,5 +1,10 @@
 // One side of an ordered byte stream over segments that may be lost, repeated or reordered. It uses selective
-// acknowledgements, a timeout from measured round trips, and a congestion window that halves at each loss.
+// acknowledgements, and follows TCP:
+//
+//  * One retransmission timer, as in RFC 6298. It repeats only the oldest segment, and doubles up to kTimeoutMax.
+//  * A segment is also lost if later transmissions have overtaken it (RFC 8985).
+//  * The congestion window halves once for each window with a loss. It also shrinks while the round trip exceeds the
+//    shortest one by kQueueTime, so that probes do not wait behind the stream.
 //
 // Bound: kWindowMax segments in each direction, and the bytes of one `write`. Pure; not thread-safe.
 //
@@ -21,7 +26,8 @@ class ReliableStream {
   // In segments. Segment::later has one bit for each.
   static constexpr std::uint32_t kWindowMax = 32;
   static constexpr Duration kTimeoutMin = 100ms;
-  static constexpr Duration kTimeoutMax = 2s;
+  static constexpr Duration kTimeoutMax = 2s;  // unless the round trip needs more
+  static constexpr Duration kQueueTime = 100ms;
 
   // `timeout` applies until a round trip has been measured. Segment 0 has no bytes, and opens the stream.
   explicit ReliableStream(Duration timeout);
@@ -29,6 +35,8 @@ class ReliableStream {
   void write(Bytes bytes) { unsent_.insert(unsent_.end(), bytes.begin(), bytes.end()); }
   // Closes the sending direction, like TCP's FIN: an end segment follows the bytes that were written.
   void finish() noexcept { is_finished_ = true; }
+  // Adds an empty segment if none is in flight, so that a peer that has gone shows as a stall.
+  void keep_alive();
   // Calls `send` for each segment that is due. The caller fills in the tunnel and the side.
   void transmit(Instant now, FunctionRef<void(path::Segment&)> send);
   std::optional<Instant> next_deadline() const noexcept;
@@ -54,14 +62,19 @@ class ReliableStream {
   };
   struct Sent {
     Piece piece;
-    Instant sent_at{}, due{};  // the last and the next transmission
+    Instant sent_at{};        // of the last transmission
+    std::uint64_t order = 0;  // of that transmission among all
     unsigned transmissions = 0;
-    bool is_acknowledged = false;
+    bool is_due = true, is_acknowledged = false;
   };
   bool can_add_segment() const noexcept;
   // Cuts the written bytes into segments, as far as the congestion window allows.
   void fill_window();
   void take_acknowledgements(Instant now, const path::Segment& segment);
+  void on_round_trip(Duration took);
+  void find_losses(Instant now);
+  void on_loss(Sent& sent);
+  Duration timeout() const noexcept;
   path::Segment acknowledgement() const noexcept;
 
   ByteVector unsent_;
@@ -69,8 +82,14 @@ class ReliableStream {
   std::deque<Sent> in_flight_;           // from the oldest unacknowledged segment on
   std::uint32_t first_in_flight_ = 0;    // the number of in_flight_.front()
   std::uint32_t congestion_window_ = 4;  // in segments
-  Duration retransmit_timeout_;
+  std::uint32_t slow_start_end_ = kWindowMax, acknowledged_at_this_size_ = 0;
+  // Counts of transmissions: all, up to the newest that has arrived, and up to the last reduction of the window.
+  std::uint64_t transmitted_ = 0, newest_arrived_ = 0, reduced_at_ = 0;
+  Duration retransmit_timeout_;  // without the backoff
+  unsigned backoff_ = 0;         // timeouts since the last measured round trip
+  std::optional<Instant> timer_at_;
   std::optional<Duration> smoothed_round_trip_;
+  Duration round_trip_variation_{}, round_trip_min_{};
   std::optional<Instant> stalled_since_;  // the first transmission, or the last new acknowledgement
   // Whether `finish` was called, and whether the end segment is in flight or acknowledged.
   bool is_finished_ = false, has_sent_end_ = false;
