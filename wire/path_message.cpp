@@ -60,6 +60,7 @@ std::optional<Message> read_fields(std::uint8_t kind, Reader& in, std::size_t si
     case 6: return Held{read_flag(in, is_sound), read_address(in, is_sound)};
     case 7: return Offer{read_flag(in, is_sound), read_address(in, is_sound)};
     case 8: return read_segment(in, is_sound);
+    case 9: return DialBack{read_flag(in, is_sound)};
     default: return std::nullopt;
   }
 }
@@ -116,6 +117,7 @@ struct FieldWriter {
     out.u32(m.later);
     out.raw(m.bytes);
   }
+  void operator()(const DialBack& m) const noexcept { out.u8(m.is_for_calls ? 1 : 0); }
 };
 
 }  // namespace

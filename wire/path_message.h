@@ -11,6 +11,7 @@
 //   6 held        granted u8 | address
 //   7 offer       reply u8 | address
 //   8 segment     tunnel u64 | flags u8 | number u32 | next u32 | later u32 | bytes
+//   9 dial back   for calls u8
 //   address   = 0, or an endpoint as in a body (claims.h)
 //
 // Decoded spans point into the input. Neither direction allocates.
@@ -89,7 +90,12 @@ struct Segment {
   Bytes bytes;               // of `data`
 };
 
-using Message = std::variant<Carry, Part, Challenge, Response, Hold, Held, Offer, Segment>;
+// Asks a hidden member to open the pair's connection by TCP. It names no address. Releases up to 0.6 skip it.
+struct DialBack {
+  bool is_for_calls = false;
+};
+
+using Message = std::variant<Carry, Part, Challenge, Response, Hold, Held, Offer, Segment, DialBack>;
 
 inline bool is_message(Bytes plain) noexcept { return !plain.empty() && plain[0] == kMark; }
 

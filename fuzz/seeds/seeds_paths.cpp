@@ -39,6 +39,7 @@ void make_path_seeds() {
                       path::Challenge{Sequence{1}, Route::claimed}, path::Response{Sequence{1}, address}});
   save_path_messages("holds", {path::Hold{}, path::Held{true, address}, path::Held{}});
   save_path_messages("offers", {path::Offer{false, address}, path::Challenge{Sequence{1}}, path::Offer{true, {}}});
+  save_path_messages("dial-back", {path::DialBack{true}, path::DialBack{false}});
   save_path_messages("tunnel",
                      {path::Segment{1, Type::data, true, 0, 0, 0, {}},
                       path::Segment{1, Type::data, true, 2, 0, 1, some},

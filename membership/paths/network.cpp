@@ -61,13 +61,29 @@ void Network::on_request(const Member& sender, const Endpoint& from, const path:
       finder_.on_carried(sender, member_of(from));
   } else if (const auto* const segment = std::get_if<path::Segment>(&message)) {
     if (is_relayed(from)) finder_.on_carried(sender, member_of(from));
-    tunnels.on_segment(sender, from, *segment);
+    // TCP gets a head start. The sender repeats the segment, which leaves time for the tunnel.
+    const Duration head_start = std::min(Tunnels::kTcpHeadStart, 2 * s_.config.probe_timeout);
+    if (!channels_.is_dialling_back(sender.id(), head_start)) tunnels.on_segment(sender, from, *segment);
+  } else if (const auto* const request = std::get_if<path::DialBack>(&message)) {
+    dial_back(sender, *request);
   } else if (const auto* const offer = std::get_if<path::Offer>(&message)) {
     puncher_.on_offer(sender, from, *offer);
   } else {  // a hold
     exposure_.on_asked_to_relay(sender, from);
     carrier_.on_hold(sender, from);
   }
+}
+
+// The address must be the requester's claimed one, and must have answered this node's own challenge. So a liar cannot
+// direct a dial at a stranger. Channels closes the connection if another identity answers.
+void Network::dial_back(const Member& requester, const path::DialBack& request) {
+  const auto address = dial_address_of(s_, requester);
+  if (reach_.relays.empty() || !is_active() || channels_.connection_to(requester.id()) != nullptr) return;
+  if (!address || !address->is_ip() || !claims(requester, *address) || s_.contacts[requester].proven != address) return;
+  if (!dial_backs_.allows(s_.now, kDialBackRate)) return;
+  channels_.dial_back(requester, request.is_for_calls);
+  // A request that Channels has refused costs nothing, so one member cannot use up the rate.
+  if (channels_.connection_to(requester.id()) != nullptr) dial_backs_.take(s_.now, kDialBackRate);
 }
 
 // A response is padded to the size of its challenge, so that it tests the MTU in both directions.

@@ -45,10 +45,13 @@ class Network final : public Service, private PathKeeper {
  public:
   static constexpr ChannelId kFrameChannel = Channels::kFrameChannel;
   static constexpr ServiceDeclaration kDeclaration{.name = "paths", .stream_channel = kFrameChannel};
-  // Limits one member's challenges, holds, offers and new tunnels. An honest check (exposure.h) sends four a second.
+  // Limits one member's challenges, holds, offers, dial backs and new tunnels.
+  // An honest check (exposure.h) sends four a second.
   static constexpr Rate kRequestRate{10, 1s, 40};
   // Limits responses to an address that a member claims and has not proved, because it may be a stranger's.
   static constexpr Rate kClaimedAddressRate{1, 5s, 2 * Exposure::kConclusiveResponses};
+  // Limits the dials that all members together can ask for. Channels::kDials limits those of one.
+  static constexpr Rate kDialBackRate{4, 1s, 32};
   static constexpr Duration kClaimInterval = 1s;  // members accept one claim a second
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, ReadsTable, UsesContacts, ReadsRing,
@@ -97,6 +100,7 @@ class Network final : public Service, private PathKeeper {
   // Handles the messages that count against kRequestRate.
   void on_request(const Member& sender, const Endpoint& from, const path::Message& message);
   void respond(const Member& asker, const Endpoint& from, const path::Challenge& challenge);
+  void dial_back(const Member& requester, const path::DialBack& request);
   void forward_for(const Member& sender, const Endpoint& from, const path::Carry& carry);
   bool is_active() const noexcept { return s_.joined && !s_.leaving && is_enabled(); }
   bool is_claim_outdated() const;
@@ -121,6 +125,7 @@ class Network final : public Service, private PathKeeper {
   PathFinder finder_{s_, sender_, routes};
   Assembler assembler_;
   PerMember<Budgets> budgets_{s_.table};
+  Gcra dial_backs_;
   std::function<void(const Endpoint&, Bytes)> receive_;
   NodeId probe_relay_{};             // the sender of the last `relayed` message
   std::optional<Instant> claim_at_;  // when the outdated claim will be replaced

@@ -42,6 +42,13 @@ void Tunnels::stand_by(StreamId id, const Endpoint& to) {
   }
 }
 
+// The request precedes the tunnel's first segment, which a member of release 0.6 answers as usual.
+void Tunnels::ask_to_dial_back(const Member& hidden, bool for_calls) {
+  const auto path = s_.reach.is_hidden || !s_.reach.relays.empty() ? std::nullopt : path_to(s_, hidden);
+  if (path && !is_stream(*path) && is_validated(s_, hidden, *path))
+    sender_.send(hidden, path::DialBack{for_calls}, *path);
+}
+
 bool Tunnels::take(const StreamRequest& request) {
   if (request.action == StreamRequest::Action::dial) {
     if (is_stream(request.to)) add(request.id, member_of(request.to), s_.public_rng.next_u64(), s_.now);
@@ -54,6 +61,7 @@ bool Tunnels::take(const StreamRequest& request) {
     tunnel.stream.write(request.bytes);
     tunnel.owes_drained = true;
     tunnel.is_authenticated = tunnel.is_authenticated || request.authenticated;
+    tunnel.is_lasting = tunnel.is_lasting || request.lasting;
     return true;
   }
   // The request is to close. The tunnel lingers to deliver its last bytes, unless too many already do.
@@ -128,6 +136,7 @@ void Tunnels::on_segment(const Member& peer, const Endpoint& from, const path::S
   tunnel.is_broken = tunnel.is_broken || segment.type == Type::reset;
   tunnel.stream.receive(s_.now, segment);
   tunnel.has_new_segment = true;
+  tunnel.heard_at = s_.now;
   tunnel.source = from;
 }
 
@@ -183,14 +192,33 @@ std::optional<Instant> Tunnels::gives_up_at(const Tunnel& tunnel) const noexcept
   const Overload& overload = s_.services.get<Overload>();
   if (!tunnel.is_connected) return tunnel.start_at + overload.patience(kOpenProbeTimeouts * s_.config.probe_timeout);
   const auto since = tunnel.stream.stalled_since();
-  return since ? std::optional(*since + overload.patience(s_.config.stream_deadline)) : std::nullopt;
+  if (!since) return std::nullopt;
+  const Member* const peer = s_.table.find(tunnel.peer);
+  const bool outlasts = tunnel.is_lasting && !tunnel.is_closed && peer != nullptr && !peer->is_failed();
+  return *since + overload.patience((outlasts ? kOutageDeadlines : 1) * s_.config.stream_deadline);
+}
+
+std::optional<Instant> Tunnels::keepalive_at(const Tunnel& tunnel) noexcept {
+  const bool is_idle = tunnel.is_lasting && !tunnel.is_closed && !tunnel.stream.stalled_since();
+  return is_idle ? std::optional(tunnel.heard_at + kKeepalive) : std::nullopt;
+}
+
+// The other direction may still work. Otherwise the peer's next keepalive gets a reset.
+void Tunnels::send_reset(StreamId id, const Tunnel& tunnel) {
+  const Member* const peer = s_.table.find(tunnel.peer);
+  const auto path = peer != nullptr ? path_to(s_, *peer) : std::nullopt;
+  if (path && is_validated(s_, *peer, *path))
+    sender_.send(*peer, path::Segment{tunnel.number, path::Segment::Type::reset, is_client(id), 0, 0, 0, {}}, *path);
 }
 
 void Tunnels::serve(TunnelMap::iterator entry) {
   const StreamId id = entry->first;
   Tunnel& tunnel = entry->second;
   tunnel.has_new_segment = false;
-  if (const auto at = gives_up_at(tunnel); at && s_.now >= *at) tunnel.is_broken = true;
+  if (const auto at = gives_up_at(tunnel); at && s_.now >= *at) {
+    if (!std::exchange(tunnel.is_broken, true) && tunnel.is_connected) send_reset(id, tunnel);
+  }
+  if (const auto at = keepalive_at(tunnel); at && s_.now >= *at) tunnel.stream.keep_alive();
   if (!tunnel.is_broken && s_.now < tunnel.start_at) return;
   if (!tunnel.is_broken) deliver(id, tunnel);
   if (!tunnel.is_broken) transmit(id, tunnel);
@@ -216,6 +244,7 @@ std::optional<Instant> Tunnels::next_deadline() const noexcept {
     if (tunnel.is_broken || tunnel.has_new_segment || may_drain) return s_.now;
     if (const auto due = tunnel.stream.next_deadline()) keep_earlier(next, std::max(*due, tunnel.start_at));
     keep_earlier(next, gives_up_at(tunnel));
+    keep_earlier(next, keepalive_at(tunnel));
   }
   return next;
 }

@@ -8,7 +8,8 @@
 //
 // Bounds: a quarter of `streams_max` inbound tunnels, and kPerPeerMax from one member. An eighth more is kept for
 // members that replace a tunnel. When they are full, the oldest one whose peer has not authenticated gives way. A
-// tunnel ends after `stream_deadline` without an acknowledgement.
+// tunnel ends after `stream_deadline` without an acknowledgement. A lasting one waits kOutageDeadlines times as long
+// unless its peer has failed, and both its ends send keepalives.
 #pragma once
 
 #include "membership/paths/reliable_stream.h"
@@ -21,6 +22,8 @@ class Tunnels final : private Tunneller {
  public:
   static constexpr Duration kTcpHeadStart = 1s;
   static constexpr int kOpenProbeTimeouts = 6;  // how long a tunnel may take to connect
+  static constexpr int kOutageDeadlines = 6;
+  static constexpr Duration kKeepalive = 10s;  // without a segment from the peer
   static constexpr std::size_t kPerPeerMax = 3;
   // Inbound tunnels get their stream ids from here on, far above those that the driver gives to TCP connections.
   static constexpr StreamId kFirstInbound = kInboundStream | StreamId{1} << 62;
@@ -55,7 +58,8 @@ class Tunnels final : private Tunneller {
     ReliableStream stream;
     Instant start_at;        // nothing is sent before this time
     bool races_tcp = false;  // the driver is still dialling
-    bool is_connected = false, is_authenticated = false;
+    Instant heard_at{};      // the last segment from the peer
+    bool is_connected = false, is_authenticated = false, is_lasting = false;
     bool owes_drained = false;         // the user has written, and waits for the `drained` event
     bool is_closed = false;            // by its user; it lingers until the peer has everything
     bool is_broken = false;            // reset, timed out or evicted; the next timer removes it
@@ -67,6 +71,7 @@ class Tunnels final : private Tunneller {
   // Handles a request to dial, send or close. Returns false if the driver must get the request.
   bool take(const StreamRequest& request) override;
   void stand_by(StreamId id, const Endpoint& to) override;
+  void ask_to_dial_back(const Member& hidden, bool for_calls) override;
   Tunnel& add(StreamId id, const NodeId& peer, std::uint64_t number, Instant start_at);
   // Returns true if the peer may open a tunnel. May evict one that has not authenticated.
   bool make_room_for(const NodeId& peer);
@@ -75,6 +80,8 @@ class Tunnels final : private Tunneller {
   void transmit(StreamId id, Tunnel& tunnel);
   // Does one tunnel's pending work, and erases the tunnel if it has ended.
   void serve(TunnelMap::iterator entry);
+  void send_reset(StreamId id, const Tunnel& tunnel);
+  static std::optional<Instant> keepalive_at(const Tunnel& tunnel) noexcept;
   std::optional<Instant> gives_up_at(const Tunnel& tunnel) const noexcept;
 
   Needs s_;

@@ -46,12 +46,25 @@ SendResult Channels::connect(const Member& to, Share share) {
   if (!endpoint || !to.body) return SendResult::unreachable;
   if (!has_all(to.body->features, kProtocol2)) return SendResult::unsupported;
   const bool may_dial = make_room(share, &to) && dials_.own(to).take(s_.now, kDials);
-  // A connection that carries frames cannot run in them.
-  const bool may_tunnel = share != Share::frames;
+  // A connection that carries frames cannot run in them, and the requester of a dial back has its own tunnel.
+  const bool may_tunnel = share == Share::dialled || share == Share::dialled_calls;
   Connection* const connection = may_dial ? connections_.dial(*endpoint, *this, may_tunnel) : nullptr;
   if (connection == nullptr) return SendResult::no_connection;
   set_share(peers_.emplace(to.id(), PeerChannels{connection}).first->second, share);
+  if (may_tunnel && is_stream(*endpoint)) connections_.tunneller().ask_to_dial_back(to, share == Share::dialled_calls);
   return SendResult::queued;
+}
+
+void Channels::dial_back(const Member& requester, bool for_calls) {
+  connect(requester, for_calls ? Share::accepted_calls : Share::accepted);
+}
+
+bool Channels::is_dialling_back(const NodeId& peer, Duration age_max) const {
+  const auto found = peers_.find(peer);
+  if (found == peers_.end() || found->second.has_calls) return false;
+  const PeerChannels& channels = found->second;
+  const bool is_requested = channels.share == Share::accepted || channels.share == Share::accepted_calls;
+  return is_requested && !channels.connection->is_inbound() && s_.now < channels.connection->began + age_max;
 }
 
 void Channels::set_share(PeerChannels& channels, Share share) noexcept {

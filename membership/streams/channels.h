@@ -75,6 +75,10 @@ class Channels final : private ConnectionUser {
   void on_frames(const NodeId& peer);
   // Dials within the share of calls, if there is no connection. `channel` is one of the calling service.
   CallRoute connect_for_calls(const Member& to, ChannelId channel);
+  // Dials by TCP because the member has asked for it, unless there is a connection. It counts as an accepted one.
+  void dial_back(const Member& requester, bool for_calls);
+  // True while such a dial is young, and not open yet.
+  bool is_dialling_back(const NodeId& peer, Duration age_max) const;
   // A call is open on the connection to this member. The connection moves to the share of calls if that has room, and
   // does not count as idle for kIdleCrowded.
   void keep_for_calls(const NodeId& peer);

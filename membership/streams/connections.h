@@ -101,6 +101,8 @@ class Tunneller {
   virtual bool take(const StreamRequest& request) = 0;
   // A TCP dial has begun. If it does not connect, a tunnel to the member at that address may replace it.
   virtual void stand_by(StreamId id, const Endpoint& to) = 0;
+  // A tunnel for channels to this member has begun. The member may open a TCP connection in its place.
+  virtual void ask_to_dial_back(const Member& hidden, bool for_calls) = 0;
 
  protected:
   ~Tunneller() = default;
@@ -133,6 +135,7 @@ class Connections {
 
   // Must be called before the first connection.
   void set_tunneller(Tunneller& tunneller) noexcept { tunneller_ = &tunneller; }
+  Tunneller& tunneller() const noexcept { return *tunneller_; }
   void set_renewal_desk(RenewalDesk& desk) noexcept { desk_ = &desk; }
   void set_term_exchange(ConnectionUser& user) noexcept { term_exchange_ = &user; }
   // A silent node takes no part in the protocol. This lets the term exchange dial and accept all the same, so that the

@@ -38,6 +38,7 @@ TEST_CASE("path messages have fixed bytes") {
        "04c00002013412"},
       {path::Hold{}, "ff05" + std::string(50, '0')},
       {path::Held{true, std::nullopt}, "ff060100"},
+      {path::DialBack{true}, "ff0901"},
       {path::Offer{true, at}, "ff070104c00002013412" + std::string(34, '0')},
       {path::Segment{1, path::Segment::Type::data, true, 2, 3, 4, data},
        "ff08"
@@ -63,7 +64,7 @@ TEST_CASE("path messages with values out of range are refused") {
                                    path::Segment{0, path::Segment::Type::ack, false, 0, 0, 0,
                                                  Bytes(datagram).first(1)}};
   for (const path::Message& message : refused) CHECK(path::decode(encoded(message)).error() == path::Error::malformed);
-  CHECK(path::decode(ByteVector{path::kMark, std::byte{9}}).error() == path::Error::unknown_kind);
+  CHECK(path::decode(ByteVector{path::kMark, std::byte{10}}).error() == path::Error::unknown_kind);
 }
 
 TEST_CASE("a body states a reach of up to four relays") {
@@ -120,4 +121,36 @@ TEST_CASE("a reliable stream delivers in order over a link that loses, repeats a
   }
   CHECK(sides[1].has_ended());
   CHECK(received == sent);
+}
+
+TEST_CASE("a reliable stream fills a slow link with a short queue, and sends each segment about once") {
+  constexpr Duration kSegmentTime = 35ms;  // 256 kbit/s
+  constexpr std::size_t kSegments = 250;
+  std::array sides{ReliableStream(500ms), ReliableStream(500ms)};
+  sides[0].write(ByteVector(kSegments * path::kSegmentMax));
+  sides[0].finish();
+  std::multimap<Instant, std::pair<std::size_t, ByteVector>> link;
+  Instant now, free_at;
+  Duration longest_queue{};
+  std::size_t transmissions = 0;
+  for (; !sides[0].is_delivered(); now += 1ms) {
+    REQUIRE(now < Instant{} + 1min);
+    for (; !link.empty() && link.begin()->first <= now; link.erase(link.begin())) {
+      const auto& [to, bytes] = link.begin()->second;
+      sides[to].receive(now, std::get<path::Segment>(path::decode(bytes).value()));
+    }
+    while (sides[1].read()) {
+    }
+    sides[0].transmit(now, [&](const path::Segment& segment) {
+      ++transmissions;
+      free_at = std::max(free_at, now) + (segment.bytes.empty() ? 2ms : kSegmentTime);
+      longest_queue = std::max(longest_queue, free_at - now);
+      link.emplace(free_at + 10ms, std::pair(1, encoded(segment)));
+    });
+    sides[1].transmit(now,
+                      [&](const path::Segment& segment) { link.emplace(now + 10ms, std::pair(0, encoded(segment))); });
+  }
+  CHECK(transmissions <= kSegments + kSegments / 20);
+  CHECK(now - Instant{} <= kSegments * kSegmentTime * 11 / 10);
+  CHECK(longest_queue <= 400ms);
 }
