@@ -23,6 +23,14 @@ bool ReliableStream::can_add_segment() const noexcept {
          first_in_flight_ < ~std::uint32_t{0} - 2 * kWindowMax;
 }
 
+// The oldest segment may always go, so a timeout sends something even if the window is full of lost segments.
+bool ReliableStream::may_transmit(const Sent& sent) const noexcept {
+  if (!sent.is_due) return false;
+  const auto is_under_way = [](const Sent& other) { return !other.is_acknowledged && !other.is_due; };
+  return &sent == &in_flight_.front() ||
+         std::cmp_less(std::ranges::count_if(in_flight_, is_under_way), congestion_window_);
+}
+
 path::Segment ReliableStream::acknowledgement() const noexcept {
   path::Segment segment;
   segment.next = next_to_read_;
@@ -48,8 +56,10 @@ void ReliableStream::keep_alive() {
   if (in_flight_.empty() && !is_finished_) in_flight_.emplace_back();
 }
 
+// The opening segment has no backoff: it is small, has few tries, and a member that dials back ignores the first ones.
 Duration ReliableStream::timeout() const noexcept {
-  return std::min(retransmit_timeout_ * (1 << backoff_), std::max(kTimeoutMax, retransmit_timeout_));
+  const unsigned backoff = is_acknowledged() ? backoff_ : 0;
+  return std::min(retransmit_timeout_ * (1 << backoff), std::max(kTimeoutMax, retransmit_timeout_));
 }
 
 void ReliableStream::on_loss(Sent& sent) {
@@ -69,7 +79,8 @@ void ReliableStream::transmit(Instant now, FunctionRef<void(path::Segment&)> sen
   path::Segment segment = acknowledgement();
   segment.number = first_in_flight_;
   for (auto sent = in_flight_.begin(); sent != in_flight_.end(); ++sent, ++segment.number) {
-    if (!std::exchange(sent->is_due, false)) continue;
+    if (!may_transmit(*sent)) continue;
+    sent->is_due = false;
     sent->sent_at = now;
     sent->order = ++transmitted_;
     ++sent->transmissions;
@@ -86,8 +97,8 @@ void ReliableStream::transmit(Instant now, FunctionRef<void(path::Segment&)> sen
 }
 
 std::optional<Instant> ReliableStream::next_deadline() const noexcept {
-  if (owes_acknowledgement_ || can_add_segment() || std::ranges::any_of(in_flight_, &Sent::is_due))
-    return Instant{};  // at once
+  const bool has_segment = std::ranges::any_of(in_flight_, [this](const Sent& sent) { return may_transmit(sent); });
+  if (owes_acknowledgement_ || can_add_segment() || has_segment) return Instant{};  // at once
   return timer_at_;
 }
 

@@ -68,6 +68,7 @@ class ReliableStream {
     bool is_due = true, is_acknowledged = false;
   };
   bool can_add_segment() const noexcept;
+  bool may_transmit(const Sent& sent) const noexcept;
   // Cuts the written bytes into segments, as far as the congestion window allows.
   void fill_window();
   void take_acknowledgements(Instant now, const path::Segment& segment);
