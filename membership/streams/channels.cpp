@@ -46,12 +46,13 @@ SendResult Channels::connect(const Member& to, Share share) {
   if (!endpoint || !to.body) return SendResult::unreachable;
   if (!has_all(to.body->features, kProtocol2)) return SendResult::unsupported;
   const bool may_dial = make_room(share, &to) && dials_.own(to).take(s_.now, kDials);
-  // A connection that carries frames cannot run in them, and the requester of a dial back has its own tunnel.
-  const bool may_tunnel = share == Share::dialled || share == Share::dialled_calls;
+  // A connection that carries frames cannot run in them.
+  const bool may_tunnel = share != Share::frames;
   Connection* const connection = may_dial ? connections_.dial(*endpoint, *this, may_tunnel) : nullptr;
   if (connection == nullptr) return SendResult::no_connection;
   set_share(peers_.emplace(to.id(), PeerChannels{connection}).first->second, share);
-  if (may_tunnel && is_stream(*endpoint)) connections_.tunneller().ask_to_dial_back(to, share == Share::dialled_calls);
+  const bool is_own = share == Share::dialled || share == Share::dialled_calls;
+  if (is_own && is_stream(*endpoint)) connections_.tunneller().ask_to_dial_back(to, share == Share::dialled_calls);
   return SendResult::queued;
 }
 
