@@ -22,7 +22,7 @@ enum class SegmentFate : std::uint8_t { acknowledged, lost, unknown };
 // Sends the start of a long TLS record. The seed waits for the rest, while its kernel acknowledges what has come.
 SegmentFate send_segments(const Endpoint& seed, bool are_small) {
   using Tcp = boost::asio::ip::tcp;
-  constexpr Duration kWait = 2s, kPoll = 10ms;
+  constexpr Duration kWait = 2s, kSegmentPoll = 10ms;
   static constexpr std::array<std::uint8_t, 10'000> kRecord{0x16, 3, 1, 0x40, 0};  // more than a jumbo frame
   boost::asio::io_context loop;
   Tcp::socket socket(loop);
@@ -37,7 +37,7 @@ SegmentFate send_segments(const Endpoint& seed, bool are_small) {
                              [&](const boost::system::error_code& failed, std::size_t) { is_sent = !failed; });
   });
   loop.run_for(kWait);
-  for (Duration waited{}; is_sent; waited += kPoll) {
+  for (Duration waited{}; is_sent; waited += kSegmentPoll) {
     int unacknowledged = 0;
     char byte = 0;
     const bool is_silent = ::recv(socket.native_handle(), &byte, 1, MSG_DONTWAIT) < 0 && errno == EAGAIN;
@@ -45,7 +45,7 @@ SegmentFate send_segments(const Endpoint& seed, bool are_small) {
     // On a slow line, some have arrived by now.
     if (std::cmp_less(unacknowledged, kRecord.size())) return SegmentFate::acknowledged;
     if (waited >= kWait) return SegmentFate::lost;
-    std::this_thread::sleep_for(kPoll);
+    std::this_thread::sleep_for(kSegmentPoll);
   }
   return SegmentFate::unknown;
 }
