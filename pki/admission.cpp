@@ -2,6 +2,7 @@
 
 #include "base/suggest.h"
 #include "crypto/identity/request.h"
+#include "pki/files/later_format.h"
 #include "pki/pasted_request.h"
 #include "pki/times.h"
 
@@ -83,6 +84,7 @@ Fallible<void> take_request(const std::string& token, Admission& admission) {
     admission.draw_tip = request.value().tip;
     return success();
   }
+  if (const auto later = later_format("the request token", as_bytes(token))) return *later;
   switch (request.error()) {
     case RequestError::not_a_token:
       return misuse("--request takes the token that `quorumor node init` printed; it begins with qreq2-");

@@ -3,6 +3,7 @@
 #include "base/magics.h"
 #include "base/typed_text.h"
 #include "crypto/identity/passphrase.h"
+#include "pki/files/later_format.h"
 #include "pki/files/seed_file.h"
 #include "pki/token/token_key.h"
 #include "services/succession/order/succession_head.h"
@@ -114,6 +115,7 @@ Fallible<WipedBytes> seal_key(const SigningKey& key, KeyRole role, const Passphr
 
 Fallible<SigningKey> open_key(Bytes stored, KeyRole role, const Passphrase& passphrase,
                               const std::filesystem::path& file) {
+  if (const auto later = later_format(file.string(), stored)) return *later;
   BOOST_OUTCOME_TRY(const std::string uri, key_uri_of(stored, file));
   if (!uri.empty()) {
     auto key = open_token_key(uri, passphrase);

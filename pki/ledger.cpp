@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/text.h"
 #include "pki/authority_key.h"
+#include "pki/files/later_format.h"
 #include "pki/stored_json.h"
 #include "pki/times.h"
 #include "services/operations/described.h"
@@ -414,6 +415,7 @@ std::string Ledger::serialize() const {
 }
 
 Fallible<Ledger> Ledger::parse(const ClusterId& cluster, std::string_view text, const std::string& file) {
+  if (const auto later = later_format(file, as_bytes(text))) return *later;
   std::size_t line_number = 0;
   const auto next_line = [&]() -> std::optional<std::string_view> {
     ++line_number;

@@ -1,6 +1,7 @@
 #include "agent/handlers/event_journal.h"
 
 #include "pki/files/file.h"
+#include "pki/files/later_format.h"
 #include "pki/files/system_rng.h"
 
 #include <algorithm>
@@ -34,6 +35,12 @@ Fallible<PendingFile> EventJournal::load(std::string& note) {
   BOOST_OUTCOME_TRY(auto bytes, read_file(file_, kFileBytesMax, Privacy::secret));
   if (!bytes) return PendingFile{};
   std::optional<PendingFile> stored = decode_pending(key_, *bytes);
+  if (const auto format = later_format_name(*bytes)) {
+    set_aside(file_, ".later");
+    note = file_.string() + " has a later format (" + *format + ") and was set aside as " + file_.filename().string() +
+           ".later; handlers will not run for the events in it";
+    return PendingFile{};
+  }
   if (!stored) {
     set_aside(file_);
     note = file_.string() + " is damaged or belongs to another node, and was set aside as " +

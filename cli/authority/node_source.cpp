@@ -9,6 +9,7 @@
 #include "node/io/store/given_renewals.h"
 #include "node/io/store/state_directory.h"
 #include "pki/files/file_kind.h"
+#include "pki/files/later_format.h"
 #include "pki/stored_json.h"
 #include "pki/times.h"
 #include "services/admission/admission_book.h"
@@ -118,8 +119,10 @@ Fallible<NodeSource> read_directory_source(const std::string& dir) {
   for (const ExportedFile& file : kExportedFiles) {
     BOOST_OUTCOME_TRY(auto bytes, read_unlinked_file(dir, file.name, kNodeFileBytesMax));
     if (bytes && file.is_dispensable && !file.decodes({}, *bytes)) {
-      warn(out.name_of(file.name) + " is damaged and left out; use another node, or a removed role may return");
+      warn(out.name_of(file.name) + (later_format_name(*bytes) ? " has a later format and is" : " is damaged and") +
+           " left out; use another node, or a removed role may return");
     } else if (bytes) {
+      if (const auto later = later_format(out.name_of(file.name), *bytes)) return *later;
       out.parts[file.name] = std::move(*bytes);
     }
   }
@@ -162,6 +165,7 @@ Fallible<std::optional<Keyring>> read_copied_ring(const std::string& dir, const 
   BOOST_OUTCOME_TRY(auto bytes, read_unlinked_file(dir, "ring", 2 * kRingBytesMax));
   if (!bytes) return std::optional<Keyring>{};
   const WipedBytes secret(std::move(*bytes));
+  if (const auto later = later_format(dir + "/ring", secret.view())) return *later;
   auto ring = Keyring::deserialize(term, secret.view());
   if (ring) return std::optional<Keyring>(std::move(ring).value());
   if (ring.error() == RingError::wrong_cluster) return std::optional<Keyring>{};  // of a former term
@@ -258,6 +262,12 @@ Fallible<NodeSource> read_source(const std::string& from) {
     return out;
   }
   static_cast<NodeExport&>(out) = std::move(*exported);
+  for (const ExportedFile& file : kExportedFiles) {
+    const ByteVector* const part = out.find(file.name);
+    if (part == nullptr) continue;
+    if (const auto later = later_format("the part '" + std::string(file.name) + "' of " + out.place, *part))
+      return *later;
+  }
   if (out.time + kExportFresh < wall_now()) {
     warn(out.place + " is from " + to_text(out.time) + ", and lacks all later changes; export again if there were any");
   }

@@ -5,6 +5,7 @@
 #include "cli/node/node_commands.h"
 #include "node/io/store/state_directory.h"
 #include "pki/files/carried.h"
+#include "pki/files/later_format.h"
 
 #include <boost/json/array.hpp>
 #include <boost/json/serialize.hpp>
@@ -66,6 +67,7 @@ Fallible<int> decode(const DecodeOptions& o) {
   const ByteVector bytes = without_hex(std::move(read));
   BOOST_OUTCOME_TRY(const auto opened, open_keys(o));
   const std::string name = input_name(o.file);
+  if (const auto later = later_format(name, bytes)) return *later;
   if (is_secret_file(bytes)) {
     return fail(name +
                 " holds a secret key, and is not shown; `quorumor node show` and `quorumor authority show` describe "

@@ -19,6 +19,7 @@
 #include "pki/era_order.h"
 #include "pki/files/carried.h"
 #include "pki/files/file_kind.h"
+#include "pki/files/later_format.h"
 #include "pki/succession/root_order.h"
 #include "pki/succession/term_plan.h"
 #include "services/revocation/operations.h"
@@ -350,6 +351,7 @@ Fallible<std::vector<FoundOrder>> orders_in_piece(Bytes piece, const std::string
   for (ByteVector& record : records) {
     const auto* const kind = std::ranges::find_if(kOrderKinds, [&](const OrderKind& k) { return k.matches(record); });
     if (kind == std::end(kOrderKinds)) {
+      if (const auto later = later_format(name, record)) return *later;
       const auto mistake = wrong_kind(name, record, FileKind::order);
       if (mistake && !starts_like_order(as_text(record))) return *mistake;
       return fail(name + " is damaged, or is not an order; give the file that the authority wrote, unchanged. " +

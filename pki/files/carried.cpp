@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "base/typed_text.h"
 #include "crypto/primitives/hash.h"
+#include "pki/files/later_format.h"
 
 #include <sodium.h>
 #include <unistd.h>
@@ -226,7 +227,10 @@ Fallible<WipedBytes> from_token_line(std::string_view prefix, Bytes content, std
   const std::string_view text = as_text(pasted.view());
   const std::string mark = std::string(prefix) + "-";
   std::size_t at = text.find(mark);
-  if (at == std::string_view::npos) return fail(name + " holds no token; expected a line that begins with " + mark);
+  if (at == std::string_view::npos) {
+    return later_format(name, pasted.view())
+        .value_or(fail(name + " holds no token; expected a line that begins with " + mark));
+  }
   for (int tries = 0; at != std::string_view::npos && tries < kTokenTriesMax; at = text.find(mark, at + 1), ++tries) {
     if (auto record = token_at(text.substr(at + mark.size()), limit)) return std::move(*record);
   }

@@ -388,9 +388,9 @@ bool reclaim_volume(const fs::path& path, const char* marker) {
   return !is_ours;
 }
 
-void set_aside(const fs::path& path) {
+void set_aside(const fs::path& path, const char* suffix) {
   // Failing changes nothing for the caller: it goes on without the file either way.
-  static_cast<void>(::rename(path.c_str(), (path.string() + ".damaged").c_str()));
+  static_cast<void>(::rename(path.c_str(), (path.string() + suffix).c_str()));
 }
 
 void remove_leftovers(const fs::path& folder, const std::string& of) {

@@ -79,8 +79,8 @@ Fallible<void> check_private_directory(const std::filesystem::path& path);
 // that a mistyped path cannot close a shared folder. Returns true if `path` is the root of such a volume: it belongs to
 // root and stays open to the group, and the caller accepts it without check_private_directory (docs/adr/0125).
 bool reclaim_volume(const std::filesystem::path& path, const char* marker);
-// Renames `path` to `path`.damaged (replacing an older one), so that nothing is lost.
-void set_aside(const std::filesystem::path& path);
+// Adds the suffix to the file's name (replacing an older file of that name), so that nothing is lost.
+void set_aside(const std::filesystem::path& path, const char* suffix = ".damaged");
 // Deletes temporary files in `folder` left by a process that was killed while writing. Overwrites them first, because
 // they may hold secrets. `of`: only those of the file of this name. Requires: nobody else writes there (the caller
 // holds a lock).

@@ -2,6 +2,7 @@
 
 #include "base/magics.h"
 #include "pki/files/carried.h"
+#include "pki/files/later_format.h"
 
 #include <algorithm>
 #include <string_view>
@@ -61,10 +62,13 @@ const FileKindText* find_file_kind(Bytes content) {
 }  // namespace
 
 std::optional<Failure> wrong_kind(const std::string& name, Bytes content, FileKind wanted) {
+  if (auto later = later_format(name, content)) return later;
   const FileKindText* found = find_file_kind(content);
   if (found == nullptr) {
     const auto records = all_carried(content, name, StrayEnd::skipped);
-    if (records && !records.value().empty()) found = find_file_kind(records.value().front());
+    if (!records || records.value().empty()) return std::nullopt;
+    if (auto later = later_format(name, records.value().front())) return later;
+    found = find_file_kind(records.value().front());
   }
   if (found == nullptr || found->kind == wanted) return std::nullopt;
   const char* const expected = std::ranges::find(kFileKindTexts, wanted, &FileKindText::kind)->noun;

@@ -27,7 +27,8 @@ enum class FileKind : std::uint8_t {
   private_key
 };
 
-// Empty unless `content`, in binary or as text, is of a known kind other than `wanted`. `name` is for the message.
+// Empty unless `content`, in binary or as text, is of a known kind other than `wanted`, or of a later format. `name` is
+// for the message.
 std::optional<Failure> wrong_kind(const std::string& name, Bytes content, FileKind wanted);
 // The same before a reader would refuse the file for its size or mode. Empty for a pipe, which can be read only once.
 std::optional<Failure> wrong_kind_at(const std::string& place, FileKind wanted);

@@ -11,6 +11,7 @@
 #include "node/io/tls/streams.h"
 #include "node/io/udp/address_watch.h"
 #include "node/io/udp/binding.h"
+#include "pki/files/later_format.h"
 #include "pki/files/system_rng.h"
 #include "quorumor/version.h"
 #include "services/crashes/crashes.h"
@@ -406,6 +407,7 @@ void Runtime::join(std::vector<std::string> endpoints) {
 Fallible<void> Runtime::take_renewals() {
   BOOST_OUTCOME_TRY(const ByteVector file, read_given_renewals(directory_.path()));
   if (file.empty() || core_->asks_for_term()) return success();
+  if (const auto later = later_format((directory_.path() / kGivenRenewalsFile).string(), file)) return *later;
   const auto list = decode_renewals(file);
   const Authorities& authorities = core_->authorities();
   if (list && list->cluster != authorities.term_id() && authorities.term().number > 1) return success();  // void now

@@ -5,6 +5,7 @@
 #include "base/wording.h"
 #include "crypto/primitives/container.h"
 #include "node/io/store/first_release.h"
+#include "pki/files/later_format.h"
 #include "pki/files/sealed_file.h"
 #include "pki/files/seed_file.h"
 #include "pki/files/system_rng.h"
@@ -81,7 +82,11 @@ Fallible<std::shared_ptr<const PassphraseKey>> new_key(Bytes passphrase, Rng& se
 Fallible<WipedBytes> SecretFiles::identity_file() const {
   BOOST_OUTCOME_TRY(auto bytes,
                     read_file(identity_path(), kSeedFileBytes + kSealedOverhead + kSecretSlack, Privacy::secret));
-  if (bytes) return WipedBytes(std::move(*bytes));
+  if (bytes) {
+    WipedBytes stored(std::move(*bytes));
+    if (const auto later = later_format(identity_path().string(), stored.view())) return *later;
+    return stored;
+  }
   if (may_exist(identity_path().parent_path() / "authority")) {
     return fail(identity_path().parent_path().string() + " is an authority's directory; give the node's");
   }
@@ -101,7 +106,9 @@ Fallible<WipedBytes> SecretFiles::identity_file() const {
 Fallible<std::optional<WipedBytes>> SecretFiles::ring_file(const fs::path& path) const {
   BOOST_OUTCOME_TRY(auto bytes, read_file(path, kRingBytesMax + kSealedOverhead + kSecretSlack, Privacy::secret));
   if (!bytes) return std::optional<WipedBytes>{};
-  return std::optional<WipedBytes>(WipedBytes(std::move(*bytes)));
+  WipedBytes stored(std::move(*bytes));
+  if (const auto later = later_format(path.string(), stored.view())) return *later;
+  return std::optional<WipedBytes>(std::move(stored));
 }
 
 Fallible<bool> SecretFiles::is_sealed() const {
@@ -187,6 +194,7 @@ Fallible<std::optional<Keyring>> SecretFiles::ring(const ClusterId& cluster, boo
   const auto sealed = parse_sealed_file(kSealedRing, stored->view());
   if (sealed && sealed->bound != cluster && !ignores_others) return foreign;
   BOOST_OUTCOME_TRY(const auto plain, open_ring(ring_path(), stored->view()));
+  if (const auto later = later_format(ring_path().string(), plain.view())) return *later;
   auto ring = Keyring::deserialize(cluster, plain.view());
   if (ring) return std::optional<Keyring>(std::move(ring).value());
   if (ring.error() == RingError::wrong_cluster && ignores_others) return std::optional<Keyring>{};

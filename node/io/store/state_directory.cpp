@@ -7,6 +7,7 @@
 #include "node/io/store/first_release.h"
 #include "node/io/store/generation_file.h"
 #include "node/io/store/introducer_file.h"
+#include "pki/files/later_format.h"
 
 #include <algorithm>
 
@@ -96,6 +97,7 @@ Fallible<std::optional<Bundle>> StateDirectory::bundle() const {
   const fs::path file = path_ / kCredential;
   BOOST_OUTCOME_TRY(const auto bytes, read_file(file, kBundleMax + kSlack, Privacy::secret));
   if (!bytes) return std::optional<Bundle>{};
+  if (const auto later = later_format(file.string(), *bytes)) return *later;
   auto decoded = decode_bundle(*bytes);
   if (!decoded) {
     return fail(file.string() + " is damaged; install the bundle again with `quorumor node install --dir " +
@@ -211,6 +213,7 @@ Fallible<Snapshot> StateDirectory::snapshot(const ClusterId& cluster, std::strin
   const auto size = fs::file_size(file, no_size);
   const bool is_too_large = !no_size && size > kMemberLogBytesMax;  // damage, like any other
   std::string why = "is damaged";
+  const char* suffix = ".damaged";
   if (!is_too_large) {
     BOOST_OUTCOME_TRY(const auto bytes, read_file(file, kMemberLogBytesMax, Privacy::secret));
     if (!bytes) return Snapshot{};
@@ -225,10 +228,14 @@ Fallible<Snapshot> StateDirectory::snapshot(const ClusterId& cluster, std::strin
     if (decoded) return std::move(decoded.value().snapshot);
     if (decoded.error() == SnapshotError::wrong_cluster) why = "is for another cluster";
     if (decoded.error() == SnapshotError::other_layout) why = "was written by another version of quorumor";
+    if (const auto format = later_format_name(*bytes)) {
+      why = "has a later format (" + *format + ")";
+      suffix = ".later";
+    }
   }
-  if (!is_dry_run_) set_aside(file);
+  if (!is_dry_run_) set_aside(file, suffix);
   note = file.string() + " " + why + (is_dry_run_ ? " and will be set aside as " : " and was set aside as ") +
-         file.filename().string() + ".damaged; this node will learn the members again from the cluster";
+         file.filename().string() + suffix + "; this node will learn the members again from the cluster";
   return Snapshot{};
 }
 
@@ -246,6 +253,7 @@ Fallible<std::vector<VerdictRecord>> StateDirectory::verdicts(const ClusterId& c
   const fs::path file = path_ / kVerdicts;
   BOOST_OUTCOME_TRY(const auto bytes, read_file(file, kVerdictBytesMax + kSlack, Privacy::secret));
   if (!bytes) return std::vector<VerdictRecord>{};
+  if (const auto later = later_format(file.string(), *bytes)) return *later;
   auto decoded = decode_verdicts(cluster, *bytes);
   if (decoded) return std::move(decoded).value();
   if (decoded.error() == VerdictFileError::wrong_cluster) {
@@ -264,6 +272,7 @@ Fallible<ByteVector> StateDirectory::service_file(const ClusterId& cluster, cons
   BOOST_OUTCOME_TRY(const auto bytes, read_file(file, declared.bytes_max, Privacy::secret));
   if (!bytes) return ByteVector{};
   if (declared.is_sound(cluster, *bytes)) return to_vector(*bytes);
+  if (const auto later = later_format(file.string(), *bytes)) return *later;
   return fail(file.string() + " is damaged or belongs to another cluster; restore it from a backup, or move it away");
 }
 
@@ -281,6 +290,7 @@ Fallible<std::optional<Generation>> StateDirectory::generation() const {
   const fs::path file = path_ / kGeneration;
   BOOST_OUTCOME_TRY(const auto bytes, read_file(file, kGenerationBytes + kSlack, Privacy::secret));
   if (!bytes) return std::optional<Generation>{};
+  if (const auto later = later_format(file.string(), *bytes)) return *later;
   const auto decoded = decode_generation(*bytes);
   if (!decoded) {
     return fail(file.string() +
