@@ -1,6 +1,7 @@
 #include "agent/allow_settings.h"
 #include "agent/config_directory.h"
 #include "agent/config_text.h"
+#include "agent/handler_guards.h"
 #include "agent/pool_settings.h"
 #include "agent/serf_config.h"
 #include "agent/variables.h"
@@ -10,6 +11,7 @@
 #include "cli/common/commands.h"
 #include "cli/common/path_option.h"
 #include "cli/common/suggestions.h"
+#include "cli/common/table.h"
 #include "cli/keys/protection_view.h"
 
 #include <memory>
@@ -24,10 +26,17 @@ struct ConfigOptions {
   std::vector<std::string> serf_files;
 };
 
+std::string handler_guards_text(const AgentSettings& settings) {
+  std::vector<Row> rows;
+  for (const HandlerGuard& one : handler_guards(settings)) rows.push_back({one.handler, one.on, one.rule, one.senders});
+  return rows.empty() ? "" : render_table({"HANDLER", "ON", "RULE", "SENDERS"}, rows);
+}
+
 int check_config(const AgentFlags& o) {
   const auto loaded = load_agent(o);
   if (!loaded) return report_all(loaded.error());
   for (const std::string& line : advise_on_rules(loaded.value().settings)) warn(line);
+  for (const std::string& line : idle_signer_warnings(loaded.value().settings)) warn(line);
   if (const auto file = read_config_file(o.config)) {
     for (const std::string& line : advise_on_tags(file.value())) warn(line);
   }
@@ -41,7 +50,7 @@ int check_config(const AgentFlags& o) {
   if (const auto note = unstorable_note(protection_of(settings.parameters))) warn("[bootstrap]: " + *note);
   if (const auto note = unstorable_note(minimum.value_or(Protection{}))) warn("[minimum]: " + *note);
   const char* const needed = loaded.value().settings.dir.empty() ? "; the agent needs --dir" : "";
-  return print_answer(false, o.config + " is valid" + needed + "\n", {});
+  return print_answer(false, o.config + " is valid" + needed + "\n" + handler_guards_text(settings), {});
 }
 
 int show_config(const ConfigOptions& o) {
@@ -108,7 +117,7 @@ void add_config_command(CLI::App& app, Chosen& chosen) {
   auto flags = std::make_shared<AgentFlags>();
   add_path(c, "FILE", flags->config, "The configuration file")->required();
   add_agent_flags(c, *flags);
-  c->footer("Add the flags that you start the agent with.");
+  c->footer("Add the flags that you start the agent with. The output shows which rule guards each handler.");
   c->callback([flags, &chosen] { chosen = [flags] { return check_config(*flags); }; });
 
   c = group->add_subcommand("show", "Print every setting in effect, as TOML, with its origin");
