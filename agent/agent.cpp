@@ -81,6 +81,7 @@ class Agent {
   void close_http();
   void note_http();
   AdminAnswer answer_http(const AdminRequest& request);
+  Fallible<void> open_pools();
   Fallible<void> connect_pools();
   void start_gateway();
   void on_waiting();
@@ -115,6 +116,7 @@ class Agent {
   PortOpener http_opener_;
   std::size_t nodes_closed_ = 0;
   bool is_interrupted_ = false;  // by a second signal
+  bool has_last_pool_failed_ = false;
   bool told_stopping_ = false;
   bool warned_of_memory_ = false;
 };
@@ -135,7 +137,10 @@ void Agent::note(LogLevel level, std::string_view key, const std::string& text) 
 
 void Agent::add_node(const AgentSettings& settings) {
   PoolNode::Hooks hooks;
-  hooks.on_ending = [this] { on_ending(); };
+  hooks.on_ending = [this, index = nodes_.size()] {
+    has_last_pool_failed_ = nodes_[index]->exit_code() == kExitFailed;
+    on_ending();
+  };
   hooks.on_closing = [this] {
     if (has_ended()) close_http();
   };
@@ -189,18 +194,37 @@ AdminAnswer Agent::answer_http(const AdminRequest& request) {
   return *out;
 }
 
+// No node applies before the loop runs, so a failure of any pool spends no use of an invitation. A pool that its own
+// authority keeps from starting ends alone, unless no pool would be left.
+Fallible<void> Agent::open_pools() {
+  std::vector<std::pair<PoolNode*, Failure>> refused;
+  for (const auto& node : nodes_) {
+    const auto opened = node->open(bootstraps(options_, node->name()), options_.release);
+    if (opened) continue;
+    if (!is_caused_by_authority(opened.error())) return in_pool(node->name(), opened);
+    refused.emplace_back(node.get(), opened.error());
+  }
+  std::ranges::stable_sort(refused, {}, [](const auto& one) { return exit_code_of(one.second); });
+  for (const auto& [node, failure] : refused) {
+    if (refused.size() == nodes_.size() && node == refused.back().first) return in_pool(node->name(), failure);
+    node->give_up(failure);
+  }
+  return success();
+}
+
 Fallible<void> Agent::connect_pools() {
   std::vector<PoolPlace> places;
   for (const auto& node : nodes_) {
     for (const auto& other : nodes_) {
       if (other == node) break;
-      if (other->cluster() != node->cluster()) continue;
+      if (other->cluster() != node->cluster() || node->exit_code()) continue;
       return misuse("the pools '" + other->name() + "' and '" + node->name() + "' are both the cluster '" +
                     node->label() + "'; admit each directory with the authority of its own pool");
     }
     if (has_pools()) places.push_back({node->name(), node->directory()});
   }
   for (const auto& node : nodes_) {
+    if (node->exit_code() && !may_exist(node->directory())) continue;
     const auto written = write_pool_list(node->directory(), places);
     if (!written) node->note(LogLevel::warning, "note", "--pool will not work here: " + written.error().message);
   }
@@ -224,12 +248,9 @@ void Agent::start_gateway() {
                                        [this](const std::string& line) { note(LogLevel::warning, "gateway", line); });
 }
 
-// A pool whose wait ends in a failure ends the agent, like any other failure of the start.
+// A failure of this machine ends the agent after a wait too, so that the service manager starts it again.
 void Agent::on_waiting() {
-  const auto is_refused = [](const auto& node) {
-    return !node->has_started() && node->exit_code().value_or(kExitLeft) != kExitLeft;
-  };
-  if (std::ranges::any_of(nodes_, is_refused)) {
+  if (std::ranges::any_of(nodes_, [](const auto& node) { return node->ends_agent(); })) {
     for (const auto& node : nodes_) node->begin_leave("another pool could not start: leaves the cluster");
   }
   start_gateway();
@@ -258,10 +279,7 @@ Fallible<void> Agent::start() {
     BOOST_OUTCOME_TRYV(admin_socket_path(node->directory()));  // before a cluster is started
   }
   BOOST_OUTCOME_TRYV(open_http());
-  // No node applies before the loop runs, so a failure of any pool spends no use of an invitation.
-  for (const auto& node : nodes_) {
-    BOOST_OUTCOME_TRYV(in_pool(node->name(), node->open(bootstraps(options_, node->name()), options_.release)));
-  }
+  BOOST_OUTCOME_TRYV(open_pools());
   BOOST_OUTCOME_TRYV(connect_pools());
 
   for (const int signal : {SIGINT, SIGTERM, SIGQUIT}) {
@@ -291,6 +309,9 @@ int Agent::run() {
     code = std::max(code, node->exit_code().value_or(kExitFailed));
     node->close();
   }
+  // An earlier revocation in another pool must not keep the service manager from restarting the agent.
+  const auto ends_agent = [](const auto& node) { return node->ends_agent() && node->exit_code() == kExitFailed; };
+  if (has_last_pool_failed_ || std::ranges::any_of(nodes_, ends_agent)) code = kExitFailed;
   const auto is_idle = [](const auto& node) { return node->has_idle_handlers(); };
   const Instant until = clock_.now() + kHandlerPatience;
   while (code != kExitFailed && !is_interrupted_ && !std::all_of(nodes_.begin(), nodes_.end(), is_idle) &&

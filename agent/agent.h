@@ -10,7 +10,7 @@
 namespace quorumor {
 
 // 2 is a usage error. A supervisor must not restart an agent that ended with 3 or 4. With pools, the agent runs until
-// its last pool has ended, and exits with the highest of their codes.
+// its last pool has ended, and exits with the highest of their codes, or with 1 if a failure has ended the agent.
 enum AgentExit : int {
   kExitLeft = 0,
   kExitFailed = 1,

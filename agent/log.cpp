@@ -136,6 +136,29 @@ void Log::write_limited_by(std::string_view limit_key, Instant now, LogLevel lev
   if (limiter_.admit(limit_key, now)) put(level, key, message, member);
 }
 
+void Log::write_from(std::string_view source, std::string_view limit_key, Instant now, LogLevel level,
+                     std::string_view key, std::string_view message, std::string_view member) {
+  if (level < least_) return;
+  tell_suppressed(now);
+  const SourceWindows::key_type name(limit_key, source);
+  if (source_windows_.size() >= kSourceWindowsMax && !source_windows_.contains(name)) {
+    return write_limited_by(limit_key, now, level, key, message, member);
+  }
+  const auto [at, is_new] =
+      source_windows_.try_emplace(name, RateLimiter::Window{{}, now + RateLimiter::kLogLines.length});
+  if (is_new) source_order_.push_back(at);
+  RateLimiter::Window& window = at->second;
+  if (window.written < RateLimiter::kLogLines.burst) {
+    ++window.written;
+    return put(level, key, message, member);
+  }
+  if (window.suppressed++ == 0) ++sources_suppressed_;
+}
+
+void Log::write_unlimited(LogLevel level, std::string_view key, std::string_view message, std::string_view member) {
+  if (level >= least_) put(level, key, message, member);
+}
+
 void Log::write_last(LogLevel level, std::string_view key, std::string_view message) { put(level, key, message, {}); }
 
 void Log::tell_suppressed(Instant now) {
@@ -143,8 +166,23 @@ void Log::tell_suppressed(Instant now) {
     put(LogLevel::info, "suppressed", std::to_string(s.suppressed) + " more lines about '" + s.key + "' were left out",
         {});
   }
+  for (; !source_order_.empty() && source_order_.front()->second.ends <= now; source_order_.pop_front()) {
+    const auto& [name, window] = *source_order_.front();
+    if (window.suppressed > 0) {
+      --sources_suppressed_;
+      put(LogLevel::info, "suppressed",
+          std::to_string(window.suppressed) + " more lines about '" + name.first + "' were left out, all of " +
+              name.second,
+          {});
+    }
+    source_windows_.erase(source_order_.front());
+  }
 }
 
-std::optional<Instant> Log::next_due() const { return limiter_.next_due(); }
+std::optional<Instant> Log::next_due() const {
+  const std::optional<Instant> next = limiter_.next_due();
+  if (sources_suppressed_ == 0) return next;
+  return std::min(next.value_or(Instant::max()), source_order_.front()->second.ends);
+}
 
 }  // namespace quorumor

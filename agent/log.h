@@ -7,6 +7,8 @@
 #include "node/api/event_log.h"
 
 #include <cstdio>
+#include <deque>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -35,6 +37,12 @@ class Log {
   // The same, but entries share a rate limit by `limit_key` instead of by `key`.
   void write_limited_by(std::string_view limit_key, Instant now, LogLevel level, std::string_view key,
                         std::string_view message, std::string_view member = {});
+  // For a use or a change of a right. Each `source`, such as a member's name, has its own rate limit for each
+  // `limit_key`, so that no member's entries displace another's.
+  void write_from(std::string_view source, std::string_view limit_key, Instant now, LogLevel level,
+                  std::string_view key, std::string_view message, std::string_view member = {});
+  // For entries whose rate the protocol limits.
+  void write_unlimited(LogLevel level, std::string_view key, std::string_view message, std::string_view member);
   // For the last entry of a process, which is never left out.
   void write_last(LogLevel level, std::string_view key, std::string_view message);
   // Logs how many entries were left out, for every key whose window is over. Call it at next_due().
@@ -42,6 +50,10 @@ class Log {
   std::optional<Instant> next_due() const;
 
  private:
+  // Beyond this many open windows, further sources share the limit of their key.
+  static constexpr std::size_t kSourceWindowsMax = 65'536;
+  using SourceWindows = std::map<std::pair<std::string, std::string>, RateLimiter::Window>;  // by limit key and source
+
   struct Backend;
   void put(LogLevel level, std::string_view key, std::string_view message, std::string_view member);
 
@@ -49,6 +61,9 @@ class Log {
   LogLevel least_;
   std::string pool_;
   RateLimiter limiter_{RateLimiter::kLogLines};
+  SourceWindows source_windows_;
+  std::deque<SourceWindows::iterator> source_order_;  // oldest first
+  std::size_t sources_suppressed_ = 0;                // windows that have left out an entry
   std::unique_ptr<Backend> backend_;
 };
 

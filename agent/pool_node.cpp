@@ -3,6 +3,7 @@
 #include "agent/agent.h"
 #include "agent/enrolment/waiting_routes.h"
 #include "agent/reload.h"
+#include "agent/rights_text.h"
 #include "agent/runtime_settings.h"
 #include "agent/system_database.h"
 #include "base/duration_text.h"
@@ -11,8 +12,12 @@
 #include "node/io/runtime/boot.h"
 #include "quorumor/version.h"
 #include "services/access/access.h"
+#include "services/admission/operations.h"
 #include "services/events/operations.h"
+#include "services/federation/operations.h"
+#include "services/keys/protection/protection_watch.h"
 #include "services/state/operations.h"
+#include "services/succession/terms.h"
 
 #include <boost/asio/post.hpp>
 
@@ -31,7 +36,41 @@ LogLevel log_level_of(const AgentSettings& settings) {
   return parse_log_level(settings.log_level).value_or(LogLevel::info);
 }
 
+bool is_about_rights(Event::Kind kind) {
+  using enum Event::Kind;
+  constexpr Event::Kind kKinds[] = {member_evicted,
+                                    revoked,
+                                    renewed,
+                                    authority_endorsed,
+                                    epoch_began,
+                                    epoch_retired,
+                                    kRefusedNotice,
+                                    kSignersNotice,
+                                    kAdmissionNotice,
+                                    kAdmissionAlarm,
+                                    kParametersChangedNotice,
+                                    kTermNotice,
+                                    kPoolTermNotice};
+  return std::ranges::count(kKinds, kind) > 0;
+}
+
+// The core names this node in place of a keymaster that it does not list, so that name needs the keyring's proof.
+bool is_signer_unlisted(const ReportHeader& notice, const NodeCore& core) {
+  const auto is_own = [&core](const Keyring::Entry& entry) {
+    return entry.announcement.announcement.signer == core.id();
+  };
+  if (notice.id != core.id()) return false;
+  const Keyring::Entry* const newest = core.ring().newest_with_key();
+  if (notice.kind == Event::Kind::epoch_began) return newest != nullptr && !is_own(*newest);
+  return std::ranges::none_of(core.ring().entries(), is_own);
+}
+
 }  // namespace
+
+bool is_caused_by_authority(const Failure& failure) {
+  return failure.code == ErrorCode::revoked || failure.code == ErrorCode::unsupported ||
+         failure.message.starts_with(kInvitationExpired);
+}
 
 PoolNode::PoolNode(boost::asio::io_context& loop, const Clock& clock, AgentSettings settings, Hooks hooks)
     : loop_(loop),
@@ -40,7 +79,8 @@ PoolNode::PoolNode(boost::asio::io_context& loop, const Clock& clock, AgentSetti
       hooks_(std::move(hooks)),
       log_(stderr, parse_log_format(settings_.log), log_level_of(settings_), settings_.pool),
       limit_timer_(loop),
-      leave_timer_(loop) {}
+      leave_timer_(loop),
+      rights_timer_(loop) {}
 
 void PoolNode::note(LogLevel level, std::string_view key, const std::string& text, std::string_view member) {
   log_.write(clock_.now(), level, key, text, member);
@@ -207,19 +247,31 @@ AdminAnswer PoolNode::answer(const AdminRequest& request) {
 }
 
 void PoolNode::on_enrolment_over(const Fallible<std::optional<Bundle>>& result) {
-  const Fallible<void> started = result ? start_admitted(result.value()) : result.error();
+  if (!result) {  // the invitation is closed, used up or expired
+    end_with("invitation", result.error());
+    return hooks_.on_waiting();
+  }
+  const Fallible<void> started = start_admitted(result.value());
   enrolment_.reset();
   end_wait("invitation", started);
 }
 
 void PoolNode::end_wait(std::string_view log_key, const Fallible<void>& result) {
   if (const auto outcome = wait_if_unavailable(result); !outcome) {
-    enrolment_.reset();
-    log_.write_last(LogLevel::error, log_key, outcome.error().message);
-    end(exit_code_of(outcome.error()));
+    ends_agent_ = !has_started() && !is_caused_by_authority(outcome.error());
+    end_with(log_key, outcome.error());
   }
   hooks_.on_waiting();
 }
+
+void PoolNode::end_with(std::string_view log_key, const Failure& failure) {
+  log_.write_last(LogLevel::error, log_key, failure.message);
+  const int code = exit_code_of(failure);
+  enrolment_.reset();
+  end(code);
+}
+
+void PoolNode::give_up(const Failure& failure) { end_with("start", failure); }
 
 Fallible<void> PoolNode::start_admitted(const std::optional<Bundle>& bundle) {
   if (bundle) {
@@ -242,6 +294,7 @@ Fallible<void> PoolNode::start(const RuntimeOptions& options) {
   BOOST_OUTCOME_TRY(runtime_, Runtime::start(loop_, options, on_change, on_note, on_problem));
   cluster_ = runtime_->cluster();
   label_ = runtime_->label();
+  rights_.emplace(runtime_->core());
   const auto on_report = [this](const HandlerReport& report) { on_handler(report); };
   const auto on_answer = [this](const Delivery& query, AnswerStatus status, Bytes payload) {
     if (serf_) return serf_->on_handler_answer(query, status, payload);
@@ -280,7 +333,9 @@ Fallible<void> PoolNode::start(const RuntimeOptions& options) {
 
 Fallible<void> PoolNode::resume() {
   if (!has_started()) return success();
-  BOOST_OUTCOME_TRYV(handlers_->resume({settings_.quorum_events, settings_.refused_events}));
+  BOOST_OUTCOME_TRYV(
+      handlers_->resume({settings_.quorum_events, settings_.refused_events}, [this] { plan_rights_check(); }));
+  note_rights();
   const bool was_said = check_validity(runtime_->credential(), runtime_->wall_now()) != Validity::valid;
   if (!was_said) warn_of_expiry();  // else by the core, which doubts the clock
   start_checks();
@@ -337,10 +392,14 @@ void PoolNode::on_handler(const HandlerReport& report) {
   using End = HandlerReport::End;
   const LogLevel level = report.end == End::done ? LogLevel::info : LogLevel::warning;
   // The last reports say which events were dropped, so the log's rate limit must not hide them.
-  const std::string text = "handler " + report.text;
+  const std::string text = "handler " + report.text + report.facts;
   if (is_finishing_) return log_.write_last(level, "handler", text);
   if (report.log_key.empty()) return note(level, "handler", text);
-  log_.write_limited_by(report.log_key, clock_.now(), level, "handler", text);
+  if (report.source.empty()) {
+    log_.write_limited_by(report.log_key, clock_.now(), level, "handler", text);
+  } else {
+    log_.write_from(report.source, report.log_key, clock_.now(), level, "handler", text);
+  }
   remember(level, "handler", text);
   arm_limit_timer();
 }
@@ -418,9 +477,9 @@ void PoolNode::finish() {
   read_only_.reset();
   if (!has_started()) {
     serf_.reset();
-    waiting_server_->stop_accepting();
+    if (waiting_server_) waiting_server_->stop_accepting();
     reservation_.reset();
-    return waiting_server_->finish(hooks_.on_closed);
+    return waiting_server_ ? waiting_server_->finish(hooks_.on_closed) : hooks_.on_closed();
   }
   if (serf_) std::exchange(serf_, nullptr)->close();
   admin_->stop_accepting();
@@ -448,6 +507,9 @@ void PoolNode::finish_handlers() {
 }
 
 void PoolNode::close_runtime() {
+  note_rights();
+  rights_.reset();
+  rights_timer_.cancel();
   if (checks_) checks_->replace({}, "the agent ends");
   checks_.reset();
   const Fallible<std::size_t> kept = handlers_->suspend();
@@ -460,10 +522,57 @@ void PoolNode::close_runtime() {
   runtime_->close();
 }
 
+// True for a user event that an [[allow]] rule has accepted from a member with a role.
+bool PoolNode::is_guarded_by_role(const Delivery& data) const {
+  return data.kind == Delivery::Kind::user_event && !sender_of(data).roles.empty() &&
+         settings_.allow.find(AllowKind::user, data.topic).has_value();
+}
+
+void PoolNode::note_report(const Report& event, Sentence sentence) {
+  const char* const key = event_name(event->kind);
+  if (!event.is_delivery() && !is_about_rights(event->kind))
+    return note(sentence.level, key, sentence.text, event->name);
+  std::string member = event->name;
+  if (event.is_delivery()) {
+    sentence.text += use_facts(event.delivery(), Hashing::up_to_1_mib);
+  } else if (event->kind == Event::Kind::epoch_began || event->kind == Event::Kind::epoch_retired) {
+    if (is_signer_unlisted(event.notice(), runtime_->core())) member.clear();
+    sentence.text +=
+        "; signed by " + (member.empty() ? "an unlisted keymaster" : member + " (" + to_hex(event->id) + ")");
+  }
+  if (event.is_delivery() && is_guarded_by_role(event.delivery())) {
+    log_.write_unlimited(sentence.level, key, sentence.text, member);
+  } else {
+    const std::string source = event.is_delivery() ? source_of(event.delivery()) : member;
+    log_.write_from(source.empty() ? "the cluster" : source, key, clock_.now(), sentence.level, key, sentence.text,
+                    member);
+  }
+  remember(sentence.level, key, sentence.text, member);
+  arm_limit_timer();
+}
+
+void PoolNode::note_rights() {
+  if (!rights_) return;
+  for (const RightsLine& line : rights_->take_news()) {
+    log_.write_unlimited(line.level, line.key, line.text, line.member);
+    remember(line.level, line.key, line.text, line.member);
+  }
+}
+
+void PoolNode::plan_rights_check() {
+  if (!rights_ || std::exchange(is_rights_check_due_, true)) return;
+  rights_timer_.expires_after(rights_->pause());
+  rights_timer_.async_wait([this](boost::system::error_code error) {
+    if (error) return;
+    is_rights_check_due_ = false;
+    note_rights();
+  });
+}
+
 void PoolNode::on_event(const Report& event, WallTime at) {
   if (event->kind == kCallNotice) return handlers_->on_event(event);
-  const Sentence sentence = admin_->on_event(event, at);
-  note(sentence.level, event_name(event->kind), sentence.text, event->name);
+  note_report(event, admin_->on_event(event, at));
+  if (event->kind == Event::Kind::joined || event->kind == Event::Kind::renewed) plan_rights_check();
   if (read_only_) read_only_->announce();
   if (serf_) serf_->on_event(event);
   handlers_->on_event(event);
@@ -484,6 +593,7 @@ void PoolNode::warn_of_expiry() {
 }
 
 void PoolNode::on_renewed() {
+  plan_rights_check();
   const Credential c = runtime_->credential();
   note(LogLevel::info, "credential",
        "renewed: serial " + std::to_string(c.serial.value) + ", valid until " + to_text_ms(c.not_after));

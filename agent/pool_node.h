@@ -11,6 +11,7 @@
 #include "agent/health/health_checks.h"
 #include "agent/log.h"
 #include "agent/read_only_socket.h"
+#include "agent/rights_watch.h"
 #include "agent/serf/rpc_port.h"
 #include "agent/settings.h"
 #include "agent/start_wait.h"
@@ -22,6 +23,10 @@
 #include <boost/asio/steady_timer.hpp>
 
 namespace quorumor {
+
+// True if a start has failed by a decision of the pool's authority: a revocation, a feature that this node lacks, or
+// the expiry of an invitation. Such a failure must not end the agent's other pools.
+bool is_caused_by_authority(const Failure& failure);
 
 class PoolNode {
  public:
@@ -41,6 +46,8 @@ class PoolNode {
   // Opens the admin socket, and starts the runtime unless the node has to wait. Then it does every step of a start
   // that can fail, and applies once the loop runs. The functions after `note` require that this has succeeded.
   Fallible<void> open(bool bootstrap, const std::string& release);
+  // Ends this node after `open` has failed.
+  void give_up(const Failure& failure);
   void note(LogLevel level, std::string_view key, const std::string& text, std::string_view member = {});
   // Adds a line for `quorumor monitor` only.
   void remember(LogLevel level, std::string_view key, const std::string& text, std::string_view member = {});
@@ -64,7 +71,8 @@ class PoolNode {
   bool is_waiting() const noexcept { return enrolment_ || start_wait_; }
   const std::string& label() const noexcept { return enrolment_ ? enrolment_->label() : label_; }
   bool has_started() const noexcept { return admin_ != nullptr; }
-  Runtime& runtime() const noexcept { return *runtime_; }  // requires: has_started
+  Runtime& runtime() const noexcept { return *runtime_; }   // requires: has_started
+  bool ends_agent() const noexcept { return ends_agent_; }  // its wait has ended in a failure of this machine
   bool has_idle_handlers() const { return !handlers_ || handlers_->is_idle(); }
   bool is_ending() const noexcept { return is_leaving_ || code_; }
   std::optional<int> exit_code() const noexcept { return code_; }  // set: the node has ended
@@ -82,10 +90,15 @@ class PoolNode {
   void on_obstacle(const Obstacle& obstacle);
   Fallible<void> apply_for_admission();
   void end_wait(std::string_view log_key, const Fallible<void>& result);
+  void end_with(std::string_view log_key, const Failure& failure);
   void on_enrolment_over(const Fallible<std::optional<Bundle>>& result);
   Fallible<void> start_admitted(const std::optional<Bundle>& bundle);
   Fallible<void> start(const RuntimeOptions& options);
   void on_event(const Report& event, WallTime at);
+  void note_report(const Report& event, Sentence sentence);
+  bool is_guarded_by_role(const Delivery& data) const;
+  void note_rights();
+  void plan_rights_check();
   void on_error(const std::string& line);
   void on_handler(const HandlerReport& report);
   void start_checks();
@@ -107,6 +120,8 @@ class PoolNode {
   LogRing recent_{LineRing::kCapacity, numbers_from(Clock::wall_now())};  // also has what the log leaves out
   boost::asio::steady_timer limit_timer_;                                 // tells how many lines the log left out
   boost::asio::steady_timer leave_timer_;
+  boost::asio::steady_timer rights_timer_;
+  std::optional<RightsWatch> rights_;  // empty unless the node runs
   ExpiryWatch expiry_watch_;
   std::string release_;
   Groups::SystemOf system_of_;
@@ -128,6 +143,8 @@ class PoolNode {
   bool is_leaving_ = false;
   bool is_finishing_ = false;
   bool is_limit_armed_ = false;
+  bool is_rights_check_due_ = false;
+  bool ends_agent_ = false;
   std::optional<int> code_;
 };
 

@@ -3,6 +3,7 @@
 #include "agent/handlers/lane.h"
 #include "agent/handlers/payload_budget.h"
 #include "agent/process/child_process.h"
+#include "agent/rights_text.h"
 #include "base/duration_text.h"
 #include "node/io/blocked_signals.h"
 #include "services/access/signatory.h"
@@ -90,7 +91,8 @@ struct HandlerRunner::Shared {
     std::unique_ptr<ChildProcess> process;
     SteadyClock::time_point began;
     Part part;
-    Payload payload;  // keeps its share of the budget
+    Payload payload;            // keeps its share of the budget
+    std::string source, facts;  // as in HandlerReport
   };
 
   explicit Shared(Tell to_tell) : tell(std::move(to_tell)), wake(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {}
@@ -158,7 +160,10 @@ void HandlerRunner::Shared::loop() {
   for (const Running& run : running) {
     run.process->stop();
     const std::lock_guard lock{mutex};
-    report({HandlerReport::End::failed, run.what + ": killed, because the agent ends"}, run.part);
+    report({.end = HandlerReport::End::failed,
+            .text = run.what + ": killed, because the agent ends",
+            .facts = run.facts},
+           run.part);
   }
   running.clear();  // which waits for them
 }
@@ -322,16 +327,24 @@ void HandlerRunner::Shared::start_one(const std::shared_ptr<Lane>& lane, const H
                       .keeps_background_jobs = true,
                       .is_answer = job.query != nullptr};
   auto process = ChildProcess::start(launch, input_for(handler, job.occasion));
+  const Report& event = job.occasion.event;
+  std::string source = event.is_delivery() ? source_of(event.delivery()) : "";
+  std::string facts = event.is_delivery() ? use_facts(event.delivery(), Hashing::any_size) : "";
   const std::lock_guard lock{mutex};
   if (!process) {
     ++counters.failures;
     const auto end = HandlerReport::End::failed;
-    report({.end = end, .text = what + ": " + process.error().message, .log_key = log_key_of(*lane, end)}, part);
+    report({.end = end,
+            .text = what + ": " + process.error().message,
+            .log_key = log_key_of(*lane, end),
+            .source = std::move(source),
+            .facts = std::move(facts)},
+           part);
     return release(*lane);
   }
   ++counters.runs;
   running.push_back({lane, handler.timeout, std::move(what), std::move(process).value(), SteadyClock::now(), part,
-                     job.occasion.event.large()});
+                     event.large(), std::move(source), std::move(facts)});
 }
 
 void HandlerRunner::Shared::wait_for_news() {
@@ -356,8 +369,12 @@ bool HandlerRunner::Shared::look_after(Running& run) {
   using End = HandlerReport::End;
   const End end = is_well ? End::done : has_timed_out ? End::timed_out : End::failed;
   const std::lock_guard lock{mutex};
-  report({.end = end, .text = std::move(text), .log_key = log_key_of(*run.lane, end)}, run.part,
-         process.output().take_head());
+  report({.end = end,
+          .text = std::move(text),
+          .log_key = log_key_of(*run.lane, end),
+          .source = run.source,
+          .facts = run.facts},
+         run.part, process.output().take_head());
   counters.failures += is_well ? 0 : 1;
   counters.timeouts += has_timed_out ? 1 : 0;
   release(*run.lane);

@@ -31,6 +31,8 @@ struct HandlerReport {
   std::optional<CallEnding> not_run = {};  // replaces `answer` if the call has not run, or its answer is discarded
   bool keeps_slot = false;   // followers of the call still run (lane.h), and a further report has the call again
   std::string log_key = {};  // reports with the same key share a rate limit in the log; may be empty
+  std::string source = {};   // of the data that has run the handler (rights_text.h); empty for a notice
+  std::string facts = {};    // of that data, for the log
 };
 
 class HandlerRunner {

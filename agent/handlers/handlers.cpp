@@ -60,7 +60,7 @@ Fallible<void> Handlers::check_stored(const StateDirectory& directory) {
   return success();
 }
 
-Fallible<void> Handlers::resume(const EventRules& rules) {
+Fallible<void> Handlers::resume(const EventRules& rules, std::function<void()> on_rights) {
   BOOST_OUTCOME_TRY(const SigningKey identity, runtime_.directory().identity());
   journal_ = std::make_shared<EventJournal>(runtime_.directory().path() / "pending", identity);
   std::string note;
@@ -92,7 +92,8 @@ Fallible<void> Handlers::resume(const EventRules& rules) {
   runner_.resume(journal_, std::move(stored), environment());
   runtime_.call(
       LimitMessages{[this](const Delivery& message, std::size_t count) { return runner_.has_room(message, count); }});
-  runtime_.call(WatchRights{[this] {
+  runtime_.call(WatchRights{[this, on_rights = std::move(on_rights)] {
+    if (on_rights) on_rights();
     if (!std::exchange(is_review_due_, true)) runtime_.post([this] { drop_refused(); });
   }});
   runtime_.call(WatchCalls{[this](WatchCalls::Change change) { runner_.on_calls_changed(change); }});

@@ -25,8 +25,8 @@ class Handlers {
   // Fails if `resume` could not read the stored runs.
   static Fallible<void> check_stored(const StateDirectory& directory);
   // Starts the runs that waited when the last agent ended, except those whose senders have lost the right. Reads the
-  // disk. Requires: called once, before the first event.
-  Fallible<void> resume(const EventRules& rules);
+  // disk. Requires: called once, before the first event. `on_rights` is called as WatchRights::wake is.
+  Fallible<void> resume(const EventRules& rules, std::function<void()> on_rights = {});
   // Judges the waiting runs again. Call it after a change of the rules; the core signals all other changes.
   void drop_refused();
   // See HandlerRunner. Call it before the runtime closes, because the next agent may then open the journal.

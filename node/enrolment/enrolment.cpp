@@ -104,8 +104,7 @@ WallTime expiry_of(const InvitationToken& token) {
 
 std::optional<Failure> failure_if_expired(const InvitationToken& token) {
   if (Clock::wall_now() <= expiry_of(token)) return std::nullopt;
-  return fail("the invitation expired at " + to_text(expiry_of(token)) + ", by this machine's clock" +
-              kNewInvitationAdvice);
+  return fail(kInvitationExpired + to_text(expiry_of(token)) + ", by this machine's clock" + kNewInvitationAdvice);
 }
 
 std::string shown_id(const InvitationToken& token) {

@@ -28,6 +28,9 @@
 
 namespace quorumor {
 
+// The failure of a start with an expired invitation begins with this.
+inline constexpr const char* kInvitationExpired = "the invitation expired at ";
+
 class ApplicationStream;
 
 struct EnrolmentOptions {

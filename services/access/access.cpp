@@ -138,7 +138,8 @@ std::string Access::refusal_suffix(const Delivery& event, std::size_t rule) cons
 void Access::note_refusal(const NodeId& id, std::string sender, const AllowTarget& what, std::size_t rule,
                           std::string_view suffix) {
   ++counters_["access_refused"];
-  if (!notices_.take(s_.now, kNotices)) return;
+  const Member* const member = s_.table.find(id);
+  if (!(member != nullptr ? notices_.own(*member) : notices_of_unlisted_).take(s_.now, kNotices)) return;
   Event notice;
   notice.kind = kRefusedNotice;
   notice.id = id;
@@ -148,6 +149,10 @@ void Access::note_refusal(const NodeId& id, std::string sender, const AllowTarge
 }
 
 // --- changes of rights ---
+
+void Access::for_each_credential(FunctionRef<void(const HeldCredential&, const HeldCredential*)> visit) const {
+  for (const Member* const member : s_.table.all()) visit(*member->credential, member->renewal());
+}
 
 void Access::keep_credentials() {
   for (const Member* const member : s_.table.all()) rights.keep_former(member->credential);

@@ -8,7 +8,8 @@
 // signal with WatchRights, and then passes its entries to `review`.
 //
 // An attacker can still: do whatever the rules allow its credential; read all events and state; cause notices about
-// itself by coming, going and changing its tags; hide other members' refusals from the log, but not from the counter.
+// itself by coming, going and changing its tags. Each listed member has its own rate of notices about refusals, and
+// all other senders share one.
 //
 // Vocabulary:
 //  * A *principal* is the name, zone, roles and pool that an authority has signed for a member: its *rights*.
@@ -26,6 +27,7 @@
 
 #include "base/gcra.h"
 #include "membership/parts/service.h"
+#include "membership/table/per_member.h"
 #include "services/access/allow_rules.h"
 #include "services/access/rights.h"
 
@@ -62,6 +64,8 @@ class Access final : public Service {
   std::optional<Principal> find_principal(const NodeId& id) const;  // of a listed member
   std::optional<Signatory> find_signatory(const NodeId& id) const;  // likewise
   Clearance clearance_of(const Member& member) const;
+  // Visits each listed member's credential in force, and the newer one that waits beside it, or nullptr.
+  void for_each_credential(FunctionRef<void(const HeldCredential&, const HeldCredential*)> visit) const;
 
   // The index of the rule that refuses what this node itself sends under that name, whoever else signs it.
   std::optional<std::size_t> refusing_own(AllowKind kind, std::string_view name) const;
@@ -110,7 +114,8 @@ class Access final : public Service {
   Shared<HeldCredential> own_credential_;  // no hook announces its replacement in advance
   bool is_changing_term_ = false;
   std::uint64_t changes_ = 0;
-  Gcra notices_;
+  PerMember<Gcra> notices_{s_.table};
+  Gcra notices_of_unlisted_;
 
   std::function<void()> wake_;
   bool rights_may_have_changed_ = false;

@@ -239,7 +239,7 @@ class Waiting(unittest.TestCase):
         self.assertIn("Left the pool wan.", p.run("leave", "--dir", p.path("lan")))
         self.assertEqual(p.agents["web"].wait(10), 0)
 
-    def test_a_pool_that_is_refused_ends_the_agent(self):
+    def test_a_pool_that_is_refused_ends_alone(self):
         p = self.p
         p.authority("lan-authority", label="lan")
         p.node("lan", authority="lan-authority", roles=["keymaster"])
@@ -250,9 +250,12 @@ class Waiting(unittest.TestCase):
         config = self.write("pools.toml", f'name = "web"\n[[pool]]\nname = "wan"\ndir = "{p.path("web")}"\n'
                             f'bind = ["{p.bind_words("web")[1]}"]\ninvitation = "{self.file}"\n[[pool]]\nname = "lan"\n'
                             f'dir = "{p.path("lan")}"\nbind = ["{p.bind_words("lan")[1]}"]\n')
-        done = p.call("agent", "--config", config, "--bootstrap", "--pool", "lan")
-        self.assertEqual(done.returncode, 1)
-        self.assertIn("used up", done.stderr)
+        with open(p.path("lan.log"), "wb") as log:
+            p.agents["lan"] = subprocess.Popen([p.program, "agent", "--config", config, "--bootstrap", "--pool", "lan"],
+                                               stderr=log, preexec_fn=die_with_parent)
+        wait(lambda: "[wan] the invitation is used up" in p.log("lan"), 30)
+        self.assertEqual(p.run("leave", "--dir", p.path("lan")), "Left the pool lan.\n")
+        self.assertEqual(p.agents["lan"].wait(10), 1)
 
 
 if __name__ == "__main__":

@@ -167,6 +167,30 @@ bind = "{p.address("gw")}"
         wait(lambda: p.ask("g", "status"), PATIENCE)
         self.assertFalse(os.path.exists(p.path("g/pools")))
 
+    def revoke(self, name, pool, at):
+        p = self.p
+        p.run("authority", "revoke", name, "--reason", "ended", "--authority", p.path(pool), "--out", p.path("order"))
+        p.run("apply", p.path("order"), "--dir", p.path(at))
+
+    def test_a_revoked_pool_stops_no_other_after_a_restart(self):
+        p, agent = self.p, self.start()
+        self.revoke("gw", "wan", "w")
+        wait(lambda: "[wan] this node's credential is revoked" in p.log("g"), PATIENCE)
+        agent.terminate()
+        self.assertEqual(agent.wait(PATIENCE), 3)
+
+        agent = self.spawn("g", "agent", "--config", p.path("g.toml"))
+        wait(lambda: agent.poll() is not None or p.all_alive(["g", "a"]), PATIENCE)
+        self.assertIsNone(agent.poll(), p.log("g"))
+        self.assertIn("[wan] the authority has revoked the credential of this node", p.log("g"))
+        self.assertEqual(self.members("gw", "--pool", "lan"), ["a", "g"])
+        self.assertIn("true", self.get("/readyz"))
+
+        self.revoke("g", "lan", "a")
+        self.assertEqual(agent.wait(PATIENCE), 3)
+        done = p.call("agent", "--config", p.path("g.toml"))
+        self.assertEqual((done.returncode, done.stderr.count("has revoked the credential")), (3, 2), done.stderr)
+
     def test_a_wrong_start_names_the_pool(self):
         p = self.p
         start = ("agent", "--config", p.path("g.toml"), "--log-level", "error")
