@@ -6,13 +6,15 @@
 #include "pki/authority_formats.h"
 #include "pki/authority_key.h"
 #include "pki/authority_log.h"
+#include "pki/files/later_format.h"
 #include "pki/member_names.h"
 #include "pki/own_ledger.h"
+#include "wire/features.h"
 #include "wire/renewals.h"
 
 #include <algorithm>
+#include <boost/json/value.hpp>
 #include <set>
-#include <type_traits>
 
 namespace quorumor {
 namespace {
@@ -134,6 +136,34 @@ Fallible<Finish> prepare_handover(const Handover<T>& hand_over, const T& what) {
   return Finish([]() -> Fallible<void> { return success(); });
 }
 
+// The first lines of a new term's authority.
+AuthorityLines succession_lines(const Succession& order, const TermPlan& plan) {
+  const WallTime at = order.order().at;
+  std::vector<std::string> left_out;
+  for (const LeftOutMember& one : plan.members.left_out) left_out.push_back(name_and_id(one.credential));
+  AuthorityLines out{plain_line("proposed", at,
+                                "term " + std::to_string(order.term().number) +
+                                    (order.order().is_planned ? ", planned" : ", after a leak") + "; digest " +
+                                    to_hex(order.head().digest()) + (plan.view ? "; with a first view" : "") +
+                                    "; leaves out " + (left_out.empty() ? "nobody" : comma_list(left_out)))};
+  for (const LedgerEntry& entry : plan.members.ledger.entries()) out.push_back(credential_line("kept", entry, at));
+  return out;
+}
+
+AuthorityLine era_line(const AgreedView& view, std::optional<WallTime> at) {
+  std::vector<std::string> names;
+  for (const ViewMember& member : view.members) names.push_back(member.name);
+  std::ranges::sort(names);
+  return plain_line("started-views", at,
+                    "era " + std::to_string(view.number.era) +
+                        (view.voting == Voting::named ? "; named voters" : "; all members vote") + "; members " +
+                        comma_list(names));
+}
+
+AuthorityLine feature_line(const FeatureOrder& order) {
+  return plain_line("enabled", order.at, comma_list(feature_names(order.features)));
+}
+
 }  // namespace
 
 Fallible<AuthorityDirectory> AuthorityDirectory::create(const fs::path& path, const std::string& label,
@@ -214,7 +244,9 @@ Fallible<AuthorityDirectory> AuthorityDirectory::endorse(const fs::path& path, c
   QUORUMOR_ASSERT(signed_for == Authorities::Fit::news);
   AuthorityDirectory out(path, {own_.label, fresh, std::move(chain), own_.has_shared_secret});
   out.key_warning_ = made.warning;
-  BOOST_OUTCOME_TRYV(out.write(made.stored.view(), known, own));
+  AuthorityLine line = plain_line("endorsed", now);
+  line["key"] = to_hex(fresh);
+  BOOST_OUTCOME_TRYV(log_and_act(path_, {line}, [&] { return out.write(made.stored.view(), known, own); }));
   return out;
 }
 
@@ -234,7 +266,8 @@ Fallible<AuthorityDirectory> AuthorityDirectory::create_successor(const fs::path
   AuthorityDirectory out(path, {plan.before.label, made.key.public_key(), order->head().authorities(), false});
   out.key_warning_ = made.warning;
   BOOST_OUTCOME_TRY(const Finish finish, hand_over(order));
-  BOOST_OUTCOME_TRYV(out.write(made.stored.view(), plan.members.ledger));
+  BOOST_OUTCOME_TRYV(
+      out.write(made.stored.view(), plan.members.ledger, {}, with_log_lines({}, succession_lines(*order, plan))));
   if (const auto finished = finish(); !finished) {
     out.remove_files();
     return finished.error();
@@ -282,6 +315,7 @@ Fallible<AuthorityDirectory> AuthorityDirectory::open(const fs::path& path) {
                 " is missing: this is not an authority's directory; `quorumor authority init --label LABEL --out DIR` "
                 "makes one");
   }
+  if (const auto later = later_format(file.string(), *bytes)) return *later;
   auto description = decode_description(as_text(*bytes));
   if (!description) return needs_restore(file.string() + " is damaged");
   return AuthorityDirectory(path, std::move(*description));
@@ -295,10 +329,12 @@ Fallible<FileLock> AuthorityDirectory::lock() const {
 
 // The description comes last: until it is there, this is no authority. What a failure leaves is taken away
 // again, so that the command can be repeated.
-Fallible<void> AuthorityDirectory::write(Bytes key_file, const Ledger& ledger, const std::optional<Ledger>& own) const {
+Fallible<void> AuthorityDirectory::write(Bytes key_file, const Ledger& ledger, const std::optional<Ledger>& own,
+                                         std::string_view log) const {
   auto written = write_file_atomically(path_ / kKey, key_file, Privacy::secret);
   if (written) written = write_ledger(ledger);
   if (written) written = write_own_ledger(path_, own);
+  if (written && !log.empty()) written = write_log_text(path_, log);
   if (written) written = write_description(own_);
   if (!written) remove_files();
   return written;
@@ -307,6 +343,7 @@ Fallible<void> AuthorityDirectory::write(Bytes key_file, const Ledger& ledger, c
 void AuthorityDirectory::remove_files() const {
   std::error_code ignored;
   for (const char* name : {kAuthority, kKey, kLedger}) fs::remove(path_ / name, ignored);
+  static_cast<void>(write_log_text(path_, {}));
 }
 
 Fallible<void> AuthorityDirectory::write_description(const AuthorityDescription& description) const {
@@ -370,14 +407,61 @@ Fallible<WipedBytes> AuthorityDirectory::backup() const {
     BOOST_OUTCOME_TRYV(key(std::nullopt));  // no backup of a damaged key
   }
   BOOST_OUTCOME_TRY(auto own, read_own_ledger(path_, cluster()));
-  return encode_backup({own_, std::move(stored), std::move(known), std::move(own)});
+  BOOST_OUTCOME_TRY(std::string log, read_log_text(path_));
+  return encode_backup({own_, std::move(stored), std::move(known), std::move(own), std::move(log)});
 }
 
-Fallible<AuthorityDirectory> AuthorityDirectory::restore(const fs::path& path, Bytes backup, const std::string& file) {
+Fallible<AuthorityDirectory> AuthorityDirectory::restore(const fs::path& path, Bytes backup, const std::string& file,
+                                                         WallTime now) {
   BOOST_OUTCOME_TRY(const auto read, decode_backup(backup, file));
   AuthorityDirectory out(path, read.description);
   BOOST_OUTCOME_TRYV(make_place(path));
-  BOOST_OUTCOME_TRYV(out.write(read.key_file.view(), read.ledger, read.own_ledger));
+  const std::string log =
+      with_log_lines(read.log,
+                     {plain_line("restored", now, "from a backup; what came after it is missing unless it is learnt")});
+  BOOST_OUTCOME_TRYV(out.write(read.key_file.view(), read.ledger, read.own_ledger, log));
+  return out;
+}
+
+// --- the log ---
+
+Fallible<LeakCheck> AuthorityDirectory::leak_check(const Ledger& known, const Ledger& own) const {
+  BOOST_OUTCOME_TRY(const std::string text, read_log_text(path_));
+  return LeakCheck(own_, known, own, parse_history(text, known, &own));
+}
+
+Fallible<AuthorityLines> AuthorityDirectory::log() const {
+  BOOST_OUTCOME_TRY(const Ledger known, ledger());
+  BOOST_OUTCOME_TRY(const Ledger own, own_ledger());
+  BOOST_OUTCOME_TRY(const LeakCheck check, leak_check(known, own));
+  const bool has_archive = may_exist(path_ / "log-archive");
+  return sorted_history(check.history(), (path_ / (has_archive ? "log-archive, continued in log," : "log")).string());
+}
+
+Fallible<LeakReport> AuthorityDirectory::check_for_leak(const NodeEvidence* node, WallTime now) const {
+  BOOST_OUTCOME_TRY(const Ledger known, ledger());
+  BOOST_OUTCOME_TRY(const Ledger own, own_ledger());
+  BOOST_OUTCOME_TRY(LeakCheck check, leak_check(known, own));
+  if (node != nullptr) check.add_news(*node, now);
+  return check.report(now);
+}
+
+Fallible<AuthorityLines> AuthorityDirectory::lines_of_change(const Ledger& before, const Ledger& after,
+                                                             const std::optional<Ledger>& own, WallTime now,
+                                                             const NodeEvidence* learnt) const {
+  AuthorityLines news = learnt == nullptr ? decision_lines(before, after, now) : AuthorityLines{};
+  // An admission replaces nothing, so it need not read the whole log.
+  const auto is_admission = [](const AuthorityLine& line) { return field_of(line, "did") == "admitted"; };
+  if (learnt == nullptr && std::ranges::all_of(news, is_admission)) return news;
+  BOOST_OUTCOME_TRY(LeakCheck check, leak_check(before, own ? *own : before));
+  AuthorityLines out = lines_to_preserve(check.history(), after);
+  if (learnt != nullptr) {
+    Authorities signers = authorities();
+    signers.endorse_all(learnt->endorsements);
+    news = check.add_news(*learnt, now);
+    std::ranges::move(learnt_closure_lines(before, after, *learnt, signers, now), std::back_inserter(news));
+  }
+  std::ranges::move(news, std::back_inserter(out));
   return out;
 }
 
@@ -385,8 +469,8 @@ Fallible<AuthorityDirectory> AuthorityDirectory::restore(const fs::path& path, B
 
 template <class T>
 Fallible<void> AuthorityDirectory::record(const Ledger& before, const Ledger& after, WallTime now,
-                                          const Handover<T>& hand_over, const T& what,
-                                          std::span<const NodeId> revoked) const {
+                                          const Handover<T>& hand_over, const T& what, std::span<const NodeId> revoked,
+                                          const NodeEvidence* learnt) const {
   if (after.revocations().size() > kLedgerEntriesMax) {
     return fail("the ledger holds " + std::to_string(kLedgerEntriesMax) + " revocations, which is its limit" +
                 kNeedsNewTerm);
@@ -394,7 +478,7 @@ Fallible<void> AuthorityDirectory::record(const Ledger& before, const Ledger& af
   const bool is_news = before != after;
   BOOST_OUTCOME_TRY(const auto own_before, read_own_ledger(path_, cluster()));
   std::optional<Ledger> own = own_before;
-  if (std::is_same_v<T, Learned>) {
+  if (learnt != nullptr) {
     if (!own && is_news) own = before;
   } else if (own) {
     add_own_decision(*own, before, after, now);
@@ -403,7 +487,15 @@ Fallible<void> AuthorityDirectory::record(const Ledger& before, const Ledger& af
   for (const NodeId& id : revoked) {
     if (own) own->put(*after.find_revocation(id));
   }
+  BOOST_OUTCOME_TRY(const AuthorityLines lines, lines_of_change(before, after, own_before, now, learnt));
   BOOST_OUTCOME_TRY(const Finish finish, prepare_handover(hand_over, what));
+  return log_and_act(path_, lines, [&] { return store_and_finish(before, after, own_before, own, finish); });
+}
+
+Fallible<void> AuthorityDirectory::store_and_finish(const Ledger& before, const Ledger& after,
+                                                    const std::optional<Ledger>& own_before,
+                                                    const std::optional<Ledger>& own, const Finish& finish) const {
+  const bool is_news = before != after;
   if (own != own_before) {
     BOOST_OUTCOME_TRYV(write_own_ledger(path_, own));
   }
@@ -415,11 +507,7 @@ Fallible<void> AuthorityDirectory::record(const Ledger& before, const Ledger& af
     }
   }
   if (!written) return finished;
-  if (!is_news) return finished;
-  if (finished) {
-    add_to_authority_log(path_, before, after, now);
-    return finished;
-  }
+  if (!is_news || finished) return finished;
   if (const auto undone = write_ledger(before); !undone) {
     return fail(finished.error().message + "; the ledger still records the decision (" + undone.error().message +
                 "); fix both, then run the same command again");
@@ -576,7 +664,15 @@ AuthorityRecord AuthorityDirectory::sign(const SigningKey& key, const OrderConte
 Fallible<void> AuthorityDirectory::write_order(const fs::path& file, const SigningKey& key, const OrderContent& what,
                                                bool as_text) const {
   if (!std::visit([](const auto& order) { return is_valid(order); }, what)) return fail(kBadClock);
-  return write_carried({file.string(), as_text}, "ORDER", encode_record(sign(key, what)));
+  BOOST_OUTCOME_TRY(const auto guard, lock());
+  AuthorityLines lines;
+  if (const auto* const features = std::get_if<FeatureOrder>(&what)) lines.push_back(feature_line(*features));
+  if (const auto* const leave = std::get_if<ForceLeave>(&what)) {
+    lines.push_back(plain_line("forced-leave", leave->at, "generation " + std::to_string(leave->generation.value)));
+    lines.back()["id"] = to_hex(leave->id);  // the reader of the log adds the name
+  }
+  const ByteVector order = encode_record(sign(key, what));
+  return log_and_act(path_, lines, [&] { return write_carried({file.string(), as_text}, "ORDER", order); });
 }
 
 Fallible<std::vector<ViewMember>> AuthorityDirectory::view_members(const std::vector<std::string>& words,
@@ -636,7 +732,7 @@ Fallible<EraOrder> AuthorityDirectory::start_views(const EraRequest& request, co
   const EraOrder order{sign(key, features), sign_view_order(key, cluster(), std::move(view))};
   BOOST_OUTCOME_TRY(const Finish finish, prepare_handover(hand_over, order));
   BOOST_OUTCOME_TRYV(write_era(era));
-  BOOST_OUTCOME_TRYV(finish());
+  BOOST_OUTCOME_TRYV(log_and_act(path_, {feature_line(features), era_line(*order.first.view, now)}, finish));
   return order;
 }
 
@@ -666,7 +762,12 @@ Fallible<RootOrder> AuthorityDirectory::name_root(const Root& named, const Signi
   const RootOrder order{label(), then.authorities};
   BOOST_OUTCOME_TRY(const Finish finish, prepare_handover(hand_over, order));
   BOOST_OUTCOME_TRYV(write_description(then));
-  const auto finished = finish();
+  AuthorityLines lines;
+  if (held.empty()) {
+    lines.push_back(
+        plain_line("named-root", wall_now(), named.to_string() + " keys; fingerprint " + to_hex(named.fingerprint())));
+  }
+  const auto finished = log_and_act(path_, lines, finish);
   if (finished) return order;
   if (const auto undone = write_description(before.own_); !undone) {
     return fail(finished.error().message + "; the authority still records the root (" + undone.error().message +
@@ -804,7 +905,14 @@ Fallible<Learned> AuthorityDirectory::learn(const Evidence& evidence, WallTime n
   if (const auto order = open_view_order(evidence.era_order, signers)) {
     // A damaged file must not hold up a revocation. start_views reports it.
     if (const auto last = last_era(); last && last.value() < order->view->number.era) {
-      BOOST_OUTCOME_TRYV(write_era(order->view->number.era));
+      AuthorityLine line = era_line(*order->view, std::nullopt);
+      line["source"] = "learnt";
+      line["learnt_at"] = to_text(now);
+      line["doubt"] = "";
+      // A term's first era belongs to the bootstrap or to the root's order.
+      const bool is_ordered = order->view->number.era > first_era_of(term().number);
+      BOOST_OUTCOME_TRYV(log_and_act(path_, is_ordered ? AuthorityLines{line} : AuthorityLines{},
+                                     [&] { return write_era(order->view->number.era); }));
     }
   }
   Ledger then = known;
@@ -816,7 +924,7 @@ Fallible<Learned> AuthorityDirectory::learn(const Evidence& evidence, WallTime n
     }
   }
   const Learned out = learn_evidence(then, evidence, signers, now);
-  BOOST_OUTCOME_TRYV(record(known, then, now, Handover<Learned>{}, out));
+  BOOST_OUTCOME_TRYV(record(known, then, now, Handover<Learned>{}, out, {}, &evidence));
   return out;
 }
 

@@ -5,12 +5,12 @@
 //   key          the key, or its PKCS#11 URI (authority_key.h)
 //   ledger       the nodes that it has admitted (ledger.h)
 //   own-ledger   the same without what it has learnt from nodes (own_ledger.h)
-//   log          what it has done, for people (authority_log.h)
+//   log          what it has signed and learnt; older lines are in log-archive (authority_log.h)
 //   era          the latest era of agreed views that it has signed or learnt; missing if there is none
 //   lock         held while the ledger changes
 //
 // Anybody who can read the key controls the cluster; without the key or the ledger, no node can be admitted any more.
-// So creating or restoring an authority never overwrites anything here, and a backup contains the first four files. A
+// So creating or restoring an authority never overwrites anything here, and a backup contains all but the last two. A
 // standby (crypto/identity/authorities.h) has the same kind of directory, and all commands of an authority work with
 // it.
 #pragma once
@@ -24,8 +24,10 @@
 #include "pki/handover.h"
 #include "pki/invitations/invitations.h"
 #include "pki/invitations/learning.h"
+#include "pki/leak_check.h"
 #include "pki/succession/root_order.h"
 #include "pki/succession/term_plan.h"
+#include "pki/times.h"
 
 #include <optional>
 #include <set>
@@ -110,7 +112,8 @@ class AuthorityDirectory {
   Fallible<void> refresh(const AuthorityDirectory& from, WallTime now) const;
   static Fallible<AuthorityDirectory> open(const std::filesystem::path& path);
   // Restores an authority from a backup's content. Checks everything before it writes anything; `file` is for messages.
-  static Fallible<AuthorityDirectory> restore(const std::filesystem::path& path, Bytes backup, const std::string& file);
+  static Fallible<AuthorityDirectory> restore(const std::filesystem::path& path, Bytes backup, const std::string& file,
+                                              WallTime now = wall_now());
 
   const std::filesystem::path& path() const noexcept { return path_; }
   const std::string& label() const noexcept { return own_.label; }
@@ -130,6 +133,9 @@ class AuthorityDirectory {
   Fallible<Ledger> ledger() const;
   Fallible<Ledger> own_ledger() const;       // without what `learn` has added or changed
   Fallible<std::uint32_t> last_era() const;  // 0 if there is none
+  Fallible<AuthorityLines> log() const;      // oldest first
+  // What the log, and the node if one is given, show of signatures that this authority has not made. Changes nothing.
+  Fallible<LeakReport> check_for_leak(const NodeEvidence* node, WallTime now) const;
   // Holds the lock and updates the ledger (handover.h): an id that was issued must never be forgotten, and an id that
   // was not issued must not occupy a name.
   Fallible<Bundle> admit(const Admission& admission, const SigningKey& key, WallTime now, Rng& rng,
@@ -185,7 +191,8 @@ class AuthorityDirectory {
   // Signs an order that the ledger does not record (a forced leave or a feature order), and writes it to `file`.
   Fallible<void> write_order(const std::filesystem::path& file, const SigningKey& key, const OrderContent& what,
                              bool as_text = false) const;
-  // The first four files in one, consistent with each other; as secret as the key that it contains.
+  // The key, the description, both ledgers and the log in one file, consistent with each other; as secret as the key
+  // that it contains.
   Fallible<WipedBytes> backup() const;
 
  private:
@@ -197,23 +204,31 @@ class AuthorityDirectory {
   Fallible<std::vector<ViewMember>> view_members(const std::vector<std::string>& words, WallTime now) const;
   Fallible<FileLock> lock() const;
   Fallible<WipedBytes> key_file() const;
-  Fallible<void> write(Bytes key_file, const Ledger& ledger, const std::optional<Ledger>& own = {}) const;
+  Fallible<void> write(Bytes key_file, const Ledger& ledger, const std::optional<Ledger>& own = {},
+                       std::string_view log = {}) const;
   void remove_files() const;
   Fallible<void> write_description(const AuthorityDescription& description) const;
   Fallible<void> write_ledger(const Ledger& ledger) const;
   Fallible<void> write_era(std::uint32_t era) const;
   Fallible<AuthorityRecord> add_revocation(Ledger& into, const NodeId& id, const RevocationRequest& request,
                                            const SigningKey& key, WallTime now) const;
+  Fallible<LeakCheck> leak_check(const Ledger& known, const Ledger& own) const;
+  Fallible<AuthorityLines> lines_of_change(const Ledger& before, const Ledger& after, const std::optional<Ledger>& own,
+                                           WallTime now, const NodeEvidence* learnt) const;
+  // `learnt`: the source of the change; nullptr for a decision.
   template <class T>
   Fallible<void> record(const Ledger& before, const Ledger& after, WallTime now, const Handover<T>& hand_over,
-                        const T& what, std::span<const NodeId> revoked = {}) const;
+                        const T& what, std::span<const NodeId> revoked = {},
+                        const NodeEvidence* learnt = nullptr) const;
+  Fallible<void> store_and_finish(const Ledger& before, const Ledger& after, const std::optional<Ledger>& own_before,
+                                  const std::optional<Ledger>& own, const Finish& finish) const;
 
   std::filesystem::path path_;
   AuthorityDescription own_;
   std::string key_warning_;
 };
 
-// Maximum size of a backup: both ledgers as JSON strings, and little else.
+// Maximum size of a backup: both ledgers and the log as JSON strings, and little else.
 inline constexpr std::size_t kBackupBytesMax = 4 * kLedgerBytesMax;
 
 }  // namespace quorumor

@@ -1,5 +1,7 @@
 #include "pki/authority_formats.h"
 
+#include "base/utf8.h"
+#include "pki/files/later_format.h"
 #include "pki/stored_json.h"
 
 #include <boost/json/array.hpp>
@@ -74,6 +76,7 @@ WipedBytes encode_backup(const AuthorityBackup& backup) {
   out["key"] = to_hex(backup.key_file.view());
   out["ledger"] = backup.ledger.serialize();
   if (backup.own_ledger) out["own_ledger"] = backup.own_ledger->serialize();
+  if (!backup.log.empty()) out["log"] = valid_utf8(backup.log);  // a damaged line must not spoil the backup
   const std::string check = to_hex(backup_checksum(json::serialize(out)));
   out["check"] = check;
   std::string text = json::serialize(out) + "\n";
@@ -83,13 +86,16 @@ WipedBytes encode_backup(const AuthorityBackup& backup) {
 }
 
 Fallible<AuthorityBackup> decode_backup(Bytes bytes, const std::string& file) {
+  if (const auto later = later_format(file, bytes)) return *later;
   const Failure damaged = fail(file + " is damaged or not a backup of an authority; use another backup");
   auto object = parse_stored_object(as_text(bytes));
   if (!object || text_at(*object, "format") != kBackupFormat) return damaged;
   const auto check = text_at(*object, "check");
   object->erase("check");
   if (!check || *check != to_hex(backup_checksum(json::serialize(*object)))) return damaged;
-  auto description = decode_description(text_at(*object, "authority").value_or(""));
+  const std::string described = text_at(*object, "authority").value_or("");
+  if (const auto later = later_format(file, as_bytes(described))) return *later;
+  auto description = decode_description(described);
   auto key = from_hex(text_at(*object, "key").value_or(""));
   const auto lines = text_at(*object, "ledger");
   if (!description || !key || !lines) return damaged;
@@ -99,7 +105,8 @@ Fallible<AuthorityBackup> decode_backup(Bytes bytes, const std::string& file) {
   if (const auto own_lines = text_at(*object, "own_ledger")) {
     BOOST_OUTCOME_TRY(own, Ledger::parse(description->authorities.cluster(), *own_lines, file + " (own ledger)"));
   }
-  return AuthorityBackup{std::move(*description), std::move(key_file), std::move(ledger), std::move(own)};
+  return AuthorityBackup{std::move(*description), std::move(key_file), std::move(ledger), std::move(own),
+                         text_at(*object, "log").value_or("")};
 }
 
 }  // namespace quorumor

@@ -26,6 +26,7 @@ struct AuthorityBackup {
   WipedBytes key_file;  // authority_key.h
   Ledger ledger;
   std::optional<Ledger> own_ledger{};  // own_ledger.h
+  std::string log{};                   // authority_log.h; releases up to 0.6 neither write nor read it
 };
 
 WipedBytes encode_backup(const AuthorityBackup& backup);

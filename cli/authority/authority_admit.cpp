@@ -233,6 +233,7 @@ Fallible<Issue> admit_node(const AdmitOptions& o, WallTime now) {
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
   if (!o.renew.empty()) {
     BOOST_OUTCOME_TRYV(authority.take_known_key(admission, node.has_value()));
+    warn_of_leak(authority);
   }
   return issue(o, authority, admission, node, now);
 }

@@ -102,7 +102,7 @@ Fallible<int> back_up(const AuthorityOptions& o) {
                                  ? "It opens with the same passphrase.\n"
                                  : "The key in it is not sealed: anyone who reads this file controls the cluster.\n";
   return print_answer(o.json,
-                      "Wrote " + o.out + (is_in_token ? ": key URI" : ": key") + ", label and ledger of '" +
+                      "Wrote " + o.out + (is_in_token ? ": key URI" : ": key") + ", label, ledger and log of '" +
                           authority.label() + "'.\n" + advice +
                           "Make a new backup after every change. To restore it:\n"
                           "  quorumor authority restore --from " +
@@ -148,7 +148,7 @@ void add_init(CLI::App* group, Chosen& chosen) {
 }
 
 void add_backup_and_restore(CLI::App* group, Chosen& chosen) {
-  auto* c = group->add_subcommand("backup", "Write key, label and ledger into one file");
+  auto* c = group->add_subcommand("backup", "Write key, label, ledger and log into one file");
   auto o = std::make_shared<AuthorityOptions>();
   add_authority_path(c, o->authority);
   add_path(c, "--out", o->out, "The file to make, mode 0600")->required();

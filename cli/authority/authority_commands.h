@@ -27,6 +27,7 @@ struct LearnWishes {
   bool even_closed = false;                          // as in NodeEvidence
   bool is_quiet = false;                             // the command does not depend on knowing every admission
   std::vector<std::string> preferred{}, excepted{};  // as in NodeEvidence
+  bool is_checked = false;                           // the caller has called warn_of_leak
 };
 // Adds --from. `use` says what the command takes from it.
 CLI::Option* add_from(CLI::App* command, std::string& into, const std::string& use);
@@ -37,6 +38,11 @@ Fallible<Learned> learn_from(const AuthorityDirectory& authority, const std::str
                              const LearnWishes& wishes = {});
 Fallible<Learned> learn_from(const AuthorityDirectory& authority, const std::string& from, NodeEvidence evidence,
                              const LearnWishes& wishes);
+// Warns of signatures that the authority has not made, in its log and at the node, which may be nullptr.
+// A failure of the check is only a warning, so that it holds up no revocation.
+LeakReport warn_of_leak(const AuthorityDirectory& authority, const NodeEvidence* node = nullptr);
+// Adds `possible_leak` and `cannot_tell`.
+void add_leak_report(boost::json::object& out, const LeakReport& report);
 // Warns of Learned::excluded. Returns those members as "NAME (ID)".
 std::vector<std::string> warn_of_excluded(const Learned& learned, const std::string& from);
 // Refuses to replace any file but one that begins with `magic`, so that a mistyped --out destroys nothing.

@@ -116,6 +116,8 @@ Fallible<int> list_invitations(const CloseOptions& o) {
   Learned learned;
   if (!o.from.empty()) {
     BOOST_OUTCOME_TRY(learned, learn_from(authority, o.from));
+  } else {
+    warn_of_leak(authority);
   }
   BOOST_OUTCOME_TRY(const auto unknown, warn_of_unknown(authority));
   const std::vector<std::string> excluded = warn_of_excluded(learned, o.from);
@@ -273,6 +275,8 @@ Fallible<std::vector<Credential>> learn_before_revoking(const AuthorityDirectory
     if (may_have_namesakes) {
       BOOST_OUTCOME_TRYV(warn_of_unknown(authority));
     }
+  } else {
+    warn_of_leak(authority);
   }
   BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
   BOOST_OUTCOME_TRY(auto members, members_to_revoke(ledger, member, learned.excluded, even_revoked));

@@ -12,6 +12,7 @@
 #include "node/io/store/given_renewals.h"
 #include "pki/files/file.h"
 #include "pki/files/file_kind.h"
+#include "pki/files/later_format.h"
 #include "pki/member_names.h"
 #include "pki/times.h"
 #include "services/admission/account.h"
@@ -92,6 +93,7 @@ void add_account(const ClusterId& cluster, const Account& account, Evidence& out
 
 // Adds what one of a node's files, or the output of `quorumor admissions`, says.
 Fallible<void> add_evidence(const ClusterId& cluster, Bytes bytes, const std::string& file, Evidence& out) {
+  if (const auto later = later_format(file, bytes)) return *later;
   const Failure foreign = fail(file + " is of another cluster");
   const auto verdicts = decode_verdicts(cluster, bytes);
   if (verdicts) {
@@ -202,7 +204,8 @@ Fallible<std::vector<std::string>> warn_of_unsigned(const AuthorityDirectory& au
 Fallible<int> learn(const LearnOptions& o) {
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
   BOOST_OUTCOME_TRY(const auto node, read_evidence(authority.cluster(), o.from));
-  BOOST_OUTCOME_TRY(const auto learned, learn_from(authority, o.from, node, {}));
+  const LeakReport leak = warn_of_leak(authority, &node);
+  BOOST_OUTCOME_TRY(const auto learned, learn_from(authority, o.from, node, {.is_checked = true}));
   BOOST_OUTCOME_TRY(const auto banned, warn_of_unsigned(authority, node, input_name(o.from)));
   BOOST_OUTCOME_TRY(const auto unknown, warn_of_unknown(authority));
   const std::size_t credentials = learned.verified_credentials, revocations = learned.verified_revocations;
@@ -213,6 +216,7 @@ Fallible<int> learn(const LearnOptions& o) {
   out["learned"] = learned.revocations;
   out["banned"] = to_array(banned);
   out["unknown"] = to_array(unknown);
+  add_leak_report(out, leak);
   return print_answer(o.json,
                       o.from + " has " + std::to_string(credentials) +
                           (credentials == 1 ? " credential and " : " credentials and ") + std::to_string(revocations) +
@@ -258,6 +262,29 @@ CLI::Option* add_from(CLI::App* command, std::string& into, const std::string& u
   return add_path(command, "--from", into, "The file from `quorumor export`, or a node's directory, " + use);
 }
 
+LeakReport warn_of_leak(const AuthorityDirectory& authority, const NodeEvidence* node) {
+  const auto checked = authority.check_for_leak(node, wall_now());
+  if (!checked) {
+    warn("cannot check whether the authority's key has leaked: " + checked.error().message);
+    return {};
+  }
+  const LeakReport& report = checked.value();
+  if (!report.possible_leak.empty()) {
+    warn("possible leak of the authority's key: this authority has never issued " + some_of(report.possible_leak) +
+         "; unless you have used a copy of its directory, replace the authority: see `quorumor root --help`");
+  }
+  if (!report.cannot_tell.empty()) {
+    warn("this authority cannot tell who issued the credentials of " + some_of(report.cannot_tell) + ", because " +
+         report.why_unknown + "; compare them with your own records, and replace the authority if one is not yours");
+  }
+  return report;
+}
+
+void add_leak_report(boost::json::object& out, const LeakReport& report) {
+  out["possible_leak"] = to_array(report.possible_leak);
+  out["cannot_tell"] = to_array(report.cannot_tell);
+}
+
 std::vector<std::string> warn_of_excluded(const Learned& learned, const std::string& from) {
   std::vector<std::string> out;
   out.reserve(learned.excluded.size());
@@ -294,6 +321,7 @@ Fallible<Learned> learn_from(const AuthorityDirectory& authority, const std::str
   evidence.even_closed = wishes.even_closed;
   evidence.preferred = wishes.preferred;
   evidence.excepted = wishes.excepted;
+  if (!wishes.is_checked) warn_of_leak(authority, &evidence);
   BOOST_OUTCOME_TRY(auto learned, authority.learn(evidence, wall_now()));
   for (const std::string& name : learned.conflicts) {
     warn("a credential of '" + name +

@@ -109,12 +109,14 @@ Fallible<int> renew_credentials(const RenewOptions& o) {
   BOOST_OUTCOME_TRY(const auto key, key_of(authority, o.passphrase_file));
   std::vector<std::string> members = o.members, displaced, unknown, excluded;
   NodeEvidence node;
+  LeakReport leak = o.from.empty() ? warn_of_leak(authority) : LeakReport{};
   if (!o.from.empty()) {
     BOOST_OUTCOME_TRY(node, read_evidence(authority.cluster(), o.from));
     if (o.skip_gone && !node.has_member_list) {
       return fail(input_name(o.from) + " has no list of members, which --skip-gone needs; export from a running node");
     }
-    BOOST_OUTCOME_TRY(auto learned, learn_from(authority, o.from, node, {false, !o.all, members}));
+    leak = warn_of_leak(authority, &node);
+    BOOST_OUTCOME_TRY(auto learned, learn_from(authority, o.from, node, {false, !o.all, members, {}, true}));
     for (std::string& word : members) {
       if (const auto chosen = learned.choices.find(word); chosen != learned.choices.end())
         word = to_hex(chosen->second);
@@ -162,6 +164,7 @@ Fallible<int> renew_credentials(const RenewOptions& o) {
   out["banned"] = to_array(done.banned);
   out["extended"] = to_array(done.extended);
   out["not_running"] = to_array(gone);
+  add_leak_report(out, leak);
   const std::string text = "Renewed until " + to_text(not_after) + ": " + some_names(done.renewed) + "\n" +
                            renewal_text(o, done, invited, gone, o.all ? displaced : std::vector<std::string>{});
   return print_answer_beside(o.out, o.json, text, out);

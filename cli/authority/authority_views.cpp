@@ -1,3 +1,4 @@
+#include "base/text.h"
 #include "cli/authority/authority_commands.h"
 #include "cli/common/answer.h"
 #include "cli/common/path_option.h"
@@ -85,6 +86,7 @@ Fallible<int> show_authority(const ViewOptions& o) {
   }
   if (!rows.empty()) text += "\n" + render_table({"NAME", "ID", "VALID UNTIL", "VALIDITY", "ZONE, ROLES"}, rows);
   out["members"] = members_json(ledger, now);
+  warn_of_leak(authority);
   return print_answer(o.json, text, out);
 }
 
@@ -104,7 +106,7 @@ std::string list_namesakes(const Ledger& ledger, WallTime now, json::object& out
          render_table({"NAME", "ID", "ADMITTED", "VALID UNTIL"}, rows);
 }
 
-// By id. Only the log has the name of a machine that was first revoked and then replaced. A backup has no log.
+// By id. Only the log has the name of a machine that was first revoked and then replaced.
 std::map<std::string, std::string> names_in_log(const AuthorityDirectory& authority, const Ledger& ledger) {
   std::map<std::string, std::string> out;
   const auto lines = read_authority_log(authority.path(), ledger);
@@ -143,20 +145,51 @@ Fallible<int> list_admitted(const ViewOptions& o) {
   const std::string text = rows.empty() ? "This authority has admitted no node yet.\n"
                                         : render_table({"NAME", "ID", "SERIAL", "VALID UNTIL", "REVOKED"}, rows);
   const std::string namesakes = list_namesakes(ledger, now, out);
+  add_leak_report(out, warn_of_leak(authority));
   return print_answer(o.json, text + namesakes, out);
+}
+
+// The authority's own statements come before the reason, which a thief of its key may have written.
+std::string log_detail(const AuthorityLine& line) {
+  std::string out;
+  const auto add = [&out](const std::string& title, const std::string& value) {
+    if (!value.empty()) out += (out.empty() ? "" : "; ") + title + value;
+  };
+  const auto list = [&line](const char* key) {
+    return comma_list(words_of(line, key).value_or(std::vector<std::string>{}));
+  };
+  const std::string source = field_of(line, "source"), doubt = field_of(line, "doubt");
+  const std::string learnt_at = field_of(line, "learnt_at");
+  add("", doubt == kDoubtLeak ? "POSSIBLE LEAK" : doubt == kDoubtUnknown ? "CANNOT TELL WHO DID IT" : "");
+  add("", source == "ledger"   ? "from the ledger"
+          : source == "learnt" ? "learnt" + (learnt_at.empty() ? "" : " " + learnt_at)
+                               : "");
+  add("signed by ", field_of(line, "by"));
+  if (is_credential_line(line)) add("invitation ", field_of(line, "invitation"));
+  add("until ", field_of(line, "until"));
+  add("roles ", is_credential_line(line) && !line.contains("roles") ? "not recorded" : list("roles"));
+  add("adds ", list("roles_added"));
+  add("removes ", list("roles_removed"));
+  add("zone ", field_of(line, "zone"));
+  if (!is_credential_line(line)) add("key ", field_of(line, "key"));
+  add("", field_of(line, "detail"));
+  add("", field_of(line, "reason"));
+  return out;
 }
 
 Fallible<int> show_log(const ViewOptions& o) {
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
-  BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
-  BOOST_OUTCOME_TRY(const auto lines, read_authority_log(authority.path(), ledger));
+  BOOST_OUTCOME_TRY(const auto lines, authority.log());
+  warn_of_leak(authority);
   std::vector<Row> rows;
   json::array log;
   for (const json::object& line : lines) {
-    const auto cell = [&line](const char* key) { return text_at(line, key).value_or(""); };
-    const std::string until = cell("until");
-    rows.push_back(
-        {cell("at"), cell("did"), cell("name"), cell("id"), until.empty() ? cell("reason") : "until " + until});
+    const auto cell = [&line](const char* key, const std::string& otherwise) {
+      const std::string value = field_of(line, key);
+      return value.empty() ? otherwise : value;
+    };
+    rows.push_back({cell("at", "unknown"), cell("did", "-"), cell("name", "-"), cell("id", cell("invitation", "-")),
+                    log_detail(line)});
     log.push_back(line);
   }
   json::object out;
@@ -189,7 +222,7 @@ void describe(json::object& out, const AuthorityDirectory& authority) {
 void add_authority_views(CLI::App* group, Chosen& chosen) {
   add_view(group, chosen, "show", "Show label, cluster id, public key and admitted nodes", show_authority);
   add_view(group, chosen, "list", "List admitted and revoked nodes: name, id, serial, expiry", list_admitted);
-  add_view(group, chosen, "log", "List admissions, renewals and revocations, oldest first", show_log);
+  add_view(group, chosen, "log", "List what this authority has signed and learnt, oldest first", show_log);
 }
 
 }  // namespace quorumor

@@ -172,6 +172,10 @@ Fallible<std::vector<Credential>> check_eviction(const KeyOptions& o, const Auth
   const auto is_namesake = [holder](const api::Member& m) { return holder != nullptr && m.id != to_hex(holder->id); };
   const bool must_learn = !ledger.invitations().empty() || std::ranges::any_of(listed, is_namesake) ||
                           (admissions && std::ranges::any_of(admissions.value(), &AccountLine::is_admission));
+  if (!must_learn) {
+    const auto node = read_evidence(authority.cluster(), o.dir);
+    warn_of_leak(authority, node ? &node.value() : nullptr);
+  }
   BOOST_OUTCOME_TRY(auto members, must_learn ? learn_before_revoking(authority, o.member, o.dir, o.closes_invitation)
                                              : members_to_revoke(ledger, o.member));
   const auto is_covered = [&members](const std::string& id) {

@@ -70,7 +70,7 @@ std::optional<std::string> later_format_name(Bytes content) {
 std::optional<Failure> later_format(const std::string& name, Bytes content) {
   const auto format = later_format_name(content);
   if (!format) return std::nullopt;
-  return fail(name + " has a later format (" + *format +
+  return fail(name + " is in a later format (" + *format +
               ") than this release reads; keep it unchanged, and upgrade quorumor on this machine");
 }
 

@@ -130,7 +130,7 @@ TEST_CASE("admit: the bundle verifies, the ledger remembers, a full disk admits 
     const FileSizeLimit limit(before.size());
     message = message_of(f.admit(a, "n2"));
   }
-  check_message(message, {"cannot write " + (a.path() / "ledger").string()});
+  check_message(message, {"cannot write " + (a.path() / "log").string()});
   CHECK(slurp(a.path() / "ledger") == before);
 }
 

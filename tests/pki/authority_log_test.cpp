@@ -1,4 +1,4 @@
-// What an authority remembers of its own doings, and that nothing depends on it.
+// What an authority remembers of its own doings.
 #include "pki/authority_log.h"
 
 #include "authority_fixture.h"
@@ -91,20 +91,69 @@ TEST_CASE(
   CHECK(f.admit(authority, "n3").has_value());
 }
 
-TEST_CASE("authority log: the oldest lines make room") {
+TEST_CASE("authority log: old lines move to the archive, and only the oldest are ever dropped") {
   AuthorityFixture f;
   const AuthorityDirectory authority = f.make("a");
-  const std::string line =
-      R"({"at":"2020-01-01T00:00:00Z","did":"admitted","name":"old","id":"","serial":"1","until":"","reason":""})"
-      "\n";
-  std::string full;
-  while (full.size() + line.size() <= kAuthorityLogMax) full += line;
+  const auto filler = [](const std::string& name, std::size_t size) {
+    return with_log_lines({}, {plain_line(name.c_str(), WallTime{}, std::string(size, 'x'))});
+  };
+  spill(authority.path() / "log", filler("first", kAuthorityLogMax / 2) + filler("second", kAuthorityLogMax / 2 - 300));
+  fs::permissions(authority.path() / "log", fs::perms::owner_read | fs::perms::owner_write);
   REQUIRE(f.admit(authority, "n1").has_value());
+  CHECK(fs::file_size(authority.path() / "log") < kAuthorityLogMax / 2 + 1000);
+  const Words all = {"first ", "second ", "admitted n1"};
+  CHECK(told(authority) == all);
+  const auto restored = AuthorityDirectory::restore(f.folder / "b", authority.backup().value().view(), "F", f.now);
+  CHECK(told(restored.value()) == Words{"first ", "second ", "admitted n1", "restored "});
+
+  const std::string cut = with_log_lines(std::string(kAuthorityHistoryMax, 'x') + "\n", {plain_line("last", f.now)});
+  const auto lines = parse_authority_log(cut, Ledger(ClusterId{}), "F").value();
+  REQUIRE(lines.size() == 2);
+  CHECK(field_of(lines[0], "did") == "truncated");
+}
+
+TEST_CASE("authority log: nothing is handed over without its line") {
+  AuthorityFixture f;
+  const AuthorityDirectory authority = f.make("a");
+  fs::create_directory(authority.path() / "log");
+  check_message(message_of(f.admit(authority, "n1")), {"log"});
+  CHECK(authority.ledger().value().entries().empty());
+}
+
+TEST_CASE("authority log: a learnt credential has its own time, and precedes its revocation") {
+  AuthorityFixture f;
+  const AuthorityDirectory authority = f.make("a");
+  const SigningKey key = authority.key(std::nullopt).value();
+  const auto restored =
+      AuthorityDirectory::restore(f.folder / "b", authority.backup().value().view(), "F", f.now).value();
+  const SignedCredential issued = f.admit(authority, "n1").value().credential;
+  NodeEvidence node;
+  node.revocations = {authority.revoke(issued.credential.id, "stolen", key, f.now).value().rumor()};
+  REQUIRE(restored.learn(node, f.now + std::chrono::hours{1}).has_value());
+  node.credentials = {join_record(issued.content, issued.signature)};
+  for (int i = 0; i < 2; ++i) REQUIRE(restored.learn(node, f.now + std::chrono::hours{2}).has_value());
+  CHECK(told(restored) == Words{"restored ", "issued n1", "revoked n1: stolen"});
+  const AuthorityLine line = restored.log().value()[1];
+  CHECK(field_of(line, "at") == to_text(f.now));
+  CHECK(field_of(line, "learnt_at") == to_text(f.now + std::chrono::hours{2}));
+  CHECK(field_of(line, "doubt") == kDoubtUnknown);
+}
+
+TEST_CASE("authority log: a line of release 0.6 about a learnt credential gets its real time") {
+  const std::string text =
+      R"({"at":"2027-01-15T10:00:00Z","did":"admitted","name":"n1","id":"01","serial":"1800000000","until":"","reason":""})";
+  const AuthorityLine line = parse_authority_log(text, Ledger(ClusterId{}), "F").value().at(0);
+  CHECK(field_of(line, "at") == "2027-01-15T08:00:00Z");
+  CHECK(field_of(line, "source") == "learnt");
+}
+
+TEST_CASE("authority log: a standby keeps what only its ledger had") {
+  AuthorityFixture f;
+  const AuthorityDirectory authority = f.make("a");
+  const Admission first = f.ask("n1");
+  REQUIRE(authority.admit(first, authority.key(std::nullopt).value(), f.now, f.rng).has_value());
+  const AuthorityDirectory standby = f.endorse(authority, "s");
   f.now += std::chrono::hours{1};
-  spill(authority.path() / "log", full);
-  REQUIRE(f.admit(authority, "n2").has_value());
-  const Words log = told(authority);
-  CHECK(log.size() > full.size() / line.size() - 5);
-  CHECK(log.size() <= full.size() / line.size() + 1);  // n1's line was in the file that is gone
-  CHECK(log.back() == "admitted n2");
+  REQUIRE(standby.admit(first, standby.key(std::nullopt).value(), f.now, f.rng).has_value());
+  CHECK(told(standby) == Words{"issued n1", "renewed n1"});
 }

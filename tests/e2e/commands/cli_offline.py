@@ -401,7 +401,7 @@ class Admit(Offline):
         self.node("n2")
         self.admit("n1", "--dir", "n1")
         ledger = (self.at / "auth/ledger").read_bytes()
-        self.fails(1, ["cannot write auth/ledger", "too large"], "authority", "admit", "--authority", "auth", "--name",
+        self.fails(1, ["cannot write auth/log", "too large"], "authority", "admit", "--authority", "auth", "--name",
                    "n2", "--dir", "n2", preexec_fn=limit_file_size(len(ledger)))
         self.assertEqual((self.at / "auth/ledger").read_bytes(), ledger)
         self.assertEqual(sorted(p.name for p in (self.at / "auth").iterdir()), ["authority", "key", "ledger", "lock", "log"])
