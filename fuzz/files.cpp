@@ -21,11 +21,13 @@
 #include "pki/authority_key.h"
 #include "pki/authority_log.h"
 #include "pki/authority_record.h"
+#include "pki/files/later_format.h"
 #include "pki/files/pem_identity.h"
 #include "pki/files/sealed_file.h"
 #include "pki/files/seed_file.h"
 #include "pki/ledger.h"
 #include "pki/stored_json.h"
+#include "pki/succession/member_changes.h"
 #include "pki/succession/root_order.h"
 #include "reasons.h"
 #include "sealed_box.h"
@@ -362,6 +364,11 @@ void read_log(Bytes bytes) {
                                  [](const auto& a, const auto& b) { return text_at(a, "at") < text_at(b, "at"); }));
 }
 
+void read_changes_note(Bytes bytes) {
+  const auto changes = decode_changes_note(as_text(bytes));
+  if (changes) QUORUMOR_ASSERT(decode_changes_note(encode_changes_note(*changes)) == changes);
+}
+
 void read_renewals(Bytes bytes) {
   if (const auto list = decode_renewals(bytes)) QUORUMOR_ASSERT(equal(encode_renewals(*list), bytes));
   if (const auto message = decode_renewal_message(bytes))
@@ -446,6 +453,9 @@ constexpr FileReader kReaders[] = {
 FUZZ_TARGET(files) {
   const FileReader& reader = kReaders[fuzz::choose(input, std::size(kReaders))];
   reader.read(input);
+  // These two take a file of any kind.
+  read_changes_note(input);
+  if (const auto format = later_format_name(input)) QUORUMOR_ASSERT(as_text(input).find(*format) != std::string::npos);
   if (reader.checksum.empty()) return;
   reader.read(fuzz::with_checksum(input, [&](Bytes body) { return hash(reader.checksum, {body}); }));
 }

@@ -102,17 +102,29 @@ Fallible<TermWishes> read_term_wishes(const ProposeOptions& o) {
   return out;
 }
 
-Fallible<TermPlan> plan_proposal(const ProposeOptions& o, Rng& rng) {
+Fallible<TermPlan> plan_proposal(const ProposeOptions& o, std::optional<NodeReport>& node, Rng& rng) {
   BOOST_OUTCOME_TRY(const TermWishes wishes, read_term_wishes(o));
+  std::optional<AuthorityDirectory> authority;
   std::optional<FormerAuthority> former;
   if (!o.authority.empty()) {
-    BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
-    BOOST_OUTCOME_TRY(auto ledger, o.planned || o.trust_learnt ? authority.ledger() : authority.own_ledger());
-    former = FormerAuthority{o.authority, authority.authorities(), std::move(ledger)};
+    BOOST_OUTCOME_TRY(authority, AuthorityDirectory::open(o.authority));
+    BOOST_OUTCOME_TRY(auto ledger, o.planned || o.trust_learnt ? authority->ledger() : authority->own_ledger());
+    former = FormerAuthority{o.authority, authority->authorities(), std::move(ledger)};
   }
   BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase({o.from_passphrase_file, {}}));
-  BOOST_OUTCOME_TRY(const NodeReport node, read_node_report(o.from, passphrase));
-  return plan_term(node, former ? &*former : nullptr, wishes, wall_now(), rng);
+  BOOST_OUTCOME_TRY(node, read_node_report(o.from, passphrase));
+  BOOST_OUTCOME_TRY(TermPlan plan, plan_term(*node, former ? &*former : nullptr, wishes, wall_now(), rng));
+  if (authority) warn_of_leak(*authority, &node->evidence);
+  return plan;
+}
+
+// The node may never have met a member that the proposer drops from the ledger.
+MemberChanges proposed_changes(const NodeReport& node, const Succession& order, const TermPlan& plan) {
+  MemberChanges out = member_changes(node, order, wall_now());
+  for (const LeftOutMember& one : plan.members.left_out) {
+    if (one.reason == "dropped") out.insert({MemberChange::Kind::dropped, one.credential.name, one.credential.id});
+  }
+  return out;
 }
 
 // The keys are cut short on purpose: a key for --keep must come from the member, and not from this list.
@@ -179,7 +191,8 @@ Fallible<int> propose_term(const ProposeOptions& o) {
     BOOST_OUTCOME_TRYV(check_succession_place(o.out, nullptr));
   }
   SystemRng rng;
-  BOOST_OUTCOME_TRY(TermPlan plan, plan_proposal(o, rng));
+  std::optional<NodeReport> node;
+  BOOST_OUTCOME_TRY(TermPlan plan, plan_proposal(o, node, rng));
   plan.takes_existing_key = o.unused_key;
   for (const std::string& warning : plan.warnings) warn(warning);
   if (o.dry_run) return show_dry_run(o, plan, rng);
@@ -190,7 +203,7 @@ Fallible<int> propose_term(const ProposeOptions& o) {
   SuccessionPtr order;
   const auto hand_over = [&](const SuccessionPtr& made) {
     order = made;
-    return stage_carried(place, kSuccessionKind, made->file(), Privacy::secret);
+    return stage_succession(o.out, *made, proposed_changes(*node, *made, plan));
   };
   BOOST_OUTCOME_TRY(const auto authority,
                     AuthorityDirectory::create_successor(o.new_authority, plan, o.key, passphrase, rng, hand_over));

@@ -1,9 +1,12 @@
 // The group `quorumor root`, with the signers' commands `show` and `sign`.
 #include "cli/root/root_commands.h"
 
+#include "base/typed_text.h"
+#include "cli/authority/authority_commands.h"
 #include "cli/common/answer.h"
 #include "cli/common/path_option.h"
 #include "cli/common/value_options.h"
+#include "cli/root/node_report.h"
 #include "cli/root/succession_view.h"
 #include "pki/authority_key.h"
 #include "pki/handover.h"
@@ -20,20 +23,59 @@ namespace quorumor {
 namespace {
 
 struct RootSignOptions {
-  std::string file, key, out, digest, passphrase_file;
+  std::string file, key, out, digest, from, passphrase_file;
   bool json = false;
 };
 
+Fallible<SuccessionPtr> open_copies(Bytes content, const std::string& name) {
+  BOOST_OUTCOME_TRY(const auto copies, all_carried(content, name, StrayEnd::skipped));
+  SuccessionPtr joined;
+  for (const ByteVector& record : copies) {
+    BOOST_OUTCOME_TRY(SuccessionPtr order, open_succession(record, name));
+    if (joined) {
+      BOOST_OUTCOME_TRY(order, join_copies(*joined, *order, name));
+    }
+    joined = std::move(order);
+  }
+  return joined;
+}
+
+struct OrderToSign {
+  SuccessionPtr order;
+  std::optional<MemberChanges> note;
+  ShownChanges shown;
+};
+
+Fallible<OrderToSign> read_order_to_sign(const RootSignOptions& o) {
+  if (o.from == kStandardStream && (o.file == kStandardStream || o.passphrase_file == kStandardStream)) {
+    return misuse("only one of FILE, --from and --passphrase-file can be '-', standard input");
+  }
+  BOOST_OUTCOME_TRY(const auto content, read_carrier(o.file, kSuccessionBytesMax));
+  BOOST_OUTCOME_TRY(const SuccessionPtr order, open_copies(content.view(), input_name(o.file)));
+  const auto note = decode_changes_note(saved_text(as_text(content.view())).value_or(""));
+  if (o.from.empty()) return OrderToSign{order, note, {note}};
+  BOOST_OUTCOME_TRY(const NodeReport node, read_public_node_report(o.from));
+  if (node.authorities.cluster() != order->head().cluster()) {
+    return fail(node.place + " is of another cluster than " + input_name(o.file) + "; export from a member of '" +
+                order->head().label + "'");
+  }
+  return OrderToSign{order, note, {member_changes(node, *order, wall_now()), node.place}};
+}
+
 Fallible<int> show_succession(const RootSignOptions& o) {
-  BOOST_OUTCOME_TRY(const SuccessionPtr order, read_succession(o.file));
-  return print_answer(o.json, succession_text(*order) + "\n" + succession_next_step(*order, o.file),
-                      succession_json(*order));
+  BOOST_OUTCOME_TRY(const OrderToSign read, read_order_to_sign(o));
+  boost::json::object out = succession_json(*read.order);
+  out["changes"] = changes_json(read.shown);
+  return print_answer(o.json,
+                      succession_text(*read.order) + changes_text(read.shown) + "\n" +
+                          succession_next_step(*read.order, o.file),
+                      out);
 }
 
 bool can_ask_signer() { return ::isatty(STDIN_FILENO) != 0 && ::isatty(STDERR_FILENO) != 0; }
 
 // Succeeds if there is neither --digest nor a terminal, because existing scripts sign that way.
-Fallible<void> confirm_succession(const RootSignOptions& o, const Succession& order) {
+Fallible<void> confirm_succession(const RootSignOptions& o, const Succession& order, const ShownChanges& shown) {
   if (!o.digest.empty()) {
     const auto digest = array_from_hex<sizeof(Digest)>(o.digest);
     if (!digest) return misuse("--digest takes the 64 hexadecimal digits that `quorumor root propose` printed");
@@ -41,8 +83,8 @@ Fallible<void> confirm_succession(const RootSignOptions& o, const Succession& or
     return fail(input_name(o.file) + " has another digest, so it is not the proposer's order; nothing was signed");
   }
   if (!can_ask_signer()) return success();
-  std::cerr << succession_text(order) << "\nCompare the digest with the proposer's. Sign this order? [y/N] "
-            << std::flush;
+  std::cerr << succession_text(order) << changes_text(shown)
+            << "\nCompare the digest with the proposer's. Sign this order? [y/N] " << std::flush;
   std::string answer;
   std::getline(std::cin, answer);
   if (answer == "y" || answer == "Y" || answer == "yes") return success();
@@ -54,12 +96,13 @@ Fallible<int> sign_succession(const RootSignOptions& o) {
     return misuse("only one of FILE and --passphrase-file can be '-', standard input");
   }
   if (o.key.ends_with(".pub")) return misuse("--key takes the private key; give its file, which has no .pub");
-  BOOST_OUTCOME_TRY(const SuccessionPtr before, read_succession(o.file));
+  BOOST_OUTCOME_TRY(const OrderToSign read, read_order_to_sign(o));
+  const SuccessionPtr& before = read.order;
   const CarriedOut place{!o.out.empty()            ? o.out
                          : is_stream_place(o.file) ? std::string(kStandardStream)
                                                    : o.file,
                          true};
-  BOOST_OUTCOME_TRYV(confirm_succession(o, *before));
+  BOOST_OUTCOME_TRYV(confirm_succession(o, *before, read.shown));
   BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase({o.passphrase_file, {}}));
   BOOST_OUTCOME_TRY(const SigningKey key, open_key_at(o.key, KeyRole::root, passphrase));
   const SuccessionPtr order = add_root_signature(*before, key);
@@ -68,7 +111,7 @@ Fallible<int> sign_succession(const RootSignOptions& o) {
                 "; `quorumor root show FILE` lists that root's keys");
   }
   BOOST_OUTCOME_TRYV(check_succession_place(place.place, order.get()));
-  BOOST_OUTCOME_TRY(const Finish finish, stage_carried(place, kSuccessionKind, order->file(), Privacy::secret));
+  BOOST_OUTCOME_TRY(const Finish finish, stage_succession(place.place, *order, read.note));
   BOOST_OUTCOME_TRYV(finish());
   if (o.digest.empty() && !can_ask_signer()) {
     warn(
@@ -78,8 +121,10 @@ Fallible<int> sign_succession(const RootSignOptions& o) {
   const bool is_new = !equal(order->encoded_head(), before->encoded_head());
   boost::json::object out = succession_json(*order);
   out["order"] = place.place;
+  out["changes"] = changes_json(read.shown);
   return print_answer_beside(place, o.json,
-                             succession_text(*order) + (is_new ? "\nSigned" : "\nThis key had signed already") +
+                             succession_text(*order) + changes_text(read.shown) +
+                                 (is_new ? "\nSigned" : "\nThis key had signed already") +
                                  ". If anything above is wrong, do not pass " +
                                  (place.is_standard() ? "the order" : place.place) + " on.\n" +
                                  succession_next_step(*order, place.place),
@@ -91,12 +136,14 @@ void add_root_signing(CLI::App* group, Chosen& chosen) {
   auto* c = group->add_subcommand("show", "Check an order for a new term, and show everything that it says");
   auto o = std::make_shared<RootSignOptions>();
   add_path(c, "FILE", o->file, kOrder)->required();
+  add_from(c, o->from, "to see who is dropped and who is new");
   c->footer("Example:\n  quorumor root show order.txt");
   run_with(c, o, chosen, show_succession);
 
   c = group->add_subcommand("sign", "Show an order for a new term, and add one root key's signature");
   o = std::make_shared<RootSignOptions>();
   add_path(c, "FILE", o->file, kOrder)->required();
+  add_from(c, o->from, "to see who is dropped and who is new");
   add_path(c, "--key", o->key, "The root key's file, or its PKCS#11 URI")->required();
   add_key_passphrase(c, o->passphrase_file);
   c->add_option("--digest", o->digest,
@@ -123,18 +170,8 @@ Fallible<SuccessionPtr> join_copies(const Succession& one, const Succession& oth
 }
 
 Fallible<SuccessionPtr> read_succession(const std::string& place) {
-  const std::string name = input_name(place);
   BOOST_OUTCOME_TRY(const auto content, read_carrier(place, kSuccessionBytesMax));
-  BOOST_OUTCOME_TRY(const auto copies, all_carried(content.view(), name, StrayEnd::skipped));
-  SuccessionPtr joined;
-  for (const ByteVector& record : copies) {
-    BOOST_OUTCOME_TRY(SuccessionPtr order, open_succession(record, name));
-    if (joined) {
-      BOOST_OUTCOME_TRY(order, join_copies(*joined, *order, name));
-    }
-    joined = std::move(order);
-  }
-  return joined;
+  return open_copies(content.view(), input_name(place));
 }
 
 Fallible<void> check_succession_place(const std::string& place, const Succession* signed_order) {

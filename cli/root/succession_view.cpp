@@ -4,6 +4,7 @@
 #include "cli/authority/authority_commands.h"
 #include "cli/client/admin_views.h"
 #include "cli/common/table.h"
+#include "cli/root/root_commands.h"
 #include "services/keys/cluster_options.h"
 #include "services/succession/order/root_change.h"
 
@@ -208,6 +209,39 @@ boost::json::object succession_json(const Succession& succession) {
   }
   out["members"] = std::move(members);
   return out;
+}
+
+std::string changes_text(const ShownChanges& shown) {
+  using Kind = MemberChange::Kind;
+  if (!shown.changes) return "\nThe file does not say who is dropped and who is new; add --from EXPORT to see that.\n";
+  std::string out = shown.node.empty()
+                        ? "\nChanges, by the proposer's unsigned note (add --from with your own export to check it):\n"
+                        : "\nChanges, compared with " + shown.node + ":\n";
+  for (const Kind kind : {Kind::dropped, Kind::added, Kind::changed}) {
+    std::vector<std::string> members;
+    for (const MemberChange& one : *shown.changes) {
+      if (one.kind == kind) members.push_back(one.name + " (" + to_hex(one.id) + ")");
+    }
+    out += order_line(to_string(kind), members.empty() ? "nobody" : comma_list(members));
+  }
+  return out;
+}
+
+boost::json::value changes_json(const ShownChanges& shown) {
+  if (!shown.changes) return nullptr;
+  boost::json::object out{{"source", shown.node.empty() ? "proposer" : "node"}};
+  for (const char* const kind : {"dropped", "new", "changed"}) out[kind] = boost::json::array();
+  for (const MemberChange& one : *shown.changes) {
+    out[to_string(one.kind)].as_array().emplace_back(boost::json::object{{"name", one.name}, {"id", to_hex(one.id)}});
+  }
+  return out;
+}
+
+Fallible<Finish> stage_succession(const std::string& place, const Succession& succession,
+                                  const std::optional<MemberChanges>& note) {
+  std::string content = to_text_block(kSuccessionKind, succession.file()) + (note ? encode_changes_note(*note) : "");
+  if (place != kStandardStream) return stage_file(place, as_bytes(content), Privacy::secret);
+  return Finish([all = std::move(content)] { return write_standard_output(as_bytes(all)); });
 }
 
 std::string succession_next_step(const Succession& succession, const std::string& place) {
