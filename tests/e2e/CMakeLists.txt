@@ -62,6 +62,7 @@ quorumor_e2e(detector_crash_local SCRIPT detector WITH crash --preset local --ag
 quorumor_e2e(invitations LABELS main)
 quorumor_e2e(keys LABELS main COST 65)
 quorumor_e2e(keys_offline)
+quorumor_e2e(incident LABELS main)
 quorumor_e2e(rotation WITH 6 --rotations 4 --kills 2)
 quorumor_e2e(stolen_keymaster COST 30)
 quorumor_e2e(renewal COST 40)

@@ -40,7 +40,7 @@ def guides(*names):
 
 
 RUNBOOK = "docs/guide/recovery.md"
-ALONE = ["README.md", *guides("getting-started", "sites", "leader"), "docs/reference/agent.md",
+ALONE = ["README.md", *guides("getting-started", "sites", "leader", "incident"), "docs/reference/agent.md",
          "docs/development/simulator.md", "sim/README.md", "docs/recipes/one-job.md"]
 AT_FIVE = [*guides("access", "members", "keys", "protection", "data", "events", "monitoring", "troubleshooting",
                    "health", "older-clusters"), "docs/reference/templates.md", "docs/reference/http-api.md"]
