@@ -147,13 +147,12 @@ Fallible<int> renew_credentials(const RenewOptions& o) {
   BOOST_OUTCOME_TRYV(warn_of_remaining_grants(authority));
   std::vector<std::string> gone = done.renewed;
   std::erase_if(gone, [&absent](const std::string& name) { return !absent.names.contains(name); });
-
+  const std::vector<std::string> invited = first_renewals(ledger, done.renewed);
   boost::json::object out;
   describe(out, authority);
   out["file"] = o.out.place;
   out["not_after"] = to_text(not_after);
   out["renewed"] = to_array(done.renewed);
-  const std::vector<std::string> invited = first_renewals(ledger, done.renewed);
   out["invited"] = to_array(invited);
   out["revoked"] = to_array(done.revoked);
   out["expired"] = to_array(done.expired);
