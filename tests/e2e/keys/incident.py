@@ -54,13 +54,14 @@ class AuthorityLog(Case):
         for line in ("admit --renew n2 --role ops --out @b", "renew n2 --remove-role ops --out @r",
                      f"close {invitation} --keep-none --out @o", "enable protocol-3 --out @o",
                      "force-leave n2 --generation 7 --out @o", "start-views k1 --out @o", "endorse --out @standby",
-                     "root --threshold 1 @alice.pub --out @o", "revoke n2 --reason lost --out @o", "backup --out @backup"):
+                     "root --threshold 1 @alice.pub --out @o", "revoke n2 --reason lost --out @o",
+                     "backup --out @backup"):
             self.call("authority " + line + by)
         log = self.log()
         self.assertEqual([(line["did"], line["name"]) for line in log],
                          [("admitted", "k1"), ("admitted", "n2"), ("invited", ""), ("renewed", "n2"), ("renewed", "n2"),
-                          ("closed", ""), ("enabled", ""), ("forced-leave", "n2"), ("enabled", ""), ("started-views", ""),
-                          ("endorsed", ""), ("named-root", ""), ("revoked", "n2")])
+                          ("closed", ""), ("enabled", ""), ("forced-leave", "n2"), ("enabled", ""),
+                          ("started-views", ""), ("endorsed", ""), ("named-root", ""), ("revoked", "n2")])
         self.assertEqual((log[0]["roles"], log[2]["invitation"], log[3]["roles_added"], log[4]["roles_removed"]),
                          (["keymaster"], invitation, ["ops"], ["ops"]))
         self.call("authority restore --from @backup --out @restored")
@@ -79,8 +80,9 @@ class Leak(Case):
     def test_each_command_names_the_member_of_a_copy_until_it_is_revoked(self):
         self.p.node("web-9", "stolen", roles=["ops"])
         self.assertEqual(self.call("authority learn --authority @authority --from @k1").stderr, "")
-        for line in ("renew --all --from @web-9 --out @r", "learn --from @web-9", "renew --all --out @r", "list", "show",
-                     "log", "invitations", "admit --renew web-9 --out @b", "revoke web-9 --reason thief --out @o"):
+        for line in ("renew --all --from @web-9 --out @r", "learn --from @web-9", "renew --all --out @r", "list",
+                     "show", "log", "invitations", "admit --renew web-9 --out @b",
+                     "revoke web-9 --reason thief --out @o"):
             self.assertRegex(self.call(f"authority {line} --authority @authority").stderr,
                              LEAK + r".* web-9 \(\w+\) with the roles ops", line)
         self.assertEqual(self.call("authority list --authority @authority").stderr, "")
@@ -132,7 +134,8 @@ shell = "true"
 
     def lines(self, event, text=""):
         whole = self.p.log("k1").rpartition("\n")[0].splitlines()
-        return [line["message"] for line in map(json.loads, whole) if line["event"] == event and text in line["message"]]
+        lines = map(json.loads, whole)
+        return [line["message"] for line in lines if line["event"] == event and text in line["message"]]
 
     def test_a_noisy_member_hides_no_use_of_a_right(self):
         for name, roles in (("k1", ["keymaster"]), ("op", ["ops"]), ("noisy", []), ("quiet", [])):
@@ -202,7 +205,8 @@ class Signers(Case):
         self.call("authority root --threshold 1 @alice.pub --authority @authority --dir @k1")
         p.node("added")
         wait(lambda: p.has_stored_members("k1", 1), PATIENCE)
-        self.call("root propose --planned --authority @authority --from @k1 --drop old --new-authority @next --out @order")
+        self.call("root propose --planned --authority @authority --from @k1 --drop old"
+                  " --new-authority @next --out @order")
         shown = r"dropped +old \(\w+\)\nnew +added \(\w+\)\nchanged +nobody"
         self.assertRegex(self.call("root sign @order --key @alice").stdout, "unsigned note.*\n" + shown)
         self.assertRegex(self.call("root show @order").stdout, shown)
