@@ -162,7 +162,8 @@ void add_role_changes(AuthorityLines& lines) {
     if (!is_credential_line(line)) continue;
     const auto roles = words_of(line, "roles");
     const auto before = std::exchange(roles_by_id[field_of(line, "id")], roles);
-    if (!roles || !before) continue;
+    // The ledger has only the newest credential, so an earlier one may have made the change.
+    if (!roles || !before || field_of(line, "source") == "ledger") continue;
     line["roles_added"] = lacking(*roles, *before);
     line["roles_removed"] = lacking(*before, *roles);
   }

@@ -8,7 +8,6 @@
 #include <boost/json/value.hpp>
 
 #include <algorithm>
-#include <array>
 #include <set>
 
 namespace quorumor {
@@ -21,11 +20,14 @@ std::string subject_of(const AuthorityLine& line) {
 
 bool is_learnt_line(const AuthorityLine& line) { return field_of(line, "source") == "learnt"; }
 
-// A thief can use a serial that the authority has used too. An old line lacks some of the fields.
-bool describes_credential(const AuthorityLine& line, const AuthorityLine& wanted) {
-  return is_credential_line(line) &&
-         std::ranges::all_of(std::array{"serial", "name", "until", "key", "zone", "roles"},
+// An old line lacks some of the fields.
+bool agrees_in(std::initializer_list<const char*> keys, const AuthorityLine& line, const AuthorityLine& wanted) {
+  return std::ranges::all_of(keys,
                              [&](const char* key) { return !line.contains(key) || line.at(key) == wanted.at(key); });
+}
+
+bool grants_the_same(const AuthorityLine& line, const AuthorityLine& wanted) {
+  return is_credential_line(line) && agrees_in({"name", "key", "zone", "roles"}, line, wanted);
 }
 
 // Requires: an invited member's credential that `signers` verify.
@@ -50,10 +52,8 @@ LeakCheck::LeakCheck(const AuthorityDescription& authority, const Ledger& ledger
   gap_ = find_gap();
   for (AuthorityLine& line : history_.lines) {
     if (!is_learnt_line(line) || line.contains("doubt")) continue;
-    // The signer is not known. A standby may renew and revoke as a routine, but a new member is an alarm.
-    const std::string did = field_of(line, "did");
-    const bool is_routine = did != "admitted" && did != "issued" && !authority_.has_shared_secret;
-    line["doubt"] = serial_of(line) == kInvitedSerial.value ? "" : is_routine ? kDoubtUnknown : doubt_of_own_key();
+    // The signer is not known, and may be a standby. The next export that has the record shows it.
+    line["doubt"] = serial_of(line) == kInvitedSerial.value || authority_.has_shared_secret ? "" : kDoubtUnknown;
   }
 }
 
@@ -122,14 +122,15 @@ void LeakCheck::add_standbys(const Authorities& signers, WallTime now) {
   }
 }
 
-// A log with a gap has only the newest credential of a member, which stands for the earlier ones with its key.
+// A log with a gap has only the newest credential of a member, which stands for the earlier ones with its rights.
+// A thief can use a serial that the authority has used too.
 bool LeakCheck::is_accounted_for(const Credential& credential) const {
   const AuthorityLine wanted = credential_line("issued", credential, {});
   return std::ranges::any_of(lines_about(to_hex(credential.id)), [&](const AuthorityLine* line) {
-    if (describes_credential(*line, wanted)) return !lacks_signer(*line);
-    return !credential.admitted && field_of(*line, "source") == "ledger" && is_credential_line(*line) &&
-           serial_of(*line) > credential.serial.value && field_of(*line, "key") == field_of(wanted, "key") &&
-           !gap_.empty();
+    if (!grants_the_same(*line, wanted)) return false;
+    if (agrees_in({"serial", "until"}, *line, wanted)) return !lacks_signer(*line);
+    return !credential.admitted && field_of(*line, "source") == "ledger" &&
+           serial_of(*line) > credential.serial.value && !gap_.empty();
   });
 }
 
@@ -210,8 +211,8 @@ LeakReport LeakCheck::report(WallTime now) const {
     const std::string member = field_of(line, "name") + " (" + field_of(line, "id") + ")";
     const bool is_new = i >= first_new_;
     if (!is_credential_line(line)) {
-      if (doubt != kDoubtLeak || !is_new) continue;
-      if (did == "revoked") leaks.insert("the revocation of " + member);
+      if (doubt != kDoubtLeak) continue;
+      if (did == "revoked" && is_new) leaks.insert("the revocation of " + member);
       if (did == "endorsed") leaks.insert("the standby " + field_of(line, "key"));
       continue;
     }
