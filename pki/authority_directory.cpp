@@ -487,7 +487,10 @@ Fallible<void> AuthorityDirectory::record(const Ledger& before, const Ledger& af
   for (const NodeId& id : revoked) {
     if (own) own->put(*after.find_revocation(id));
   }
-  BOOST_OUTCOME_TRY(const AuthorityLines lines, lines_of_change(before, after, own_before, now, learnt));
+  auto logged = lines_of_change(before, after, own_before, now, learnt);
+  // A log that cannot be read holds up no revocation or closure, nor the learning before it. The ledger has them.
+  if (!logged && (std::is_same_v<T, AuthorityRecord> || learnt != nullptr)) logged = AuthorityLines{};
+  BOOST_OUTCOME_TRY(const AuthorityLines lines, std::move(logged));
   BOOST_OUTCOME_TRY(const Finish finish, prepare_handover(hand_over, what));
   return log_and_act(path_, lines, [&] { return store_and_finish(before, after, own_before, own, finish); });
 }

@@ -94,6 +94,20 @@ class Leak(Case):
             self.call("authority admit --authority @authority --renew k1 --out @b")
         self.assertIn(LEAK, self.call("authority learn --authority @authority --from @k1").stderr)
 
+    def test_a_standby_doubts_a_promotion_that_is_older_than_its_ledger(self):
+        self.call("authority admit --authority @stolen --renew k1 --role keymaster --role ops --dir @k1")
+        for _ in range(2):
+            self.call("authority admit --authority @authority --renew k1 --out @b")
+        self.call("authority endorse --authority @authority --out @late")
+        self.assertRegex(self.call("authority learn --authority @late --from @k1").stderr, "cannot tell.* k1 ")
+
+    def test_an_unreadable_log_holds_up_no_revocation(self):
+        self.p.node("n2")
+        os.chmod(self.p.path("authority/log"), 0o644)
+        self.assertIn("cannot check", self.call("authority revoke n2 --reason x --authority @authority --out @o").stderr)
+        os.chmod(self.p.path("authority/log"), 0o600)
+        self.assertIn(("revoked", "n2"), [(line["did"], line["name"]) for line in self.log()])
+
     def test_a_standby_of_the_thief_is_a_leak_and_a_known_one_is_not(self):
         self.call("authority endorse --authority @stolen --out @false")
         for name, standby, doubt in (("n2", "standby", "cannot_tell"), ("n3", "false", "possible_leak")):
