@@ -522,10 +522,9 @@ void PoolNode::close_runtime() {
   runtime_->close();
 }
 
-// True for a user event that an [[allow]] rule has accepted from a member with a role.
-bool PoolNode::is_guarded_by_role(const Delivery& data) const {
-  return data.kind == Delivery::Kind::user_event && !sender_of(data).roles.empty() &&
-         settings_.allow.find(AllowKind::user, data.topic).has_value();
+// True for a user event that an [[allow]] rule has accepted.
+bool PoolNode::is_guarded_event(const Delivery& data) const {
+  return data.kind == Delivery::Kind::user_event && settings_.allow.find(AllowKind::user, data.topic).has_value();
 }
 
 void PoolNode::note_report(const Report& event, Sentence sentence) {
@@ -540,7 +539,7 @@ void PoolNode::note_report(const Report& event, Sentence sentence) {
     sentence.text +=
         "; signed by " + (member.empty() ? "an unlisted keymaster" : member + " (" + to_hex(event->id) + ")");
   }
-  if (event.is_delivery() && is_guarded_by_role(event.delivery())) {
+  if (event.is_delivery() && is_guarded_event(event.delivery())) {
     log_.write_unlimited(sentence.level, key, sentence.text, member);
   } else {
     const std::string source = event.is_delivery() ? source_of(event.delivery()) : member;

@@ -96,7 +96,7 @@ class PoolNode {
   Fallible<void> start(const RuntimeOptions& options);
   void on_event(const Report& event, WallTime at);
   void note_report(const Report& event, Sentence sentence);
-  bool is_guarded_by_role(const Delivery& data) const;
+  bool is_guarded_event(const Delivery& data) const;
   void note_rights();
   void plan_rights_check();
   void on_error(const std::string& line);
