@@ -488,8 +488,8 @@ Fallible<void> AuthorityDirectory::record(const Ledger& before, const Ledger& af
     if (own) own->put(*after.find_revocation(id));
   }
   auto logged = lines_of_change(before, after, own_before, now, learnt);
-  // A log that cannot be read holds up no revocation or closure, nor the learning before it. The ledger has them.
-  if (!logged && (std::is_same_v<T, AuthorityRecord> || learnt != nullptr)) logged = AuthorityLines{};
+  // A log that cannot be read holds up no revocation, nor the learning before it. The ledger has both.
+  if (!logged && (!revoked.empty() || learnt != nullptr)) logged = AuthorityLines{};
   BOOST_OUTCOME_TRY(const AuthorityLines lines, std::move(logged));
   BOOST_OUTCOME_TRY(const Finish finish, prepare_handover(hand_over, what));
   return log_and_act(path_, lines, [&] { return store_and_finish(before, after, own_before, own, finish); });
@@ -914,7 +914,8 @@ Fallible<Learned> AuthorityDirectory::learn(const Evidence& evidence, WallTime n
       line["doubt"] = "";
       // A term's first era belongs to the bootstrap or to the root's order.
       const bool is_ordered = order->view->number.era > first_era_of(term().number);
-      BOOST_OUTCOME_TRYV(log_and_act(path_, is_ordered ? AuthorityLines{line} : AuthorityLines{},
+      const bool is_logged = is_ordered && read_log_text(path_).has_value();
+      BOOST_OUTCOME_TRYV(log_and_act(path_, is_logged ? AuthorityLines{line} : AuthorityLines{},
                                      [&] { return write_era(order->view->number.era); }));
     }
   }

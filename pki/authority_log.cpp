@@ -193,8 +193,8 @@ bool is_credential_line(const AuthorityLine& line) {
 }
 
 bool lacks_signer(const AuthorityLine& line) {
-  return field_of(line, "source") == "learnt" && is_credential_line(line) && !line.contains("by") &&
-         serial_of(line) != kInvitedSerial.value;
+  if (field_of(line, "source") != "learnt" || line.contains("by")) return false;
+  return field_of(line, "did") == "revoked" || (is_credential_line(line) && serial_of(line) != kInvitedSerial.value);
 }
 
 // The authority makes a credential valid from five minutes before its issue, and takes the time as the serial. Repeated

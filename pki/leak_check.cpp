@@ -175,7 +175,7 @@ void LeakCheck::add_revocation(const Authorities& signers, const ByteVector& rec
   std::string name;
   for (const AuthorityLine* const line : lines_about(to_hex(r.id))) {
     if (is_credential_line(*line)) name = field_of(*line, "name");
-    if (field_of(*line, "did") == "revoked" && serial_of(*line) == r.serial.value) return;
+    if (field_of(*line, "did") == "revoked" && serial_of(*line) == r.serial.value && !lacks_signer(*line)) return;
   }
   if (const auto signer = signer_of(signers, SignDomain::revocation, record)) {
     add(revocation_line(r, name), origin_of(*signer), now);
