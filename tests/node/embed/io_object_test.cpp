@@ -20,7 +20,6 @@
 #include <future>
 
 namespace quorumor::io_object {
-namespace {
 
 namespace asio = boost::asio;
 using boost::system::error_code;
@@ -210,5 +209,4 @@ TEST_CASE("a node has default tokens, takes options in braces, and puts its mess
   CHECK_THROWS_WITH_AS(asked.get(), doctest::Contains("views"), boost::system::system_error);
 }
 
-}  // namespace
 }  // namespace quorumor::io_object
