@@ -42,11 +42,15 @@ void Tunnels::stand_by(StreamId id, const Endpoint& to) {
   }
 }
 
-// The request precedes the tunnel's first segment, which a member of release 0.6 answers as usual.
+// The tunnel's first segment waits a moment, so that it does not overtake the request. Release 0.6 answers only that.
 void Tunnels::ask_to_dial_back(const Member& hidden, bool for_calls) {
   const auto path = s_.reach.is_hidden || !s_.reach.relays.empty() ? std::nullopt : path_to(s_, hidden);
-  if (path && !is_stream(*path) && is_validated(s_, hidden, *path))
-    sender_.send(hidden, path::DialBack{for_calls}, *path);
+  if (!path || is_stream(*path) || !is_validated(s_, hidden, *path)) return;
+  sender_.send(hidden, path::DialBack{for_calls}, *path);
+  for (auto& [id, tunnel] : tunnels_) {
+    const bool is_new = tunnel.peer == hidden.id() && is_client(id) && tunnel.start_at == s_.now;
+    if (is_new) tunnel.start_at += s_.config.probe_timeout / 10;
+  }
 }
 
 bool Tunnels::take(const StreamRequest& request) {
