@@ -65,11 +65,12 @@ TEST_CASE("a false note about retirements changes nothing, and gets few replies"
   };
   const std::uint64_t before = replies();
   for (const std::byte claimed : {std::byte{2}, std::byte{0}, std::byte{0}, std::byte{0}}) {
-    const auto fill = [&](NodeParts&, const Member&, Message& message) {
-      message.kind = MessageKind::ping;
-      return message.notes.add(kRetiredNote, ByteArray<4>{claimed});
-    };
-    REQUIRE(sim::tell(lab.world, 3, std::array<sim::World::Index, 1>{1}, fill) == 1);
+    Message ping;  // handed to the receiver, because a core's Sender writes only true notes
+    ping.kind = MessageKind::ping;
+    REQUIRE(ping.notes.add(kRetiredNote, ByteArray<4>{claimed}));
+    sim::with_core(lab.world, 1, [&](CoreAccess::Impl& core) {
+      core.state.services.tell(&Service::on_frame, *core.state.table.find(lab.world.id(3)), std::nullopt, ping);
+    });
     lab.world.run_for(500ms);
   }
   CHECK(replies() == before + 1);
