@@ -80,6 +80,7 @@ def until(condition, seconds, what=None):
 
 class Cluster:
     """n members; `agents` has their processes, by name."""
+    system: str
 
     def __init__(self, network, count):
         self.network = network
@@ -117,7 +118,7 @@ class Cluster:
         lines = self.lines.said[reader]
         return next((at for at, line in lines[bisect.bisect_left(lines, (since,)):] if needle in line), None)
 
-    def form(self):
+    def form(self) -> None:
         """Returns the seconds from the last start until every member has seen every other."""
         self.launch(self.names[0])
         self.listen()
@@ -155,8 +156,11 @@ class Cluster:
         needle = self.needle("alive", "n")[:-1]
         return sum(needle in line for _, line in list(self.lines.said[reader]))
 
-    def prepare(self):
+    def prepare(self) -> None:
         """What it takes to give orders to the agents, before anything is measured."""
+
+    def send(self, name: str, topic: str) -> None:
+        raise NotImplementedError
 
     def disconnect(self) -> None:
         """Closes the connections of `prepare`, because a timeout may have left one in the middle of an answer."""

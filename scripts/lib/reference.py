@@ -315,7 +315,7 @@ SUBJECTS = {
     "Agreed views and the lease": [130, 140, 145],
     "Formats, storage and versions": [2, 6, 7, 32, 52, 101, 103, 104],
     "Structure of the code": [4, 33, 34, 35, 108, 109, 112, 151],
-    "Libraries and packages": [36, 106, 107, 124, 125, 143, 171],
+    "Libraries and packages": [36, 106, 107, 124, 125, 143, 171, 173],
     "Simulation and fuzzing": [14, 46, 67, 79],
 }
 

@@ -104,7 +104,8 @@ class Leak(Case):
     def test_an_unreadable_log_holds_up_no_revocation(self):
         self.p.node("n2")
         os.chmod(self.p.path("authority/log"), 0o644)
-        self.assertIn("cannot check", self.call("authority revoke n2 --reason x --authority @authority --out @o").stderr)
+        done = self.call("authority revoke n2 --reason x --authority @authority --out @o")
+        self.assertIn("cannot check", done.stderr)
         os.chmod(self.p.path("authority/log"), 0o600)
         self.assertIn(("revoked", "n2"), [(line["did"], line["name"]) for line in self.log()])
 
