@@ -389,12 +389,16 @@ class LostDisk(Case):
                 self.assertEqual(len(c.told(name, topic)), 1, (name, topic))
 
 
-class Rate(Case):
+class DefaultRate(Case):
     AGENTS = 5
 
     def test_a_refusal_names_an_order(self):
         _, refused = self.c.send_steadily(200, 1)
         self.assertRegex(refused[0], rb"50 at once and 8 a second; .*`quorumor authority enable event-rate-\d+`")
+
+
+class Rate(Case):
+    AGENTS = 5
 
     def test_a_thousand_events_a_second_reach_each_reader_once(self):
         c = self.c
