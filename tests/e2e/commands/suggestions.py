@@ -102,7 +102,7 @@ class Suggestions(unittest.TestCase):
                      "--out": "blocked/out", "--config": "blocked/config", "--bind": "127.0.0.1:1",
                      "--introduce": "127.0.0.1:1", "--join": "127.0.0.1:1", "--invitation": "blocked/invitation"}
         by_word = {"EPOCH": "1", "CHAIN": "0" * 16, "HOST:PORT": "127.0.0.1:1", "FILE": "blocked/file", VALUE: "1"}
-        return [by_option.get(before) or by_word.get(word, word.lower())
+        return [by_option.get(before) or by_word.get(word, word.lower().replace(VALUE, "1000"))
                 for before, word in zip(["", *words], words)]
 
     def problem(self, file, before, words, is_quoted, token):
