@@ -4,7 +4,7 @@
 
 #include <cstdio>
 
-int main() {
+int main() try {
   using namespace std::chrono_literals;
   boost::asio::io_context loop;
   quorumor::NodeOptions options;
@@ -21,4 +21,7 @@ int main() {
     cluster.start("a", [](auto& process) { return std::make_unique<boost::asio::steady_timer>(executor_of(process)); });
     cluster.run_for(1s);
   });
+} catch (const std::exception& error) {
+  std::puts(error.what());
+  return 1;
 }
