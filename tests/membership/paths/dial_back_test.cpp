@@ -30,7 +30,7 @@ TEST_CASE("a hidden member dials back, and the tunnel serves if it cannot") {
   }
   call_once(site, 1, device);
   REQUIRE(calls_arrive(site, 1, has_tcp ? 300ms : 2s));
-  CHECK(connection_of(site, 1, device)->is_tcp == has_tcp);
+  CHECK(connection_of(site, device, 1)->is_tcp == has_tcp);
   CHECK(site.stays_calm(10s));
 }
 
