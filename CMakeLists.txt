@@ -66,6 +66,9 @@ quorumor_library(core HOT SOURCES services node/core
   LINKS quorumor_membership)
 quorumor_library(node HOT SOURCES pki/files node/io node/api node/enrolment
   LINKS quorumor_core OpenSSL::SSL Cares::cares Threads::Threads)
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 16)
+  target_compile_options(quorumor_core PRIVATE -Wno-array-bounds)  # it warns falsely of std::sort on 16 elements
+endif()
 quorumor_library(embed HOT SOURCES node/embed
   LINKS quorumor_node)
 quorumor_library(bindings HOT SOURCES bindings/c
