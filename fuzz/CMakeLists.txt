@@ -43,7 +43,9 @@ set(fuzz_targets
 
 set(fuzz_decoders envelope message introduction stream records files texts decode insider paths)
 
-quorumor_library(fuzz_support HOT SOURCES support/message_mutator.cpp support/stream_mutator.cpp LINKS quorumor_wire)
+quorumor_library(fuzz_support HOT SOURCES support/message_mutator.cpp support/stream_mutator.cpp support/schema_fields.cpp
+  LINKS quorumor_wire)
+target_link_libraries(quorumor_fuzz_support PRIVATE quorumor_schema)
 target_include_directories(quorumor_fuzz_support PUBLIC support ${PROJECT_SOURCE_DIR}/tests)
 quorumor_library(fuzz_conversation HOT SOURCES conversation LINKS quorumor_fuzz_support quorumor_sim quorumor_memo)
 
@@ -106,6 +108,11 @@ if(QUORUMOR_TESTS)
     COMMAND replay --declared ${CMAKE_CURRENT_SOURCE_DIR}/corpus/liar ${CMAKE_CURRENT_SOURCE_DIR}/corpus/stored)
   quorumor_command_test(fuzz_campaign LABELS slow COMMAND campaign_test.py)
 endif()
+
+# The targets that need only the wire library. CI can afford to build these with sanitizers (the stage wire-sanitized).
+quorumor_program(replay_wire COLD SOURCES envelope.cpp links.cpp ring.cpp message.cpp introduction.cpp stream.cpp
+  LINKS fuzz_replaying quorumor_fuzz_support quorumor_memo)
+set_target_properties(replay_wire PROPERTIES EXCLUDE_FROM_ALL ON)
 
 # Writes the seeds; run from the repository's root: scripts/fuzz --seeds.
 quorumor_program(make_seeds COLD SOURCES seeds LINKS ${fuzz_links})

@@ -4,6 +4,7 @@
 
 #include "message_mutator.h"
 #include "reasons.h"
+#include "schema_fields.h"
 #include "target.h"
 
 using namespace quorumor;
@@ -19,10 +20,15 @@ auto introductions =
 FUZZ_TARGET(introduction, fuzz::mutate_introduction) {
   const auto words = test::aligned_copy(input);
   Introduction first, second;
-  if (!introductions.note(decode_introduction(std::as_bytes(std::span(words)).first(input.size()), first))) return;
+  const Bytes plain = std::as_bytes(std::span(words)).first(input.size());
+  if (!introductions.note(decode_introduction(plain, first))) {
+    QUORUMOR_ASSERT(test::same(first, Introduction{}));
+    return;
+  }
   test::DatagramBuffer out;
   const Bytes encoded = encode_introduction(first, out.bytes());
   QUORUMOR_ASSERT(!encoded.empty());  // its two fields are never as long as a datagram
   QUORUMOR_ASSERT(decode_introduction(encoded, second));
   QUORUMOR_ASSERT(test::same(first, second));
+  QUORUMOR_ASSERT(has_same_fields(fuzz::SchemaRoot::introduction, plain, encoded));
 }

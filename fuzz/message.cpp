@@ -4,6 +4,7 @@
 
 #include "message_mutator.h"
 #include "reasons.h"
+#include "schema_fields.h"
 #include "services/crashes/crash_hint.h"
 #include "target.h"
 
@@ -16,7 +17,10 @@ auto messages = fuzz::Reasons::of<DecodeError>("decode_message", {kAligned});
 
 void check_message(Bytes plain) {
   Message first;
-  if (!messages.note(decode_message(plain, first))) return;
+  if (!messages.note(decode_message(plain, first))) {
+    QUORUMOR_ASSERT(test::same(first, Message{}) && !first.is_unknown && first.skipped == 0);
+    return;
+  }
   if (const auto hint = decode_crash_hint(first.payload)) {
     QUORUMOR_ASSERT(std::ranges::equal(encode_crash_hint(*hint), first.payload));
   }
@@ -29,6 +33,7 @@ void check_message(Bytes plain) {
   Message second;
   QUORUMOR_ASSERT(decode_message(encoded, second));
   QUORUMOR_ASSERT(test::same(first, second));
+  QUORUMOR_ASSERT(first.is_unknown || first.skipped > 0 || has_same_fields(fuzz::SchemaRoot::message, plain, encoded));
 }
 
 }  // namespace

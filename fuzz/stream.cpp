@@ -7,6 +7,7 @@
 #include "base/codec.h"
 #include "message_mutator.h"
 #include "reasons.h"
+#include "schema_fields.h"
 #include "target.h"
 #include "wire/channel_frame.h"
 #include "wire/first_frame.h"
@@ -48,7 +49,10 @@ void check_first(const StreamMessage& message, Bytes encoded) {
 
 void check_stream_message(Bytes frame) {
   StreamMessage first;
-  if (!stream_messages.note(decode_stream_message(frame, first))) return;
+  if (!stream_messages.note(decode_stream_message(frame, first))) {
+    QUORUMOR_ASSERT(test::same(first, StreamMessage{}) && !first.is_unknown && first.skipped == 0);
+    return;
+  }
   // A sender may leave out words that we always write: then ours can be too long.
   if (stream_message_size(first) > limits::kStreamMessage) return;
   ByteVector encoded;
@@ -57,6 +61,8 @@ void check_stream_message(Bytes frame) {
   StreamMessage second;
   QUORUMOR_ASSERT(decode_stream_message(std::as_bytes(std::span(words)), second));
   QUORUMOR_ASSERT(test::same(first, second));
+  QUORUMOR_ASSERT(first.is_unknown || first.skipped > 0 ||
+                  has_same_fields(fuzz::SchemaRoot::stream_message, frame, std::as_bytes(std::span(words))));
   check_first(first, Bytes(encoded).subspan(4));
 }
 

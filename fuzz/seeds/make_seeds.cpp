@@ -30,6 +30,7 @@ void save_chosen(const std::string& name, std::size_t decoder, Bytes bytes) {
 int main() {
   quorumor::crypto_init();
   quorumor::fuzz::make_wire_seeds();
+  quorumor::fuzz::make_field_seeds();
   quorumor::fuzz::make_refused_seeds();
   quorumor::fuzz::make_record_seeds();
   quorumor::fuzz::make_file_seeds();

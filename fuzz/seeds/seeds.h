@@ -19,6 +19,7 @@ inline void save(const std::string& name, std::string_view text) { save(name, as
 void save_chosen(const std::string& name, std::size_t decoder, Bytes bytes);
 
 void make_wire_seeds();               // envelope, message, stream, records, models, decode
+void make_field_seeds();              // message, stream, introduction, files
 void make_record_seeds();             // records: the same of signed contents
 void make_damaged_seeds();            // files: whole, and wrong in one value
 void make_operators_seeds(Rng& rng);  // part of the former

@@ -178,7 +178,7 @@ inline bool same(const Message& a, const Message& b) {
          std::equal(a.wants.begin(), a.wants.end(), b.wants.begin(), b.wants.end(), same_want) && a.epoch == b.epoch &&
          equal(a.epoch_key, b.epoch_key) && a.status == b.status && a.is_receipt == b.is_receipt &&
          equal(a.answer, b.answer) && equal(a.manifest, b.manifest) && a.is_truncated == b.is_truncated &&
-         equal(a.payload, b.payload);
+         equal(a.payload, b.payload) && a.event_summary == b.event_summary && equal(a.notes.bytes(), b.notes.bytes());
 }
 
 inline bool same(const Introduction& a, const Introduction& b) {
@@ -208,7 +208,10 @@ inline bool same(const StreamMessage& a, const StreamMessage& b) {
          std::equal(a.ring.chain.begin(), a.ring.chain.end(), b.ring.chain.begin(), b.ring.chain.end(),
                     [](Bytes x, Bytes y) { return equal(x, y); }) &&
          a.hello.wants_all == b.hello.wants_all && a.hello.channels == b.hello.channels &&
-         a.hello.visit == b.hello.visit && same(a.tree, b.tree) && same_rumors(a.rumors, b.rumors);
+         a.hello.visit == b.hello.visit && a.hello.probe == b.hello.probe && a.hello.features == b.hello.features &&
+         a.hello.watch == b.hello.watch && a.hello.continues == b.hello.continues && a.hello.calls == b.hello.calls &&
+         a.hello.for_calls == b.hello.for_calls && a.ring.provisional == b.ring.provisional && same(a.tree, b.tree) &&
+         same_rumors(a.rumors, b.rumors);
 }
 
 }  // namespace quorumor::test
