@@ -18,7 +18,7 @@ jobs:
       fail-fast: false
       matrix:
         stage: ${{ fromJSON(github.event_name == 'schedule' && '["--full"]' ||
-          '["lint", "agents", "simulator", "unit", "more-agents", "tidy", "newest-boost", "sanitized"]') }}
+          '["lint", "agents", "simulator", "unit", "more-agents", "wire-sanitized", "tidy", "newest-boost", "sanitized"]') }}
     runs-on: ubuntu-latest
     timeout-minutes: ${{ github.event_name == 'schedule' && 360 || 60 }}
     container:

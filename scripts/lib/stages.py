@@ -14,6 +14,7 @@ FUZZ_SECONDS = os.environ.get("QUORUMOR_FUZZ_SECONDS") or "10"
 SWARM = f"build/release/bin/quorumor-sim swarm --first-seed {SEED} --seeds 200 --fast-crypto --quiet"
 THREADED = ["node_io", "node_embed", "node_embed_admin", "node_embed_asio", "node_embed_data", "node_embed_exit",
             "node_embed_polled", "node_embed_tasks", "agent_handlers", "crypto"]
+WIRE_TARGETS = ["envelope", "links", "ring", "message", "introduction", "stream"]  # those of replay_wire
 AGENTS_NEED = "--with-namespaces --with-curl"
 MORE_AGENTS_NEED = (f"{AGENTS_NEED} --with-clang --with-serf --with-strace --with-shells --with-prometheus "
                     "--with-proxies --with-languages --with-browser --with-softhsm --with-ml-kem")
@@ -37,6 +38,9 @@ CI = [
     *DEFAULT,
     Stage("more-agents", "the other tests of real agents", ["ctest --preset release -L e2e -LE 'main|full'"],
           MORE_AGENTS_NEED, "release products"),
+    Stage("wire-sanitized", "the corpora of the wire decoders with ASan and UBSan",
+          [f"build/asan/fuzz/replay_wire {name} fuzz/corpus/{name}" for name in WIRE_TARGETS], "--with-clang",
+          "asan replay_wire"),
     Stage("tidy", "clang-tidy without its analyzer, on the files that changed since the last release",
           [f"scripts/lint --only matchers --since {LAST_RELEASE}"], "--with-tidy"),
     Stage("newest-boost", "the syntax with the newest Boost, where micromamba exists",
