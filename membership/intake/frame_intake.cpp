@@ -57,7 +57,7 @@ void FrameIntake::apply_rumors(const Member& sender, const Message& message, Wan
     const bool is_new = std::find(missing.begin(), missing.end(), item) == missing.end();
     if (is_new && item.is_valid() && missing.size() < missing.capacity()) missing.push_back(item);
   };
-  if (!s_.quotas.allows(s_.now, sender, Channel::forgeries)) {
+  if (!message.rumors.empty() && !s_.quotas.admits(s_.now, sender, Channel::forgeries, 1, /*is_proven=*/true)) {
     s_.counters.rumors_refused += message.rumors.size();
     return;
   }

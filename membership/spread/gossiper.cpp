@@ -59,8 +59,9 @@ Duration Gossiper::interval() const noexcept {
   if (is_behind && !overload.is_on() && !overload.is_crowded()) return s_.config.gossip_interval_min;
   if (s_.queue.has_event_below(kSoon)) return std::max(s_.config.gossip_interval / 4, s_.config.gossip_interval_min);
   if (s_.queue.has(RumorQueue::Class::orders)) return s_.config.gossip_interval;
-  const bool is_hurried = s_.queue.hurried_bytes() > 0 || is_backlog(s_.queue.bytes());
-  return overload.patience(is_hurried && !is_flooded && !is_behind ? s_.config.gossip_interval : slow);
+  const bool is_hurried =
+      is_flooded ? s_.queue.news_bytes() > 0 : s_.queue.hurried_bytes() > 0 || is_backlog(s_.queue.bytes());
+  return overload.patience(is_hurried && !is_behind ? s_.config.gossip_interval : slow);
 }
 
 std::optional<Instant> Gossiper::next_deadline() const {
@@ -86,7 +87,7 @@ void Gossiper::on_timer() {
   const Triage& triage = s_.services.get<Triage>();
   const auto fits = [&](const Member& m) { return is_peer(s_, m) && !triage.avoids(m); };
   auto peers = s_.services.get<Zones>().draw_gossip_partners(s_.config.gossip_fanout, fits);
-  const bool is_calm = s_.queue.hurried_bytes() > 0 && !is_backlog(s_.queue.bytes()) && !s_.quotas.is_flooded(s_.now);
+  const bool is_calm = s_.queue.hurried_bytes() > 0 && !is_backlog(s_.queue.bytes());
   if (is_calm && s_.config.view_max == 0 && peers.size() < peers.capacity()) {
     Member* const next = successor_to_tell(s_, tick_before);
     if (next != nullptr && std::ranges::find(peers, next) == peers.end()) peers.push_back(next);

@@ -9,10 +9,9 @@
 //   probe interval; with a backlog of it, every gossip_interval. Why: members that say as much as they may would
 //   otherwise make everybody send fifteen datagrams a second without end. After a quiet time, news that hurries is sent
 //   at once, and such news waits for the whole interval.
-// * While members flood this node (Quotas::is_flooded), a tick every probe interval too, except for new events and for
-//   a backlog of kFloodBacklog ticks. Why: flooders that accuse everybody cause several refutations a second, each of
-//   which would hurry the tick again. Datagrams that wait carry more of them. A refutation has several seconds before
-//   any window ends.
+// * While members flood this node (Quotas::is_flooded), refutations wait for the probe interval too, except for a
+//   backlog of kFloodBacklog ticks. Why: flooders that accuse everybody cause several refutations a second, and a
+//   refutation has several seconds before any window ends. The news of other members keeps its pace.
 // * An overloaded node never hurries for a backlog, and waits its patience between ticks (overload.h). Pings and acks
 //   still carry rumors, and orders and new events keep their pace.
 // * Never more than gossip_bandwidth over any second, backlog or not; a tick that this limit cuts short continues

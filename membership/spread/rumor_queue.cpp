@@ -110,6 +110,7 @@ RumorQueue::Items::node_type RumorQueue::unlink(Items::iterator at) {
   take_out_of_order(item);
   bytes_ -= item.rank.size;
   if (item.purpose == Purpose::excess) excess_bytes_ -= item.rank.size;
+  if (item.purpose == Purpose::news) news_bytes_ -= item.rank.size;
   return items_.extract(at);
 }
 
@@ -171,6 +172,7 @@ void RumorQueue::push(const Key& key, const Rumor& rumor, Purpose purpose, Insta
   put_in_order(item);
   bytes_ += item.rank.size;
   if (purpose == Purpose::excess) excess_bytes_ += item.rank.size;
+  if (purpose == Purpose::news) news_bytes_ += item.rank.size;
 }
 
 void RumorQueue::hear(const Key& key, Bytes record) noexcept {

@@ -92,6 +92,7 @@ class RumorQueue {
   std::size_t size() const noexcept { return items_.size(); }
   std::size_t bytes() const noexcept { return bytes_; }                          // sum of rumor_size
   std::size_t hurried_bytes() const noexcept { return bytes_ - excess_bytes_; }  // without Purpose::excess
+  std::size_t news_bytes() const noexcept { return news_bytes_; }                // only Purpose::news
   std::uint64_t pushes() const noexcept { return next_age_; }  // grows with each push that was not dropped
   bool has(Class of) const noexcept { return !by_class_[static_cast<std::size_t>(of)].empty(); }
   // True if an event was sent fewer than `times` times. Events in excess do not count.
@@ -158,7 +159,7 @@ class RumorQueue {
   std::array<std::size_t, kClasses> credit_{};       // bytes that each class is owed
   std::vector<Items::node_type> spent_;              // sent for the last time by the last `take`; kept for its views
   std::size_t bytes_ = 0;
-  std::size_t excess_bytes_ = 0;
+  std::size_t excess_bytes_ = 0, news_bytes_ = 0;
   Instant next_end_ = kEndless;  // nothing held ends before this
   unsigned limit_ = 0;           // of the last `take`: nothing held was sent as often
   std::uint64_t next_age_ = 1;

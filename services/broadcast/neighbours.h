@@ -38,6 +38,7 @@ struct Neighbour {
   Gcra pace{};                                        // limits the datagrams to it
   unsigned knocks = 0;                                // unanswered
   Instant knock_at{};                                 // the earliest time of the next knock
+  Instant batch_until{};                              // it has brought a duplicate, so pushes to it wait until then
 
   std::map<RumorId, Offer> offers{};  // at most Tree::kOffersMax
   std::optional<Instant> graft_at{};  // when this node next looks for due offers

@@ -185,6 +185,7 @@ void Tree::on_push(Member& sender, const Message& message) {
     if (link == nullptr) continue;
     entry->holders[link->slot] = true;
     entry->duplicates[link->slot] = entry->duplicates[link->slot] || !is_first;
+    if (!is_first && s_.now >= link->batch_until) link->batch_until = s_.now + s_.config.gossip_interval / 4;
     if (!is_first) continue;
     link->useful_at = s_.now;
     link->is_doubted = false;
@@ -349,6 +350,7 @@ void Tree::push(Neighbour& link, FunctionRef<bool()> has_more) {
     }
     return has_more() ? &recent_.at(link.next_push) : nullptr;
   };
+  if (s_.now < link.batch_until && link.grafted.empty() && has_more()) return keep_earlier(push_at_, link.batch_until);
   while (next() != nullptr) {
     const std::size_t room = reserve_datagram(link);
     if (room == 0) break;

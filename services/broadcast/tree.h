@@ -2,6 +2,8 @@
 //
 // * A new rumor is pushed at once on all eager links. New links are eager, so the first rumor floods.
 // * A duplicate makes its link lazy at both ends (prune), if prune_choice.h has chosen the rumor.
+// * A link that brings a duplicate has another source. So pushes to it wait briefly, and share datagrams. Otherwise a
+//   burst that comes before the first prune would cost one datagram for each rumor and link.
 // * Every one to two gossip intervals, the next link in turn gets the ids of the rumors that it is not known to have.
 //   Eager links take part, so a lost push is noticed too.
 // * An announced rumor that has not come after three round trips is requested from that link, which becomes eager

@@ -136,7 +136,7 @@ TEST_CASE("what an origin says in excess waits for the next period, until someth
   CHECK(*CoreAccess::impl(world.core(0)).gossiper.next_deadline() <= world.now() + kTick);
 }
 
-TEST_CASE("while members flood a node, its news waits for the next period; a new event does not") {
+TEST_CASE("while members flood a node, only refutations wait for the next period") {
   sim::World world(207);
   form(world, 8, Config::lan());
   NodeParts& state = CoreAccess::impl(world.core(0)).state;
@@ -146,11 +146,15 @@ TEST_CASE("while members flood a node, its news waits for the next period; a new
     for (int i = 0; i < 1000; ++i) state.quotas.take(world.now(), liar, Channel::hints);
   };
   const ByteVector claim(200, std::byte{1});
-  const auto push_claim = [&] { state.queue.push({RumorKind::core, world.id(3), {}}, {RumorKind::core, claim, {}}); };
-  push_claim();
+  const auto push_claim = [&](std::size_t of, RumorQueue::Purpose purpose) {
+    state.queue.push({RumorKind::core, world.id(of), {}}, {RumorKind::core, claim, {}}, purpose);
+  };
+  push_claim(3, RumorQueue::Purpose::refutation);
   const Instant before = *gossiper.next_deadline();
   flood();
   CHECK(*gossiper.next_deadline() == before + 800ms);
+  push_claim(4, RumorQueue::Purpose::news);
+  CHECK(*gossiper.next_deadline() == before);
   push_news(world, 1);
   CHECK(*gossiper.next_deadline() == before - 150ms);
 }
