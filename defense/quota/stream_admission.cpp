@@ -4,6 +4,8 @@
 #include "defense/quota/source_shares.h"
 
 #include <algorithm>
+#include <utility>
+#include <vector>
 
 namespace quorumor {
 
@@ -26,36 +28,28 @@ std::size_t StreamAdmission::count(const Stream& like, bool of_same_source) cons
   }));
 }
 
-std::optional<StreamAdmission::Id> StreamAdmission::find_displaced(const Stream& newcomer,
-                                                                   bool of_same_source) const noexcept {
-  const auto is_rival = [&](const Stream& s) {
-    return s.unproven && s.stranger == newcomer.stranger && (!of_same_source || s.source == newcomer.source);
-  };
-  std::map<Endpoint, std::size_t> held;
+std::optional<StreamAdmission::Id> StreamAdmission::displace(const Stream& newcomer, bool of_same_source) {
+  const Instant now = newcomer.since;
+  std::vector<FairShare<Endpoint>::Place> rivals;
   for (const auto& [id, s] : open_) {
-    if (is_rival(s)) ++held[s.source];
+    if (s.unproven && s.stranger == newcomer.stranger && (!of_same_source || s.source == newcomer.source))
+      rivals.push_back({id, s.source, s.since, now >= s.since + kPatience});
   }
-  const std::size_t own = held[newcomer.source];
-  std::optional<Id> out;
-  std::size_t most = 0;
-  for (const auto& [id, s] : open_) {  // of one source the oldest first
-    if (!is_rival(s) || held[s.source] <= most) continue;
-    if (held[s.source] < own + 2 && newcomer.since - s.since < kPatience) continue;
-    most = held[s.source];
-    out = id;
-  }
-  return out;
+  const auto place = use_.displace(now, newcomer.source, rivals, kPatience);
+  return place ? std::optional(place->id) : std::nullopt;
 }
 
 StreamAdmission::Answer StreamAdmission::admit_inbound(Instant now, Id id, const Endpoint& peer,
                                                        const std::function<bool(const Endpoint&)>& is_known) {
+  asked_at_ = now;
   Stream stream{true, true, true, network_of(peer), now};
   const auto inbound = static_cast<std::size_t>(
       std::count_if(open_.begin(), open_.end(), [](const auto& entry) { return entry.second.inbound; }));
   bool is_source_full = count(stream, true) >= caps_.prefix;
   bool is_full = is_source_full || count(stream, false) >= caps_.strangers;
+  const bool is_half_full = 2 * count(stream, true) >= caps_.prefix || 2 * count(stream, false) >= caps_.strangers;
   // Only then does it matter who this is; looking it up is linear in the members.
-  if (is_full && is_known(peer)) {
+  if (is_half_full && is_known(peer)) {
     stream.stranger = is_source_full = false;
     stream.source = peer;
     stream.source.port = 0;
@@ -63,7 +57,7 @@ StreamAdmission::Answer StreamAdmission::admit_inbound(Instant now, Id id, const
   }
   is_full = is_full || inbound >= caps_.inbound || open_.size() >= caps_.total;
   Answer out;
-  if (is_full) out.displaced = find_displaced(stream, is_source_full);
+  if (is_full) out.displaced = displace(stream, is_source_full);
   out.admitted = !is_full || out.displaced;
   if (out.admitted) open_.emplace(id, stream);
   return out;
@@ -75,12 +69,14 @@ bool StreamAdmission::admit_outbound(Id id) {
   return true;
 }
 
-void StreamAdmission::proven(Id id) noexcept {
+void StreamAdmission::proven(Id id) {
   const auto found = open_.find(id);
-  if (found != open_.end()) found->second.unproven = false;
+  if (found == open_.end() || !std::exchange(found->second.unproven, false)) return;
+  use_.charge(asked_at_, found->second.source, asked_at_ - found->second.since);
 }
 
-void StreamAdmission::release(Id id) noexcept {
+void StreamAdmission::release(Id id) {
+  proven(id);  // charges an unproven stream
   const std::size_t erased = open_.erase(id);
   QUORUMOR_ASSERT(erased == 1);
 }

@@ -6,21 +6,21 @@
 // its owner holds this TLS session. A refused stream stays unproven until it closes, which happens at once.
 //  * A quarter of streams_max is reserved for outbound streams: a flood must not keep this node from dialling out.
 //  * Unproven streams take at most half of streams_max. Half of those are reserved for addresses of known members, so
-//    that strangers cannot keep members from syncing.
+//    that strangers cannot keep members from syncing. Members may borrow only half of the strangers' places, so that
+//    they cannot keep new nodes from joining.
 //  * Strangers from one /24 (IPv6: /48) take at most an eighth of streams_max, so that one network is not enough for a
 //    flood. This rule is off in a loopback cluster, where all members share an address.
 //  * Streams that carry frames have room in addition (`with_further`). It raises no limit of unproven streams.
 //
-// Places are shared, not first come, first served. If there is none, a newcomer displaces the oldest unproven stream of
-// the source that holds most: at once if that source holds two more than the newcomer's, else only a stream that has
-// not authenticated for kPatience. A source is a stranger's network, or a known member's address. So a flood of silent
-// streams costs its own network the places, and streams that start together do not displace each other.
+// If there is no place, an unproven stream of the same kind may give way (base/fair_share.h). Its holder is its source:
+// a stranger's network, or a known member's address. A stream has no progress if it is unproven after kPatience.
 //
 // An attacker can still: send from many networks; a newcomer then waits for kPatience at worst.
 // Complexity: a scan of all streams, at most StreamCaps::total, for each accept. Pure; not thread-safe.
 #pragma once
 
 #include "base/endpoint.h"
+#include "base/fair_share.h"
 #include "base/time.h"
 
 #include <functional>
@@ -58,9 +58,9 @@ class StreamAdmission {
   // `is_known` is called at most once, and only if its result matters. Requires: the id is not in use.
   Answer admit_inbound(Instant now, Id id, const Endpoint& peer, const std::function<bool(const Endpoint&)>& is_known);
   bool admit_outbound(Id id);
-  void proven(Id id) noexcept;  // no effect if repeated, or for an outbound stream
+  void proven(Id id);  // no effect if repeated, or for an outbound stream
   // Requires: the stream was admitted and not released.
-  void release(Id id) noexcept;
+  void release(Id id);
 
   std::size_t open() const noexcept { return open_.size(); }
 
@@ -73,9 +73,11 @@ class StreamAdmission {
     Instant since;
   };
   std::size_t count(const Stream& like, bool of_same_source) const noexcept;
-  std::optional<Id> find_displaced(const Stream& newcomer, bool of_same_source) const noexcept;
+  std::optional<Id> displace(const Stream& newcomer, bool of_same_source);
 
   StreamCaps caps_;
+  FairShare<Endpoint> use_;
+  Instant asked_at_;           // the last inbound connection; a place that nobody has asked for since costs no use
   std::map<Id, Stream> open_;  // at most caps_.total, and one that is being displaced
 };
 

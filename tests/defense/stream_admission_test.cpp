@@ -65,8 +65,8 @@ TEST_CASE("a flood holds its share of streams, and no more") {
   const Case cases[] = {
       {"strangers of one network", true, false, 8},
       {"strangers of many", false, false, 16},
-      {"members of one network", true, true, 8 + 16},  // the first of them count as strangers
-      {"members of many", false, true, 16 + 16},
+      {"members of one network", true, true, 4 + 16},  // the first of them count as strangers
+      {"members of many", false, true, 8 + 16},
   };
   for (const Case& c : cases) {
     CAPTURE(c.what);
@@ -85,6 +85,16 @@ TEST_CASE("strangers cannot keep members out") {
   const std::size_t lost = door.displaced.size();
   for (std::uint8_t i = 0; i < 16; ++i) CHECK(door.knock(host(i, 2), everybody) != 0);
   CHECK(door.displaced.size() == lost);
+}
+
+TEST_CASE("thirty members that stay silent keep out neither a new node of their network nor another member") {
+  Door door;
+  for (int round = 0; round < 50; ++round) {
+    door.now += 100ms;
+    for (std::uint8_t i = 1; i <= 30; ++i) door.knock(host(0, i), everybody);
+    if (round == 0) CHECK(door.knock(host(0, 100)) != 0);
+  }
+  CHECK(door.knock(host(0, 101), everybody) != 0);
 }
 
 TEST_CASE("a newcomer displaces a stream of the network that holds most, at once") {
@@ -133,9 +143,9 @@ TEST_CASE("whether somebody is known is asked only when it matters") {
   StreamAdmission admission{StreamCaps::from(64, false)};
   int asked = 0;
   const auto count = [&asked](const Endpoint&) { return ++asked, false; };
-  for (std::uint8_t i = 0; i < 8; ++i) CHECK(admission.admit_inbound(Instant{1s}, i, host(0, i), count).admitted);
+  for (std::uint8_t i = 0; i < 4; ++i) CHECK(admission.admit_inbound(Instant{1s}, i, host(0, i), count).admitted);
   CHECK(asked == 0);
-  CHECK_FALSE(admission.admit_inbound(Instant{1s}, 9, host(0, 9), count).admitted);
+  CHECK(admission.admit_inbound(Instant{1s}, 9, host(0, 9), count).admitted);
   CHECK(asked == 1);
 }
 

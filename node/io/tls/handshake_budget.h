@@ -16,6 +16,7 @@ class HandshakeBudget {
   static constexpr Rate kAnybody{100, 1s, 64};  // the burst: for many nodes that start at the same time
   static constexpr Rate kOfNetwork{60, 1s, 64};
   static constexpr Rate kOfMember{10, 1s, 16};
+  static constexpr std::uint32_t kReservedForJoins = 16;  // of the networks' bursts; members may borrow the rest
 
   explicit HandshakeBudget(const ByteArray<16>& secret)
       : networks_(secret, {kAnybody, kOfNetwork}, kPlaces), members_(secret, {kAnybody, kOfMember}, kPlaces) {}
@@ -28,8 +29,9 @@ class HandshakeBudget {
       return networks_.take(now, std::nullopt) ||
              (members_.allows(now, std::nullopt) && is_known(from) && members_.take(now, std::nullopt));
     }
-    return networks_.take(now, network_of(from)) ||
-           (members_.allows(now, from) && is_known(from) && members_.take(now, from));
+    const Endpoint network = network_of(from);
+    const bool is_scarce = !networks_.allows(now, network, 1 + kReservedForJoins);
+    return is_scarce && is_known(from) ? members_.take(now, from) : networks_.take(now, network);
   }
 
  private:

@@ -70,6 +70,12 @@ TEST_CASE("a member that opens streams without end does not keep another member 
   CHECK(in == 30);
 }
 
+TEST_CASE("a member that opens streams without end does not keep a new node of its network out") {
+  HandshakeBudget budget{kSecret};
+  flood(budget, 3, 1, 1, known);
+  CHECK(budget.spend(Instant{100s} + 999ms, host(0, 2), unknown));
+}
+
 TEST_CASE("a fleet that starts at once is let in; whether somebody is known is asked only when it matters") {
   HandshakeBudget budget{kSecret};
   int asked = 0;
