@@ -15,6 +15,12 @@ constexpr std::size_t kSweptAtOnceMax = 128;
 constexpr unsigned kRollCallsPerPeriod = 32;
 constexpr std::uint64_t kAccusationWantPauseMax = 16;  // periods
 
+// NodeId{} if nobody accuses the subject.
+NodeId latest_accuser_of(const Member& subject) {
+  const auto& witnesses = subject.evidence().witnesses();
+  return witnesses.empty() ? NodeId{} : std::ranges::max_element(witnesses, {}, &Witness::heard_at)->accuser;
+}
+
 }  // namespace
 
 void Watch::on_last_probe_due(const NodeId& subject) {
@@ -145,7 +151,7 @@ bool Watch::on_hint(Member& from, const Endpoint& from_endpoint, const Message& 
     if (answer.rumors.empty()) {
       // As with relays, a flooder is served only if the subject is accused.
       const bool is_heeded = !s_.quotas.floods(s_.now, from) || !subject->evidence().witnesses().empty();
-      if (is_heeded && intake_.may_probe_now(*subject)) verify(*subject);
+      if (is_heeded && intake_.may_probe_now(*subject)) verify(*subject, &from);
       if (endpoint_of(s_, *subject)) return true;
       // Without its addresses it cannot be probed: the sender of the hint knows them. A probe overwrites `answer`.
       sender_.blank(MessageKind::want).wants.push_back({RumorKind::body, subject->id(), 0});
@@ -158,20 +164,23 @@ bool Watch::on_hint(Member& from, const Endpoint& from_endpoint, const Message& 
   return true;
 }
 
-void Watch::verify(Member& subject) {
+void Watch::verify(Member& subject, const Member* hinter) {
   if (!s_.policy->probes_itself() || !s_.joined || s_.leaving) return;
   const bool is_verified = s_.services.get<Triage>().is_verified(subject) && !transitions_.awaits(subject);
-  if (!is_verified && verifications_ >= kVerificationsPerPeriod) return;
+  // Triage needs no hints, and cannot afford a ranking for each request.
+  if (!is_verified && verifications_.is_full() && s_.services.get<Triage>().is_on()) return;
   if (subject.state == MemberState::left || subject.state == MemberState::evicted || !accuser_.owes(subject)) return;
   if (is_verified) return accuser_.accuse(subject);
-  if (probes_.is_running(subject.id(), ProbeKind::verify) || !probes_.admit(subject)) return;
+  const auto is_running = [this](const NodeId& id) { return probes_.is_running(id, ProbeKind::verify); };
+  const NodeId asker = hinter != nullptr ? hinter->id() : latest_accuser_of(subject);
+  if (is_running(subject.id()) || !verifications_.admit(s_.now, asker, is_running) || !probes_.admit(subject)) return;
   if (!probes_.begin(subject, ProbeKind::verify)) {
     // It was not heard for a longest window, and nobody can say where it is: a probe would find no more than that.
     const bool is_lost = subject.state == MemberState::unreachable || subject.state == MemberState::dead;
     if (is_lost && !endpoint_of(s_, subject)) accuser_.accuse(subject);
     return;
   }
-  ++verifications_;
+  verifications_.on_begun(asker, subject.id());
   ++s_.counters.verifications;
 }
 
@@ -180,7 +189,7 @@ void Watch::on_timer() {
   if (!s_.joined || s_.now < period_at_) return;
   period_at_ = s_.now + s_.config.probe_interval;
   ++period_number_;
-  verifications_ = 0;
+  verifications_.on_period();
   hinted_ = false;
   transitions_.standing().on_period();
   transitions_.names().on_period();
@@ -251,7 +260,7 @@ void Watch::sweep() {
   const std::uint64_t from = all[static_cast<std::size_t>(s_.secret_rng.below(all.size()))]->number;
   const auto first = static_cast<std::size_t>(
       std::partition_point(open.begin(), open.end(), [&](const Member* m) { return m->number < from; }) - open.begin());
-  for (std::size_t i = 0; i < open.size() && verifications_ < kVerificationsPerPeriod; ++i) {
+  for (std::size_t i = 0; i < open.size() && !verifications_.is_full(); ++i) {
     Member& m = *open[(first + i) % open.size()];
     const bool doubted = m.state == MemberState::suspect || (m.state == MemberState::unreachable && !m.lapsed);
     const bool unfounded = m.state == MemberState::dead && m.evidence().witnesses().empty() && !m.lapsed;

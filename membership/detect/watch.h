@@ -2,8 +2,8 @@
 //
 //  * A prober whose probe fails accuses the subject if it is an observer of the subject. As soon as relays have not
 //    brought an answer either, it hints the observers, so that they probe while it still waits. A hint is no evidence;
-//    it only makes observers probe. An observer obeys a few hints of each sender (Channel::hints), and begins at most
-//    eight verifications per period, so that hints cannot make observers flood a victim or themselves.
+//    it only makes observers probe. An observer obeys a few hints of each sender (Channel::hints), and limits its
+//    verifications (verification_share.h), so that hints cannot make observers flood a victim or themselves.
 //  * An observer that gets a hint or a valid accusation probes for itself, and accuses only if its own probe fails. If
 //    it already holds its own accusation, it answers the hint with that.
 //  * Once a period, a node that has come to rank for an accused member (because other observers are dead or unreachable
@@ -18,6 +18,7 @@
 #include "membership/detect/failure_watch.h"
 #include "membership/detect/probe_cycle.h"
 #include "membership/detect/silence.h"
+#include "membership/detect/verification_share.h"
 #include "membership/table/per_member.h"
 
 #include <deque>
@@ -26,7 +27,7 @@ namespace quorumor {
 
 class Watch {
  public:
-  static constexpr unsigned kVerificationsPerPeriod = 8;
+  static constexpr unsigned kVerificationsPerPeriod = VerificationShare::kPlaces;
 
   using Needs =
       quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, UsesSecretRng, UsesSampler, UsesTable,
@@ -60,7 +61,8 @@ class Watch {
  private:
   void follow(const ProbeResult& result);
   void hint_observers(const Member& subject);
-  void verify(Member& subject);
+  // Without a `hinter`, the verification is charged to the latest accuser.
+  void verify(Member& subject, const Member* hinter = nullptr);
   bool awaits_last_probe(const Member& member) const;
   void begin_last_probe(Member& member);
   void begin_last_probes();
@@ -82,10 +84,10 @@ class Watch {
   Intake& intake_;
   Silence silence_{s_, probes_, transitions_};
   FailureWatch failures_{s_, probes_, transitions_};
+  VerificationShare verifications_;
   std::deque<NodeId> last_probes_;  // due, and waiting for room; at most one for each member
   Instant period_at_;
   std::uint64_t period_number_ = 0;  // counted, because a late node skips periods of the clock
-  unsigned verifications_ = 0;       // begun in this period
   bool hinted_ = false;              // the observers of a candidate, in this period
   std::vector<NodeId> observers_;    // scratch
 };

@@ -259,6 +259,25 @@ TEST_CASE("watch: at most eight probes a period for others' sake, whoever asks")
   CHECK(lab.counters().verifications - before == Watch::kVerificationsPerPeriod);
 }
 
+TEST_CASE("watch: false hints that fill a period do not block another member's hint") {
+  WatchLab lab(64);
+  const std::size_t healthy = lab.subject(true);
+  std::size_t lost = 63;
+  while (!lab.observes(0, lost)) --lost;
+  REQUIRE(healthy < 40);
+  REQUIRE(lost > 41);
+  lab.answers.erase(lost);
+  lab.to_the_period();
+  const auto before = lab.counters().verifications;
+  for (unsigned i = 0; i < Watch::kVerificationsPerPeriod + 2; ++i) {
+    lab.hint(40, healthy);
+    lab.pass(20ms);
+  }
+  REQUIRE(lab.counters().verifications - before == Watch::kVerificationsPerPeriod);
+  lab.hint(41, lost);
+  CHECK(lab.impl.probes.is_running(lab.id(lost), ProbeKind::verify));
+}
+
 TEST_CASE("watch: a valid accusation is itself a hint to whoever ranks") {
   for (const bool observed : {true, false}) {
     WatchLab lab;
