@@ -158,8 +158,9 @@ Member* Crashes::subject_of(const Inquiry& inquiry) const {
 }
 
 // After a mass crash, each inquiry asks crashed relays, whose refusals start more inquiries. On a node with a lag, that
-// burst causes a stall, after which they all begin again.
+// burst causes a stall, after which they all begin again. A few inquiries are no burst, so they never wait.
 bool Crashes::must_inquiries_wait() const {
+  if (inquiries_.size() < kLaggingProbesMax) return false;
   // A patience above the probe timeout means that this node has a lag.
   if (s_.services.get<Overload>().patience() <= s_.config.probe_timeout) return false;
   const auto begun = std::ranges::count_if(inquiries_, [](const Inquiry& inquiry) { return inquiry.pings > 0; });

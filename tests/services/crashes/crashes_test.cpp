@@ -1,5 +1,6 @@
 // Early failure (services/crashes/crashes.h), in whole clusters.
 #include "services/crashes/crashes.h"
+#include "membership/spread/overload.h"
 #include "services/crashes/crash_hint.h"
 #include "services/views/views_lab.h"
 #include "sim/world/process.h"
@@ -91,6 +92,20 @@ TEST_CASE("early failure: a member that stalls during its inquiry repeats all of
   CHECK(lab.early(7) == 18);
   lab.world.run_for(750ms);
   CHECK(lab.early(7) == 19);
+}
+
+TEST_CASE("early failure: on a lagging node, one inquiry does not wait for the probes of lost machines") {
+  CrashLab lab(20);
+  for (const Index lost : {10U, 11U, 12U}) {
+    lab.world.crash(lost, Ending::machine);
+    sim::with_core(lab.world, 3, [&](CoreAccess::Impl& core) {
+      core.state.services.get<Overload>().on_late(250ms);
+      REQUIRE(core.probes.begin(*core.state.table.find(lab.world.id(lost)), ProbeKind::check));
+    });
+  }
+  lab.world.crash(7, Ending::process);
+  lab.world.run_for(1s);
+  CHECK(lab.early(7) == 16);
 }
 
 TEST_CASE("early failure: a frame that the refusal has overtaken only delays it") {
