@@ -10,7 +10,7 @@ void HolderPoll::start() {
   passes_ = 0;
   next_ = 0;
   asked_ = false;
-  pass_at_ = s_.now + s_.config.probe_interval;
+  pass_at_ = s_.now + std::min(s_.config.gossip_interval, s_.config.probe_interval);
   ask_at_ = pass_at_;
 }
 

@@ -14,13 +14,13 @@ namespace quorumor {
 
 class HolderPoll {
  public:
-  static constexpr unsigned kPasses = 4;
+  static constexpr unsigned kPasses = 5;
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsRing, ReadsTable, ReadsContacts>;
 
   HolderPoll(const Needs& needs, Probes& probes) : s_(needs), probes_(probes) {}
 
-  // Starts polling for the newest key, after gossip has had one probe interval to spread the epoch.
+  // Starts polling for the newest key, after one round of gossip. A ping also tells its target of the epoch.
   void start();
   void on_timer();
   std::optional<Instant> next_deadline() const noexcept { return ask_at_; }
