@@ -67,7 +67,7 @@ class KeyService final : public Service {
     keys_.on_stated(sender, from);
     missed_.on_frame(sender, message);
   }
-  void fill_notes(const Member& /*to*/, MessageKind kind, Notes& notes) override { missed_.fill_notes(kind, notes); }
+  void fill_notes(const Member& /*to*/, MessageKind /*kind*/, Notes& notes) override { missed_.fill_notes(notes); }
   void on_probe_acked(const Member& member, Epoch under) override { epochs_.on_probe_acked(member, under); }
   void on_restart(const Member& member) override { epochs_.on_restart(member); }
   void on_effect(const Effect& effect) override {

@@ -6,8 +6,8 @@
 
 namespace quorumor {
 
-void MissedRetirements::fill_notes(MessageKind kind, Notes& notes) const {
-  const Keyring::Entry* const newest = kind == MessageKind::ping ? s_.ring.newest_with_key() : nullptr;
+void MissedRetirements::fill_notes(Notes& notes) const {
+  const Keyring::Entry* const newest = s_.ring.newest_with_key();
   if (newest == nullptr) return;
   const auto& held = s_.ring.retirement();
   const Epoch retired = std::max(s_.ring.retired_floor(), held ? held->through() : Epoch{});
@@ -21,7 +21,7 @@ void MissedRetirements::fill_notes(MessageKind kind, Notes& notes) const {
 }
 
 void MissedRetirements::on_frame(Member& from, const Message& message) {
-  const Bytes note = message.kind == MessageKind::ping ? message.notes.find(kRetiredNote) : Bytes{};
+  const Bytes note = message.notes.find(kRetiredNote);
   const auto& held = s_.ring.retirement();
   if (note.size() != 4 || !held || held->through().value <= load_le<std::uint32_t>(note.data())) return;
   if (!s_.contacts[from].proven || s_.now < answer_at_[from]) return;

@@ -1,9 +1,10 @@
 // Repairs a retirement that gossip has not brought. Frames state only the newest epoch, so nothing else would show that
 // a member still accepts an older key.
 //
-//  * A node that holds an epoch which is neither the newest nor retired adds a note to its pings: the highest epoch
-//    that it knows to be retired. So a cluster with one key sends nothing more.
+//  * A node that holds an epoch which is neither the newest nor retired adds a note to its pings and acks: the highest
+//    epoch that it knows to be retired. So a cluster with one key sends nothing more.
 //  * A member that holds a higher retirement replies with that signed announcement, which is checked like any other.
+//  * Acks make the repair quick, because many members probe this node during a retirement (retirement_probes.h).
 //
 // The note is only a hint. A liar gets one small datagram for it in kAnswerPausePeriods, at its proven address.
 #pragma once
@@ -23,7 +24,7 @@ class MissedRetirements {
 
   MissedRetirements(const Needs& needs, Sender& sender) : s_(needs), sender_(sender) {}
 
-  void fill_notes(MessageKind kind, Notes& notes) const;
+  void fill_notes(Notes& notes) const;
   void on_frame(Member& from, const Message& message);
 
  private:

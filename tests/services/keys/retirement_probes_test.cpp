@@ -39,7 +39,7 @@ TEST_CASE("all of 70 members obey a retirement within 2 s, for about 32 probes e
   CHECK(lab.world.count(Event::Kind::member_suspect) == 0);
 }
 
-TEST_CASE("a member that has missed a retirement gets it at its next probe") {
+TEST_CASE("a member that has missed a retirement gets it when it probes or is probed") {
   RotationLab lab(33, 30, 1, lan_by_command(), initial_features(3));
   lab.world.run_for(5s);
   REQUIRE_FALSE(lab.rotate(0));
@@ -49,7 +49,29 @@ TEST_CASE("a member that has missed a retirement gets it at its next probe") {
   lab.world.run_for(2s);
   REQUIRE_FALSE(lab.world.peek(9).ring().retirement());
   lab.world.set_reachable([](std::size_t, std::size_t) { return true; });
-  CHECK(lab.world.run_until([&] { return lab.all_retired(1); }, 5s));
+  SUBCASE("its own ping") {
+    CHECK(lab.world.run_until([&] { return lab.all_retired(1); }, 5s));
+  }
+  SUBCASE("a ping without rumors") {
+    sim::with_core(lab.world, 1, [&](CoreAccess::Impl& core) {
+      REQUIRE(core.probes.ping(*core.state.table.find(lab.world.id(9)), Sender::bare()));
+    });
+    lab.world.run_for(20ms);
+    CHECK(lab.world.peek(9).ring().retirement());
+  }
+}
+
+TEST_CASE("a member that is the last to hold a retirement does not wait for its probe cycle") {
+  RotationLab lab(35, 40, 1, lan_by_command(), initial_features(3));
+  lab.world.run_for(5s);
+  REQUIRE_FALSE(lab.rotate(0));
+  REQUIRE(lab.world.run_until([&] { return lab.all_hold(2); }, 3s));
+  lab.world.set_reachable([](std::size_t a, std::size_t b) { return a != 9 && b != 9; });
+  REQUIRE_FALSE(lab.retire(0, 1));
+  lab.world.run_for(900ms);
+  lab.world.set_reachable([](std::size_t, std::size_t) { return true; });
+  REQUIRE(lab.world.run_until([&] { return lab.world.peek(9).ring().retirement().has_value(); }, 5s));
+  CHECK(lab.world.run_until([&] { return lab.all_retired(1); }, 500ms));
 }
 
 TEST_CASE("a false note about retirements changes nothing, and gets few replies") {
