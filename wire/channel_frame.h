@@ -2,9 +2,9 @@
 //
 //   length u32 | type u8 | channel u8 | reserved u16 | value u32 | payload | zeros up to a multiple of 8
 //
-// `length` counts the bytes after it. In a message, `value` is the size of the payload. A credit has no payload, and
-// its `value` is a number of bytes. `end` and `reopen` have neither. Readers ignore the reserved field and skip frames
-// of other types.
+// `length` counts the bytes after it. In a message, `value` is the size of the payload. No other frame has a payload.
+// In `credit`, `widen` and `narrow`, `value` is a number of bytes. Readers ignore the reserved field and skip frames of
+// other types.
 #pragma once
 
 #include "base/bytes.h"
@@ -20,6 +20,8 @@ inline constexpr std::size_t kChannelMessageMax = 32 * 1024;
 inline constexpr std::size_t kChannelWindow = 256 * 1024;
 // The same for the large requests and answers of calls. Unlike an event's payload, they come from only one member.
 inline constexpr std::size_t kWideChannelWindow = 1024 * 1024;
+// A receiver may add so much to a wide window: enough for the largest payload in one round trip.
+inline constexpr std::size_t kWindowGrowthMax = 16 * 1024 * 1024;
 inline constexpr ChannelId kLargeRequestChannel = 83, kLargeAnswerChannel = 85;
 
 constexpr std::size_t channel_window(ChannelId id) noexcept {
@@ -34,12 +36,19 @@ struct ChannelFrame {
     message = 1,
     credit = 2,
     end = 3,
-    reopen = 4
-  };  // a decoded frame may have any other value
+    reopen = 4,
+    // Releases up to 0.6 skip these three.
+    want_window = 5,  // the channel's sender asks for a larger window
+    widen = 6,        // the receiver's answer; 0 bytes are a refusal
+    narrow = 7        // the sender gives such bytes back
+  };                  // a decoded frame may have any other value
   Type type = Type::message;
   ChannelId channel = 0;
   Bytes message{};
   std::uint32_t credit = 0;
+
+  bool has_credit() const noexcept { return type == Type::credit || type == Type::widen || type == Type::narrow; }
+  bool is_of_channel() const noexcept { return type == Type::message || type == Type::want_window || has_credit(); }
 };
 
 enum class ChannelFrameError : std::uint8_t { too_short, too_large, wrong_size };

@@ -93,6 +93,9 @@ void make_channel_frames() {
   ByteVector message = framed({ChannelFrame::Type::message, 1, as_bytes("a message")});
   save("stream/channel_message", message);
   save("stream/channel_credit", framed({ChannelFrame::Type::credit, 1, {}, 65'536}));
+  save("stream/channel_want_window", framed({ChannelFrame::Type::want_window, kLargeRequestChannel}));
+  save("stream/channel_widen", framed({ChannelFrame::Type::widen, kLargeRequestChannel, {}, 65'536}));
+  save("stream/channel_narrow", framed({ChannelFrame::Type::narrow, kLargeRequestChannel, {}, 65'536}));
   save("stream/channel_too_short", Bytes(message).first(1 + kChannelLengthSize));
   constexpr std::size_t kValueAt = 1 + kChannelLengthSize + 4;
   store_le<std::uint32_t>(&message[kValueAt], 17);

@@ -185,6 +185,15 @@ void Channels::redial(const Member& peer, PeerChannels& channels) {
   channels.reopening = Reopening::redialled;
 }
 
+void Channels::allow_growth(const NodeId& from, ChannelId channel, std::size_t memory) {
+  const auto found = peers_.find(from);
+  if (found == peers_.end() || !found->second.multiplexer.is_growth_wanted(channel)) return;
+  for (const auto& other : peers_) {
+    if (&other != &*found) memory -= std::min(memory, other.second.multiplexer.growth());
+  }
+  found->second.multiplexer.widen(channel, memory / 4);
+}
+
 void Channels::resume(const NodeId& from, ChannelId channel) {
   const auto found = peers_.find(from);
   if (found == peers_.end() || !found->second.paused[channel]) return;
@@ -325,12 +334,12 @@ void Channels::on_frame(Connection& connection, Bytes bytes) {
   }
   const auto is_owner = [&](const auto& entry) { return entry.declaration->has_channel(frame.value().channel); };
   const auto services = s_.services.all();
-  if ((type != ChannelFrame::Type::message && type != ChannelFrame::Type::credit) ||
-      std::none_of(services.begin(), services.end(), is_owner)) {
+  if (!frame.value().is_of_channel() || std::none_of(services.begin(), services.end(), is_owner)) {
     ++s_.counters.unknown_stream_frames;
     return;
   }
-  if (!found->second.multiplexer.receive(frame.value())) return connections_.refuse(connection, Refusal::malformed);
+  if (!found->second.multiplexer.receive(s_.now, frame.value()))
+    return connections_.refuse(connection, Refusal::malformed);
   connection.deadline = s_.now + kIdle;
   serve(found->first, found->second);
 }
@@ -415,7 +424,7 @@ void Channels::flush(PeerChannels& channels) {
     append_channel_frame({asks ? ChannelFrame::Type::reopen : ChannelFrame::Type::end}, connection.out);
     channels.reopening = Reopening::ended;
   } else {
-    channels.multiplexer.fill(connection.out);
+    channels.multiplexer.fill(s_.now, connection.out);
   }
   if (connection.out.empty()) return;
   connection.deadline = s_.now + kIdle;

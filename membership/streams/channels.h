@@ -65,6 +65,9 @@ class Channels final : private ConnectionUser {
   SendResult send(const Member& to, ChannelId channel, Bytes message);
   // Delivers again after the service has returned Reading::paused. Until then the member can send one window at most.
   void resume(const NodeId& from, ChannelId channel);
+  // Lets the member's window grow if it has asked for that. All windows together grow by `memory` at most, and those of
+  // one member by a quarter of what the others leave. Requires: called from on_channel_message.
+  void allow_growth(const NodeId& from, ChannelId channel, std::size_t memory);
 
   // For a service that also serves petitions.
   Connections& connections() const noexcept { return connections_; }

@@ -76,7 +76,8 @@ ROWS = {
                  [Figure("a quiet caller beside a busy one, p99, us", lambda run: run.p99_us, "at most 0.1")],
                  busy_calls=256),
     "bulk": Row(MIB, 4, [Figure("calls of 1 MiB, 4 open, MiB/s", lambda run: run.calls_a_second, "at least 0.7")]),
-    "distant": Row(MIB, 4, [Figure("calls of 1 MiB, 4 open, 50 ms round trip, MiB/s", lambda run: run.calls_a_second)],
+    "distant": Row(MIB, 4, [Figure("calls of 1 MiB, 4 open, 50 ms round trip, MiB/s", lambda run: run.calls_a_second,
+                                   "at least 0.9")],
                    route=DISTANT),
 }
 

@@ -157,6 +157,7 @@ void IncomingCalls::resume_waiting() {
 std::optional<Reading> IncomingCalls::on_message(const Member& from, const CallMessage& message) {
   Caller& caller = caller_of(from.id());
   if (message.type == CallMessage::Type::request_piece) {
+    if (caller.arriving) s_.services.channels().allow_growth(from.id(), kLargeRequestChannel, memory_max_ / 2);
     return caller.arriving ? on_piece(caller, message.data) : strays_.on_message(from.id(), s_.now);
   }
   if (needs_pieces(message.size) && caller.arriving) return std::nullopt;

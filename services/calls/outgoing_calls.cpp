@@ -143,6 +143,7 @@ std::optional<Reading> OutgoingCalls::on_message(const Member& from, const CallM
   if (message.type == CallMessage::Type::answer_piece) {
     const auto callee = callees_.find(from.id());
     if (callee == callees_.end() || !callee->second.arriving) return strays_.on_message(from.id(), s_.now);
+    s_.services.channels().allow_growth(from.id(), kLargeAnswerChannel, memory_max_ / 2);
     return on_piece(from.id(), callee->second, message.data);
   }
   if (!is_open(from.id(), message.id)) {

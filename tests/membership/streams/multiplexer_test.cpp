@@ -16,17 +16,18 @@ namespace {
 // Two multiplexers and the stream between them.
 struct Pipe {
   Multiplexer sender, receiver;
-  std::array<std::size_t, 4> carried{};  // message bytes, by channel
+  std::array<std::size_t, 256> carried{};  // message bytes, by channel
+  Instant now;
   ByteVector batch;
   StreamReader reader{limits::kStreamMessage};
 
   // Returns false if there was nothing to carry.
   bool carry(Multiplexer& from, Multiplexer& to) {
     batch.clear();
-    from.fill(batch);
+    from.fill(now, batch);
     for (Bytes in = batch; !in.empty();) {
       const ChannelFrame frame = decode_channel_frame(reader.next(in).frame).value();
-      if (!to.receive(frame)) FAIL("an honest peer was refused");
+      if (!to.receive(now, frame)) FAIL("an honest peer was refused");
       carried.at(frame.channel) += frame.message.size();
     }
     return !batch.empty();
@@ -53,6 +54,22 @@ struct Pipe {
 };
 
 const ByteVector kLargest(kChannelMessageMax), kSmall(1000);
+
+// Sends all that the window allows in each of eight round trips. Returns the bytes of the last one.
+std::size_t send_bulk(Pipe& pipe, Duration round_trip, std::size_t growth_max) {
+  constexpr ChannelId kId = kLargeRequestChannel;
+  for (int round = 0; round < 8; ++round) {
+    pipe.carried = {};
+    do {
+      pipe.fill_queue(kId, kLargest);
+      pipe.read_all(kId);
+      if (pipe.receiver.is_growth_wanted(kId)) pipe.receiver.widen(kId, growth_max);
+    } while (pipe.forward());
+    pipe.now += round_trip;
+    pipe.back();
+  }
+  return pipe.carried[kId];
+}
 
 }  // namespace
 
@@ -107,7 +124,7 @@ TEST_CASE("a peer may use its whole window and no more, also with empty messages
     Multiplexer receiver;
     const ChannelFrame frame{ChannelFrame::Type::message, 1, Bytes(kLargest).first(size)};
     std::size_t taken = 0;
-    for (; taken <= kChannelWindow && receiver.receive(frame); ++taken) receiver.pop(1);  // no credit is sent
+    for (; taken <= kChannelWindow && receiver.receive({}, frame); ++taken) receiver.pop(1);  // no credit is sent
     CHECK(taken == kChannelWindow / channel_frame_size(size));
   }
 }
@@ -116,7 +133,7 @@ TEST_CASE("only the channels of large calls have the wide window") {
   for (ChannelId id = 82; id <= 86; ++id) {
     Multiplexer receiver;
     std::size_t taken = 0;
-    while (taken < 100 && receiver.receive({ChannelFrame::Type::message, id, kLargest})) ++taken;
+    while (taken < 100 && receiver.receive({}, {ChannelFrame::Type::message, id, kLargest})) ++taken;
     CHECK(taken == (id == 83 || id == 85 ? 31 : 7));
   }
 }
@@ -124,7 +141,7 @@ TEST_CASE("only the channels of large calls have the wide window") {
 TEST_CASE("a peer may return only the credit that was used") {
   Pipe pipe;
   const auto credit = [&](std::size_t bytes) {
-    return pipe.sender.receive({ChannelFrame::Type::credit, 1, {}, static_cast<std::uint32_t>(bytes)});
+    return pipe.sender.receive({}, {ChannelFrame::Type::credit, 1, {}, static_cast<std::uint32_t>(bytes)});
   };
   CHECK_FALSE(credit(1));
   REQUIRE(pipe.sender.send(1, kSmall));
@@ -132,6 +149,34 @@ TEST_CASE("a peer may return only the credit that was used") {
   CHECK_FALSE(credit(channel_frame_size(kSmall.size()) + 1));
   CHECK(credit(channel_frame_size(kSmall.size())));
   CHECK_FALSE(credit(0xffffffff));
+}
+
+TEST_CASE("a window grows only on a long link, as far as the receiver allows, and only while it is needed") {
+  Pipe near, far;
+  CHECK(send_bulk(near, 1ms, kWindowGrowthMax) <= kWideChannelWindow);
+  CHECK(send_bulk(far, 50ms, 0) <= kWideChannelWindow);
+  CHECK(send_bulk(far, 50ms, 2 * kWideChannelWindow) == 3 * kWideChannelWindow - kLargest.size());
+  far.now += Multiplexer::kGrowthHold;
+  far.forward();
+  CHECK(far.receiver.growth() == 0);
+  CHECK(send_bulk(far, 50ms, 0) <= kWideChannelWindow);
+}
+
+TEST_CASE("a peer cannot exceed a grown window, give back bytes that it uses, or widen unasked") {
+  using Type = ChannelFrame::Type;
+  Multiplexer receiver;
+  const auto takes = [&](Type type, std::uint32_t bytes = 0) {
+    return receiver.receive({}, {type, kLargeRequestChannel, kLargest, bytes});
+  };
+  CHECK_FALSE(takes(Type::widen, 1));
+  CHECK_FALSE(takes(Type::narrow, 1));
+  REQUIRE(takes(Type::want_window));
+  CHECK_FALSE(takes(Type::want_window));
+  receiver.widen(kLargeRequestChannel, kWindowGrowthMax);
+  std::size_t taken = 0;
+  while (taken < 100 && takes(Type::message)) ++taken;
+  CHECK(taken == 63);
+  CHECK_FALSE(takes(Type::narrow, kWideChannelWindow));
 }
 
 TEST_CASE("steady traffic allocates nothing") {

@@ -18,6 +18,9 @@ TEST_CASE("golden: channel frames") {
   CHECK(channel_frame_hex({ChannelFrame::Type::message, 3, as_bytes("hello")}) ==
         "10000000010300000500000068656c6c6f000000");
   CHECK(channel_frame_hex({ChannelFrame::Type::credit, 3, {}, 65536}) == "080000000203000000000100");
+  CHECK(channel_frame_hex({ChannelFrame::Type::want_window, 83}) == "080000000553000000000000");
+  CHECK(channel_frame_hex({ChannelFrame::Type::widen, 83, {}, 65536}) == "080000000653000000000100");
+  CHECK(channel_frame_hex({ChannelFrame::Type::narrow, 83, {}, 65536}) == "080000000753000000000100");
 }
 
 TEST_CASE("a channel message of any size up to the limit decodes to itself") {
