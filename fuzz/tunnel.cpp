@@ -14,7 +14,7 @@ enum class TunnelStep : std::uint8_t { write, wait, deliver, duplicate, lose, fo
 constexpr unsigned kTunnelSteps = 6;
 
 struct TunnelEnd {
-  static constexpr std::size_t kWrittenMax = 2 * path::kSegmentMax * ReliableStream::kWindowMax;
+  static constexpr std::size_t kWrittenMax = 4 * path::kSegmentMax * ReliableStream::kFirstWindow;
   static constexpr std::size_t kInFlightMax = 128;
 
   // As a connection does, this waits until its last write has drained.

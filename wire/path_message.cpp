@@ -41,7 +41,9 @@ Segment read_segment(Reader& in, bool& is_sound) noexcept {
   const std::uint8_t flags = in.u8();
   const auto type = static_cast<Segment::Type>(flags & ~unsigned{kFromClient});
   const Segment segment{tunnel, type, (flags & kFromClient) != 0, in.u32(), in.u32(), in.u32(), in.raw(in.left())};
-  is_sound = type <= Segment::Type::reset && segment.bytes.size() <= (type == Segment::Type::data ? kSegmentMax : 0);
+  const std::size_t size = segment.bytes.size();
+  is_sound = (type <= Segment::Type::reset && size <= (type == Segment::Type::data ? kSegmentMax : 0)) ||
+             (type == Segment::Type::ack && size == kFurtherAckSize);
   return segment;
 }
 

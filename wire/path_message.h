@@ -29,6 +29,7 @@ inline constexpr std::size_t kCarriedMax = limits::kPlain - 19;
 inline constexpr std::size_t kNarrow = 508;
 inline constexpr std::size_t kPartSize = kNarrow - limits::kShortOverhead - 6;
 inline constexpr std::size_t kSegmentMax = 1024;
+inline constexpr std::size_t kFurtherAckSize = 28;  // bytes that continue Segment::later
 inline constexpr std::uint8_t kHopsMax = 2;
 
 // A whole datagram on its way to the member `to`. `hops` relays have passed it on.
@@ -84,10 +85,10 @@ struct Segment {
   std::uint64_t tunnel = 0;
   Type type = Type::ack;
   bool is_from_client = false;
-  std::uint32_t number = 0;  // of `data` and `end`
+  std::uint32_t number = 0;  // of `data` and `end`; in an `ack`, the sender's receive window (0 up to release 0.6)
   std::uint32_t next = 0;    // the sender has all segments before this one
   std::uint32_t later = 0;   // bit i: it also has segment `next` + i
-  Bytes bytes;               // of `data`
+  Bytes bytes;               // of `data`; in an `ack`, nothing or the bits of `later` from 32 on
 };
 
 // Asks a hidden member to open the pair's connection by TCP. It names no address. Releases up to 0.6 skip it.

@@ -115,6 +115,9 @@ void make_tunnel_seeds() {
   const Bytes forged =
       path::encode(path::Segment{1, path::Segment::Type::data, true, 3, 2, 5, as_bytes("forged")}, buffer);
   save("tunnel/forged", faults + std::string{10, static_cast<char>(forged.size())} + std::string(as_text(forged)));
+  const ByteVector further(path::kFurtherAckSize, std::byte{0x55});
+  const Bytes ack = path::encode(path::Segment{1, path::Segment::Type::ack, false, 256, 2, 5, further}, buffer);
+  save("tunnel/further_ack", faults + std::string{10, static_cast<char>(ack.size())} + std::string(as_text(ack)));
 }
 
 }  // namespace

@@ -8,34 +8,68 @@ namespace quorumor {
 using SegmentType = path::Segment::Type;
 
 namespace {
-constexpr std::uint32_t kTunnelWindowMin = 2;
+constexpr std::uint32_t kTunnelWindowMin = 2, kTunnelWindowStart = 4;
+constexpr unsigned kTunnelBurstMax = 32;  // segments in one call, which leaves the core's outputs room for probes
 constexpr unsigned kTunnelBackoffMax = 5;
 constexpr Duration kTunnelTimeoutLimit = 5s;
+
+bool acknowledges(const path::Segment& segment, std::uint32_t number) noexcept {
+  if (number < segment.next) return true;
+  const std::uint32_t bit = number - segment.next;
+  if (bit < ReliableStream::kFirstWindow) return (segment.later >> bit & 1U) != 0;
+  const std::size_t byte = (bit - ReliableStream::kFirstWindow) / 8;
+  return segment.type == SegmentType::ack && byte < segment.bytes.size() &&
+         (std::to_integer<unsigned>(segment.bytes[byte]) >> bit % 8 & 1U) != 0;
+}
 }  // namespace
 
-ReliableStream::ReliableStream(Duration timeout) : retransmit_timeout_(timeout) { in_flight_.emplace_back(); }
+ReliableStream::ReliableStream(Duration timeout)
+    : congestion_window_(kTunnelWindowStart), retransmit_timeout_(timeout) {
+  add_segment({});
+}
+
+void ReliableStream::add_segment(Piece piece) {
+  in_flight_.push_back({std::move(piece)});
+  ++due_;
+}
 
 // True if a new segment may go. Numbers do not wrap: a stream stalls after 4 TiB.
 bool ReliableStream::can_add_segment() const noexcept {
   const bool has_more = !is_drained() || (is_finished_ && !has_sent_end_);
-  const auto waiting = std::ranges::count(in_flight_, false, &Sent::is_acknowledged);
-  return has_more && std::cmp_less(waiting, congestion_window_) && in_flight_.size() < kWindowMax &&
+  return has_more && due_ + under_way_ < congestion_window_ && in_flight_.size() < peer_window_ &&
          first_in_flight_ < ~std::uint32_t{0} - 2 * kWindowMax;
 }
 
 // The oldest segment may always go, so a timeout sends something even if the window is full of lost segments.
 bool ReliableStream::may_transmit(const Sent& sent) const noexcept {
-  if (!sent.is_due) return false;
-  const auto is_under_way = [](const Sent& other) { return !other.is_acknowledged && !other.is_due; };
-  return &sent == &in_flight_.front() ||
-         std::cmp_less(std::ranges::count_if(in_flight_, is_under_way), congestion_window_);
+  return sent.is_due && (&sent == &in_flight_.front() || under_way_ < congestion_window_);
 }
 
 path::Segment ReliableStream::acknowledgement() const noexcept {
   path::Segment segment;
   segment.next = next_to_read_;
-  for (const auto& [number, piece] : arrived_) segment.later |= 1U << (number - next_to_read_);
+  for (const auto& [number, piece] : arrived_) {
+    if (number - next_to_read_ >= kFirstWindow) break;
+    segment.later |= 1U << (number - next_to_read_);
+  }
   return segment;
+}
+
+// Releases up to 0.6 refuse the further bits, but never send so far ahead.
+bool ReliableStream::needs_further_ack() const noexcept {
+  return !arrived_.empty() && arrived_.rbegin()->first - next_to_read_ >= kFirstWindow;
+}
+
+void ReliableStream::send_acknowledgement(FunctionRef<void(path::Segment&)> send) const {
+  ByteArray<path::kFurtherAckSize> further{};
+  for (const auto& [number, piece] : arrived_) {
+    const std::uint32_t bit = number - next_to_read_;
+    if (bit >= kFirstWindow) further[(bit - kFirstWindow) / 8] |= std::byte{1} << bit % 8;
+  }
+  path::Segment segment = acknowledgement();
+  segment.number = kWindowMax;
+  if (needs_further_ack()) segment.bytes = further;
+  send(segment);
 }
 
 void ReliableStream::fill_window() {
@@ -43,7 +77,7 @@ void ReliableStream::fill_window() {
     const Bytes bytes = Bytes(unsent_).subspan(segmented_, std::min(path::kSegmentMax, unsent_.size() - segmented_));
     segmented_ += bytes.size();
     has_sent_end_ = bytes.empty();
-    in_flight_.push_back({{to_vector(bytes), has_sent_end_}});
+    add_segment({to_vector(bytes), has_sent_end_});
   }
   if (is_drained()) {
     wipe(unsent_);
@@ -53,7 +87,7 @@ void ReliableStream::fill_window() {
 }
 
 void ReliableStream::keep_alive() {
-  if (in_flight_.empty() && !is_finished_) in_flight_.emplace_back();
+  if (in_flight_.empty() && !is_finished_) add_segment({});
 }
 
 // The opening segment has no backoff: it is small, has few tries, and a member that dials back ignores the first ones.
@@ -63,10 +97,13 @@ Duration ReliableStream::timeout() const noexcept {
 }
 
 void ReliableStream::on_loss(Sent& sent) {
-  sent.is_due = true;
+  if (!std::exchange(sent.is_due, true)) {
+    --under_way_;
+    ++due_;
+  }
   if (sent.order <= reduced_at_) return;
   reduced_at_ = transmitted_;
-  congestion_window_ = slow_start_end_ = std::max(kTunnelWindowMin, congestion_window_ / 2);
+  congestion_window_ = slow_start_end_ = std::max(kTunnelWindowMin, congestion_window_ * 7 / 10);
 }
 
 void ReliableStream::transmit(Instant now, FunctionRef<void(path::Segment&)> send) {
@@ -75,12 +112,21 @@ void ReliableStream::transmit(Instant now, FunctionRef<void(path::Segment&)> sen
     backoff_ = std::min(backoff_ + 1, kTunnelBackoffMax);
     on_loss(in_flight_.front());
   }
+  if (in_flight_.empty() && now > window_used_at_ + retransmit_timeout_) {
+    congestion_window_ = std::min(congestion_window_, kTunnelWindowStart);
+    slow_start_end_ = kWindowMax;
+  }
   fill_window();
   path::Segment segment = acknowledgement();
   segment.number = first_in_flight_;
-  for (auto sent = in_flight_.begin(); sent != in_flight_.end(); ++sent, ++segment.number) {
+  const std::uint64_t burst_end = transmitted_ + kTunnelBurstMax;
+  for (auto sent = in_flight_.begin(); due_ > 0 && sent != in_flight_.end(); ++sent, ++segment.number) {
+    if (transmitted_ == burst_end) break;
     if (!may_transmit(*sent)) continue;
     sent->is_due = false;
+    --due_;
+    sent->under_way = ++under_way_;
+    if (2 * under_way_ > congestion_window_) window_used_at_ = now;
     sent->sent_at = now;
     sent->order = ++transmitted_;
     ++sent->transmissions;
@@ -88,16 +134,14 @@ void ReliableStream::transmit(Instant now, FunctionRef<void(path::Segment&)> sen
     segment.bytes = sent->piece.bytes;
     if (!stalled_since_) stalled_since_ = now;
     if (!timer_at_) timer_at_ = now + timeout();
-    owes_acknowledgement_ = false;
+    owes_acknowledgement_ = owes_acknowledgement_ && needs_further_ack();
     send(segment);
   }
-  if (!std::exchange(owes_acknowledgement_, false)) return;
-  segment = acknowledgement();
-  send(segment);
+  if (std::exchange(owes_acknowledgement_, false)) send_acknowledgement(send);
 }
 
 std::optional<Instant> ReliableStream::next_deadline() const noexcept {
-  const bool has_segment = std::ranges::any_of(in_flight_, [this](const Sent& sent) { return may_transmit(sent); });
+  const bool has_segment = due_ > 0 && (in_flight_.front().is_due || under_way_ < congestion_window_);
   if (owes_acknowledgement_ || can_add_segment() || has_segment) return Instant{};  // at once
   return timer_at_;
 }
@@ -112,13 +156,20 @@ void ReliableStream::on_round_trip(Duration took) {
   retransmit_timeout_ =
       std::min(*smoothed_round_trip_ + std::max(kTimeoutMin, 4 * round_trip_variation_), kTunnelTimeoutLimit);
   backoff_ = 0;
+}
+
+void ReliableStream::adapt_window(const Sent& sent, Duration took) {
   if (took <= round_trip_min_ + kQueueTime) {
+    if (window_used_at_ < sent.sent_at) return;
     const bool grows = congestion_window_ < slow_start_end_ || ++acknowledged_at_this_size_ >= congestion_window_;
     if (!grows) return;
     acknowledged_at_this_size_ = 0;
-    congestion_window_ = std::min(kWindowMax, congestion_window_ + 1);
+    congestion_window_ = std::min(peer_window_, congestion_window_ + 1);
   } else if (congestion_window_ > kTunnelWindowMin) {
-    slow_start_end_ = --congestion_window_;
+    // Late acknowledgements go on for a round trip. They must not take the window below what the path holds.
+    const auto fitting = sent.under_way * (round_trip_min_ + kQueueTime * 3 / 4) / took;
+    if (std::cmp_greater(congestion_window_, fitting)) --congestion_window_;
+    slow_start_end_ = congestion_window_;
   } else {
     round_trip_min_ += (took - round_trip_min_) / 8;  // this stream causes no queue, so its path has become longer
   }
@@ -137,14 +188,15 @@ void ReliableStream::take_acknowledgements(Instant now, const path::Segment& seg
   bool has_news = false;
   std::uint32_t number = first_in_flight_;
   for (auto sent = in_flight_.begin(); sent != in_flight_.end(); ++sent, ++number) {
-    const bool peer_has_it = number < segment.next || (number - segment.next < kWindowMax &&
-                                                       (segment.later >> (number - segment.next) & 1U) != 0);
-    if (!peer_has_it || sent->is_acknowledged || sent->transmissions == 0) continue;
+    if (!acknowledges(segment, number) || sent->is_acknowledged || sent->transmissions == 0) continue;
     has_news = sent->is_acknowledged = true;
-    sent->is_due = false;
+    --(std::exchange(sent->is_due, false) ? due_ : under_way_);
     const Duration took = now - sent->sent_at;
     // Karn's rule: of several copies, it is not known which has arrived. It was not the last one if that is too young.
-    if (sent->transmissions == 1) on_round_trip(took);
+    if (sent->transmissions == 1) {
+      on_round_trip(took);
+      adapt_window(*sent, took);
+    }
     if (took >= round_trip_min_) newest_arrived_ = std::max(newest_arrived_, sent->order);
   }
   if (!has_news) return;
@@ -159,6 +211,7 @@ void ReliableStream::take_acknowledgements(Instant now, const path::Segment& seg
 }
 
 void ReliableStream::receive(Instant now, const path::Segment& segment) {
+  if (segment.type == SegmentType::ack) peer_window_ = std::clamp(segment.number, peer_window_, kWindowMax);
   take_acknowledgements(now, segment);
   if (segment.type != SegmentType::data && segment.type != SegmentType::end) return;
   owes_acknowledgement_ = true;

@@ -3,8 +3,9 @@
 //
 //  * One retransmission timer, as in RFC 6298. It repeats only the oldest segment, and doubles up to kTimeoutMax.
 //  * A segment is also lost if later transmissions have overtaken it (RFC 8985).
-//  * The congestion window halves once for each window with a loss. It also shrinks while the round trip exceeds the
-//    shortest one by kQueueTime, so that probes do not wait behind the stream.
+//  * The congestion window shrinks by 30 % once for each window with a loss. It also shrinks while the round trip
+//    exceeds the shortest one by kQueueTime, so that probes do not wait behind the stream. It grows only while it is in
+//    use, and starts again after a pause (RFC 7661).
 //
 // Bound: kWindowMax segments in each direction, and the bytes of one `write`. Pure; not thread-safe.
 //
@@ -23,8 +24,8 @@ namespace quorumor {
 
 class ReliableStream {
  public:
-  // In segments. Segment::later has one bit for each.
-  static constexpr std::uint32_t kWindowMax = 32;
+  // In segments. The first applies until the peer states a larger one, which releases up to 0.6 never do.
+  static constexpr std::uint32_t kFirstWindow = 32, kWindowMax = kFirstWindow + 8 * path::kFurtherAckSize;
   static constexpr Duration kTimeoutMin = 100ms;
   static constexpr Duration kTimeoutMax = 2s;  // unless the round trip needs more
   static constexpr Duration kQueueTime = 100ms;
@@ -62,27 +63,35 @@ class ReliableStream {
   };
   struct Sent {
     Piece piece;
-    Instant sent_at{};        // of the last transmission
-    std::uint64_t order = 0;  // of that transmission among all
+    Instant sent_at{};            // of the last transmission
+    std::uint64_t order = 0;      // of that transmission among all
+    std::uint32_t under_way = 0;  // segments at that time, with this one
     unsigned transmissions = 0;
     bool is_due = true, is_acknowledged = false;
   };
+  void add_segment(Piece piece);
   bool can_add_segment() const noexcept;
   bool may_transmit(const Sent& sent) const noexcept;
   // Cuts the written bytes into segments, as far as the congestion window allows.
   void fill_window();
   void take_acknowledgements(Instant now, const path::Segment& segment);
   void on_round_trip(Duration took);
+  void adapt_window(const Sent& sent, Duration took);
   void find_losses(Instant now);
   void on_loss(Sent& sent);
   Duration timeout() const noexcept;
   path::Segment acknowledgement() const noexcept;
+  bool needs_further_ack() const noexcept;
+  void send_acknowledgement(FunctionRef<void(path::Segment&)> send) const;
 
   ByteVector unsent_;
-  std::size_t segmented_ = 0;            // bytes at the start of unsent_ that are already in segments
-  std::deque<Sent> in_flight_;           // from the oldest unacknowledged segment on
-  std::uint32_t first_in_flight_ = 0;    // the number of in_flight_.front()
-  std::uint32_t congestion_window_ = 4;  // in segments
+  std::size_t segmented_ = 0;          // bytes at the start of unsent_ that are already in segments
+  std::deque<Sent> in_flight_;         // from the oldest unacknowledged segment on
+  std::uint32_t first_in_flight_ = 0;  // the number of in_flight_.front()
+  std::uint32_t congestion_window_;    // in segments
+  std::uint32_t peer_window_ = kFirstWindow;
+  std::uint32_t due_ = 0, under_way_ = 0;  // the unacknowledged segments that wait for a transmission, and the others
+  Instant window_used_at_{};               // when half of the congestion window was last under way
   std::uint32_t slow_start_end_ = kWindowMax, acknowledged_at_this_size_ = 0;
   // Counts of transmissions: all, up to the newest that has arrived, and up to the last reduction of the window.
   std::uint64_t transmitted_ = 0, newest_arrived_ = 0, reduced_at_ = 0;

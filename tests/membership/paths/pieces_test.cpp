@@ -20,6 +20,43 @@ path::Part part_of(const ByteVector& datagram, std::uint8_t number, std::uint8_t
           rest.first(std::min(rest.size(), path::kPartSize))};
 }
 
+// A stream over a link with a rate and an endless queue. Only the first side sends data.
+struct ShapedStream {
+  Duration segment_time, one_way;
+  std::size_t loses_one_in = 0;
+  bool states_window = true;
+  std::array<ReliableStream, 2> sides{ReliableStream(500ms), ReliableStream(500ms)};
+  std::multimap<Instant, std::pair<std::size_t, ByteVector>> link{};
+  Instant now{}, free_at{};
+  Duration longest_queue{};
+  std::size_t transmissions = 0;
+
+  // Returns the time until the segments are read.
+  Duration carry(std::size_t segments) {
+    const Instant began = now;
+    sides[0].write(ByteVector(segments * path::kSegmentMax));
+    for (; segments > 0 && now < began + 1min; now += 1ms) {
+      for (; !link.empty() && link.begin()->first <= now; link.erase(link.begin())) {
+        const auto& [to, bytes] = link.begin()->second;
+        sides[to].receive(now, std::get<path::Segment>(path::decode(bytes).value()));
+      }
+      while (const auto bytes = sides[1].read()) segments -= bytes->size() / path::kSegmentMax;
+      sides[0].transmit(now, [&](const path::Segment& segment) {
+        ++transmissions;
+        if (loses_one_in != 0 && transmissions % loses_one_in == 0) return;
+        free_at = std::max(free_at, now) + (segment.bytes.empty() ? 2ms : segment_time);
+        longest_queue = std::max(longest_queue, free_at - now);
+        link.emplace(free_at + one_way, std::pair(1, encoded(segment)));
+      });
+      sides[1].transmit(now, [&](path::Segment& segment) {
+        if (!states_window && segment.type == path::Segment::Type::ack) segment.number = 0;
+        link.emplace(now + one_way, std::pair(0, encoded(segment)));
+      });
+    }
+    return now - began;
+  }
+};
+
 }  // namespace
 
 TEST_CASE("path messages have fixed bytes") {
@@ -126,31 +163,25 @@ TEST_CASE("a reliable stream delivers in order over a link that loses, repeats a
 TEST_CASE("a reliable stream fills a slow link with a short queue, and sends each segment about once") {
   constexpr Duration kSegmentTime = 35ms;  // 256 kbit/s
   constexpr std::size_t kSegments = 250;
-  std::array sides{ReliableStream(500ms), ReliableStream(500ms)};
-  sides[0].write(ByteVector(kSegments * path::kSegmentMax));
-  sides[0].finish();
-  std::multimap<Instant, std::pair<std::size_t, ByteVector>> link;
-  Instant now, free_at;
-  Duration longest_queue{};
-  std::size_t transmissions = 0;
-  for (; !sides[0].is_delivered(); now += 1ms) {
-    REQUIRE(now < Instant{} + 1min);
-    for (; !link.empty() && link.begin()->first <= now; link.erase(link.begin())) {
-      const auto& [to, bytes] = link.begin()->second;
-      sides[to].receive(now, std::get<path::Segment>(path::decode(bytes).value()));
-    }
-    while (sides[1].read()) {
-    }
-    sides[0].transmit(now, [&](const path::Segment& segment) {
-      ++transmissions;
-      free_at = std::max(free_at, now) + (segment.bytes.empty() ? 2ms : kSegmentTime);
-      longest_queue = std::max(longest_queue, free_at - now);
-      link.emplace(free_at + 10ms, std::pair(1, encoded(segment)));
-    });
-    sides[1].transmit(now,
-                      [&](const path::Segment& segment) { link.emplace(now + 10ms, std::pair(0, encoded(segment))); });
+  ShapedStream stream{kSegmentTime, 10ms};
+  SUBCASE("from its start") {}
+  SUBCASE("after many small writes") {
+    for (int i = 0; i < 100; ++i) stream.carry(1);
+    stream.transmissions = 0;
   }
-  CHECK(transmissions <= kSegments + kSegments / 20);
-  CHECK(now - Instant{} <= kSegments * kSegmentTime * 11 / 10);
-  CHECK(longest_queue <= 400ms);
+  CHECK(stream.carry(kSegments) <= kSegments * kSegmentTime * 11 / 10);
+  CHECK(stream.transmissions <= kSegments + kSegments / 20);
+  CHECK(stream.longest_queue <= 400ms);
+}
+
+TEST_CASE("a reliable stream fills a long link, and repeats only the lost segments") {
+  ShapedStream stream{.segment_time = 1ms, .one_way = 50ms, .loses_one_in = 1500};
+  CHECK(stream.carry(4000) <= 5s);
+  CHECK(stream.transmissions <= 4005);
+  CHECK(stream.longest_queue <= 200ms);
+}
+
+TEST_CASE("a reliable stream keeps the first window if its peer states none, as release 0.6 does") {
+  ShapedStream stream{.segment_time = 1ms, .one_way = 50ms, .states_window = false};
+  CHECK(stream.carry(20 * ReliableStream::kFirstWindow) >= 20 * 100ms);
 }
