@@ -109,7 +109,7 @@ void SeedVisits::greet(SeedReport& report) {
     return;
   }
   Streams& streams = *made.value();
-  if (report.loses_large_segments) streams.on_stall(report.at);
+  if (report.loses_large_segments) streams.on_stall(report.at, /*is_lasting=*/false);
   streams.carry_out({.action = StreamRequest::Action::dial, .id = kVisitStream, .to = report.at, .bytes = {}});
   run_until([&] { return exporter || is_closed; }, 2 * patience_);
   if (!exporter) {

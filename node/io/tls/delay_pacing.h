@@ -3,7 +3,8 @@
 //
 // A stream's own bytes in the queue are those in flight, less those that the path holds at its shortest round trip. The
 // limit is the delivery rate, plus what brings those bytes to the target within kSettleTime. A stream gets its first
-// limit only when it exceeds the target, so slow start and fast links are not affected. Pure.
+// limit only when it exceeds the target, so slow start and fast links are not affected. While the round trip shows no
+// queue, the rate may double, so a limit from a passing delay ends soon. Pure.
 #pragma once
 
 #include "base/time.h"
@@ -37,7 +38,8 @@ class DelayPacing {
     const std::uint64_t correction = (std::max(queued, target) - std::min(queued, target)) * (1s / kSettleTime);
     if (is_long) return limit_ = rate - std::min(correction, rate * 3 / 4);
     // Without a queue, a low rate only shows a lack of data, or the limit itself.
-    const std::uint64_t raised = queued < target ? rate + correction : rate;
+    std::uint64_t raised = queued < target ? rate + correction : rate;
+    if (tcp.round_trip < tcp.round_trip_min + kQueueTime / 4) raised = std::max(raised, 2 * rate);
     return limit_ = tcp.is_app_limited || queued < target / 2 ? std::max(limit_, raised) : raised;
   }
 

@@ -177,9 +177,9 @@ void Streams::on_dial_failure(const Endpoint& to, DialFailure failure) {
   if (lacks_here && on_hybrid_refusal_) on_hybrid_refusal_(failure.message);
 }
 
-void Streams::on_stall(const Endpoint& dialled) {
+void Streams::on_stall(const Endpoint& dialled, bool is_lasting) {
   ++counters_.streams_stalled;
-  small_segments_.on_stall(clock_.now(), dialled);
+  small_segments_.on_stall(clock_.now(), dialled, is_lasting);
 }
 
 void Streams::on_event(StreamId id, const StreamEvent& event) {

@@ -49,7 +49,7 @@ class Streams final : public std::enable_shared_from_this<Streams>, private Stre
   // Why the last dial of this address failed; nullptr if it did not, or if that is no longer known.
   const DialFailure* dial_failure(const Endpoint& to) const;
   // Further dials of this host use small segments.
-  void on_stall(const Endpoint& dialled) override;
+  void on_stall(const Endpoint& dialled, bool is_lasting) override;
   // Closes everything at once; no event is delivered afterwards.
   void close();
 

@@ -182,7 +182,7 @@ void TlsStream::pace() {
 // A lasting stream is silent while it is idle, so it counts only if TCP itself has given up.
 void TlsStream::report_stall() {
   if (owner_ != nullptr && heard_at_ && asio::steady_timer::clock_type::now() >= *heard_at_ + SmallSegments::kStallTime)
-    owner_->on_stall(peer_);
+    owner_->on_stall(peer_, lasting_);
 }
 
 void TlsStream::make_lasting(bool is_idle) {

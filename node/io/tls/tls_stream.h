@@ -49,7 +49,8 @@ class StreamOwner {
   virtual void on_event(StreamId id, const StreamEvent& event) = 0;
   // The stream has released all resources. Called before `closed`, if there is one.
   virtual void on_gone(StreamId id) = 0;
-  virtual void on_stall(const Endpoint& /*dialled*/) {}  // the stream has ended after a silence (small_segments.h)
+  // The stream has ended after a silence (small_segments.h).
+  virtual void on_stall(const Endpoint& /*dialled*/, bool /*is_lasting*/) {}
   virtual void on_key_update() {}
 
  protected:

@@ -56,7 +56,22 @@ TEST_CASE("pacing by delay limits a stream only once it has a long queue, and th
   CHECK(limit_at(220'000, 220ms) == kRate - 200'000);
   CHECK(limit_at(2'000'000, 2s) == kRate / 4);
   CHECK(limit_at(120'000, 120ms) == kRate);
-  CHECK(limit_at(20'000, 20ms) == kRate + 200'000);
+  CHECK(limit_at(60'000, 60ms) == kRate + 120'000);
+  CHECK(limit_at(20'000, 20ms) == 2 * kRate);
+}
+
+TEST_CASE("the stall of a lasting stream causes small segments only briefly, unless it recurs") {
+  const Endpoint peer = Endpoint::v4(192, 0, 2, 1, 7946);
+  const Instant start;
+  SmallSegments segments;
+  segments.on_stall(start, peer, /*is_lasting=*/true);
+  segments.on_stall(start + 1s, peer, /*is_lasting=*/true);
+  CHECK(segments.are_needed(start + 1min, peer));
+  CHECK_FALSE(segments.are_needed(start + 6min, peer));
+  segments.on_stall(start + 1h, peer, /*is_lasting=*/true);
+  CHECK(segments.are_needed(start + 6h, peer));
+  segments.on_stall(start + 24h, peer, /*is_lasting=*/false);
+  CHECK(segments.are_needed(start + 29h, peer));
 }
 
 TEST_CASE("who closes hears nothing more; the other hears closed, once") {
