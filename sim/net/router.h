@@ -42,6 +42,7 @@ struct Ports {
   bool is_udp_blocked = false;                 // in both directions
   bool is_tcp_closed = false;                  // dials to the machine get no answer; it can dial out
   std::size_t datagram_max = ~std::size_t{0};  // bytes, in both directions; longer datagrams vanish
+  std::size_t segment_max = ~std::size_t{0};   // the same for the data of TCP segments
   friend bool operator==(const Ports&, const Ports&) = default;
 };
 

@@ -23,7 +23,7 @@ bool is_named(const Picks& who, World::Index member) {
 
 Ports combined(const Ports& a, const Ports& b) {
   return {a.is_udp_blocked || b.is_udp_blocked, a.is_tcp_closed || b.is_tcp_closed,
-          std::min(a.datagram_max, b.datagram_max)};
+          std::min(a.datagram_max, b.datagram_max), std::min(a.segment_max, b.segment_max)};
 }
 
 Placement::Placement(const Scenario& scenario, std::uint64_t seed)

@@ -108,7 +108,9 @@ void World::transmit(Index node, const Transmit& t) {
   if (capturing_) captured_.push_back({now_, sent_from_, t.to, to_vector(t.datagram)});
   if (tap_) tap_(node, t);
   if (!source) return;
-  Duration delay{};
+  const auto queued = streams_->queue_datagram(node, t.datagram.size());
+  if (!queued) return;
+  Duration delay = *queued;
   bool dropped = false;
   for (const auto& [id, path] : paths_) {
     const PathEffect effect = path(node, to, t.datagram);

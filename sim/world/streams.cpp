@@ -1,6 +1,7 @@
 #include "sim/world/streams.h"
 
 #include "membership/parts/frame_streams.h"
+#include "node/io/tls/delay_pacing.h"
 #include "sim/world/process.h"
 #include "sim/world/world_parts.h"
 
@@ -9,6 +10,11 @@
 
 namespace quorumor::sim {
 namespace {
+
+// About the size of the server's part of a TLS handshake, and the driver's deadline for it.
+constexpr std::size_t kHandshakeBytes = 700, kHybridHandshakeBytes = 1800;
+constexpr Duration kHandshakeDeadline = 5s;
+constexpr std::size_t kUdpHeaderBytes = 28;
 
 Duration backoff(unsigned tries) { return kRetransmission * (1 << tries); }
 
@@ -71,11 +77,39 @@ void World::Streams::try_dial(const Key& key) {
     total = took ? std::optional{*total + *took} : std::nullopt;
   }
   if (total) {
+    const bool is_hybrid = target.spec.has_hybrid_tls && (key.first == kNobody || w.spec(key.first).has_hybrid_tls);
+    if (target.core && exceeds_mtu(key.first, dial.to, is_hybrid ? kHybridHandshakeBytes : kHandshakeBytes) &&
+        !dials_small_segments(key.first, dial.to))
+      return stall_dial(key, dial);
     const Dial done = dial;
     dials.erase(key);
     return target.core ? connect(key, done, *total) : tell(key, Kind::closed, {}, *total, target.refuses());
   }
   retry_dial(key, dial);
+}
+
+bool World::Streams::exceeds_mtu(Index a, Index b, std::size_t bytes) const {
+  return a != kNobody && b != kNobody && bytes > std::min(w.ports(a).segment_max, w.ports(b).segment_max);
+}
+
+bool World::Streams::dials_small_segments(Index from, Index to) const {
+  const auto found = small_segments.find(from);
+  return found != small_segments.end() && found->second.are_needed(w.now_, w.endpoint_for(from, to));
+}
+
+void World::Streams::note_stall(Index from, Index to, std::optional<Instant> since, bool is_lasting) {
+  if (since && w.now_ >= *since + SmallSegments::kStallTime)
+    small_segments[from].on_stall(w.now_, w.endpoint_for(from, to), is_lasting);
+}
+
+void World::Streams::stall_dial(const Key& key, Dial& dial) {
+  dial.stalled_at = w.now_;
+  w.call_at(w.now_ + kHandshakeDeadline, [this, key, order = dial.order] {
+    const auto found = dials.find(key);
+    if (found == dials.end() || found->second.order != order) return;
+    close(key);
+    tell(key, Kind::closed, {}, Duration{});
+  });
 }
 
 void World::Streams::retry_dial(const Key& key, Dial& dial) {
@@ -127,7 +161,9 @@ bool World::Streams::admit(const Key& inbound, const Endpoint& from) {
 }
 
 void World::Streams::forget(const Key& key) {
-  if (ends.erase(key) == 0) return;
+  const auto gone = ends.extract(key);
+  if (!gone) return;
+  note_stall(key.first, gone.mapped().other.first, gone.mapped().stalled_at, gone.mapped().is_lasting);
   const auto held = places.find(key.first);
   if (held != places.end() && (key.second & kInboundStream) != 0) held->second.release(key.second);
 }
@@ -137,6 +173,7 @@ void World::Streams::connect(const Key& key, const Dial& dial, Duration after) {
   if (!admit(inbound, dial.from)) return tell(key, Kind::closed, {}, after / 2);
   ends[key] = {inbound, dial.order, w.now_ + after, {}, 0, 0, false};
   ends[inbound] = {key, dial.order, w.now_ + after, {}, 0, 0, false};
+  ends[key].has_small_segments = ends[inbound].has_small_segments = dials_small_segments(key.first, dial.to);
   ByteArray<32> exporter{};
   w.rng_.fill(exporter);
   const bool is_hybrid = w.spec(dial.to).has_hybrid_tls && (key.first == kNobody || w.spec(key.first).has_hybrid_tls);
@@ -178,11 +215,29 @@ World::Index World::stream_peer(Index node, StreamId stream) const {
   return found == streams_->ends.end() ? kNobody : found->second.other.first;
 }
 
+Duration World::Streams::time_on_uplink(std::size_t bytes) const {
+  return std::chrono::nanoseconds{static_cast<std::int64_t>(bytes * 8 * std::nano::den / *uplink_bits_per_second)};
+}
+
+// In a short queue, TCP's losses keep the streams at about half of it.
+std::optional<Duration> World::Streams::queue_datagram(Index node, std::size_t bytes) {
+  if (!uplink_bits_per_second || !uplink_queue) return Duration{};
+  const Duration paced = std::max(DelayPacing::kQueueTime, time_on_uplink(DelayPacing::kQueueBytesMin));
+  Instant& busy_until = uplink_busy_until[node];
+  Instant& queued_until = datagrams_queued_until[node];
+  const Instant start =
+      std::max(queued_until, std::clamp(busy_until, w.now_, w.now_ + std::min(paced, *uplink_queue / 2)));
+  if (start > w.now_ + *uplink_queue) return std::nullopt;
+  const Duration takes = time_on_uplink(bytes + kUdpHeaderBytes);
+  busy_until = std::max(busy_until, w.now_) + takes;
+  queued_until = start + takes;
+  return queued_until - w.now_;
+}
+
 Duration World::Streams::use_uplink(Index node, std::size_t bytes) {
   if (!uplink_bits_per_second || node == kNobody) return {};
-  const std::chrono::nanoseconds takes{static_cast<std::int64_t>(bytes * 8 * std::nano::den / *uplink_bits_per_second)};
   Instant& busy_until = uplink_busy_until[node];
-  busy_until = std::max(busy_until, w.now_) + takes;
+  busy_until = std::max(busy_until, w.now_) + time_on_uplink(bytes);
   if (busy_until - w.now_ > w.spec(node).config.probe_timeout) uplink_congested_until[node] = busy_until;
   return busy_until - w.now_;
 }
@@ -196,16 +251,18 @@ void World::Streams::tell_drained(const Key& key) {
   tell(key, Kind::drained, {}, std::max(w.network_.latency_least(), use_uplink(key.first, 0)));
 }
 
-void World::set_uplink(std::optional<std::uint64_t> bits_per_second) {
+void World::set_uplink(std::optional<std::uint64_t> bits_per_second, std::optional<Duration> queue) {
   QUORUMOR_ASSERT(bits_per_second != std::uint64_t{0});
   streams_->uplink_bits_per_second = bits_per_second;
+  streams_->uplink_queue = queue;
 }
 
 void World::Streams::close(const Key& key) {
-  dials.erase(key);
+  if (const auto gone = dials.extract(key)) note_stall(key.first, gone.mapped().to, gone.mapped().stalled_at, false);
   const auto found = ends.find(key);
   if (found == ends.end()) return;
   const Index other = found->second.other.first;
+  note_stall(key.first, other, std::exchange(found->second.stalled_at, std::nullopt), found->second.is_lasting);
   if (!w.network_.is_reachable(key.first, other) || !w.network_.is_reachable(other, key.first)) return erase_both(key);
   push(key, found->second, {Kind::closed, {}});
 }
@@ -222,6 +279,11 @@ void World::Streams::push(const Key& key, End& end, Piece piece) {
 // False: the link is shut. True: it is on its way; if it was the last one, `end` is gone.
 bool World::Streams::deliver(const Key& key, End& end, const Piece& piece) {
   if (end.is_severed || (end.other.first != kNobody && w.nodes_[end.other.first]->is_lost())) return false;
+  if (!end.has_small_segments && exceeds_mtu(key.first, end.other.first, piece.data.size())) {
+    const auto dialler = ends.find((key.second & kInboundStream) == 0 ? key : end.other);
+    if (dialler != ends.end() && !dialler->second.stalled_at) dialler->second.stalled_at = w.now_;
+    return false;
+  }
   const auto after = w.network_.stream_piece(w.now_, key.first, end.other.first, w.rng_);
   if (!after) return false;
   // Later losses are drawn when their time comes: the link may heal first, or the kernel give the stream up.
@@ -317,6 +379,7 @@ void World::Streams::reset(Index node) {
   }
   places.erase(node);
   uplink_busy_until.erase(node);
+  small_segments.erase(node);
   dials.erase(dials.lower_bound({node, 0}), dials.lower_bound({node + 1, 0}));
   std::sort(others.begin(), others.end());
   for (const auto& [order, other] : others) {

@@ -12,6 +12,10 @@
 //   connects when the block ends.
 // * With World::set_uplink, the pieces of all streams of a machine leave one after another at that rate. The core gets
 //   `drained` when its piece has left. Receiving has no limit, and headers of TCP and TLS are not counted.
+// * If the uplink has a queue, datagrams wait in it behind each other, and behind the bytes that the driver's pacing
+//   keeps there (node/io/tls/delay_pacing.h). The kernel's congestion control is not simulated.
+// * A handshake or a piece that exceeds Ports::segment_max never arrives. The dialling process then falls back to small
+//   segments by the driver's rule. Only such stalls teach it that.
 // * Each direction has its own faults: over a one-way cut one end still hears the other.
 // * Whether an inbound stream gets a place is decided as in the real driver (defense/quota/stream_admission.h); its
 //   limits per second are not simulated.
@@ -20,6 +24,7 @@
 #pragma once
 
 #include "defense/quota/stream_admission.h"
+#include "node/io/tls/small_segments.h"
 #include "sim/world/world.h"
 
 #include <deque>
@@ -50,14 +55,17 @@ struct World::Streams {
     bool is_severed = false;  // an address of the connection is lost
     bool is_lasting = false;
     Instant held_since{};  // of the first held piece
+    bool has_small_segments = false;
+    std::optional<Instant> stalled_at{};  // of the dialling end: when a piece of either end was too large
   };
   struct Dial {
     Endpoint from;
     Index to;
     std::uint64_t order;
     unsigned tries = 0;
-    bool waits = false;       // for the end of a block
-    bool is_dropped = false;  // by a router or a closed port; `to` may be kNobody
+    bool waits = false;                   // for the end of a block
+    bool is_dropped = false;              // by a router or a closed port; `to` may be kNobody
+    std::optional<Instant> stalled_at{};  // when its handshake was too large
   };
 
   explicit Streams(World& world) : w(world) {}
@@ -80,6 +88,12 @@ struct World::Streams {
   void push(const Key& key, End& end, Piece piece);
   bool deliver(const Key& key, End& end, const Piece& piece);
   Duration use_uplink(Index node, std::size_t bytes);  // returns the time until these bytes have left
+  Duration time_on_uplink(std::size_t bytes) const;
+  std::optional<Duration> queue_datagram(Index node, std::size_t bytes);  // its delay; empty if the queue is full
+  bool exceeds_mtu(Index a, Index b, std::size_t bytes) const;
+  bool dials_small_segments(Index from, Index to) const;
+  void note_stall(Index from, Index to, std::optional<Instant> since, bool is_lasting);
+  void stall_dial(const Key& key, Dial& dial);
   void tell_drained(const Key& key);
   void retry(const Key& key, const End& end);
   void keep_alive(const Key& key, const End& end, bool was_silent);
@@ -94,7 +108,9 @@ struct World::Streams {
   std::map<StreamId, Heard> outsiders;
   std::map<Index, StreamAdmission> places;
   std::optional<std::uint64_t> uplink_bits_per_second;
-  std::map<Index, Instant> uplink_busy_until, uplink_congested_until;
+  std::optional<Duration> uplink_queue;
+  std::map<Index, Instant> uplink_busy_until, uplink_congested_until, datagrams_queued_until;
+  std::map<Index, SmallSegments> small_segments;
   StreamId next_inbound = kInboundStream, next_outsider = 1;
 };
 

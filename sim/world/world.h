@@ -150,9 +150,9 @@ class World {
   void set_loss(Index from, Index to, std::uint32_t ppm);  // on this link instead
   void clear_link_losses() { network_.clear_links(); }
   void set_duplication(std::uint32_t ppm);
-  // The bandwidth that all streams of one machine share when they send; empty: no limit. Datagrams do not use it.
-  // Requires: more than 0.
-  void set_uplink(std::optional<std::uint64_t> bits_per_second);
+  // The bandwidth that all streams of one machine share when they send; empty: no limit. With a `queue`, datagrams
+  // use it too, and are lost if they would wait longer. Requires: more than 0.
+  void set_uplink(std::optional<std::uint64_t> bits_per_second, std::optional<Duration> queue = std::nullopt);
   // The last time until which this machine's uplink has delayed data by more than a probe timeout.
   std::optional<Instant> congested_until(Index node) const;
   // False: no datagram or stream gets from one node to the other; a stream in use falls silent for ever, a new one is

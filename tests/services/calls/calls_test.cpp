@@ -186,6 +186,47 @@ TEST_CASE("calls wait for their rate, and refused calls for a lower one") {
   CHECK(lab.outcome(lab.call(0, 2, 8, 60s, "role-get")) == "answered");  // a keymaster
 }
 
+TEST_CASE("on a long link, the windows of requests and answers grow within their share of memory") {
+  const auto round_trips_with = [](std::int64_t memory) {
+    CallLab lab(2, {{"payload_memory", memory}}, initial_features(3));
+    sim::LinkProfile far;
+    far.latency = sim::Latency{.least = 100ms, .most = 100ms};
+    lab.world.set_latency(10us, 10us);  // a simulated stream drains after this time
+    lab.world.network().set_links({{0}, {1}}, far);
+    REQUIRE(lab.outcome(lab.call(0, 1, 16 * kMiB), 10s) == "answered");  // the windows grow
+    const Instant began = lab.world.now();
+    REQUIRE(lab.outcome(lab.call(0, 1, 16 * kMiB), 10s) == "answered");
+    return (lab.world.now() - began) / 200ms;
+  };
+  const auto with_default = round_trips_with(128 * kMiB);
+  CHECK(with_default <= 12);  // fixed windows need 32
+  CHECK(round_trips_with(32 * kMiB) > with_default);
+}
+
+TEST_CASE("a link that loses large segments costs one call, in either direction") {
+  CallLab lab(2, {}, initial_features(3));
+  lab.world.set_ports(1, {.segment_max = 1452});
+  REQUIRE(lab.outcome(lab.call(0, 1), 10s) == "answered");
+  Site::Index from = 0;
+  SUBCASE("the client sends") {}
+  SUBCASE("the server sends") { from = 1; }
+  CHECK(lab.outcome(lab.call(from, 1 - from, 4000), 30s) == "may_have_run interrupted");
+  lab.world.run_for(15s);
+  CHECK(lab.outcome(lab.call(0, 1, 4000)) == "answered");
+}
+
+TEST_CASE("a large call between hidden members fills a slow uplink, and causes no suspicion") {
+  CallLab lab(3, {}, initial_features(3));
+  const auto from = lab.hide(), to = lab.hide(sim::NatKind::symmetric);
+  lab.settle();
+  lab.world.set_uplink(1'000'000, 2s);
+  const std::uint64_t accusations = lab.total(&Counters::accusations_signed);
+  const Ticket call = lab.call(from, to, 500'000);
+  CHECK(lab.outcome(call, 8s) == "open");
+  CHECK(lab.outcome(call, 5s) == "answered");
+  CHECK(lab.total(&Counters::accusations_signed) == accusations);
+}
+
 TEST_CASE("full nodes whose handlers call each other do not deadlock") {
   std::size_t nodes = 2, workers = 1000;  // on each node
   SUBCASE("two nodes") {}
