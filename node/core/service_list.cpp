@@ -32,6 +32,7 @@
 #include "services/succession/bans.h"
 #include "services/succession/root_endorsements.h"
 #include "services/succession/terms.h"
+#include "services/sync/witnesses.h"
 #include "services/views/views.h"
 
 namespace quorumor {
@@ -73,6 +74,7 @@ std::span<const ServiceDeclaration* const> declared_services() noexcept {
       &RootEndorsements::kDeclaration,
       &Calls::kDeclaration,
       &ProtectionWatch::kDeclaration,
+      &Witnesses::kDeclaration,
   };
   return kServices;
 }

@@ -8,6 +8,7 @@
 #include "services/keys/foreign_chains.h"
 #include "services/keys/grafts.h"
 #include "services/keys/keys.h"
+#include "services/sync/witnesses.h"
 
 #include <algorithm>
 
@@ -219,9 +220,10 @@ void Joiner::seek_witness() {
   if (!pause) return;
   seek_at_ = s_.now + *pause;
   s_.grafts.note_try();
-  const Member* whom = s_.sampler.draw_one(s_.table.all(), [this](const Member& m) {
+  const Witnesses& witnesses = s_.services.get<Witnesses>();
+  const Member* whom = s_.sampler.draw_one(s_.table.all(), [&](const Member& m) {
     const bool is_out = m.state == MemberState::left || m.state == MemberState::evicted;
-    return &m != s_.self && !is_out && endpoint_of(s_, m);
+    return &m != s_.self && !is_out && witnesses.can_dial(m);
   });
   if (whom != nullptr) sessions_.begin(*dial_address_of(s_, *whom), SyncCause::epochs);
 }
@@ -229,13 +231,17 @@ void Joiner::seek_witness() {
 void Joiner::seek_foreign() {
   const bool wishing = s_.foreign.is_wishing(s_.now);
   seek_foreign_at_ = s_.now + (wishing ? Duration{1s} : s_.config.rejoin_interval);
+  const Witnesses& witnesses = s_.services.get<Witnesses>();
+  // A firewall may leave only these members to a node that is cut off, and they bring the testimonies of the others.
+  if (const auto pause = s_.grafts.pause(s_.now); pause && witnesses.recent_senders().is_empty())
+    seek_foreign_at_ = std::min(seek_foreign_at_, s_.now + 4 * *pause);
   s_.foreign.settle(s_.ring, s_.now);
   if (const ForeignChains::Chain* news = s_.foreign.next_untold(s_.now)) {
     const Member* giver = s_.table.find(news->shown_by.back());
     s_.event(Event::Kind::foreign_chain, giver != nullptr ? *giver : *s_.self, "chain " + chain_text(news->name()));
   }
   const Member* whom = s_.sampler.draw_one(s_.table.all(), [&](const Member& m) {
-    return endpoint_of(s_, m) && s_.foreign.is_shown_by(m.id(), wishing, s_.now);
+    return s_.foreign.is_shown_by(m.id(), wishing, s_.now) && witnesses.can_dial(m);
   });
   if (whom != nullptr) sessions_.begin(*dial_address_of(s_, *whom), SyncCause::epochs);
 }
@@ -248,8 +254,9 @@ void Joiner::seek_the_lost() {
   const bool first = seek_lost_at_ == Instant{};  // its id says when its turns are: members do not dial in step
   seek_lost_at_ = s_.now + Duration{static_cast<std::int64_t>(first ? id_prefix(s_.id()) % interval : interval)};
   if (first) return;
-  const auto is_lost = [this](const Member& m) {
-    return (m.state == MemberState::dead || m.state == MemberState::unreachable) && endpoint_of(s_, m);
+  const Witnesses& witnesses = s_.services.get<Witnesses>();
+  const auto is_lost = [&](const Member& m) {
+    return (m.state == MemberState::dead || m.state == MemberState::unreachable) && witnesses.can_dial(m);
   };
   const auto& open = s_.table.unsettled();
   const auto lost = std::count_if(open.begin(), open.end(), [&](const Member* m) { return is_lost(*m); });

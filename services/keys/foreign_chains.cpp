@@ -48,6 +48,14 @@ void ForeignChains::note(const Links& links, Epoch epoch, Bytes newest, const No
   add_once(at->shown_by, giver);
 }
 
+void ForeignChains::note_holder(const Digest& link, const NodeId& witness) {
+  for (Chain& c : all_) {
+    // More would only displace members that this node can dial.
+    if (c.shown_by.size() >= kEnough) continue;
+    if (std::find(c.links.begin(), c.links.end(), link) != c.links.end()) add_once(c.shown_by, witness);
+  }
+}
+
 void ForeignChains::note_seen(const Digest& link, const NodeId& peer) {
   for (Chain& c : all_) {
     if (std::find(c.links.begin(), c.links.end(), link) != c.links.end()) add_once(c.seen_by, peer);

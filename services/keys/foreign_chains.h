@@ -53,6 +53,8 @@ class ForeignChains {
   // Notes that `giver` holds this chain, whose newest announcement is `newest`. Requires: `links` is not empty, and its
   // announcements are verified.
   void note(const Links& links, Epoch epoch, Bytes newest, const NodeId& giver, Instant now);
+  // `witness` has testified that it holds the chain with this link. An unknown chain is ignored.
+  void note_holder(const Digest& link, const NodeId& witness);
   // `peer`, which holds this node's own chain, states that it has seen the chain with this link.
   void note_seen(const Digest& link, const NodeId& peer);
   // `giver` now shows this node's own chain.

@@ -5,7 +5,7 @@
 //  * A peer that shows the announcements in between has proven the succession (Keyring::bridge).
 //  * Otherwise, a node that has not joined believes the member that it joins through, as in everything else.
 //  * A node that has joined believes what three distinct members (or all others, if there are fewer) have shown it over
-//    TLS, each as a key that it holds.
+//    TLS, each as a key that it holds. A member that it cannot dial signs that instead (services/sync/witnesses.h).
 //  * The same applies to an epoch signed ahead of this node's clock, which may be the wrong one: what three members
 //    hold is the cluster's.
 //
@@ -40,6 +40,19 @@ class Grafts {
       givers.push_back(giver);
     }
     return givers.size();
+  }
+  // Like note, for a statement that was made at `made_after` or later. It counts only until kPatience after that time.
+  void note_earlier(const Digest& announcement, const NodeId& giver, Instant made_after, Instant now) {
+    note(announcement, giver, now);
+    Instant& since = candidate(announcement, now).since;
+    since = std::min(since, made_after);
+  }
+  // Empty if the announcement is no candidate.
+  std::optional<std::size_t> witnesses_of(const Digest& announcement, Instant now) const noexcept {
+    for (const Candidate& c : all_) {
+      if (c.digest == announcement && now < c.since + kPatience) return c.givers.size();
+    }
+    return std::nullopt;
   }
   // Like note. True if `needed` members hold it; then the candidate is settled and removed. Requires: needed <=
   // kAgreeing.

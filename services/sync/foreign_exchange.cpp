@@ -1,6 +1,7 @@
 #include "services/sync/foreign_exchange.h"
 
 #include "services/keys/foreign_chains.h"
+#include "services/sync/witnesses.h"
 
 #include <algorithm>
 #include <tuple>
@@ -79,15 +80,17 @@ bool gives_way_to(const HalfView& state, const Digest& link) {
   return chain != nullptr && is_lesser_half(state, *chain, true);
 }
 
-bool leaves_company(const Needs<ReadsClock, ReadsSelf, ReadsTable, ReadsContacts, ReadsForeign>& state,
+bool leaves_company(const Needs<ReadsClock, ReadsSelf, ReadsTable, ReadsContacts, ReadsForeign, ReadsServices>& state,
                     const Digest& link) {
   const ForeignChains::Chain* chain = chain_with(state.foreign, link);
   if (chain == nullptr || state.now - chain->since >= ForeignChains::kForCompany) return false;
   if (chain->seen_by.size() == chain->seen_by.capacity()) return false;  // company enough
+  static_assert(RecentSenders::kSendersMax >= 2 * ForeignChains::kShownMax, "the two lists cannot cover all senders");
+  const RecentSenders& recent = state.services.get<Witnesses>().recent_senders();
   return std::any_of(state.table.all().begin(), state.table.all().end(), [&](const Member* m) {
     const bool is_live = m->state == MemberState::alive || m->state == MemberState::suspect;
     return m != state.self && is_live && state.contacts[*m].used != EntryName{} && !has(chain->seen_by, m->id()) &&
-           !has(chain->shown_by, m->id());
+           !has(chain->shown_by, m->id()) && recent.contains(m->id());
   });
 }
 

@@ -30,20 +30,6 @@ std::optional<SignedAnnouncement> verified(const RingTaking& state, const Keyrin
   return std::move(announcement.value());
 }
 
-// A node with fewer than three other members asks all of them. The dead can show nothing, but the witnesses are never
-// fewer than half of the others: a node that an attacker has cut off may hold all but that attacker for dead. Before a
-// node has joined, it does not know how many members there are.
-std::size_t needed_to_graft(const RingTaking& state) noexcept {
-  if (!state.joined) return Grafts::kAgreeing;
-  std::size_t others = 0, dead = 0;
-  for (const Member* m : state.table.all()) {
-    if (m == state.self || m->state == MemberState::left || m->state == MemberState::evicted) continue;
-    ++others;
-    if (m->state == MemberState::dead) ++dead;
-  }
-  return std::clamp<std::size_t>(others - std::min(dead, others / 2), 1, Grafts::kAgreeing);
-}
-
 // Have so many shown it by now, this giver among them?
 bool agree_on(const RingTaking& state, const RingView& theirs, const NodeId& giver, const Digest& what,
               std::size_t needed) {
@@ -381,6 +367,36 @@ bool merge_ring(const RingTaking& state, const RingView& theirs, const NodeId& g
 }
 
 }  // namespace
+
+// A node with fewer than three other members asks all of them. The dead can show nothing, but the witnesses are never
+// fewer than half of the others: a node that an attacker has cut off may hold all but that attacker for dead. Before a
+// node has joined, it does not know how many members there are.
+std::size_t needed_to_graft(const RingTaking& state) noexcept {
+  if (!state.joined) return Grafts::kAgreeing;
+  std::size_t others = 0, dead = 0;
+  for (const Member* m : state.table.all()) {
+    if (m == state.self || m->state == MemberState::left || m->state == MemberState::evicted) continue;
+    ++others;
+    if (m->state == MemberState::dead) ++dead;
+  }
+  return std::clamp<std::size_t>(others - std::min(dead, others / 2), 1, Grafts::kAgreeing);
+}
+
+std::optional<Digest> lacks_witnesses(const RingTaking& state, const RingView& theirs) {
+  for (const Digest& link : links_of(theirs)) {
+    if (state.ring.knows(link)) break;
+    if (state.grafts.witnesses_of(link, state.now)) return link;
+  }
+  return std::nullopt;
+}
+
+void accept_testimony(const RingTaking& state, const Testimony& testimony, Instant asked_at) {
+  const Digest& announcement = testimony.request.announcement;
+  if (state.ring.knows(announcement)) return;
+  state.foreign.note_holder(announcement, testimony.witness);
+  if (testimony.is_provisional && needed_to_graft(state) == Grafts::kAgreeing) return;  // as in agree_on
+  state.grafts.note_earlier(announcement, testimony.witness, asked_at, state.now);
+}
 
 bool accept_ring(const RingTaking& state, const RingView& theirs, const NodeId& giver) {
   if (!merge_ring(state, theirs, giver)) return false;

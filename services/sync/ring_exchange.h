@@ -3,12 +3,13 @@
 #pragma once
 
 #include "services/sync/foreign_exchange.h"
+#include "services/sync/testimony.h"
 
 namespace quorumor {
 
 using RingTaking = Needs<ReadsClock, ReadsCluster, ReadsAuthorities, ReadsSelf, UsesRing, ReadsTable, ReadsContacts,
                          ReadsVerdicts, UsesQueue, UsesCounters, ReadsJoined, UsesGrafts, UsesPace, UsesProvisional,
-                         UsesForeign, UsesOutputs, UsesEffects>;
+                         UsesForeign, UsesOutputs, UsesEffects, ReadsServices>;
 
 // Takes what is new in a peer's ring. Every announcement must be signed under a credential of our authorities with the
 // keymaster role, and this node must hold every revocation that it names (a peer sends its revocations first). An empty
@@ -21,5 +22,13 @@ using RingTaking = Needs<ReadsClock, ReadsCluster, ReadsAuthorities, ReadsSelf, 
 // chain do not count it as one.
 // False if anything in the ring is invalid (nothing after that is taken).
 bool accept_ring(const RingTaking& state, const RingView& ring, const NodeId& giver = {});
+
+// The number of witnesses that this node needs for an epoch that does not extend its chain.
+std::size_t needed_to_graft(const RingTaking& state) noexcept;
+// After accept_ring: the newest announcement of that ring for which this node seeks witnesses.
+std::optional<Digest> lacks_witnesses(const RingTaking& state, const RingView& theirs);
+// Counts a witness. The chain changes only when a ring brings the key. Requires: the testimony is verified, and has a
+// nonce that this node drew at `asked_at`.
+void accept_testimony(const RingTaking& state, const Testimony& testimony, Instant asked_at);
 
 }  // namespace quorumor

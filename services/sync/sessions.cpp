@@ -5,6 +5,7 @@
 #include "services/sync/own_part.h"
 #include "services/sync/ring_exchange.h"
 #include "services/sync/turns.h"
+#include "services/sync/witnesses.h"
 
 #include <algorithm>
 
@@ -64,6 +65,9 @@ struct Sessions::Session {
   std::size_t old_keys = 0;     // and those that do not verify and name a former key (signed_by.h)
   bool was_given_ring = false;  // by the peer: once is enough
   bool has_claimed = false;     // the peer has told its own claim; an honest one does so once
+
+  std::optional<Digest> unwitnessed;  // an announcement in the peer's ring for which this node seeks witnesses
+  std::size_t witness_records = 0;    // requests or testimonies that the peer has sent
 
   // Findings that are reported when the session ends (StreamEnded, SyncReport).
   std::uint64_t bytes_in = 0, bytes_out = 0;
@@ -206,7 +210,20 @@ void Sessions::on_ring(Session& session) {
   }
   if (std::exchange(session.was_given_ring, true)) return refuse(session);
   if (!message_.ring.entries.empty()) session.peer_has_ring = true;
-  if (!accept_ring(s_, message_.ring, session.peer())) refuse(session);
+  if (!accept_ring(s_, message_.ring, session.peer())) return refuse(session);
+  session.unwitnessed = lacks_witnesses(s_, message_.ring);
+}
+
+// False for a record of another kind. A client may send one request, and a server the testimonies of one poll.
+bool Sessions::take_witness_record(Session& session, const Rumor& rumor) {
+  if (rumor.kind != kTestimonyRequestRecord && rumor.kind != kTestimonyRecord) return false;
+  Witnesses& witnesses = s_.services.get<Witnesses>();
+  const std::size_t count = ++session.witness_records;
+  if (rumor.kind == kTestimonyRequestRecord && session.side() == Side::server && count == 1)
+    witnesses.on_request_record(session.peer(), rumor.record);
+  if (rumor.kind == kTestimonyRecord && session.side() == Side::client && count <= Witnesses::kPolledMax)
+    witnesses.on_testimony_record(rumor.record);
+  return true;
 }
 
 void Sessions::on_rumors(Session& session, const std::vector<Rumor>& rumors) {
@@ -214,6 +231,7 @@ void Sessions::on_rumors(Session& session, const std::vector<Rumor>& rumors) {
   if (session.records > kRecordsMax) return refuse(session);
   Comparison& comparison = session.comparison;
   for (const Rumor& rumor : rumors) {
+    if (take_witness_record(session, rumor)) continue;
     const bool is_repeated = is_claim_of(rumor, session.peer()) && std::exchange(session.has_claimed, true);
     if (is_repeated && !s_.quotas.is_lifted()) continue;
     const bool may_have_old_key = session.old_keys < kForgedMost;  // else such a record is dropped unread
@@ -347,6 +365,14 @@ void Sessions::proceed(Session& session) {
   send_next_chunk(session);
 }
 
+void Sessions::append_witness_records(Session& session) {
+  Connection& connection = session.connection;
+  if (!has_all(connection.peer_features, kProtocol2)) return;  // it would refuse an unknown kind
+  Witnesses& witnesses = s_.services.get<Witnesses>();
+  if (connection.is_inbound()) return witnesses.append_testimonies(session.peer(), connection.out);
+  if (session.unwitnessed) witnesses.append_request(*session.unwitnessed, connection.out);
+}
+
 void Sessions::send_next_chunk(Session& session) {
   Connection& connection = session.connection;
   if (!session.part) {
@@ -355,6 +381,7 @@ void Sessions::send_next_chunk(Session& session) {
     session.listed_at = s_.now;
     session.part->begin(connection.peer_features, session.tells_all && connection.is_inbound(),
                         connection.tls == Connection::Tls::hybrid, connection.out);
+    append_witness_records(session);
     if (connection.is_inbound() && !session.tells_all) differences(session).begin();
   }
   if (const auto end = session.part->append_chunk(connection.out)) {

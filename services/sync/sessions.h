@@ -60,6 +60,7 @@ class Sessions final : public StreamProber, private ConnectionUser {
   // Dials for a join (SyncCause::seed) or a sync. Returns the stream under which `log` will have its report; empty as
   // `dial` is false.
   std::optional<StreamId> begin(const Endpoint& to, SyncCause cause);
+  const Needs& state() const noexcept { return s_; }
   const SessionLog& log() const noexcept { return log_; }
   std::size_t count_with(const NodeId& peer) const noexcept;  // authenticated ones
 
@@ -78,6 +79,8 @@ class Sessions final : public StreamProber, private ConnectionUser {
   void on_belief(Session& session, const Belief& belief);
   void on_ring(Session& session);
   void on_rumors(Session& session, const std::vector<Rumor>& rumors);
+  bool take_witness_record(Session& session, const Rumor& rumor);
+  void append_witness_records(Session& session);
   void on_known_core(Session& session, const Rumor& rumor);
   void note_forged(Session& session, const Rumor& rumor);
   void on_tree(Session& session);
