@@ -255,6 +255,16 @@ void Joiner::seek_the_lost() {
   seek_lost_at_ = s_.now + Duration{static_cast<std::int64_t>(first ? id_prefix(s_.id()) % interval : interval)};
   if (first) return;
   const Witnesses& witnesses = s_.services.get<Witnesses>();
+  // Among many devices, a hidden node that is cut off would take long to probe one of the few members that it can dial.
+  if (s_.reach.is_hidden && witnesses.recent_senders().is_empty()) {
+    const auto is_open = [&](const Member& m) {
+      const bool is_out = m.state == MemberState::left || m.state == MemberState::evicted;
+      return &m != s_.self && !is_out && witnesses.can_dial(m);
+    };
+    for (const Member* m : s_.sampler.draw(s_.table.all(), kLostDialled, is_open))
+      sessions_.begin(any_endpoint_of(*m), SyncCause::lost);
+    return;
+  }
   const auto is_lost = [&](const Member& m) {
     return (m.state == MemberState::dead || m.state == MemberState::unreachable) && witnesses.can_dial(m);
   };

@@ -31,7 +31,7 @@ bool gives_way_to(const HalfView& state, const Digest& link);
 // have not seen the chain yet. Such members hold this node back until kShownMax members have seen the chain, and for
 // kForCompany at most, which limits a liar that denies having seen it. Only members whose frames still arrive count.
 bool leaves_company(const Needs<ReadsClock, ReadsSelf, ReadsTable, ReadsContacts, ReadsForeign, ReadsServices>& state,
- const Digest& link);
+                    const Digest& link);
 // Adds to the links of this node's ring, as sent to peers, the foreign chains that this node has seen and would give
 // way to.
 void add_seen(const HalfView& state, RingView& ring);

@@ -47,9 +47,10 @@ std::string newer_chain_line(const boost::json::value& section) {
 
 CheckResult check_newer_chain(const boost::json::value& section) {
   const auto chain = api::from_json<api::NewerChain>(section);
-  const std::string text = "this node has not taken the newer keys " + newer_chain_line(section) +
-                           "; if this lasts, start more members, or read the line \"chain:\" of `quorumor keys list "
-                           "--dir KEYMASTERDIR` on a keymaster that you trust, and run `quorumor keys adopt CHAIN` here";
+  const std::string text =
+      "this node has not taken the newer keys " + newer_chain_line(section) +
+      "; if this lasts, start more members, or read the line \"chain:\" of `quorumor keys list "
+      "--dir KEYMASTERDIR` on a keymaster that you trust, and run `quorumor keys adopt CHAIN` here";
   return chain.cut_off ? CheckResult{"chain", /*is_well=*/false, text} : CheckResult::warning("chain", text);
 }
 

@@ -1,7 +1,7 @@
 // Tells the operator that members hold a newer chain of epochs, for which this node lacks witnesses (witnesses.h).
 //
-// One stolen keymaster can show such a chain. So `quorumor check` fails only if the node is also cut off, and the advice
-// never contains the chain's name: the operator must read it on a trusted member.
+// One stolen keymaster can show such a chain. So `quorumor check` fails only if the node is also cut off, and the
+// advice never contains the chain's name: the operator must read it on a trusted member.
 #pragma once
 
 #include "services/operations/described.h"

@@ -1,8 +1,8 @@
 // The formats in which a node asks for witnesses of an epoch, and gets their signed answers (witnesses.h). Each travels
 // as a record in a sync, and as the payload of a datagram.
 //
-//   request     asker id 16 | nonce 16 | digest of the announcement 32
-//   testimony   request 64 | witness id 16 | provisional u8 | signature 64
+//   request     asker id 16 | nonce 32 | digest of the announcement 32
+//   testimony   request 80 | witness id 16 | provisional u8 | signature 64
 //
 // A testimony stands in for a TLS session with the witness, and is signed in the same domain as a hello's proof. The
 // signed content is `2 | all fields before the signature`. A hello's begins with 0 or 1, and is shorter.
@@ -19,7 +19,7 @@ inline constexpr RumorKind kTestimonyRequestRecord{90}, kTestimonyRecord{91};
 inline constexpr MessageKind kTestimonyRequestMessage{90}, kTestimonyMessage{91};
 
 struct TestimonyRequest {
-  using Nonce = ByteArray<16>;
+  using Nonce = ByteArray<32>;
 
   NodeId asker{};
   Nonce nonce{};
@@ -39,8 +39,9 @@ struct Testimony {
   bool is_signed_by(const PublicKey& identity, const ClusterId& cluster) const noexcept;
 };
 
-using EncodedTestimonyRequest = ByteArray<64>;
-using EncodedTestimony = ByteArray<145>;
+using EncodedTestimonyRequest = ByteArray<80>;
+using EncodedTestimony = ByteArray<161>;
+static_assert(sizeof(EncodedTestimonyRequest) > sizeof(Signature), "every release refuses a shorter record");
 
 EncodedTestimonyRequest encode_testimony_request(const TestimonyRequest& request) noexcept;
 EncodedTestimony encode_testimony(const Testimony& testimony) noexcept;

@@ -38,7 +38,7 @@ bool Witnesses::can_dial(const Member& member) const {
 // --- the asker ---
 
 void Witnesses::append_request(const Digest& announcement, ByteVector& out) {
-  if (!has_fresh_nonce()) {
+  if (!nonce()) {
     nonce_ = OwnNonce{.drawn_at = s_.now};
     s_.public_rng.fill(nonce_->value);
   }
@@ -51,8 +51,7 @@ void Witnesses::append_request(const Digest& announcement, ByteVector& out) {
 
 void Witnesses::on_testimony_record(Bytes record) {
   const auto testimony = decode_testimony(record);
-  if (!testimony || !has_fresh_nonce()) return;
-  if (testimony->request.asker != s_.id() || testimony->request.nonce != nonce_->value) return;
+  if (!testimony || testimony->request.asker != s_.id() || testimony->request.nonce != nonce()) return;
   const Member* const witness = s_.table.find(testimony->witness);
   if (witness == nullptr || witness == s_.self) return;
   if (witness->state == MemberState::left || witness->state == MemberState::evicted) return;

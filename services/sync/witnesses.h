@@ -1,7 +1,8 @@
 // Reaches the witnesses of an epoch that a node cannot dial (docs/protocol/rotation.md, "Witnesses behind NAT").
 //
-// A node that has missed many rotations needs three *witnesses*: members that hold the new key (services/keys/grafts.h).
-// It shares no key with them, so it can dial only those with an open port. The others answer through such a member:
+// A node that has missed many rotations needs three *witnesses*: members that hold the new key
+// (services/keys/grafts.h). It shares no key with them, so it can dial only those with an open port. The others answer
+// through such a member:
 //
 //  1. The *asker* sends a request with a nonce in a sync, if the server has shown an epoch that lacks witnesses.
 //  2. That server, the *intermediary*, passes the request to kPolledMax random members, in datagrams.
@@ -21,10 +22,9 @@
 #include "services/sync/testimony.h"
 #include "wire/stream.h"
 
-#include <boost/container/static_vector.hpp>
-
 #include <map>
 #include <optional>
+#include <vector>
 
 namespace quorumor {
 
@@ -42,6 +42,10 @@ class Witnesses final : public Service {
 
   // --- the asker ---
   void append_request(const Digest& announcement, ByteVector& out);
+  // The nonce that a testimony must have now.
+  std::optional<TestimonyRequest::Nonce> nonce() const noexcept {
+    return nonce_ && s_.now < nonce_->drawn_at + kRequestLifetime ? std::optional(nonce_->value) : std::nullopt;
+  }
   // Counts the witness if the record is a valid answer to this node's request.
   void on_testimony_record(Bytes record);
 
@@ -64,11 +68,10 @@ class Witnesses final : public Service {
   struct Poll {
     TestimonyRequest request{};
     Instant began;
-    boost::container::static_vector<NodeId, kPolledMax> awaited{};
-    boost::container::static_vector<EncodedTestimony, kPolledMax> testimonies{};
+    std::vector<NodeId> awaited{};
+    std::vector<EncodedTestimony> testimonies{};  // with `awaited`, at most kPolledMax
   };
 
-  bool has_fresh_nonce() const noexcept { return nonce_ && s_.now < nonce_->drawn_at + kRequestLifetime; }
   const Keyring::Entry* find_held(const Digest& announcement) const;
   void testify(Member& intermediary, const TestimonyRequest& request);
   void collect(const Testimony& testimony);
