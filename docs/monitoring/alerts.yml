@@ -96,6 +96,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot reach a member, and others can: quorumor reachability"
+      - alert: QuorumorOffender
+        expr: quorumor_offenders > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A member keeps exceeding a rate limit of {{ $labels.instance }}; quorumor status there names it"
       - alert: QuorumorUnhealthy
         expr: quorumor_health > 3
         for: 10m

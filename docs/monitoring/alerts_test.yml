@@ -97,3 +97,16 @@ tests:
         eval_time: 30m
         exp_samples:
           - {labels: '{alertname="QuorumorQuorumUnstorable",instance="n1"}', value: 1}
+  - interval: 1m
+    input_series:
+      # A member floods n1 for a while.
+      - {series: 'quorumor_offenders{instance="n1"}', values: '0x9 1x5 0x10'}
+      - {series: 'quorumor_offenders{instance="n2"}', values: '0x26'}
+      - {series: 'quorumor_joined{instance="n1"}', values: '1x26'}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 9m, exp_samples: []}
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="QuorumorOffender",instance="n1"}', value: 1}
+      - {expr: ALERTS, eval_time: 20m, exp_samples: []}

@@ -3,6 +3,7 @@
 #include "membership/parts/cluster_features.h"
 #include "membership/parts/detour.h"
 #include "membership/spread/overload.h"
+#include "services/offenders/offenders.h"
 
 #include <algorithm>
 
@@ -40,8 +41,12 @@ bool Receiver::receive(const Endpoint& from, Bytes datagram, unsigned depth, con
   if (&member == newest_of) opened.value().is_newest = true;  // a split frame is sealed before its parts
   if (is_stream(from) && member_of(from) != member.id()) return drop(DropReason::unexpected), introduced.changed;
   if (path::is_message(opened.value().plain)) return on_path_frame(opened.value(), from, depth) || introduced.changed;
-  if (!s_.quotas.take(s_.now, member, Channel::frames)) return drop(DropReason::over_limit), introduced.changed;
-  if (!decode_message(opened.value().plain, message_)) return drop(DropReason::malformed), true;
+  const bool is_allowed = s_.quotas.take(s_.now, member, Channel::frames);
+  const bool is_decoded = is_allowed && decode_message(opened.value().plain, message_);
+  const bool is_counted = opened.value().is_newest && !is_relayed(from) && s_.quotas.floods(s_.now, member);
+  if (is_counted) s_.services.get<Offenders>().on_flooder_frame(member, is_decoded ? &message_ : nullptr);
+  if (!is_allowed) return drop(DropReason::over_limit), introduced.changed;
+  if (!is_decoded) return drop(DropReason::malformed), true;
   if (member.state == MemberState::evicted) {
     on_evicted_frame(member, from);
     return introduced.changed;

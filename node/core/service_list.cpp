@@ -25,6 +25,7 @@
 #include "services/keys/protection/protection_watch.h"
 #include "services/lease/leases.h"
 #include "services/messages/messages.h"
+#include "services/offenders/offenders.h"
 #include "services/payloads/payloads.h"
 #include "services/renewal/renewals.h"
 #include "services/revocation/revocations.h"
@@ -75,6 +76,7 @@ std::span<const ServiceDeclaration* const> declared_services() noexcept {
       &Calls::kDeclaration,
       &ProtectionWatch::kDeclaration,
       &Witnesses::kDeclaration,
+      &Offenders::kDeclaration,
   };
   return kServices;
 }

@@ -32,6 +32,7 @@ std::unique_ptr<Checker> delivered_once_checker(SharedPtr shared);
 std::unique_ptr<Checker> events_in_order_checker(SharedPtr shared);
 std::unique_ptr<Checker> queries_answered_checker(SharedPtr shared);
 std::unique_ptr<Checker> within_limits_checker(SharedPtr shared);
+std::unique_ptr<Checker> honest_unnamed_checker();
 std::unique_ptr<Checker> data_intact_checker(SharedPtr shared);
 std::unique_ptr<Checker> messages_once_checker(SharedPtr shared);
 std::unique_ptr<Checker> states_signed_checker(SharedPtr shared);

@@ -13,7 +13,8 @@
  *   observers: {k: number, tolerated: number}, census: ?{members: number, knows_enough: boolean},
  *   declares_deaths: ?{allowed: boolean, message: ?string}, credential: {days_left: number},
  *   disk: {failing: boolean}, address_conflicts: {silent: string, other: string, address: string}[],
- *   counters: {bytes_in: string, bytes_out: string}, views?: Views}} Status
+ *   counters: {bytes_in: string, bytes_out: string}, views?: Views,
+ *   offenders?: {members: {name: string, id: string, limit: string, lasted_ms: number}[], more: number}}} Status
  * @typedef {{epoch: string, state: string, age_ms: number, signer: string, holders: number}} Epoch
  * @typedef {{epochs: Epoch[], alive: number, rotates_in_ms: ?number, laggards: string[], unheard: string[],
  *   expired: string[]}} Keys

@@ -98,6 +98,15 @@ function expiryText(members) {
   return soon.length > 0 && `Credentials expire soon: ${names(soon)}. Renew them with \`quorumor authority renew\`.`;
 }
 
+/** @param {Status} status */
+function offenderTexts({offenders}) {
+  if (!offenders) return [];
+  const texts = offenders.members.map(({name, id, limit, lasted_ms: lasted}) =>
+    `${name} exceeded its rate limit on ${limit} for ${count(Math.floor(lasted / 1000))}\u00a0s. ` +
+    `Check its settings, or evict it by its id, \`${id}\`.`);
+  return offenders.more > 0 ? [...texts, `${plural(offenders.more, "more member")} exceeded a rate limit.`] : texts;
+}
+
 /** @param {Snapshot} snapshot */
 function warnings({status, members}) {
   const {joined, census, declares_deaths: deaths, credential} = status;
@@ -113,6 +122,7 @@ function warnings({status, members}) {
     status.disk.failing && "This node cannot write to its directory. See `quorumor status`.",
     credential.days_left < 7 && `This node's credential ${expiry}. Renew it.`,
     expiryText(members),
+    ...offenderTexts(status),
     ...status.address_conflicts.map(({silent, address, other}) =>
       `${silent} does not answer at ${address}, which ${other} also claims.`),
   ].filter((text) => typeof text === "string");

@@ -250,6 +250,12 @@ class Page(unittest.TestCase):
             members[name]["not_after"] = time.strftime("%Y-%m-%dT%H:%M:%S.000Z", end)
         self.browser.wait_for("#summary", "Credentials expire soon: n3 (expired), n2 (12 days). Renew")
 
+    def test_6_names_offenders(self):
+        offender = {"name": "<b>n5</b>", "id": "5" * 32, "limit": "hints", "lasted_ms": 50_400, "age_ms": 0}
+        self.simulate("flooded")["status"]["offenders"] = {"members": [offender], "more": 2}
+        self.browser.wait_for("#summary", "<b>n5</b> exceeded its rate limit on hints for 50")
+        self.browser.wait_for("#summary", "2 more members exceeded")
+
     def test_7_a_large_cluster_shows_its_problems_first(self):
         browser = self.browser
         agent = SimulatedAgent(self.cluster, "large", "n1")
