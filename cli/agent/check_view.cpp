@@ -155,6 +155,29 @@ std::vector<CheckResult> find_faults(const api::Received<api::Status>& status, c
   return out;
 }
 
+std::vector<CheckResult> find_local_faults(const api::Status& status, std::optional<std::uint64_t> disk_free,
+                                           const CheckLimits& limits) {
+  std::vector<CheckResult> out{credential_of(status, limits.credential_days),
+                               disk_of(status, disk_free, limits.disk_free_mb)};
+  // Seeds can refuse a join, and the clock is judged by those of other members. So these two only warn.
+  out.push_back(status.joined ? CheckResult{"cluster", true, "this node has joined"}
+                              : CheckResult::warning("cluster", quorum_of(status).text));
+  const CheckResult clock = clock_of(status);
+  out.push_back(clock.is_well ? clock : CheckResult::warning(clock.subject, clock.text));
+  return out;
+}
+
+void blame_missing_key(std::vector<CheckResult>& findings) {
+  const auto chain = std::ranges::find(findings, "chain", &CheckResult::subject);
+  if (chain == findings.end() || chain->is_well) return;
+  std::rotate(findings.begin(), chain, chain + 1);
+  std::erase_if(findings, [](const CheckResult& f) { return f.subject == "paths"; });
+  for (CheckResult& f : findings) {
+    if (!f.is_well && (f.subject == "network" || f.subject == "address"))
+      f.text = "no datagram of a member arrives, probably because this node lacks the cluster's key";
+  }
+}
+
 CheckResult find_closed_paths(const api::Members& others) {
   const PathCounts counts = count_paths(others);
   if (counts.direct + counts.detoured >= counts.probe_only + counts.doubted)

@@ -27,6 +27,11 @@ struct CheckLimits {
 // `disk_free`: bytes, empty if unknown.
 std::vector<CheckResult> find_faults(const api::Received<api::Status>& status, const api::Keys& keys,
                                      std::optional<std::uint64_t> disk_free, const CheckLimits& limits);
+// For `check --local`: no other member can make one of these fail.
+std::vector<CheckResult> find_local_faults(const api::Status& status, std::optional<std::uint64_t> disk_free,
+                                           const CheckLimits& limits);
+// A node without the cluster's key reaches no member, whatever its network. Replaces the advice on ports and relays.
+void blame_missing_key(std::vector<CheckResult>& findings);
 // Fails if most members have no working path: direct, relayed or TCP. One broken link is not this node's fault, and
 // members that were not probed yet count only in the total. `others`: as for count_paths.
 CheckResult find_closed_paths(const api::Members& others);

@@ -201,7 +201,7 @@ std::vector<std::pair<const StatusSection*, const boost::json::value*>> sections
   for (const ServiceInterface* offered : declared_interfaces()) {
     for (const StatusSection& section : offered->status) {
       const boost::json::value* const value = status.source.if_contains(section.key);
-      if (value != nullptr && value->is_object()) out.emplace_back(&section, value);
+      if (value != nullptr && (value->is_object() || value->is_string())) out.emplace_back(&section, value);
     }
   }
   return out;

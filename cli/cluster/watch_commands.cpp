@@ -38,6 +38,7 @@ struct CheckOptions {
   std::string dir, epoch_age;
   CheckLimits limits;
   bool json = false;
+  bool local = false;
 };
 
 struct ReachOptions {
@@ -98,14 +99,20 @@ Fallible<api::Members> others_of(const std::string& dir) {
   return members;
 }
 
+int print_check(const CheckOptions& o, const std::vector<CheckResult>& findings) {
+  const int printed = print_answer(o.json, findings_text(findings), findings_json(findings));
+  return is_all_well(findings) ? printed : 1;
+}
+
 Fallible<int> check(const CheckOptions& o) {
   BOOST_OUTCOME_TRY(const auto status, ask_status(o.dir));
-  BOOST_OUTCOME_TRY(const auto keys, ask_for(o.dir, GetKeys{}));
   CheckLimits limits = o.limits;
   if (!o.epoch_age.empty()) limits.epoch_age = parse_duration(o.epoch_age);
   std::error_code error;
   const std::filesystem::space_info space = std::filesystem::space(o.dir, error);
   const auto free = error ? std::nullopt : std::optional<std::uint64_t>(space.available);
+  if (o.local) return print_check(o, find_local_faults(status, free, limits));
+  BOOST_OUTCOME_TRY(const auto keys, ask_for(o.dir, GetKeys{}));
   auto findings = find_faults(status, keys, free, limits);
   BOOST_OUTCOME_TRY(const auto others, others_of(o.dir));
   findings.push_back(find_closed_paths(others));
@@ -116,8 +123,8 @@ Fallible<int> check(const CheckOptions& o) {
   if (const auto access = call_agent(o.dir, api::GetAccess{})) {
     for (CheckResult& advice : advise_on_access(access.value())) findings.push_back(std::move(advice));
   }
-  const int printed = print_answer(o.json, findings_text(findings), findings_json(findings));
-  return is_all_well(findings) ? printed : 1;
+  blame_missing_key(findings);
+  return print_check(o, findings);
 }
 
 Fallible<int> reachability(const ReachOptions& o) {
@@ -228,6 +235,11 @@ void add_check(CLI::App& app, Chosen& chosen) {
   c->add_option("--lost", o->limits.lost_percent, "Maximum percentage of datagrams dropped by the kernel")
       ->capture_default_str();
   c->add_option("--disk-free", o->limits.disk_free_mb, "Minimum free disk space, in megabytes")->capture_default_str();
+  CLI::Option* const local =
+      c->add_flag("--local", o->local,
+                  "Check only this node's agent, credential and disk, which no other member can affect");
+  for (const char* const name : {"--suspects", "--epoch-age", "--health", "--lost"})
+    local->excludes(c->get_option(name));
 }
 
 }  // namespace

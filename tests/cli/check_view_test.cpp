@@ -169,3 +169,39 @@ TEST_CASE("check: views that have stopped fail with their reason") {
   CHECK(told.faults() == "views ");
   CHECK(told.findings().back().text == "too few voters");
 }
+
+TEST_CASE("check --local: only this node's credential and disk can fail") {
+  Told told;
+  const auto passes = [&] {
+    return is_all_well(find_local_faults(api::from_json<api::Status>(told.status), told.disk_free, told.limits));
+  };
+  told.status["joined"] = false;
+  told.status["health"] = 7;
+  told.status["often_accused"] = true;
+  told.status["counts"] = {{"suspect", 3}};
+  told.status["driver"] = {{"datagrams_lost", "900"}};
+  told.status["clock_warning"] = {{"age_ms", 0}, {"message", "an event is dated in the future"}};
+  CHECK(passes());
+  SUBCASE("disk") { told.disk_free = 1; }
+  SUBCASE("credential") { told.limits.credential_days = 91; }
+  CHECK_FALSE(passes());
+}
+
+TEST_CASE("check: a node that lacks witnesses is not told to open its port") {
+  Told told;
+  told.status["often_accused"] = true;
+  for (const bool is_cut_off : {false, true}) {
+    told.status["newer_chain"] = {{"witnesses", 2}, {"needed", 3}, {"cut_off", is_cut_off}};
+    auto findings = told.findings();
+    blame_missing_key(findings);
+    const std::string printed = findings_text(findings);
+    CHECK(printed.starts_with("FAILED  chain") == is_cut_off);
+    CHECK((printed.find("can they reach it") == std::string::npos) == is_cut_off);
+  }
+}
+
+TEST_CASE("check: another member's wrong clock is a warning") {
+  Told told;
+  told.status["member_clock_warning"] = "the clock of n2 is 1m ahead";
+  CHECK(findings_text(told.findings()).find("warning clocks      the clock of n2") != std::string::npos);
+}
