@@ -421,6 +421,30 @@ void play_second_chain(Conversation& c) {
   c.wait(100ms);
 }
 
+// The member's clock is behind, so it needs witnesses for the new epoch. It can dial only the intermediary.
+void ask_for_testimonies(Conversation& c, Index asker, Index intermediary) {
+  sim::World& world = c.world();
+  c.cut_off(asker);
+  for (Index i = 0; i < world.size(); ++i) {
+    if (i == asker) continue;
+    world.set_wall_offset(i, 20min);
+    world.core(i).set_wall_clock(world.now(), world.wall_of(i));
+  }
+  c.operate(intermediary, Rotate{});
+  c.wait(500ms);
+  world.set_reachable([=](Index from, Index to) {
+    return from == intermediary || to == intermediary || (from != asker && to != asker);
+  });
+  for (int i = 0; i < 2; ++i) {
+    begin_sync(c, asker, intermediary);
+    c.wait(100ms);
+  }
+}
+
+void play_liar_asks_witnesses(Conversation& c) { ask_for_testimonies(c, kLiar, kLiarsPeer); }
+void play_liar_polls_witnesses(Conversation& c) { ask_for_testimonies(c, kLiarsPeer, kLiar); }
+void play_liar_testifies(Conversation& c) { ask_for_testimonies(c, kThird, kLiarsPeer); }
+
 // The second chain has a feature that the cluster lacks, so its founder gives it up.
 void play_mistaken_bootstrap(Conversation& c) {
   ClusterParameters parameters = c.world().parameters();
@@ -648,6 +672,9 @@ constexpr Scene kScenes[] = {
     {"passed_data", play_passed_data},
     {"crossed_answers", play_crossed_answers},
     {.name = "split_vote", .play = play_split_vote, .members = 5, .liar_proposes = true},
+    {"liar_asks_witnesses", play_liar_asks_witnesses},
+    {"liar_polls_witnesses", play_liar_polls_witnesses},
+    {"liar_testifies", play_liar_testifies},
 };
 
 }  // namespace

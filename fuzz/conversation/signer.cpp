@@ -3,6 +3,7 @@
 #include "said_again.h"
 #include "services/admission/decision.h"
 #include "services/state/state_wire.h"
+#include "services/sync/testimony.h"
 #include "services/views/views.h"
 
 namespace quorumor::fuzz {
@@ -11,6 +12,7 @@ void LieSigner::sign(std::span<Rumor> rumors) {
   sign_again(liar_, rumors, buffers_);
   for (Rumor& rumor : rumors) {
     if (rumor.kind == kStateRumor) rumor.record = signed_state_head(rumor.record);
+    if (rumor.kind == kTestimonyRecord) rumor.record = signed_testimony(rumor.record);
     if (rumor.kind == kDecisionRecord) rumor.record = signed_decision(rumor.record);
     if (rumor.kind == RumorKind::credential || rumor.kind == kLatestAdmissionRumor) {
       rumor.record = signed_admission(rumor.record);
@@ -21,6 +23,7 @@ void LieSigner::sign(std::span<Rumor> rumors) {
 void LieSigner::sign(Message& message) {
   sign({message.rumors.data(), message.rumors.size()});
   if (message.kind == kViewMessage) message.payload = signed_view_message(message.payload);
+  if (message.kind == kTestimonyMessage) message.payload = signed_testimony(message.payload);
   if (message.kind == kDecisionMessage) message.payload = signed_decision(message.payload);
 }
 
@@ -37,6 +40,13 @@ Bytes LieSigner::signed_state_head(Bytes record) {
   const auto head = decode_state_head(content_of(record));
   if (!head || head->owner != liar_.id()) return record;
   return buffers_.emplace_back(sign_state_head(liar_.identity, liar_.cluster, *head));
+}
+
+Bytes LieSigner::signed_testimony(Bytes bytes) {
+  auto testimony = decode_testimony(bytes);
+  if (!testimony || testimony->witness != liar_.id()) return bytes;
+  testimony->sign(liar_.identity, liar_.cluster);
+  return buffers_.emplace_back(to_vector(encode_testimony(*testimony)));
 }
 
 Bytes LieSigner::signed_admission(Bytes record) {

@@ -20,6 +20,7 @@ class LieSigner {
 
  private:
   Bytes signed_state_head(Bytes record);
+  Bytes signed_testimony(Bytes bytes);
   Bytes signed_admission(Bytes record);
   Bytes signed_decision(Bytes bytes);
   Bytes signed_view_message(Bytes bytes);

@@ -79,7 +79,7 @@ FAMILIES = [
       "replayer-insider"]),
     ("Lying keymasters", "A keymaster misuses its right to start epochs.",
      ["keymaster-withholder", "keymaster-phantom", "keymaster-extremist", "keymaster-forker", "keymaster-equivocator",
-      "keymaster-chooser", "keymaster-thrasher", "keymaster-weakener"]),
+      "keymaster-chooser", "keymaster-thrasher", "keymaster-weakener", "testimony-forger"]),
     ("Attacks on hidden members", "The attacker aims at members behind NAT, or at their relays.",
      ["relay-dropper", "relay-cheater", "relay-delayer", "address-liar", "carry-flooder", "address-namer", "path-racer"]),
     ("Attacks on application data", "Liars attack the broadcast tree, large payloads or member state. Here, SWIM + Lifeguard "

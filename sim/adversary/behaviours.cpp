@@ -131,6 +131,11 @@ constexpr Behaviour kBehaviours[] = {
                         "events alone; it needs the role keymaster",
                         "a node's minimum overrides the epoch, and the rotation after the revocation restores the rest",
                         "rate", make_keymaster_weakener)),
+    drawn_apart(insider("testimony-forger",
+                        "shows a key chain of its own in syncs, with testimonies that it signs in the names of other "
+                        "members; it needs the role keymaster",
+                        "each witness signs the announcement together with the asker's nonce", "rate",
+                        make_testimony_forger)),
     drawn_apart(insider("keymaster-forker",
                         "keeps forking the next epoch with the highest commitments, and withholds the keys; it needs "
                         "the role keymaster",

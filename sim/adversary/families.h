@@ -26,6 +26,7 @@ Maker make_icmp_forger, make_reset_forger, make_lying_watcher;                  
 Maker make_twins;                                                                  // twins.cpp
 Maker make_coordinate_liar, make_coordinate_drifter;                               // coordinate_liars.cpp
 Maker make_eclipser;                                                               // eclipse.cpp
+Maker make_testimony_forger;                                                       // testimony_forger.cpp
 Maker make_zombie;                                                                 // zombie.cpp
 Maker make_hoarder, make_insider_replayer;                                         // hoarders.cpp
 Maker make_keymaster_withholder, make_keymaster_thrasher, make_keymaster_phantom;  // keymasters.cpp

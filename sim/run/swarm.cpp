@@ -384,6 +384,7 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
   if (options.views) draw_views(seed, s);
   if (has_all(c.parameters.features, kProtocol2) && versions.chance(60)) c.parameters.features = initial_features(3);
   draw_common_parts(seed, s);
+  draw_missed_rotations(seed, s);
   return s;
 }
 

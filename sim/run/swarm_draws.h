@@ -33,6 +33,9 @@ void draw_chooser(std::uint64_t seed, Scenario& scenario);
 // Minimums for some or all members. In a tenth of the clusters of five or more, a stolen keymaster is the only liar: it
 // changes the parameters while members restart and join, until it is revoked. Call it after the other liars are drawn.
 void draw_stolen_keymaster(std::uint64_t seed, Scenario& scenario);
+// In 25 % of the small clusters with NAT and without liars: after all other faults, one member is cut off for more
+// rotations than the others remember.
+void draw_missed_rotations(std::uint64_t seed, Scenario& scenario);
 // Clocks of all or of some members jump ahead and back again, with a rotation meanwhile and one afterwards.
 void draw_clock_jumps(std::uint64_t seed, Scenario& scenario);
 // Crashes in the middle of a call, and failing disks, in half of the scenarios. Mostly of the keymaster; then epochs

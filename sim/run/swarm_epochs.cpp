@@ -121,6 +121,22 @@ void draw_stolen_keymaster(std::uint64_t seed, Scenario& s) {
   add(What::join, draw.between(thief.from, revoked_at)).count = 1;
 }
 
+void draw_missed_rotations(std::uint64_t seed, Scenario& s) {
+  constexpr std::size_t kNodesLeast = 8, kNodesMax = 24;
+  constexpr Duration kOffline = 40s;
+  Draws draw(seed, "swarm missed rotations");
+  const std::size_t n = s.cluster.nodes;
+  if (s.nats.empty() || n < kNodesLeast || n > kNodesMax || has_insiders(s) || !draw.chance(25)) return;
+  s.cluster.parameters.min_interval_s = 1;
+  Action& cut = s.actions.emplace_back();
+  cut.what = What::cut;
+  cut.who = member(n - 1);
+  cut.at = s.duration;
+  cut.lasts = kOffline;
+  s.actions.emplace_back(rotation(s.duration)).every = 1500ms;
+  s.duration += kOffline;
+}
+
 void draw_clock_jumps(std::uint64_t seed, Scenario& s) {
   Draws draw(seed, "swarm clock jumps");
   if (!draw.chance(12) || has(s, What::skew)) return;
