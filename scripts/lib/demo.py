@@ -1,5 +1,6 @@
 """The story that scripts/demo tells, with real agents on loopback. Exits non-zero if any part of it goes wrong."""
 import atexit
+import itertools
 import os
 import random
 import signal
@@ -17,6 +18,15 @@ QUORUMOR = os.path.abspath(sys.argv[1])
 SIMULATOR = os.path.join(os.path.dirname(QUORUMOR), "quorumor-sim")
 PLACE = Place(QUORUMOR, prefix="quorumor-demo-")
 STARTED = time.monotonic()
+STOLEN = "n4"
+# An agent with these settings exceeds the others' rate limits, and accuses them when they stop answering it.
+HOSTILE_SETTINGS = """
+probe_interval = "20ms"
+probe_timeout = "5ms"
+probe_timeout_min = "1ms"
+gossip_interval = "20ms"
+stream_probe = false
+"""
 
 atexit.register(PLACE.close)
 signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
@@ -75,15 +85,20 @@ def kill_one(names):
     PLACE.agents[victim].send_signal(signal.SIGKILL)
     PLACE.agents[victim].wait()
     killed = time.monotonic()
-    noticed = {}
+    noticed = set()
     while len(noticed) < len(survivors):
         for n in survivors:
-            if n not in noticed and PLACE.states(n).get(victim, {}).get("state") == "dead":
-                noticed[n] = time.monotonic() - killed
-                print(f"  {n}: {victim} is dead, after {noticed[n]:.1f} s", flush=True)
+            if n not in noticed and PLACE.states(n).get(victim, {}).get("failed"):
+                noticed.add(n)
+                print(f"  {n}: {victim} has failed, after {time.monotonic() - killed:.1f} s", flush=True)
         if time.monotonic() - killed > 20:
-            fail(f"{victim} was not declared dead by all within 20 s")
-        time.sleep(0.05)
+            fail(f"{victim} was not reported as failed by all within 20 s")
+        time.sleep(0.02)
+    print("Applications act on that flag. The state `dead` also needs a quorum of observers, and time to refute them.",
+          flush=True)
+    wait_for(f"{victim} to be declared dead", lambda: all(
+        PLACE.states(n).get(victim, {}).get("state") == "dead" for n in survivors), 20)
+    print(f"All have declared {victim} dead after {time.monotonic() - killed:.1f} s.")
     say(f"Why? n1 says who accused {victim}, and what its own last probe found")
     print(PLACE.run("why", victim, "--dir", PLACE.path("n1")).rstrip())
     return victim
@@ -169,9 +184,59 @@ def rotate(names):
         print(f"  {n}: epoch 2; datagrams that it could not read for want of a key: {lost}")
 
 
+def leave(names: list[str]) -> list[str]:
+    say("n2 leaves, politely")
+    PLACE.run("leave", "--dir", PLACE.path("n2"))
+    PLACE.agents["n2"].wait(timeout=15)
+    rest = [n for n in names if n != "n2"]
+    wait_for("left everywhere", lambda: all(PLACE.states(n)["n2"]["state"] == "left" for n in rest), 15)
+    print(f"{', '.join(rest)} list it as left")
+    return rest
+
+
+def misbehave(names: list[str]) -> None:
+    """Needs a cluster of four, in which each member observes all others."""
+    say(f"{STOLEN} is stolen. With its valid credential, it floods the others and accuses them of having crashed")
+    print("(it probes 50 times too often; this takes half a minute)", flush=True)
+    PLACE.agents[STOLEN].terminate()
+    PLACE.agents[STOLEN].wait(timeout=15)
+    with open(PLACE.path("hostile.toml"), "w", encoding="utf-8") as settings:
+        settings.write(HOSTILE_SETTINGS)
+    PLACE.start(STOLEN, join=["n1"], more=["--config", PLACE.path("hostile.toml")])
+    honest = [n for n in names if n != STOLEN]
+
+    def require_no_failure() -> None:
+        for reader in honest:
+            for name, member in PLACE.states(reader).items():
+                if name in honest and member["failed"]:
+                    fail(f"{reader} reports the running member {name} as failed")
+
+    def shows_accusation() -> bool:
+        require_no_failure()
+        for reader, subject in itertools.permutations(honest, 2):
+            answer = PLACE.run("why", subject, "--dir", PLACE.path(reader))
+            if "Accusations that count: 1 of 1" in answer:
+                print(f"\n`quorumor why {subject}` at {reader}: one accuser is no quorum.\n\n{answer}", flush=True)
+                return True
+        return False
+
+    def is_named() -> bool:
+        require_no_failure()
+        return all("offenders" in (PLACE.ask(n, "status") or {}) for n in honest)
+
+    wait_for(f"an accusation by {STOLEN}", shows_accusation, 90)
+    wait_for(f"{STOLEN} to be named", is_named, 90)
+    print("No honest member has failed. `quorumor status` names the offender:")
+    for n in honest:
+        if [member["name"] for member in PLACE.ask(n, "status")["offenders"]["members"]] != [STOLEN]:
+            fail(f"{n} names an honest member")
+        lines = PLACE.run("status", "--dir", PLACE.path(n)).splitlines()
+        print(f"  {n}:", next(line for line in lines if line.startswith("offenders")))
+
+
 def evict(names):
-    victim = "n4"
-    say(f"{victim} is stolen: revoked and locked out in one step. It still has its disk, its keys and all it knew")
+    victim = STOLEN
+    say(f"The operator evicts {victim}: revoked and locked out in one step. It still has its disk, its keys and all it knew")
     print(PLACE.run("evict", victim, "--dir", PLACE.path("n1"), "--authority", PLACE.path("authority"),
                     "--reason", "stolen").rstrip())
     rest = [n for n in names if n != victim]
@@ -181,8 +246,8 @@ def evict(names):
         code = PLACE.agents[victim].wait(timeout=15)
     except subprocess.TimeoutExpired:
         fail(f"{victim} still runs")
-    print(f"  {victim} itself (exit {code}):\n    {PLACE.log(victim).strip().splitlines()[-1].replace(PLACE.root, '...')}")
-    return rest
+    last = [line for line in PLACE.log(victim).strip().splitlines() if "left out" not in line][-1]
+    print(f"  {victim} itself (exit {code}):\n    {last.replace(PLACE.root, '...')}")
 
 
 def simulate():
@@ -234,15 +299,13 @@ def main():
     rotate(names)
     refusals()
     flood(names)
-    names = evict(names)
+    names = leave(names)
+    misbehave(names)
+    evict(names)
+    table("n1")
     has_simulator = os.path.exists(SIMULATOR)
     if has_simulator:
         simulate()
-    say("n2 leaves, politely")
-    PLACE.run("leave", "--dir", PLACE.path("n2"))
-    PLACE.agents["n2"].wait(timeout=15)
-    wait_for("left everywhere", lambda: all(PLACE.states(n)["n2"]["state"] == "left" for n in names if n != "n2"), 15)
-    table("n1")
     hide()
     say(f"Done in {time.monotonic() - STARTED:.0f} s; everything is stopped and removed.")
     binary = os.path.relpath(QUORUMOR)
