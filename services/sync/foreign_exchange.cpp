@@ -86,11 +86,10 @@ bool leaves_company(const Needs<ReadsClock, ReadsSelf, ReadsTable, ReadsContacts
   if (chain == nullptr || state.now - chain->since >= ForeignChains::kForCompany) return false;
   if (chain->seen_by.size() == chain->seen_by.capacity()) return false;  // company enough
   static_assert(RecentSenders::kSendersMax >= 2 * ForeignChains::kShownMax, "the two lists cannot cover all senders");
-  const RecentSenders& recent = state.services.get<Witnesses>().recent_senders();
   return std::any_of(state.table.all().begin(), state.table.all().end(), [&](const Member* m) {
     const bool is_live = m->state == MemberState::alive || m->state == MemberState::suspect;
     return m != state.self && is_live && state.contacts[*m].used != EntryName{} && !has(chain->seen_by, m->id()) &&
-           !has(chain->shown_by, m->id()) && recent.contains(m->id());
+           !has(chain->shown_by, m->id()) && state.services.get<Witnesses>().recent_senders().contains(m->id());
   });
 }
 

@@ -33,7 +33,8 @@ boost::json::value newer_chain_section(const Services& services) {
       out.shown_by.emplace_back(member->credential->credential.name);
   }
   std::ranges::sort(out.shown_by);
-  out.witnesses = node.grafts.witnesses_of(chain->links.front(), node.now).value_or(0);
+  for (const Digest& link : chain->links)
+    out.witnesses = std::max<std::size_t>(out.witnesses, node.grafts.witnesses_of(link, node.now).value_or(0));
   out.needed = needed_to_graft(node);
   out.cut_off = services.get<Witnesses>().recent_senders().is_empty();
   return api::to_json(out);

@@ -382,12 +382,20 @@ std::size_t needed_to_graft(const RingTaking& state) noexcept {
   return std::clamp<std::size_t>(others - std::min(dead, others / 2), 1, Grafts::kAgreeing);
 }
 
+// The oldest, because later epochs follow from it, and members use its key for a node that they have not heard lately.
 std::optional<Digest> lacks_witnesses(const RingTaking& state, const RingView& theirs) {
-  for (const Digest& link : links_of(theirs)) {
-    if (state.ring.knows(link)) break;
-    if (state.grafts.witnesses_of(link, state.now)) return link;
+  std::optional<Digest> oldest;
+  for (const RingEntryView& entry : theirs.entries) {
+    const Bytes content = content_of(entry.announcement);
+    const Digest link = announcement_digest(content);
+    if (state.ring.knows(link)) {
+      oldest.reset();
+    } else if (!oldest && !entry.key.empty() && state.grafts.witnesses_of(link, state.now)) {
+      const auto decoded = decode_announcement(content);
+      if (decoded && theirs.floor < decoded.value().epoch) oldest = link;
+    }
   }
-  return std::nullopt;
+  return oldest;
 }
 
 void accept_testimony(const RingTaking& state, const Testimony& testimony, Instant asked_at) {

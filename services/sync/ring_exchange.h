@@ -25,7 +25,7 @@ bool accept_ring(const RingTaking& state, const RingView& ring, const NodeId& gi
 
 // The number of witnesses that this node needs for an epoch that does not extend its chain.
 std::size_t needed_to_graft(const RingTaking& state) noexcept;
-// After accept_ring: the newest announcement of that ring for which this node seeks witnesses.
+// After accept_ring: the oldest live epoch of that ring for which this node seeks witnesses.
 std::optional<Digest> lacks_witnesses(const RingTaking& state, const RingView& theirs);
 // Counts a witness. The chain changes only when a ring brings the key. Requires: the testimony is verified, and has a
 // nonce that this node drew at `asked_at`.

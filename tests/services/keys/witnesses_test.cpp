@@ -70,6 +70,7 @@ TEST_CASE("a device that was offline gets the key through any number of servers"
     lab.miss_rotations({lab.device});
     CHECK(lab.gets_key(lab.device));
     CHECK(lab.world.run_until([&] { return lab.world.all_alive(); }, 60s));
+    CHECK(lab.state(lab.device).ring.lowest_with_key()->name() == lab.state(0).ring.lowest_with_key()->name());
   }
 }
 
@@ -94,13 +95,13 @@ TEST_CASE("with two witnesses a device keeps its chain, names the remedy, and ke
   lab.miss_rotations({lab.device});
   lab.world.set_reachable([](auto a, auto b) { return a != 2 && b != 2 && a != 3 && b != 3; });
   CHECK_FALSE(lab.gets_key(lab.device, Grafts::kPatience + 2min));
-  CHECK(lab.world.run_until([&] { return lab.counted() == 2; }, 1min));
 
   const StatusSection& section = newer_chain_interface().status.front();
-  const CheckResult finding = section.check(section.json(lab.state(lab.device).services));
+  const auto check = [&] { return section.check(section.json(lab.state(lab.device).services)); };
+  CHECK(lab.world.run_until([&] { return check().text.find("2 of 3 witnesses") != std::string::npos; }, 1min));
+  const CheckResult finding = check();
   CAPTURE(finding.text);
   CHECK_FALSE(finding.is_well);
-  CHECK(finding.text.find("2 of 3 witnesses") != std::string::npos);
   CHECK(finding.text.find("keys adopt") != std::string::npos);
 
   lab.world.set_reachable(nullptr);
