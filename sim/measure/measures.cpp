@@ -8,6 +8,7 @@ std::vector<std::unique_ptr<Measure>> measures(const Stage& stage) {
   std::vector<std::unique_ptr<Measure>> out;
   out.push_back(states_measure());
   out.push_back(load_measure());
+  out.push_back(traffic_measure());
   out.push_back(detection_measure());
   out.push_back(failures_measure());
   out.push_back(convictions_measure());

@@ -15,6 +15,7 @@ std::unique_ptr<Measure> member_state_measure();  // changes of member state
 std::unique_ptr<Measure> joins_measure();         // starts, convergence, cluster sizes seen, settling
 std::unique_ptr<Measure> informed_measure();      // how long newcomers take to know everybody
 std::unique_ptr<Measure> load_measure();          // datagrams and bytes
+std::unique_ptr<Measure> traffic_measure();       // each member's bytes, with streams
 std::unique_ptr<Measure> zones_measure();         // bytes inside and across zones
 std::unique_ptr<Measure> paths_measure();         // hidden members, and traffic to third parties
 std::unique_ptr<Measure> partners_measure();      // which partners honest members choose, and isolated members

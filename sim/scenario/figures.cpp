@@ -104,6 +104,9 @@ constexpr Figure kFigures[] = {
     {"messages_sent_period", "messages", false, "datagrams sent per member and probe period (SWIM's unit)"},
     {"signature_checks", "1/s", false, "signatures verified per member and second"},
     {"messages_worst", "messages/s", false, "datagrams sent per second by the busiest honest member"},
+    {"traffic", "bytes/s", true,
+     "bytes of datagrams and streams sent per second in the last minute of the measured time; one sample per honest "
+     "member"},
     // Zones; of the datagrams and streams that honest members send in the measured time.
     {"cross_zone_share", "", false, "share of the bytes that go to another zone; only with several zones"},
     {"cross_zone_bytes", "bytes/s", false, "bytes sent to other zones per member and second"},
