@@ -25,6 +25,7 @@ Run::Index Run::add_member(bool is_first) {
   spec.name = "n" + std::to_string(n);
   if (n < scenario_.cluster.keymasters) spec.roles = {std::string(kKeymasterRole)};
   if (n < scenario_.cluster.voters) spec.roles.emplace_back(kVoterRole);
+  if (n < scenario_.cluster.relays) spec.roles.emplace_back("relay");
   spec.config = scenario_.cluster.config;
   spec.zone = static_cast<std::uint32_t>(n % scenario_.cluster.zones);
   for (Index seed = 0; seed < std::min(scenario_.cluster.joins_by, scenario_.cluster.nodes); ++seed) {
@@ -188,7 +189,7 @@ void Run::form() {
     parameters.beta_ppm = 0;
     parameters.path_attacker = false;
   }
-  const bool is_formed = c.start == Start::formed && scenario_.nats.empty() && scenario_.ports.empty();
+  const bool is_formed = c.start == Start::formed && scenario_.nats.empty() && scenario_.ports.empty() && c.relays == 0;
   const bool has_views = c.views && !scenario_.enables(Action::Feature::views);
   // A formed cluster gets them by an order.
   if (has_views && !is_formed) parameters.features |= c.voters > 0 ? kViews | kVoters : kViews;

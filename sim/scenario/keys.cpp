@@ -234,6 +234,10 @@ constexpr ScenarioKey kCluster[] = {
     {"cluster", "voters", "a number",
      "How many members have the role voter, from n0 on. Only they vote on views. Needs protocol 3. 0: everybody votes.",
      [](Scenario& s, unsigned, V v) { return number(v, 0, 100, s.cluster.voters); }},
+    {"cluster", "relays", "a number",
+     "How many members have the role relay, from n0 on. Hidden members prefer them. Start \"formed\" then means "
+     "\"together\".",
+     [](Scenario& s, unsigned, V v) { return number(v, 0, 100, s.cluster.relays); }},
     {"cluster", "shared_secret", "true or false",
      "Whether members admit themselves by a passphrase, so that anybody who knows it can add any number of them.",
      [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.shared_secret); }},

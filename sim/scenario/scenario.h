@@ -98,6 +98,7 @@ struct ClusterPart {
   bool signed_zones = false;      // credentials name the zones: "z0", "z1", ...
   bool views = false;             // the cluster has agreed views, from its start or from an `enable`
   std::size_t voters = 0;         // named voters, from n0 on; 0: everybody votes
+  std::size_t relays = 0;         // members with the role relay, from n0 on
   bool shared_secret = false;     // members admit themselves by a passphrase: identities are free
   bool hybrid_tls = false;        // all machines have a hybrid key exchange
   bool reserved_kinds = false;    // members add reserved kinds to some messages, which the others must skip
@@ -110,6 +111,9 @@ struct ClusterPart {
   // Spread evenly, also over machines that are added later. n0 has one only if all have.
   bool has_minimum(std::size_t machine) const noexcept {
     return (std::uint64_t{machine} + 1) * minimum_ppm / kAllPpm > std::uint64_t{machine} * minimum_ppm / kAllPpm;
+  }
+  int wire_protocol() const noexcept {
+    return 1 + (has_all(parameters.features, kProtocol2) ? 1 : 0) + (has_all(parameters.features, kProtocol3) ? 1 : 0);
   }
   bool is_defended() const noexcept { return protocol == Protocol::quorumor && defenses == Defenses{}; }
   friend bool operator==(const ClusterPart&, const ClusterPart&) = default;

@@ -279,6 +279,7 @@ Problems find_problems(const Scenario& s) {
     check_action(s, a, out);
     check_profile(a.profile, line_of("action", a.line), out);
   }
+  if (s.cluster.relays > s.cluster.nodes) out.push_back("[cluster] more relays than nodes");
   check_voters(s, out);
   check_traffic(s, out);
   check_networks(s, out);

@@ -88,6 +88,7 @@ void write_cluster(TomlLines& out, const Scenario& scenario) {
   out.put_changed("signed_zones", cluster.signed_zones);
   out.put_changed("views", cluster.views);
   out.put_changed("voters", cluster.voters);
+  out.put_changed("relays", cluster.relays);
   out.put_changed("hybrid_tls", cluster.hybrid_tls);
   out.put_changed("reserved_kinds", cluster.reserved_kinds);
   out.put_share("clock_drift", cluster.clock_drift_ppm);
