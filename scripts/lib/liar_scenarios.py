@@ -1,0 +1,119 @@
+"""The scenarios of scripts/liars. The behaviours and their rates come from the attacks in sim/scenarios/attacks.
+
+n0 to n2 are honest servers, and the liars follow. In the layout `open`, all members have an open port. In the layout
+`fleet`, only the servers and the liars have one, and the servers are the designated relays.
+"""
+import dataclasses
+import json
+import pathlib
+import tomllib
+from typing import Any
+
+Table = dict[str, Any]
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+LAYOUTS = ("open", "fleet")
+SERVERS = 3
+MIXTURE = "mixture"
+MIXED = ("accusation-flooder", "relay-cheater", "stream-flooder", "silent-parent", "hint-flooder", "frame-flooder",
+         "incarnation-inflator", "sync-omitter")
+AS_RELAY = ("relay-dropper", "relay-cheater", "relay-delayer", "address-liar")
+AS_HIDDEN = ("carry-flooder", "address-namer")  # these liars are behind NAT themselves
+# These send events, payloads, state or relayed frames within the limits that every member has for its data.
+SENDS_DATA = ("event-flooder", "chunk-withholder", "state-equivocator", "carry-flooder")
+
+
+def shipped_behaviours() -> dict[str, Table]:
+    """The behaviours of members without a role, each with its parameters in the attack of that name, or in another."""
+    found: dict[str, Table] = {}
+    for path in sorted((ROOT / "sim/scenarios/attacks").glob("*.toml")):
+        attack = tomllib.loads(path.read_text())
+        for part in attack.get("adversary", []):
+            name = part["behaviour"]
+            needs_role = name.startswith("keymaster-") or name == "lying-gateway" or attack["cluster"].get("views")
+            if "who" in part and not needs_role and (name not in found or name == path.stem):
+                found[name] = {key: value for key, value in part.items() if key not in ("who", "from", "until")}
+    return found
+
+
+BEHAVIOURS = shipped_behaviours()
+
+
+def applies(behaviour: str, layout: str) -> bool:
+    return layout == "fleet" or behaviour not in AS_RELAY + AS_HIDDEN
+
+
+@dataclasses.dataclass(frozen=True)
+class Trial:
+    behaviour: str
+    layout: str
+    members: int
+    liars: int
+    seconds: int
+    seed: int
+    is_idle: bool = False  # no crash, no join and no data
+    is_control: bool = False  # the same cluster, in which the liars stay honest
+
+    def control(self) -> "Trial":
+        return dataclasses.replace(self, is_control=True)
+
+    def label(self) -> str:
+        return f"{self.behaviour}, {self.layout}"
+
+
+def member_range(first: int, count: int) -> str:
+    return f"n{first}..n{first + count - 1}"
+
+
+def adversaries(trial: Trial) -> list[Table]:
+    """In the mixture, the liars take the behaviours in turn. An attack with a target aims at the servers."""
+    if trial.behaviour == MIXTURE:
+        mixed = [name for name in MIXED if applies(name, trial.layout)]
+        parts = [{**BEHAVIOURS[mixed[i % len(mixed)]], "who": f"n{SERVERS + i % trial.liars}"}
+                 for i in range(max(trial.liars, len(mixed)))]
+    else:
+        parts = [{**BEHAVIOURS[trial.behaviour], "who": member_range(SERVERS, trial.liars)}]
+    for part in parts:
+        if part["behaviour"] in ("zombie", "observer-accuser"):
+            part["target"] = f"n{trial.members - 1}"  # the machine that is lost
+        elif part["behaviour"] in (*AS_RELAY, "selective"):
+            part.pop("target", None)  # all members, or half of them
+        elif "target" in part:
+            part["target"] = member_range(0, SERVERS)
+    return parts
+
+
+def actions(trial: Trial) -> list[Table]:
+    """A newcomer's seeds are a server and a liar. The last data has 10 s to arrive."""
+    end = f"{trial.seconds - 10}s"
+    first_honest = SERVERS + trial.liars
+    senders = f"n0, n{first_honest}, n{trial.members - 2}"
+    steps: list[Table] = [
+        {"do": "event", "at": "1s", "every": "3s", "until": end, "who": senders},
+        {"do": "crash", "at": f"{trial.seconds // 5}s", "who": f"n{trial.members - 1}"},
+        {"do": "join", "at": f"{trial.seconds // 2}s", "count": 1, "peers": member_range(SERVERS - 1, 2)},
+        {"do": "message", "at": f"{trial.seconds // 2}s", "every": "100ms", "until": end, "who": "1 random",
+         "for": "9s"}]
+    if trial.behaviour.startswith("chunk-"):
+        steps.append({"do": "event", "at": "2s", "who": "n1", "size": 65536})
+    if trial.behaviour in ("hoarder", "sync-stale"):  # they need refuted accusations and outdated claims
+        steps.append({"do": "pause", "at": "1s", "who": "n1", "for": "4s"})
+    return steps
+
+
+def scenario_text(trial: Trial) -> str:
+    cluster: Table = {"nodes": trial.members, "wire_protocol": 3, "joins_by": SERVERS, "crashes": "machine",
+                      "zones": min(trial.members, 64), "beta": f"{max(10, 100 * trial.liars // trial.members)}%"}
+    tables: list[tuple[str, Table]] = [("", {"seed": trial.seed, "runs": 1, "warm_up": "20s",
+                                             "duration": f"{trial.seconds}s"}),
+                                       ("[cluster]", cluster), ("[check]", {"liveness": False})]
+    if trial.layout == "fleet":
+        cluster["relays"] = SERVERS
+        first_hidden = SERVERS + (0 if trial.behaviour in AS_HIDDEN else trial.liars)
+        tables.append(("[[nat]]", {"who": member_range(first_hidden, trial.members - first_hidden), "kind": "mixed"}))
+    if not trial.is_control:
+        tables += [("[[adversary]]", part) for part in adversaries(trial)]
+    if not trial.is_idle:
+        tables += [("[[action]]", step) for step in actions(trial)]
+    return "\n".join(title + "\n" + "".join(f"{key} = {json.dumps(value)}\n" for key, value in table.items())
+                     for title, table in tables)
