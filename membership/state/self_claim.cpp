@@ -94,10 +94,27 @@ Duration SelfClaim::pause(Duration longest) const noexcept {
   return std::min<Duration>(doubled, std::max<Duration>(longest, 1s));
 }
 
-void SelfClaim::refute(Duration longest) {
+// Other members may hold accusations that have not arrived here, so half of a quorum is enough. The doubt of a muted
+// accuser adds nothing to its accusation.
+bool SelfClaim::is_suspected(const Member* doubter) const {
+  if (!s_.policy->probes_itself() || s_.policy->overrides_epoch()) return true;
+  const auto& witnesses = s_.self->evidence().witnesses();
+  const Muting& muting = s_.muting[*s_.self];
+  if (doubter != nullptr && (!muting.is_muted(doubter->id(), s_.now) ||
+                             std::ranges::count(witnesses, doubter->id(), &Witness::accuser) == 0)) {
+    return true;
+  }
+  std::vector<NodeId> muted;
+  muting.muted(s_.now, muted);
+  const Tally tally = s_.policy->judge(s_.id(), witnesses, muted);
+  return tally.suspected || 2 * tally.counting >= tally.needed;
+}
+
+void SelfClaim::refute(Duration longest, const Member* doubter) {
   if (s_.self->core->core.leaving || s_.self->evidence().witnesses().empty()) return;
   s_.effects.post(SelfAccused{});
-  const Instant at = refuted_at_ ? *refuted_at_ + pause(longest) : s_.now;
+  const Duration wait = is_suspected(doubter) ? pause(longest) : kHarmlessWindows * longest;
+  const Instant at = refuted_at_ ? *refuted_at_ + wait : s_.now;
   if (at <= s_.now) return refute_now();
   refute_at_ = refute_at_ ? std::min(*refute_at_, at) : at;
 }

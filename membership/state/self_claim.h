@@ -31,7 +31,10 @@ class SelfClaim {
   // Refutes valid accusations at the current coordinate by the next incarnation, at most one a second. If all accusers
   // have been refuted before, the pause doubles each time, up to `longest` (a shortest suspicion window, so that no
   // reader's window ends meanwhile). A refutation that is due earlier follows when the pause is over.
-  void refute(Duration longest);
+  // Accusations that make this node suspect nowhere have a pause of kHarmlessWindows such windows, because every
+  // refutation must reach all members. `doubter`: a peer that has stated its suspicion.
+  void refute(Duration longest, const Member* doubter = nullptr);
+  static constexpr int kHarmlessWindows = 4;  // a lone accuser's own window is six
   // True if this node has refuted kOften times in kLately, and not the same accuser each time, who may lie: perhaps
   // others cannot reach the address that it claims.
   bool is_often_accused() const noexcept;
@@ -75,6 +78,7 @@ class SelfClaim {
   void move_past(Generation generation);
   void write_wanted();
   void refute_now();
+  bool is_suspected(const Member* doubter) const;
   Duration pause(Duration longest) const noexcept;
   std::optional<Incarnation> next_incarnation() const noexcept;
   void rebuild(Incarnation incarnation, bool leaving);

@@ -25,7 +25,7 @@ WayBack::Answer WayBack::on_belief(const Member& peer, const Belief& belief, boo
   const bool current = belief.generation == own.generation && belief.incarnation == own.incarnation;
   if (!current || !is_doubt(belief.state)) return Answer::nothing;
   if (!s_.self->evidence().witnesses().empty()) {
-    self_.refute(longest);
+    self_.refute(longest, &peer);
     return is_of_old(belief, s_.self->core->core.at) ? Answer::core : Answer::nothing;
   }
   if (s_.self->core->core.leaving || s_.silent || !s_.joined) return Answer::core;
