@@ -49,7 +49,10 @@ void Watch::begin_last_probes() {
 }
 
 void Watch::on_accused(const NodeId& subject) {
-  if (Member* member = s_.table.find(subject)) verify(*member);
+  Member* const member = s_.table.find(subject);
+  if (member == nullptr) return;
+  verify(*member);
+  if (intake_.discredit().withholds(*member)) failures_.watch(*member);
 }
 
 void Watch::on_probe_wished(const NodeId& subject) {
@@ -87,6 +90,7 @@ void Watch::follow(const ProbeResult& result) {
   Triage& triage = s_.services.get<Triage>();
   if (!result.answered) {
     triage.on_missed(*target, result);
+    intake_.on_missed(*target);
     failures_.on_missed(*target, result);
     transitions_.on_missed(*target);
   }

@@ -246,7 +246,7 @@ IntakeResult Intake::core(const Rumor& rumor, const NodeId* sender) {
   if (offered.at.serial > member->newest_serial()) return orphan(RumorKind::credential, offered.id);
   using Urgency = LateClaims::Urgency;
   const bool is_limited = member->core && member != s_.self && !restoring_;
-  const bool is_doubted = !member->is_live() || !member->evidence().witnesses().empty();
+  const bool is_doubted = !member->is_live() || is_accused(*member);
   const Urgency urgency = is_doubted ? Urgency::ends_doubt : is_own_word ? Urgency::by_origin : Urgency::none;
   if (is_limited && !late_.admits(*member, urgency)) return IntakeResult::known;
   // One under a lesser serial than that in force counts while none under a greater is held, if the key is the same.
@@ -279,12 +279,13 @@ IntakeResult Intake::apply_core(Member& member, const Rumor& rumor, const Core& 
   }
 
   const bool restarts = before && before->generation != core.at.generation && member.is_live();
-  const bool refutes = before != core.at && !member.evidence().witnesses().empty();
-  const bool lives_on = !refutes && says_only_that_it_lives(member, core);
+  const bool refutes = before != core.at && is_accused(member);
+  const bool lives_on = says_only_that_it_lives(member, core);
   if (refutes) s_.queue.erase_about(core.id, RumorKind::accusation);
   // Whoever accused it at a coordinate that it itself has moved on from was refuted. A new generation refutes nobody:
   // that process did end.
   if (before && before->generation == core.at.generation && before != core.at) note_refuted(s_, member);
+  if (before != core.at) discredit_.on_new_claim(member, before && before->generation == core.at.generation);
   s_.table.set_core(member, HeldCore(rumor.record));
   if (settle_renewal(member, false, s_.wall_now())) transitions_.names().on_credential(member);
   s_.snapshot_dirty = true;
@@ -294,9 +295,11 @@ IntakeResult Intake::apply_core(Member& member, const Rumor& rumor, const Core& 
   if (is_as_before) return transitions_.hold_gone(member, MemberState::dead, s_.now), IntakeResult::accepted;
   const RumorKey key{RumorKind::core, core.id, {}};
   const bool only_starts = (!before || restarts) && !refutes && !core.leaving;
-  if (is_spread && is_passed_on(core.id) && !(only_starts && is_left_to_syncs(s_, member))) {
+  // A member that keeps signing claims without news must bring them to the others itself.
+  const bool is_needless = !refutes && (lives_on || (before && only_starts)) && late_.is_restless(member);
+  if (is_spread && !is_needless && is_passed_on(core.id) && !(only_starts && is_left_to_syncs(s_, member))) {
     using Purpose = RumorQueue::Purpose;
-    Purpose purpose = refutes ? Purpose::refutation : purpose_of(s_, member, Channel::claims);
+    Purpose purpose = refutes && !lives_on ? Purpose::refutation : purpose_of(s_, member, Channel::claims);
     if (purpose == Purpose::news && lives_on) purpose = Purpose::again;
     s_.queue.push(key, rumor, purpose);
   } else {
@@ -416,6 +419,7 @@ bool Intake::repeats_accusation(const Witness& witness, const Member& subject) c
   // Others may have heard it: this node must hold one accusation of itself, or it could not refute any.
   if (&subject == s_.self && held.empty()) return false;
   return s_.muting[subject].refutations(witness.accuser, s_.now) > 0 ||
+         discredit_.find(subject, witness.accuser) != nullptr ||
          std::any_of(held.begin(), held.end(), [&](const Witness& w) { return w.accuser == witness.accuser; });
 }
 
@@ -444,6 +448,11 @@ IntakeResult Intake::accusation(const Rumor& rumor) {
     if (member != nullptr && s_.policy->overrides_plain_swim()) s_.effects.post(ProbeWished{subject.id});
     const News news = judge_news(witness, subject, member);
     if (news == News::none || (news == News::unranked && rankings_.is_in_vain(subject, witness))) continue;
+    if (discredit_.applies(*member, *accuser)) {
+      const Witness* const withheld = discredit_.find(*member, a.accuser);
+      if (withheld != nullptr && !(*withheld < witness)) continue;
+      if (news == News::counts && !discredit_.is_worth_withholding(*member, witness)) continue;
+    }
     told.push_back({&subject, member, news});
   }
   if (told.empty()) {
@@ -464,11 +473,12 @@ IntakeResult Intake::accusation(const Rumor& rumor) {
   if (check != IntakeResult::accepted) return check;
   if (again != told.end()) s_.quotas.take(s_.now, *accuser, Channel::accusations, repeated);
   const auto bearer = bearer_of(a, s_.now, rumor.record);
+  bearer->has_credit = !discredit_.is_discredited(*accuser);
   for (const Told& t : told) {
     if (t.news == News::counts) {
-      believe(*t.member, *accuser, *bearer);
+      weigh(*t.member, *accuser, bearer);
     } else if (rankings_.affords(t.subject->id)) {
-      hold(*t.subject, *bearer);
+      hold(*t.subject, bearer);
     } else {
       rankings_.wait(*t.subject, bearer);
     }
@@ -476,13 +486,43 @@ IntakeResult Intake::accusation(const Rumor& rumor) {
   return IntakeResult::accepted;
 }
 
-// What has waited may be news no more, and its accuser may have gone.
-void Intake::hold(const AccusedSubject& subject, Bearer& bearer) {
-  Member* const member = s_.table.find(subject.id);
-  const News news = judge_news(bearer.witness, subject, member);
-  if (news == News::none || (news == News::unranked && !s_.policy->may_count(subject.id, bearer.witness))) return;
-  const Member* const accuser = s_.table.find(bearer.witness.accuser);
-  if (accuser != nullptr && accuser->state != MemberState::evicted) believe(*member, *accuser, bearer);
+// An accusation that has waited may no longer be news, and its accuser may have gone. Then this returns nullptr.
+const Member* Intake::accuser_if_news(const AccusedSubject& subject, const Witness& witness) const {
+  const News news = judge_news(witness, subject, s_.table.find(subject.id));
+  if (news == News::none || (news == News::unranked && !s_.policy->may_count(subject.id, witness))) return nullptr;
+  const Member* const accuser = s_.table.find(witness.accuser);
+  return accuser != nullptr && accuser->state != MemberState::evicted ? accuser : nullptr;
+}
+
+void Intake::hold(const AccusedSubject& subject, const std::shared_ptr<Bearer>& bearer) {
+  if (const Member* const accuser = accuser_if_news(subject, bearer->witness))
+    weigh(*s_.table.find(subject.id), *accuser, bearer);
+}
+
+// Believes a verified accusation, or withholds it (discredit.h).
+void Intake::weigh(Member& member, const Member& accuser, const std::shared_ptr<Bearer>& bearer) {
+  if (bearer->has_credit || !discredit_.applies(member, accuser)) {
+    discredit_.on_believed(member, bearer->witness);
+    believe(member, accuser, *bearer);
+  } else if (discredit_.is_worth_withholding(member, bearer->witness)) {
+    if (discredit_.find(member, accuser.id()) == nullptr) s_.effects.post(MemberAccused{member.id()});
+    discredit_.withhold(member, bearer);
+  }
+  release_withheld(member);
+}
+
+void Intake::release_withheld(Member& member) {
+  for (const auto& bearer : discredit_.release(member)) {
+    const Coordinate& at = member.core->core.at;
+    bearer->witness.heard_at = s_.now;
+    if (const Member* const accuser = accuser_if_news({member.id(), at.generation, at.incarnation}, bearer->witness))
+      believe(member, *accuser, *bearer);
+  }
+}
+
+void Intake::on_missed(Member& member) {
+  discredit_.on_missed(member);
+  release_withheld(member);
 }
 
 // Takes a verified accusation that counts into the evidence about one of its subjects. The record is kept once for all
@@ -519,7 +559,7 @@ bool Intake::may_probe_now(const Member& subject) {
 
 void Intake::on_timer() {
   while (const auto ready = rankings_.take()) {
-    for (const auto& bearer : ready->bearers) hold(ready->subject, *bearer);
+    for (const auto& bearer : ready->bearers) hold(ready->subject, bearer);
     if (ready->hinted) s_.effects.post(MemberAccused{ready->subject.id});
   }
 }
@@ -535,7 +575,7 @@ void Intake::apply_to_self(const Witness& witness) {
 void Intake::accuse(const Accusation& accusation, const ByteVector& record) {
   ++s_.counters.accusations_signed;
   const auto bearer = bearer_of(accusation, s_.now, record);
-  for (const AccusedSubject& subject : accusation.subjects) hold(subject, *bearer);
+  for (const AccusedSubject& subject : accusation.subjects) hold(subject, bearer);
 }
 
 // --- members that were forgotten, or are remembered from before a restart -------------------------------------------

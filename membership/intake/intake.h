@@ -3,6 +3,7 @@
 // that would change nothing is dropped unverified.
 #pragma once
 
+#include "membership/intake/discredit.h"
 #include "membership/intake/late_claims.h"
 #include "membership/intake/rankings.h"
 #include "membership/parts/intake_result.h"
@@ -41,6 +42,10 @@ class Intake {
   WayBack::Answer on_belief(const Member& peer, const Belief& belief, bool acks = false);
   void adapt_own_claim() { self_.adapt(); }
   void on_heard(Member& member) { transitions_.on_heard(member); }
+  // This node's own probe of the member got no answer.
+  void on_missed(Member& member);
+  bool has_restless_member() const noexcept { return late_.has_restless_member(); }
+  const Discredit& discredit() const noexcept { return discredit_; }
   // The other end of a stream has authenticated as `peer`: counts as hearing a frame of it now.
   void on_stream_of(const NodeId& peer);
   // The stream has succeeded: counts as hearing a frame of the peer's current process.
@@ -68,6 +73,9 @@ class Intake {
   bool is_passed_on(const NodeId& whose) const noexcept {
     return s_.joined || told_by_ == nullptr || *told_by_ == whose;
   }
+  bool is_accused(const Member& member) const noexcept {
+    return !member.evidence().witnesses().empty() || discredit_.withholds(member);
+  }
   bool is_held(const Rumor& credential);
   IntakeResult credential(const Rumor& rumor);
   bool passes_over(const NodeId& id, const Rumor& credential);
@@ -81,7 +89,10 @@ class Intake {
   IntakeResult accusation(const Rumor& rumor);
   void tell_restart(const Member& member);
   IntakeResult apply_core(Member& member, const Rumor& rumor, const Core& core, const Digest& digest, bool is_spread);
-  void hold(const AccusedSubject& subject, Bearer& bearer);
+  const Member* accuser_if_news(const AccusedSubject& subject, const Witness& witness) const;
+  void hold(const AccusedSubject& subject, const std::shared_ptr<Bearer>& bearer);
+  void weigh(Member& member, const Member& accuser, const std::shared_ptr<Bearer>& bearer);
+  void release_withheld(Member& member);
   void believe(Member& member, const Member& accuser, Bearer& bearer);
   void apply_to_self(const Witness& witness);
   enum class News : std::uint8_t {
@@ -104,6 +115,7 @@ class Intake {
   LateClaims& late_;
   WayBack back_{s_, self_};
   Rankings rankings_{s_};
+  Discredit discredit_{s_};
   WantItem missing_;
   std::uint64_t coordinate_ = 0;
   const NodeId* told_by_ = nullptr;  // during `take`: who has passed the record on

@@ -34,6 +34,7 @@ bool LateClaims::admits(const Member& origin, Urgency urgency) {
 
 bool LateClaims::charge(const Member& origin, Urgency urgency) {
   s_.quotas.take(s_.now, origin, Channel::refutations);
+  if (is_restless(origin)) restless_until_ = s_.now + 3 * budgets::kClaims.time_of(1);
   return urgency == Urgency::ends_doubt || s_.quotas.take(s_.now, origin, Channel::claims);
 }
 

@@ -37,6 +37,10 @@ class LateClaims {
   bool admits(const Member& origin, Urgency urgency);
   // The claim's signature has held. True if the claim may be passed on.
   bool charge(const Member& origin, Urgency urgency);
+  // True if the member has used most of its budget of claims, which an honest one does only in a crash loop.
+  bool is_restless(const Member& member) const { return s_.quotas.is_nearly_used(s_.now, member, Channel::claims); }
+  // True if this node has lately taken a claim of such a member. Then digests differ, however often members sync.
+  bool has_restless_member() const noexcept { return s_.now < restless_until_; }
   // This node doubts the member from now on.
   void on_doubted(const Member& member);
   void on_erase(const Member& member);
@@ -56,6 +60,7 @@ class LateClaims {
   Needs s_;
   Sender& sender_;
   std::vector<Late> late_;
+  Instant restless_until_;
 };
 
 }  // namespace quorumor

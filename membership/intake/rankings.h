@@ -33,7 +33,8 @@ namespace quorumor {
 struct Bearer {
   Witness witness;
   RumorKey key;
-  bool told = false;  // it was news about a subject, and is queued to be passed on
+  bool told = false;       // it was news about a subject, and is queued to be passed on
+  bool has_credit = true;  // its accuser was not discredited when it arrived (discredit.h)
 };
 
 class Rankings {
