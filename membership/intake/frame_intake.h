@@ -52,6 +52,7 @@ class FrameIntake {
   std::size_t waiting() const noexcept { return pen_.size(); }  // at most Pen::kHeldMax
   // The digest in the next frame of each of these members is its second look (digest_watch.h).
   void ask_for_second_look(const DigestWatch::Asked& whom, Instant ignored_until) { digests_.ask(whom, ignored_until); }
+  bool has_restless_member() const noexcept { return intake_.has_restless_member(); }
   std::optional<Instant> differs_since() const noexcept { return digests_.differs_since(); }
   // This node has synced with a member of its own choice: the difference that caused it does not count again until
   // then.

@@ -316,7 +316,8 @@ std::optional<Instant> Joiner::sync_at() const {
   const Duration introductions = Duration{1s} * static_cast<std::int64_t>(s_.live) / s_.config.proving_pings;
   const Duration wait = usual + (overload.is_crowded() ? introductions : Duration{}) + 2 * overload.patience();
   const Instant since = last_sync_ ? std::max(*differs_since, *last_sync_) : *differs_since;
-  return since + (s_.quotas.is_flooded(s_.now) || s_.services.get<Triage>().is_on() ? most : std::min(wait, most));
+  const bool is_flooded = s_.quotas.is_flooded(s_.now) || frames_.has_restless_member();
+  return since + (is_flooded || s_.services.get<Triage>().is_on() ? most : std::min(wait, most));
 }
 
 // With a member that chance picks, not with whoever showed the difference, and with each at most once an interval.
