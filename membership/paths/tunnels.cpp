@@ -180,8 +180,14 @@ void Tunnels::deliver(StreamId id, Tunnel& tunnel) {
 // then credits that address with the smallest possible segment.
 void Tunnels::transmit(StreamId id, Tunnel& tunnel) {
   const Member* const peer = s_.table.find(tunnel.peer);
-  auto path = peer != nullptr ? path_to(s_, *peer) : std::nullopt;
   const auto source = std::exchange(tunnel.source, std::nullopt);
+  const auto stalled_since = tunnel.stream.stalled_since();
+  const bool repeats = !source && stalled_since && s_.now >= *stalled_since + s_.config.probe_timeout / 2 &&
+                       s_.now >= tunnel.stream.next_deadline().value_or(Instant::max());
+  if (repeats && peer != nullptr) sender_.change_relay(*peer);
+  auto path = peer != nullptr ? path_to(s_, *peer) : std::nullopt;
+  // A relay that has just carried a segment is the best guess for its acknowledgement.
+  if (source && path && is_relayed(*path) && is_relayed(*source) && is_validated(s_, *peer, *source)) path = source;
   const bool replies_to_source = source && peer != nullptr && (!path || !is_validated(s_, *peer, *path));
   if (replies_to_source) path = source;
   const Sender::Metering metering(sender_, replies_to_source ? *source : Endpoint{}, kSegmentFrameMin);

@@ -162,6 +162,14 @@ std::size_t Sender::most_to(const Member& to, const Endpoint& address, bool intr
   return introduces ? limits::kUnprovenIntroduction : limits::kUnprovenPing;
 }
 
+void Sender::change_relay(const Member& to) {
+  const auto in_use = path_to(s_, to);
+  if (!in_use || !is_relayed(*in_use) || s_.without.relay_tests) return;
+  const Paths paths = indirect_paths_to(s_, to);
+  const auto next = static_cast<std::size_t>(std::ranges::find(paths, *in_use) - paths.begin()) + 1;
+  s_.contacts.own(to).proven = paths[next % paths.size()];
+}
+
 Bytes Sender::encode(const Message& message) {
   const Bytes plain = encode_message(message, plain_);
   if (plain.empty()) ++s_.counters.messages_unsound;

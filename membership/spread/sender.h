@@ -93,6 +93,8 @@ class Sender {
   void set_keeper(PathKeeper& keeper) noexcept { keeper_ = &keeper; }
   // For a caller that chooses its receiver or its time by the pace.
   Pacer& pacer() noexcept { return pacer_; }
+  // Data for this member got no answer. If it went through a relay, further frames take the member's next relay.
+  void change_relay(const Member& to);
   // The longest datagram that `to` may be sent at this address now.
   std::size_t most_to(const Member& to, const Endpoint& address, bool introduces) const noexcept;
   // False if nothing could be sent: no address, no epoch key, no link, too long for its address, no room in this call,

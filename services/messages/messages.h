@@ -109,6 +109,7 @@ class Messages final : public Service {
     Instant expires_at{}, send_at{};
     std::optional<Instant> knocked_at{};  // when the last unanswered knock was sent
     std::size_t chunks_fetched = 0;       // according to the receipts
+    bool awaits_receipt = false;          // for its last letter
   };
   using OpenMap = std::map<LetterId, OpenMessage>;
   // The sender's state for one receiver.
