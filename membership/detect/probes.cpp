@@ -1,6 +1,7 @@
 #include "membership/detect/probes.h"
 
 #include "membership/parts/detour.h"
+#include "membership/parts/reserve_relays.h"
 #include "membership/parts/sampler.h"
 #include "membership/spread/overload.h"
 #include "membership/spread/triage.h"
@@ -134,6 +135,7 @@ void Probes::try_all_paths(Member& target, Flight& probe) {
 void Probes::third_try(Flight& probe) {
   probe.fails_at += s_.services.get<Overload>().patience() / 3;
   try_elsewhere(probe);
+  try_reserve_relays(probe);
   try_stream(probe);
 }
 
@@ -163,6 +165,16 @@ void Probes::try_elsewhere(Flight& probe) {
     options.to = address;
     probe.elsewhere.push_back(return_path_.next(probe.target, address));
     sender_.send(*target, sender_.blank(MessageKind::ping, probe.elsewhere.back()), options);
+  }
+}
+
+// The ping is fresh, so only the running member can answer it. Its ack proves no path.
+void Probes::try_reserve_relays(Flight& probe) {
+  Member* const target = s_.table.find(probe.target);
+  if (target == nullptr) return;
+  for (const Member* const relay : reserve_relays_of(s_, *target)) {
+    if (probe.carried == Sequence{}) probe.carried = return_path_.next(probe.target, std::nullopt);
+    sender_.send(*target, sender_.blank(MessageKind::ping, probe.carried), Sender::bare(by_relay(relay->id())));
   }
 }
 
@@ -383,7 +395,7 @@ void Probes::probe_again(Member& target, Flight& probe) {
   options.to = probe.address;
   options.introduce = probe.pings % 4 == 1 && may_introduce(target);
   sender_.send(target, sender_.blank(MessageKind::ping, probe.sequence), options);
-  ++probe.pings;
+  if (++probe.pings == 2) try_reserve_relays(probe);
   if (!probe.extended) return;
   if (!probe.stream_tried) try_stream(probe);
   const auto relays = s_.sampler.draw_spread(s_.table.all(), kRelaysAgain, [&](const Member& m) {

@@ -57,7 +57,7 @@ class Probes {
 
   using Needs =
       quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, UsesSampler, UsesTable, UsesContacts,
-                      UsesHealth, UsesCounters, UsesLinks, UsesOutputs, UsesEffects, UsesServices>;
+                      UsesHealth, UsesPolicy, UsesCounters, UsesLinks, UsesOutputs, UsesEffects, UsesServices>;
 
   Probes(const Needs& needs, Transitions& transitions, Sender& sender, StreamProber& streams)
       : s_(needs),
@@ -149,6 +149,7 @@ class Probes {
   void try_all_paths(Member& target, Flight& probe);
   void third_try(Flight& probe);
   void try_elsewhere(Flight& probe);
+  void try_reserve_relays(Flight& probe);
   void ask_relays(Member& target, Flight& probe, unsigned more);
   void wait_for_relays(Flight& probe);
   bool may_relay(const Member& relay, const Member& target) const noexcept;

@@ -1,12 +1,16 @@
 #include "membership/paths/carrier.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace quorumor {
 namespace {
 
 // The bytes that the outer frame and the carry message add to a relayed datagram.
 constexpr std::size_t kCarryOverhead = limits::kDatagram - path::kCarriedMax;
+// An upper bound for a sealed challenge. Each message from an address pays for one.
+constexpr std::size_t kSourceChallengeSize = 72;
+static_assert(kSourceChallengeSize <= limits::kAmplification * limits::kShortOverhead);
 
 Rate bytes_per_second(std::size_t bytes, std::uint32_t burst_seconds = 1) {
   const auto units = static_cast<std::uint32_t>(std::max<std::size_t>(bytes, 1));
@@ -57,6 +61,8 @@ void Carrier::on_hold(const Member& client, const Endpoint& from) {
 
 // A response for the address in use counts from any source, because an attacker may deliver its copy first.
 void Carrier::on_response(const Member& client, const Endpoint& from, Sequence token) {
+  if (from == sources_[client].address && source_tokens_.proves(client.id(), from, token))
+    sources_.own(client).is_validated = true;
   const auto old_path = s_.contacts[client].proven;
   if (old_path && tokens_.proves(client.id(), *old_path, token)) {
     if (accepts(client)) grant(client, *old_path);
@@ -94,6 +100,22 @@ void Carrier::on_backlog() {
   whole_.take(s_.now, whole_bandwidth_, whole_bandwidth_.burst() / 4);
 }
 
+Carrier::Source& Carrier::note_source(const Member& sender, const Endpoint& from) {
+  Source& source = sources_.own(sender);
+  const bool is_same = source.address == from;
+  if (!is_same || s_.now >= source.heard_at + kReturnAddressLifetime) source.credit = 0;
+  source.is_validated = source.is_validated && is_same && s_.now < source.heard_at + kReserveLifetime;
+  source.may_challenge = true;
+  source.address = from;
+  source.heard_at = s_.now;
+  return source;
+}
+
+void Carrier::on_source(const Member& sender, const Endpoint& from) {
+  if (from.is_ip() && has_relays(sender) && !s_.reach.is_hidden && s_.config.relay_bandwidth != 0)
+    note_source(sender, from);
+}
+
 void Carrier::on_carry(const Member& sender, const Endpoint& from, const path::Carry& carry) {
   const std::size_t bytes = carry.datagram.size() + kCarryOverhead;
   const Member* const target = s_.table.find(carry.to);
@@ -103,21 +125,28 @@ void Carrier::on_carry(const Member& sender, const Endpoint& from, const path::C
                          take_bandwidth(carry.hops == 0 ? source : upstream_relays_.own(sender), *target,
                                         static_cast<std::uint32_t>(bytes));
   if (may_carry && from.is_ip() && !is_validated(s_, sender, from)) {
-    const bool is_same = source.address == from && s_.now < source.heard_at + kReturnAddressLifetime;
-    source.credit = (is_same ? source.credit : 0) + limits::kAmplification * bytes;
-    source.address = from;
-    source.heard_at = s_.now;
+    note_source(sender, from).credit += limits::kAmplification * bytes - kSourceChallengeSize;
   }
-  if (!may_carry || !forward_frame(*target, carry, bytes)) return static_cast<void>(++s_.counters.frames_not_carried);
+  if (!may_carry || !forward_frame(sender, *target, carry, bytes))
+    return static_cast<void>(++s_.counters.frames_not_carried);
   ++s_.counters.frames_carried;
   s_.counters.bytes_carried += bytes;
 }
 
-bool Carrier::forward_frame(const Member& target, const path::Carry& carry, std::size_t bytes) {
+bool Carrier::forward_frame(const Member& sender, const Member& target, const path::Carry& carry, std::size_t bytes) {
   const path::Carry next{carry.to, static_cast<std::uint8_t>(carry.hops + 1), carry.datagram};
   const auto path = path_to(s_, target);
   const bool is_valid = path && is_validated(s_, target, *path);
   if (is_valid && !is_relayed(*path)) return sender_.send(target, next, *path);
+  // A sender without UDP sends all its frames through this node, and is better served by the target's own relays.
+  const bool is_reserve = has_relays(target) && !reach_of(sender).lacks_udp && sources_[target].heard_at != Instant{} &&
+                          s_.now < sources_[target].heard_at + kReserveLifetime;
+  if (is_reserve) {
+    Source& source = sources_.own(target);
+    if (source.is_validated) return sender_.send(target, next, source.address, bytes);
+    if (std::exchange(source.may_challenge, false))
+      sender_.send(target, path::Challenge{source_tokens_.next(target.id(), source.address)}, source.address);
+  }
   if (sources_[target].credit >= bytes && s_.now < sources_[target].heard_at + kReturnAddressLifetime) {
     Source& source = sources_.own(target);
     source.credit -= bytes;

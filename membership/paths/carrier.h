@@ -6,6 +6,9 @@
 //    by delivering copies of requests early.
 //  * A frame goes on only along a validated path, or back to the address that its receiver has just sent from. That
 //    address gets three bytes for each byte that came from it.
+//  * Any hidden member may count on this node as a reserve relay (membership/parts/reserve_relays.h). So this node
+//    remembers the source of that member's last frame. It challenges that address when a frame for the member
+//    arrives, and after the response uses it without a limit on bytes.
 //  * Half of `relay_bandwidth` is reserved: each sender may use it at kReservedRate, which covers probes. All other
 //    traffic shares the second half, and one sender gets at most half of that. So a flood cannot starve the failure
 //    detector.
@@ -31,6 +34,7 @@ class Carrier {
   static constexpr Duration kLeaseDuration = 45s;  // clients renew after 20 s
   // How long frames may go back to a source address that is not validated.
   static constexpr Duration kReturnAddressLifetime = 5s;
+  static constexpr Duration kReserveLifetime = 30s;      // the same for a validated one; keepalives come within 25 s
   static constexpr Rate kReservedRate{4096, 1s, 16384};  // bytes of one sender
   static constexpr Rate kReservedPairRate{1024, 1s, 6144};
 
@@ -42,6 +46,8 @@ class Carrier {
   // Grants or refuses the client's request for a relay, or first challenges its address.
   void on_hold(const Member& client, const Endpoint& from);
   void on_response(const Member& client, const Endpoint& from, Sequence token);
+  // A frame of this member has come from this address.
+  void on_source(const Member& sender, const Endpoint& from);
   // Passes on a frame that is for another member.
   void on_carry(const Member& sender, const Endpoint& from, const path::Carry& carry);
   // This node is reading what has arrived while it stalled.
@@ -52,10 +58,13 @@ class Carrier {
   struct Source {
     Gcra reserved, shared;
     std::array<Gcra, 16> to;  // reserved traffic; receivers share these buckets by their slot in the table
-    Endpoint address;         // the source of its last frame, which is not validated
+    Endpoint address;         // the source of its last frame
     Instant heard_at;
     std::size_t credit = 0;  // bytes that may still go to `address` (the anti-amplification limit)
+    bool is_validated = false;
+    bool may_challenge = false;  // once for each message from `address`
   };
+  Source& note_source(const Member& sender, const Endpoint& from);
   bool accepts(const Member& client);
   void grant(const Member& client, const Endpoint& path);
   void challenge(const Member& client, const Endpoint& address);
@@ -65,12 +74,13 @@ class Carrier {
   bool take_bandwidth(Source& source, const Member& target, std::uint32_t bytes);  // a share, or lent bandwidth
   // Tries a validated direct path, then the target's recent source address, then a second relay. Returns true if the
   // frame was sent.
-  bool forward_frame(const Member& target, const path::Carry& carry, std::size_t bytes);
+  bool forward_frame(const Member& sender, const Member& target, const path::Carry& carry, std::size_t bytes);
 
   Needs s_;
   Sender& sender_;
   Routes& routes_;
   ReturnPath tokens_{s_.links.secret("quorumor clients")};
+  ReturnPath source_tokens_{s_.links.secret("quorumor sources")};
   PerMember<Source> sources_{s_.table};
   // Frames that a member forwards for others are counted apart, so that they do not use up its own reserve.
   PerMember<Source> upstream_relays_{s_.table};

@@ -18,6 +18,7 @@ bool Network::is_enabled() const noexcept { return has_all(cluster_features(s_),
 
 std::optional<Network::Inner> Network::on_path_message(const Member& sender, const Endpoint& from,
                                                        const path::Message& message) {
+  carrier_.on_source(sender, from);
   if (const auto* const carry = std::get_if<path::Carry>(&message)) {
     if (is_relayed(from)) return std::nullopt;  // relays pass a frame on, and never nest it
     if (carry->to == s_.id()) return Inner{by_relay(sender.id()), carry->datagram};
@@ -140,13 +141,14 @@ void Network::on_sent_to_hidden(const Member& to) {
 // `relayed` message that this function saw just before.
 void Network::on_frame(Member& sender, const std::optional<Endpoint>& from, const Message& message) {
   if (message.kind == MessageKind::relayed) probe_relay_ = sender.id();
+  if (from) carrier_.on_source(sender, *from);
   if (from && is_relayed(*from)) finder_.on_carried(sender, member_of(*from));
   if (!from && is_enabled()) {
     const bool is_only_answer = message.kind == MessageKind::ack && !s_.contacts[sender].answered_last_ping;
     if (is_only_answer || kind_of_path(s_, sender) == PathKind::none) finder_.on_doubt(sender, probe_relay_);
   }
   if (message.kind != MessageKind::ping) return;
-  if (from && is_relayed(*from)) relays_.on_probed_through(member_of(*from));
+  if (from && is_relayed(*from) && member_of(*from) != sender.id()) relays_.on_probed_through(member_of(*from));
   if (!from && is_active() && reach_.relays.empty()) exposure_.on_probed_indirectly();
 }
 

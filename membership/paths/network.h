@@ -56,7 +56,7 @@ class Network final : public Service, private PathKeeper {
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, ReadsTable, UsesContacts, ReadsRing,
                                 ReadsVerdicts, ReadsJoined, ReadsLeaving, ReadsAblation, UsesSampler, UsesPublicRng,
-                                UsesCounters, UsesLinks, UsesOutputs, UsesServices>;
+                                UsesPolicy, UsesCounters, UsesLinks, UsesOutputs, UsesServices>;
 
   // A datagram that came inside path messages. It is valid until the next one is opened.
   struct Inner {

@@ -1,10 +1,21 @@
 #include "membership/paths/own_relays.h"
 
+#include "membership/parts/reserve_relays.h"
 #include "membership/spread/overload.h"
 
 #include <algorithm>
 
 namespace quorumor {
+namespace {
+
+constexpr Duration kRelaySurveyInterval = 5s;
+// A node is probed about once a period, so a silence of this many periods is rare.
+constexpr int kUnprobedPeriods = 4;
+constexpr std::ptrdiff_t kDesignatedEnough = 2;
+// The burst covers a node's start and a rolling restart of its relays.
+constexpr Rate kDesignatedGrants{1, 10min, 2 * OwnRelays::kRelaysWanted};
+
+}  // namespace
 
 boost::container::static_vector<NodeId, Reach::kRelaysMax> OwnRelays::granted() const {
   boost::container::static_vector<NodeId, Reach::kRelaysMax> out;
@@ -28,17 +39,44 @@ bool OwnRelays::may_serve(const Member& member) const noexcept {
          (!reach.lacks_udp || found_.is_hidden());
 }
 
-void OwnRelays::draw_candidates(std::size_t count, bool is_temporary) {
-  for (const bool needs_udp : {true, false}) {
+bool OwnRelays::is_candidate(const Member& member) {
+  return may_serve(member) && member.state == MemberState::alive && s_.now >= retry_at_[member] &&
+         find(member.id()) == nullptr &&
+         (found_.lacks_udp ? endpoint_of(s_, member).has_value() : has_direct_path(s_, member));
+}
+
+bool OwnRelays::is_designated(const NodeId& id) const {
+  const Member* const member = s_.table.find(id);
+  return member != nullptr && !s_.without.relay_tests && member->credential->credential.has_role &&
+         !member->credential->credential.admitted_itself && member->credential->whole().has_role(kRelayRole);
+}
+
+std::size_t OwnRelays::count_designated() const {
+  return static_cast<std::size_t>(std::ranges::count_if(entries_, [](const Entry& entry) {
+    return !entry.has_failed && !entry.temporary_since && entry.is_designated;
+  }));
+}
+
+bool OwnRelays::has_enough_designated() const {
+  const auto works = [](const Entry& entry) {
+    return entry.is_granted && !entry.has_failed && !entry.temporary_since && entry.is_designated;
+  };
+  return std::ranges::count_if(entries_, works) >= kDesignatedEnough;
+}
+
+void OwnRelays::draw_candidates(std::size_t count, bool is_temporary, bool is_designated_only) {
+  enum class Choice : std::uint8_t { designated, with_udp, without_udp };
+  for (const Choice choice : {Choice::designated, Choice::with_udp, Choice::without_udp}) {
     count = std::min(count, entries_.capacity() - entries_.size());
-    if (count == 0) return;
+    if (count == 0 || (is_designated_only && choice != Choice::designated)) return;
     const auto fits = [&](const Member& m) {
-      return may_serve(m) && m.state == MemberState::alive && reach_of(m).lacks_udp != needs_udp &&
-             s_.now >= retry_at_[m] && find(m.id()) == nullptr &&
-             (found_.lacks_udp ? endpoint_of(s_, m).has_value() : has_direct_path(s_, m));
+      return is_candidate(m) && reach_of(m).lacks_udp == (choice == Choice::without_udp) &&
+             (choice != Choice::designated || is_designated(m.id()));
     };
+    if (std::ranges::none_of(s_.table.all(), [&](const Member* m) { return fits(*m); })) continue;
     for (const Member* const m : s_.sampler.draw_spread(s_.table.all(), count, fits)) {
       entries_.push_back({m->id(), s_.now, is_temporary ? std::optional(s_.now) : std::nullopt});
+      entries_.back().is_designated = is_designated(m->id());
       --count;
     }
   }
@@ -57,19 +95,38 @@ void OwnRelays::appeal() {
     sender_.send(*m, path::Hold{}, *endpoint_of(s_, *m));
 }
 
+// Any frame serves as a keepalive. A response without a challenge is the shortest, and gets no answer.
+void OwnRelays::keep_reserve_open() {
+  for (const Member* const relay : reserve_relays_of(s_, *s_.self)) {
+    const Contact& contact = s_.contacts[*relay];
+    if (s_.now >= contact.sent_at + kKeepaliveInterval)
+      sender_.send(*relay, path::Response{}, Endpoint(*contact.proven));
+  }
+}
+
 void OwnRelays::review() {
   review_at_ = s_.now + s_.config.probe_interval;
-  const auto is_over = [this](const Entry& entry) {
+  const bool is_designated_only = has_enough_designated();
+  const auto is_over = [&](const Entry& entry) {
     const Member* const member = s_.table.find(entry.id);
     const bool has_expired = entry.temporary_since && s_.now >= *entry.temporary_since + kTemporaryLifetime;
-    return !is_needed() || member == nullptr || !may_serve(*member) || has_expired;
+    return !is_needed() || member == nullptr || !may_serve(*member) || has_expired ||
+           (is_designated_only && !entry.is_designated);
   };
   entries_.erase(std::remove_if(entries_.begin(), entries_.end(), is_over), entries_.end());
+  if (is_needed() && s_.now >= survey_at_) {
+    survey_at_ = s_.now + kRelaySurveyInterval;
+    keep_reserve_open();
+    for (Entry& entry : entries_) entry.is_designated = is_designated(entry.id);
+    const std::size_t missing = kRelaysWanted - std::min(kRelaysWanted, count_designated());
+    if (designated_grants_.allows(s_.now, kDesignatedGrants))
+      draw_candidates(missing, /*is_temporary=*/false, /*is_designated_only=*/true);
+  }
   const auto is_healthy = [](const Entry& entry) { return !entry.has_failed && !entry.temporary_since; };
   const auto healthy = static_cast<std::size_t>(std::count_if(entries_.begin(), entries_.end(), is_healthy));
-  if (!is_needed() || healthy >= kRelaysWanted) return;
+  if (!is_needed() || healthy >= kRelaysWanted || is_designated_only) return;
   const std::size_t before = entries_.size();
-  draw_candidates(kRelaysWanted - healthy, /*is_temporary=*/false);
+  draw_candidates(kRelaysWanted - healthy, /*is_temporary=*/false, /*is_designated_only=*/false);
   if (entries_.size() == before) appeal();
 }
 
@@ -80,8 +137,20 @@ void OwnRelays::refresh() {
   }
 }
 
+bool OwnRelays::carries_probes(const Entry& entry) const noexcept {
+  return entry.probed_at && s_.now < *entry.probed_at + kUnprobedPeriods * s_.config.probe_interval;
+}
+
 void OwnRelays::on_probed_through(const NodeId& relay) {
-  if (find(relay) != nullptr) refresh_at_ = s_.now + silence_timeout();
+  if (Entry* const entry = find(relay)) {
+    entry->probed_at = s_.now;
+    refresh_at_ = s_.now + silence_timeout();
+    return;
+  }
+  if (std::ranges::any_of(entries_, [this](const Entry& entry) { return carries_probes(entry); })) return;
+  const Member* const member = s_.table.find(relay);
+  if (std::ranges::count(reserve_relays_of(s_, *s_.self), member) != 0 && is_candidate(*member))
+    replace_temporary(member);
 }
 
 void OwnRelays::on_changed(const NodeId& member) {
@@ -93,17 +162,31 @@ void OwnRelays::on_changed(const NodeId& member) {
   entry->due = s_.now;
 }
 
-void OwnRelays::on_accused() {
+void OwnRelays::replace_temporary(const Member* chosen) {
   if (!is_needed() || s_.without.relay_tests) return;
   const auto is_temporary = [](const Entry& entry) { return entry.temporary_since.has_value(); };
   const auto old = std::find_if(entries_.begin(), entries_.end(), is_temporary);
-  if (old != entries_.end() && s_.now < *old->temporary_since + kTemporaryLifetimeMin) return;
+  if (old != entries_.end()) {
+    const Duration age_min = carries_probes(*old) ? kTemporaryTrust : kTemporaryLifetimeMin;
+    if (s_.now < *old->temporary_since + age_min) return;
+  }
   const std::size_t before = entries_.size();
-  appeal();
-  draw_candidates(1, /*is_temporary=*/true);
+  const bool is_designated_only = has_enough_designated();
+  if (chosen == nullptr || is_designated_only) {
+    draw_candidates(1, /*is_temporary=*/true, is_designated_only);
+  } else if (entries_.size() < entries_.capacity()) {
+    entries_.push_back({chosen->id(), s_.now, s_.now});
+  }
   const bool had_temporary = old < entries_.begin() + static_cast<std::ptrdiff_t>(before);
   const bool has_drawn_another = entries_.size() > before;
   if (had_temporary && has_drawn_another) entries_.erase(old);
+}
+
+void OwnRelays::on_accused() {
+  if (!is_needed() || s_.without.relay_tests || s_.now < retest_at_) return;
+  retest_at_ = s_.now + kTemporaryLifetimeMin;
+  appeal();
+  replace_temporary(nullptr);
   for (Entry& entry : entries_) entry.test_at = s_.now;
   refresh();
 }
@@ -122,8 +205,11 @@ void OwnRelays::drop_surplus() {
   while (static_cast<std::size_t>(std::count_if(entries_.begin(), entries_.end(), is_lasting)) > kRelaysWanted) {
     auto worst =
         std::find_if(entries_.begin(), entries_.end(), [&](const Entry& e) { return is_lasting(e) && e.has_failed; });
-    if (worst == entries_.end()) {  // the failed relay has recovered, so its substitute goes
-      worst = std::prev(std::find_if(entries_.rbegin(), entries_.rend(), is_lasting).base());
+    if (worst == entries_.end()) {  // none has failed, so the newest goes, and a designated one last
+      const bool spares_designated =
+          std::ranges::any_of(entries_, [&](const Entry& e) { return is_lasting(e) && !e.is_designated; });
+      const auto may_go = [&](const Entry& e) { return is_lasting(e) && !(spares_designated && e.is_designated); };
+      worst = std::prev(std::find_if(entries_.rbegin(), entries_.rend(), may_go).base());
     } else if (const Member* const member = s_.table.find(worst->id)) {
       retry_at_.own(*member) = s_.now + kRetryDelay;
       ++s_.counters.relays_replaced;
@@ -147,6 +233,7 @@ void OwnRelays::on_held(const Member& relay, const path::Held& held) {
     address_refresh_at_ = s_.now + silence_timeout();
     refresh();
   }
+  if (!entry->is_granted && entry->is_designated) designated_grants_.take(s_.now, kDesignatedGrants);
   entry->is_granted = true;
   if (s_.without.relay_tests || (s_.now < entry->test_at && !entry->has_failed)) {
     become_idle(*entry, /*has_failed=*/false);

@@ -24,8 +24,8 @@ Run::Index Run::add_member(bool is_first) {
   const Index n = world_.size();
   spec.name = "n" + std::to_string(n);
   if (n < scenario_.cluster.keymasters) spec.roles = {std::string(kKeymasterRole)};
+  if (n < scenario_.cluster.relays) spec.roles.emplace_back(kRelayRole);
   if (n < scenario_.cluster.voters) spec.roles.emplace_back(kVoterRole);
-  if (n < scenario_.cluster.relays) spec.roles.emplace_back("relay");
   spec.config = scenario_.cluster.config;
   spec.zone = static_cast<std::uint32_t>(n % scenario_.cluster.zones);
   for (Index seed = 0; seed < std::min(scenario_.cluster.joins_by, scenario_.cluster.nodes); ++seed) {

@@ -1,0 +1,59 @@
+// Which relays a hidden member depends on: designated ones if there are any, and never only those that it names.
+#include "membership/parts/reserve_relays.h"
+#include "site.h"
+
+using namespace quorumor;
+using namespace quorumor::test;
+
+namespace {
+
+struct RelaySite : Site {
+  explicit RelaySite(std::size_t publics) : Site(0) {
+    ClusterParameters parameters;
+    parameters.features = initial_features(3);
+    world.set_parameters(parameters);
+    for (std::size_t i = 0; i < publics; ++i) add(std::nullopt);
+  }
+  void designate(Index node) {
+    world.crash(node);
+    world.set_roles(node, {std::string(kRelayRole)});
+    world.start(node);
+  }
+  std::vector<Index> sorted_relays_of(Index node) {
+    auto relays = relays_of(node);
+    std::ranges::sort(relays);
+    return relays;
+  }
+};
+
+}  // namespace
+
+TEST_CASE("reserve relays: their number covers all liars where few members are open") {
+  CHECK(count_reserve_relays(0, 10) == 0);
+  CHECK(count_reserve_relays(3, 10) == 3);
+  CHECK(count_reserve_relays(13, 10) == 12);
+  CHECK(count_reserve_relays(33, 30) == 32);
+  CHECK(count_reserve_relays(1000, 100) == 4);
+  CHECK(count_reserve_relays(103, 100) == kReserveRelaysMax);
+}
+
+TEST_CASE("designated relays replace the others, and an accusation brings no other back") {
+  RelaySite site(10);
+  const auto device = site.hide();
+  site.settle();
+  const std::vector<Site::Index> designated{7, 8, 9};
+  REQUIRE(site.sorted_relays_of(device) != designated);
+  for (const auto node : designated) site.designate(node);
+  site.settle(20s);
+  CHECK(site.sorted_relays_of(device) == designated);
+  sim::with_core(site.world, device, [](auto& core) { core.state.effects.post(SelfAccused{}); });
+  site.settle();
+  CHECK(site.sorted_relays_of(device) == designated);
+
+  site.world.crash(8);
+  site.world.crash(9);
+  site.world.run_for(30s);
+  const auto relays = site.sorted_relays_of(device);
+  CHECK(relays.size() >= OwnRelays::kRelaysWanted);  // one designated relay is not enough
+  CHECK(relays.back() == 7);
+}
