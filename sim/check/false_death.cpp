@@ -12,7 +12,8 @@
 // `reachable` is about a direct path: no closed port on it, and no filter in front of the subject.
 //
 // The same holds for the flag `failed`: no reader sets it by its own probes for a member that was reachable throughout
-// the last two shortest windows, however many members lie.
+// the last two shortest windows, however many members lie. While the liars are within the tolerated share, that also
+// holds for a hidden member that was connected by honest open members, whichever relays it names (in_touch.h).
 //
 // Nothing is said of a reader or subject that was blocked in that time: its probes left, or were answered, too late.
 // Nor is a member `reachable` if the socket of either has overflowed in that time.
@@ -21,6 +22,7 @@
 // this: the figures count false deaths there, and this says nothing.
 // Bound: one entry for each pair of a reader and a member that it doubts now, and one for each member.
 #include "membership/parts/twins.h"
+#include "sim/check/in_touch.h"
 #include "sim/check/parts.h"
 
 #include <algorithm>
@@ -160,7 +162,8 @@ class NoFalseDeath final : public Checker {
   void judge_failure(const Stage& stage, const Recorded& r, World::Index subject) {
     const Duration window = CoreAccess::impl(stage.world.peek(r.node)).transitions.window_min();
     const Instant since = stage.world.now() - stage.world.clock(r.node).world_duration_of(2 * window);
-    if (!is_about_running(stage, r, subject, since) || !was_reachable(stage, r.node, subject, since)) return;
+    if (!is_about_running(stage, r, subject, since)) return;
+    if (!was_reachable(stage, r.node, subject, since) && !was_connected(stage, r.node, subject, since)) return;
     violated(stage, name_of(stage, r.node) + " reported " + name_of(stage, subject) + " as failed over a working path",
              shared_->trace.window(stage, r.node, subject));
   }
@@ -183,29 +186,41 @@ class NoFalseDeath final : public Checker {
   // A last probe begins within one period and one probe timeout of the declaration, and ends after a probe timeout. Who
   // is on the path may drop what he likes without the network model knowing, and who holds few peers' keys does not
   // open frames that were overtaken: then nothing is said.
-  bool was_reachable(const Stage& stage, World::Index reader, World::Index subject, Instant since) const {
+  bool could_read_frames(const Stage& stage, World::Index reader, World::Index subject, Instant since) const {
     const World& world = stage.world;
     if (stage.scenario.cluster.links_active != 0) return false;
+    const Cast::Role& role = stage.cast[subject];
+    const bool ran = role.started_at.value_or(world.now()) < since && role.resumed_at.value_or(since) <= since;
+    if (!ran || changed_at_ > since || world.has_paths()) return false;
+    if (world.overflowed_at(reader) >= since || world.overflowed_at(subject) >= since) return false;
+    if (!shares_epoch(stage, reader, subject, since)) return false;
+    // A restored keymaster has given the reader's id to another key, so the subject cannot open the reader's frames.
+    return !is_disputed(look_into(world, subject), world.credential(reader).credential);
+  }
+
+  bool was_reachable(const Stage& stage, World::Index reader, World::Index subject, Instant since) const {
+    const World& world = stage.world;
+    if (!could_read_frames(stage, reader, subject, since)) return false;
     const NodeParts& state = look_into(world, reader);
     const Config& config = state.config;
     const Instant now = world.now();
-    const Cast::Role& role = stage.cast[subject];
-    const bool ran = role.started_at.value_or(now) < since && role.resumed_at.value_or(since) <= since;
     const Member* member = state.table.find(world.id(subject));
-    if (!ran || changed_at_ > since || world.has_paths()) return false;
-    if (world.overflowed_at(reader) >= since || world.overflowed_at(subject) >= since) return false;
     const auto proven = member != nullptr ? state.contacts[*member].proven : std::nullopt;
     if (!proven || world.destination(reader, *proven) != subject || !is_unfiltered(world, reader, subject))
       return false;
-    if (!shares_epoch(stage, reader, subject, since)) return false;
-    // A restored keymaster has given the reader's id to another key, so the subject cannot open the reader's frames.
-    if (is_disputed(look_into(world, subject), world.credential(reader).credential)) return false;
     const Duration timeout = world.clock(reader).world_duration_of(config.probe_timeout);
     if (worst(world, reader, subject) + worst(world, subject, reader) >= timeout) return false;
     for (Instant at = since; at < now; at += kStep) {
       if (!is_clear_both_ways(world, at, reader, subject)) return false;
     }
     return is_clear_both_ways(world, now, reader, subject);
+  }
+
+  bool was_connected(const Stage& stage, World::Index reader, World::Index subject, Instant since) const {
+    const NodeParts& state = look_into(stage.world, reader);
+    const Member* const member = state.table.find(stage.world.id(subject));
+    return member != nullptr && has_relays(*member) && stage.cast.byzantine() <= state.policy->quorum().tolerated &&
+           could_read_frames(stage, reader, subject, since) && are_connected_by_relays(stage, reader, subject, since);
   }
 
   // Sides of a partition that rotated and retired cannot read one another until they have synced over TLS. What came to

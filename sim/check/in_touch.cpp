@@ -86,6 +86,22 @@ Duration transfer_time(const Stage& stage, std::size_t size) {
   return static_cast<std::int64_t>(size / limits::kChunk) * stage.scenario.cluster.config.probe_timeout;
 }
 
+bool are_connected_by_relays(const Stage& stage, World::Index a, World::Index b, Instant since) {
+  const auto is_steady = [&](World::Index i) {
+    return has_run_since(stage, i, since - recovery_time(stage)) && is_undisturbed(stage, i, since) &&
+           !look_into(stage.world, i).leaving && !stage.world.ports(i).is_udp_blocked;
+  };
+  if (!is_steady(a) || !is_steady(b)) return false;
+  bool has_relay = false;
+  for (World::Index i = 0; i < stage.cast.size(); ++i) {
+    if (i == a || i == b || !stage.cast.is_honest(i) || !stage.cast[i].running || !needs_no_relay(stage.world, i))
+      continue;
+    if (!is_steady(i) || !are_linked(stage, i, a) || !are_linked(stage, i, b)) return false;
+    has_relay = true;
+  }
+  return has_relay && stage.scenario.cluster.config.relay_bandwidth != 0;
+}
+
 InTouch::InTouch(const Stage& stage, World::Index member) : member_(member), since_(stage.world.now()) {
   const Scenario& scenario = stage.scenario;
   if (scenario.adversaries.empty() && stage.cast.byzantine() > 0) return;  // a fuzzer's liars are within no bounds

@@ -20,6 +20,10 @@ inline constexpr Duration kExchangeTime = std::chrono::seconds(8);
 // An upper bound for the transfer of so many bytes between members in touch: one round trip for each whole chunk.
 Duration transfer_time(const Stage& stage, std::size_t size);
 
+// True if two honest members with UDP have both been linked to all honest open members since then, and there is such a
+// third member. Any other open member may lie.
+bool are_connected_by_relays(const Stage& stage, World::Index a, World::Index b, Instant since);
+
 // The members that are in touch with one member at one moment.
 class InTouch {
  public:

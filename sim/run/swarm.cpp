@@ -283,6 +283,7 @@ void draw_common_parts(std::uint64_t seed, Scenario& s) {
   draw_rules(seed, s);
   draw_calls(seed, s);
   draw_starvation(seed, s);
+  draw_relays(seed, s);
 }
 
 }  // namespace
@@ -405,6 +406,7 @@ std::string describe(const Scenario& s) {
   if (s.workload) out += s.workload->has_bursts ? ", bursts of data" : ", data";
   if (s.workload && s.workload->has_far_pool) out += ", gateways";
   for (const NatPart& nat : s.nats) out += ", " + nat.who.text + " behind " + to_string(nat.kind) + " routers";
+  if (s.cluster.relays > 0) out += ", " + std::to_string(s.cluster.relays) + " designated relays";
   if (s.advertise != Advertise::own) out += s.advertise == Advertise::wrong ? ", wrong advertise" : ", advertise";
   for (const PortsPart& part : s.ports) {
     const char* const what = part.ports.is_udp_blocked  ? ", no UDP at "

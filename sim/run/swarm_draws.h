@@ -43,6 +43,8 @@ void draw_clock_jumps(std::uint64_t seed, Scenario& scenario);
 void draw_disk_faults(std::uint64_t seed, Scenario& scenario);
 // In a third of the scenarios: NAT, closed ports, a small MTU, and changes of addresses. Only with protocol 2.
 void draw_networks(std::uint64_t seed, Scenario& scenario);
+// With NAT: some members may be designated relays. With three seeds, which are open, a liar also lies as a relay.
+void draw_relays(std::uint64_t seed, Scenario& scenario);
 // In half of the scenarios with NAT: the members behind routers advertise an address that some or all cannot reach.
 void draw_advertise(std::uint64_t seed, Scenario& scenario);
 // In half of the scenarios of protocol 2: large events, direct messages, member state, and liars that attack them.

@@ -76,6 +76,20 @@ void draw_advertise(std::uint64_t seed, Scenario& s) {
   if (!s.nats.empty() && draw.chance(50)) s.advertise = draw.chance(50) ? Advertise::router : Advertise::wrong;
 }
 
+void draw_relays(std::uint64_t seed, Scenario& s) {
+  Draws draw(seed, "swarm relays");
+  if (s.nats.empty() || s.cluster.shared_secret) return;
+  if (draw.chance(40)) s.cluster.relays = draw.between(1, std::min<std::size_t>(4, s.cluster.nodes));
+  const auto liar = std::ranges::find(s.adversaries, Picks::Kind::listed, [](const auto& a) { return a.who.kind; });
+  if (liar == s.adversaries.end() || s.cluster.joins_by < 3) return;
+  AdversaryPart part;
+  part.behaviour = draw.chance(70) ? "relay-cheater" : "relay-dropper";
+  part.who = liar->who;
+  part.from = liar->from;
+  part.until = liar->until;
+  s.adversaries.push_back(std::move(part));
+}
+
 void draw_networks(std::uint64_t seed, Scenario& s) {
   Draws draw(seed, "swarm networks");
   if (s.cluster.parameters.features != initial_features(2) || !draw.chance(48)) return;
