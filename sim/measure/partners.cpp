@@ -3,8 +3,11 @@
 // A partner is whoever is sent a datagram outside of a call that a datagram brought about: probes, relay requests,
 // gossip. Answers (acks, what a relay forwards, what was asked for) are not chosen. Streams are not counted: a sync's
 // partner is drawn as gossip's is. The first words of a leave are counted. Everybody is probed in turn, so the members
-// that a node draws are counted apart: those to which no probe is under way.
+// that a node draws are counted apart: those to which no probe is under way. A link of the broadcast tree is drawn only
+// at the end that has chosen it at random, and the successor in the ring of ids is never drawn.
+#include "services/broadcast/tree.h"
 #include "sim/cast/inspect.h"
+#include "sim/cast/own_frames.h"
 #include "sim/measure/parts.h"
 
 namespace quorumor::sim {
@@ -28,7 +31,8 @@ class Partners final : public Measure {
     const bool lies = !stage.cast.is_honest(*to);
     chosen_[from].add(lies);
     if (chosen_.size() != drawn_.size()) drawn_.resize(chosen_.size());
-    if (!is_probed(stage, from, *to)) drawn_[from].add(lies);
+    if (!is_probed(stage, from, *to) && !is_successor(stage, from, *to) && !is_on_undrawn_link(stage, from, *to, t))
+      drawn_[from].add(lies);
   }
 
   void on_event(const Stage& stage, const Recorded& r) override {
@@ -71,6 +75,25 @@ class Partners final : public Measure {
     const auto is_by = [&](ProbeKind kind) { return probes.is_running(stage.world.id(node), kind); };
     return is_by(ProbeKind::cycle) || is_by(ProbeKind::verify) || is_by(ProbeKind::first) || is_by(ProbeKind::last) ||
            is_by(ProbeKind::check) || is_by(ProbeKind::crash);
+  }
+
+  static bool is_successor(const Stage& stage, World::Index from, World::Index to) {
+    const auto distance = [&](World::Index i) {
+      return id_prefix(stage.world.id(i)) - id_prefix(stage.world.id(from));
+    };
+    for (World::Index other = 0; other < stage.cast.size(); ++other) {
+      if (other != from && stage.cast[other].running && distance(other) < distance(to)) return false;
+    }
+    return true;
+  }
+  bool is_on_undrawn_link(const Stage& stage, World::Index from, World::Index to, const Transmit& t) {
+    const auto& tree = static_cast<const Tree&>(stage.world.peek(from).services().get<Broadcast>());
+    const auto is_undrawn = [&](const Neighbour& link) {
+      return !link.is_drawn && link.member->id() == stage.world.id(to);
+    };
+    if (std::ranges::none_of(tree.links(), is_undrawn)) return false;
+    const Message* const message = frame_.open_message(stage.world, from, to, t.datagram);
+    return message != nullptr && message->kind == kTreeMessage;
   }
 
   struct Isolated {
@@ -122,6 +145,7 @@ class Partners final : public Measure {
   }
 
   Phase phase_ = Phase::warm_up;
+  OwnFrame frame_;
   World::Index answering_ = World::kNobody;
   std::vector<Chosen> chosen_, drawn_;  // by member
   std::optional<Instant> last_removal_, removed_at_;
