@@ -80,6 +80,7 @@ TEST_CASE("a member that reaches none of a hidden member's relays goes through a
   const auto relays = site.relays_of(hidden);
   Site::Index other = 0;
   while (std::ranges::count(relays, other) != 0) ++other;
+  site.state(hidden).without.relay_tests = true;  // otherwise it may name a reserve relay, which needs no detour
   for (const auto relay : relays) cut_pair(site, other, relay);
   site.world.run_for(40s);
   CHECK(has_detour(site.state(other), site.member(hidden, other)));
