@@ -50,9 +50,11 @@ RightsWatch::RightsWatch(const NodeCore& core) : core_(core), authority_(core.au
   compare_orders(stored);
 }
 
+// In a mass start, both the cost of a call and the number of changes grow with the cluster.
 Duration RightsWatch::pause() const {
-  constexpr Duration kPausePerMember = std::chrono::microseconds{200};
-  return kPausePerMember * static_cast<Duration::rep>(known_.size());
+  constexpr Duration kPausePerPair = std::chrono::microseconds{40}, kPauseMax = std::chrono::seconds{3};
+  const auto members = static_cast<Duration::rep>(known_.size());
+  return std::min<Duration>(kPausePerPair * members * members, kPauseMax);
 }
 
 std::vector<RightsLine> RightsWatch::take_news() {
