@@ -49,6 +49,18 @@ TEST_CASE("nearly everybody has the new key before gossip comes round again") {
   CHECK(holders >= 17);
 }
 
+TEST_CASE("a keymaster that loses the first reports of a new key knows its holders well within a period") {
+  Config config = Config::lan();
+  config.rotate_interval = 0s;
+  RotationLab lab(21, 12, 1, config);
+  lab.world.run_for(20s);
+  for (std::size_t i = 6; i < lab.n; ++i) lab.world.set_loss(i, 0, sim::World::kAll);
+  REQUIRE_FALSE(lab.rotate(0));
+  lab.world.run_for(190ms);
+  for (std::size_t i = 6; i < lab.n; ++i) lab.world.set_loss(i, 0, 0);
+  CHECK(lab.world.run_until([&] { return lab.world.peek(0).read(ReadLaggards{Epoch{2}, 12}).empty(); }, 400ms));
+}
+
 TEST_CASE("who rotates stops asking whom it does not reach") {
   RotationLab lab(19, 8);
   lab.world.set_reachable([](std::size_t a, std::size_t b) { return a + b != 7; });  // 0 and 7, among others
