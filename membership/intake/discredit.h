@@ -2,6 +2,7 @@
 // refutation. Muting (membership/table/muting.h) does not limit that, because a liar can change its subject.
 //
 // An accuser is *discredited* while kTolerated of its accusations, of any subjects, are refuted and not yet forgiven.
+// An accusation of a member that it does not observe counts once more, on arrival.
 // This node *withholds* its accusations: it keeps them apart from the evidence, so they raise no suspicion and reach
 // nobody by gossip or sync. They still count. All withheld accusations of a subject are released when:
 //

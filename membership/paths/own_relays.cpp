@@ -172,6 +172,7 @@ void OwnRelays::replace_temporary(const Member* chosen) {
   }
   const std::size_t before = entries_.size();
   const bool is_designated_only = has_enough_designated();
+  if (is_designated_only && !designated_grants_.allows(s_.now, kDesignatedGrants, 1 + kRelaysWanted)) return;
   if (chosen == nullptr || is_designated_only) {
     draw_candidates(1, /*is_temporary=*/true, is_designated_only);
   } else if (entries_.size() < entries_.capacity()) {
