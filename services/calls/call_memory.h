@@ -1,6 +1,7 @@
 // Accounts for the memory of large requests and answers, and assembles those that arrive.
 #pragma once
 
+#include "base/fair_share.h"
 #include "services/calls/call_message.h"
 
 #include <atomic>
@@ -39,12 +40,33 @@ class CallCharge {
   std::size_t size_ = 0;
 };
 
+// A transfer *lags* if it is kCallLagMax behind the pace of one piece in each kCallPieceTime, which is 32 KiB/s.
+inline constexpr Duration kCallPieceTime = 500ms, kCallLagMax = 3s;
+
 // The members that wait for memory, first come, first served. Otherwise smaller payloads could starve a larger one.
+// A lagging transfer gives way to them (base/fair_share.h). Only such transfers count as use, and a member passes the
+// waiting ones that would have to give way to it.
 class CallMemoryQueue {
  public:
+  using Share = FairShare<NodeId>;
+
+  // Takes the lagging transfers, once in each `interval`. Returns the member whose transfer must end.
+  std::optional<NodeId> displace(Instant now, std::span<const Share::Place> lagging, Duration interval) {
+    for (const Share::Place& place : lagging) use_.charge(now, place.holder, interval);
+    if (waiting_.empty()) return std::nullopt;
+    const auto place = use_.find_displaced(now, waiting_.front(), lagging, kCallPieceTime);
+    if (!place) return std::nullopt;
+    use_.charge(now, place->holder, now - place->since);
+    return place->holder;
+  }
   // True if the member may use the memory now, and must then call `leave`. Otherwise it waits in the queue.
-  bool has_turn(const NodeId& member, bool fits) {
-    if (std::ranges::find(waiting_, member) == waiting_.end()) waiting_.push_back(member);
+  bool has_turn(Instant now, const NodeId& member, bool fits) {
+    if (std::ranges::find(waiting_, member) == waiting_.end()) {
+      const auto gives_way = [&](const NodeId& other) {
+        return Share::outweighs(use_.past_use(now, other), use_.past_use(now, member), kCallPieceTime);
+      };
+      waiting_.insert(std::ranges::find_if(waiting_, gives_way), member);
+    }
     return fits && waiting_.front() == member;
   }
   void leave(const NodeId& member) {
@@ -58,6 +80,7 @@ class CallMemoryQueue {
   }
 
  private:
+  Share use_;
   std::vector<NodeId> waiting_;
   std::pair<std::optional<NodeId>, std::size_t> last_state_{};
 };
@@ -68,7 +91,7 @@ class ArrivingPayload {
   enum class State : std::uint8_t { incomplete, complete, abandoned, malformed };
 
   ArrivingPayload(const CallMessage& first, CallAccount& account, Instant now)
-      : charge_(account, first.size), size_(first.size), moved_at_(now) {
+      : charge_(account, first.size), size_(first.size), moved_at_(now), paced_until_(now) {
     bytes_.reserve(size_);
     bytes_.append(as_text(first.data));
   }
@@ -79,16 +102,21 @@ class ArrivingPayload {
     if (piece.size() != std::min(kCallPieceMax, size_ - bytes_.size())) return State::malformed;
     bytes_.append(as_text(piece));
     moved_at_ = now;
+    paced_until_ = std::min(now, paced_until_ + kCallPieceTime);
     return bytes_.size() == size_ ? State::complete : State::incomplete;
   }
   Payload take() { return make_payload(std::move(bytes_)); }
   Instant moved_at() const noexcept { return moved_at_; }
+  // The time until which the transfer has kept its pace. Empty unless it lags.
+  std::optional<Instant> lags_since(Instant now) const noexcept {
+    return now >= paced_until_ + kCallLagMax ? std::optional(paced_until_) : std::nullopt;
+  }
 
  private:
   CallCharge charge_;
   std::size_t size_;
   std::string bytes_;
-  Instant moved_at_;
+  Instant moved_at_, paced_until_;
 };
 
 }  // namespace quorumor

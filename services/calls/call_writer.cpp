@@ -68,6 +68,12 @@ std::vector<CallId> CallWriter::remove_due(Instant time) {
   return removed;
 }
 
+CallId CallWriter::remove_newest() {
+  const CallId id = items_.rbegin()->second.id;
+  remove(items_.rbegin()->first);
+  return id;
+}
+
 void CallWriter::rewind() noexcept {
   written_ = 0;
   must_abandon_ = false;

@@ -31,6 +31,7 @@ class CallWriter {
   bool remove(std::uint64_t key);
   // Removes the items whose deadline is not after `time`, and returns their ids.
   std::vector<CallId> remove_due(Instant time);
+  CallId remove_newest();  // requires: there is an item
   // The connection has closed, so a partly written item starts again.
   void rewind() noexcept;
   // The next request then states no time since the previous one (CallMessage::gap_us).

@@ -123,7 +123,7 @@ bool IncomingCalls::take_turn(const NodeId& id, Caller& caller, std::size_t size
     return false;
   }
   if (is_large) {
-    if (!s_.leaving && !memory_queue_.has_turn(id, size <= room_for_requests())) return false;
+    if (!s_.leaving && !memory_queue_.has_turn(s_.now, id, size <= room_for_requests())) return false;
     memory_queue_.leave(id);
   }
   return caller.calls.take(s_.now, rate_);
@@ -292,6 +292,23 @@ void IncomingCalls::send_answer(Running& call, const AnswerCall& given) {
   }
   if (!has_payload(given.ending)) return reply(caller, call.request, given.ending);
   reply(caller, call.request, given.ending, given.payload, call.served->take_charge());
+  keep_room_for_answer();
+}
+
+// Handlers count their answers on other threads, where nothing can give way. So the bound (AnswerShare::is_over_bound)
+// keeps room for the largest answer to a caller that has none. Callers that do not read go first.
+void IncomingCalls::keep_room_for_answer() {
+  const auto weight = [this](const auto& entry) {
+    const CallWriter& unsent = entry.second.large_answers;
+    const Duration stall = unsent.stalled_for(s_.now);
+    return std::tuple(unsent.size() > 0, stall >= kCallLagMax, entry.second.answers->used(), stall);
+  };
+  while (std::uint64_t{answers_->used} + limits::kLargePayload * 3 / 2 > 3 * std::uint64_t{memory_max_}) {
+    auto& [id, caller] = *std::ranges::max_element(callers_, {}, weight);
+    if (caller.large_answers.size() == 0) return;
+    ++counters_["call_answers_dropped"];
+    reply(caller, {id, caller.large_answers.remove_newest()}, CallEnding::may_have_run);
+  }
 }
 
 void IncomingCalls::free_slot(RunningMap::iterator call) {
@@ -439,7 +456,21 @@ void IncomingCalls::sweep_running() {
   if (std::exchange(has_withdrawn_, false)) is_purge_due_ = true;
 }
 
+void IncomingCalls::displace_lagging_request() {
+  std::vector<CallMemoryQueue::Share::Place> lagging;
+  for (const auto& [id, caller] : callers_) {
+    const auto since = caller.arriving ? caller.arriving->payload.lags_since(s_.now) : std::nullopt;
+    if (since) lagging.push_back({.holder = id, .since = *since});
+  }
+  const auto displaced = memory_queue_.displace(s_.now, lagging, kCallSweepInterval);
+  if (!displaced) return;
+  Caller& caller = callers_.at(*displaced);
+  reply(caller, caller.arriving->request, CallEnding::not_sent);
+  caller.arriving.reset();
+}
+
 void IncomingCalls::sweep(std::set<NodeId>& stalled) {
+  displace_lagging_request();
   sweep_running();
   forwarded_probes_.clear();
   for (auto& [id, caller] : callers_) {

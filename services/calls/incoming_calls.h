@@ -10,7 +10,7 @@
 //  * A caller that leaves call_slots answers unread, or whose large answers fill its share (served_call.h), gets no
 //    further slot.
 //  * Large requests may use half of payload_memory. A caller's requests are read only while they and its answers stay
-//    within a quarter.
+//    within a quarter. When memory is full, a lagging request or the caller with the most unread answers gives way.
 //  * A leaving node refuses all requests, and tells its callers. It stays until they confirm that they have all their
 //    answers, because they close the connection as soon as they learn of the leave.
 //  * The rules are applied before memory is reserved, and again when a large request is complete.
@@ -128,6 +128,8 @@ class IncomingCalls {
   void abandon(Running& call);
   void free_slot(RunningMap::iterator call);
   void sweep_running();
+  void displace_lagging_request();
+  void keep_room_for_answer();
   void signal(const NodeId& to, const CallMessage& message);
   bool owes_answers() const noexcept;
 

@@ -153,7 +153,8 @@ std::optional<Reading> OutgoingCalls::on_message(const Member& from, const CallM
   } else {
     Callee& callee = callees_.at(from.id());
     if (callee.arriving) return std::nullopt;
-    if (!memory_queue_.has_turn(from.id(), answers_.used + message.size <= memory_max_ / 2)) return Reading::paused;
+    if (!memory_queue_.has_turn(s_.now, from.id(), answers_.used + message.size <= memory_max_ / 2))
+      return Reading::paused;
     callee.arriving.emplace(ArrivingAnswer{message.id, message.ending, {message, answers_, s_.now}});
   }
   if (needs_pieces(message.size)) memory_queue_.leave(from.id());
@@ -305,7 +306,20 @@ void OutgoingCalls::expire() {
   }
 }
 
+void OutgoingCalls::displace_lagging_answer() {
+  std::vector<CallMemoryQueue::Share::Place> lagging;
+  for (const auto& [id, callee] : callees_) {
+    const auto since = callee.arriving ? callee.arriving->payload.lags_since(s_.now) : std::nullopt;
+    if (since) lagging.push_back({.holder = id, .since = *since});
+  }
+  if (const auto displaced = memory_queue_.displace(s_.now, lagging, kCallSweepInterval)) {
+    give_up(open_.find(callees_.at(*displaced).arriving->id), ErrorCode::interrupted,
+            "its answer arrived too slowly while other answers waited for payload_memory");
+  }
+}
+
 void OutgoingCalls::sweep(std::set<NodeId>& stalled) {
+  displace_lagging_answer();
   std::erase_if(callees_, [](const auto& entry) { return entry.second.open == 0 && entry.second.large.is_idle(); });
   for (const auto& [id, callee] : callees_) {
     write(id);

@@ -83,6 +83,7 @@ class OutgoingCalls {
   void give_up(OpenMap::iterator call, ErrorCode code, std::string_view why);
   void tell_cancelled(CallId id, const Open& call);
   void cancel_ownerless();
+  void displace_lagging_answer();
   void give_up_on(const NodeId& member, ErrorCode code, std::string_view why);
   void finish(OpenMap::iterator call, CallNews news);
   void report(Ticket ticket, CallNews news);

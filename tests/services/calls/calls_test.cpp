@@ -412,20 +412,60 @@ TEST_CASE("a member that does not answer leaves room for calls to others") {
   CHECK(lab.outcome(lab.call(0, 2, 100'000)) == "answered");
 }
 
-TEST_CASE("a request that stalls holds its memory only until the deadline for progress") {
+TEST_CASE("a request that stalls gives way to a waiting one, and otherwise ends at the deadline for progress") {
   CallLab lab(3, {{"payload_memory", 32 * kMiB}});
   const ByteVector piece(kCallPieceMax);
+  const auto send_pieces = [&](int count, Duration pause) {
+    for (int i = 0; i < count; ++i) {
+      lab.forge(0, 1, kLargeRequestChannel, {.type = CallMessage::Type::request_piece, .data = piece});
+      lab.world.run_for(pause);
+    }
+  };
   lab.forge(0, 1, kLargeRequestChannel, {.size = limits::kLargePayload, .timeout = 1h, .name = "put", .data = piece});
   lab.world.run_for(1s);
-  const Ticket large = lab.call(2, 1, 100'000);
-  CHECK(lab.outcome(lab.call(2, 1)) == "answered");
-  CHECK(lab.outcome(large) == "open");
+  std::uint64_t closed = 1;
+  SUBCASE("another request") {
+    const Ticket large = lab.call(2, 1, 100'000);
+    CHECK(lab.outcome(lab.call(2, 1)) == "answered");
+    send_pieces(20, kCallPieceTime);
+    CHECK(lab.outcome(large, 1ms) == "open");  // nobody can displace a transfer that keeps its pace
+    send_pieces(3, 2s);
+    CHECK(lab.outcome(large) == "answered");
+    closed = 0;
+  }
   SUBCASE("silence") { lab.world.run_for(kCallStallMax); }
   SUBCASE("a short piece") {
     lab.forge(0, 1, kLargeRequestChannel, {.type = CallMessage::Type::request_piece, .data = as_bytes("x")});
   }
-  CHECK(lab.outcome(large) == "answered");
-  CHECK(lab.count(1, "call_connections_closed") == 1);
+  CHECK(lab.outcome(lab.call(2, 1, 100'000)) == "answered");
+  CHECK(lab.count(1, "call_connections_closed") == closed);
+}
+
+TEST_CASE("an answer that stalls gives way to another member's answer") {
+  CallLab lab(3, {{"payload_memory", 32 * kMiB}});
+  lab.echoes = false;
+  const Ticket stalled = lab.call(0, 1);
+  REQUIRE(lab.delivered_after(1s) == 1);
+  const ByteVector piece(kCallPieceMax);
+  lab.forge(1, 0, kLargeAnswerChannel,
+            {.type = CallMessage::Type::answer, .id = 1, .size = limits::kLargePayload, .data = piece});
+  lab.echoes = true;
+  CHECK(lab.outcome(lab.call(0, 2, 100'000), kCallLagMax + 1s) == "answered");
+  CHECK(lab.outcome(stalled) == "may_have_run interrupted");
+}
+
+TEST_CASE("callers that together fill the memory of answers lose their own answers") {
+  CallLab lab(5, {{"payload_memory", 32 * kMiB}});
+  lab.echoes = false;
+  for (Site::Index i = 0; i < 90; ++i) lab.call(1 + i % 3, 0);
+  REQUIRE(lab.delivered_after(1s) == 90);
+  for (Site::Index liar = 1; liar <= 3; ++liar) lab.world.set_pause(liar, true);
+  const Payload answer = sample_payload(kMiB);
+  for (std::size_t i = 0; i < 90; ++i) lab.answer(i, CallEnding::answered, answer);
+  const Ticket honest = lab.call(4, 0);
+  REQUIRE(lab.delivered_after(1s) == 91);
+  lab.answer(90, CallEnding::answered, sample_payload(limits::kLargePayload));
+  CHECK(lab.outcome(honest, 10s) == "answered");
 }
 
 TEST_CASE("a request that passes a waiting one on another channel closes the connection") {
@@ -467,7 +507,7 @@ TEST_CASE("answers that a caller does not read stay within a bound, and leave ro
   lab.call(2, 1, 100'000);
   CHECK(lab.delivered_after(1s) == 81);
   lab.answer(80, CallEnding::answered, sample_payload(limits::kLargePayload));
-  CHECK(lab.count(1, "call_answers_dropped") == 16);
+  CHECK(lab.outcome(lab.tickets, 10s) == "answered");
   lab.world.run_for(kCallStallMax + 1s);
   CHECK(lab.calls(1).incoming.memory_used() == 0);
 }
