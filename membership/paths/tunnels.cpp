@@ -3,6 +3,7 @@
 #include "membership/parts/cluster_features.h"
 #include "membership/parts/service.h"
 #include "membership/spread/overload.h"
+#include "membership/streams/channels.h"
 
 #include <algorithm>
 
@@ -11,6 +12,7 @@ namespace {
 
 // The size of a frame with a segment header (23 bytes) and no data.
 constexpr std::size_t kSegmentFrameMin = limits::kShortOverhead + 23;
+constexpr Duration kTunnelHelloWait = 1s;  // then a tunnel without a hello counts as stalled
 
 bool is_client(StreamId id) noexcept { return (id & kInboundStream) == 0; }
 
@@ -102,20 +104,29 @@ const Member* Tunnels::standby_peer_of(StreamId id) const noexcept {
 
 bool Tunnels::make_room_for(const NodeId& peer) {
   std::size_t inbound = 0, of_peer = 0;
-  auto oldest = tunnels_.end();
   for (auto it = tunnels_.lower_bound(kInboundStream); it != tunnels_.end(); ++it) {
     of_peer += it->second.peer == peer ? 1 : 0;
     if (it->second.is_closed || it->second.is_broken) continue;
     ++inbound;
-    if (oldest == tunnels_.end() && !it->second.is_authenticated) oldest = it;
   }
   // Dialled tunnels do not count: a node may call more members than streams_max.
   const auto held = static_cast<std::size_t>(std::distance(tunnels_.lower_bound(kInboundStream), tunnels_.end()));
   if (of_peer >= kPerPeerMax || held >= s_.config.streams_max) return false;
   // A peer that has a tunnel gets extra room, because the new one may be its replacement.
   if (inbound < s_.config.streams_max / 4 + (of_peer > 0 ? s_.config.streams_max / 8 : 0)) return true;
-  if (oldest == tunnels_.end()) return false;
-  oldest->second.is_broken = true;
+  const Overload& overload = s_.services.get<Overload>();
+  std::vector<FairShare<NodeId>::Place> places;
+  for (const auto& [id, tunnel] : tunnels_) {
+    if (is_client(id) || tunnel.is_closed || tunnel.is_broken) continue;
+    if (tunnel.is_lasting && s_.services.channels().is_kept_for_calls(tunnel.peer)) continue;
+    const bool is_silent = !tunnel.is_authenticated && s_.now >= tunnel.start_at + overload.patience(kTunnelHelloWait);
+    places.push_back({id, tunnel.peer, tunnel.start_at, is_silent});
+  }
+  const auto displaced = use_.displace(s_.now, peer, places, overload.patience(Channels::kTurn));
+  if (!displaced) return false;
+  Tunnel& evicted = tunnels_.at(displaced->id);
+  evicted.is_broken = true;
+  send_reset(displaced->id, evicted);
   return true;
 }
 
@@ -234,6 +245,7 @@ void Tunnels::serve(TunnelMap::iterator entry) {
   if (!tunnel.is_broken) transmit(id, tunnel);
   if (!tunnel.is_broken && !tunnel.stream.has_ended() && !tunnel.stream.is_delivered()) return;
   const bool notifies_user = !tunnel.is_closed && !tunnel.races_tcp;
+  if (!is_client(id)) use_.charge(s_.now, tunnel.peer, s_.now - tunnel.start_at);
   tunnels_.erase(entry);
   if (notifies_user) connections_.on_event(id, event_of(StreamEvent::Kind::closed));
 }

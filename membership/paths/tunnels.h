@@ -7,7 +7,7 @@
 // members hold. A member that lacks one gets it by dialling out.
 //
 // Bounds: a quarter of `streams_max` inbound tunnels, and kPerPeerMax from one member. An eighth more is kept for
-// members that replace a tunnel. When they are full, the oldest one whose peer has not authenticated gives way. A
+// members that replace a tunnel. When they are full, one without open calls may give way (base/fair_share.h). A
 // tunnel ends after `stream_deadline` without an acknowledgement. A lasting one waits kOutageDeadlines times as long
 // unless its peer has failed, and both its ends send keepalives.
 #pragma once
@@ -73,7 +73,7 @@ class Tunnels final : private Tunneller {
   void stand_by(StreamId id, const Endpoint& to) override;
   void ask_to_dial_back(const Member& hidden, bool for_calls) override;
   Tunnel& add(StreamId id, const NodeId& peer, std::uint64_t number, Instant start_at);
-  // Returns true if the peer may open a tunnel. May evict one that has not authenticated.
+  // Returns true if the peer may open a tunnel. May evict another.
   bool make_room_for(const NodeId& peer);
   void connect(StreamId id, Tunnel& tunnel);
   void deliver(StreamId id, Tunnel& tunnel);
@@ -88,6 +88,7 @@ class Tunnels final : private Tunneller {
   Sender& sender_;
   Connections& connections_;
   TunnelMap tunnels_;
+  FairShare<NodeId> use_;  // of inbound tunnels
   StreamId next_inbound_ = kFirstInbound;
 };
 

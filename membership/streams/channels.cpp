@@ -1,6 +1,7 @@
 #include "membership/streams/channels.h"
 
 #include "membership/parts/frame_streams.h"
+#include "membership/spread/overload.h"
 
 #include <algorithm>
 
@@ -221,7 +222,34 @@ bool Channels::make_room(Share share, const Member* peer) {
   if (is_new) waits_until_.own(*peer) = s_.now + kIdleCrowded;
   if (idlest != nullptr)
     idlest->deadline = std::min(idlest->deadline, std::max(s_.now, idlest->moved_at + kIdleCrowded));
+  const bool is_one_closing = idlest != nullptr && idlest->deadline <= s_.now;
+  if (!is_new || is_one_closing || share != Share::dialled) return false;
+  if (const auto holder = displace(share, peer->id())) {
+    PeerChannels& channels = peers_.at(*holder);
+    channels.is_displaced = channels.is_resumed = true;
+    wake_at_ = s_.now;
+  }
   return false;
+}
+
+// The peer whose connection gives way, if any. An idle connection loses nothing, so it goes first, and for any asker.
+std::optional<NodeId> Channels::displace(Share share, const NodeId& asker) {
+  if (s_.quotas.is_lifted()) return std::nullopt;
+  std::vector<FairShare<NodeId>::Place> places;
+  for (const auto& [id, channels] : peers_) {
+    const Connection& held = *channels.connection;
+    if (channels.share != share || !held.is_open() || channels.is_displaced || s_.now < channels.kept_until) continue;
+    if (share == Share::accepted && held.deadline <= s_.now) return id;
+    places.push_back({held.id, id, held.began});
+  }
+  const auto place = use_.displace(s_.now, asker, places, s_.services.get<Overload>().patience(kTurn));
+  return place ? std::optional(place->holder) : std::nullopt;
+}
+
+// The idle time at the end is free, because the connection would have given way to anybody.
+void Channels::charge_use(const NodeId& peer, const Connection& connection) {
+  if (connection.is_lasting && !connection.has_own_budget())
+    use_.charge(s_.now, peer, std::min(s_.now, connection.moved_at + kIdleCrowded) - connection.began);
 }
 
 // A client that has only begun to miss UDP does not state that yet. Its first frame moves the connection.
@@ -229,18 +257,17 @@ std::optional<Channels::Share> Channels::share_for_client(const Member& client, 
   if (hello.for_calls && make_room(Share::accepted_calls)) return Share::accepted_calls;
   if (make_room(Share::accepted)) return Share::accepted;
   const bool needs_stream = is_tcp && (s_.reach.lacks_udp || reach_of(client).lacks_udp);
-  return needs_stream && make_room(Share::frames) ? std::optional(Share::frames) : std::nullopt;
+  if (needs_stream && make_room(Share::frames)) return Share::frames;
+  const auto holder = displace(Share::accepted, client.id());
+  if (!holder) return std::nullopt;
+  close(*holder);
+  return Share::accepted;
 }
 
 bool Channels::admits(const Credential& peer, const Hello& hello) {
   const Member* const member = s_.table.find(peer.id);
-  if (member == nullptr || !may_have_channels(*member) ||
-      (!peers_.contains(peer.id) && !share_for_client(*member, hello, true)))
-    return false;
-  const Connection* const replaced = connection_to(peer.id);
-  // If the peer has its most inbound connections, this closes the oldest that is not lasting.
-  if (replaced == nullptr || !replaced->is_inbound()) connections_.make_room_for(peer.id);
-  return true;
+  return member != nullptr && may_have_channels(*member) &&
+         (peers_.contains(peer.id) || share_for_client(*member, hello, true));
 }
 
 void Channels::on_connected(Connection& connection) {
@@ -392,7 +419,7 @@ const Member* Channels::entitled_peer(const NodeId& id, PeerChannels& channels) 
 void Channels::serve(const NodeId& id, PeerChannels& channels) {
   const Member* const peer = entitled_peer(id, channels);
   const bool is_overdue = channels.reopening >= Reopening::ending && s_.now >= channels.reopen_by;
-  if (peer == nullptr || is_overdue) return close(id);
+  if (peer == nullptr || is_overdue || channels.is_displaced) return close(id);
   // A peer with a new generation may have resumed from a snapshot, which holds this connection's TLS keys.
   if (channels.connection->is_open() && peer->core->core.at.generation != channels.generation) begin_ending(channels);
   for (const Services::Entry& entry : s_.services.all()) {
@@ -432,6 +459,7 @@ void Channels::flush(PeerChannels& channels) {
 }
 
 void Channels::on_closed(Connection& connection) {
+  charge_use(connection.peer.id, connection);
   const auto by_peer = peers_.find(connection.peer.id);
   if (by_peer != peers_.end() && by_peer->second.previous == &connection) by_peer->second.previous = nullptr;
   const auto found = find_by_connection(connection);

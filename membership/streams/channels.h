@@ -12,11 +12,12 @@
 //    the client dials again, and the channels continue on the new connection. Services notice it only if that fails.
 //  * Dialled connections use a quarter of `streams_max` at most, and so do accepted ones. So joins, syncs and probes
 //    always have room, and peers cannot use up the connections that this node chooses. When a share is full, its
-//    longest idle connection closes after kIdleCrowded.
+//    longest idle connection closes after kIdleCrowded. A busy one gives way by base/fair_share.h, unless it carries
+//    calls or frames.
 //  * Connections that carry frames for members without UDP have a third share, in addition to `streams_max`.
 //    Dialled and accepted connections that carry calls have two more.
 //
-// An attacker can still: keep one accepted connection busy for each identity that it has, and send on it as fast as
+// An attacker can still: take its turns with one connection for each identity that it has, and send on it as fast as
 // services take the messages. A service must limit the work that its messages cause.
 #pragma once
 
@@ -51,13 +52,14 @@ class Channels final : private ConnectionUser {
   static constexpr ChannelId kFrameChannel = 250;
   static constexpr Duration kIdle = 60s;
   static constexpr Duration kIdleCrowded = 2s;
+  static constexpr Duration kTurn = 5s;  // longer than that of a sync, because a displacement loses messages
   // A call does not use a connection that has been idle for longer, because the peer may be closing it.
   static constexpr Duration kIdleForCallsMax = kIdle * 3 / 4;
   static constexpr Duration kCheckInterval = 1s;  // between checks that each peer is still entitled
   static constexpr Rate kDials{1, 2s, 4};         // to one member
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, ReadsTable, ReadsContacts,
-                                ReadsFloors, ReadsVerdicts, ReadsSilent, UsesCounters, UsesServices>;
+                                ReadsFloors, ReadsVerdicts, ReadsSilent, ReadsQuotas, UsesCounters, UsesServices>;
 
   Channels(const Needs& needs, Connections& connections);
 
@@ -124,6 +126,7 @@ class Channels final : private ConnectionUser {
     std::optional<bool> has_calls{};  // by the peer's hello; empty until the first connection opens
     Instant kept_until{};             // see keep_for_calls
     Connection* previous = nullptr;   // while `redialled`: the ended connection, until it closes
+    bool is_displaced = false;        // the next timer closes the connection
 
     bool leads_to_process_of(const Member& peer) const;
   };
@@ -141,6 +144,8 @@ class Channels final : private ConnectionUser {
   static void set_share(PeerChannels& channels, Share share) noexcept;
   std::size_t size_of(Share share) const noexcept;
   bool make_room(Share share, const Member* peer = nullptr);
+  std::optional<NodeId> displace(Share share, const NodeId& asker);
+  void charge_use(const NodeId& peer, const Connection& connection);
   std::optional<Share> share_for_client(const Member& client, const Hello& hello, bool is_tcp);
   bool is_own_dial_preferred(const NodeId& peer, const PeerChannels& channels) const;
   void accept(Connection& connection, const Member& member, const Hello& hello);
@@ -157,6 +162,7 @@ class Channels final : private ConnectionUser {
   Needs s_;
   Connections& connections_;
   PeerMap peers_;
+  FairShare<NodeId> use_;
   PerMember<Gcra> dials_{s_.table};
   PerMember<Instant> waits_until_{s_.table};  // for the connection that its refused dial frees
   Instant wake_at_;                           // `check_at_`, or earlier after `resume`

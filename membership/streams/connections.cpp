@@ -1,6 +1,7 @@
 #include "membership/streams/connections.h"
 
 #include "membership/parts/cluster_features.h"
+#include "membership/spread/overload.h"
 #include "membership/spread/zones.h"
 
 #include <algorithm>
@@ -9,8 +10,13 @@
 namespace quorumor {
 namespace {
 
-// A client that has sent no hello for this long may lose its place to a new one.
-constexpr Duration kHelloPatience = 1s;
+constexpr Duration kConnectionTurn = 1s;
+
+Endpoint source_address_of(const Connection& connection) noexcept {
+  Endpoint out = connection.endpoint;
+  out.port = 0;
+  return out;
+}
 
 }  // namespace
 
@@ -84,21 +90,92 @@ void Connections::on_connected(Connection& connection, const StreamEvent& event)
   if (event.peer.is_ip()) connection.tls = event.is_hybrid ? Connection::Tls::hybrid : Connection::Tls::classical;
   if (is_forbidden(connection)) return refuse(connection, Refusal::unknown_version);
   if (!connection.is_inbound()) return connection.user->on_connected(connection);
-  // The driver cannot tell which connections carry frames, so a quarter of `streams_max` is kept here for this node's
-  // own dials. As in the driver, a client that stays silent gives way.
+  if (is_shut_for(term_exchange_) || !make_room_to_greet(connection)) refuse(connection, Refusal::busy);
+}
+
+// An overloaded node does not blame its clients for its own delay.
+Duration Connections::turn() const { return s_.services.get<Overload>().patience(kConnectionTurn); }
+
+// The driver cannot tell which connections carry frames, so a quarter of `streams_max` is kept here for this node's
+// own dials.
+bool Connections::make_room_to_greet(const Connection& newcomer) {
   const std::size_t most = s_.config.streams_max;
-  std::size_t accepted = 0;
-  Connection* silent = nullptr;
+  const auto is_accepted = [](const auto& entry) {
+    return entry.second->is_inbound() && !entry.second->has_own_budget();
+  };
+  const auto accepted = static_cast<std::size_t>(std::ranges::count_if(connections_, is_accepted));
+  if (accepted <= most - most / 4 && size() <= most) return true;
+  if (s_.quotas.is_lifted()) return false;
+  std::vector<FairShare<Endpoint>::Place> rivals;
   for (const auto& [id, other] : connections_) {
-    if (!other->is_inbound() || !other->endpoint.is_ip() || other->has_own_budget()) continue;
-    ++accepted;
-    const bool is_overdue = other->stage == Connection::Stage::greeting && s_.now >= other->began + kHelloPatience;
-    if (silent == nullptr && is_overdue) silent = other.get();
+    if (!other->is_inbound() || other->is_open() || id == newcomer.id) continue;
+    const bool is_silent = other->stage == Connection::Stage::greeting && s_.now >= other->began + turn();
+    rivals.push_back({id, source_address_of(*other), other->began, is_silent});
   }
-  const bool is_crowded = accepted > most - most / 4;
-  if (is_crowded && silent != nullptr) close(*silent);
-  if (is_shut_for(term_exchange_) || size() > most || (is_crowded && silent == nullptr))
-    refuse(connection, Refusal::busy);
+  const auto displaced = greeting_use_.displace(s_.now, source_address_of(newcomer), rivals, turn());
+  if (displaced) close(*connections_.at(displaced->id));
+  return displaced.has_value();
+}
+
+void Connections::charge_greeting(const Connection& connection) {
+  if (connection.is_inbound() && !connection.is_open())
+    greeting_use_.charge(s_.now, source_address_of(connection), s_.now - connection.began);
+}
+
+bool Connections::is_joining(const NodeId& peer) {
+  const Member* const member = s_.table.find(peer);
+  if (member != nullptr && member->core && member->is_live()) return false;
+  const auto is_of_peer = [&](const auto& entry) {
+    return entry.second->is_inbound_session() && entry.second->peer.id == peer;
+  };
+  return session_use_.past_use(s_.now, peer) < turn() && std::ranges::none_of(connections_, is_of_peer);
+}
+
+std::optional<std::vector<FairShare<NodeId>::Place>> Connections::rivals_of(const Connection& newcomer,
+                                                                            const NodeId& peer) const {
+  std::vector<FairShare<NodeId>::Place> rivals;
+  std::size_t authenticated = 0, ordinary = 0;
+  for (const auto& [id, other] : connections_) {
+    if (!other->is_inbound() || !other->is_open() || other->has_own_budget() || id == newcomer.id) continue;
+    ++authenticated;
+    if (!other->is_inbound_session()) continue;
+    if (!other->is_join) ++ordinary;
+    if (other->peer.id == peer) rivals.push_back({id, peer, other->began, /*is_stalled=*/true});
+  }
+  if (rivals.size() >= kSessionsPerPeerMax) return rivals;
+  const std::size_t most = s_.config.streams_max;
+  const bool is_part_full = !newcomer.is_join && ordinary >= most / 4;
+  if (s_.quotas.is_lifted() || (!is_part_full && authenticated < most - most / 4 - most / 8)) return std::nullopt;
+  const Duration stall = std::max(turn(), s_.config.stream_deadline);
+  rivals.clear();
+  for (const auto& [id, other] : connections_) {
+    if (!other->is_inbound_session() || id == newcomer.id) continue;
+    const bool is_stalled = s_.now >= other->moved_at + stall;
+    if (!other->is_join || (is_stalled && !is_part_full))
+      rivals.push_back({id, other->peer.id, other->began, is_stalled});
+  }
+  return rivals;
+}
+
+// The user is asked only if there is a place, because it charges the client's rate limit. A holder gives way only after
+// that, so a client above its limit displaces nobody.
+bool Connections::admit(Connection& connection, const Credential& peer, const Hello& hello) {
+  const auto user = std::find_if(users_.begin(), users_.end(), [&](const auto* u) { return u->serves(hello); });
+  if (user == users_.end()) return false;
+  std::optional<FairShare<NodeId>::Place> displaced;
+  if (const bool is_sync = !hello.channels && !hello.watch && !hello.visit && !hello.probe; is_sync) {
+    connection.is_join = is_joining(peer.id);
+    const auto rivals = rivals_of(connection, peer.id);
+    if (rivals) displaced = session_use_.find_displaced(s_.now, peer.id, *rivals, turn());
+    if (rivals && !displaced) return false;
+  }
+  if (!(*user)->admits(peer, hello)) return false;
+  connection.user = *user;
+  if (displaced) {
+    session_use_.charge(s_.now, peer.id, turn());
+    close(*connections_.at(displaced->id));
+  }
+  return true;
 }
 
 void Connections::on_data(Connection& connection, Bytes data) {
@@ -193,11 +270,8 @@ void Connections::on_hello(Connection& connection, const Hello& hello) {
     return refuse(connection, checked.error());
   }
   Credential& peer = checked.value().credential;
-  if (connection.is_inbound()) {
-    const auto user = std::find_if(users_.begin(), users_.end(), [&](const auto* u) { return u->serves(hello); });
-    if (user == users_.end() || !(*user)->admits(peer, hello)) return refuse(connection, Refusal::busy);
-    connection.user = *user;
-  }
+  if (connection.is_inbound() && !admit(connection, peer, hello)) return refuse(connection, Refusal::busy);
+  charge_greeting(connection);
   connection.stage = Connection::Stage::open;
   connection.peer = std::move(peer);
   connection.peer_features = supported_features(hello.version_max, hello.features);
@@ -212,6 +286,9 @@ void Connections::on_hello(Connection& connection, const Hello& hello) {
   if (!connection.is_inbound() && connection.is_tcp)
     s_.effects.post(DialAnswered{connection.peer.id, connection.endpoint});
   connection.user->on_open(connection, hello);
+  // A probe, or a dial that has lost against this node's own, waits for its client to close only if there is room.
+  const bool only_waits = connection.is_inbound_session() && (hello.probe || hello.channels);
+  if (only_waits && rivals_of(connection, connection.peer.id)) close(connection);
 }
 
 void Connections::on_expired(Connection& connection, const Hello& hello) {
@@ -222,18 +299,6 @@ void Connections::on_expired(Connection& connection, const Hello& hello) {
   if (renewal.empty()) return;
   append_first_frame(show_renewal(s_, renewal), s_.cluster, /*from_server=*/true, connection.exporter, connection.out);
   desk_->on_fetched();
-}
-
-void Connections::make_room_for(const NodeId& client) {
-  Connection* oldest = nullptr;  // ids rise
-  std::size_t held = 0;
-  for (const auto& [id, connection] : connections_) {
-    if (!connection->is_inbound() || !connection->is_open() || connection->peer.id != client || connection->is_idle)
-      continue;
-    ++held;
-    if (oldest == nullptr && !connection->is_lasting) oldest = connection.get();
-  }
-  if (held >= kInboundPerPeerMax && oldest != nullptr) close(*oldest);
 }
 
 bool Connections::has_features(const Connection& connection) const noexcept {
@@ -302,6 +367,8 @@ void Connections::close(Connection& connection) {
 }
 
 void Connections::remove(Connection& connection) {
+  charge_greeting(connection);
+  if (connection.is_inbound_session()) session_use_.charge(s_.now, connection.peer.id, s_.now - connection.began);
   connection.stage = Connection::Stage::closed;
   removed_.push_back(std::move(connections_.extract(connection.id).mapped()));
   if (!connection.is_inbound() && connection.refusal == Refusal::unknown_authority && !connection.has_no_hellos) {

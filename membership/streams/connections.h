@@ -4,11 +4,21 @@
 // answers with the server's hello. Nothing from a peer that has not authenticated is believed: its refusal ends the
 // connection and has no other effect.
 //
+// Inbound connections may use 75 % of `streams_max`. When a part of that is full, base/fair_share.h decides:
+//  * Clients that have not authenticated share what is free by address. They never displace one that has.
+//  * A *session* is an authenticated connection that is not lasting, such as a sync. Sessions and channels leave 12.5 %
+//    of `streams_max` to those clients. Sessions are shared by member.
+//  * A *join* is the first session of a peer that is not a live member. Other sessions may use 25 % of `streams_max`,
+//  so
+//    joins have reserved places. A join gives way only without progress, so that a mass join wastes no transfer.
+//  * A probe is answered even without a place, because it may decide about a death.
+//
 // Bounds: `streams_max` connections, and those that carry frames or calls or are idle; 4 KiB for a frame and
 // `stream_deadline` until the peer has authenticated; then 64 KiB for a frame, and the deadline that the user sets. A
 // connection has one batch of bytes in flight: the user builds the next one when the driver has drained it.
 #pragma once
 
+#include "base/fair_share.h"
 #include "membership/intake/intake.h"
 #include "membership/streams/handshake.h"
 #include "membership/streams/refusal_notes.h"
@@ -34,6 +44,7 @@ struct Connection {
   bool is_inbound() const noexcept { return (id & kInboundStream) != 0; }
   bool is_open() const noexcept { return stage == Stage::open; }
   bool has_own_budget() const noexcept { return carries_frames || carries_calls || is_idle; }
+  bool is_inbound_session() const noexcept { return is_inbound() && is_open() && !is_lasting && !has_own_budget(); }
 
   // The user writes these three.
   Instant deadline;         // the connection is closed then
@@ -44,6 +55,7 @@ struct Connection {
   bool carries_calls = false;   // the same
   bool is_idle = false;         // the same; it is lasting, and nothing is sent after the hellos
   bool is_tcp = false;          // it has connected, and not by a tunnel
+  bool is_join = false;         // it may use the places that are reserved for joins
   bool was_refused = false;     // the peer's kernel refused the dial
   // After the first frames, which go to `on_petition` on both sides, the user reads and writes frames. The connection
   // never opens, so the user must not believe the peer.
@@ -123,11 +135,11 @@ class RenewalDesk {
 
 class Connections {
  public:
-  static constexpr std::size_t kInboundPerPeerMax = 2;
+  static constexpr std::size_t kSessionsPerPeerMax = 2;  // inbound; a further one replaces the oldest, to save memory
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsCluster, ReadsAuthorities, ReadsIdentity, ReadsSelf,
                                 ReadsRing, ReadsTable, UsesFloors, ReadsVerdicts, UsesCounters, ReadsSilent,
-                                UsesOutputs, UsesEffects, ReadsSoftware>;
+                                UsesOutputs, UsesEffects, ReadsSoftware, ReadsQuotas, ReadsServices>;
 
   Connections(const Needs& needs, Intake& intake) : s_(needs), intake_(intake) {}
   // Called by each user's constructor.
@@ -145,9 +157,6 @@ class Connections {
   // Returns nullptr at the limit, or if this node is silent. `to` is an IP address, or names a member to which a tunnel
   // must lead (dial_address_of).
   Connection* dial(const Endpoint& to, ConnectionUser& user, bool may_tunnel = true);
-  // For a user that admits a client: if the client has kInboundPerPeerMax connections, closes the oldest that is not
-  // lasting.
-  void make_room_for(const NodeId& client);
   // Appends this side's hello to `out`. `wishes` has the flags that say what will run on the connection.
   void append_hello(Connection& connection, const Hello& wishes);
   // Hands `out` to the driver. Requires: the connection is not draining.
@@ -179,6 +188,13 @@ class Connections {
   }
   Connection& add(StreamId id, const Endpoint& endpoint);
   void on_connected(Connection& connection, const StreamEvent& event);
+  Duration turn() const;
+  bool make_room_to_greet(const Connection& newcomer);
+  void charge_greeting(const Connection& connection);
+  bool is_joining(const NodeId& peer);
+  // Empty if there is room for this session. Otherwise the places for which it competes.
+  std::optional<std::vector<FairShare<NodeId>::Place>> rivals_of(const Connection& newcomer, const NodeId& peer) const;
+  bool admit(Connection& connection, const Credential& peer, const Hello& hello);
   bool is_forbidden(const Connection& connection) const noexcept;
   void on_data(Connection& connection, Bytes data);
   void on_first_frame(Connection& connection, Bytes frame);
@@ -202,6 +218,8 @@ class Connections {
   std::vector<std::unique_ptr<Connection>> removed_;  // kept until a later call: outputs point into their buffers
   StreamId next_outbound_ = 1;
   RefusalNotes notes_;
+  FairShare<Endpoint> greeting_use_;
+  FairShare<NodeId> session_use_;
 };
 
 }  // namespace quorumor

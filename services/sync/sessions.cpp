@@ -139,9 +139,7 @@ void Sessions::on_connected(Connection& connection) {
 bool Sessions::admits(const Credential& peer, const Hello& hello) {
   const Member* const member = s_.table.find(peer.id);
   if (member == nullptr || hello.probe) return true;
-  if (!s_.quotas.take(s_.now, *member, Channel::syncs)) return false;
-  connections_.make_room_for(peer.id);
-  return true;
+  return s_.quotas.take(s_.now, *member, Channel::syncs);
 }
 
 void Sessions::on_open(Connection& connection, const Hello& hello) {

@@ -1,7 +1,8 @@
 // Streams that take a place and give nothing. An outsider's never authenticate: they cost a place for
 // `stream_deadline`. A member's do, say nothing after it, and cost one for `sync_deadline`. Each opens `rate` a second
-// to the targets, or to anybody; at the end they are closed.
+// to the targets, or to anybody; at the end they are closed. A member also keeps its channels to them busy.
 #include "membership/streams/handshake.h"
+#include "services/calls/call_message.h"
 #include "sim/adversary/families.h"
 
 #include <set>
@@ -72,6 +73,16 @@ class StreamFlooder final : public StreamOpener {
       const NodeParts& state = state_of(world, liar);
       append_first_frame(make_hello(state, false, exporter), state.cluster, false, exporter, hello);
       return hello;
+    });
+    if (const auto victim = draw_victim()) keep_channels_busy(liar, *victim);
+  }
+  // The victim ignores a piece that belongs to no call.
+  void keep_channels_busy(Index liar, Index victim) {
+    with_core(world(), liar, [&](CoreAccess::Impl& core) {
+      const Member* const to = core.state.table.find(world().id(victim));
+      CallMessageBuffer buffer;
+      if (to != nullptr)
+        core.channels.send(*to, kAnswerChannel, encode_call_message({CallMessage::Type::answer_piece}, buffer));
     });
   }
 };

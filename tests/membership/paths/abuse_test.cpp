@@ -96,6 +96,23 @@ TEST_CASE("a member opens only a few tunnels at once") {
   CHECK(most == Tunnels::kPerPeerMax);
 }
 
+TEST_CASE("the member with the most tunnels gives way, although another tunnel is older") {
+  Site site(4);
+  site.settle();
+  site.state(0).config.streams_max = 12;  // three tunnels
+  std::uint64_t number = 0;
+  for (const Site::Index from : {1U, 2U, 2U, 3U}) {
+    site.send(from, 0, path::Segment{++number, path::Segment::Type::data, true, 0, 0, 0, {}});
+    if (number == 2) continue;
+    site.world.set_pause(from, true);  // otherwise it resets the tunnel, which it does not know
+    site.world.run_for(50ms);
+  }
+  const Tunnels& tunnels = CoreAccess::impl(site.world.core(0)).network.tunnels;
+  CHECK(tunnels.size() == 3);
+  CHECK(tunnels.is_tunnelled(Tunnels::kFirstInbound));
+  CHECK(tunnels.is_tunnelled(Tunnels::kFirstInbound + 3));
+}
+
 TEST_CASE("relays that carry nothing are replaced within ten seconds") {
   for (const bool is_defended : {true, false}) {
     CAPTURE(is_defended);

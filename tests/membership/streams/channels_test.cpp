@@ -281,6 +281,25 @@ TEST_CASE("dialled and accepted connections have separate limits, and syncs stil
   CHECK(c.send(c.chat, 0, 5, 0) == SendResult::queued);
 }
 
+TEST_CASE("a busy connection gives way after its turn, and its peer cannot take the place back") {
+  for (const bool is_dialled : {false, true}) {
+    CAPTURE(is_dialled);
+    Config config;
+    config.streams_max = 8;  // two connections of each kind
+    ChannelCluster c(4, 1, config);
+    const auto keep_busy = [&](std::size_t peers, Duration time) {
+      for (const Instant end = c.world.now() + time; c.world.now() < end; c.world.run_for(500ms)) {
+        for (std::size_t peer = peers; peer > 0; --peer) is_dialled ? c.send(c.chat, 0, peer) : c.send(c.chat, peer, 0);
+      }
+    };
+    keep_busy(2, Channels::kTurn + 1s);
+    keep_busy(3, Channels::kTurn);
+    CHECK((is_dialled ? c.at(c.chat, 3, 0) : c.at(c.chat, 0, 3)).received > 0);
+    CHECK(c.at(c.chat, 0, 3).closed == 0);
+    CHECK(c.links(0) == 2);
+  }
+}
+
 TEST_CASE("send refuses a large message and the node itself, and limits dials to a member that does not answer") {
   ChannelCluster c(2);
   CHECK(c.send(c.bulk, 0, 1, 1, kChannelMessageMax + 1) == SendResult::too_large);
@@ -353,7 +372,7 @@ TEST_CASE("a member's new connection replaces its old one") {
   CHECK(lab.peer().received == 1);
 }
 
-TEST_CASE("a connection with channels is one of a member's two inbound streams, and a sync does not displace it") {
+TEST_CASE("a connection with channels is not one of a member's two sessions, and a sync does not displace it") {
   ChannelPeer lab;
   std::vector<StreamId> syncs;
   const auto sync = [&] {
@@ -366,7 +385,7 @@ TEST_CASE("a connection with channels is one of a member's two inbound streams, 
   lab.open();
   sync();
   sync();
-  syncs.pop_back();
+  syncs.resize(syncs.size() - Connections::kSessionsPerPeerMax);
   CHECK(lab.ended == syncs);
   CHECK(lab.peer().closed == 0);
 }

@@ -205,6 +205,25 @@ TEST_CASE("a member has two inbound streams: another one takes the place of its 
   CHECK(lab.ended == std::vector{opened[0], opened[1]});
 }
 
+TEST_CASE("without a place, a sync is refused until another has stalled, and a probe is answered") {
+  StreamLab lab(4);
+  lab.impl.state.config.streams_max = 7;  // one session, and room for own dials
+  const auto open = [&lab](StreamLab::Greeting greeting = StreamLab::Greeting::sync) {
+    lab.accept();
+    lab.greet(greeting);
+    return lab.id;
+  };
+  const StreamId oldest = open();
+  open();
+  CHECK(lab.refusal == Refusal::busy);
+  open(StreamLab::Greeting::probe);
+  CHECK(lab.heard_of(StreamKind::rumors));
+  CHECK(lab.closed);
+  lab.pass(lab.impl.state.config.stream_deadline);
+  open();
+  CHECK(lab.ended.back() == oldest);
+}
+
 TEST_CASE("a member begins as many syncs as its budget allows, and its probes are answered all the same") {
   StreamLab lab(4);
   const auto sync = [&lab] {
