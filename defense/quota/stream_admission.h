@@ -15,7 +15,7 @@
 // If there is no place, an unproven stream of the same kind may give way (base/fair_share.h). Its holder is its source:
 // a stranger's network, or a known member's address. A stream has no progress if it is unproven after kPatience.
 //
-// An attacker can still: send from many networks; a newcomer then waits for kPatience at worst.
+// An attacker can still: send from many networks, each of which gets one turn.
 // Complexity: a scan of all streams, at most StreamCaps::total, for each accept. Pure; not thread-safe.
 #pragma once
 

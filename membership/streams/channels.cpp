@@ -242,7 +242,8 @@ std::optional<NodeId> Channels::displace(Share share, const NodeId& asker) {
     if (share == Share::accepted && held.deadline <= s_.now) return id;
     places.push_back({held.id, id, held.began});
   }
-  const auto place = use_.displace(s_.now, asker, places, s_.services.get<Overload>().patience(kTurn));
+  const Duration turn = share == Share::dialled ? kDialledTurn : kTurn;
+  const auto place = use_.displace(s_.now, asker, places, s_.services.get<Overload>().patience(turn));
   return place ? std::optional(place->holder) : std::nullopt;
 }
 

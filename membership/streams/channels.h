@@ -52,7 +52,8 @@ class Channels final : private ConnectionUser {
   static constexpr ChannelId kFrameChannel = 250;
   static constexpr Duration kIdle = 60s;
   static constexpr Duration kIdleCrowded = 2s;
-  static constexpr Duration kTurn = 5s;  // longer than that of a sync, because a displacement loses messages
+  static constexpr Duration kTurn = 5s;          // longer than that of a sync, because a displacement loses messages
+  static constexpr Duration kDialledTurn = 20s;  // this node has asked for these transfers itself
   // A call does not use a connection that has been idle for longer, because the peer may be closing it.
   static constexpr Duration kIdleForCallsMax = kIdle * 3 / 4;
   static constexpr Duration kCheckInterval = 1s;  // between checks that each peer is still entitled

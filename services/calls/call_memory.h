@@ -40,8 +40,9 @@ class CallCharge {
   std::size_t size_ = 0;
 };
 
-// A transfer *lags* if it is kCallLagMax behind the pace of one piece in each kCallPieceTime, which is 32 KiB/s.
-inline constexpr Duration kCallPieceTime = 500ms, kCallLagMax = 3s;
+// A transfer *lags* if it is kCallLagMax behind the pace of one piece in each kCallPieceTime, which is 4 KiB/s.
+// A device on a link of 256 kbit/s must not lag, even if it shares that link.
+inline constexpr Duration kCallPieceTime = 4s, kCallLagMax = 10s;
 
 // The members that wait for memory, first come, first served. Otherwise smaller payloads could starve a larger one.
 // A lagging transfer gives way to them (base/fair_share.h). Only such transfers count as use, and a member passes the
@@ -49,12 +50,13 @@ inline constexpr Duration kCallPieceTime = 500ms, kCallLagMax = 3s;
 class CallMemoryQueue {
  public:
   using Share = FairShare<NodeId>;
+  static constexpr Duration kTurn = 500ms;
 
   // Takes the lagging transfers, once in each `interval`. Returns the member whose transfer must end.
   std::optional<NodeId> displace(Instant now, std::span<const Share::Place> lagging, Duration interval) {
     for (const Share::Place& place : lagging) use_.charge(now, place.holder, interval);
     if (waiting_.empty()) return std::nullopt;
-    const auto place = use_.find_displaced(now, waiting_.front(), lagging, kCallPieceTime);
+    const auto place = use_.find_displaced(now, waiting_.front(), lagging, kTurn);
     if (!place) return std::nullopt;
     use_.charge(now, place->holder, now - place->since);
     return place->holder;
@@ -63,7 +65,7 @@ class CallMemoryQueue {
   bool has_turn(Instant now, const NodeId& member, bool fits) {
     if (std::ranges::find(waiting_, member) == waiting_.end()) {
       const auto gives_way = [&](const NodeId& other) {
-        return Share::outweighs(use_.past_use(now, other), use_.past_use(now, member), kCallPieceTime);
+        return Share::outweighs(use_.past_use(now, other), use_.past_use(now, member), kTurn);
       };
       waiting_.insert(std::ranges::find_if(waiting_, gives_way), member);
     }

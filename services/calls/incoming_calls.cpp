@@ -298,10 +298,11 @@ void IncomingCalls::send_answer(Running& call, const AnswerCall& given) {
 // Handlers count their answers on other threads, where nothing can give way. So the bound (AnswerShare::is_over_bound)
 // keeps room for the largest answer to a caller that has none. Callers that do not read go first.
 void IncomingCalls::keep_room_for_answer() {
+  static constexpr Duration kUnreadMax = 3s;
   const auto weight = [this](const auto& entry) {
     const CallWriter& unsent = entry.second.large_answers;
     const Duration stall = unsent.stalled_for(s_.now);
-    return std::tuple(unsent.size() > 0, stall >= kCallLagMax, entry.second.answers->used(), stall);
+    return std::tuple(unsent.size() > 0, stall >= kUnreadMax, entry.second.answers->used(), stall);
   };
   while (std::uint64_t{answers_->used} + limits::kLargePayload * 3 / 2 > 3 * std::uint64_t{memory_max_}) {
     auto& [id, caller] = *std::ranges::max_element(callers_, {}, weight);

@@ -292,7 +292,7 @@ TEST_CASE("a busy connection gives way after its turn, and its peer cannot take 
         for (std::size_t peer = peers; peer > 0; --peer) is_dialled ? c.send(c.chat, 0, peer) : c.send(c.chat, peer, 0);
       }
     };
-    keep_busy(2, Channels::kTurn + 1s);
+    keep_busy(2, (is_dialled ? Channels::kDialledTurn : Channels::kTurn) + 1s);
     keep_busy(3, Channels::kTurn);
     CHECK((is_dialled ? c.at(c.chat, 3, 0) : c.at(c.chat, 0, 3)).received > 0);
     CHECK(c.at(c.chat, 0, 3).closed == 0);

@@ -427,9 +427,9 @@ TEST_CASE("a request that stalls gives way to a waiting one, and otherwise ends 
   SUBCASE("another request") {
     const Ticket large = lab.call(2, 1, 100'000);
     CHECK(lab.outcome(lab.call(2, 1)) == "answered");
-    send_pieces(20, kCallPieceTime);
+    send_pieces(3, kCallPieceTime);
     CHECK(lab.outcome(large, 1ms) == "open");  // nobody can displace a transfer that keeps its pace
-    send_pieces(3, 2s);
+    send_pieces(2, 2 * kCallPieceTime);
     CHECK(lab.outcome(large) == "answered");
     closed = 0;
   }
