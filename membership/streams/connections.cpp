@@ -288,7 +288,11 @@ void Connections::on_hello(Connection& connection, const Hello& hello) {
   connection.user->on_open(connection, hello);
   // A probe, or a dial that has lost against this node's own, waits for its client to close only if there is room.
   const bool only_waits = connection.is_inbound_session() && (hello.probe || hello.channels);
-  if (only_waits && rivals_of(connection, connection.peer.id)) close(connection);
+  const auto rivals = only_waits ? rivals_of(connection, connection.peer.id) : std::nullopt;
+  if (!rivals) return;
+  // The close of a dial could overtake this node's own hello, and the peer would then drop its queued messages.
+  const auto of_peer = std::ranges::count(*rivals, connection.peer.id, &FairShare<NodeId>::Place::holder);
+  if (hello.probe || static_cast<std::size_t>(of_peer) >= kSessionsPerPeerMax) close(connection);
 }
 
 void Connections::on_expired(Connection& connection, const Hello& hello) {

@@ -9,8 +9,7 @@
 //  * A *session* is an authenticated connection that is not lasting, such as a sync. Sessions and channels leave 12.5 %
 //    of `streams_max` to those clients. Sessions are shared by member.
 //  * A *join* is the first session of a peer that is not a live member. Other sessions may use 25 % of `streams_max`,
-//  so
-//    joins have reserved places. A join gives way only without progress, so that a mass join wastes no transfer.
+//    so joins have reserved places. A join gives way only without progress, so that a mass join wastes no transfer.
 //  * A probe is answered even without a place, because it may decide about a death.
 //
 // Bounds: `streams_max` connections, and those that carry frames or calls or are idle; 4 KiB for a frame and
