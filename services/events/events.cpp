@@ -483,7 +483,7 @@ void Events::pass_on(const EventHeader& event, const Member& origin, const Rumor
     // The others have what a sync brings before the join.
     if (s_.joined || s_.rejoins) tree_.spread(rumor, {event.origin, event.at, from, !is_told});
     // A flooder's events are left to anti-entropy. The tree keeps their ids, so that it does not request them.
-    if (s_.quotas.floods(s_.now, origin)) withdraw(event.origin);
+    if (s_.quotas.floods(s_.now, origin) && s_.quotas.is_nearly_used(s_.now, origin, budget_)) withdraw(event.origin);
     return;
   }
   const auto purpose = is_told && &origin != s_.self ? RumorQueue::Purpose::excess : purpose_of(s_, origin, budget_);
