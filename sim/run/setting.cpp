@@ -203,7 +203,7 @@ void Run::form() {
   world_.set_keep_snapshots(c.nodes <= 200);
   world_.network().set_everywhere(scenario_.network);
   world_.network().set_matrix(scenario_.latency_matrix, scenario_.matrix_jitter_ppm);
-  if (scenario_.uplink_kbit) world_.set_uplink(*scenario_.uplink_kbit * 1000);
+  if (scenario_.uplink_kbit) world_.set_uplink(*scenario_.uplink_kbit * 1000, scenario_.uplink_queue);
   for (const ZoneLink& z : scenario_.zone_links) {
     world_.network().set_between(z.from, z.to, z.profile);
     world_.network().set_between(z.to, z.from, z.profile);

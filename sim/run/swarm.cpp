@@ -282,6 +282,7 @@ void draw_common_parts(std::uint64_t seed, Scenario& s) {
   draw_stolen_keymaster(seed, s);
   draw_rules(seed, s);
   draw_calls(seed, s);
+  draw_links(seed, s);
   draw_starvation(seed, s);
   draw_relays(seed, s);
 }
@@ -403,6 +404,7 @@ std::string describe(const Scenario& s) {
   if (s.cluster.minimum_ppm != 0) out += s.cluster.minimum_ppm == kAllPpm ? ", minimums" : ", some minimums";
   if (s.has_rules) out += ", rules";
   if (s.has_calls) out += ", calls";
+  if (s.uplink_queue) out += ", queues";
   if (s.workload) out += s.workload->has_bursts ? ", bursts of data" : ", data";
   if (s.workload && s.workload->has_far_pool) out += ", gateways";
   for (const NatPart& nat : s.nats) out += ", " + nat.who.text + " behind " + to_string(nat.kind) + " routers";

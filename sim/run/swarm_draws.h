@@ -54,6 +54,9 @@ void draw_application_data(std::uint64_t seed, Scenario& scenario);
 void draw_bursts(std::uint64_t seed, Scenario& scenario);
 // In a third of the scenarios of protocol 2: calls, mostly with limits that their floods reach.
 void draw_calls(std::uint64_t seed, Scenario& scenario);
+// In half of the scenarios with calls: uplinks with a rate and a queue. Some of those with NAT or closed ports also
+// lose large TCP segments.
+void draw_links(std::uint64_t seed, Scenario& scenario);
 // A workload for a scenario of operations. A few small clusters also get a cut of more than five minutes.
 void draw_workload(std::uint64_t seed, Scenario& scenario);
 // In half of the scenarios with several zones: signed zones, distances between them, a lost zone, and a zone blocker.

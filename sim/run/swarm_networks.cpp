@@ -90,6 +90,18 @@ void draw_relays(std::uint64_t seed, Scenario& s) {
   s.adversaries.push_back(std::move(part));
 }
 
+void draw_links(std::uint64_t seed, Scenario& s) {
+  Draws draw(seed, "swarm links");
+  if (!s.has_calls || !draw.chance(50)) return;
+  if (!s.uplink_kbit) s.uplink_kbit = std::uint64_t{1'000} << draw.below(6);
+  s.uplink_queue = draw.between(100ms, 2s);
+  if ((s.nats.empty() && s.ports.empty()) || !draw.chance(60)) return;
+  PortsPart& part = s.ports.emplace_back();
+  part.who = few_members(draw, s);
+  // The handshake stalls. With a larger limit an open connection would, and the product then loses its calls.
+  part.ports.segment_max = draw.between(536, 699);
+}
+
 void draw_networks(std::uint64_t seed, Scenario& s) {
   Draws draw(seed, "swarm networks");
   if (s.cluster.parameters.features != initial_features(2) || !draw.chance(48)) return;

@@ -309,9 +309,12 @@ constexpr ScenarioKey kCluster[] = {
 
 constexpr ScenarioKey kNetworkKeys[] = {
     {"network", "uplink_kbit", "a number",
-     "Kilobits per second that all streams of one machine share when they send (default: no limit). Datagrams and "
-     "receiving have no limit.",
+     "Kilobits per second that all streams of one machine share when they send (default: no limit). Receiving has no "
+     "limit.",
      [](Scenario& s, unsigned, V v) { return number(v, 8, kAnyNumber, s.uplink_kbit); }},
+    {"network", "uplink_queue", "a duration",
+     "With this key, datagrams share `uplink_kbit` with the streams, and are lost if they would wait longer.",
+     [](Scenario& s, unsigned, V v) { return read_duration(v, 1ms, kLong, s.uplink_queue.emplace()); }},
     {"network", "latency_matrix", "text",
      "A file of round-trip times in milliseconds, one row for each host; n0 is the first host. It replaces the latency "
      "of [network] for each measured pair. A relative path starts at the current directory.",
@@ -354,6 +357,10 @@ constexpr ScenarioKey kPortsKeys[] = {
      [](Scenario& s, unsigned i, V v) { return read_flag(v, s.ports[i - 1].ports.is_tcp_closed); }},
     {"ports", "datagram_max", "a number", "Drop longer datagrams from and to these members, as a small MTU does.",
      [](Scenario& s, unsigned i, V v) { return number(v, 64, 65'507, s.ports[i - 1].ports.datagram_max); }},
+    {"ports", "segment_max", "a number",
+     "Drop TCP segments with more data from and to these members, without an ICMP error. A full segment has 1,460 "
+     "bytes.",
+     [](Scenario& s, unsigned i, V v) { return number(v, 536, 1'459, s.ports[i - 1].ports.segment_max); }},
 };
 
 constexpr ScenarioKey kActionKeys[] = {

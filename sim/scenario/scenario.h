@@ -298,6 +298,7 @@ struct Scenario {
   ClusterPart cluster;
   LinkProfile network;                       // everywhere
   std::optional<std::uint64_t> uplink_kbit;  // per second, for the streams of each machine
+  std::optional<Duration> uplink_queue;      // with it, datagrams use the uplink too
   std::string latency_matrix_file;           // the caller reads it into `latency_matrix`
   std::shared_ptr<const LatencyMatrix> latency_matrix;
   std::uint32_t matrix_jitter_ppm = 0;

@@ -217,10 +217,12 @@ void check_networks(const Scenario& s, Problems& out) {
     out.push_back("[[nat]] needs protocol 2; set wire_protocol = 2 in [cluster]");
   }
   if (ppm > kAllPpm) out.push_back("the shares of all [[nat]] add up to more than 100%");
+  if (s.uplink_queue && !s.uplink_kbit) out.emplace_back("network.uplink_queue: also give network.uplink_kbit");
   for (const PortsPart& part : s.ports) {
     const std::string where = line_of("ports", part.line);
     check_placed(s, part.who, where, out);
-    if (part.ports == Ports{}) out.push_back(where + ": give block_udp = true, close_tcp = true or datagram_max");
+    if (part.ports == Ports{})
+      out.push_back(where + ": give block_udp = true, close_tcp = true, datagram_max or segment_max");
     if (names_first(part.who) && part.ports.is_tcp_closed) out.push_back(where + seed);
   }
 }

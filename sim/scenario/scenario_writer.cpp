@@ -131,12 +131,14 @@ void write_ports(TomlLines& out, const Ports& ports) {
   out.put_changed("block_udp", ports.is_udp_blocked);
   out.put_changed("close_tcp", ports.is_tcp_closed);
   out.put_changed("datagram_max", ports.datagram_max, Ports{}.datagram_max);
+  out.put_changed("segment_max", ports.segment_max, Ports{}.segment_max);
 }
 
 void write_networks(TomlLines& out, const Scenario& scenario) {
   out.begin_table("[network]");
   write_profile(out, scenario.network);
   out.put("uplink_kbit", scenario.uplink_kbit);
+  out.put("uplink_queue", scenario.uplink_queue);
   for (const ZoneLink& link : scenario.zone_links) {
     out.begin_table("[[zone_link]]");
     out.put("from", link.from);

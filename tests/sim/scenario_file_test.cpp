@@ -225,7 +225,7 @@ TEST_CASE("mistakes about routers and ports are one line each") {
        "s.toml: [[nat]] of line 3: \"3 relays of n1\" is not known at the start; name the members"},
       {"[[nat]]\nwho = \"60%\"\n[[nat]]\nwho = \"50%\"", "s.toml: the shares of all [[nat]] add up to more than 100%"},
       {"[[ports]]\nwho = \"n1\"",
-       "s.toml: [[ports]] of line 3: give block_udp = true, close_tcp = true or datagram_max"},
+       "s.toml: [[ports]] of line 3: give block_udp = true, close_tcp = true, datagram_max or segment_max"},
       {"[[ports]]\nwho = \"n0..n3\"\nclose_tcp = true",
        "s.toml: [[ports]] of line 3: the others join by n0, so it must accept TCP; leave n0 out of `who`"},
       {"[[action]]\ndo = \"close\"\nwho = \"n1\"",
