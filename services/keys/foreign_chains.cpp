@@ -46,13 +46,18 @@ void ForeignChains::note(const Links& links, Epoch epoch, Bytes newest, const No
   }
   at->last = now;
   add_once(at->shown_by, giver);
+  auto& testified = at->testified_by;
+  testified.erase(std::remove(testified.begin(), testified.end(), giver), testified.end());
 }
 
 void ForeignChains::note_holder(const Digest& link, const NodeId& witness) {
   for (Chain& c : all_) {
     // More would only displace members that this node can dial.
     if (c.shown_by.size() >= kEnough) continue;
-    if (std::find(c.links.begin(), c.links.end(), link) != c.links.end()) add_once(c.shown_by, witness);
+    if (std::ranges::count(c.links, link) == 0 || std::ranges::count(c.shown_by, witness) != 0) continue;
+    if (c.testified_by.size() == c.testified_by.capacity()) continue;
+    add_once(c.shown_by, witness);
+    add_once(c.testified_by, witness);
   }
 }
 

@@ -44,6 +44,8 @@ class ForeignChains {
     boost::container::static_vector<NodeId, kShownMax> seen_by;  // members of this node's own chain that have seen it
     Instant since, last;
     bool told = false;
+    // Those of `shown_by` that have only testified to one link. A keymaster may have forged the other links.
+    boost::container::static_vector<NodeId, kShownMax> testified_by{};
 
     std::uint64_t name() const noexcept { return name_of(links.front()); }
     bool has(std::uint64_t name) const noexcept;

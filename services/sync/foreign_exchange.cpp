@@ -28,6 +28,7 @@ bool is_lesser_half(const HalfView& state, const ForeignChains::Chain& chain, bo
     if (m == state.self || is_gone) continue;
     const bool speaks_ours = state.contacts[*m].used != EntryName{};
     if (speaks_ours ? all_say_so && !has(chain.seen_by, m->id()) : !has(chain.shown_by, m->id())) return false;
+    if (!speaks_ours && all_say_so && has(chain.testified_by, m->id())) return false;
     ++(speaks_ours ? ours : theirs);
   }
   return ours <= theirs;

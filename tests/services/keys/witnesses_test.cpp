@@ -4,6 +4,7 @@
 #include "membership/paths/site.h"
 #include "services/keys/keymaster/commands.h"
 #include "services/operations/interface.h"
+#include "services/sync/foreign_exchange.h"
 #include "services/sync/newer_chain.h"
 #include "sim/world/authority.h"
 
@@ -150,6 +151,24 @@ TEST_CASE("a revoked member is no witness, and a withheld testimony expires with
   lab.offer(late);
   CHECK(lab.counted() == 1);
   CHECK_FALSE(lab.state(lab.device).grafts.witnesses_of(lab.newest, asked_at + Grafts::kPatience));
+}
+
+TEST_CASE("a testimony to one link does not support another link that a keymaster shows with it") {
+  OfflineLab lab(3, 1);
+  NodeParts& state = lab.state(lab.device);
+  for (Site::Index i = 0; i < 3; ++i) state.contacts.on_restart(lab.member(i, lab.device));
+  const Digest forged{std::byte{2}};
+  const auto content = encode_announcement(state.ring.newest_with_key()->announcement.announcement);
+  const auto show = [&](Site::Index by) {
+    state.foreign.note({forged, lab.newest}, Epoch{30}, content, lab.world.id(by), lab.world.now());
+  };
+  show(0);
+  for (const Site::Index witness : {1U, 2U}) lab.offer(lab.signed_by(witness, lab.testimony_of(witness)));
+  REQUIRE(state.foreign.all().front().shown_by.size() == 3);
+  CHECK_FALSE(gives_way_to(state, forged));
+  show(1);
+  show(2);
+  CHECK(gives_way_to(state, forged));
 }
 
 TEST_CASE("a member testifies only to a key that it holds") {
