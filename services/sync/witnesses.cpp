@@ -4,6 +4,7 @@
 #include "membership/spread/sender.h"
 #include "membership/streams/handshake.h"
 #include "services/keys/epoch_rules.h"
+#include "services/keys/grafts.h"
 #include "services/keys/provisional.h"
 #include "services/sync/newer_chain.h"
 #include "services/sync/ring_exchange.h"
@@ -42,6 +43,10 @@ void Witnesses::append_request(const Digest& announcement, ByteVector& out) {
     nonce_ = OwnNonce{.drawn_at = s_.now};
     s_.public_rng.fill(nonce_->value);
   }
+  auto& requested = nonce_->announcements;
+  std::erase(requested, announcement);
+  if (requested.size() == Grafts::kCandidatesMax) requested.erase(requested.begin());
+  requested.push_back(announcement);
   const EncodedTestimonyRequest record = encode_testimony_request({s_.id(), nonce_->value, announcement});
   StreamMessage message;
   message.kind = StreamKind::rumors;
@@ -52,6 +57,7 @@ void Witnesses::append_request(const Digest& announcement, ByteVector& out) {
 void Witnesses::on_testimony_record(Bytes record) {
   const auto testimony = decode_testimony(record);
   if (!testimony || testimony->request.asker != s_.id() || testimony->request.nonce != nonce()) return;
+  if (std::ranges::count(nonce_->announcements, testimony->request.announcement) == 0) return;
   const Member* const witness = s_.table.find(testimony->witness);
   if (witness == nullptr || witness == s_.self) return;
   if (witness->state == MemberState::left || witness->state == MemberState::evicted) return;

@@ -64,6 +64,7 @@ class Witnesses final : public Service {
   struct OwnNonce {
     TestimonyRequest::Nonce value{};
     Instant drawn_at;
+    std::vector<Digest> announcements{};  // the last Grafts::kCandidatesMax that were requested with it
   };
   struct Poll {
     TestimonyRequest request{};

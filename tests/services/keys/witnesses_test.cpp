@@ -132,6 +132,11 @@ TEST_CASE("a testimony counts only as its witness has signed it for this request
   lab.offer(lab.signed_by(lab.device, lab.testimony_of(lab.device)));
   CHECK(lab.counted() == 0);
   for (int i = 0; i < 3; ++i) lab.offer(lab.signed_by(1, valid));
+  for (std::size_t i = 1; i <= Grafts::kCandidatesMax; ++i) {  // invented announcements must displace nothing
+    Testimony invented = lab.testimony_of(2);
+    invented.request.announcement[i] = std::byte{7};
+    lab.offer(lab.signed_by(2, invented));
+  }
   CHECK(lab.counted() == 1);
 }
 
