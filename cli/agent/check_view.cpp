@@ -171,9 +171,8 @@ void blame_missing_key(std::vector<CheckResult>& findings) {
   const auto chain = std::ranges::find(findings, "chain", &CheckResult::subject);
   if (chain == findings.end() || chain->is_well) return;
   std::rotate(findings.begin(), chain, chain + 1);
-  std::erase_if(findings, [](const CheckResult& f) { return f.subject == "paths"; });
   for (CheckResult& f : findings) {
-    if (!f.is_well && (f.subject == "network" || f.subject == "address"))
+    if (f.subject == "paths" || (!f.is_well && (f.subject == "network" || f.subject == "address")))
       f.text = "no datagram of a member arrives, probably because this node lacks the cluster's key";
   }
 }
