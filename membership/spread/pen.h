@@ -40,8 +40,6 @@ class Pen {
     Rumor rumor() const noexcept { return {kind, record, payload}; }
   };
 
-  Pen() { held_.reserve(kHeldMax); }
-
   // Copies the rumor's bytes. False if the same rumor waits already. Requires: missing is credential or core; `now`
   // never goes back.
   bool put(Instant now, const NodeId& sender, RumorKind missing, const NodeId& id, const Rumor& rumor);
