@@ -120,7 +120,9 @@ void FailureWatch::on_period() {
   probes_begun_ = 0;
   if (!s_.policy->probes_itself()) return watched_.clear();
   // An ordinary crash is a death by then, so that not every member has to probe every suspect.
-  const Duration patience = transitions_.window_min() + 2 * s_.config.probe_interval;
+  // A node whose minimum protection needs more accusers than the others provide cannot expect that death.
+  const Duration patience =
+      s_.policy->overrides_epoch() ? Duration::zero() : transitions_.window_min() + 2 * s_.config.probe_interval;
   for (const Member* const m : s_.table.unsettled()) {
     const bool is_overdue = m->state == MemberState::suspect && s_.now >= m->state_since + patience;
     if ((is_overdue || m->state == MemberState::unreachable) && !m->is_failed() && is_unheard(*m)) watch(*m);
