@@ -101,8 +101,8 @@ constexpr Behaviour kBehaviours[] = {
     insider("relay-flooder", "asks relays to forward garbage to the targets",
             "a budget for each requester; 20 forwards a second for each relay and target", "target, rate",
             make_relay_flooder),
-    insider("stream-flooder", "opens syncs and channels from a member's address, and keeps them open", kPlaces, "target, rate",
-            make_stream_flooder),
+    insider("stream-flooder", "opens syncs and channels from a member's address, and keeps them open", kPlaces,
+            "target, rate", make_stream_flooder),
     insider("event-flooder", "broadcasts events of its own", "a budget of events for each origin", "target, rate",
             make_event_flooder),
     // --- who knows whom ---

@@ -2,6 +2,7 @@
 // not about what stands against it, the defense is off: one accuser is enough then, and nobody is muted.
 #include "sim/world/liar.h"
 
+#include "membership/intake/discredit.h"
 #include "sim/world/formed.h"
 #include "support/labs/support.h"
 
@@ -90,9 +91,9 @@ TEST_CASE("with the defense on it goes on lying, but after two refutations nobod
   world.run_for(60s);
   CHECK(liar.told() >= told + 4 * 119);
   // Who has muted the liar suspects nobody for its word; the accused goes on refuting, ever more seldom, for those that
-  // might not have: after 4 s at most here, the shortest window.
-  CHECK(world.count(Event::Kind::refuted) >= 10);
-  CHECK(world.count(Event::Kind::refuted) <= 20);
+  // might not have. Once the liar is discredited, only the accusation that is forgiven each minute reaches the accused.
+  CHECK(world.count(Event::Kind::refuted) >= Discredit::kTolerated);
+  CHECK(world.count(Event::Kind::refuted) <= Discredit::kTolerated + 2);
   CHECK(world.count(Event::Kind::member_suspect) == suspected);
   CHECK(world.count(Event::Kind::member_dead) == 0);
   for (std::size_t reader = 0; reader < 6; ++reader) {  // what the liar itself makes of its lies is its own affair
