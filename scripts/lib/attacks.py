@@ -29,6 +29,7 @@ SCENARIOS = os.path.join(ROOT, "sim", "scenarios", "attacks")
 FIGURES = os.path.join(DATA, "attacks.json")
 PAGE = os.path.join(ROOT, "docs", "reference", "attacks.md")
 PLAIN, OURS = "swim+lifeguard", "quorumor"
+WITH_OUTAGE = ["testimony-forger"]  # a member is offline for long, so its death is no work of the attack
 ALWAYS = ["false_deaths", "suspect_share", "messages_sent"]  # what each attack is measured by, whatever it is after
 
 
@@ -152,7 +153,7 @@ def both(arms, figure, reached=()):
 def reached(name, scenario, data):
     """Figures by which an attack reaches an aim here too: they were measured, or the scenario expects them."""
     arms = data["attacks"].get(name, {})
-    measured = [f for f in HARMS if figure_of(arms, OURS, f)]
+    measured = [f for f in HARMS if figure_of(arms, OURS, f) and not (name in WITH_OUTAGE and f == "false_deaths")]
     expected = [f for f, bound, _ in tests(scenario) if f.split(".")[0] in AIMED and re.match(">|= [^0]", bound or "")]
     return list(dict.fromkeys(measured + expected))
 
@@ -255,7 +256,7 @@ def sums(known, data):
     def figures(name, figure):
         return [figure_of(data["attacks"].get(name, {}), a, figure) or 0 for a in (PLAIN, OURS)]
 
-    deaths, doubts, sent = ({n: figures(n, f) for n in known} for f in ALWAYS)
+    deaths, doubts, sent = ({n: figures(n, f) for n in known if n not in WITH_OUTAGE} for f in ALWAYS)
     doubted = {n: ours / plain for n, (plain, ours) in doubts.items() if plain > 0.02}
     as_much = [n for n, part in doubted.items() if part > 0.9]
     return {

@@ -17,6 +17,7 @@ SERVERS = 3
 MIXTURE = "mixture"
 MIXED = ("accusation-flooder", "relay-cheater", "stream-flooder", "silent-parent", "hint-flooder", "frame-flooder",
          "incarnation-inflator", "sync-omitter")
+NEEDS_ROLE = ("lying-gateway", "testimony-forger")  # so do the keymasters' behaviours, and those of voters
 AS_RELAY = ("relay-dropper", "relay-cheater", "relay-delayer", "address-liar")
 AS_HIDDEN = ("carry-flooder", "address-namer")  # these liars are behind NAT themselves
 # These send events, payloads, state or relayed frames within the limits that every member has for its data.
@@ -30,7 +31,7 @@ def shipped_behaviours() -> dict[str, Table]:
         attack = tomllib.loads(path.read_text())
         for part in attack.get("adversary", []):
             name = part["behaviour"]
-            needs_role = name.startswith("keymaster-") or name == "lying-gateway" or attack["cluster"].get("views")
+            needs_role = name.startswith("keymaster-") or name in NEEDS_ROLE or attack["cluster"].get("views")
             if "who" in part and not needs_role and (name not in found or name == path.stem):
                 found[name] = {key: value for key, value in part.items() if key not in ("who", "from", "until")}
     return found
