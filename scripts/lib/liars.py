@@ -142,19 +142,22 @@ def print_table(rows: list[tuple[Goal, list[Outcome]]]) -> bool:
             value, is_met = f"**{value}, missed**", False
         if goal.value is added_traffic:
             value += f" (busiest member: {max(o.added('traffic.max') for o in outcomes) / 1000:.0f} KB/s)"
-        print(f"| {goal.title} | {goal.limit}{goal.unit} | {value} | {worst.trial.label() if goal.value(worst) else ''} |")
+        label = worst.trial.label() if goal.value(worst) else ""
+        print(f"| {goal.title} | {goal.limit}{goal.unit} | {value} | {label} |")
     return is_met
 
 
 def measure(simulator: Simulator, options: argparse.Namespace) -> bool:
     names = options.behaviours or [*BEHAVIOURS, MIXTURE]
-    small = [Trial(name, layout, 30, 3, 30, options.seed) for name in names for layout in LAYOUTS if applies(name, layout)]
+    small = [Trial(name, layout, 30, 3, 30, options.seed)
+             for name in names for layout in LAYOUTS if applies(name, layout)]
     screened = simulator.compare("30 members, 3 liars, 30 s", small)
     if options.screen:
         return print_table([(goal, screened) for goal in SERVICE_GOALS])
     single = [outcome for outcome in screened if outcome.trial.behaviour != MIXTURE]
     mixture = [trial for trial in small if trial.behaviour == MIXTURE]
-    served = simulator.compare("100 members, 10 liars, 60 s", resized(worst_trials(single, harm, 5) + mixture, 100, 10, 60))
+    served = simulator.compare("100 members, 10 liars, 60 s",
+                               resized(worst_trials(single, harm, 5) + mixture, 100, 10, 60))
     if options.large:
         worst = worst_trials(served, harm, 3)
         large = simulator.compare("300 members, 30 liars, 60 s", resized(worst, 300, 30, 60))
