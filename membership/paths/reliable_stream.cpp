@@ -111,6 +111,8 @@ void ReliableStream::transmit(Instant now, FunctionRef<void(path::Segment&)> sen
     timer_at_.reset();
     backoff_ = std::min(backoff_ + 1, kTunnelBackoffMax);
     on_loss(in_flight_.front());
+    newest_arrived_ = newest_acknowledged_;
+    find_losses(now);
   }
   if (in_flight_.empty() && now > window_used_at_ + retransmit_timeout_) {
     congestion_window_ = std::min(congestion_window_, kTunnelWindowStart);
@@ -198,6 +200,7 @@ void ReliableStream::take_acknowledgements(Instant now, const path::Segment& seg
       adapt_window(*sent, took);
     }
     if (took >= round_trip_min_) newest_arrived_ = std::max(newest_arrived_, sent->order);
+    newest_acknowledged_ = std::max(newest_acknowledged_, sent->order);
   }
   if (!has_news) return;
   for (; !in_flight_.empty() && in_flight_.front().is_acknowledged; ++first_in_flight_) {

@@ -2,7 +2,8 @@
 // acknowledgements, and follows TCP:
 //
 //  * One retransmission timer, as in RFC 6298. It repeats only the oldest segment, and doubles up to kTimeoutMax.
-//  * A segment is also lost if later transmissions have overtaken it (RFC 8985).
+//  * A segment is also lost if later transmissions have overtaken it (RFC 8985). An acknowledgement that may be for
+//    an earlier copy shows that only at the next timeout.
 //  * The congestion window shrinks by 30 % once for each window with a loss. It also shrinks while the round trip
 //    exceeds the shortest one by kQueueTime, so that probes do not wait behind the stream. It grows only while it is in
 //    use, and starts again after a pause (RFC 7661).
@@ -95,6 +96,7 @@ class ReliableStream {
   std::uint32_t slow_start_end_ = kWindowMax, acknowledged_at_this_size_ = 0;
   // Counts of transmissions: all, up to the newest that has arrived, and up to the last reduction of the window.
   std::uint64_t transmitted_ = 0, newest_arrived_ = 0, reduced_at_ = 0;
+  std::uint64_t newest_acknowledged_ = 0;  // as newest_arrived_, but an earlier copy may have caused that
   Duration retransmit_timeout_;  // without the backoff
   unsigned backoff_ = 0;         // timeouts since the last measured round trip
   std::optional<Instant> timer_at_;

@@ -27,7 +27,7 @@ struct ShapedStream {
   bool states_window = true;
   std::array<ReliableStream, 2> sides{ReliableStream(500ms), ReliableStream(500ms)};
   std::multimap<Instant, std::pair<std::size_t, ByteVector>> link{};
-  Instant now{}, free_at{};
+  Instant now{}, free_at{}, outage_until{};
   Duration longest_queue{};
   std::size_t transmissions = 0;
 
@@ -43,7 +43,7 @@ struct ShapedStream {
       while (const auto bytes = sides[1].read()) segments -= bytes->size() / path::kSegmentMax;
       sides[0].transmit(now, [&](const path::Segment& segment) {
         ++transmissions;
-        if (loses_one_in != 0 && transmissions % loses_one_in == 0) return;
+        if (now < outage_until || (loses_one_in != 0 && transmissions % loses_one_in == 0)) return;
         free_at = std::max(free_at, now) + (segment.bytes.empty() ? 2ms : segment_time);
         longest_queue = std::max(longest_queue, free_at - now);
         link.emplace(free_at + one_way, std::pair(1, encoded(segment)));
@@ -179,6 +179,14 @@ TEST_CASE("a reliable stream fills a long link, and repeats only the lost segmen
   CHECK(stream.carry(4000) <= 5s);
   CHECK(stream.transmissions <= 4005);
   CHECK(stream.longest_queue <= 200ms);
+}
+
+TEST_CASE("a reliable stream repairs a lost window within two timeouts, also if its path has become faster") {
+  ShapedStream stream{.segment_time = 0ms, .one_way = 10ms};
+  stream.carry(100);
+  stream.outage_until = stream.now + 50ms;
+  stream.one_way = 1ms;
+  CHECK(stream.carry(30) <= 500ms);
 }
 
 TEST_CASE("a reliable stream keeps the first window if its peer states none, as release 0.6 does") {
