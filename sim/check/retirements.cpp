@@ -25,6 +25,8 @@ class Retirements final : public Checker {
     speaker_ = from;
     if (from == World::kNobody && frame) speaker_ = sealed_by(stage, to, *frame);
     acked_before_.clear();
+    // Frames under the first epoch justify no retirement, so a cluster that has never rotated is spared the search.
+    is_first_epoch_ = under_ == Epoch{1} && state.ring.entries().size() == 1;
     if (!may_carry(stage)) return;
     for (const Member* const m : state.table.all()) acked_before_[m] = acked_by(stage, to, *m);
   }
@@ -87,7 +89,7 @@ class Retirements final : public Checker {
   }
   // Any pair may use a detour, so a relay's frame may contain another member's.
   bool may_carry(const Stage& stage) const {
-    if (speaker_ == World::kNobody) return false;
+    if (speaker_ == World::kNobody || is_first_epoch_) return false;
     return !stage.world.is_running(speaker_) || look_into(stage.world, speaker_).counters.frames_carried > 0;
   }
   // An inner ack that arrives out of order does not change `last_heard`.
@@ -124,6 +126,7 @@ class Retirements final : public Checker {
   }
 
   SharedPtr shared_;
+  bool is_first_epoch_ = false;
   std::uint64_t before_ = 0;
   Epoch under_;
   World::Index speaker_ = World::kNobody;
