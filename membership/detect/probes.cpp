@@ -58,6 +58,13 @@ bool Probes::ping(Member& to, const Sender::Options& options) {
   return sent;
 }
 
+bool Probes::damps(Member& member) {
+  if (!s_.policy->probes_itself()) return false;
+  const FlapDamping::Step step = flaps_.on_doubt(member, transitions_.window_min());
+  if (step == FlapDamping::Step::ping) ping(member, {});
+  return step != FlapDamping::Step::proceed;
+}
+
 bool Probes::is_running(const NodeId& target, ProbeKind kind) const noexcept {
   const bool is_shared = (kind == ProbeKind::verify || kind == ProbeKind::check) && s_.services.get<Triage>().is_on();
   return std::ranges::any_of(probes_, [&](const Flight& probe) {
@@ -253,6 +260,7 @@ bool Probes::on_ack(Member& from, Sequence sequence, bool direct, bool agrees) {
                     : path == PathKind::stream ? AnswerPath::stream
                                                : AnswerPath::direct;
   contact.unanswered_since.reset();
+  flaps_.on_ack(from);
   has_transport_ = has_transport_ || path != PathKind::stream || s_.reach.lacks_udp;
   for (std::size_t i = 0; i < probes_.size(); ++i) {
     Flight& probe = probes_[i];

@@ -33,6 +33,7 @@
 #pragma once
 
 #include "membership/detect/address_conflicts.h"
+#include "membership/detect/flap_damping.h"
 #include "membership/detect/return_path.h"
 #include "membership/parts/service.h"
 #include "membership/parts/stream_prober.h"
@@ -55,9 +56,9 @@ class Probes {
   static constexpr std::chrono::seconds kBeginning{5};  // of a process
   static constexpr int kBeginnersPatience = 4;          // times the usual timeouts
 
-  using Needs =
-      quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, UsesSampler, UsesTable, UsesContacts,
-                      UsesHealth, UsesPolicy, UsesCounters, UsesLinks, UsesOutputs, UsesEffects, UsesServices>;
+  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, UsesSampler, UsesTable,
+                                UsesContacts, UsesHealth, UsesPolicy, UsesCounters, UsesLinks, UsesOutputs, UsesEffects,
+                                UsesServices, ReadsMuting>;
 
   Probes(const Needs& needs, Transitions& transitions, Sender& sender, StreamProber& streams)
       : s_(needs),
@@ -65,7 +66,8 @@ class Probes {
         sender_(sender),
         streams_(streams),
         return_path_(needs.links.secret("quorumor sequences")),
-        conflicts_(needs) {}
+        conflicts_(needs),
+        flaps_(needs) {}
 
   // False if there is no room, if the target cannot be reached (no address, no key), or if a probe of this kind is
   // already running for it.
@@ -79,7 +81,9 @@ class Probes {
 
   // A ping outside any probe: to prove an endpoint, or as an answer to an introduction. Its ack changes nothing else.
   bool ping(Member& to, const Sender::Options& options);
-  // The same over TLS. An answer is the effect DialAnswered.
+  // Call at each doubt about the member. True while it may be neither verified nor accused (flap_damping.h).
+  bool damps(Member& member);
+  // A ping over TLS. An answer is the effect DialAnswered.
   bool dial(const Endpoint& to, Duration deadline) { return streams_.dial_probe(to, deadline, false); }
   // True if it was the answer to a probe.
   // `agrees`: the ack states the same digest as this node's.
@@ -170,6 +174,7 @@ class Probes {
   StreamProber& streams_;
   ReturnPath return_path_;
   AddressConflicts conflicts_;
+  FlapDamping flaps_;
   PerMember<RoundTrips> round_trips_{s_.table};
   std::vector<Flight> probes_;
   std::vector<Flight> interrupted_;  // by a pause; at most kProbesMost

@@ -99,7 +99,7 @@ void Watch::follow(const ProbeResult& result) {
   if (result.answered) return;
   transitions_.standing().on_failed_probe(*target);
   silence_.on_failed_probe(*target);
-  if (result.kind == ProbeKind::first) return;
+  if (result.kind == ProbeKind::first || probes_.damps(*target)) return;
   // Who verifies for others' sake may find what the others already hold for out of reach.
   if (target->is_live() || result.kind == ProbeKind::verify) accuser_.accuse(*target);
   // A candidate that does not answer has no turn in the cycle: its observers are asked here, about one a period, which
@@ -169,7 +169,7 @@ bool Watch::on_hint(Member& from, const Endpoint& from_endpoint, const Message& 
 }
 
 void Watch::verify(Member& subject, const Member* hinter) {
-  if (!s_.policy->probes_itself() || !s_.joined || s_.leaving) return;
+  if (!s_.policy->probes_itself() || !s_.joined || s_.leaving || probes_.damps(subject)) return;
   const bool is_verified = s_.services.get<Triage>().is_verified(subject) && !transitions_.awaits(subject);
   // Triage needs no hints, and cannot afford a ranking for each request.
   if (!is_verified && verifications_.is_full() && s_.services.get<Triage>().is_on()) return;
