@@ -335,8 +335,10 @@ void Joiner::sync_with_somebody() {
   if (whom == nullptr) return;
   synced_at_.own(*whom) = s_.now;
   const bool has_begun = sessions_.begin(*dial_address_of(s_, *whom), cause).has_value();
-  // The next sync waits for the end of this one (on_sync_ended), so their rate follows the available CPU.
-  if (has_begun && (overload.is_on() || overload.is_crowded())) last_sync_ = s_.now + s_.config.stream_deadline;
+  // The next sync waits for the end of this one (on_sync_ended), so their rate follows the available CPU. A newcomer
+  // that has CPU to spare does not wait: it holds its events until it has synced, and a liar can stall a sync.
+  const bool waits = overload.is_on() || (overload.is_crowded() && cause != SyncCause::joined);
+  if (has_begun && waits) last_sync_ = s_.now + s_.config.stream_deadline;
 }
 
 std::optional<Instant> Joiner::next_deadline() const {
