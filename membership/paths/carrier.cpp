@@ -111,9 +111,13 @@ Carrier::Source& Carrier::note_source(const Member& sender, const Endpoint& from
   return source;
 }
 
+// The keepalive may overtake the claim in which its sender names relays.
+void Carrier::on_keepalive(const Member& sender, const Endpoint& from) {
+  if (from.is_ip() && !s_.reach.is_hidden && s_.config.relay_bandwidth != 0) note_source(sender, from);
+}
+
 void Carrier::on_source(const Member& sender, const Endpoint& from) {
-  if (from.is_ip() && has_relays(sender) && !s_.reach.is_hidden && s_.config.relay_bandwidth != 0)
-    note_source(sender, from);
+  if (from.is_ip() && has_relays(sender) && from == sources_[sender].address) note_source(sender, from);
 }
 
 void Carrier::on_carry(const Member& sender, const Endpoint& from, const path::Carry& carry) {

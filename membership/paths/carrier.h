@@ -7,8 +7,10 @@
 //  * A frame goes on only along a validated path, or back to the address that its receiver has just sent from. That
 //    address gets three bytes for each byte that came from it.
 //  * Any hidden member may count on this node as a reserve relay (membership/parts/reserve_relays.h). So this node
-//    remembers the source of that member's last frame. It challenges that address when a frame for the member
+//    remembers the source of that member's last keepalive. It challenges that address when a frame for the member
 //    arrives, and after the response uses it without a limit on bytes.
+//  * Only keepalives and carry messages change that address, because they never pass through a relay. A lying relay
+//    can unwrap any other frame, and send it from its own address.
 //  * Half of `relay_bandwidth` is reserved: each sender may use it at kReservedRate, which covers probes. All other
 //    traffic shares the second half, and one sender gets at most half of that. So a flood cannot starve the failure
 //    detector.
@@ -46,7 +48,8 @@ class Carrier {
   // Grants or refuses the client's request for a relay, or first challenges its address.
   void on_hold(const Member& client, const Endpoint& from);
   void on_response(const Member& client, const Endpoint& from, Sequence token);
-  // A frame of this member has come from this address.
+  void on_keepalive(const Member& sender, const Endpoint& from);
+  // Any other frame of this member has come from this address.
   void on_source(const Member& sender, const Endpoint& from);
   // Passes on a frame that is for another member.
   void on_carry(const Member& sender, const Endpoint& from, const path::Carry& carry);
@@ -58,7 +61,7 @@ class Carrier {
   struct Source {
     Gcra reserved, shared;
     std::array<Gcra, 16> to;  // reserved traffic; receivers share these buckets by their slot in the table
-    Endpoint address;         // the source of its last frame
+    Endpoint address;         // the source of its last keepalive or carry message
     Instant heard_at;
     std::size_t credit = 0;  // bytes that may still go to `address` (the anti-amplification limit)
     bool is_validated = false;

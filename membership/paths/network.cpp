@@ -30,6 +30,7 @@ std::optional<Network::Inner> Network::on_path_message(const Member& sender, con
              segment != nullptr && !Tunnels::opens(*segment)) {
     tunnels.on_segment(sender, from, *segment);
   } else if (const auto* const response = std::get_if<path::Response>(&message)) {
+    if (response->token == Sequence{}) carrier_.on_keepalive(sender, from);
     // Each machine has its own key for tokens, and ignores the responses to the others' challenges.
     carrier_.on_response(sender, from, response->token);
     exposure_.on_response(sender, from, *response);

@@ -95,12 +95,12 @@ void OwnRelays::appeal() {
     sender_.send(*m, path::Hold{}, *endpoint_of(s_, *m));
 }
 
-// Any frame serves as a keepalive. A response without a challenge is the shortest, and gets no answer.
+// The keepalive is a response without a token. It gets no answer, and is never sent through a relay.
 void OwnRelays::keep_reserve_open() {
   for (const Member* const relay : reserve_relays_of(s_, *s_.self)) {
-    const Contact& contact = s_.contacts[*relay];
-    if (s_.now >= contact.sent_at + kKeepaliveInterval)
-      sender_.send(*relay, path::Response{}, Endpoint(*contact.proven));
+    if (s_.now >= keepalive_at_[*relay] &&
+        sender_.send(*relay, path::Response{}, Endpoint(*s_.contacts[*relay].proven)))
+      keepalive_at_.own(*relay) = s_.now + kKeepaliveInterval;
   }
 }
 

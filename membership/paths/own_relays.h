@@ -110,6 +110,7 @@ class OwnRelays {
   ReturnPath tokens_{s_.links.secret("quorumor relays")};
   boost::container::static_vector<Entry, kEntriesMax> entries_;
   PerMember<Instant> retry_at_{s_.table};
+  PerMember<Instant> keepalive_at_{s_.table};  // of reserve relays
   std::optional<Endpoint> observed_;
   Instant review_at_, appeal_at_, retest_at_;
   Gcra designated_grants_;

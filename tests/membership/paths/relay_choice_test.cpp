@@ -57,3 +57,34 @@ TEST_CASE("designated relays replace the others, and an accusation brings no oth
   CHECK(relays.size() >= OwnRelays::kRelaysWanted);  // one designated relay is not enough
   CHECK(relays.back() == 7);
 }
+
+TEST_CASE("reserve relays: a lying relay that unwraps a hidden member's frame does not become its address") {
+  RelaySite site(10);
+  const auto device = site.hide();
+  site.settle(30s);
+  const auto reserves = reserve_relays_of(site.state(device), site.member(device, device));
+  REQUIRE_FALSE(reserves.empty());
+  const auto reserve = *site.world.find(reserves.front()->id());
+  const auto liar = site.relays_of(device).at(0), prober = site.relays_of(device).at(1);
+  const auto arrives_through_reserve = [&] {
+    const auto& nacks = site.state(device).counters.messages_in[static_cast<std::size_t>(MessageKind::nack)];
+    const std::uint64_t before = nacks;
+    sim::with_core(site.world, prober, [&](auto& core) {
+      core.sender.send(site.member(device, prober), core.sender.blank(MessageKind::nack),
+                       Sender::bare(by_relay(site.world.id(reserve))));
+    });
+    site.world.run_for(100ms);
+    return nacks > before;
+  };
+  arrives_through_reserve();  // the reserve relay challenges the address first
+  REQUIRE(arrives_through_reserve());
+
+  ByteVector unwrapped;
+  sim::with_core(site.world, device, [&](auto& core) {
+    ByteArray<limits::kDatagram> space;
+    unwrapped =
+        to_vector(core.sender.seal_bare(site.member(reserve, device), core.sender.blank(MessageKind::nack), space));
+  });
+  site.world.inject(reserve, site.world.endpoint(liar), unwrapped);
+  CHECK(arrives_through_reserve());
+}
