@@ -483,9 +483,11 @@ void Events::pass_on(const EventHeader& event, const Member& origin, const Rumor
     // The others have what a sync brings before the join.
     if (s_.joined || s_.rejoins) tree_.spread(rumor, {event.origin, event.at, from, !is_told});
     // A flooder's events are left to anti-entropy. The tree keeps their ids, so that it does not request them.
-    // A single refusal is not enough, because an honest member can have one.
+    // A single refusal is not enough, because an honest member can have one. Refused pings do not count, because liars
+    // can cause them with hints.
+    const bool floods = s_.quotas.floods(s_.now, origin) && !s_.quotas.is_nearly_used(s_.now, origin, Channel::pings);
     const bool is_harmful = s_.quotas.is_flooded(s_.now) || s_.quotas.is_nearly_used(s_.now, origin, budget_);
-    if (is_harmful && s_.quotas.floods(s_.now, origin)) withdraw(event.origin);
+    if (floods && is_harmful) withdraw(event.origin);
     return;
   }
   const auto purpose = is_told && &origin != s_.self ? RumorQueue::Purpose::excess : purpose_of(s_, origin, budget_);

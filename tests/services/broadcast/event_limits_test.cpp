@@ -96,3 +96,17 @@ TEST_CASE("large event: a quorum signs the payload, and a copy of its manifest i
   CHECK(count_with(lab.world, text) == 5);
   CHECK(lab.delivered() == 5);
 }
+
+TEST_CASE("flood: liars that make an honest member exceed its budget of pings do not stop its events") {
+  TreeLab lab(30, initial_features(3));
+  lab.shape();
+  for (TreeLab::Index node = 1; node < lab.world.size(); ++node) {
+    NodeParts& state = lab.impl(node).state;
+    const Member& origin = *state.table.find(lab.world.id(0));
+    for (int i = 0; i < 100; ++i) state.quotas.take(lab.world.now(), origin, Channel::pings);
+    REQUIRE(state.quotas.floods(lab.world.now(), origin));
+    REQUIRE(state.quotas.is_flooded(lab.world.now()));
+  }
+  lab.send(0, 500ms);
+  CHECK(lab.delivered() == lab.world.size());
+}
