@@ -131,21 +131,27 @@ bool Connections::is_joining(const NodeId& peer) {
   return session_use_.past_use(s_.now, peer) < turn() && std::ranges::none_of(connections_, is_of_peer);
 }
 
+bool Connections::is_full_without(const Connection& newcomer) const {
+  const auto is_authenticated = [&](const auto& entry) {
+    const Connection& other = *entry.second;
+    return other.is_inbound() && other.is_open() && !other.has_own_budget() && other.id != newcomer.id;
+  };
+  const std::size_t most = s_.config.streams_max;
+  return std::cmp_greater_equal(std::ranges::count_if(connections_, is_authenticated), most - most / 4 - most / 8);
+}
+
 std::optional<std::vector<FairShare<NodeId>::Place>> Connections::rivals_of(const Connection& newcomer,
                                                                             const NodeId& peer) const {
   std::vector<FairShare<NodeId>::Place> rivals;
-  std::size_t authenticated = 0, ordinary = 0;
+  std::size_t ordinary = 0;
   for (const auto& [id, other] : connections_) {
-    if (!other->is_inbound() || !other->is_open() || other->has_own_budget() || id == newcomer.id) continue;
-    ++authenticated;
-    if (!other->is_inbound_session()) continue;
+    if (!other->is_inbound_session() || other->has_own_budget() || id == newcomer.id) continue;
     if (!other->is_join) ++ordinary;
     if (other->peer.id == peer) rivals.push_back({id, peer, other->began, /*is_stalled=*/true});
   }
   if (rivals.size() >= kSessionsPerPeerMax) return rivals;
-  const std::size_t most = s_.config.streams_max;
-  const bool is_part_full = !newcomer.is_join && ordinary >= most / 4;
-  if (s_.quotas.is_lifted() || (!is_part_full && authenticated < most - most / 4 - most / 8)) return std::nullopt;
+  const bool is_part_full = !newcomer.is_join && ordinary >= s_.config.streams_max / 4;
+  if (s_.quotas.is_lifted() || (!is_part_full && !is_full_without(newcomer))) return std::nullopt;
   const Duration stall = std::max(turn(), s_.config.stream_deadline);
   rivals.clear();
   for (const auto& [id, other] : connections_) {
@@ -290,9 +296,11 @@ void Connections::on_hello(Connection& connection, const Hello& hello) {
   const bool only_waits = connection.is_inbound_session() && (hello.probe || hello.channels);
   const auto rivals = only_waits ? rivals_of(connection, connection.peer.id) : std::nullopt;
   if (!rivals) return;
-  // The close of a dial could overtake this node's own hello, and the peer would then drop its queued messages.
+  // The close of a dial could overtake this node's own hello, and the peer would then drop its queued messages. That
+  // is accepted only where the dial would keep new nodes from greeting.
   const auto of_peer = std::ranges::count(*rivals, connection.peer.id, &FairShare<NodeId>::Place::holder);
-  if (hello.probe || static_cast<std::size_t>(of_peer) >= kSessionsPerPeerMax) close(connection);
+  if (hello.probe || static_cast<std::size_t>(of_peer) >= kSessionsPerPeerMax || is_full_without(connection))
+    close(connection);
 }
 
 void Connections::on_expired(Connection& connection, const Hello& hello) {

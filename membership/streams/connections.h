@@ -191,6 +191,8 @@ class Connections {
   bool make_room_to_greet(const Connection& newcomer);
   void charge_greeting(const Connection& connection);
   bool is_joining(const NodeId& peer);
+  // True if the other authenticated clients leave only the places that are reserved for greetings.
+  bool is_full_without(const Connection& newcomer) const;
   // Empty if there is room for this session. Otherwise the places for which it competes.
   std::optional<std::vector<FairShare<NodeId>::Place>> rivals_of(const Connection& newcomer, const NodeId& peer) const;
   bool admit(Connection& connection, const Credential& peer, const Hello& hello);

@@ -52,7 +52,7 @@ struct ChannelCluster {
 // The node has a service on kChat, and the test plays its peer.
 struct ChannelPeer : StreamLab {
   ChannelService service{f.node(), kChat};
-  ChannelPeer() : StreamLab(4) {}
+  explicit ChannelPeer(std::size_t members = 4) : StreamLab(members) {}
 
   ChannelService::Peer& peer() { return service.peers[DetectorLab::id(kPeer)]; }
   void open() {
@@ -62,7 +62,7 @@ struct ChannelPeer : StreamLab {
   }
   void dial_to_send() {
     dial([&](Impl&) {
-      service.plan(DetectorLab::id(kPeer), 1, 4);
+      service.plan(DetectorLab::id(speaker), 1, 4);
       service.on_timer();
     });
   }
@@ -388,6 +388,30 @@ TEST_CASE("a connection with channels is not one of a member's two sessions, and
   syncs.resize(syncs.size() - Connections::kSessionsPerPeerMax);
   CHECK(lab.ended == syncs);
   CHECK(lab.peer().closed == 0);
+}
+
+TEST_CASE("liars whose dials lose against this node's own leave room for a new node's greeting") {
+  ChannelPeer lab(20);
+  lab.impl.state.config.streams_max = 8;
+  std::vector<std::size_t> liars;  // their dials lose, because they have the greater ids
+  for (std::size_t i = 1; i < 20; ++i) {
+    if (lab.DetectorLab::id(i) > lab.DetectorLab::id(0)) liars.push_back(i);
+  }
+  REQUIRE(liars.size() >= 6);
+  const auto connect = [&](std::size_t liar, StreamLab::Greeting greeting) {
+    lab.speaker = liars[liar];
+    lab.accept();
+    lab.greet(greeting);
+  };
+  for (const std::size_t liar : {0U, 1U}) connect(liar, StreamLab::Greeting::sync);
+  for (const std::size_t liar : {2U, 3U}) connect(liar, StreamLab::Greeting::channels);
+  for (const std::size_t liar : {4U, 5U}) {
+    lab.speaker = liars[liar];
+    lab.dial_to_send();
+    connect(liar, StreamLab::Greeting::channels);
+  }
+  lab.accept();
+  CHECK_FALSE(lab.closed);
 }
 
 TEST_CASE("a connection whose address is lost closes soon, although both ends keep sending") {

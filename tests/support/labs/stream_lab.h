@@ -9,6 +9,7 @@ namespace quorumor::test {
 
 struct StreamLab : DetectorLab {
   static constexpr std::size_t kPeer = 2;
+  std::size_t speaker = kPeer;  // the member that greets
   StreamId id = 0;
   bool drains = true;
   std::uint8_t version = limits::kVersion;  // the highest that the peer speaks
@@ -51,7 +52,7 @@ struct StreamLab : DetectorLab {
   }
   enum class Greeting : std::uint8_t { sync, wants_all, probe, channels };
   void greet(Greeting greeting = Greeting::sync) {
-    const Person& peer = f.person(kPeer);
+    const Person& peer = f.person(speaker);
     StreamMessage hello;
     hello.kind = StreamKind::hello;
     hello.hello.version_max = version;
