@@ -218,6 +218,8 @@ void ReliableStream::receive(Instant now, const path::Segment& segment) {
   take_acknowledgements(now, segment);
   if (segment.type != SegmentType::data && segment.type != SegmentType::end) return;
   owes_acknowledgement_ = true;
+  // A repeated segment suggests that acknowledgements are lost. Only a segment in flight shows that as a stall.
+  if (segment.number < next_to_read_ && !segment.bytes.empty()) keep_alive();
   if (has_ended_ || segment.number < next_to_read_ || segment.number - next_to_read_ >= kWindowMax) return;
   arrived_.try_emplace(segment.number, Piece{to_vector(segment.bytes), segment.type == SegmentType::end});
 }
