@@ -29,6 +29,8 @@ class Outputs {
   bool room() const noexcept {
     return used_ + limits::kDatagram <= most_ * limits::kDatagram && list_.size() - for_application_ < most_;
   }
+  // Bulk data stops at half of the outputs, which leaves the rest for probes.
+  bool has_room_for_bulk() const noexcept { return list_.size() - for_application_ < most_ / 2; }
   // Requires: room(). Write the datagram here, then call `transmit` with its size.
   MutableBytes datagram_space() noexcept { return {arena_.get() + used_, limits::kDatagram}; }
   void transmit(const Endpoint& to, std::size_t size) {

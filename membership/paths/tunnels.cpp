@@ -242,7 +242,7 @@ void Tunnels::serve(TunnelMap::iterator entry) {
   if (const auto at = keepalive_at(tunnel); at && s_.now >= *at) tunnel.stream.keep_alive();
   if (!tunnel.is_broken && s_.now < tunnel.start_at) return;
   if (!tunnel.is_broken) deliver(id, tunnel);
-  if (!tunnel.is_broken) transmit(id, tunnel);
+  if (!tunnel.is_broken && s_.out.has_room_for_bulk()) transmit(id, tunnel);
   if (!tunnel.is_broken && !tunnel.stream.has_ended() && !tunnel.stream.is_delivered()) return;
   const bool notifies_user = !tunnel.is_closed && !tunnel.races_tcp;
   if (!is_client(id)) use_.charge(s_.now, tunnel.peer, s_.now - tunnel.start_at);
