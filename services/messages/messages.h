@@ -83,8 +83,9 @@ class Messages final : public Service {
   void on_call_end() override;
 
  private:
-  using Needs = quorumor::Needs<ReadsClock, ReadsSelf, ReadsGeneration, ReadsAddresses, UsesTable, ReadsContacts,
-                                ReadsRing, ReadsVerdicts, ReadsJoined, ReadsLeaving, ReadsSilent, UsesOutputs>;
+  using Needs =
+      quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsGeneration, ReadsAddresses, UsesTable, ReadsContacts,
+                      ReadsRing, ReadsVerdicts, ReadsJoined, ReadsLeaving, ReadsSilent, UsesOutputs>;
 
   enum class Ending : std::uint8_t {
     delivered,      // the member's application has it
@@ -107,9 +108,9 @@ class Messages final : public Service {
     Duration timeout{};
     Backoff backoff{};
     Instant expires_at{}, send_at{};
-    std::optional<Instant> knocked_at{};  // when the last unanswered knock was sent
-    std::size_t chunks_fetched = 0;       // according to the receipts
-    bool awaits_receipt = false;          // for its last letter
+    std::optional<Instant> knocked_at{};        // when the last unanswered knock was sent
+    std::size_t chunks_fetched = 0;             // according to the receipts
+    std::optional<Instant> unanswered_since{};  // the first letter after the last receipt
   };
   using OpenMap = std::map<LetterId, OpenMessage>;
   // The sender's state for one receiver.

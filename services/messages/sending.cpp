@@ -157,7 +157,9 @@ void Messages::transmit(Member& to, const LetterId& id, OpenMessage& message) {
   const Sender::Options options = Sender::bare(SendPriority::bulk);
   message.send_at = sender_.pacer().ready_at(to, kLetterMessage, options.priority);
   if (message.send_at > s_.now) return;
-  if (std::exchange(message.awaits_receipt, true)) sender_.change_relay(to);
+  // The first repeat is no sign of a loss: the path may be long, and the letter that starts a fetch gets no receipt.
+  if (!message.unanswered_since) message.unanswered_since = s_.now;
+  if (s_.now >= *message.unanswered_since + s_.config.probe_timeout / 2) sender_.change_relay(to);
   const auto path = path_to(s_, to);
   const bool is_path_validated = path && is_validated(s_, to, *path);
   Outbox& outbox = outboxes_.own(to);
@@ -185,7 +187,7 @@ void Messages::on_receipt(const Member& from, const Letter& receipt) {
   const auto found = open_.find(receipt.id);
   if (found == open_.end() || found->second.to != from.id()) return;
   OpenMessage& message = found->second;
-  message.awaits_receipt = false;
+  message.unanswered_since.reset();
   if (message.manifest && receipt.status == Letter::Status::delivered) restart_large_timeouts(message.to);
   switch (receipt.status) {
     case Letter::Status::delivered: finish(found, Ending::delivered); return;
