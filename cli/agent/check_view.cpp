@@ -157,8 +157,11 @@ std::vector<CheckResult> find_faults(const api::Received<api::Status>& status, c
 
 std::vector<CheckResult> find_local_faults(const api::Status& status, std::optional<std::uint64_t> disk_free,
                                            const CheckLimits& limits) {
-  std::vector<CheckResult> out{credential_of(status, limits.credential_days),
-                               disk_of(status, disk_free, limits.disk_free_mb)};
+  // A reboot or a rollback renews nothing, and a late renewal would cause one on a whole batch of devices.
+  CheckResult credential = credential_of(status, limits.credential_days);
+  if (!credential.is_well && status.credential.days_left >= 0)
+    credential = CheckResult::warning(credential.subject, credential.text);
+  std::vector<CheckResult> out{credential, disk_of(status, disk_free, limits.disk_free_mb)};
   // Seeds can refuse a join, and the clock is judged by those of other members. So these two only warn.
   out.push_back(status.joined ? CheckResult{"cluster", true, "this node has joined"}
                               : CheckResult::warning("cluster", quorum_of(status).text));

@@ -181,9 +181,10 @@ TEST_CASE("check --local: only this node's credential and disk can fail") {
   told.status["counts"] = {{"suspect", 3}};
   told.status["driver"] = {{"datagrams_lost", "900"}};
   told.status["clock_warning"] = {{"age_ms", 0}, {"message", "an event is dated in the future"}};
+  told.limits.credential_days = 91;
   CHECK(passes());
   SUBCASE("disk") { told.disk_free = 1; }
-  SUBCASE("credential") { told.limits.credential_days = 91; }
+  SUBCASE("credential") { told.status["credential"].as_object()["days_left"] = -1; }
   CHECK_FALSE(passes());
 }
 
