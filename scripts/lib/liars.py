@@ -63,6 +63,7 @@ SERVICE_GOALS = [
     Goal("Added delay of a join", 2, " s", lambda o: o.added("join_s.max")),
     Goal("Direct messages without acknowledgment", 1, " %", unacknowledged)]
 FIRST_MINUTE = Goal("Added traffic with one liar, first minute", 4, " KB/s", added_traffic)
+FIRST_MINUTE_WITH_DATA = Goal("The same, with a liar that sends application data", 4, " KB/s", added_traffic)
 FIFTH_MINUTE = Goal("Added traffic, fifth minute", 3, " KB/s", added_traffic)
 
 
@@ -93,7 +94,6 @@ class Simulator:
         return dict(run["figures"])
 
     def compare(self, title: str, trials: list[Trial]) -> list[Outcome]:
-        """Leaves out the runs in which the liars found no occasion to act."""
         print(f"\n{title}", flush=True)
         outcomes = []
         with concurrent.futures.ThreadPoolExecutor(self.jobs) as pool:
@@ -101,9 +101,10 @@ class Simulator:
             list(pool.map(self.run, controls.values()))
             for trial, figures in zip(trials, pool.map(self.run, trials)):
                 outcome = Outcome(trial, figures, self.run(trial.control()))
-                has_acted = figures["adversary_acts"] > 0
-                print(f"  {trial.label():32}{describe(outcome) if has_acted else 'the liars did not act'}", flush=True)
-                outcomes += [outcome] if has_acted else []
+                if figures["adversary_acts"] == 0:
+                    sys.exit(f"quorumor: the liars did not act in {self.file_of(trial)}; try another --seed")
+                print(f"  {trial.label():32}{describe(outcome)}", flush=True)
+                outcomes.append(outcome)
         return outcomes
 
 
@@ -165,11 +166,13 @@ def measure(simulator: Simulator, options: argparse.Namespace) -> bool:
         return print_table([(goal, large) for goal in SERVICE_GOALS])
     costly = worst_trials((o for o in single if o.trial.behaviour not in SENDS_DATA), added_traffic, 5)
     first = simulator.compare("100 idle members, 1 liar, 60 s", resized(costly + mixture, 100, 1, 60, is_idle=True))
+    with_data = simulator.compare("The same, with application data", resized(
+        (trial for trial in small if trial.behaviour in SENDS_DATA), 100, 1, 60, is_idle=True))
     fifth = simulator.compare("100 idle members, 10 liars, 300 s",
                               resized(worst_trials(first, added_traffic, 2), 100, 10, 300, is_idle=True))
-    return print_table([*((goal, screened + served + first + fifth) for goal in SERVICE_GOALS[:2]),
+    return print_table([*((goal, screened + served + first + with_data + fifth) for goal in SERVICE_GOALS[:2]),
                         *((goal, screened + served) for goal in SERVICE_GOALS[2:]),
-                        (FIRST_MINUTE, first), (FIFTH_MINUTE, fifth)])
+                        (FIRST_MINUTE, first), (FIRST_MINUTE_WITH_DATA, with_data), (FIFTH_MINUTE, fifth)])
 
 
 def main() -> int:
