@@ -76,8 +76,8 @@ void Network::on_request(const Member& sender, const Endpoint& from, const path:
   }
 }
 
-// The address must be the requester's claimed one, and must have answered this node's own challenge. So a liar cannot
-// direct a dial at a stranger. Channels closes the connection if another identity answers.
+// The address must be the requester's claimed one, and proven. So a liar cannot direct a dial at another host.
+// Channels closes the connection if another identity answers.
 void Network::dial_back(const Member& requester, const path::DialBack& request) {
   const auto address = dial_address_of(s_, requester);
   if (reach_.relays.empty() || !is_active() || channels_.connection_to(requester.id()) != nullptr) return;

@@ -97,8 +97,8 @@ class ReliableStream {
   // Counts of transmissions: all, up to the newest that has arrived, and up to the last reduction of the window.
   std::uint64_t transmitted_ = 0, newest_arrived_ = 0, reduced_at_ = 0;
   std::uint64_t newest_acknowledged_ = 0;  // as newest_arrived_, but an earlier copy may have caused that
-  Duration retransmit_timeout_;  // without the backoff
-  unsigned backoff_ = 0;         // timeouts since the last measured round trip
+  Duration retransmit_timeout_;            // without the backoff
+  unsigned backoff_ = 0;                   // timeouts since the last measured round trip
   std::optional<Instant> timer_at_;
   std::optional<Duration> smoothed_round_trip_;
   Duration round_trip_variation_{}, round_trip_min_{};

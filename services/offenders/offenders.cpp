@@ -9,7 +9,7 @@
 namespace quorumor {
 namespace {
 
-// Pings, hints, relay requests and wants together. Liars can make an observer verify a member eight times in a period,
+// Pings, hints, relay requests and wants together. Liars can make an observer verify a member 16 times in a period,
 // with a few pings each.
 constexpr std::uint32_t kRequestsPerPeriodMax = 100;
 // Added to each burst, because frames that follow an ack can be as old as its probe.
