@@ -65,7 +65,10 @@ TEST_CASE("reserve relays: a lying relay that unwraps a hidden member's frame do
   const auto reserves = reserve_relays_of(site.state(device), site.member(device, device));
   REQUIRE_FALSE(reserves.empty());
   const auto reserve = *site.world.find(reserves.front()->id());
-  const auto liar = site.relays_of(device).at(0), prober = site.relays_of(device).at(1);
+  const auto named = site.relays_of(device);
+  const auto liar = named.at(0), prober = named.at(1);
+  site.world.set_reachable(
+      [&](Site::Index from, Site::Index to) { return to != device || std::ranges::count(named, from) == 0; });
   const auto arrives_through_reserve = [&] {
     const auto& nacks = site.state(device).counters.messages_in[static_cast<std::size_t>(MessageKind::nack)];
     const std::uint64_t before = nacks;
