@@ -121,8 +121,8 @@ std::vector<Offenders::Offender> Offenders::list() const {
   if (s_.now >= last_reported_ + kReportedFor) return out;
   for (const Member* const member : s_.table.all()) {
     const Series& series = accounts_[*member].reported;
-    const bool is_gone = member->state == MemberState::left || member->state == MemberState::evicted;
-    if (is_gone || s_.now >= series.last + kReportedFor) continue;
+    // A leave ends no report, because the offender can return with the same credential.
+    if (member->state == MemberState::evicted || s_.now >= series.last + kReportedFor) continue;
     out.push_back({member, kLimitNames[static_cast<std::size_t>(series.limit)], series.last - series.first,
                    s_.now - series.last});
   }

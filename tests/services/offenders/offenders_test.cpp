@@ -1,4 +1,4 @@
-// Who is reported as an offender, and the ways in which a liar may try to get an honest member reported.
+// Reports of offenders, and a liar's attempts to get an honest member reported.
 #include "services/offenders/offenders.h"
 
 #include "services/offenders/offender_report.h"
@@ -66,6 +66,15 @@ TEST_CASE("an offender is only a warning, stays a member, and is forgotten after
   CHECK(lab.world.all_alive());
   lab.world.run_for(4min + 1s);
   CHECK(section.json(lab.reader().services).is_null());
+}
+
+TEST_CASE("an offender cannot end its report by leaving") {
+  OffenderLab lab;
+  lab.send(MessageKind::hint, 100ms, 30s);
+  lab.world.leave(OffenderLab::kSender);
+  lab.world.run_for(2s);
+  REQUIRE(lab.reader().table.find(lab.world.id(OffenderLab::kSender))->state == MemberState::left);
+  CHECK(lab.named() == "n1 hints");
 }
 
 TEST_CASE("a member that probes 50 times too often is named, and the members that it accuses are not") {
