@@ -97,7 +97,8 @@ class Restoration final : public Checker {
   void check(const Stage& stage, World::Index node, const Known& known, const Announcement& epoch) {
     const Protection next = protection_of(epoch.parameters), before = protection_of(known.last.parameters);
     const Protection first = protection_of(known.first.parameters);
-    if (!keeps(next, before, first)) return complain(stage, node, epoch, "lowers the protection");
+    if (is_below(next, before) && !keeps(next, before, first))
+      return complain(stage, node, epoch, "lowers the protection");
     if (!in_force(known.knew_of_eviction)) return;
     const std::uint32_t halved = (known.last.parameters.min_interval_s + 1) / 2;
     if (!keeps(next, first, before)) {
