@@ -135,7 +135,7 @@ void Run::reconnect() {
   if (!world_.is_routed()) return;
   std::vector<Index> joined, open;
   for (Index i = 0; i < cast_.size(); ++i) {
-    if (!cast_.is_reader(i) || !look_into(world_, i).joined) continue;
+    if (!cast_.is_reader(i) || !look_into(world_, i).joined || look_into(world_, i).leaving) continue;
     joined.push_back(i);
     if (is_public(world_, i)) open.push_back(i);
   }
