@@ -183,7 +183,7 @@ std::string keys_text(const api::Keys& keys) {
     out += "another chain, which does not meet this one: " + printable(text(c.chain)) + ", epoch " + text(c.epoch) +
            ", shown by " + printable(text(c.shown_by)) +
            "\n  to merge the halves, run `quorumor keys adopt CHAIN --dir NODEDIR` at each member of one, with the "
-           "chain of the other\n";
+           "chain of the other; if this node was only offline, follow `quorumor check --dir NODEDIR` instead\n";
   }
   out += naming("lacks the newest: ", keys.laggards, "\n");
   out += naming("has not told this node yet what it holds: ", keys.unheard, "\n");

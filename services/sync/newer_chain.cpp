@@ -50,7 +50,7 @@ CheckResult check_newer_chain(const boost::json::value& section) {
   const auto chain = api::from_json<api::NewerChain>(section);
   const std::string text =
       "this node has not taken the newer keys " + newer_chain_line(section) +
-      (chain.witnesses < chain.needed ? "; if this lasts, start more members"
+      (chain.witnesses < chain.needed ? "; if this lasts over five minutes, start more members"
                                       : "; wait ten minutes for the members that share its old keys") +
       ", or read the line \"chain:\" of `quorumor keys list "
       "--dir KEYMASTERDIR` on a keymaster that you trust, and run `quorumor keys adopt CHAIN` here";
