@@ -54,8 +54,10 @@ bool Probes::ping(Member& to, const Sender::Options& options) {
   if (!address) return false;
   const Sequence sequence = return_path_.next(to.id(), address);
   const bool sent = sender_.send(to, sender_.blank(MessageKind::ping, sequence), options);
-  if (sent) s_.contacts.own(to).answered_last_ping = false;
-  return sent;
+  if (!sent) return false;
+  s_.contacts.own(to).answered_last_ping = false;
+  flaps_.on_ping(to, sequence);
+  return true;
 }
 
 bool Probes::damps(Member& member) {
@@ -260,11 +262,11 @@ bool Probes::on_ack(Member& from, Sequence sequence, bool direct, bool agrees) {
                     : path == PathKind::stream ? AnswerPath::stream
                                                : AnswerPath::direct;
   contact.unanswered_since.reset();
-  flaps_.on_ack(from);
   has_transport_ = has_transport_ || path != PathKind::stream || s_.reach.lacks_udp;
   for (std::size_t i = 0; i < probes_.size(); ++i) {
     Flight& probe = probes_[i];
     if (probe.target != from.id() || !probe.asked_with(sequence)) continue;
+    flaps_.on_ack(from, sequence, /*answers_probe=*/true);
     // The lag would pass for the path's delay.
     const Duration took = s_.now - probe.sent_at;
     const bool is_sample = direct && (took < s_.config.probe_timeout_min || !s_.services.get<Overload>().is_on());
@@ -279,6 +281,7 @@ bool Probes::on_ack(Member& from, Sequence sequence, bool direct, bool agrees) {
     end(i, true);
     return true;
   }
+  flaps_.on_ack(from, sequence, /*answers_probe=*/false);
   return false;
 }
 

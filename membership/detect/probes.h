@@ -67,7 +67,7 @@ class Probes {
         streams_(streams),
         return_path_(needs.links.secret("quorumor sequences")),
         conflicts_(needs),
-        flaps_(needs) {}
+        flaps_(needs, return_path_) {}
 
   // False if there is no room, if the target cannot be reached (no address, no key), or if a probe of this kind is
   // already running for it.

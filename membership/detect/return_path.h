@@ -34,6 +34,12 @@ class ReturnPath {
   Sequence next(const NodeId& whom, const std::optional<Endpoint>& at) noexcept;
   // True if `answered` was sent to `whom` at `from`, within the last kRecent pings.
   bool proves(const NodeId& whom, const std::optional<Endpoint>& from, Sequence answered) const noexcept;
+  // The number of sequences so far, modulo kCounters.
+  std::uint64_t count() const noexcept { return counter_; }
+  // True if the sequence claims to be made after `count()` had this value. The claim is not verified.
+  bool is_after(std::uint64_t count, Sequence sequence) const noexcept {
+    return (counter_ - (sequence.value >> kTokenBits)) % kCounters < (counter_ - count) % kCounters;
+  }
 
  private:
   std::uint64_t token(std::uint64_t counter, const NodeId& whom, const std::optional<Endpoint>& at) const noexcept;

@@ -15,20 +15,29 @@ struct FlapLab : DetectorLab {
     answers.erase(2);
   }
 
-  // Returns the time until this node has accused the member, or the limit.
-  Duration time_to_accuse(Duration limit, bool answers_late = false) {
+  Duration window() const { return impl.transitions.window_min(); }
+  // Acknowledges the newest ping that is too old for a probe.
+  void answer_late() {
+    auto pings = said(MessageKind::ping, 2);
+    std::erase_if(pings, [&](const Heard& ping) { return f.now() < ping.at + 1100ms; });
+    if (!pings.empty()) ack(2, pings.back().sequence);
+  }
+  // Returns the time until this node has accused the member, or a minute.
+  Duration time_to_accuse(const std::function<void()>& each_step = [] {}) {
     const Instant began = f.now();
-    while (member(2).evidence().witnesses().empty() && f.now() < began + limit) {
+    while (member(2).evidence().witnesses().empty() && f.now() < began + 1min) {
       hint(kHinters[hints++ % kHinters.size()], 2, member(2).core->core.at.incarnation.value);
-      pass(1s);
-      say(2, blank(answers_late ? MessageKind::ack : MessageKind::want));
+      for (int step = 0; step < 4; ++step) {
+        pass(250ms);
+        each_step();
+      }
     }
     return f.now() - began;
   }
   void flap(int rounds, bool answers_late = true) {
     for (; rounds > 0; --rounds) {
-      REQUIRE(time_to_accuse(1min) < 1min);
-      if (answers_late) say(2, blank(MessageKind::ack));
+      REQUIRE(time_to_accuse() < 1min);
+      if (answers_late) answer_late();
       move_on(2);
     }
   }
@@ -40,40 +49,44 @@ TEST_CASE("flap damping: late acks end the accusations of a member that has refu
   FlapLab lab;
   lab.flap(2);
   const auto verifications = lab.counters().verifications;
-  CHECK(lab.time_to_accuse(1min, /*answers_late=*/true) == 1min);
+  CHECK(lab.time_to_accuse([&] { lab.answer_late(); }) == 1min);
   CHECK(lab.counters().verifications == verifications);
-  CHECK(lab.time_to_accuse(1min) <= lab.impl.transitions.window_min() + 2s);
+  CHECK(lab.time_to_accuse([&] { lab.say(2, lab.blank(MessageKind::want)); }) <= lab.window() + 2s);
 }
 
 TEST_CASE("flap damping: the wait grows to two windows, and ends with a calm time") {
   FlapLab lab;
-  const Duration window = lab.impl.transitions.window_min();
   lab.flap(6);
-  const Duration damped = lab.time_to_accuse(1min);
-  CHECK(damped >= 2 * window);
-  CHECK(damped <= 3 * window);
+  const Duration damped = lab.time_to_accuse();
+  CHECK(damped >= 2 * lab.window());
+  CHECK(damped <= 3 * lab.window());
+  lab.answer_late();
   lab.move_on(2);
   lab.answers.insert(2);
-  lab.pass(4 * window);
+  lab.pass(4 * lab.window());
   lab.answers.erase(2);
-  CHECK(lab.time_to_accuse(1min) <= 2s);
+  CHECK(lab.time_to_accuse() <= 2s);
 }
 
 TEST_CASE("flap damping: refutations without an ack earn no wait") {
   FlapLab lab;
   lab.flap(6, /*answers_late=*/false);
-  CHECK(lab.time_to_accuse(1min) <= lab.impl.transitions.window_min() + 2s);  // the usual pace of repeated accusations
+  CHECK(lab.time_to_accuse() <= lab.window() + 2s);  // the usual pace of repeated accusations
 }
 
-TEST_CASE("flap damping: liars that hint and accuse cannot delay the accusation of a crashed member") {
+TEST_CASE("flap damping: liars' hints do not delay the accusation of a member that has answered in time again") {
   FlapLab lab;
+  lab.flap(4);
   lab.answers.insert(2);
-  for (int i = 0; i < 10; ++i) {
-    lab.accuse(3, 2);
-    lab.accuse(4, 2);
-    lab.pass(1s);
-    lab.move_on(2);
-  }
+  REQUIRE(lab.time_to_accuse() == 1min);
   lab.answers.erase(2);
-  CHECK(lab.time_to_accuse(1min) <= 2s);
+  CHECK(lab.time_to_accuse() <= 2s);
+}
+
+TEST_CASE("flap damping: a relay that has saved a crashed member's acks gains at most one wait") {
+  FlapLab lab;
+  lab.flap(2);
+  const auto saved = lab.said(MessageKind::ping, 2);
+  std::size_t released = 0;
+  CHECK(lab.time_to_accuse([&] { lab.ack(2, saved[released++ % saved.size()].sequence); }) <= 2 * lab.window() + 2s);
 }
