@@ -18,8 +18,8 @@
 //
 // An attacker can still: use its own budgets without end. All that they allow together must be harmless.
 //
-// Memory: 16 bytes for each channel that a member has used; most members use frames, pings and claims. 8 bytes more for
-// each member that was refused something. Not thread-safe.
+// Memory: 16 bytes for each channel that a member has used; most members use frames, pings and claims. 16 bytes more
+// for each member that was refused something. Not thread-safe.
 #pragma once
 
 #include "base/gcra.h"
@@ -71,9 +71,9 @@ class MemberQuotas final : public Quotas {
     return !is_lifted_ && !buckets(channel)[member].spent.allows(now, rate, rate.burst() * 2 / 5);
   }
 
-  bool floods(Instant now, const Member& member) const override {
-    const Instant last = refused_at_[member];
-    return last != Instant{} && now - last < kFloodedFor;
+  bool floods(Instant now, const Member& member) const override { return is_recent(now, refused_at_[member].any); }
+  bool floods_by_choice(Instant now, const Member& member) const override {
+    return is_recent(now, refused_at_[member].without_pings);
   }
   bool is_flooded(Instant now) const override { return !tolerated_.allows(now, kTolerated, kTolerated.burst() / 2); }
 
@@ -120,6 +120,12 @@ class MemberQuotas final : public Quotas {
     Gcra spent;
     std::uint32_t used = 0, refused = 0;
   };
+  struct LastRefusals {
+    Instant any, without_pings;
+  };
+  static bool is_recent(Instant now, Instant refusal) noexcept {
+    return refusal != Instant{} && now - refusal < kFloodedFor;
+  }
   PerMember<Bucket>& buckets(Channel channel) noexcept { return *buckets_[static_cast<std::size_t>(channel)]; }
   const PerMember<Bucket>& buckets(Channel channel) const noexcept {
     return *buckets_[static_cast<std::size_t>(channel)];
@@ -127,7 +133,8 @@ class MemberQuotas final : public Quotas {
   bool refuse(Instant now, const Member& member, Channel channel, bool is_proven = true) {
     ++buckets(channel).own(member).refused;
     if (channel != Channel::news) {  // those are refused when all members together need many checks
-      if (is_proven) refused_at_.own(member) = now;
+      if (is_proven) refused_at_.own(member).any = now;
+      if (is_proven && channel != Channel::pings) refused_at_.own(member).without_pings = now;
       tolerated_.take(now, kTolerated);
     }
     ++refused_[static_cast<std::size_t>(channel)];
@@ -147,7 +154,7 @@ class MemberQuotas final : public Quotas {
   const MemberTable& table_;
   std::span<const Budget> budgets_;
   std::vector<std::unique_ptr<PerMember<Bucket>>> buckets_;
-  PerMember<Instant> refused_at_;
+  PerMember<LastRefusals> refused_at_;
   Gcra checks_, tolerated_;
   Instant backlog_since_, backlog_until_;
   Duration last_pause_{};

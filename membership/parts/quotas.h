@@ -24,6 +24,8 @@ class Quotas {
   virtual bool is_nearly_used(Instant now, const Member& member, Channel channel) const = 0;
   // True if one of the member's own requests was refused lately.
   virtual bool floods(Instant now, const Member& member) const = 0;
+  // The same without refused pings. Liars can make an honest observer exceed that budget with hints.
+  virtual bool floods_by_choice(Instant now, const Member& member) const = 0;
   // True while members together are refused more often than honest members would be.
   virtual bool is_flooded(Instant now) const = 0;
   // True while any peer may have any record verified.

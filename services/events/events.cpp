@@ -192,7 +192,7 @@ void Events::on_want(const WantItem& item, FunctionRef<void(const Rumor&)> add) 
 
 // Members that know a flooder's new process take no events of its former one.
 void Events::on_restart(const Member& member) {
-  if (s_.quotas.floods(s_.now, member)) withdraw(member.id());
+  if (s_.quotas.floods_by_choice(s_.now, member)) withdraw(member.id());
 }
 
 void Events::withdraw(const NodeId& origin) {
@@ -339,13 +339,13 @@ bool Events::is_within_limits(const EventHeader& event, const Member* origin, bo
   const EventStore::Origin* const known = store.origin(event.origin);
   if (known == nullptr || s_.quotas.is_lifted()) return store.has_room(event.origin);
   const Crowd crowd = s_.quotas.crowd();
-  const bool floods = origin != nullptr && s_.quotas.floods(s_.now, *origin);
+  const bool floods = origin != nullptr && s_.quotas.floods_by_choice(s_.now, *origin);
   // A flooder has no backlog, and no events of other generations.
   if (floods && (is_delivered(event) || !is_current(event, origin) || !is_fresh(event))) return false;
   if (is_fresh(event) && !is_delivered(event) && !known->fresh.allows(s_.now, budgets::events(crowd))) {
     if (origin == nullptr) return false;
     s_.quotas.admits(s_.now, *origin, budget_, 1, is_by_origin);
-    if (s_.quotas.floods(s_.now, *origin)) {
+    if (s_.quotas.floods_by_choice(s_.now, *origin)) {
       withdraw(event.origin);
       store.end_oldest(event.origin, EventGaps::kDoubted);
     }
@@ -483,11 +483,9 @@ void Events::pass_on(const EventHeader& event, const Member& origin, const Rumor
     // The others have what a sync brings before the join.
     if (s_.joined || s_.rejoins) tree_.spread(rumor, {event.origin, event.at, from, !is_told});
     // A flooder's events are left to anti-entropy. The tree keeps their ids, so that it does not request them.
-    // A single refusal is not enough, because an honest member can have one. Refused pings do not count, because liars
-    // can cause them with hints.
-    const bool floods = s_.quotas.floods(s_.now, origin) && !s_.quotas.is_nearly_used(s_.now, origin, Channel::pings);
+    // A single refusal is not enough, because an honest member can have one.
     const bool is_harmful = s_.quotas.is_flooded(s_.now) || s_.quotas.is_nearly_used(s_.now, origin, budget_);
-    if (floods && is_harmful) withdraw(event.origin);
+    if (is_harmful && s_.quotas.floods_by_choice(s_.now, origin)) withdraw(event.origin);
     return;
   }
   const auto purpose = is_told && &origin != s_.self ? RumorQueue::Purpose::excess : purpose_of(s_, origin, budget_);

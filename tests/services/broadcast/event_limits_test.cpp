@@ -97,16 +97,20 @@ TEST_CASE("large event: a quorum signs the payload, and a copy of its manifest i
   CHECK(lab.delivered() == 5);
 }
 
-TEST_CASE("flood: liars that make an honest member exceed its budget of pings do not stop its events") {
+TEST_CASE("flood: a flooder's events are not passed on, unless only its pings were refused, which liars can cause") {
   TreeLab lab(30, initial_features(3));
   lab.shape();
+  bool floods_with_hints = false;
+  SUBCASE("pings") {}
+  SUBCASE("pings and hints") { floods_with_hints = true; }
   for (TreeLab::Index node = 1; node < lab.world.size(); ++node) {
     NodeParts& state = lab.impl(node).state;
     const Member& origin = *state.table.find(lab.world.id(0));
     for (int i = 0; i < 100; ++i) state.quotas.take(lab.world.now(), origin, Channel::pings);
+    for (int i = 0; i < 100 && floods_with_hints; ++i) state.quotas.take(lab.world.now(), origin, Channel::hints);
     REQUIRE(state.quotas.floods(lab.world.now(), origin));
     REQUIRE(state.quotas.is_flooded(lab.world.now()));
   }
   lab.send(0, 500ms);
-  CHECK(lab.delivered() == lab.world.size());
+  CHECK((lab.delivered() < lab.world.size()) == floods_with_hints);
 }
