@@ -189,7 +189,7 @@ bool Network::on_stream(StreamId id, const StreamEvent& event) {
 
 void Network::on_moved() {
   exposure_.on_moved();
-  relays_.refresh();
+  relays_.on_moved();
 }
 
 void Network::on_erase(const Member& member) {

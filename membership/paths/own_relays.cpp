@@ -4,6 +4,7 @@
 #include "membership/spread/overload.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace quorumor {
 namespace {
@@ -97,9 +98,10 @@ void OwnRelays::appeal() {
 
 // The keepalive is a response without a token. It gets no answer, and is never sent through a relay.
 void OwnRelays::keep_reserve_open() {
+  const bool are_all_due = std::exchange(are_keepalives_due_, false);
   for (const Member* const relay : reserve_relays_of(s_, *s_.self)) {
-    if (s_.now >= keepalive_at_[*relay] &&
-        sender_.send(*relay, path::Response{}, Endpoint(*s_.contacts[*relay].proven)))
+    if (!are_all_due && s_.now < keepalive_at_[*relay]) continue;
+    if (sender_.send(*relay, path::Response{}, Endpoint(*s_.contacts[*relay].proven)))
       keepalive_at_.own(*relay) = s_.now + kKeepaliveInterval;
   }
 }
@@ -189,6 +191,14 @@ void OwnRelays::on_accused() {
   appeal();
   replace_temporary(nullptr);
   for (Entry& entry : entries_) entry.test_at = s_.now;
+  // If no probe arrives, the router may have a new address, which the reserve relays must learn too.
+  const bool is_probed = std::ranges::any_of(entries_, [this](const Entry& entry) { return carries_probes(entry); });
+  is_probed ? refresh() : on_moved();
+}
+
+void OwnRelays::on_moved() {
+  are_keepalives_due_ = true;
+  review_at_ = survey_at_ = s_.now;
   refresh();
 }
 
@@ -232,6 +242,7 @@ void OwnRelays::on_held(const Member& relay, const path::Held& held) {
   if (before && before != held.observed &&
       s_.now >= address_refresh_at_) {  // the other relays still have the old address
     address_refresh_at_ = s_.now + silence_timeout();
+    are_keepalives_due_ = true;
     refresh();
   }
   if (!entry->is_granted && entry->is_designated) designated_grants_.take(s_.now, kDesignatedGrants);

@@ -60,6 +60,8 @@ class OwnRelays {
   // The member has a new body. If it is a relay, it may have a new address.
   void on_changed(const NodeId& member);
   void on_accused();
+  // This node has a new local address.
+  void on_moved();
   // Renews all relays now, and tests those whose `test_at` has come.
   void refresh();
   void on_timer();
@@ -110,7 +112,8 @@ class OwnRelays {
   ReturnPath tokens_{s_.links.secret("quorumor relays")};
   boost::container::static_vector<Entry, kEntriesMax> entries_;
   PerMember<Instant> retry_at_{s_.table};
-  PerMember<Instant> keepalive_at_{s_.table};  // of reserve relays
+  PerMember<Instant> keepalive_at_{s_.table};  // the next one for each reserve relay
+  bool are_keepalives_due_ = false;            // for all, because this node may have a new address
   std::optional<Endpoint> observed_;
   Instant review_at_, appeal_at_, retest_at_;
   Gcra designated_grants_;

@@ -117,7 +117,7 @@ TEST_CASE("a large message that takes long stays with its working relay") {
   const auto before = path();
   const AnyOperation message = DirectMessage{"n4", "note", make_payload(std::string(2'000'000, 'x')), 1min};
   site.world.act(first, [&](NodeCore& core) { return core.call(site.world.now(), message, Ticket{1}).value(); });
-  CHECK_FALSE(site.world.run_until([&] { return path() != before; }, 400ms));
+  CHECK_FALSE(site.world.run_until([&] { return path() != before; }, 1500ms));
 }
 
 }  // namespace

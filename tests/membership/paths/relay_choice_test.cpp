@@ -58,9 +58,10 @@ TEST_CASE("designated relays replace the others, and an accusation brings no oth
   CHECK(relays.back() == 7);
 }
 
-TEST_CASE("reserve relays: a lying relay that unwraps a hidden member's frame does not become its address") {
+TEST_CASE("reserve relays: they follow a member that moves, but not a lying relay that unwraps its frame") {
   RelaySite site(10);
-  const auto device = site.hide();
+  const auto router = site.router();
+  const auto device = site.add(router);
   site.settle(30s);
   const auto reserves = reserve_relays_of(site.state(device), site.member(device, device));
   REQUIRE_FALSE(reserves.empty());
@@ -90,4 +91,12 @@ TEST_CASE("reserve relays: a lying relay that unwraps a hidden member's frame do
   });
   site.world.inject(reserve, site.world.endpoint(liar), unwrapped);
   CHECK(arrives_through_reserve());
+
+  for (int move = 0; move < 2; ++move) {  // two, so that a regular keepalive cannot explain both
+    site.world.renumber(router);
+    sim::with_core(site.world, device, [](auto& core) { core.network.on_moved(); });
+    site.world.run_for(100ms);
+    arrives_through_reserve();
+    CHECK(arrives_through_reserve());
+  }
 }
