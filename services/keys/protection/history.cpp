@@ -54,7 +54,9 @@ void ParameterHistory::begin_at(const Step& step) {
 void ParameterHistory::compare(const Step& step, const NodeId& own, bool is_news) {
   const Announcement& announcement = *step.announcement;
   const ParameterValues values(announcement.parameters, announcement.census);
-  if (announcement.signer == own && step.is_verified) {  // it has counted the members anew
+  const bool is_proven = step.is_verified && announcement.predecessor == stored_.digest;
+  // This node has counted the members anew. A branch to which it returns may be older than the revocation.
+  if (announcement.signer == own && is_proven) {
     const auto is_recounted = [](const auto& change) {
       return change.parameter == Parameter::census && change.is_revoked;
     };
@@ -68,7 +70,7 @@ void ParameterHistory::compare(const Step& step, const NodeId& own, bool is_news
                            .epoch = announcement.epoch,
                            .signer = announcement.signer,
                            .serial = announcement.signer_serial,
-                           .is_unproven = !step.is_verified || announcement.predecessor != stored_.digest};
+                           .is_unproven = !is_proven};
     if (is_news && parameter != Parameter::census && news_.size() < kChangesMax) news_.push_back(change);
     note(std::move(change));
     is_changed_ = true;
