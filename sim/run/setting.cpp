@@ -297,7 +297,9 @@ bool Run::wait_for_the_interval(const NodeCore& keymaster) {
     const std::chrono::seconds interval{newest().announcement.parameters.min_interval_s};
     const Duration wait = keymaster.read(ReadKeys{}).rotation_allowed_in;
     if (wait > std::min<Duration>(interval, std::chrono::minutes(2))) return false;
-    audience_.run_for(wait + std::chrono::milliseconds(1));
+    // The keymaster's clock may run slow.
+    const Duration margin = wait * scenario_.cluster.clock_drift_ppm.value_or(0) / (kAllPpm / 2);
+    audience_.run_for(wait + margin + std::chrono::milliseconds(1));
   }
   return true;
 }
