@@ -12,6 +12,13 @@
 
 namespace quorumor::sim {
 
+// The committee that an epoch's own parameters give among so many members.
+inline Committee committee_of(const Keyring::Entry& entry, std::size_t members) {
+  const ClusterParameters& p = entry.announcement.announcement.parameters;
+  const DrawnBy by = p.path_attacker ? DrawnBy::path_attacker : DrawnBy::chance;
+  return committee_for(members, p.beta_ppm, p.epsilon_exponent, by);
+}
+
 class QuorumInCall {
  public:
   // Call this once a second, and when a phase begins. A threshold can rise without an event, and such a rise counts as
@@ -41,11 +48,7 @@ class QuorumInCall {
   static Committee weakest_of_ring(const NodeParts& state) {
     const QuorumView newest = state.policy->quorum();
     Committee out{newest.observers, newest.threshold, newest.tolerated};
-    for (const Keyring::Entry& entry : state.ring.drawing()) {
-      const ClusterParameters& p = entry.announcement.announcement.parameters;
-      const DrawnBy by = p.path_attacker ? DrawnBy::path_attacker : DrawnBy::chance;
-      out = weaker(out, committee_for(newest.basis, p.beta_ppm, p.epsilon_exponent, by));
-    }
+    for (const Keyring::Entry& entry : state.ring.drawing()) out = weaker(out, committee_of(entry, newest.basis));
     return out;
   }
 

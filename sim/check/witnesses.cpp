@@ -27,7 +27,10 @@ class Verdicts final : public QuorumChecker {
     if (!stage.cast.is_honest(r.node)) return;
     const NodeParts& state = look_into(stage.world, r.node);
     note_event(stage, r);
-    if (std::exchange(call_, {r.node, state.now}) != std::pair(r.node, state.now)) told_.clear();
+    if (std::exchange(call_, {r.node, state.now}) != std::pair(r.node, state.now)) {
+      told_.clear();
+      quorum_before_ = std::exchange(quorums_[r.node], state.policy->quorum());
+    }
     if (state_told_by(r.event.kind) != MemberState::unknown) told_.push_back(r.event.id);
     const bool has_given_up_an_epoch = note_lowest_epoch(state, r.node);
     if (r.event.kind != Event::Kind::member_dead) return;
@@ -82,8 +85,31 @@ class Verdicts final : public QuorumChecker {
     }
     std::size_t most = 0;
     for (const auto& [epoch, count] : counting) most = std::max(most, count);
-    if (most >= needed) return {};
+    if (most >= needed || has_quorum_of_an_epoch(state, subject, needed) || had_larger_quorum(state, subject))
+      return {};
     return "on " + std::to_string(most) + " distinct accusers that count, " + std::to_string(needed) + " are needed";
+  }
+
+  // An older epoch may have more observers than the newest. They count only towards that epoch's own threshold.
+  static bool has_quorum_of_an_epoch(const NodeParts& state, const Member& subject, std::size_t needed) {
+    return std::ranges::any_of(state.ring.drawing(), [&](const Keyring::Entry& entry) {
+      const Committee committee = committee_of(entry, state.policy->quorum().basis);
+      const auto counts = [&](const Witness& w) {
+        const auto rank = state.policy->rank_of(subject.id(), w.accuser, entry.epoch());
+        return rank && *rank < committee.observers + 3 && std::ranges::count(w.epochs, entry.epoch()) != 0;
+      };
+      const auto counting = static_cast<std::size_t>(std::ranges::count_if(subject.evidence().witnesses(), counts));
+      return counting >= std::max<std::size_t>(needed, committee.threshold);
+    });
+  }
+
+  // The death itself can lower n, and with it the number of ranks. The former, higher threshold must then be met.
+  bool had_larger_quorum(const NodeParts& state, const Member& subject) const {
+    const QuorumView quorum = state.policy->quorum();
+    if (quorum_before_.basis <= quorum.basis || quorum_before_.threshold <= quorum.threshold) return false;
+    const auto may_count = [&](const Witness& w) { return state.policy->may_count(subject.id(), w); };
+    return std::cmp_greater_equal(std::ranges::count_if(subject.evidence().witnesses(), may_count),
+                                  quorum_before_.threshold);
   }
 
   static std::string hex_of(const Witness& w) { return "the accuser " + std::to_string(id_prefix(w.accuser)); }
@@ -111,8 +137,10 @@ class Verdicts final : public QuorumChecker {
   }
 
   SharedPtr shared_;
-  std::pair<World::Index, Instant> call_;  // the node and the time of the last event
-  std::vector<NodeId> told_;               // members whose state that call has told so far
+  std::pair<World::Index, Instant> call_;       // the node and the time of the last event
+  std::vector<NodeId> told_;                    // members whose state that call has told so far
+  std::map<World::Index, QuorumView> quorums_;  // after each node's last call with an event
+  QuorumView quorum_before_;                    // after the one before this call
   struct Lowest {
     Epoch epoch;
     std::optional<Instant> moved_at;
