@@ -60,7 +60,7 @@ typedef enum quorumor_error_code {
   QUORUMOR_ERROR_CANCELLED = 14,
 } quorumor_error_code;
 
-const char* quorumor_version(void);  // such as "0.6.0"
+const char* quorumor_version(void);  // such as "0.7.0"
 const char* quorumor_status_text(quorumor_status status);
 // One line about this thread's last failure. It is valid until the next call on this thread.
 const char* quorumor_last_error(void);

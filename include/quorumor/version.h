@@ -3,6 +3,6 @@
 
 namespace quorumor {
 
-inline constexpr const char* kVersionText = "0.6.0";
+inline constexpr const char* kVersionText = "0.7.0";
 
 }  // namespace quorumor
