@@ -254,7 +254,7 @@ def show(cell):
 
 
 def seconds(cell):
-    return "never" if cell == -1 else cell
+    return "never" if cell in (None, -1) else cell
 
 
 def least_safe(beat):
