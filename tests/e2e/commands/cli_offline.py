@@ -445,8 +445,8 @@ class Node(Offline):
         self.node("n1")
         identity = self.at / "n1/identity"
         whole = identity.read_bytes()
-        for damaged in (b"", whole[:40], whole[:-1], bytes([whole[0] ^ 1]) + whole[1:], whole[:20] + b"x" + whole[21:],
-                        whole + b"x", whole * 100):
+        flipped = [whole[:at] + bytes([whole[at] ^ 1]) + whole[at + 1:] for at in (0, 20)]
+        for damaged in (b"", whole[:40], whole[:-1], *flipped, whole + b"x", whole * 100):
             identity.write_bytes(damaged)
             self.fails(1, "n1/identity", "node", "show", "--dir", "n1")
         identity.write_bytes(whole)
