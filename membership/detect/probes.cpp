@@ -267,9 +267,16 @@ bool Probes::on_ack(Member& from, Sequence sequence, bool direct, bool agrees) {
     Flight& probe = probes_[i];
     if (probe.target != from.id() || !probe.asked_with(sequence)) continue;
     flaps_.on_ack(from, sequence, /*answers_probe=*/true);
-    // The lag would pass for the path's delay.
-    const Duration took = s_.now - probe.sent_at;
-    const bool is_sample = direct && (took < s_.config.probe_timeout_min || !s_.services.get<Overload>().is_on());
+    const Duration took = s_.now - probe.sent_at, timeout = s_.services.get<Zones>().probe_timeout(from);
+    Overload& overload = s_.services.get<Overload>();
+    if (took <= timeout) overload.on_timely_ack();
+    // The ack may answer the second ping.
+    const bool is_by_udp = path == PathKind::direct || path == PathKind::punched;
+    if (probe.kind == ProbeKind::cycle && is_by_udp && s_.now - probe.asked_at > timeout)
+      overload.on_late_ack(from, s_.now - probe.asked_at);
+    // A lag or a queue would pass for the path's delay.
+    const bool is_slowed = overload.is_on() || overload.congestion_patience() > Duration::zero();
+    const bool is_sample = direct && (took < s_.config.probe_timeout_min || !is_slowed);
     if (is_sample && !probe.second_sent) add_round_trip(from, took);
     // A zone that is farther than the timeout would otherwise never be measured.
     if (is_sample && probe.second_sent) s_.services.get<Zones>().on_round_trip(from, took);
@@ -348,7 +355,8 @@ Instant Probes::Flight::due() const noexcept {
 bool Probes::outwaits_overload(Flight& probe) {
   const Member* const target = s_.table.find(probe.target);
   if (target == nullptr || probe.kind == ProbeKind::crash) return false;
-  const Duration patience = s_.services.get<Triage>().patience_with(*target);
+  const Duration patience =
+      std::max(s_.services.get<Triage>().patience_with(*target), s_.services.get<Overload>().congestion_patience());
   if (patience == Duration::zero()) return false;
   const Instant until = std::clamp(probe.asked_at + patience, s_.now, s_.now + s_.config.probe_interval);
   // A step that is taken late keeps its time. A last probe repeats its step, so it would never end that way.

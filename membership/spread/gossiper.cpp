@@ -56,12 +56,14 @@ Duration Gossiper::interval() const noexcept {
   const bool is_flooded = s_.quotas.is_flooded(s_.now);
   const bool is_behind = is_backlog(s_.queue.hurried_bytes() / (is_flooded ? kFloodBacklog : 1));
   const Overload& overload = s_.services.get<Overload>();
-  if (is_behind && !overload.is_on() && !overload.is_crowded()) return s_.config.gossip_interval_min;
+  const Duration congestion = overload.congestion_patience();
+  if (is_behind && !overload.is_on() && !overload.is_crowded() && congestion == Duration::zero())
+    return s_.config.gossip_interval_min;
   if (s_.queue.has_event_below(kSoon)) return std::max(s_.config.gossip_interval / 4, s_.config.gossip_interval_min);
   if (s_.queue.has(RumorQueue::Class::orders)) return s_.config.gossip_interval;
   const bool is_hurried =
       is_flooded ? s_.queue.news_bytes() > 0 : s_.queue.hurried_bytes() > 0 || is_backlog(s_.queue.bytes());
-  return overload.patience(is_hurried && !is_behind ? s_.config.gossip_interval : slow);
+  return std::max(congestion, overload.patience(is_hurried && !is_behind ? s_.config.gossip_interval : slow));
 }
 
 std::optional<Instant> Gossiper::next_deadline() const {

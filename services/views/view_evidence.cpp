@@ -86,9 +86,12 @@ bool ViewEvidence::on_view_stated(const Member& member, const ViewNumber& held) 
   return view_->find(member.id()) == nullptr && !std::exchange(records_[member.id()].has_view, true);
 }
 
+// A member that is slow alone must go, because it could get no lease. But the delay may be that of this voter's own
+// link, and then the reply to a recent check counts too.
 void ViewEvidence::on_reply(const Member& member, std::uint32_t ticket) {
+  const std::uint32_t accepted = s_.services.get<Overload>().was_congested() ? kChecksKept : 1;
   const auto found = records_.find(member.id());
-  if (found != records_.end() && ticket == ticket_) found->second.has_replied = true;
+  if (found != records_.end() && ticket <= ticket_ && ticket_ - ticket < accepted) found->second.has_replied = true;
 }
 
 // Begins the quarantine of members that were removed for silence or loss, and ends that of members that have returned.
@@ -217,8 +220,9 @@ bool ViewEvidence::is_open(const NodeId& id, const Record& record, const Member*
 void ViewEvidence::on_period(bool is_voter, bool in_touch) {
   // Under overload replies take longer, so the period of the checks is extended while any is open.
   const auto is_awaited = [](const auto& entry) { return entry.second.is_checked && !entry.second.has_replied; };
-  if (s_.now < checked_at_ + s_.services.get<Overload>().patience() && std::ranges::any_of(records_, is_awaited))
-    return;
+  const Overload& overload = s_.services.get<Overload>();
+  const Duration patience = overload.patience(overload.congestion_patience());
+  if (s_.now < checked_at_ + patience && std::ranges::any_of(records_, is_awaited)) return;
   checked_at_ = s_.now;
   const bool is_named_voter = is_voter && view_->voting == Voting::named;
   if (is_named_voter) watch_leaders();

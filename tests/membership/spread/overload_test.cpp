@@ -158,6 +158,34 @@ TEST_CASE("overload: a flood that stalls all members every few seconds cannot hi
   CHECK(world.count(Event::Kind::member_failed) == 9);
 }
 
+TEST_CASE("overload: late acks of three members give patience, until one is in time or the path stays long") {
+  sim::World world(67);
+  start_formed(world, 10, Config::lan());
+  world.run_for(20s);
+  const auto is_patient = [&] { return overload_of(world, 0).congestion_patience() > 0s; };
+  world.set_latency(600ms, 600ms);
+  REQUIRE(world.run_until(is_patient, 30s));
+  CHECK(overload_of(world, 0).patience() == 0s);
+  SUBCASE("the queue drains") {
+    world.set_latency(1ms, 1ms);
+    CHECK(world.run_until([&] { return !is_patient(); }, 4s));
+  }
+  SUBCASE("the path is long") {
+    world.run_for(60s);
+    CHECK_FALSE(world.run_until(is_patient, 30s));
+  }
+}
+
+TEST_CASE("overload: two slow members give nobody patience") {
+  sim::World world(68);
+  start_formed(world, 4, Config::lan());
+  world.run_for(20s);
+  sim::LinkProfile slow;
+  slow.latency = sim::Latency{sim::Latency::Shape::uniform, 900ms, 900ms};
+  for (const std::size_t member : {1U, 2U}) world.network().set_sender(member, slow);
+  CHECK_FALSE(world.run_until([&] { return overload_of(world, 0).congestion_patience() > 0s; }, 60s));
+}
+
 TEST_CASE("overload: a revocation is gossiped at the usual pace") {
   sim::World world(66);
   start_formed(world, kClusterNodes, Config::lan());

@@ -300,6 +300,23 @@ TEST_CASE("views: a member that loses most of its packets is removed once") {
   CHECK_FALSE(lab.has(0, 4));
 }
 
+TEST_CASE("views: a member that is slow alone is removed, but nobody when all links are slow") {
+  ViewsLab lab(7);
+  lab.world.run_for(20s);
+  sim::LinkProfile slow;
+  slow.latency = sim::Latency{sim::Latency::Shape::uniform, 2500ms, 2500ms};
+  SUBCASE("alone") {
+    lab.world.network().set_sender(4, slow);
+    CHECK(lab.agree_on(6, 90s, {4}));
+  }
+  SUBCASE("all") {
+    const ViewNumber before = lab.view(0)->number;
+    lab.world.set_latency(700ms, 700ms);
+    lab.world.run_for(50s);
+    CHECK(lab.view(0)->number == before);
+  }
+}
+
 TEST_CASE("views: they are decided and spread although a fifth of all datagrams is lost") {
   ViewsLab lab(8);
   lab.world.set_loss(200'000);
