@@ -1,6 +1,7 @@
 // A direct message between honest members is delivered at most once, only at its recipient, and under its sender's id.
 // If the sender is told that it was delivered, it was. The sender is told of its end exactly once, unless its process
 // ends first. A message to a member that stays in touch (in_touch.h) is delivered, whatever its size.
+// Only a step of the clock at either end may interrupt it: that node may be a copy which has forgotten its deliveries.
 #include "services/messages/operations.h"
 #include "sim/cast/application.h"
 #include "sim/check/in_touch.h"
@@ -19,6 +20,10 @@ class MessagesOnce final : public Checker {
 
   void on_phase(const Stage& stage, Phase phase) override {
     if (phase == Phase::healed) healed_at_ = stage.world.now();
+  }
+
+  void on_action(const Stage& stage, const std::string& what, World::Index node) override {
+    if (what == "clock back") clock_back_at_[node] = stage.world.now();  // the step away is a fault for in_touch.h
   }
 
   void on_message(const Stage& stage, const SentMessage& message) override {
@@ -45,6 +50,7 @@ class MessagesOnce final : public Checker {
     if (!news.failure && !f.is_delivered && stage.cast.is_honest(f.sent.to)) {
       report(stage, f, "is acknowledged, but was not delivered");
     }
+    if (news.failure && news.failure->code == ErrorCode::interrupted && has_stepped(f)) return;
     if (in_force(f.sent.timeout >= kExchangeTime && std::ranges::count(f.in_touch.remaining(stage), f.sent.to) > 0) &&
         news.failure) {
       report(stage, f, "fails without any fault");
@@ -78,6 +84,12 @@ class MessagesOnce final : public Checker {
     return !f.has_ended && stage.cast.is_reader(f.sent.from) && stage.world.boot(f.sent.from) == f.boot;
   }
 
+  bool has_stepped(const Followed& f) const {
+    return std::ranges::any_of(clock_back_at_, [&](const auto& step) {
+      return (step.first == f.sent.from || step.first == f.sent.to) && step.second >= f.in_touch.since();
+    });
+  }
+
   void report(const Stage& stage, const Followed& f, const std::string& what) {
     violated(stage,
              "message " + std::to_string(f.sent.ticket) + " from " + name_of(stage, f.sent.from) + " to " +
@@ -87,6 +99,7 @@ class MessagesOnce final : public Checker {
 
   SharedPtr shared_;
   std::optional<Instant> healed_at_;
+  std::map<World::Index, Instant> clock_back_at_;
   std::map<std::uint64_t, Followed> followed_;  // by ticket
 };
 
