@@ -43,9 +43,10 @@ void FrameIntake::note_sender(const Opened& frame, const Message& message) {
                                                           s_.contacts[sender].unanswered_since.has_value());
   s_.contacts.on_frame(s_.now, sender, frame.under, frame.is_newest);
   Contact& contact = s_.contacts.own(sender);
-  // It only rises: a frame that was overtaken states a key that its sender may have wiped since.
+  // A frame that was overtaken states a key that its sender may have wiped since. The newest may state a lower one:
+  // a revocation moves members back to the other branch of a fork.
   const EntryName stated{message.newest_epoch, message.newest_commitment};
-  if (contact.stated.stands_before(stated)) contact.stated = stated;
+  if (frame.is_newest || contact.stated.stands_before(stated)) contact.stated = stated;
   const bool agrees = message.digest == pair_digest(s_, sender) || reaper_.follows(sender, message.digest);
   if (digests_.note(s_.now, sender, agrees, was_probed)) s_.effects.post(SyncWished{sender.id()});
   if (was_probed) s_.services.tell(&Service::on_awaited_frame, sender, message);
