@@ -234,11 +234,24 @@ class ViewsCatchUp final : public ViewChecker {
     return stage.cast.is_reader(node) && look_into(stage.world, node).joined;
   }
 
+  // A lying keymaster has stated more members than exist. A node without a view then cannot tell that from an eclipse,
+  // so it needs the answer of every member, and declares none dead.
+  static bool is_held_up_by_census(const Stage& stage, World::Index node) {
+    const NodeParts& state = look_into(stage.world, node);
+    const auto is_awaited = [&](const Member* member) {
+      const auto machine = stage.world.find(member->id());
+      return member->state == MemberState::unreachable && !member->lapsed && machine &&
+             !stage.world.is_running(*machine);
+    };
+    return !view_of(stage.world, node) && !state.census.may_judge() && state.census.stated() > stage.world.size() &&
+           std::ranges::any_of(state.table.all(), is_awaited);
+  }
+
   std::optional<Lag> find_lag(const Stage& stage) const {
     std::vector<World::Index> readers;
     ViewPtr newest;
     for (World::Index i = 0; i < stage.cast.size(); ++i) {
-      if (!takes_part(stage, i)) continue;
+      if (!takes_part(stage, i) || is_held_up_by_census(stage, i)) continue;
       readers.push_back(i);
       const ViewPtr held = view_of(stage.world, i);
       if (held && (!newest || held->number > newest->number)) newest = held;
