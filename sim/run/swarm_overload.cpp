@@ -50,12 +50,13 @@ void draw_starved_mass_loss(Draws& draw, Scenario& s) {
   add_at(s, Action::What::crash, random_members(lost), at);
 }
 
-// A round trip above the probe timeout is a fault like packet loss: it causes further pings at any load.
-void limit_delay(LinkProfile& network, Duration one_way_max) {
-  if (!network.latency) return;
-  Duration& latency_max = network.latency->most;
-  latency_max = std::min<Duration>(latency_max, one_way_max - 1ms);  // a reordering needs some delay
-  if (network.reorder_delay) network.reorder_delay = std::min(*network.reorder_delay, one_way_max - latency_max);
+// These cause further pings at any load: packet loss, a round trip above the probe timeout, and a datagram that is held
+// back for longer than the first timeout, which follows the usual round trip.
+void remove_faults(LinkProfile& network, Duration one_way_max) {
+  network.loss_ppm.reset();
+  network.reorder_ppm.reset();
+  network.reorder_delay.reset();
+  if (network.latency) network.latency->most = std::min<Duration>(network.latency->most, one_way_max - 1ms);
 }
 
 }  // namespace
@@ -74,8 +75,7 @@ bool has_small_host(std::uint64_t seed) { return Draws(seed, "swarm has small ho
 
 void draw_small_host(std::uint64_t seed, std::size_t nodes_most, Scenario& s) {
   Draws draw(seed, "swarm small host");
-  s.network.loss_ppm.reset();
-  limit_delay(s.network, s.cluster.config.probe_timeout / 2);
+  remove_faults(s.network, s.cluster.config.probe_timeout / 2);
   s.cluster.links_active = 0;
   s.cluster.joins_by = 3;
   if (draw.chance(50)) return draw_starved_growth(draw, s);
