@@ -6,6 +6,8 @@
 #include "sim/world/process.h"
 #include "support/labs/rotation_lab.h"
 
+#include <boost/json/value.hpp>
+
 using namespace quorumor;
 using namespace quorumor::test;
 
