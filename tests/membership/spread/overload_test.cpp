@@ -181,7 +181,7 @@ TEST_CASE("overload: two slow members give nobody patience") {
   start_formed(world, 4, Config::lan());
   world.run_for(20s);
   sim::LinkProfile slow;
-  slow.latency = sim::Latency{sim::Latency::Shape::uniform, 900ms, 900ms};
+  slow.latency = sim::Latency{sim::Latency::Shape::uniform, 1200ms, 1200ms};
   for (const std::size_t member : {1U, 2U}) world.network().set_sender(member, slow);
   CHECK_FALSE(world.run_until([&] { return overload_of(world, 0).congestion_patience() > 0s; }, 60s));
 }
