@@ -94,6 +94,7 @@ bool Probes::begin(Member& target, ProbeKind kind) {
   Contact& contact = s_.contacts.own(target);
   contact.answered_last_ping = false;
   if (!contact.unanswered_since) contact.unanswered_since = s_.now;
+  ping_times_.note({target.id(), sequence, s_.now, kind == ProbeKind::cycle});
 
   const Duration timeout = zones.probe_timeout(target);
   const Duration usual = round_trips_[target].timeout(s_.config.probe_timeout_min, timeout);
@@ -152,6 +153,7 @@ void Probes::third_try(Flight& probe) {
 void Probes::second_try(Flight& probe) {
   probe.second_sent = true;
   probe.asked_at = s_.now;
+  ping_times_.note({probe.target, probe.sequence, s_.now, probe.kind == ProbeKind::cycle});
   Member* target = s_.table.find(probe.target);
   if (target == nullptr) return;
   Sender::Options options;
@@ -263,17 +265,20 @@ bool Probes::on_ack(Member& from, Sequence sequence, bool direct, bool agrees) {
                                                : AnswerPath::direct;
   contact.unanswered_since.reset();
   has_transport_ = has_transport_ || path != PathKind::stream || s_.reach.lacks_udp;
+  const Duration timeout = s_.services.get<Zones>().probe_timeout(from);
+  Overload& overload = s_.services.get<Overload>();
+  const bool is_by_udp = path == PathKind::direct || path == PathKind::punched;
+  if (const auto ping = ping_times_.take(from.id(), sequence); ping && is_by_udp && s_.now - ping->sent_at > timeout)
+    overload.on_late_ack({from.id(), ping->sent_at, s_.now - ping->sent_at, ping->is_cycle, contact.was_prompt});
   for (std::size_t i = 0; i < probes_.size(); ++i) {
     Flight& probe = probes_[i];
     if (probe.target != from.id() || !probe.asked_with(sequence)) continue;
     flaps_.on_ack(from, sequence, /*answers_probe=*/true);
-    const Duration took = s_.now - probe.sent_at, timeout = s_.services.get<Zones>().probe_timeout(from);
-    Overload& overload = s_.services.get<Overload>();
-    if (took <= timeout) overload.on_timely_ack();
-    // The ack may answer the second ping.
-    const bool is_by_udp = path == PathKind::direct || path == PathKind::punched;
-    if (probe.kind == ProbeKind::cycle && is_by_udp && s_.now - probe.asked_at > timeout)
-      overload.on_late_ack(from, s_.now - probe.asked_at);
+    const Duration took = s_.now - probe.sent_at;
+    if (took <= timeout) {
+      overload.on_timely_ack(probe.sent_at);
+      contact.was_prompt = true;
+    }
     // A lag or a queue would pass for the path's delay.
     const bool is_slowed = overload.is_on() || overload.congestion_patience() > Duration::zero();
     const bool is_sample = direct && (took < s_.config.probe_timeout_min || !is_slowed);
@@ -410,6 +415,7 @@ bool Probes::says_enough(const Member& target, const Flight& probe) const noexce
 // These pings keep the first one's sequence, and those that relays carry have theirs: any answer will do.
 void Probes::probe_again(Member& target, Flight& probe) {
   probe.again_at = s_.now + s_.config.probe_timeout / 2;
+  ping_times_.note({probe.target, probe.sequence, s_.now});
   Sender::Options options;
   options.to = probe.address;
   options.introduce = probe.pings % 4 == 1 && may_introduce(target);
@@ -475,6 +481,7 @@ void Probes::on_gap() {
     if (!is_urgent(probe.kind) && interrupted_.size() < kProbesMost) interrupted_.push_back(probe);
   }
   probes_.clear();
+  ping_times_.clear();
 }
 
 std::optional<Instant> Probes::next_deadline() const {

@@ -34,6 +34,7 @@
 
 #include "membership/detect/address_conflicts.h"
 #include "membership/detect/flap_damping.h"
+#include "membership/detect/ping_times.h"
 #include "membership/detect/return_path.h"
 #include "membership/parts/service.h"
 #include "membership/parts/stream_prober.h"
@@ -175,6 +176,7 @@ class Probes {
   ReturnPath return_path_;
   AddressConflicts conflicts_;
   FlapDamping flaps_;
+  PingTimes ping_times_;
   PerMember<RoundTrips> round_trips_{s_.table};
   std::vector<Flight> probes_;
   std::vector<Flight> interrupted_;  // by a pause; at most kProbesMost

@@ -34,6 +34,7 @@ struct Contact {
   EntryName used;                           // the newest epoch under which it sent a frame
   EntryName last_frame;                     // the epoch of its last frame
   bool answered_last_ping = false;
+  bool was_prompt = false;  // one of its acks has come in time (membership/spread/congestion.h)
   AnswerPath answers = AnswerPath::none;
 };
 

@@ -51,19 +51,6 @@ void Overload::on_late(Duration delay) noexcept {
   if (delay >= longest_.length) longest_ = {delay, s_.now};
 }
 
-void Overload::on_late_ack(const Member& member, Duration round_trip) {
-  const auto earlier = std::ranges::find(late_acks_, member.id(), &LateAck::member);
-  if (earlier != late_acks_.end()) late_acks_.erase(earlier);
-  if (late_acks_.size() == kSlowMembers) late_acks_.erase(late_acks_.begin());
-  late_acks_.push_back({member.id(), round_trip});
-  if (congestion_patience() > Duration::zero()) congested_at_ = s_.now;
-}
-
-Duration Overload::congestion_patience() const noexcept {
-  if (late_acks_.size() < kSlowMembers || !timely_ack_at_ || s_.now >= *timely_ack_at_ + periods(kMemory)) return {};
-  return patience_for(std::ranges::min(late_acks_, {}, &LateAck::round_trip).round_trip);
-}
-
 Duration Overload::lag() const noexcept {
   if (repeated_.length == Duration::zero()) return {};
   // The limit of 62 keeps the shift from overflowing.

@@ -15,10 +15,9 @@
 // without a pause of kPause periods. In a crowd, new processes get the most patience, because they have the most work.
 // Their records spread by introductions and syncs, which cost less than gossip.
 //
-// A node is *congested* if the acks of kSlowMembers cycle probes were late, and no ack has come in time since. Its own
-// link has a queue then, which second pings, relays and accusations would keep full. So probes, gossip and a voter's
-// checks wait as if the shortest of those round trips were a lag. Liars cannot choose the cycle's targets. After
-// kMemory periods without an ack in time the path counts as long, and waiting would not shorten it.
+// A node is *congested* if its own link has a queue (congestion.h), which second pings, relays and accusations would
+// keep full. So probes, gossip and a voter's checks wait as if the queue's delay were a lag, and a relay carries less.
+// After kMemory periods without an ack in time the path counts as long, and waiting would not shorten it.
 //
 // A node is *saturated* after stalls in kSaturation periods in quick succession, and until kSaturationMemory periods
 // have passed without two such stalls.
@@ -30,6 +29,7 @@
 #pragma once
 
 #include "membership/parts/service.h"
+#include "membership/spread/congestion.h"
 
 #include <boost/container/static_vector.hpp>
 
@@ -43,7 +43,7 @@ class Overload final : public Service {
   static const ServiceDeclaration kDeclaration;
   static constexpr int kLateDivisor = 20;  // a stall is a call that comes probe_timeout / kLateDivisor late
   static constexpr std::size_t kLagsMin = 8, kMembersPerLag = 8;
-  static constexpr std::size_t kStartsMin = 16, kSlowMembers = 3;
+  static constexpr std::size_t kStartsMin = 16;
   // In probe periods.
   static constexpr int kMemory = 60, kHalfLife = 2, kPatienceMax = 12, kPause = 15, kYouth = 120, kUnmeasured = 3;
   static constexpr int kSaturation = 8, kSaturationMemory = 30;
@@ -65,16 +65,16 @@ class Overload final : public Service {
   bool is_young(const Member& member) const noexcept;  // its process is less than kYouth periods old
   bool is_saturated() const noexcept { return saturated_until_ && s_.now < *saturated_until_; }
   // The patience that a congestion gives; zero without one.
-  Duration congestion_patience() const noexcept;
-  bool was_congested() const noexcept { return congested_at_ && s_.now < *congested_at_ + periods(kMemory); }
+  Duration congestion_patience() const noexcept { return patience_for(congestion_delay()); }
+  Duration congestion_delay() const noexcept { return congestion_.delay(s_.now); }
+  std::optional<Instant> congestion_confirmed_at() const noexcept { return congestion_.confirmed_at(); }
+  bool was_congested() const noexcept { return congestion_.seen_at() > s_.now - periods(kMemory); }
 
   // The core was called this long after its deadline.
   void on_late(Duration delay) noexcept;
-  void on_late_ack(const Member& member, Duration round_trip);
-  void on_timely_ack() noexcept {
-    late_acks_.clear();
-    timely_ack_at_ = s_.now;
-  }
+  // `asked_at`: when the ack's ping was sent.
+  void on_timely_ack(Instant asked_at) noexcept { congestion_.on_timely_ack(asked_at); }
+  void on_late_ack(const Congestion::LateAck& ack) { congestion_.on_late_ack(ack, s_.live); }
   void on_member(const Member& member) override;
   void on_restart(const Member& member) override { count_start(member); }
 
@@ -82,10 +82,6 @@ class Overload final : public Service {
   struct Stall {
     Duration length{};
     Instant at{};
-  };
-  struct LateAck {
-    NodeId member{};
-    Duration round_trip{};
   };
   Duration periods(int count) const noexcept { return count * s_.config.probe_interval; }
   Duration patience_for(Duration length) const noexcept;
@@ -104,8 +100,7 @@ class Overload final : public Service {
   int stalled_periods_ = 0;    // in the present series, up to kSaturation
   Instant stalled_period_at_;  // the stall that was counted last
   std::optional<Instant> saturated_until_;
-  boost::container::static_vector<LateAck, kSlowMembers> late_acks_;  // of different members, oldest first
-  std::optional<Instant> timely_ack_at_, congested_at_;
+  Congestion congestion_{periods(kMemory)};
 };
 
 }  // namespace quorumor

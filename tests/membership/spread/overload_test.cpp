@@ -176,6 +176,14 @@ TEST_CASE("overload: late acks of three members give patience, until one is in t
   }
 }
 
+TEST_CASE("overload: acks that come after their probes have ended give patience too") {
+  sim::World world(69);
+  start_formed(world, 10, Config::lan());
+  world.run_for(20s);
+  world.set_latency(5s, 5s);
+  CHECK(world.run_until([&] { return overload_of(world, 0).congestion_patience() > 0s; }, 30s));
+}
+
 TEST_CASE("overload: two slow members give nobody patience") {
   sim::World world(68);
   start_formed(world, 4, Config::lan());
@@ -184,6 +192,33 @@ TEST_CASE("overload: two slow members give nobody patience") {
   slow.latency = sim::Latency{sim::Latency::Shape::uniform, 1200ms, 1200ms};
   for (const std::size_t member : {1U, 2U}) world.network().set_sender(member, slow);
   CHECK_FALSE(world.run_until([&] { return overload_of(world, 0).congestion_patience() > 0s; }, 60s));
+}
+
+TEST_CASE("overload: members that are always slow confirm no congestion") {
+  sim::World world(70);
+  start_formed(world, 10, Config::lan());
+  sim::LinkProfile slow;
+  slow.latency = sim::Latency{sim::Latency::Shape::uniform, 1200ms, 1200ms};
+  for (std::size_t member = 4; member < 10; ++member) world.network().set_sender(member, slow);
+  world.run_for(120s);
+  CHECK(overload_of(world, 0).was_congested());
+  CHECK_FALSE(overload_of(world, 0).congestion_confirmed_at().has_value());
+}
+
+TEST_CASE("overload: a congestion that returns after a short pause is noticed again") {
+  sim::World world(71);
+  start_formed(world, 10, Config::lan());
+  world.run_for(20s);
+  const auto is_congested = [&] { return overload_of(world, 0).congestion_patience() > 0s; };
+  world.set_latency(1200ms, 1200ms);
+  world.run_for(20s);
+  REQUIRE(is_congested());
+  world.set_latency(1ms, 1ms);
+  REQUIRE(world.run_until([&] { return !is_congested(); }, 20s));
+  const Instant paused_at = world.now();
+  world.set_latency(1200ms, 1200ms);
+  CHECK(world.run_until(is_congested, 20s));
+  CHECK(overload_of(world, 0).congestion_confirmed_at() > paused_at);
 }
 
 TEST_CASE("overload: a revocation is gossiped at the usual pace") {

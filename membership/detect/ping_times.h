@@ -1,0 +1,42 @@
+// Remembers when the pings of recent probes were sent. A queue can hold an ack for longer than its probe lasts, and
+// such an ack is the sign of a congested link (membership/spread/congestion.h).
+//
+// Bound: kKept pings. A ping replaces the one whose sequence is kKept older.
+#pragma once
+
+#include "base/time.h"
+#include "membership/detect/return_path.h"
+
+#include <array>
+#include <optional>
+#include <utility>
+
+namespace quorumor {
+
+class PingTimes {
+ public:
+  static constexpr std::size_t kKept = 128;
+
+  struct Ping {
+    NodeId target{};
+    Sequence sequence;
+    Instant sent_at;        // of its latest copy, because the ack may answer that one
+    bool is_cycle = false;  // no other member has chosen its target
+  };
+
+  void note(const Ping& ping) noexcept { place_of(ping.sequence) = ping; }
+  // Returns the ping that an ack answers, and forgets it.
+  std::optional<Ping> take(const NodeId& from, Sequence sequence) noexcept {
+    Ping& kept = place_of(sequence);
+    if (kept.sequence != sequence || kept.target != from) return std::nullopt;
+    return std::exchange(kept, {});
+  }
+  void clear() noexcept { pings_ = {}; }
+
+ private:
+  Ping& place_of(Sequence sequence) noexcept { return pings_[(sequence.value >> ReturnPath::kTokenBits) % kKept]; }
+
+  std::array<Ping, kKept> pings_{};
+};
+
+}  // namespace quorumor
