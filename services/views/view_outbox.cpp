@@ -1,5 +1,7 @@
 #include "services/views/view_outbox.h"
 
+#include "crypto/primitives/hash.h"
+#include "membership/spread/overload.h"
 #include "membership/spread/sender.h"
 #include "services/views/view_roles.h"
 
@@ -9,12 +11,17 @@ namespace {
 // Between introductions to a member without a proven address, which may not know this node yet.
 constexpr Duration kViewIntroductionPause = 10s;
 
-// A check without a reply counts towards its member's removal, so it must go. The replies to a backlog of checks must
-// leave room for votes.
+// A check without a reply counts towards its member's removal, so it is not paced. The replies to a backlog of checks
+// must leave room for votes.
 SendPriority priority_of_view_message(const ViewMessage& message) {
   if (std::holds_alternative<ViewMessage::Check>(message.body)) return SendPriority::probe;
   if (std::holds_alternative<ViewMessage::Reply>(message.body)) return SendPriority::reply;
   return message.kind() == kViewPartMessage ? SendPriority::low : SendPriority::normal;
+}
+
+bool has_limited_repeats(const ViewMessage& message) {
+  return !std::holds_alternative<ViewMessage::Reply>(message.body) &&
+         !std::holds_alternative<ViewMessage::Request>(message.body);
 }
 
 }  // namespace
@@ -27,7 +34,7 @@ void ViewOutbox::enqueue(std::span<const NodeId> to, const ViewMessage& message)
   const auto bytes = std::make_shared<const ByteVector>(encode_view_message(message));
   for (const NodeId& id : to) {
     if (id == s_.id() || queue_.size() >= kQueuedMax || (filter_ && !filter_(id, message))) continue;
-    queue_.push_back({id, message.kind(), bytes, priority_of_view_message(message)});
+    queue_.push_back({id, message.kind(), bytes, priority_of_view_message(message), has_limited_repeats(message)});
   }
 }
 
@@ -51,9 +58,20 @@ void ViewOutbox::flush() {
   }
 }
 
+Duration ViewOutbox::repeat_pause() const {
+  const Overload& overload = s_.services.get<Overload>();
+  return std::min(kRepeatDelays * overload.congestion_delay(), overload.congestion_patience() / 2);
+}
+
 void ViewOutbox::transmit(const Queued& queued) {
   Member* const to = s_.table.find(queued.to);
   if (to == nullptr || to == s_.self) return;
+  const Duration pause = repeat_pause();
+  if (pause == Duration::zero() || sent_at_.size() == kCopiesMax) sent_at_.clear();
+  std::optional<Copy> copy;
+  if (pause > Duration::zero() && queued.is_limited) copy.emplace(queued.to, siphash({}, *queued.bytes));
+  const auto earlier = copy ? sent_at_.find(*copy) : sent_at_.end();
+  if (earlier != sent_at_.end() && s_.now < earlier->second + pause) return;
   Message& message = sender_.blank(queued.kind);
   message.payload = *queued.bytes;
   Sender::Options options = Sender::bare(queued.priority.value_or(SendPriority::normal));
@@ -63,7 +81,9 @@ void ViewOutbox::transmit(const Queued& queued) {
       !contact.proven && (!contact.introduced_at || s_.now >= *contact.introduced_at + kViewIntroductionPause);
   // Voters need the signed leave sooner than gossip brings it.
   options.with_own_core = s_.leaving || has_retired(*s_.self);
-  if (sender_.send(*to, message, options)) counters_["view_bytes_out"] += queued.bytes->size();
+  if (!sender_.send(*to, message, options)) return;
+  counters_["view_bytes_out"] += queued.bytes->size();
+  if (copy) sent_at_[*copy] = s_.now;
 }
 
 std::optional<Instant> ViewOutbox::next_deadline() const {

@@ -1,7 +1,9 @@
 // Agreed views among honest members that join, leave, crash and lose packets.
 #include "views_lab.h"
 
+#include "membership/spread/overload.h"
 #include "node/core/services.h"
+#include "support/counter.h"
 
 using namespace quorumor;
 using namespace quorumor::test;
@@ -315,6 +317,25 @@ TEST_CASE("views: a member that is slow alone is removed, but nobody when all li
     lab.world.run_for(50s);
     CHECK(lab.view(0)->number == before);
   }
+}
+
+TEST_CASE("views: a congested node does not repeat a message that may still wait in its queue") {
+  ViewsLab lab(7);
+  lab.world.run_for(20s);
+  lab.world.set_latency(700ms, 700ms);
+  const Overload& overload = lab.parts(3).services.get<Overload>();
+  REQUIRE(lab.within(30s, [&] { return overload.congestion_patience() > 0s; }));
+  const auto sent = [&] { return counter_named(lab.parts(3).counters, "view_bytes_out"); };
+  lab.views(3).set_filter([](const NodeId&, const ViewMessage& message) {
+    const auto* const check = std::get_if<ViewMessage::Check>(&message.body);
+    return check != nullptr && check->ticket == kLeaveTicket;
+  });
+  const std::uint64_t before = sent();
+  constexpr std::uint64_t kRound = 6 * std::uint64_t{13};  // a leaver asks the other voters four times a second
+  lab.world.leave(3);
+  lab.world.run_for(1300ms);
+  CHECK(sent() - before == kRound);
+  CHECK(lab.within(2s, [&] { return sent() - before > kRound; }));
 }
 
 TEST_CASE("views: they are decided and spread although a fifth of all datagrams is lost") {
