@@ -1,5 +1,7 @@
 #include "membership/paths/carrier.h"
 
+#include "membership/spread/overload.h"
+
 #include <algorithm>
 #include <utility>
 
@@ -23,7 +25,9 @@ Carrier::Carrier(const Needs& needs, Sender& sender, Routes& routes)
     : s_(needs),
       sender_(sender),
       routes_(routes),
-      half_bandwidth_(bytes_per_second(s_.config.relay_bandwidth / 2)),
+      bandwidth_(s_.config.relay_bandwidth, s_.config.probe_interval),
+      reserved_bandwidth_(bytes_per_second(s_.config.relay_bandwidth / 2)),
+      half_bandwidth_(reserved_bandwidth_),
       quarter_bandwidth_(bytes_per_second(s_.config.relay_bandwidth / 4)),
       whole_bandwidth_(bytes_per_second(s_.config.relay_bandwidth, /*burst_seconds=*/2)) {}
 
@@ -74,7 +78,16 @@ void Carrier::on_response(const Member& client, const Endpoint& from, Sequence t
   }
 }
 
+void Carrier::adapt_rates() {
+  const std::optional<Instant> congested_at = s_.services.get<Overload>().congestion_confirmed_at();
+  if (!bandwidth_.adapt(s_.now, congested_at, s_.counters.bytes_carried)) return;
+  half_bandwidth_ = bytes_per_second(bandwidth_.value() / 2);
+  quarter_bandwidth_ = bytes_per_second(bandwidth_.value() / 4);
+  whole_bandwidth_ = bytes_per_second(bandwidth_.value(), /*burst_seconds=*/2);
+}
+
 bool Carrier::take_bandwidth(Source& source, const Member& target, std::uint32_t bytes) {
+  adapt_rates();
   if (s_.without.relay_shares) return shared_.take(s_.now, bytes_per_second(s_.config.relay_bandwidth), bytes);
   const bool may_borrow = whole_.allows(s_.now, whole_bandwidth_, whole_bandwidth_.burst() / 4 * 3 + bytes);
   if (!take_share(source, target, bytes) && !may_borrow) return false;
@@ -85,7 +98,7 @@ bool Carrier::take_bandwidth(Source& source, const Member& target, std::uint32_t
 bool Carrier::take_share(Source& source, const Member& target, std::uint32_t bytes) {
   Gcra& pair = source.to[target.slot % source.to.size()];
   if (pair.allows(s_.now, kReservedPairRate, bytes) && source.reserved.allows(s_.now, kReservedRate, bytes) &&
-      reserved_.take(s_.now, half_bandwidth_, bytes)) {
+      reserved_.take(s_.now, reserved_bandwidth_, bytes)) {
     return pair.take(s_.now, kReservedPairRate, bytes) && source.reserved.take(s_.now, kReservedRate, bytes);
   }
   return source.shared.allows(s_.now, quarter_bandwidth_, bytes) && shared_.take(s_.now, half_bandwidth_, bytes) &&

@@ -16,6 +16,8 @@
 //    detector.
 //  * Bandwidth that nobody has used in the last half second is lent to any sender. That takes nothing from the two
 //    halves, and the total stays within `relay_bandwidth`.
+//  * The uplink may be slower than `relay_bandwidth`. So the bandwidth beyond the reserve gives way while this node is
+//    congested (relay_bandwidth.h).
 //  * A sender's reserved traffic to one receiver is limited to kReservedPairRate. Otherwise a liar could use up an
 //    honest sender's reserve by asking it for long answers.
 //
@@ -24,6 +26,7 @@
 
 #include "base/gcra.h"
 #include "membership/detect/return_path.h"
+#include "membership/paths/relay_bandwidth.h"
 #include "membership/paths/routes.h"
 #include "membership/spread/sender.h"
 
@@ -41,7 +44,7 @@ class Carrier {
   static constexpr Rate kReservedPairRate{1024, 1s, 6144};
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, ReadsTable, ReadsContacts,
-                                ReadsLeaving, ReadsAblation, UsesCounters, UsesLinks>;
+                                ReadsLeaving, ReadsAblation, ReadsServices, UsesCounters, UsesLinks>;
 
   Carrier(const Needs& needs, Sender& sender, Routes& routes);
 
@@ -71,6 +74,7 @@ class Carrier {
   bool accepts(const Member& client);
   void grant(const Member& client, const Endpoint& path);
   void challenge(const Member& client, const Endpoint& address);
+  void adapt_rates();
   // Charges a frame to the reserved half if it fits there, otherwise to the shared half. Returns false if neither has
   // room.
   bool take_share(Source& source, const Member& target, std::uint32_t bytes);
@@ -87,7 +91,9 @@ class Carrier {
   PerMember<Source> sources_{s_.table};
   // Frames that a member forwards for others are counted apart, so that they do not use up its own reserve.
   PerMember<Source> upstream_relays_{s_.table};
-  Rate half_bandwidth_, quarter_bandwidth_;  // of relay_bandwidth
+  RelayBandwidth bandwidth_;
+  Rate reserved_bandwidth_;                  // half of relay_bandwidth
+  Rate half_bandwidth_, quarter_bandwidth_;  // of bandwidth_
   Gcra reserved_, shared_;                   // the two halves of the bandwidth, over all senders
   // All traffic. Lending may use only the first quarter of its burst of 2 s, so that both halves always fit.
   Rate whole_bandwidth_;
