@@ -8,6 +8,7 @@
 #include "membership/detect/return_path.h"
 
 #include <array>
+#include <cstdint>
 #include <optional>
 #include <utility>
 
@@ -18,7 +19,7 @@ class PingTimes {
   static constexpr std::size_t kKept = 128;
 
   struct Ping {
-    NodeId target{};
+    std::uint64_t target = 0;  // its id_prefix
     Sequence sequence;
     Instant sent_at;        // of its latest copy, because the ack may answer that one
     bool is_cycle = false;  // no other member has chosen its target
@@ -28,7 +29,7 @@ class PingTimes {
   // Returns the ping that an ack answers, and forgets it.
   std::optional<Ping> take(const NodeId& from, Sequence sequence) noexcept {
     Ping& kept = place_of(sequence);
-    if (kept.sequence != sequence || kept.target != from) return std::nullopt;
+    if (kept.sequence != sequence || kept.target != id_prefix(from)) return std::nullopt;
     return std::exchange(kept, {});
   }
   void clear() noexcept { pings_ = {}; }

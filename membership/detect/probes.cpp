@@ -94,7 +94,7 @@ bool Probes::begin(Member& target, ProbeKind kind) {
   Contact& contact = s_.contacts.own(target);
   contact.answered_last_ping = false;
   if (!contact.unanswered_since) contact.unanswered_since = s_.now;
-  ping_times_.note({target.id(), sequence, s_.now, kind == ProbeKind::cycle});
+  ping_times_.note({id_prefix(target.id()), sequence, s_.now, kind == ProbeKind::cycle});
 
   const Duration timeout = zones.probe_timeout(target);
   const Duration usual = round_trips_[target].timeout(s_.config.probe_timeout_min, timeout);
@@ -153,7 +153,7 @@ void Probes::third_try(Flight& probe) {
 void Probes::second_try(Flight& probe) {
   probe.second_sent = true;
   probe.asked_at = s_.now;
-  ping_times_.note({probe.target, probe.sequence, s_.now, probe.kind == ProbeKind::cycle});
+  ping_times_.note({id_prefix(probe.target), probe.sequence, s_.now, probe.kind == ProbeKind::cycle});
   Member* target = s_.table.find(probe.target);
   if (target == nullptr) return;
   Sender::Options options;
@@ -415,7 +415,7 @@ bool Probes::says_enough(const Member& target, const Flight& probe) const noexce
 // These pings keep the first one's sequence, and those that relays carry have theirs: any answer will do.
 void Probes::probe_again(Member& target, Flight& probe) {
   probe.again_at = s_.now + s_.config.probe_timeout / 2;
-  ping_times_.note({probe.target, probe.sequence, s_.now});
+  ping_times_.note({id_prefix(probe.target), probe.sequence, s_.now});
   Sender::Options options;
   options.to = probe.address;
   options.introduce = probe.pings % 4 == 1 && may_introduce(target);

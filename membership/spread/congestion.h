@@ -16,10 +16,9 @@
 #include "base/time.h"
 #include "crypto/identity/cluster.h"
 
-#include <boost/container/static_vector.hpp>
-
 #include <cstddef>
 #include <optional>
+#include <vector>
 
 namespace quorumor {
 
@@ -49,8 +48,8 @@ class Congestion {
 
  private:
   Duration memory_;
-  boost::container::static_vector<LateAck, kLateAcksMax> late_acks_;  // of different members, oldest first
-  std::optional<Instant> timely_at_;                                  // the last ping that was answered in time
+  std::vector<LateAck> late_acks_;    // of different members, oldest first
+  std::optional<Instant> timely_at_;  // the last ping that was answered in time
   std::optional<Instant> seen_at_, confirmed_at_;
   Duration delay_{};
 };

@@ -55,7 +55,7 @@ TEST_CASE("congestion: an ack counts once, and only from the target of its ping"
   const NodeId target{std::byte{1}}, other{std::byte{2}};
   const Sequence sequence{7};
   PingTimes pings;
-  pings.note({target, sequence, Instant{} + 1s});
+  pings.note({id_prefix(target), sequence, Instant{} + 1s});
   CHECK_FALSE(pings.take(other, sequence).has_value());
   CHECK(pings.take(target, sequence).value().sent_at == Instant{} + 1s);
   CHECK_FALSE(pings.take(target, sequence).has_value());
