@@ -251,14 +251,6 @@ Result<void, RingError> Keyring::check_retirement(const Announcement& a) const {
   if (is_downgrade(a) || (a.is_version_1 && !holds_version_1())) return RingError::buried;
   if (retirement_ && a.epoch <= retirement_->through()) return RingError::known;
   if (entries_.empty() || entries_.back().epoch() <= a.epoch) return RingError::gap;
-  bool has_number = false;
-  for (const Entry& entry : entries_) {
-    if (entry.epoch() != a.epoch) continue;
-    if (entry.announcement.digest() == a.predecessor) return success();
-    has_number = true;
-  }
-  // Who never held that epoch has nothing to hold the digest against, and nothing to lose.
-  if (has_number) return RingError::wrong_predecessor;
   return success();
 }
 

@@ -134,9 +134,9 @@ class Keyring {
   // Sets the key of a held epoch if it matches the commitment. On error: buried, unknown_epoch, wrong_key,
   // known.
   Result<void, RingError> set_key(Epoch epoch, EpochKey key);
-  // A verified, authorised retirement. On error: wrong_predecessor (not a retirement, or its predecessor is none of the
-  // held entries of that epoch number), buried (retired already), gap (not older than the newest epoch), known (a
-  // retirement through the same or a later epoch is held).
+  // A verified, authorised retirement. It covers all branches of a fork, so it may name one that is not held here.
+  // On error: wrong_predecessor (not a retirement), buried (retired already), gap (not older than the newest epoch),
+  // known (a retirement through the same or a later epoch is held).
   Result<void, RingError> check_retirement(const Announcement& announcement) const;
   Result<void, RingError> hold_retirement(SignedAnnouncement announcement, ByteVector signer = {});
   // Retires everything up to and including `epoch`; keys stay readable until wiped. Repeating it is no error. The

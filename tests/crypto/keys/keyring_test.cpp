@@ -218,7 +218,7 @@ TEST_CASE("a retirement is held once, for an epoch that is held and has a succes
     return sign_announcement(test::test_key("keymaster"), kCluster, a);
   };
   CHECK(ring.hold_retirement(link(2)).error() == RingError::wrong_predecessor);
-  CHECK(ring.hold_retirement(retirement(2, link(1).digest())).error() == RingError::wrong_predecessor);
+  CHECK(ring.check_retirement(retirement(2, test::test_digest("another branch")).announcement));
   CHECK(ring.hold_retirement(retirement(3, link(3).digest())).error() == RingError::gap);
   REQUIRE(ring.hold_retirement(retirement(1, link(1).digest())));
   CHECK(ring.hold_retirement(retirement(1, link(1).digest())).error() == RingError::known);

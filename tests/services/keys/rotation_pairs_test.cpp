@@ -153,6 +153,30 @@ TEST_CASE("a peer that has gone on from one branch of a fork is not spoken to un
   CHECK(unreadable_at(lab, x) == 0);
 }
 
+TEST_CASE("a retirement after a fork also counts at a member that holds only one branch") {
+  RotationLab lab(5, 4, 2);
+  cut_all(lab);
+  REQUIRE_FALSE(lab.rotate(0));
+  REQUIRE_FALSE(lab.rotate(1));
+  const std::size_t loser = newest_of(lab, 0).stands_before(newest_of(lab, 1)) ? 0 : 1;
+  const std::size_t winner = 1 - loser;
+  const auto key_of = [&](std::size_t node) { return lab.world.peek(node).ring().newest_with_key(); };
+  give(lab, winner, *key_of(loser));
+  lab.world.crash(loser);
+  for (const std::size_t member : {2U, 3U}) give(lab, member, *key_of(winner));
+  lab.world.run_for(1100ms);
+  REQUIRE_FALSE(lab.rotate(winner));
+  for (const std::size_t member : {2U, 3U}) give(lab, member, *key_of(winner));
+  REQUIRE_FALSE(lab.retire(winner, 2));
+  // No sync can bring the other branch any more.
+  change_ring(lab, winner, [](Keyring& ring) {
+    REQUIRE(ring.retire_through(Epoch{2}));
+    while (!ring.retired().empty()) ring.wipe_retired(Commitment{ring.retired().front().commitment()});
+  });
+  lab.world.set_reachable(nullptr);
+  CHECK(lab.world.run_until([&] { return lab.all_retired(2); }, 60s));
+}
+
 TEST_CASE("a peer is spoken to under what it has used, before what it may only be guessed to hold") {
   for (std::uint64_t seed = 1; seed <= 4; ++seed) {
     CAPTURE(seed);
