@@ -26,7 +26,7 @@ namespace quorumor {
 
 class DepartedStates {
  public:
-  static constexpr Rate kRequestRate{1, 60s, 4};
+  static constexpr Rate kRequestRate{1, 60s, 32};   // one member may be the only holder, so the burst asks many
   static constexpr Duration kRequestDelay = 250ms;  // before each request, so that several candidates can gather
 
   DepartedStates(const ServiceHost& host, const StateStore& store, StateRequests& requests)
