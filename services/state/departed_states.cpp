@@ -45,8 +45,8 @@ void DepartedStates::on_digest(const Member& sender, std::uint64_t theirs) {
   // The digests are hashed as SipHash's key, with an empty message.
   const DifferenceHash difference = members_hash + siphash(digests, {});
   if (members_hash == 0 || difference == peers_[sender].exhausted) return;
-  if (candidates_.empty()) request_at_ = s_.now + kRequestDelay;
-  candidates_.emplace(sender.id(), difference);
+  if (candidates_.empty()) request_at_ = std::max(request_at_, s_.now + kRequestDelay);
+  candidates_.emplace(sender.id(), Candidate{theirs, difference});
 }
 
 void DepartedStates::on_missing_claim(const NodeId& owner) {
@@ -59,6 +59,7 @@ void DepartedStates::on_missing_claim(const NodeId& owner) {
 void DepartedStates::on_answer_end(const Member& peer, bool is_complete) {
   const DifferenceHash asked = peers_[peer].in_request;
   if (asked == kNoDifference) return;
+  request_at_ = s_.now + kRequestDelay;
   if (!missing_claims_.empty()) {
     // If the pacer holds the request back, a later comparison must find these claims again.
     is_complete = is_complete && sender_.pacer().allows(peer, MessageKind::want);
@@ -82,9 +83,14 @@ void DepartedStates::on_timer() {
   const auto due = next_deadline();
   if (!due || s_.now < *due) return;
   request_at_ = s_.now + kRequestDelay;
+  // An earlier answer may have ended some of the differences.
+  if (const std::uint64_t own = digest(); own != 0)
+    std::erase_if(candidates_, [own](const auto& entry) { return entry.second.digest == own; });
+  if (candidates_.empty()) return;
   const auto index = static_cast<std::ptrdiff_t>(s_.secret_rng.below(candidates_.size()));
   const auto drawn = candidates_.extract(std::next(candidates_.begin(), index));
-  if (!ask(*s_.table.find(drawn.key()), drawn.mapped())) return;
+  if (!ask(*s_.table.find(drawn.key()), drawn.mapped().difference)) return;
+  request_at_ = s_.now + kAnswerWait;
   request_limit_.take(s_.now, kRequestRate);
   ++counters_["state_reconciliations"];
 }

@@ -6,13 +6,14 @@
 // instead. Two digests may differ for good, so this node remembers which difference it has already asked about.
 //
 //  * A member whose digest differs becomes a candidate. At the rate kRequestRate, this node asks a random candidate for
-//    the newer states of the departed members that it lists.
+//    the newer states of the departed members that it lists. The next request waits for the answer, or kAnswerWait.
 //  * A member that has answered twice is asked again only when one of the two digests changes, or when it returns. One
 //    answer is not enough, because the member's rate limit may have emptied it.
 //  * A state may be of a later process or credential than the claim that this node holds. Syncs omit departed members,
 //    so the node asks for that claim at the end of the answer. The new claim counts as a new difference.
 //  * A release without protocol 3 sends no digest, and counts as differing.
 //
+// An attacker can still: use up the burst, with a new digest in each summary.
 // Bound: a member is one candidate, and causes one pass over the member table for each summary that is read.
 #pragma once
 
@@ -28,6 +29,7 @@ class DepartedStates {
  public:
   static constexpr Rate kRequestRate{1, 60s, 32};   // one member may be the only holder, so the burst asks many
   static constexpr Duration kRequestDelay = 250ms;  // before each request, so that several candidates can gather
+  static constexpr Duration kAnswerWait = 15s;
 
   DepartedStates(const ServiceHost& host, const StateStore& store, StateRequests& requests)
       : s_(host), counters_(host.own_counters), sender_(host.sender), store_(store), requests_(requests) {}
@@ -51,6 +53,10 @@ class DepartedStates {
   // Identifies one difference with a peer: a hash of both digests, and of the departed members that this node lists.
   using DifferenceHash = std::uint64_t;
   static constexpr DifferenceHash kNoDifference = 0;
+  struct Candidate {
+    std::uint64_t digest = 0;  // 0 from a release that sends none
+    DifferenceHash difference = kNoDifference;
+  };
   struct Peer {
     DifferenceHash in_request = kNoDifference;     // the open request is about this difference
     DifferenceHash last_answered = kNoDifference;  // the last complete answer was about this one
@@ -67,7 +73,7 @@ class DepartedStates {
   const StateStore& store_;
   StateRequests& requests_;
   PerMember<Peer> peers_{s_.table};
-  std::map<NodeId, DifferenceHash> candidates_;
+  std::map<NodeId, Candidate> candidates_;
   decltype(Message::wants) missing_claims_;  // to be asked for when the answer ends
   Gcra request_limit_;
   Instant request_at_;

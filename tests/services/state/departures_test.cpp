@@ -123,6 +123,20 @@ TEST_CASE("the states of present and departed members outlast a rolling restart"
   }
 }
 
+TEST_CASE("a restarted member stops asking for the states of departed members once it has them") {
+  StateLab lab(12);
+  const Values values{{"k", std::string(3000, 'x')}};
+  lab.set(11, "k", values.at("k"));
+  stop_in_order(lab, 11);
+  lab.world.run_for(6min);
+  stop_in_order(lab, 0);
+  lab.world.set_seeds(0, {1});
+  lab.world.start(0);
+  REQUIRE(lab.within(10s, [&] { return lab.all_see(11, values); }));
+  lab.world.run_for(20s);
+  CHECK(lab.count(0, "state_reconciliations") == 1);
+}
+
 TEST_CASE("members that list different departed members stop comparing them") {
   StateLab lab(4);
   lab.set(3, "k", "v");
