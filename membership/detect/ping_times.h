@@ -22,7 +22,7 @@ class PingTimes {
     std::uint64_t target = 0;  // its id_prefix
     Sequence sequence;
     Instant sent_at;        // of its latest copy, because the ack may answer that one
-    bool is_cycle = false;  // no other member has chosen its target
+    bool is_cycle = false;  // of the probe cycle, and not of a visit to another zone
   };
 
   void note(const Ping& ping) noexcept { place_of(ping.sequence) = ping; }

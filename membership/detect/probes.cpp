@@ -30,6 +30,11 @@ constexpr std::size_t kBesideMost = 400;
 // These probes use all paths from their start, and repeat their ping.
 constexpr bool is_urgent(ProbeKind kind) noexcept { return kind == ProbeKind::last || kind == ProbeKind::crash; }
 
+// Only such targets are a sample of all members, so only their late acks say something about this node's own link.
+bool is_drawn_freely(const Zones& zones, const Member& target, ProbeKind kind) {
+  return kind == ProbeKind::cycle && !zones.is_visiting(target);
+}
+
 }  // namespace
 
 // An ack is sealed under the pair key, so it proves that its sender holds this node's core, however it got that.
@@ -94,7 +99,7 @@ bool Probes::begin(Member& target, ProbeKind kind) {
   Contact& contact = s_.contacts.own(target);
   contact.answered_last_ping = false;
   if (!contact.unanswered_since) contact.unanswered_since = s_.now;
-  ping_times_.note({id_prefix(target.id()), sequence, s_.now, kind == ProbeKind::cycle});
+  ping_times_.note({id_prefix(target.id()), sequence, s_.now, is_drawn_freely(zones, target, kind)});
 
   const Duration timeout = zones.probe_timeout(target);
   const Duration usual = round_trips_[target].timeout(s_.config.probe_timeout_min, timeout);
@@ -153,9 +158,10 @@ void Probes::third_try(Flight& probe) {
 void Probes::second_try(Flight& probe) {
   probe.second_sent = true;
   probe.asked_at = s_.now;
-  ping_times_.note({id_prefix(probe.target), probe.sequence, s_.now, probe.kind == ProbeKind::cycle});
   Member* target = s_.table.find(probe.target);
   if (target == nullptr) return;
+  const bool is_free = is_drawn_freely(s_.services.get<Zones>(), *target, probe.kind);
+  ping_times_.note({id_prefix(probe.target), probe.sequence, s_.now, is_free});
   Sender::Options options;
   options.to = probe.address;  // the sequence would prove that address, wherever it was learned
   options.introduce = may_introduce(*target);

@@ -2,7 +2,7 @@
 //
 // A queue delays the acks of all members, so a probe that is answered in time ends the congestion. Late acks show a
 // congestion only if a few liars cannot have sent them all. They must come from
-//  * kSlowMembers targets of cycle probes, which no other member chooses, or
+//  * kSlowMembers targets of cycle probes, which no other member chooses and no visit takes from one zone, or
 //  * more than a third of the members, and at least kSlowMembers. A node with a full link soon probes many members, so
 //    this is the faster sign in a small cluster.
 //

@@ -64,6 +64,7 @@ class Zones final : public Service {
 
   // Once for each probe of the cycle. Returns its target if this node is visiting another zone.
   Member* next_visit(Sampler::Fits fits);
+  bool is_visiting(const Member& member) const { return visit_ && of(member) == visit_->zone; }
   // False if the probe cycle skips the member in this round.
   bool has_turn(const Member& member);
   Sampler::Drawn draw_gossip_partners(std::size_t count, Sampler::Fits fits);

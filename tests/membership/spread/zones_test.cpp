@@ -1,3 +1,4 @@
+#include "membership/spread/overload.h"
 #include "membership/spread/zone_lab.h"
 
 namespace quorumor::test {
@@ -69,6 +70,16 @@ TEST_CASE("zones: a visit takes two probes, and continues while the other zone d
   };
   CHECK(next_visit_length(true) == 2);
   CHECK(next_visit_length(false) == 4);
+}
+
+TEST_CASE("zones: the queue of a visited zone does not count as this node's congestion") {
+  ZoneLab lab({14, 6});
+  lab.world.run_for(120s);  // most members have answered in time
+  lab.world.set_path([](Index from, Index to, Bytes) {
+    return sim::PathEffect{false, from >= 14 && to < 14 ? Duration{1800ms} : Duration{}};
+  });
+  lab.world.run_for(120s);
+  for (Index i = 0; i < 14; ++i) CHECK_FALSE(lab.state(i).services.get<Overload>().was_congested());
 }
 
 TEST_CASE("zones: a sixth of gossip crosses") {
