@@ -133,6 +133,26 @@ TEST_CASE("hidden members and their only relay may restart") {
   }
 }
 
+TEST_CASE("hidden members that have lost all relays find one that returns within a few periods") {
+  for (std::uint64_t seed = 1; seed <= 3; ++seed) {
+    CAPTURE(seed);
+    Site site(2, seed);
+    for (int i = 0; i < 4; ++i) site.hide();
+    site.settle();
+    for (const Site::Index relay : {0U, 1U}) site.world.crash(relay);
+    site.world.run_for(120s);
+    site.world.start(1);  // it is nobody's seed
+    const auto has_relay = [&](Site::Index node) { return site.relays_of(node) == std::vector<Site::Index>{1}; };
+    const auto is_heard = [&](Site::Index node) {
+      const Member* const member = site.state(1).table.find(site.world.id(node));
+      return member != nullptr && site.state(1).contacts[*member].last_heard != Instant{};
+    };
+    const std::array<Site::Index, 4> hidden{2, 3, 4, 5};
+    CHECK(site.world.run_until([&] { return std::ranges::all_of(hidden, is_heard); }, 10s));
+    CHECK(site.world.run_until([&] { return std::ranges::all_of(hidden, has_relay); }, 10s));
+  }
+}
+
 TEST_CASE("a member that becomes public replaces the last relay") {
   Site site(1);
   const auto a = site.hide(), b = site.hide();
