@@ -86,13 +86,14 @@ bool ProbeCycle::is_nowhere(const Member& member) const {
          s_.now - std::max(s_.contacts[member].last_heard, member.state_since) >= 6 * transitions_.window_min();
 }
 
-// Nobody can reach a hidden node that has no relay. So it uses the other nine turns too, for the open members.
+// Nobody can reach a hidden node that has no relay. So it uses the other nine turns too, for the open members. It skips
+// lapsed ones, whose address may be a stranger's by now. Without UDP, each ping would be a dial.
 void ProbeCycle::ping_a_lost_one() {
   const bool seeks_relay = s_.secret_rng.below(10) != 0;
   const Reach& own = reach_of(*s_.self);
-  if (seeks_relay && (!own.is_hidden || !own.relays.empty())) return;
+  if (seeks_relay && (!own.is_hidden || own.lacks_udp || !own.relays.empty())) return;
   const auto is_lost = [&](const Member& m) {
-    if (seeks_relay && reach_of(m).is_hidden) return false;
+    if (seeks_relay && (reach_of(m).is_hidden || m.lapsed)) return false;
     return m.state == MemberState::dead || m.state == MemberState::unreachable;
   };
   const auto is_lost_lately = [&](const Member& m) { return is_lost(m) && !m.lapsed; };

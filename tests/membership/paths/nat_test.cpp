@@ -153,6 +153,17 @@ TEST_CASE("hidden members that have lost all relays find one that returns within
   }
 }
 
+TEST_CASE("a hidden member pings a relay that has long been lost only once in ten periods") {
+  Site site(1);
+  const auto hidden = site.hide();
+  site.settle();
+  site.world.crash(0);
+  site.world.run_for(2 * site.config.rank_after);
+  const std::uint64_t before = site.state(hidden).counters.datagrams_out;
+  site.world.run_for(100 * site.config.probe_interval);
+  CHECK(site.state(hidden).counters.datagrams_out - before < 30);
+}
+
 TEST_CASE("a member that becomes public replaces the last relay") {
   Site site(1);
   const auto a = site.hide(), b = site.hide();
