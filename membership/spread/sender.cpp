@@ -19,9 +19,13 @@ constexpr std::size_t kCarriedAccusationMost = 800;
 // In the simulator, one in this many datagrams has reserved kinds.
 constexpr std::uint64_t kReservedEvery = 7;
 
-// A node that was away knows only the epochs that its peers used before, and they may have wiped those since.
-bool may_be_wiped(const Keyring& ring, const Keyring::Entry* entry) noexcept {
-  return entry != nullptr && ring.retirement() && entry->epoch() <= ring.retirement()->through();
+// A node that was away knows only the epochs that its peers used before, and they may have wiped those since: after a
+// retirement, or because newer keys displaced them. No record tells of the latter, so any silent peer may have done it.
+bool may_be_wiped(const Sender::Needs& s, const Contact& peer, const Keyring::Entry* entry) noexcept {
+  if (entry == nullptr) return false;
+  const bool is_retired = s.ring.retirement() && entry->epoch() <= s.ring.retirement()->through();
+  const bool is_silent = peer.unanswered_since && s.now - *peer.unanswered_since >= s.config.probe_interval;
+  return is_retired || is_silent || peer.last_frame == EntryName{};
 }
 
 }  // namespace
@@ -179,7 +183,7 @@ Bytes Sender::encode(const Message& message) {
 bool Sender::send(Member& to, Message& message, const Options& options) {
   const auto address = options.to ? options.to : path_to(s_, to);
   const Keyring::Entry* entry = options.under ? s_.ring.find_readable(*options.under) : entry_for(to);
-  if (options.is_retry && may_be_wiped(s_.ring, entry)) entry = s_.ring.newest_with_key();
+  if (options.is_retry && may_be_wiped(s_, s_.contacts[to], entry)) entry = s_.ring.newest_with_key();
   if (to.state == MemberState::evicted && !options.even_evicted) return false;
   if (is_service_kind(message.kind) && !(to.body && has_all(to.body->features, kProtocol2))) return false;
   if (s_.silent || !address || entry == nullptr || !s_.out.room()) return false;
