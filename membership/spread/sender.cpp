@@ -19,13 +19,25 @@ constexpr std::size_t kCarriedAccusationMost = 800;
 // In the simulator, one in this many datagrams has reserved kinds.
 constexpr std::uint64_t kReservedEvery = 7;
 
+// True if no frame shows which epochs the peer holds now.
+bool is_unheard(const Sender::Needs& s, const Contact& peer) noexcept {
+  const bool is_silent = peer.unanswered_since && s.now - *peer.unanswered_since >= s.config.probe_interval;
+  return is_silent || peer.last_frame == EntryName{};
+}
+
+// True if this node holds the key only because it lacks some newer ones. Members that have them all have dropped it.
+bool is_displaced_elsewhere(const Keyring& ring, const Keyring::Entry& entry) noexcept {
+  const EntryName name = entry.name();
+  return ring.find(name.epoch, name.commitment) == &entry &&
+         ring.newest_with_key()->epoch().value - name.epoch.value >= kLiveEpochsMax;
+}
+
 // A node that was away knows only the epochs that its peers used before, and they may have wiped those since: after a
-// retirement, or because newer keys displaced them. No record tells of the latter, so any silent peer may have done it.
+// retirement, or because a fork displaced them. A peer that answers only by stream may be unable to read any frame.
 bool may_be_wiped(const Sender::Needs& s, const Contact& peer, const Keyring::Entry* entry) noexcept {
   if (entry == nullptr) return false;
   const bool is_retired = s.ring.retirement() && entry->epoch() <= s.ring.retirement()->through();
-  const bool is_silent = peer.unanswered_since && s.now - *peer.unanswered_since >= s.config.probe_interval;
-  return is_retired || is_silent || peer.last_frame == EntryName{};
+  return is_retired || is_unheard(s, peer) || peer.answers == AnswerPath::stream;
 }
 
 }  // namespace
@@ -51,18 +63,24 @@ const Keyring::Entry* Sender::entry_for(const Member& to) const noexcept {
     if (const Keyring::Entry* retired = s_.ring.find_readable(answered_.second)) return retired;
   }
   const Contact& said = s_.contacts[to];
+  const bool skips_displaced = is_unheard(s_, said);
+  const auto is_candidate = [&](const Keyring::Entry& entry) {
+    return entry.has_key() && !(skips_displaced && is_displaced_elsewhere(s_.ring, entry));
+  };
   const Keyring::Entry* last = s_.ring.find_readable(said.last_frame);
+  if (last != nullptr && !is_candidate(*last)) last = nullptr;
   if (last != nullptr && said.unanswered_since && !said.answered_last_ping) return last;
   const auto& entries = s_.ring.entries();
   for (auto it = entries.rbegin(); it != entries.rend(); ++it) {
-    if (!it->has_key()) continue;
+    if (!is_candidate(*it)) continue;
     const EntryName name = it->name();
     // Of a fork it may have the branch alone that it speaks under.
     const bool is_before = name.epoch < said.stated.epoch && name.epoch != said.used.epoch;
     if (name == said.used || name == said.stated || is_before) return &*it;
   }
   if (last != nullptr) return last;
-  return s_.ring.lowest_with_key();
+  const auto lowest = std::ranges::find_if(entries, is_candidate);
+  return lowest != entries.end() ? &*lowest : nullptr;
 }
 
 bool Sender::spread(const RumorKey& key, const Rumor& rumor) {

@@ -45,7 +45,7 @@ void change_ring(RotationLab& lab, std::size_t node, const std::function<void(Ke
 
 void give(RotationLab& lab, std::size_t to, const Keyring::Entry& entry) {
   change_ring(lab, to, [&](Keyring& ring) {
-    REQUIRE(ring.offer(entry.announcement, entry.signer));
+    REQUIRE(ring.graft(entry.announcement, entry.signer));
     EpochKey key;
     key.key = Secret<32>::copy_of(entry.key.key.bytes());
     REQUIRE(ring.set_key(entry.epoch(), std::move(key)));
@@ -62,13 +62,23 @@ void retire_and_wipe(RotationLab& lab, std::size_t node, std::uint64_t through) 
   });
 }
 
-void ping(RotationLab& lab, std::size_t from, std::size_t to) {
+void ping(RotationLab& lab, std::size_t from, std::size_t to, const Sender::Options& options = {}) {
   lab.world.act(from, [&](NodeCore& core) {
     auto& impl = CoreAccess::impl(core);
     impl.begin(lab.world.now());
-    CHECK(impl.probes.ping(*impl.state.table.find(lab.world.id(to)), {}));
+    CHECK(impl.probes.ping(*impl.state.table.find(lab.world.id(to)), options));
     return impl.end();
   });
+}
+
+// Requires: nobody can reach anybody, and that is so again afterwards.
+bool can_read_ping(RotationLab& lab, std::size_t from, std::size_t to, const Sender::Options& options = {}) {
+  const std::uint64_t before = messages_in(lab.world.peek(to).stats());
+  lab.world.set_reachable([from, to](std::size_t a, std::size_t b) { return a == from && b == to; });
+  ping(lab, from, to, options);
+  lab.world.run_for(10ms);
+  cut_all(lab);
+  return messages_in(lab.world.peek(to).stats()) > before;
 }
 
 // From now on `node` is heard only once it has itself heard somebody: its own pings come too early for these stories.
@@ -250,6 +260,52 @@ TEST_CASE("what has retired and is readable answers who still speaks under it") 
   ping(lab, 1, 0);
   lab.world.run_for(10ms);
   CHECK(acks_in(lab, 1) == acks + 1);
+}
+
+TEST_CASE("a member that has missed some keys does not ping under one that they have displaced") {
+  RotationLab lab(3, 3);
+  cut_all(lab);
+  for (std::size_t i = 0; i < kLiveEpochsMax; ++i) {
+    lab.world.run_for(1100ms);
+    REQUIRE_FALSE(lab.rotate(0));
+  }
+  retire_and_wipe(lab, 0, 1);
+  give(lab, 1, *lab.world.peek(0).ring().newest_with_key());
+  REQUIRE(lab.world.peek(1).ring().lowest_with_key()->epoch() == Epoch{1});
+  SUBCASE("to a peer that has become silent") { CHECK(can_read_ping(lab, 1, 0)); }
+  SUBCASE("to a process that it has never heard") {
+    impl_of(lab, 1).state.contacts.on_restart(member_of(lab, 1, 0));
+    contact_of(lab, 1, 0).unanswered_since.reset();
+    CHECK(can_read_ping(lab, 1, 0));
+  }
+  SUBCASE("unless the peer still speaks under it") {
+    contact_of(lab, 1, 2).unanswered_since.reset();
+    CHECK(can_read_ping(lab, 1, 2));
+  }
+}
+
+TEST_CASE("a second ping tries the newest key only if the peer's frames do not show what it holds") {
+  RotationLab lab(3, 3);
+  cut_all(lab);
+  REQUIRE_FALSE(lab.rotate(0));
+  lab.world.run_for(1100ms);
+  retire_and_wipe(lab, 0, 1);
+  give(lab, 1, *lab.world.peek(0).ring().newest_with_key());
+  Sender::Options second;
+  second.is_retry = true;
+  SUBCASE("the peer is silent") {
+    CHECK_FALSE(can_read_ping(lab, 1, 0));
+    CHECK(can_read_ping(lab, 1, 0, second));
+  }
+  SUBCASE("the peer answers only by stream") {
+    contact_of(lab, 1, 0).unanswered_since.reset();
+    contact_of(lab, 1, 0).answers = AnswerPath::stream;
+    CHECK(can_read_ping(lab, 1, 0, second));
+  }
+  SUBCASE("the peer lacks the newest key, and was heard") {
+    contact_of(lab, 1, 2).unanswered_since.reset();
+    CHECK(can_read_ping(lab, 1, 2, second));
+  }
 }
 
 TEST_CASE("acks of members that have gone since speak for no retirement") {
