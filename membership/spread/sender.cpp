@@ -33,11 +33,17 @@ bool is_displaced_elsewhere(const Keyring& ring, const Keyring::Entry& entry) no
 }
 
 // A node that was away knows only the epochs that its peers used before, and they may have wiped those since: after a
-// retirement, or because a fork displaced them. A peer that answers only by stream may be unable to read any frame.
-bool may_be_wiped(const Sender::Needs& s, const Contact& peer, const Keyring::Entry* entry) noexcept {
+// retirement, or to make room for keys that this node has missed, such as both branches of a fork.
+bool may_be_wiped(const Keyring& ring, const Keyring::Entry* entry) noexcept {
   if (entry == nullptr) return false;
-  const bool is_retired = s.ring.retirement() && entry->epoch() <= s.ring.retirement()->through();
-  return is_retired || is_unheard(s, peer) || peer.answers == AnswerPath::stream;
+  if (ring.retirement() && entry->epoch() <= ring.retirement()->through()) return true;
+  std::uint64_t reached = entry->epoch().value;
+  for (const Keyring::Entry& held : ring.entries()) {
+    if (!held.has_key()) continue;
+    if (held.epoch().value > reached + 1) return true;
+    reached = std::max(reached, held.epoch().value);
+  }
+  return false;
 }
 
 }  // namespace
@@ -201,7 +207,7 @@ Bytes Sender::encode(const Message& message) {
 bool Sender::send(Member& to, Message& message, const Options& options) {
   const auto address = options.to ? options.to : path_to(s_, to);
   const Keyring::Entry* entry = options.under ? s_.ring.find_readable(*options.under) : entry_for(to);
-  if (options.is_retry && may_be_wiped(s_, s_.contacts[to], entry)) entry = s_.ring.newest_with_key();
+  if (options.is_retry && may_be_wiped(s_.ring, entry)) entry = s_.ring.newest_with_key();
   if (to.state == MemberState::evicted && !options.even_evicted) return false;
   if (is_service_kind(message.kind) && !(to.body && has_all(to.body->features, kProtocol2))) return false;
   if (s_.silent || !address || entry == nullptr || !s_.out.room()) return false;

@@ -284,28 +284,20 @@ TEST_CASE("a member that has missed some keys does not ping under one that they 
   }
 }
 
-TEST_CASE("a second ping tries the newest key only if the peer's frames do not show what it holds") {
+TEST_CASE("a second ping tries the newest key only if its sender has missed a key") {
   RotationLab lab(3, 3);
   cut_all(lab);
-  REQUIRE_FALSE(lab.rotate(0));
-  lab.world.run_for(1100ms);
-  retire_and_wipe(lab, 0, 1);
-  give(lab, 1, *lab.world.peek(0).ring().newest_with_key());
   Sender::Options second;
   second.is_retry = true;
-  SUBCASE("the peer is silent") {
-    CHECK_FALSE(can_read_ping(lab, 1, 0));
-    CHECK(can_read_ping(lab, 1, 0, second));
-  }
-  SUBCASE("the peer answers only by stream") {
-    contact_of(lab, 1, 0).unanswered_since.reset();
-    contact_of(lab, 1, 0).answers = AnswerPath::stream;
-    CHECK(can_read_ping(lab, 1, 0, second));
-  }
-  SUBCASE("the peer lacks the newest key, and was heard") {
-    contact_of(lab, 1, 2).unanswered_since.reset();
-    CHECK(can_read_ping(lab, 1, 2, second));
-  }
+  REQUIRE_FALSE(lab.rotate(0));
+  lab.world.run_for(1100ms);
+  CHECK(can_read_ping(lab, 0, 2, second));  // 2 has only the first key
+
+  REQUIRE_FALSE(lab.rotate(0));
+  retire_and_wipe(lab, 0, 1);
+  give(lab, 1, *lab.world.peek(0).ring().newest_with_key());
+  CHECK_FALSE(can_read_ping(lab, 1, 0));
+  CHECK(can_read_ping(lab, 1, 0, second));
 }
 
 TEST_CASE("acks of members that have gone since speak for no retirement") {
