@@ -20,16 +20,26 @@ constexpr std::size_t kCarriedAccusationMost = 800;
 constexpr std::uint64_t kReservedEvery = 7;
 
 // True if no frame shows which epochs the peer holds now.
-bool is_unheard(const Sender::Needs& s, const Contact& peer) noexcept {
+bool has_unknown_keys(const Sender::Needs& s, const Contact& peer) noexcept {
   const bool is_silent = peer.unanswered_since && s.now - *peer.unanswered_since >= s.config.probe_interval;
   return is_silent || peer.last_frame == EntryName{};
 }
 
-// True if this node holds the key only because it lacks some newer ones. Members that have them all have dropped it.
-bool is_displaced_elsewhere(const Keyring& ring, const Keyring::Entry& entry) noexcept {
-  const EntryName name = entry.name();
-  return ring.find(name.epoch, name.commitment) == &entry &&
-         ring.newest_with_key()->epoch().value - name.epoch.value >= kLiveEpochsMax;
+// The newest key that other members hold too, or will get. They may never accept that of a revoked keymaster.
+Epoch newest_shared(const Keyring& ring) noexcept {
+  Epoch newest;
+  for (const Keyring::Entry& entry : ring.entries()) {
+    if (entry.has_key() && !entry.is_evicted) newest = entry.epoch();
+  }
+  return newest;
+}
+
+// True if the key is live here only because this node lacks some newer ones. Members that have them all have dropped
+// it.
+bool is_displaced_elsewhere(const Keyring& ring, const EntryName& name) noexcept {
+  const Epoch newest = newest_shared(ring);
+  return name.epoch < newest && newest.value - name.epoch.value >= kLiveEpochsMax &&
+         ring.find(name.epoch, name.commitment) != nullptr;
 }
 
 // A node that was away knows only the epochs that its peers used before, and they may have wiped those since: after a
@@ -37,13 +47,13 @@ bool is_displaced_elsewhere(const Keyring& ring, const Keyring::Entry& entry) no
 bool may_be_wiped(const Keyring& ring, const Keyring::Entry* entry) noexcept {
   if (entry == nullptr) return false;
   if (ring.retirement() && entry->epoch() <= ring.retirement()->through()) return true;
-  std::uint64_t reached = entry->epoch().value;
-  for (const Keyring::Entry& held : ring.entries()) {
-    if (!held.has_key()) continue;
-    if (held.epoch().value > reached + 1) return true;
-    reached = std::max(reached, held.epoch().value);
-  }
-  return false;
+  const Epoch newest = newest_shared(ring);
+  const auto follows_gap = [&](const Keyring::Entry& held) {
+    if (!held.has_key() || held.epoch() <= entry->epoch() || newest < held.epoch()) return false;
+    const Keyring::Entry* const before = ring.find(Epoch{held.epoch().value - 1});
+    return ring.lowest_with_key()->epoch() < held.epoch() && (before == nullptr || !before->has_key());
+  };
+  return std::ranges::any_of(ring.entries(), follows_gap);
 }
 
 }  // namespace
@@ -63,15 +73,16 @@ Message& Sender::blank(MessageKind kind, Sequence sequence) {
 // is older than what it has stated (a guess: of two chains that have not met, the greater number on one is no proof of
 // the lesser on the other); failing that the epoch of its last frame, also if that has retired here since; else the
 // lowest held, which whoever was away is most likely to hold too. Two go before: the retired epoch of a frame that is
-// being answered, and after a ping that got no answer what the peer itself spoke under last.
+// being answered, and after a ping that got no answer what the peer itself spoke under last. If the peer's keys are
+// unknown, none is chosen that it has probably dropped.
 const Keyring::Entry* Sender::entry_for(const Member& to) const noexcept {
   if (answered_.first == &to && s_.ring.find(answered_.second.epoch, answered_.second.commitment) == nullptr) {
     if (const Keyring::Entry* retired = s_.ring.find_readable(answered_.second)) return retired;
   }
   const Contact& said = s_.contacts[to];
-  const bool skips_displaced = is_unheard(s_, said);
+  const bool skips_displaced = has_unknown_keys(s_, said);
   const auto is_candidate = [&](const Keyring::Entry& entry) {
-    return entry.has_key() && !(skips_displaced && is_displaced_elsewhere(s_.ring, entry));
+    return entry.has_key() && !(skips_displaced && is_displaced_elsewhere(s_.ring, entry.name()));
   };
   const Keyring::Entry* last = s_.ring.find_readable(said.last_frame);
   if (last != nullptr && !is_candidate(*last)) last = nullptr;

@@ -278,6 +278,15 @@ TEST_CASE("a member that has missed some keys does not ping under one that they 
     contact_of(lab, 1, 0).unanswered_since.reset();
     CHECK(can_read_ping(lab, 1, 0));
   }
+  SUBCASE("unless the newest key is that of a revoked keymaster, which may have given it to nobody else") {
+    for (const bool is_retry : {false, true}) {
+      // The core corrects this mark at the end of its next call.
+      impl_of(lab, 1).state.ring.judge_signers([](const NodeId&, Serial) { return true; });
+      Sender::Options options;
+      options.is_retry = is_retry;
+      CHECK(can_read_ping(lab, 1, 2, options));
+    }
+  }
   SUBCASE("unless the peer still speaks under it") {
     contact_of(lab, 1, 2).unanswered_since.reset();
     CHECK(can_read_ping(lab, 1, 2));
