@@ -1,4 +1,5 @@
 // The format of the root's orders, and which of them a node obeys.
+#include "services/succession/order/planned_order.h"
 #include "services/succession/order/root_text.h"
 #include "support/term_cast.h"
 #include "support/view_cast.h"
@@ -199,6 +200,17 @@ TEST_CASE("a chain of a later term needs that term's authority, and that term's 
   chain.confirmations = {{id, ViewStatement::confirming(*chain.first).sign(cast.key(id), cast.cluster)}};
   chain.credentials = {cast.credential(cast.members[0], heir)};
   CHECK_FALSE(check(chain, heir));
+}
+
+TEST_CASE("planned order: stopped voters are named only if the others are no quorum") {
+  const ViewPtr view = ViewCast(7).view(7);
+  std::set<NodeId> running;
+  for (std::size_t i = 0; i + 1 < view->quorum(); ++i) running.insert(view->voters[i].id);
+  const std::vector<NodeId> missing = voters_missing_for_quorum(*view, running);
+  REQUIRE(missing.size() == view->voters.size() - running.size());
+  CHECK_FALSE(running.contains(missing.front()));
+  running.insert(missing.front());
+  CHECK(voters_missing_for_quorum(*view, running).empty());
 }
 
 }  // namespace quorumor::test
