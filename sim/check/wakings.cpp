@@ -94,13 +94,9 @@ class EqualIncarnation final : public Checker {
     const NodeParts& state = look_into(stage.world, r.node);
     const Member* member = state.table.find(r.event.id);
     if (member == nullptr) return false;
-    // The same call may have brought other accusations. Then it is doubted again, unless none of them counts.
-    const auto& witnesses = member->evidence().witnesses();
+    // The same call may have brought another accusation, of somebody else; then it is doubted again.
     const bool doubted_again = member->state == MemberState::suspect && member->state_since == state.now;
-    const auto is_new = [&](const Witness& witness) { return witness.heard_at == state.now; };
-    const Transitions& transitions = CoreAccess::impl(stage.world.peek(r.node)).transitions;
-    const bool is_unaccused = std::ranges::all_of(witnesses, is_new) && !transitions.judge(*member).suspected;
-    if (!is_unaccused && !doubted_again) return false;
+    if (!member->evidence().witnesses().empty() && !doubted_again) return false;
     const auto& all = state.table.all();
     return has_lost_an_epoch(state.ring) || std::any_of(all.begin(), all.end(), [&](const auto& m) {
              return m->state == MemberState::left || m->state == MemberState::evicted;
