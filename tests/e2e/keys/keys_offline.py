@@ -84,7 +84,8 @@ class Sealed(Offline):
     def test_damage(self):
         self.json("node", "init", "--dir", "n1", "--passphrase-file", "pw")
         whole = (self.at / "n1/identity").read_bytes()
-        for damaged in (whole[:-1], whole[:100], whole[:60] + b"?" + whole[61:], whole + b"x", whole[:-1] + b"?"):
+        flipped = [whole[:at] + bytes([whole[at] ^ 1]) + whole[at + 1:] for at in (60, len(whole) - 1)]
+        for damaged in (whole[:-1], whole[:100], whole + b"x", *flipped):
             (self.at / "n1/identity").write_bytes(damaged)
             self.fails(1, ["n1/identity is damaged", "backup"], "node", "show", "--dir", "n1", "--passphrase-file", "pw")
 
