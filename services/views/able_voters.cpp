@@ -91,7 +91,7 @@ bool AbleVoters::has_quorum(const AgreedView& next) {
 std::optional<Instant> AbleVoters::advance() {
   if (to_ask_.empty()) return std::nullopt;
   if (s_.now < ask_at_) return ask_at_;
-  ask_at_ = s_.now + view_timeout(s_.config);
+  ask_at_ = s_.now + view_repeat_pause(s_.config, view_->voters.size());
   for (const NodeId& id : std::exchange(to_ask_, {})) {
     if (is_unable(id) || !has_said_yes_within(id, s_.config.probe_interval))
       outbox_.send(id, ViewMessage::Check{kStatusTicket});

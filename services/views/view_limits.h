@@ -21,6 +21,14 @@ inline constexpr Rate kViewsRate{100, 1s, 200};
 // `lan`.
 inline Duration view_timeout(const Config& config) noexcept { return config.probe_timeout / 2; }
 
+// The least pause before a message to all voters is repeated. With many voters the first copies take long to leave a
+// slow uplink, and repeats would keep it full.
+inline Duration view_repeat_pause(const Config& config, std::size_t voters) noexcept {
+  constexpr std::size_t kVotersPerTimeout = 32, kTimeoutsMax = 4;
+  const auto counted = std::clamp(voters, kVotersPerTimeout, kTimeoutsMax * kVotersPerTimeout);
+  return view_timeout(config) * static_cast<Duration::rep>(counted) / Duration::rep{kVotersPerTimeout};
+}
+
 // A member that is at most this many views behind counts as current.
 inline constexpr std::uint32_t kViewsBehindMax = 2;
 

@@ -23,7 +23,8 @@ agreement::Settings settings_of(const AgreedView& view, std::size_t self, const 
           .self = static_cast<agreement::Voter>(self),
           .timeout = timeout,
           .timeout_growth = timeout / 5,
-          .timeout_max = std::max<Duration>(4 * timeout, 10s)};
+          .timeout_max = std::max<Duration>(4 * timeout, 10s),
+          .repeat_pause_min = view_repeat_pause(config, view.voters.size())};
 }
 
 ViewMessage::Vote message_of(const agreement::Vote& vote, const Signature& signature = {}) {

@@ -237,7 +237,8 @@ void Agreement::start_timers(Instant now) {
 // Sends this voter's latest messages again if it has had nothing new to send for a while, because they may be lost.
 void Agreement::repeat(Instant now, Actions& actions) {
   // Longer rounds must allow more repetitions, or heavy loss would spoil every round.
-  const auto pauses = Backoff::doubling(std::min(timeout(), 4 * settings_.timeout), kRepeatDoublingsMax);
+  const Duration first_pause = std::max(std::min(timeout(), 4 * settings_.timeout), settings_.repeat_pause_min);
+  const auto pauses = Backoff::doubling(first_pause, kRepeatDoublingsMax);
   if (actions.proposal || !actions.votes.empty()) {
     repeat_backoff_.reset();
   } else if (is_due(timers_.repeat, now)) {

@@ -64,6 +64,7 @@ struct Settings {
   Duration timeout{250ms};  // should cover a disk write and a message's delay
   Duration timeout_growth{50ms};
   Duration timeout_max{10s};
+  Duration repeat_pause_min{};  // before messages are sent again
 };
 
 enum class Phase : std::uint8_t { kPrevote, kPrecommit };
