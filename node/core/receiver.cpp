@@ -261,6 +261,7 @@ void Receiver::on_ack(Member& member, const Endpoint& from, Epoch epoch, const M
   const bool agrees = probes_.wants_digests() && message.digest == pair_digest(s_, member);
   if (probes_.on_ack(member, message.sequence, true, agrees)) {
     s_.services.tell(&Service::on_probe_acked, member, epoch);
+    ask_for_relay(member, from);
   }
   if (!options.with_own_core) return leave_.on_ack(member);
   options.gossip = false;  // it believes something old of us
@@ -273,6 +274,21 @@ void Receiver::ask_for_body(Member& member, const Endpoint& from) {
   if (!member.is_live() || !member.core || member.body) return;
   Message& question = sender_.blank(MessageKind::want);
   question.wants.push_back({RumorKind::body, member.id(), 0});
+  sender_.send(member, question, Sender::bare(from));
+}
+
+// A node without relays asks a member that has answered its probe for one of that member's relays, if it lacks it. A
+// sync would bring those records too, but the node may have moved behind NAT, and be unable to start one.
+void Receiver::ask_for_relay(Member& member, const Endpoint& from) {
+  const auto& relays = reach_of(member).relays;
+  const auto unknown = std::ranges::find_if(relays, [this](const NodeId& id) {
+    const Member* const relay = s_.table.find(id);
+    return relay == nullptr || !relay->body;
+  });
+  if (!s_.reach.relays.empty() || unknown == relays.end()) return;
+  Message& question = sender_.blank(MessageKind::want);
+  for (const RumorKind kind : {RumorKind::credential, RumorKind::core, RumorKind::body})
+    question.wants.push_back({kind, *unknown, 0});
   sender_.send(member, question, Sender::bare(from));
 }
 

@@ -75,6 +75,7 @@ class Receiver {
   void act(Member& member, const Endpoint& from, const EntryName& under, const Message& message,
            const Sender::Options& options);
   void ask_for_body(Member& member, const Endpoint& from);
+  void ask_for_relay(Member& member, const Endpoint& from);
   void challenge(Member& member, const Endpoint& from);
   void on_want(Member& member, const Endpoint& from, const Message& message);
   bool answer_want(Member& member, const Endpoint& from, const Message& message);
