@@ -21,11 +21,15 @@ class PingTimes {
   struct Ping {
     std::uint64_t target = 0;  // its id_prefix
     Sequence sequence;
-    Instant sent_at;        // of its latest copy, because the ack may answer that one
-    bool is_cycle = false;  // of the probe cycle, and not of a visit to another zone
+    Instant sent_at;             // of its latest copy, because the ack may answer that one
+    bool is_cycle = false;       // of the probe cycle, and not of a visit to another zone
+    bool is_first_hand = false;  // no third member is on its path, or its probe has failed on several routes
   };
 
   void note(const Ping& ping) noexcept { place_of(ping.sequence) = ping; }
+  void on_failed(Sequence sequence) noexcept {
+    if (Ping& kept = place_of(sequence); kept.sequence == sequence) kept.is_first_hand = true;
+  }
   // Returns the ping that an ack answers, and forgets it.
   std::optional<Ping> take(const NodeId& from, Sequence sequence) noexcept {
     Ping& kept = place_of(sequence);

@@ -35,6 +35,12 @@ bool is_drawn_freely(const Zones& zones, const Member& target, ProbeKind kind) {
   return kind == ProbeKind::cycle && !zones.is_visiting(target);
 }
 
+// True if no third member can be on the path: it leads to a claimed address, or to a client of this relay. A lying
+// relay can place itself on a punched path.
+bool is_first_hand(const NodeId& self, const Member& target, const Endpoint& path) {
+  return path.is_ip() && (claims(target, path) || std::ranges::count(reach_of(target).relays, self) != 0);
+}
+
 }  // namespace
 
 // An ack is sealed under the pair key, so it proves that its sender holds this node's core, however it got that.
@@ -99,7 +105,8 @@ bool Probes::begin(Member& target, ProbeKind kind) {
   Contact& contact = s_.contacts.own(target);
   contact.answered_last_ping = false;
   if (!contact.unanswered_since) contact.unanswered_since = s_.now;
-  ping_times_.note({id_prefix(target.id()), sequence, s_.now, is_drawn_freely(zones, target, kind)});
+  ping_times_.note({id_prefix(target.id()), sequence, s_.now, is_drawn_freely(zones, target, kind),
+                    is_first_hand(s_.id(), target, *address)});
 
   const Duration timeout = zones.probe_timeout(target);
   const Duration usual = round_trips_[target].timeout(s_.config.probe_timeout_min, timeout);
@@ -161,7 +168,8 @@ void Probes::second_try(Flight& probe) {
   Member* target = s_.table.find(probe.target);
   if (target == nullptr) return;
   const bool is_free = is_drawn_freely(s_.services.get<Zones>(), *target, probe.kind);
-  ping_times_.note({id_prefix(probe.target), probe.sequence, s_.now, is_free});
+  ping_times_.note(
+      {id_prefix(probe.target), probe.sequence, s_.now, is_free, is_first_hand(s_.id(), *target, probe.address)});
   Sender::Options options;
   options.to = probe.address;  // the sequence would prove that address, wherever it was learned
   options.introduce = may_introduce(*target);
@@ -274,8 +282,14 @@ bool Probes::on_ack(Member& from, Sequence sequence, bool direct, bool agrees) {
   const Duration timeout = s_.services.get<Zones>().probe_timeout(from);
   Overload& overload = s_.services.get<Overload>();
   const bool is_by_udp = path == PathKind::direct || path == PathKind::punched;
-  if (const auto ping = ping_times_.take(from.id(), sequence); ping && is_by_udp && s_.now - ping->sent_at > timeout)
-    overload.on_late_ack({from.id(), ping->sent_at, s_.now - ping->sent_at, ping->is_cycle, contact.was_prompt});
+  if (const auto ping = ping_times_.take(from.id(), sequence); ping && s_.now - ping->sent_at > timeout) {
+    const Congestion::LateAck ack{from.id(), ping->sent_at, s_.now - ping->sent_at, ping->is_cycle, contact.was_prompt};
+    if (is_by_udp) overload.on_late_ack(ack);
+    if (ping->is_first_hand && contact.late_acks < Congestion::kLongPathAcks) {
+      ++contact.late_acks;
+      overload.on_first_hand_ack(ack);
+    }
+  }
   for (std::size_t i = 0; i < probes_.size(); ++i) {
     Flight& probe = probes_[i];
     if (probe.target != from.id() || !probe.asked_with(sequence)) continue;
@@ -284,6 +298,7 @@ bool Probes::on_ack(Member& from, Sequence sequence, bool direct, bool agrees) {
     if (took <= timeout) {
       overload.on_timely_ack(probe.sent_at);
       contact.was_prompt = true;
+      contact.late_acks = 0;
     }
     // A lag or a queue would pass for the path's delay.
     const bool is_slowed = overload.is_on() || overload.congestion_patience() > Duration::zero();
@@ -334,6 +349,9 @@ void Probes::on_nack(const Member& relay, Sequence sequence) {
 // nothing put it in doubt. Without relays the missing ack itself does, unless the pace has kept this node from them.
 void Probes::fail(const Flight& probe) {
   const Member* const target = s_.table.find(probe.target);
+  // One relay cannot have caused this failure if the target has another. A first probe tries only one.
+  if (target != nullptr && probe.kind != ProbeKind::first && indirect_paths_to(s_, *target).size() > 1)
+    ping_times_.on_failed(probe.sequence);
   if (target != nullptr && std::exchange(s_.contacts.own(*target).answers, AnswerPath::none) == AnswerPath::stream)
     s_.services.get<Triage>().on_stream_lost(*target);
   if (probe.kind != ProbeKind::cycle) return;
@@ -366,8 +384,13 @@ Instant Probes::Flight::due() const noexcept {
 bool Probes::outwaits_overload(Flight& probe) {
   const Member* const target = s_.table.find(probe.target);
   if (target == nullptr || probe.kind == ProbeKind::crash) return false;
+  // A queue may hold the first ping and the second. It does not explain a longer silence. A cycle probe always waits,
+  // because the last unanswered ping may be long ago.
+  const Duration queued = s_.services.get<Overload>().congestion_patience();
+  const Instant silent_since = s_.contacts[*target].unanswered_since.value_or(s_.now);
+  const bool may_be_queued = probe.kind == ProbeKind::cycle || s_.now < silent_since + 2 * queued;
   const Duration patience =
-      std::max(s_.services.get<Triage>().patience_with(*target), s_.services.get<Overload>().congestion_patience());
+      std::max(s_.services.get<Triage>().patience_with(*target), may_be_queued ? queued : Duration::zero());
   if (patience == Duration::zero()) return false;
   const Instant until = std::clamp(probe.asked_at + patience, s_.now, s_.now + s_.config.probe_interval);
   // A step that is taken late keeps its time. A last probe repeats its step, so it would never end that way.
@@ -421,7 +444,8 @@ bool Probes::says_enough(const Member& target, const Flight& probe) const noexce
 // These pings keep the first one's sequence, and those that relays carry have theirs: any answer will do.
 void Probes::probe_again(Member& target, Flight& probe) {
   probe.again_at = s_.now + s_.config.probe_timeout / 2;
-  ping_times_.note({id_prefix(probe.target), probe.sequence, s_.now});
+  ping_times_.note({id_prefix(probe.target), probe.sequence, s_.now, /*is_cycle=*/false,
+                    is_first_hand(s_.id(), target, probe.address)});
   Sender::Options options;
   options.to = probe.address;
   options.introduce = probe.pings % 4 == 1 && may_introduce(target);

@@ -15,9 +15,9 @@
 // without a pause of kPause periods. In a crowd, new processes get the most patience, because they have the most work.
 // Their records spread by introductions and syncs, which cost less than gossip.
 //
-// A node is *congested* if its own link has a queue (congestion.h), which second pings, relays and accusations would
-// keep full. So probes, gossip and a voter's checks wait as if the queue's delay were a lag, and a relay carries less.
-// After kMemory periods without an ack in time the path counts as long, and waiting would not shorten it.
+// A node is *congested* if its own link or those of many members have a queue (congestion.h), which second pings,
+// relays and accusations would keep full. So probes, gossip and a voter's checks wait as if the queue's delay were a
+// lag, and a relay carries less. A path that stays slow counts as long, because waiting would not shorten it.
 //
 // A node is *saturated* after stalls in kSaturation periods in quick succession, and until kSaturationMemory periods
 // have passed without two such stalls.
@@ -46,7 +46,7 @@ class Overload final : public Service {
   static constexpr std::size_t kStartsMin = 16;
   // In probe periods.
   static constexpr int kMemory = 60, kHalfLife = 2, kPatienceMax = 12, kPause = 15, kYouth = 120, kUnmeasured = 3;
-  static constexpr int kSaturation = 8, kSaturationMemory = 30;
+  static constexpr int kSaturation = 8, kSaturationMemory = 30, kCongestionSpan = 15;
 
   explicit Overload(const ServiceHost& host) : s_(host) {}
 
@@ -75,6 +75,7 @@ class Overload final : public Service {
   // `asked_at`: when the ack's ping was sent.
   void on_timely_ack(Instant asked_at) noexcept { congestion_.on_timely_ack(asked_at); }
   void on_late_ack(const Congestion::LateAck& ack) { congestion_.on_late_ack(ack, s_.live); }
+  void on_first_hand_ack(const Congestion::LateAck& ack) { congestion_.on_first_hand_ack(ack, s_.live); }
   void on_member(const Member& member) override;
   void on_restart(const Member& member) override { count_start(member); }
 
@@ -100,7 +101,7 @@ class Overload final : public Service {
   int stalled_periods_ = 0;    // in the present series, up to kSaturation
   Instant stalled_period_at_;  // the stall that was counted last
   std::optional<Instant> saturated_until_;
-  Congestion congestion_{periods(kMemory)};
+  Congestion congestion_{periods(kMemory), periods(kCongestionSpan)};
 };
 
 }  // namespace quorumor

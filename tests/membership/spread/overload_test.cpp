@@ -1,6 +1,7 @@
 // Too few cores: every timer runs late, and some processes do not run for many seconds.
 #include "membership/spread/overload.h"
 
+#include "membership/paths/site.h"
 #include "node/io/runtime/lag_watch.h"
 #include "sim/world/authority.h"
 #include "sim/world/formed.h"
@@ -168,10 +169,10 @@ TEST_CASE("overload: late acks of three members give patience, until one is in t
   CHECK(overload_of(world, 0).patience() == 0s);
   SUBCASE("the queue drains") {
     world.set_latency(1ms, 1ms);
-    CHECK(world.run_until([&] { return !is_patient(); }, 4s));
+    CHECK(world.run_until([&] { return !is_patient(); }, 4s + Overload::kCongestionSpan * 1s));
   }
   SUBCASE("the path is long") {
-    world.run_for(60s);
+    world.run_for(5min);  // ten late acks of each member, and the longest hold
     CHECK_FALSE(world.run_until(is_patient, 30s));
   }
 }
@@ -192,6 +193,57 @@ TEST_CASE("overload: two slow members give nobody patience") {
   slow.latency = sim::Latency{sim::Latency::Shape::uniform, 1200ms, 1200ms};
   for (const std::size_t member : {1U, 2U}) world.network().set_sender(member, slow);
   CHECK_FALSE(world.run_until([&] { return overload_of(world, 0).congestion_patience() > 0s; }, 60s));
+}
+
+TEST_CASE("overload: a relay that delays the acks of all its clients gives a prober no patience") {
+  constexpr std::size_t kLiar = 0, kProber = 2, kMembers = 9;
+  Site site(/*publics=*/2);
+  while (site.world.size() < kMembers) site.hide(sim::NatKind::symmetric);
+  site.settle(30s);
+  site.world.set_path([](std::size_t from, std::size_t to, Bytes) {
+    return sim::PathEffect{false, from == kLiar && to == kProber ? Duration{1200ms} : Duration{}};
+  });
+  for (int step = 0; step < 600; ++step) {
+    // The prober would soon leave this relay, unless the liar draws it back with timely acks.
+    for (std::size_t client = kProber + 1; client < kMembers; ++client)
+      site.state(kProber).contacts.own(site.member(client, kProber)).proven = by_relay(site.world.id(kLiar));
+    site.world.run_for(100ms);
+  }
+  CHECK_FALSE(overload_of(site.world, kProber).was_congested());
+}
+
+TEST_CASE("overload: late acks of half of the members give patience, although the others are prompt") {
+  sim::World world(72);
+  start_formed(world, 10, Config::lan());
+  world.run_for(20s);
+  sim::LinkProfile slow;
+  slow.latency = sim::Latency{sim::Latency::Shape::uniform, 1200ms, 1200ms};
+  for (std::size_t member = 5; member < 10; ++member) world.network().set_sender(member, slow);
+  const auto is_patient = [&] { return overload_of(world, 0).congestion_patience() > 0s; };
+  const auto patient_seconds_of_minute = [&] {
+    int seconds = 0;
+    for (int i = 0; i < 60; ++i) {
+      world.run_for(1s);
+      seconds += is_patient() ? 1 : 0;
+    }
+    return seconds;
+  };
+  CHECK(patient_seconds_of_minute() > 30);
+  world.run_for(5min);
+  CHECK(patient_seconds_of_minute() < 20);  // their paths count as long
+}
+
+TEST_CASE("overload: a congestion delays the report of a crash by at most two waits") {
+  sim::World world(73);
+  start_formed(world, 6, Config::lan());
+  world.run_for(20s);
+  world.set_latency(800ms, 800ms);
+  REQUIRE(world.run_until([&] { return overload_of(world, 0).congestion_patience() == 12s; }, 30s));
+  world.set_pause(5, true);
+  const NodeParts& node = CoreAccess::impl(world.peek(0)).state;
+  const Member& silent = *node.table.find(world.id(5));
+  world.run_for(2s);  // the acks that are under way
+  CHECK(world.run_until([&] { return silent.is_failed(); }, 40s));
 }
 
 TEST_CASE("overload: members that are always slow confirm no congestion") {
