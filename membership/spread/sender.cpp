@@ -269,7 +269,9 @@ bool Sender::send(Member& to, Message& message, const Options& options) {
 bool Sender::send(const Member& to, const path::Message& message, const Endpoint& path, std::size_t allowance) {
   const Keyring::Entry* entry = entry_for(to);
   // Without UDP no second ping arrives, so this may be the only frame that can reach a member that was never heard.
-  if (s_.contacts[to].last_frame == EntryName{} && may_be_wiped(s_.ring, entry)) entry = s_.ring.newest_with_key();
+  // The repeats must try both keys, because a revoked keymaster may have given the newest to this node alone.
+  if (s_.contacts[to].last_frame == EntryName{} && may_be_wiped(s_.ring, entry) && s_.public_rng.below(2) == 0)
+    entry = s_.ring.newest_with_key();
   if (s_.silent || entry == nullptr || to.state == MemberState::evicted || !s_.out.room()) return false;
   if (&to == s_.self || is_old(to)) return false;
   const Links::Handle link = link_to(s_, to);
