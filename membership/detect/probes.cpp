@@ -350,8 +350,11 @@ void Probes::on_nack(const Member& relay, Sequence sequence) {
 void Probes::fail(const Flight& probe) {
   const Member* const target = s_.table.find(probe.target);
   // One relay cannot have caused this failure if the target has another. A first probe tries only one.
-  if (target != nullptr && probe.kind != ProbeKind::first && indirect_paths_to(s_, *target).size() > 1)
+  const auto works = [this](const Endpoint& path) { return !s_.table.find(member_of(path))->is_failed(); };
+  if (target != nullptr && probe.kind != ProbeKind::first &&
+      std::ranges::count_if(indirect_paths_to(s_, *target), works) > 1) {
     ping_times_.on_failed(probe.sequence);
+  }
   if (target != nullptr && std::exchange(s_.contacts.own(*target).answers, AnswerPath::none) == AnswerPath::stream)
     s_.services.get<Triage>().on_stream_lost(*target);
   if (probe.kind != ProbeKind::cycle) return;
