@@ -177,8 +177,9 @@ void Channels::on_reopening_frame(PeerChannels& channels, ChannelFrame::Type typ
 void Channels::redial(const Member& peer, PeerChannels& channels) {
   Connection& previous = *channels.connection;
   const bool may_dial = dials_.own(peer).take(s_.now, kDials);
-  Connection* const next =
-      may_dial ? connections_.dial(previous.endpoint, *this, channels.share != Share::frames) : nullptr;
+  // A tunnel outlives a change of the peer's address.
+  const Endpoint to = previous.is_tcp ? previous.endpoint : dial_address_of(s_, peer).value_or(previous.endpoint);
+  Connection* const next = may_dial ? connections_.dial(to, *this, channels.share != Share::frames) : nullptr;
   if (next == nullptr) return;  // the next check tries again, until reopen_by
   previous.deadline = next->deadline;
   channels.previous = std::exchange(channels.connection, next);
