@@ -5,8 +5,9 @@ set(commit "$Format:%h$")  # `git archive` fills this in; see .gitattributes
 if(EXISTS "${SOURCE}/.git")
   execute_process(COMMAND git -C "${SOURCE}" rev-parse --short=8 HEAD
     OUTPUT_VARIABLE commit OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
+  # `scripts/test --record` writes this file, and must not relink a program that its tests are running.
   execute_process(COMMAND git --no-optional-locks -C "${SOURCE}" status --porcelain --untracked-files=no
-    OUTPUT_VARIABLE changes ERROR_QUIET)
+    -- ":!tests/release_record.txt" OUTPUT_VARIABLE changes ERROR_QUIET)
 endif()
 if(NOT commit MATCHES "^[0-9a-f]+$")
   set(commit unknown)
