@@ -76,6 +76,7 @@ void Watch::on_erase(const Member& member) {
 }
 
 void Watch::on_result(const ProbeResult& result) {
+  if (result.answered) intake_.on_answer(result.target);  // its ack may have been overtaken
   if (result.answered && result.kind == ProbeKind::cycle) failures_.on_cycle_answered();
   follow(result);
   begin_last_probes();

@@ -373,7 +373,7 @@ void Intake::on_stream_of(const NodeId& peer) {
   if (member->state != MemberState::unknown) on_heard(*member);
 }
 
-void Intake::on_stream_over(const NodeId& peer) {
+void Intake::on_answer(const NodeId& peer) {
   Member* const member = s_.table.find(peer);
   if (member == nullptr || member == s_.self) return;
   Contact& contact = s_.contacts.own(*member);

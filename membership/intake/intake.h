@@ -48,8 +48,8 @@ class Intake {
   const Discredit& discredit() const noexcept { return discredit_; }
   // The other end of a stream has authenticated as `peer`: counts as hearing a frame of it now.
   void on_stream_of(const NodeId& peer);
-  // The stream has succeeded: counts as hearing a frame of the peer's current process.
-  void on_stream_over(const NodeId& peer);
+  // A stream or a probe has succeeded: counts as hearing a frame of the peer's current process.
+  void on_answer(const NodeId& peer);
   const WayBack& way_back() const noexcept { return back_; }
   // Asked before this node probes the subject because of others. True if it is known within this call whether this node
   // may accuse the subject; otherwise a MemberAccused effect follows later.

@@ -13,7 +13,7 @@ struct Consequences {
   void operator()(const FeatureOrdered&) const { i.connections.close_forbidden(); }
 
   void operator()(const StreamEnded& e) const {
-    if (e.succeeded) i.intake.on_stream_over(e.peer);
+    if (e.succeeded) i.intake.on_answer(e.peer);
     const bool was_joined = i.state.joined;  // this sync may change that
     CoreAccess::Impl::each(i, [&](auto& m) {
       if constexpr (requires { m.on_sync_ended(e, was_joined); }) {

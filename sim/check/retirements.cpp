@@ -92,7 +92,7 @@ class Retirements final : public Checker {
     if (speaker_ == World::kNobody || is_first_epoch_) return false;
     return !stage.world.is_running(speaker_) || look_into(stage.world, speaker_).counters.frames_carried > 0;
   }
-  // An inner ack that arrives out of order does not change `last_heard`.
+  // An inner ack that arrives out of order changes `last_heard` only if its probe still runs.
   void note_inner(const Stage& stage, World::Index reader) {
     const NodeParts& state = look_into(stage.world, reader);
     for (const Member* const m : state.table.all()) {

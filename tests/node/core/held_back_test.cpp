@@ -1,5 +1,5 @@
 // Frames that somebody on the path has held back, and delivers later.
-#include "support/labs/detector_lab.h"
+#include "support/labs/probes_lab.h"
 #include "wire/path_message.h"
 
 using namespace quorumor;
@@ -19,6 +19,24 @@ TEST_CASE("a frame that was held back says nothing about whether its sender stil
   CHECK(lab.contact(3).last_heard == heard);
   lab.say(3, message);
   CHECK(lab.contact(3).last_heard == lab.f.now());
+}
+
+TEST_CASE("an overtaken ack is a sign of life only if it answers a running probe") {
+  ProbesLab lab;
+  lab.answers.erase(3);
+  Message ack = lab.blank(MessageKind::ack);
+  ack.sequence = lab.probe(3, ProbeKind::verify);
+  const ByteVector answer = lab.f.frame(ack, 3), repeated = lab.f.frame(ack, 3);
+  lab.say(3, lab.blank(MessageKind::want));
+  lab.pass(10ms);
+  REQUIRE(lab.running(3, ProbeKind::verify));
+  lab.take(lab.f.node().on_datagram(lab.f.now(), lab.f.person(3).endpoint, answer));
+  REQUIRE_FALSE(lab.running(3, ProbeKind::verify));
+  const Instant answered = lab.f.now();
+  CHECK(lab.contact(3).last_heard == answered);
+  lab.pass(10ms);
+  lab.take(lab.f.node().on_datagram(lab.f.now(), lab.f.person(3).endpoint, repeated));
+  CHECK(lab.contact(3).last_heard == answered);
 }
 
 TEST_CASE("a member's own path frames do not hide that it lives") {
