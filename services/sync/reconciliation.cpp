@@ -70,6 +70,8 @@ bool Reconciliation::compare_members(const TreeView::Branch& branch, std::span<c
     const std::uint64_t held = is_held ? tree_.digest(mine) : 0;
     if (digests[i] == DigestTree::kOmitted) {
       if (held > DigestTree::kOmitted) {
+        const bool is_denial = branch.digits == DigestTree::kDigits;  // the peer sends what it has unasked
+        if (known_[mine] == Known::alike && !is_denial) wanted_.push_back(ids[i]);
         if (known_[mine] == Known::alike) known_[mine] = Known::denied;
         denied_.push_back(ids[i]);
       }
@@ -135,6 +137,11 @@ std::vector<std::uint64_t> Reconciliation::alike() const {
 bool Reconciliation::was_told(const Member& member) const noexcept {
   const DigestTree::Range held = tree_.under(id_prefix(member.id()), DigestTree::kDigits);
   return held.size() > 0 && known_[held.begin] == Known::told;
+}
+
+bool Reconciliation::is_denied(std::uint64_t id) const noexcept {
+  const DigestTree::Range held = tree_.under(id, DigestTree::kDigits);
+  return held.size() > 0 && known_[held.begin] == Known::denied;
 }
 
 bool Reconciliation::has_changed(const DigestTree::Leaf& now) const noexcept {

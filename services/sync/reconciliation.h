@@ -8,7 +8,8 @@
 // * What only one side holds is told unasked; what both hold otherwise is told and asked for. The records decide which
 //   is newer, not these digests.
 // * What one side omits (it holds the member for gone) and the other shows is told by the former, and named as omitted.
-//   The other side then agrees, or objects by telling the member (sessions.h).
+//   If the former has described the branch, the other side asks for the member, whose last claim may be a leave. The
+//   other side then agrees, or objects by telling the member (sessions.h).
 //
 // What a lying peer can cause: kDescribedMost descriptions; each member told once; it learns digests of what it may ask
 // for anyway. Whoever calls bounds what the peer says, and how often (sessions.h). Not thread-safe.
@@ -51,6 +52,8 @@ class Reconciliation {
   // True if the member was compared and has changed since.
   bool has_changed(const DigestTree::Leaf& now) const noexcept;
   bool was_told(const Member& member) const noexcept;
+  // True if the peer omits the member, and this side has not objected.
+  bool is_denied(std::uint64_t id) const noexcept;
   // True if this side omitted the member when it compared.
   bool omits(std::uint64_t id) const noexcept {
     return tree_.digest(tree_.under(id, DigestTree::kDigits)) == DigestTree::kOmitted;

@@ -25,6 +25,13 @@ bool is_claim_of(const Rumor& rumor, const NodeId& member) {
   return core && core.value().id == member;
 }
 
+// True for the last claim of a member that the peer omits, unless it is a leave. Taking it would show the member alive.
+bool is_claim_of_departed(const Rumor& rumor, const std::optional<Reconciliation>& known) {
+  if (rumor.kind != RumorKind::core || !known) return false;
+  const auto core = decode_core(rumor.content());
+  return core && !core.value().leaving && known->is_denied(id_prefix(core.value().id));
+}
+
 // One sync of a peer's budget stays free, because dials take unequal times. A search for epochs can last minutes, so it
 // leaves most of the burst to other syncs, and to this node's next process.
 constexpr std::uint32_t kSyncsSpared = 1, kSyncsSparedBySearch = 5;
@@ -234,7 +241,8 @@ void Sessions::on_rumors(Session& session, const std::vector<Rumor>& rumors) {
     if (is_repeated && !s_.quotas.is_lifted()) continue;
     const bool may_have_old_key = session.old_keys < kForgedMost;  // else such a record is dropped unread
     s_.has_met_old_key = !may_have_old_key;
-    const IntakeResult result = frames_.take(session.peer(), rumor);
+    const IntakeResult result =
+        is_claim_of_departed(rumor, comparison.differences) ? IntakeResult::known : frames_.take(session.peer(), rumor);
     if (may_have_old_key && s_.has_met_old_key) ++session.old_keys;
     if (result == IntakeResult::forged) note_forged(session, rumor);
     if (session.forged > kForgedMost) return refuse(session);

@@ -145,6 +145,28 @@ TEST_CASE("forgetting: a member that was away with an old list brings nobody bac
   for (const std::size_t i : {0U, 1U, 2U, 3U}) CHECK(f.world.all_see(MemberState::alive, i));
 }
 
+TEST_CASE("forgetting: a node that was off learns of a leave, and does not take an omitted member for alive") {
+  for (const std::size_t members : {7U, 40U}) {  // the root is described by its members, or by its branches
+    CAPTURE(members);
+    Forgetful f(6, members);
+    f.world.run_for(15s);
+    f.world.crash(4);  // with a list on its disk in which 5 and 6 live
+    f.world.leave(5);
+    f.world.run_for(5s);
+    f.world.crash(5);
+    f.world.crash(6);
+    REQUIRE(f.world.run_until([&] { return f.all_omit(6); }, 4min));
+    f.world.clear_events();
+    f.world.start(4);
+    f.world.run_for(20s);
+    CHECK(f.world.state_of(5, 4) == MemberState::left);
+    CHECK(std::ranges::none_of(f.world.events(), [&](const sim::Recorded& r) {
+      return r.event.kind == Event::Kind::member_alive && r.event.id == f.world.id(6);
+    }));
+    CHECK(f.agree());
+  }
+}
+
 TEST_CASE("forgetting: halves that have forgotten each other become one again if one has an address of the other") {
   for (std::uint64_t seed = 7; seed <= 10; ++seed) {
     CAPTURE(seed);

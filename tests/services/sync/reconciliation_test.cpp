@@ -122,14 +122,10 @@ TEST_CASE("whom one side omits and the other shows is named to the latter; other
         const bool is_known = held != sides[1 - i].end();
         if (digest != 0 && (!is_known || (held->second != 0 && held->second != digest))) told.insert(id);
         if (digest != 0 && is_known && held->second == 0) denied.insert(id);
+        if (digest == 0 && is_known && held->second != 0) told.insert(id);
       }
       CHECK(done.denied[i] == denied);
-      CHECK(std::includes(done.told[i].begin(), done.told[i].end(), told.begin(), told.end()));
-      for (const std::uint64_t id : done.told[i]) {  // besides, what this side omits and the other has named
-        const auto held = sides[1 - i].find(id);
-        const bool is_shown_there = held != sides[1 - i].end() && held->second != 0;
-        CHECK((told.contains(id) || (sides[i].at(id) == 0 && is_shown_there)));
-      }
+      CHECK(done.told[i] == told);
     }
   }
 }
