@@ -194,6 +194,10 @@ void Receiver::apply(const FrameIntake::Opened& frame, const Endpoint& from, con
   Member& member = *frame.sender;
   if (!message.is_unknown && !is_service_kind(message.kind))
     ++s_.counters.messages_in[static_cast<std::size_t>(message.kind)];
+  const auto claim_with_body = [&] {
+    return member.core && member.body ? std::optional(member.core->core.at) : std::nullopt;
+  };
+  const auto held = claim_with_body();
   const WayBack::Answer answer = frames_.take(frame, message, from);
   const bool is_ping = message.kind == MessageKind::ping;
   if (is_ping && !may_ping(member)) return drop(DropReason::over_limit);
@@ -207,6 +211,7 @@ void Receiver::apply(const FrameIntake::Opened& frame, const Endpoint& from, con
   } else if (is_ping) {
     challenge(member, from);
   }
+  if (claim_with_body() != held) ask_for_relay(member, from);  // the new body may end the path in use
 }
 
 void Receiver::act(Member& member, const Endpoint& from, const EntryName& under, const Message& message,
@@ -277,8 +282,8 @@ void Receiver::ask_for_body(Member& member, const Endpoint& from) {
   sender_.send(member, question, Sender::bare(from));
 }
 
-// A node without relays asks a member that has answered its probe for one of that member's relays, if it lacks it. A
-// sync would bring those records too, but the node may have moved behind NAT, and be unable to start one.
+// A node without relays asks a member for one of that member's relays, if it lacks it. A sync would bring those records
+// too, but the node may have moved behind NAT, and be unable to start one.
 void Receiver::ask_for_relay(Member& member, const Endpoint& from) {
   const auto& relays = reach_of(member).relays;
   const auto unknown = std::ranges::find_if(relays, [this](const NodeId& id) {
