@@ -8,7 +8,7 @@ void Silence::on_failed_probe(Member& member) {
   if (!s_.policy->probes_itself() || !member.is_live() || !member.core) return;
   const Coordinate& at = member.core->core.at;
   const auto held = std::find_if(silent_.begin(), silent_.end(), [&](const Silent& s) { return s.id == member.id(); });
-  if (held != silent_.end() && held->at == at) {
+  if (held != silent_.end() && held->at == at && s_.contacts[member].last_heard <= held->since) {
     ++held->failed;
     return;
   }

@@ -194,6 +194,20 @@ TEST_CASE("silence: anything that is heard, and a newer core, begin it anew") {
   }
 }
 
+TEST_CASE("silence: a probe that fails just after the member was heard begins it anew") {
+  DetectorLab lab(DetectorLab::quiet(32));
+  const std::size_t subject = lab.subject(false);
+  lab.answers.erase(subject);
+  for (int probe = 0; probe < 2; ++probe) {  // both in one period
+    lab.act([&](Impl& i) { REQUIRE(i.probes.begin(lab.member(subject), ProbeKind::verify)); });
+    lab.pass(100ms);
+    lab.say(subject, lab.blank(MessageKind::want));
+    REQUIRE(lab.pass_until([&] { return !lab.impl.probes.is_running(lab.id(subject), ProbeKind::verify); }, 10s));
+  }
+  const Duration limit = 6 * lab.impl.transitions.window_min() + 2 * lab.impl.state.config.probe_interval;
+  CHECK(lab.pass_until([&] { return lab.state(subject) == MemberState::unreachable; }, limit));
+}
+
 TEST_CASE("silence: a probe that fails while the member is suspect counts once its only accuser has left") {
   DetectorLab lab(32);
   const std::size_t subject = lab.subject(false);
