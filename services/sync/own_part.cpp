@@ -196,6 +196,12 @@ std::optional<StreamKind> OwnPart::append_chunk(ByteVector& out) {
                 out);  // without a ring, an empty one: the peer gives its own, whichever of the two dialled
     is_ring_told_ = true;
   }
+  // Denials go before the claims, or the peer would take those members for alive.
+  if (are_verdicts_told && comparison_.differences && comparison_.differences->has_denials()) {
+    describe(out, size);
+    append_if_any(chunk, out);
+    return std::nullopt;
+  }
   if (are_verdicts_told) add_members(chunk, size);
   const bool is_described = is_ring_told_ && renewed_.empty() && members_.empty() && describe(out, size);
   if (is_described) {

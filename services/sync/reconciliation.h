@@ -45,6 +45,7 @@ class Reconciliation {
   void tell(std::uint64_t id) { find(tree_.under(id, DigestTree::kDigits), true); }
   // Tells the peer that this side holds the member for gone. Requires: the peer has named it.
   void deny(std::uint64_t id) { denying_.push_back(id); }
+  bool has_denials() const noexcept { return !denying_.empty(); }  // that are still to be described
   // The members that this side shows and the peer omits, found since the last call.
   std::vector<std::uint64_t> denied() { return std::exchange(denied_, {}); }
   // The members that both sides show alike, once neither has anything left to say.
