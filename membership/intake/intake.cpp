@@ -211,6 +211,13 @@ IntakeResult Intake::meet_twin(const Rumor& rumor) {
   return IntakeResult::known;
 }
 
+IntakeResult Intake::take_departed(const Rumor& claim) {
+  is_departed_ = true;
+  const IntakeResult result = take(claim);
+  is_departed_ = false;
+  return result;
+}
+
 IntakeResult Intake::core(const Rumor& rumor, const NodeId* sender) {
   const auto decoded = decode_core(rumor.content());
   if (!decoded) return IntakeResult::refused;
@@ -232,7 +239,7 @@ IntakeResult Intake::core(const Rumor& rumor, const NodeId* sender) {
 
   if (member->core) {
     if (equal(rumor.record, member->core->record)) {
-      if (!restoring_) transitions_.on_confirmed(*member);
+      if (!restoring_ && !is_departed_) transitions_.on_confirmed(*member);
       return IntakeResult::known;
     }
     const Digest digest = core_digest(rumor.content());
@@ -290,7 +297,7 @@ IntakeResult Intake::apply_core(Member& member, const Rumor& rumor, const Core& 
   if (settle_renewal(member, false, s_.wall_now())) transitions_.names().on_credential(member);
   s_.snapshot_dirty = true;
   const bool is_as_before = end_floor(core);
-  if (restoring_) return IntakeResult::accepted;
+  if (restoring_ || (is_departed_ && !member.is_live())) return IntakeResult::accepted;
   s_.effects.post(RecordHeld{RumorKind::core, core.id});
   if (is_as_before) return transitions_.hold_gone(member, MemberState::dead, s_.now), IntakeResult::accepted;
   const RumorKey key{RumorKind::core, core.id, {}};

@@ -29,6 +29,8 @@ class Intake {
   // From a frame or a stream of an authenticated member, or an introduction; `sender`: whose, if known. If the result
   // is `orphaned`, `missing()` names what to ask the sender for.
   IntakeResult take(const Rumor& rumor, const NodeId* sender = nullptr);
+  // Takes the last claim of a member that a peer holds for gone. It is stored, but does not show that the member lives.
+  IntakeResult take_departed(const Rumor& claim);
   const WantItem& missing() const noexcept { return missing_; }
   std::uint64_t coordinate() const noexcept { return coordinate_; }  // of the orphan, to ask for it again
 
@@ -120,8 +122,9 @@ class Intake {
   std::uint64_t coordinate_ = 0;
   const NodeId* told_by_ = nullptr;  // during `take`: who has passed the record on
   bool restoring_ = false;
-  bool returns_ = false;    // the credential is taken in spite of a floor
-  ByteVector passed_over_;  // the last credential of a forgotten member, or a replaced one: for a record that follows
+  bool is_departed_ = false;  // during take_departed
+  bool returns_ = false;      // the credential is taken in spite of a floor
+  ByteVector passed_over_;    // the last credential of a forgotten member, or a replaced one: for a record that follows
 };
 
 }  // namespace quorumor

@@ -25,7 +25,7 @@ bool is_claim_of(const Rumor& rumor, const NodeId& member) {
   return core && core.value().id == member;
 }
 
-// True for the last claim of a member that the peer omits, unless it is a leave. Taking it would show the member alive.
+// True for the last claim of a member that the peer omits, unless it is a leave.
 bool is_claim_of_departed(const Rumor& rumor, const std::optional<Reconciliation>& known) {
   if (rumor.kind != RumorKind::core || !known) return false;
   const auto core = decode_core(rumor.content());
@@ -241,8 +241,8 @@ void Sessions::on_rumors(Session& session, const std::vector<Rumor>& rumors) {
     if (is_repeated && !s_.quotas.is_lifted()) continue;
     const bool may_have_old_key = session.old_keys < kForgedMost;  // else such a record is dropped unread
     s_.has_met_old_key = !may_have_old_key;
-    const IntakeResult result =
-        is_claim_of_departed(rumor, comparison.differences) ? IntakeResult::known : frames_.take(session.peer(), rumor);
+    const bool is_departed = is_claim_of_departed(rumor, comparison.differences);
+    const IntakeResult result = is_departed ? intake_.take_departed(rumor) : frames_.take(session.peer(), rumor);
     if (may_have_old_key && s_.has_met_old_key) ++session.old_keys;
     if (result == IntakeResult::forged) note_forged(session, rumor);
     if (session.forged > kForgedMost) return refuse(session);

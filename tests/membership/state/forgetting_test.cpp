@@ -145,25 +145,33 @@ TEST_CASE("forgetting: a member that was away with an old list brings nobody bac
   for (const std::size_t i : {0U, 1U, 2U, 3U}) CHECK(f.world.all_see(MemberState::alive, i));
 }
 
-TEST_CASE("forgetting: a node that was off learns of a leave, and does not take an omitted member for alive") {
-  for (const std::size_t members : {7U, 40U}) {  // the root is described by its members, or by its branches
+TEST_CASE("forgetting: a node that was off learns of leaves, and does not take an omitted member for alive") {
+  // Among 7, a sync lists the members at once. Among 110, it begins with branches, and the leaves fill several chunks.
+  for (const std::size_t members : {7U, 110U}) {
     CAPTURE(members);
     Forgetful f(6, members);
     f.world.run_for(15s);
-    f.world.crash(4);  // with a list on its disk in which 5 and 6 live
-    f.world.leave(5);
+    f.world.crash(4);    // with a list on its disk in which all live
+    f.world.restart(5);  // a claim that 4 lacks
     f.world.run_for(5s);
     f.world.crash(5);
-    f.world.crash(6);
-    REQUIRE(f.world.run_until([&] { return f.all_omit(6); }, 4min));
+    const std::size_t first_leaver = members == 7 ? 6 : 10;
+    for (std::size_t i = first_leaver; i < members; ++i) f.world.leave(i);
+    f.world.run_for(10s);
+    for (std::size_t i = first_leaver; i < members; ++i) f.world.crash(i);
+    REQUIRE(f.world.run_until([&] { return f.all_omit(5); }, 3min));
     f.world.clear_events();
-    f.world.start(4);
-    f.world.run_for(20s);
-    CHECK(f.world.state_of(5, 4) == MemberState::left);
+    for (int start = 0; start < 2; ++start) {
+      f.world.start(4);
+      f.world.run_for(20s);
+      CHECK(f.world.state_of(first_leaver, 4) == MemberState::left);
+      CHECK(f.held(4, 5)->core->core.at == f.held(0, 5)->core->core.at);
+      CHECK(f.agree());
+      f.world.crash(4);
+    }
     CHECK(std::ranges::none_of(f.world.events(), [&](const sim::Recorded& r) {
-      return r.event.kind == Event::Kind::member_alive && r.event.id == f.world.id(6);
+      return r.event.kind == Event::Kind::member_alive && r.event.id == f.world.id(5);
     }));
-    CHECK(f.agree());
   }
 }
 
