@@ -211,7 +211,7 @@ void Receiver::apply(const FrameIntake::Opened& frame, const Endpoint& from, con
   } else if (is_ping) {
     challenge(member, from);
   }
-  if (claim_with_body() != held) ask_for_relay(member, from);  // the new body may end the path in use
+  if (claim_with_body() != held) ask_for_relay(member, from);  // its new relays may end the path in use
 }
 
 void Receiver::act(Member& member, const Endpoint& from, const EntryName& under, const Message& message,
