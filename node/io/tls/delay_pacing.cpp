@@ -18,9 +18,11 @@ struct KernelTcpInfo {
   std::uint32_t rto, ato, snd_mss, rcv_mss, unacked, sacked, lost, retrans;
   std::array<std::uint32_t, 7> before_rtt;
   std::uint32_t rtt;
-  std::array<std::uint32_t, 18> before_notsent;
+  std::array<std::uint32_t, 12> before_bytes_acked;
+  std::uint64_t bytes_acked;
+  std::array<std::uint32_t, 4> before_notsent;
   std::uint32_t notsent_bytes, min_rtt, data_segs_in, data_segs_out;
-  std::uint64_t delivery_rate;
+  std::uint64_t delivery_rate;  // came with is_app_limited
 };
 static_assert(offsetof(KernelTcpInfo, rtt) == offsetof(tcp_info, tcpi_rtt) &&
               offsetof(KernelTcpInfo, delivery_rate) == 160);
@@ -34,7 +36,7 @@ std::optional<TcpSample> sample_tcp(int socket) noexcept {
   const std::uint32_t segments = info.unacked - std::min(info.unacked, info.sacked + info.lost) + info.retrans;
   return TcpSample{.in_flight = std::uint64_t{segments} * info.snd_mss,
                    .unsent = info.notsent_bytes,
-                   .delivery_rate = info.delivery_rate,
+                   .acked = info.bytes_acked,
                    .is_app_limited = info.is_app_limited != 0,
                    .round_trip = std::chrono::microseconds(info.rtt),
                    .round_trip_min = std::chrono::microseconds(info.min_rtt)};

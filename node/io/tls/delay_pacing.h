@@ -11,14 +11,43 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 
 namespace quorumor {
 
 struct TcpSample {
   std::uint64_t in_flight = 0, unsent = 0;  // bytes
-  std::uint64_t delivery_rate = 0;          // bytes a second; 0: not known
+  std::uint64_t acked = 0;                  // bytes, since the connection began
   bool is_app_limited = false;              // the sender lacked data, so the path may be faster
   Duration round_trip{}, round_trip_min{};
+};
+
+// A moving average of the acknowledged bytes. The kernel's own delivery rate is that of single acks: behind a token
+// bucket it can be a hundred times too high for seconds, or far too low.
+class DeliveryRate {
+ public:
+  // In bytes a second; 0: not known.
+  std::uint64_t on_sample(Instant now, const TcpSample& tcp) noexcept {
+    const auto last = std::exchange(last_, Point{now, tcp.acked, tcp.in_flight});
+    if (!last || now <= last->at || tcp.acked < last->acked) return static_cast<std::uint64_t>(rate_);
+    const std::chrono::duration<double> elapsed = now - last->at;
+    const double latest = static_cast<double>(tcp.acked - last->acked) / elapsed.count();
+    // A link that was idle for part of the interval may be faster.
+    if (latest > rate_ || (last->in_flight > 0 && tcp.in_flight > 0)) {
+      const double weight = elapsed / std::max<Duration>(kMemory, 2 * tcp.round_trip_min);
+      rate_ += (latest - rate_) * (rate_ == 0 ? 1 : std::min(weight, 1.0));
+    }
+    return static_cast<std::uint64_t>(rate_);
+  }
+
+ private:
+  static constexpr Duration kMemory = 150ms;
+  struct Point {
+    Instant at;
+    std::uint64_t acked = 0, in_flight = 0;
+  };
+  std::optional<Point> last_;
+  double rate_ = 0;
 };
 
 class DelayPacing {
@@ -27,9 +56,8 @@ class DelayPacing {
   static constexpr Duration kQueueTime = 100ms, kSettleTime = 500ms;
   static constexpr std::uint64_t kQueueBytesMin = 8192;
 
-  // The new limit in bytes a second, if it changes.
-  std::optional<std::uint64_t> on_sample(const TcpSample& tcp) noexcept {
-    const std::uint64_t rate = tcp.delivery_rate;
+  // The new limit in bytes a second, if it changes. `rate` is from DeliveryRate.
+  std::optional<std::uint64_t> on_sample(const TcpSample& tcp, std::uint64_t rate) noexcept {
     if (rate == 0) return std::nullopt;
     const std::uint64_t queued = tcp.in_flight - std::min(tcp.in_flight, bytes_in(tcp.round_trip_min, rate));
     const std::uint64_t target = std::max(kQueueBytesMin, bytes_in(kQueueTime, rate));

@@ -173,8 +173,11 @@ void TlsStream::pace() {
     const int handle = self->socket().native_handle();
     const auto tcp_now = sample_tcp(handle);
     self->is_pacing_ = false;
-    if (!tcp_now || tcp_now->in_flight + tcp_now->unsent == 0) return;
-    if (const auto limit = self->pacing_.on_sample(*tcp_now)) limit_tcp_rate(handle, *limit);
+    if (!tcp_now) return;
+    const Instant now{asio::steady_timer::clock_type::now().time_since_epoch()};
+    const std::uint64_t rate = self->delivery_rate_.on_sample(now, *tcp_now);
+    if (tcp_now->in_flight + tcp_now->unsent == 0) return;
+    if (const auto limit = self->pacing_.on_sample(*tcp_now, rate)) limit_tcp_rate(handle, *limit);
     self->pace();
   });
 }

@@ -109,6 +109,7 @@ class TlsStream : public std::enable_shared_from_this<TlsStream> {
   StreamId id_;
   boost::asio::ssl::stream<RecordSocket> stream_;
   boost::asio::steady_timer deadline_, pacing_timer_;
+  DeliveryRate delivery_rate_;
   DelayPacing pacing_;
   std::optional<boost::asio::steady_timer::time_point> heard_at_;  // set once a dial has connected
   std::uint64_t records_ = 0;                                      // since the keys were last replaced

@@ -49,7 +49,7 @@ TEST_CASE("pacing by delay limits a stream only once it has a long queue, and th
   constexpr std::uint64_t kRate = 1'000'000;  // the path holds 20,000 bytes, and the target is 100,000 more
   DelayPacing pacing;
   const auto limit_at = [&](std::uint64_t in_flight, Duration round_trip) {
-    return pacing.on_sample({in_flight, 0, kRate, false, round_trip, 20ms}).value_or(0);
+    return pacing.on_sample({in_flight, 0, 0, false, round_trip, 20ms}, kRate).value_or(0);
   };
   CHECK(limit_at(100'000, 100ms) == 0);
   CHECK(limit_at(220'000, 20ms) == 0);  // as in slow start
@@ -58,6 +58,27 @@ TEST_CASE("pacing by delay limits a stream only once it has a long queue, and th
   CHECK(limit_at(120'000, 120ms) == kRate);
   CHECK(limit_at(60'000, 60ms) == kRate + 120'000);
   CHECK(limit_at(20'000, 20ms) == 2 * kRate);
+}
+
+TEST_CASE("the delivery rate follows a busy link in both directions, and an idle link only upwards") {
+  DeliveryRate rate;
+  Instant now;
+  TcpSample tcp;
+  const auto after = [&](int intervals, std::uint64_t bytes_per_second, std::uint64_t in_flight) {
+    double last = 0;
+    for (tcp.in_flight = in_flight; intervals > 0; --intervals) {
+      now += DelayPacing::kInterval;
+      tcp.acked += bytes_per_second / (1s / DelayPacing::kInterval);
+      last = static_cast<double>(rate.on_sample(now, tcp));
+    }
+    return last;
+  };
+  CHECK(after(1, 120'000, 10'000) == 0);
+  CHECK(after(1, 120'000, 10'000) == doctest::Approx(120'000).epsilon(0.01));
+  CHECK(after(1, 180'000, 10'000) < 150'000);  // a token bucket's burst
+  CHECK(after(20, 60'000, 10'000) == doctest::Approx(60'000).epsilon(0.01));
+  CHECK(after(20, 0, 0) == doctest::Approx(60'000).epsilon(0.01));
+  CHECK(after(20, 1'000'000, 0) == doctest::Approx(1'000'000).epsilon(0.01));
 }
 
 TEST_CASE("the stall of a lasting stream causes small segments only briefly, unless it recurs") {
