@@ -25,7 +25,7 @@ struct KernelTcpInfo {
   std::uint64_t delivery_rate;  // came with is_app_limited
 };
 static_assert(offsetof(KernelTcpInfo, rtt) == offsetof(tcp_info, tcpi_rtt) &&
-              offsetof(KernelTcpInfo, delivery_rate) == 160);
+              offsetof(KernelTcpInfo, bytes_acked) == 120 && offsetof(KernelTcpInfo, delivery_rate) == 160);
 
 }  // namespace
 

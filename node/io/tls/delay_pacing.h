@@ -55,6 +55,8 @@ class DelayPacing {
   static constexpr Duration kInterval = 50ms;  // between samples, while a stream has bulk data
   static constexpr Duration kQueueTime = 100ms, kSettleTime = 500ms;
   static constexpr std::uint64_t kQueueBytesMin = 8192;
+  // Bytes a second. After each segment, the kernel waits for its length / limit, even if the limit rises meanwhile.
+  static constexpr std::uint64_t kLimitMin = 4096;
 
   // The new limit in bytes a second, if it changes. `rate` is from DeliveryRate.
   std::optional<std::uint64_t> on_sample(const TcpSample& tcp, std::uint64_t rate) noexcept {
@@ -64,14 +66,15 @@ class DelayPacing {
     const bool is_long = queued > target && tcp.round_trip > tcp.round_trip_min + kQueueTime / 2;
     if (limit_ == 0 && !is_long) return std::nullopt;
     const std::uint64_t correction = (std::max(queued, target) - std::min(queued, target)) * (1s / kSettleTime);
-    if (is_long) return limit_ = rate - std::min(correction, rate * 3 / 4);
+    if (is_long) return set_limit(rate - std::min(correction, rate * 3 / 4));
     // Without a queue, a low rate only shows a lack of data, or the limit itself.
     std::uint64_t raised = queued < target ? rate + correction : rate;
     if (tcp.round_trip < tcp.round_trip_min + kQueueTime / 4) raised = std::max(raised, 2 * rate);
-    return limit_ = tcp.is_app_limited || queued < target / 2 ? std::max(limit_, raised) : raised;
+    return set_limit(tcp.is_app_limited || queued < target / 2 ? std::max(limit_, raised) : raised);
   }
 
  private:
+  std::uint64_t set_limit(std::uint64_t limit) noexcept { return limit_ = std::max(limit, kLimitMin); }
   static std::uint64_t bytes_in(Duration time, std::uint64_t rate) noexcept {
     return rate / 1000 * static_cast<std::uint64_t>(time / 1ms);
   }

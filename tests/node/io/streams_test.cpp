@@ -58,6 +58,9 @@ TEST_CASE("pacing by delay limits a stream only once it has a long queue, and th
   CHECK(limit_at(120'000, 120ms) == kRate);
   CHECK(limit_at(60'000, 60ms) == kRate + 120'000);
   CHECK(limit_at(20'000, 20ms) == 2 * kRate);
+  // The acks have paused, so the measured rate has decayed.
+  CHECK(pacing.on_sample({220'000, 0, 0, false, 220ms, 20ms}, 10) == 4096);
+  CHECK(pacing.on_sample({8000, 0, 0, false, 220ms, 20ms}, 10) == 4096);
 }
 
 TEST_CASE("the delivery rate follows a busy link in both directions, and an idle link only upwards") {
@@ -79,6 +82,11 @@ TEST_CASE("the delivery rate follows a busy link in both directions, and an idle
   CHECK(after(20, 60'000, 10'000) == doctest::Approx(60'000).epsilon(0.01));
   CHECK(after(20, 0, 0) == doctest::Approx(60'000).epsilon(0.01));
   CHECK(after(20, 1'000'000, 0) == doctest::Approx(1'000'000).epsilon(0.01));
+  CHECK(after(1, 0, 10'000) == doctest::Approx(1'000'000).epsilon(0.01));  // the interval began idle
+  tcp.round_trip_min = 500ms;
+  CHECK(after(1, 0, 10'000) == doctest::Approx(950'000).epsilon(0.01));
+  now += 10s;  // a late timer
+  CHECK(after(1, 0, 10'000) == 0);
 }
 
 TEST_CASE("the stall of a lasting stream causes small segments only briefly, unless it recurs") {
