@@ -236,6 +236,7 @@ IntakeResult Intake::core(const Rumor& rumor, const NodeId* sender) {
   if (must_prove_version && !s_.floors.is_readmitted(offered.id)) return IntakeResult::known;
   if (member == nullptr && admit_returned(offered)) member = s_.table.find(offered.id);
   if (member == nullptr) return orphan(RumorKind::credential, offered.id);
+  if (is_departed_ && member->state != MemberState::unknown) return IntakeResult::known;
 
   if (member->core) {
     if (equal(rumor.record, member->core->record)) {
@@ -297,7 +298,7 @@ IntakeResult Intake::apply_core(Member& member, const Rumor& rumor, const Core& 
   if (settle_renewal(member, false, s_.wall_now())) transitions_.names().on_credential(member);
   s_.snapshot_dirty = true;
   const bool is_as_before = end_floor(core);
-  if (restoring_ || (is_departed_ && !member.is_live())) return IntakeResult::accepted;
+  if (restoring_ || is_departed_) return IntakeResult::accepted;
   s_.effects.post(RecordHeld{RumorKind::core, core.id});
   if (is_as_before) return transitions_.hold_gone(member, MemberState::dead, s_.now), IntakeResult::accepted;
   const RumorKey key{RumorKind::core, core.id, {}};
@@ -362,7 +363,7 @@ IntakeResult Intake::body(const Rumor& rumor) {
   if (restoring_) return IntakeResult::accepted;
   s_.counters.unknown_fields += member->body->fields().skipped;
   const bool is_first = !member->met || member->state_since == s_.now;
-  if (is_passed_on(*id) && !(is_first && is_left_to_syncs(s_, *member)))
+  if (is_passed_on(*id) && !member->omitted && !(is_first && is_left_to_syncs(s_, *member)))
     s_.queue.push({RumorKind::body, *id, {}}, rumor);
   if (!update) return IntakeResult::accepted;
   // The former address stays in use until BodyChanged is handled.

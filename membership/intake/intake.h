@@ -29,7 +29,8 @@ class Intake {
   // From a frame or a stream of an authenticated member, or an introduction; `sender`: whose, if known. If the result
   // is `orphaned`, `missing()` names what to ask the sender for.
   IntakeResult take(const Rumor& rumor, const NodeId* sender = nullptr);
-  // Takes the last claim of a member that a peer holds for gone. It is stored, but does not show that the member lives.
+  // Takes the last claim of a member that a peer holds for gone. It does not show that the member lives. It is stored
+  // only while the member is Unknown: in other states, a later copy of it would no longer count as a refutation.
   IntakeResult take_departed(const Rumor& claim);
   const WantItem& missing() const noexcept { return missing_; }
   std::uint64_t coordinate() const noexcept { return coordinate_; }  // of the orphan, to ask for it again

@@ -175,3 +175,26 @@ TEST_CASE("claims: in a new term, a former claim's higher serial does not bring 
   lab.tell(1, RumorKind::core, lab.signed_by(2, SignDomain::core, to_vector(encode_core(core))));
   CHECK(lab.member(2).core->core.at == held);
 }
+
+TEST_CASE("late claims: a peer that calls a member departed cannot use up that member's refutation") {
+  for (const MemberState state : {MemberState::dead, MemberState::unreachable}) {
+    ClaimsLab lab;
+    lab.impl.transitions.hold_gone(lab.member(2), state, lab.f.now());
+    REQUIRE(lab.state(2) == state);
+    const ByteVector refutation = lab.claim(2, 2);
+    lab.impl.intake.take_departed({RumorKind::core, refutation, {}});
+    CHECK(lab.state(2) == state);
+    lab.tell(1, RumorKind::core, refutation);
+    CHECK(lab.state(2) == MemberState::alive);
+  }
+}
+
+TEST_CASE("late claims: the body of an omitted member is stored, but not forwarded") {
+  ClaimsLab lab;
+  lab.member(2).body.reset();
+  lab.impl.transitions.hold_gone(lab.member(2), MemberState::dead, lab.f.now());
+  lab.impl.state.table.set_omitted(lab.member(2), true);
+  const std::uint64_t pushes = lab.impl.state.queue.pushes();
+  CHECK(lab.impl.intake.take({RumorKind::body, lab.f.person(2).body_record, {}}) == IntakeResult::accepted);
+  CHECK(lab.impl.state.queue.pushes() == pushes);
+}
