@@ -31,9 +31,10 @@ struct Doubt {
   std::optional<Instant> probe_ended;
   std::optional<Instant> condemned_at;  // when the k-th accusation came
   std::optional<Instant> deferred_at;
-  unsigned expected = 0;   // Lifeguard's K, as it was when the doubt began
-  unsigned deferrals = 0;  // a frame after the k-th accusation defers the death, at most twice
-  bool unheard = false;    // based on this reader's own failed probes alone: one frame ends it
+  unsigned expected = 0;               // Lifeguard's K, as it was when the doubt began
+  unsigned deferrals = 0;              // a frame after the k-th accusation defers the death, at most twice
+  bool unheard = false;                // based on this reader's own failed probes alone: one frame ends it
+  bool has_forgotten_accuser = false;  // that accusation is dropped, but only a newer core ends the doubt
 };
 
 }  // namespace quorumor

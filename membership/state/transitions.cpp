@@ -23,6 +23,14 @@ Event::Kind event_of(MemberState state) noexcept {
   return Event::Kind::member_alive;
 }
 
+bool is_accused_by(const Member& member, const NodeId& accuser) {
+  return std::ranges::any_of(member.evidence().witnesses(), [&](const Witness& w) { return w.accuser == accuser; });
+}
+
+bool is_witnessed(const Member& member, const Doubt* doubt) {
+  return !member.evidence().witnesses().empty() || (doubt != nullptr && doubt->has_forgotten_accuser);
+}
+
 }  // namespace
 
 Tally Transitions::judge(const Member& member) const {
@@ -74,7 +82,7 @@ StateInputs Transitions::inputs_of(const Member& member, const Tally& tally) con
   const Doubt* const d = doubt(member);
   const bool doubted = (member.state == MemberState::suspect || member.state == MemberState::unreachable) &&
                        !(d != nullptr && d->unheard);
-  in.accused = tally.suspected || (doubted && !member.evidence().witnesses().empty());
+  in.accused = tally.suspected || (doubted && is_witnessed(member, d));
   const bool probed = !s_.policy->probes_itself() || (d != nullptr && d->probe == LastProbe::failed);
   in.condemned = tally.condemned && probed && may_declare();
   in.seen_alive = member.state == MemberState::alive;
@@ -85,6 +93,7 @@ StateInputs Transitions::inputs_of(const Member& member, const Tally& tally) con
 
 void Transitions::on_new_core(Member& member) {
   judge_copies(member);
+  if (Doubt* const d = doubt_of(member)) d->has_forgotten_accuser = false;
   // Observers are not ranked for whom nobody accuses: else to join n members would cost n * n.
   StateInputs in = inputs_of(member, member.evidence().witnesses().empty() ? Tally{} : judge(member));
   const bool restarted = member.state == MemberState::dead || member.state == MemberState::left ||
@@ -150,7 +159,7 @@ void Transitions::revive(Member& member) {
   if (member.state != MemberState::unreachable) return;
   const Doubt* const d = doubt(member);
   const bool unheard = d != nullptr && d->unheard;
-  const bool witnessed = !member.evidence().witnesses().empty();
+  const bool witnessed = is_witnessed(member, d);
   if (!unheard && witnessed) return;
   StateInputs in = inputs_of(member, witnessed ? judge(member) : Tally{});  // unaccused: nobody is ranked
   in.seen_alive = true;
@@ -303,14 +312,19 @@ void Transitions::on_verdict(Member& member, const std::string& reason) {
 
 void Transitions::on_accuser_gone(const NodeId& accuser, const char* reason) {
   for (Member* const m : s_.table.unsettled()) {
-    const auto& held = m->evidence().witnesses();
-    if (std::none_of(held.begin(), held.end(), [&](const Witness& w) { return w.accuser == accuser; })) continue;
+    if (!is_accused_by(*m, accuser)) continue;
     m->own_evidence().drop_witnesses([&](const Witness& w) { return w.accuser == accuser; });
     if (m != s_.self) apply(*m, inputs_of(*m, judge(*m)), reason);
   }
 }
 
+// Forgetting a departed member says nothing about those that it has accused. A live one is erased only if its admission
+// is void.
 void Transitions::on_erase(Member& member) {
+  for (Member* const m : s_.table.unsettled()) {
+    Doubt* const d = doubt_of(*m);
+    if (d != nullptr && !member.is_live() && is_accused_by(*m, member.id())) d->has_forgotten_accuser = true;
+  }
   on_accuser_gone(member.id(), "its accuser is a member no more");
   const Standing::Part before = Standing::part_of(member);
   s_.table.set_state(member, MemberState::unknown, s_.now);

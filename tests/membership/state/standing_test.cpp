@@ -223,6 +223,27 @@ TEST_CASE("silence: a probe that fails while the member is suspect counts once i
   CHECK(lab.pass_until([&] { return lab.state(subject) == MemberState::unreachable; }, 8 * window));
 }
 
+TEST_CASE("a member whose only accuser is forgotten stays in doubt until it refutes") {
+  DetectorLab lab(32);
+  const std::size_t subject = lab.subject(false);
+  const std::size_t accuser = lab.observers_of(subject)[0];
+  lab.answers.erase(subject);
+  lab.accuse(accuser, subject);
+  lab.act([&](Impl& i) {
+    i.transitions.hold_gone(lab.member(accuser), MemberState::dead, lab.f.now());
+    i.transitions.on_erase(lab.member(accuser));
+  });
+  REQUIRE(lab.member(subject).evidence().witnesses().empty());
+  REQUIRE(lab.state(subject) == MemberState::suspect);
+  lab.pass(7 * lab.impl.transitions.window_min());
+  lab.say(subject, lab.blank(MessageKind::want));
+  REQUIRE(lab.state(subject) == MemberState::unreachable);
+  Core core = lab.member(subject).core->whole();
+  ++core.at.incarnation.value;
+  lab.tell(subject, RumorKind::core, lab.signed_by(subject, SignDomain::core, to_vector(encode_core(core))));
+  CHECK(lab.state(subject) == MemberState::alive);
+}
+
 TEST_CASE("silence: with the defense off, and for who stood still, nothing is concluded") {
   DetectorLab lab(32);
   const std::size_t subject = lab.subject(false);
