@@ -46,6 +46,7 @@ bool is_displaced_elsewhere(const Keyring& ring, const EntryName& name) noexcept
 // retirement, or to make room for keys that this node has missed, such as both branches of a fork.
 bool may_be_wiped(const Keyring& ring, const Keyring::Entry* entry) noexcept {
   if (entry == nullptr) return false;
+  if (ring.find(entry->epoch(), entry->name().commitment) == nullptr) return true;  // in its grace period here
   if (ring.retirement() && entry->epoch() <= ring.retirement()->through()) return true;
   const Epoch newest = newest_shared(ring);
   const auto follows_gap = [&](const Keyring::Entry& held) {
@@ -269,9 +270,10 @@ bool Sender::send(Member& to, Message& message, const Options& options) {
 bool Sender::send(const Member& to, const path::Message& message, const Endpoint& path, std::size_t allowance) {
   const Keyring::Entry* entry = entry_for(to);
   // Without UDP no second ping arrives, so this may be the only frame that can reach a member that was never heard.
+  // A hidden node hears no frame until its hold arrives.
   // The repeats must try both keys, because a revoked keymaster may have given the newest to this node alone.
-  if (s_.contacts[to].last_frame == EntryName{} && may_be_wiped(s_.ring, entry) && s_.public_rng.below(2) == 0)
-    entry = s_.ring.newest_with_key();
+  const bool is_only_way = s_.contacts[to].last_frame == EntryName{} || std::holds_alternative<path::Hold>(message);
+  if (is_only_way && may_be_wiped(s_.ring, entry) && s_.public_rng.below(2) == 0) entry = s_.ring.newest_with_key();
   if (s_.silent || entry == nullptr || to.state == MemberState::evicted || !s_.out.room()) return false;
   if (&to == s_.self || is_old(to)) return false;
   const Links::Handle link = link_to(s_, to);
