@@ -293,7 +293,7 @@ TEST_CASE("a member that has missed some keys does not ping under one that they 
   }
 }
 
-TEST_CASE("a second ping tries the newest key only if its sender has missed a key") {
+TEST_CASE("a second ping tries the newest key if its sender has missed a key") {
   RotationLab lab(3, 3);
   cut_all(lab);
   Sender::Options second;
