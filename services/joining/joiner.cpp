@@ -257,12 +257,15 @@ void Joiner::seek_the_lost() {
   const Witnesses& witnesses = s_.services.get<Witnesses>();
   // Among many devices, a hidden node that is cut off would take long to probe one of the few members that it can dial.
   if (s_.reach.is_hidden && witnesses.recent_senders().is_empty()) {
-    const auto is_open = [&](const Member& m) {
-      const bool is_out = m.state == MemberState::left || m.state == MemberState::evicted;
-      return &m != s_.self && !is_out && witnesses.can_dial(m);
-    };
-    for (const Member* m : s_.sampler.draw(s_.table.all(), kLostDialled, is_open))
-      sessions_.begin(any_endpoint_of(*m), SyncCause::lost);
+    // Hidden members have their own draw. They rarely answer, and there are many without relays after an outage.
+    for (const bool is_hidden : {false, true}) {
+      const auto fits = [&](const Member& m) {
+        const bool is_out = m.state == MemberState::left || m.state == MemberState::evicted;
+        return &m != s_.self && !is_out && reach_of(m).is_hidden == is_hidden && witnesses.can_dial(m);
+      };
+      for (const Member* m : s_.sampler.draw(s_.table.all(), is_hidden ? 1 : kLostDialled, fits))
+        sessions_.begin(any_endpoint_of(*m), SyncCause::lost);
+    }
     return;
   }
   const auto is_lost = [&](const Member& m) {
