@@ -5,6 +5,8 @@ quorumor_library(test_main COLD SOURCES support/main.cpp support/vectors.cpp
   LINKS doctest::doctest quorumor_memo)
 target_include_directories(quorumor_test_main PUBLIC .)
 target_compile_definitions(quorumor_test_main PUBLIC QUORUMOR_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+# Assertions compile faster without a try block each. An exception in one still fails its test case, and ends it.
+target_compile_definitions(quorumor_test_main PUBLIC DOCTEST_CONFIG_SUPER_FAST_ASSERTS)
 quorumor_library(test_labs HOT SOURCES support/labs
   LINKS quorumor_test_main quorumor_world)
 
