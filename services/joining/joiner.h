@@ -39,7 +39,7 @@ class Joiner {
   static constexpr unsigned kRedrawsAlone = 12;  // then it goes on alone, if it was given no seed
   static constexpr Duration kFirstBackoff = 500ms;
   static constexpr Duration kRefusalLag = 100ms;  // a fetched renewal arrives just before its refusal
-  static constexpr std::size_t kLostDialled = 3;  // in one rejoin_interval, at most
+  static constexpr std::size_t kLostDialled = 3;  // open members in one rejoin_interval, at most
   static constexpr int kFloodPatience = 8;
   // Addresses from an operator. `remembered` ones (from a snapshot) are tried only until this node has joined,
   // and knows enough of its cluster.
