@@ -56,7 +56,7 @@ const char* to_string(AnnouncementRefusal reason) noexcept;  // one word, for me
   ONE(conflicts, "Conflicting claims of one member.") \
   ONE(signature_checks, "Signatures verified.") \
   ONE(announcements_accepted, "Epoch announcements and retirements accepted.") \
-  ONE(chains_left, "Provisional key chains abandoned because three members showed another.") \
+  ONE(chains_left, "Provisional or unshared key chains abandoned because members showed another.") \
   BY(announcements_refused, AnnouncementRefusal, kAnnouncementRefusals, reason, \
      "Epoch announcements refused, by reason.") \
   ONE(keys_requested, "Epoch keys that this node asked for.") \

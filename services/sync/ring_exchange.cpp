@@ -6,6 +6,7 @@
 #include "services/keys/epoch_rules.h"
 #include "services/keys/foreign_chains.h"
 #include "services/keys/grafts.h"
+#include "services/keys/keymaster/keymaster.h"
 #include "services/keys/keys.h"
 #include "services/keys/provisional.h"
 
@@ -335,6 +336,73 @@ bool reconsider(const RingTaking& state, const RingView& theirs, const NodeId& g
   return true;
 }
 
+// --- keys that a revoked keymaster did not share ---
+
+// The dead can show nothing, but the witnesses are never fewer than half of the others: a node that an attacker has cut
+// off may hold all but that attacker for dead.
+std::size_t possible_witnesses(const RingTaking& state) noexcept {
+  std::size_t others = 0, dead = 0;
+  for (const Member* m : state.table.all()) {
+    if (m == state.self || m->state == MemberState::left || m->state == MemberState::evicted) continue;
+    ++others;
+    if (m->state == MemberState::dead) ++dead;
+  }
+  return others - std::min(dead, others / 2);
+}
+
+// True if the others refuse all of this node's keys. A revoked keymaster began the newest, and even the oldest has too
+// few holders, or was begun after that revocation.
+bool holds_unshared_keys(const RingTaking& state) {
+  const Keyring::Entry* const newest = state.ring.newest_with_key();
+  if (newest == nullptr || !newest->is_evicted) return false;
+  const Keyring::Entry& oldest = *state.ring.lowest_with_key();
+  return holders_of(state, oldest) < needed_to_graft(state) ||
+         is_signed_when_out(state.verdicts, oldest.announcement.announcement);
+}
+
+// Members that hold the same keys cannot be witnesses. Their word never lowers the number to one.
+std::size_t needed_to_go_back(const RingTaking& state) {
+  const std::size_t holders = holders_of(state, *state.ring.lowest_with_key());
+  const std::size_t all = possible_witnesses(state) + 1;
+  const std::size_t needed = needed_to_graft(state);
+  return state.joined ? std::min(needed, std::max<std::size_t>(all - std::min(all, holders), 2)) : needed;
+}
+
+// A revoked keymaster's retirement must not bar the way back.
+Epoch binding_floor(const RingTaking& state) {
+  const auto& retirement = state.ring.retirement();
+  const bool is_void = retirement && is_signer_out(state.verdicts, retirement->announcement.announcement);
+  return is_void ? Epoch{} : state.ring.retired_floor();
+}
+
+// Replaces unshared keys by the giver's newest one, if that is older and enough members hold it. The witnesses confirm
+// only this key, so no other is taken.
+void go_back_if_agreed(const RingTaking& state, const RingView& theirs, const NodeId& giver) {
+  if (!holds_unshared_keys(state) || shows_outlaw(state, theirs)) return;
+  RingView only;
+  for (const RingEntryView& entry : theirs.entries) {
+    if (!entry.key.empty()) only.entries = {entry};
+  }
+  Keyring fresh(state.ring.cluster());
+  if (!accept_entries(state, fresh, only, {giver, true}) || fresh.newest_with_key() == nullptr) return;
+  const Keyring::Entry& shown = *fresh.newest_with_key();
+  const Keyring::Entry* const held = state.ring.find(shown.epoch(), shown.name().commitment);
+  if (held != nullptr && held->has_key()) return;
+  if (shown.epoch() <= std::max(binding_floor(state), theirs.floor)) return;
+  if (state.ring.newest_with_key()->epoch() <= shown.epoch()) return;
+  if (!agree_on(state, theirs, giver, shown.announcement.digest(), needed_to_go_back(state))) return;
+
+  static_cast<void>(fresh.retire_through(state.ring.retired_floor()));  // fails if that floor is void
+  state.ring.start_over(std::move(fresh));
+  state.provisional.start_over(state.now);
+  ++state.counters.chains_left;
+}
+
+// True if this node has no use for witnesses of this epoch.
+bool is_settled(const RingTaking& state, const Digest& announcement) {
+  return state.ring.knows(announcement) && !holds_unshared_keys(state);
+}
+
 bool merge_ring(const RingTaking& state, const RingView& theirs, const NodeId& giver) {
   if (state.ring.newest() == nullptr) {  // nothing to hold it against
     if (!begin_from(state, theirs, giver)) return false;
@@ -353,6 +421,7 @@ bool merge_ring(const RingTaking& state, const RingView& theirs, const NodeId& g
     return true;
   }
   if (!accept_entries(state, state.ring, theirs, {giver})) return false;
+  go_back_if_agreed(state, theirs, giver);
   note_foreign(state, theirs, giver);
   const Line after = line_of(state.ring);
   const bool has_left = !meet(before, after);
@@ -368,18 +437,10 @@ bool merge_ring(const RingTaking& state, const RingView& theirs, const NodeId& g
 
 }  // namespace
 
-// A node with fewer than three other members asks all of them. The dead can show nothing, but the witnesses are never
-// fewer than half of the others: a node that an attacker has cut off may hold all but that attacker for dead. Before a
-// node has joined, it does not know how many members there are.
+// A node with fewer than three other members asks all of them. Before a node has joined, it does not know how many
+// members there are.
 std::size_t needed_to_graft(const RingTaking& state) noexcept {
-  if (!state.joined) return Grafts::kAgreeing;
-  std::size_t others = 0, dead = 0;
-  for (const Member* m : state.table.all()) {
-    if (m == state.self || m->state == MemberState::left || m->state == MemberState::evicted) continue;
-    ++others;
-    if (m->state == MemberState::dead) ++dead;
-  }
-  return std::clamp<std::size_t>(others - std::min(dead, others / 2), 1, Grafts::kAgreeing);
+  return state.joined ? std::clamp<std::size_t>(possible_witnesses(state), 1, Grafts::kAgreeing) : Grafts::kAgreeing;
 }
 
 // The oldest, because later epochs follow from it, and members use its key for a node that they have not heard lately.
@@ -388,7 +449,7 @@ std::optional<Digest> lacks_witnesses(const RingTaking& state, const RingView& t
   for (const RingEntryView& entry : theirs.entries) {
     const Bytes content = content_of(entry.announcement);
     const Digest link = announcement_digest(content);
-    if (state.ring.knows(link)) {
+    if (is_settled(state, link)) {
       oldest.reset();
     } else if (!oldest && !entry.key.empty() && state.grafts.witnesses_of(link, state.now)) {
       const auto decoded = decode_announcement(content);
@@ -400,7 +461,7 @@ std::optional<Digest> lacks_witnesses(const RingTaking& state, const RingView& t
 
 void accept_testimony(const RingTaking& state, const Testimony& testimony, Instant asked_at) {
   const Digest& announcement = testimony.request.announcement;
-  if (state.ring.knows(announcement)) return;
+  if (is_settled(state, announcement)) return;
   state.foreign.note_holder(announcement, testimony.witness);
   if (testimony.is_provisional && needed_to_graft(state) == Grafts::kAgreeing) return;  // as in agree_on
   state.grafts.note_earlier(announcement, testimony.witness, asked_at, state.now);

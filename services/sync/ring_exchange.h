@@ -16,7 +16,7 @@ using RingTaking = Needs<ReadsClock, ReadsCluster, ReadsAuthorities, ReadsSelf, 
 // ring adopts the peer's ring; any other merges it, even a ring from disk before this node has joined. If the chains do
 // not meet, this node takes what several members show (grafts.h). What was taken from one giver alone is provisional
 // (provisional.h): it is dropped if three others contradict it. Epochs that the giver has retired are only presumed
-// retired (keyring.h).
+// retired (keyring.h). A node whose keys a revoked keymaster did not share goes back to the key that the others hold.
 //
 // A member whose ring is provisional still sends it, marked as provisional: members that need three witnesses for the
 // chain do not count it as one.
