@@ -82,7 +82,7 @@ Member* ProbeCycle::next_target() {
 // has never shown its addresses. Did that not count as a failed probe, its crash would never be noticed. (Whom this
 // node has not met, and knows no addresses of: membership/detect/watch.cpp.)
 bool ProbeCycle::is_nowhere(const Member& member) const {
-  return member.core && (member.body || member.met) && s_.policy->probes_itself() &&
+  return member.core && (member.body || member.met) &&
          s_.now - std::max(s_.contacts[member].last_heard, member.state_since) >= 6 * transitions_.window_min();
 }
 
