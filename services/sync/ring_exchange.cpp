@@ -6,7 +6,7 @@
 #include "services/keys/epoch_rules.h"
 #include "services/keys/foreign_chains.h"
 #include "services/keys/grafts.h"
-#include "services/keys/keymaster/keymaster.h"
+#include "services/keys/holders.h"
 #include "services/keys/keys.h"
 #include "services/keys/provisional.h"
 

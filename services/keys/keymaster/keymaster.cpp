@@ -65,21 +65,6 @@ const char* to_string(KeysError error) noexcept {
   return "?";
 }
 
-bool states(const Needs<ReadsContacts>& state, const Member& member, const Keyring::Entry& entry) noexcept {
-  const Contact& said = state.contacts[member];
-  if (said.stated.epoch != entry.epoch()) return entry.epoch() < said.stated.epoch;
-  return said.stated.commitment == commitment_prefix(entry.commitment());
-}
-
-std::size_t holders_of(const Needs<ReadsSelf, ReadsTable, ReadsContacts>& state, const Keyring::Entry& entry) noexcept {
-  std::size_t out = 0;
-  for (const auto& m : state.table.all()) {
-    if (m->state != MemberState::alive || m->lapsed) continue;
-    out += (m == state.self ? entry.has_key() : states(state, *m, entry)) ? 1 : 0;
-  }
-  return out;
-}
-
 bool Keymaster::is_keymaster() const { return s_.self->credential->credential.is_keymaster; }
 
 std::optional<KeysError> Keymaster::check() const {

@@ -27,6 +27,7 @@
 
 #include "membership/state/self_claim.h"
 #include "membership/state/transitions.h"
+#include "services/keys/holders.h"
 #include "services/keys/keymaster/holder_poll.h"
 #include "services/keys/own_announcements.h"
 
@@ -101,9 +102,5 @@ class Keymaster {
   std::uint64_t newest_ = 0;         // the newest epoch's commitment
   std::string_view obstacle_;
 };
-
-// The number of alive members that hold this entry's key: they state this epoch or a newer one.
-std::size_t holders_of(const Needs<ReadsSelf, ReadsTable, ReadsContacts>& state, const Keyring::Entry& entry) noexcept;
-bool states(const Needs<ReadsContacts>& state, const Member& member, const Keyring::Entry& entry) noexcept;
 
 }  // namespace quorumor

@@ -28,7 +28,8 @@ void give_keys_and_revoke(RotationLab& lab, std::size_t last_victim, std::uint64
 bool are_honest_alive(RotationLab& lab) {
   for (std::size_t reader = 0; reader < lab.n; ++reader) {
     for (std::size_t subject = 0; subject < lab.n; ++subject) {
-      if (reader != kStolenKeymaster && subject != kStolenKeymaster && lab.world.state_of(reader, subject) != MemberState::alive) {
+      if (reader != kStolenKeymaster && subject != kStolenKeymaster &&
+          lab.world.state_of(reader, subject) != MemberState::alive) {
         return false;
       }
     }
@@ -39,7 +40,9 @@ bool are_honest_alive(RotationLab& lab) {
 }  // namespace
 
 TEST_CASE("members that hold only a revoked keymaster's unshared keys return to the cluster's key") {
-  for (const auto& [last_victim, rotations] : {std::pair{2U, 4U}, {2U, 20U}, {3U, 9U}}) {
+  for (const auto& row : {std::pair{2U, 4U}, {2U, 20U}, {3U, 9U}}) {
+    const unsigned last_victim = row.first;
+    const unsigned rotations = row.second;
     CAPTURE(last_victim);
     CAPTURE(rotations);
     RotationLab lab(61, kUnsharedKeysMembers, 2);
