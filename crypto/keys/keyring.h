@@ -129,7 +129,7 @@ class Keyring {
   // Replaces this ring, which was left behind, by `fresh`, built from what an authenticated giver holds. Entries that
   // had a key stay readable until wiped.
   void start_over(Keyring fresh);
-  // Replaces this ring by another chain on an operator's order: nothing of this ring stays or is remembered.
+  // Replaces this ring by another chain: nothing of this ring stays or is remembered.
   void give_way_to(Keyring fresh);
   // Sets the key of a held epoch if it matches the commitment. On error: buried, unknown_epoch, wrong_key,
   // known.

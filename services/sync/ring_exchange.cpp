@@ -338,34 +338,29 @@ bool reconsider(const RingTaking& state, const RingView& theirs, const NodeId& g
 
 // --- keys that a revoked keymaster did not share ---
 
-// The dead can show nothing, but the witnesses are never fewer than half of the others: a node that an attacker has cut
-// off may hold all but that attacker for dead.
-std::size_t possible_witnesses(const RingTaking& state) noexcept {
-  std::size_t others = 0, dead = 0;
-  for (const Member* m : state.table.all()) {
-    if (m == state.self || m->state == MemberState::left || m->state == MemberState::evicted) continue;
-    ++others;
-    if (m->state == MemberState::dead) ++dead;
-  }
-  return others - std::min(dead, others / 2);
+// The other members that could be witnesses, whether they run or not.
+std::size_t listed_others(const RingTaking& state) noexcept {
+  return static_cast<std::size_t>(std::ranges::count_if(state.table.all(), [&state](const Member* m) {
+    return m != state.self && m->state != MemberState::left && m->state != MemberState::evicted;
+  }));
 }
 
-// True if the others refuse all of this node's keys. A revoked keymaster began the newest, and even the oldest has too
-// few holders, or was begun after that revocation.
+// True if the others refuse all of this node's keys. A revoked keymaster began the newest. Even the oldest has too few
+// holders to be taken, or only a minority holds it and it was begun after that revocation.
 bool holds_unshared_keys(const RingTaking& state) {
   const Keyring::Entry* const newest = state.ring.newest_with_key();
   if (newest == nullptr || !newest->is_evicted) return false;
   const Keyring::Entry& oldest = *state.ring.lowest_with_key();
-  return holders_of(state, oldest) < needed_to_graft(state) ||
+  const std::size_t holders = holders_of(state, oldest);
+  if (holders < needed_to_graft(state)) return true;
+  return 2 * holders <= listed_others(state) + 1 &&
          is_signed_when_out(state.verdicts, oldest.announcement.announcement);
 }
 
-// Members that hold the same keys cannot be witnesses. Their word never lowers the number to one.
+// Two witnesses suffice if all other members hold this node's keys.
 std::size_t needed_to_go_back(const RingTaking& state) {
-  const std::size_t holders = holders_of(state, *state.ring.lowest_with_key());
-  const std::size_t all = possible_witnesses(state) + 1;
-  const std::size_t needed = needed_to_graft(state);
-  return state.joined ? std::min(needed, std::max<std::size_t>(all - std::min(all, holders), 2)) : needed;
+  const bool are_two_left = listed_others(state) + 1 <= holders_of(state, *state.ring.lowest_with_key()) + 2;
+  return std::min(needed_to_graft(state), state.joined && are_two_left ? std::size_t{2} : Grafts::kAgreeing);
 }
 
 // A revoked keymaster's retirement must not bar the way back.
@@ -378,7 +373,7 @@ Epoch binding_floor(const RingTaking& state) {
 // Replaces unshared keys by the giver's newest one, if that is older and enough members hold it. The witnesses confirm
 // only this key, so no other is taken.
 void go_back_if_agreed(const RingTaking& state, const RingView& theirs, const NodeId& giver) {
-  if (!holds_unshared_keys(state) || shows_outlaw(state, theirs)) return;
+  if (!holds_unshared_keys(state)) return;
   RingView only;
   for (const RingEntryView& entry : theirs.entries) {
     if (!entry.key.empty()) only.entries = {entry};
@@ -393,7 +388,8 @@ void go_back_if_agreed(const RingTaking& state, const RingView& theirs, const No
   if (!agree_on(state, theirs, giver, shown.announcement.digest(), needed_to_go_back(state))) return;
 
   static_cast<void>(fresh.retire_through(state.ring.retired_floor()));  // fails if that floor is void
-  state.ring.start_over(std::move(fresh));
+  // The others may be taking this node's keys at this moment. Kept as retired, those could not be taken again.
+  state.ring.give_way_to(std::move(fresh));
   state.provisional.start_over(state.now);
   ++state.counters.chains_left;
 }
@@ -437,10 +433,18 @@ bool merge_ring(const RingTaking& state, const RingView& theirs, const NodeId& g
 
 }  // namespace
 
-// A node with fewer than three other members asks all of them. Before a node has joined, it does not know how many
-// members there are.
+// A node with fewer than three other members asks all of them. The dead can show nothing, but the witnesses are never
+// fewer than half of the others: a node that an attacker has cut off may hold all but that attacker for dead. Before a
+// node has joined, it does not know how many members there are.
 std::size_t needed_to_graft(const RingTaking& state) noexcept {
-  return state.joined ? std::clamp<std::size_t>(possible_witnesses(state), 1, Grafts::kAgreeing) : Grafts::kAgreeing;
+  if (!state.joined) return Grafts::kAgreeing;
+  std::size_t others = 0, dead = 0;
+  for (const Member* m : state.table.all()) {
+    if (m == state.self || m->state == MemberState::left || m->state == MemberState::evicted) continue;
+    ++others;
+    if (m->state == MemberState::dead) ++dead;
+  }
+  return std::clamp<std::size_t>(others - std::min(dead, others / 2), 1, Grafts::kAgreeing);
 }
 
 // The oldest, because later epochs follow from it, and members use its key for a node that they have not heard lately.

@@ -104,3 +104,19 @@ TEST_CASE("members that were away do not lead the cluster back from a revoked ke
   CHECK(lab.world.run_until([&] { return lab.all_hold(6); }, 120s));
   CHECK(lab.sum([](const Stats& stats) { return stats.counters.chains_left; }) == 0);
 }
+
+TEST_CASE("a majority keeps the keys that it took before it learned of a much earlier revocation") {
+  RotationLab lab(66, kUnsharedKeysMembers, 2);
+  lab.world.set_reachable([](std::size_t a, std::size_t b) { return (a < 6) == (b < 6); });
+  REQUIRE_FALSE(sim::revoke(lab.world, kStolenKeymaster, 8, "stolen"));
+  lab.world.run_for(11min);
+  for (int i = 0; i < 5; ++i) {
+    REQUIRE_FALSE(lab.rotate(kStolenKeymaster));
+    lab.world.run_for(1500ms);
+  }
+  lab.world.crash(kStolenKeymaster);
+  lab.world.set_reachable(nullptr);
+  REQUIRE(lab.world.run_until([&] { return lab.world.peek(0).ring().newest()->is_evicted; }, 2min));
+  lab.world.run_for(1min);
+  for (const std::size_t member : {0U, 2U, 3U, 4U, 5U}) CHECK(lab.epoch_of(member) == Epoch{6});
+}
