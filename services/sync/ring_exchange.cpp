@@ -39,11 +39,14 @@ bool agree_on(const RingTaking& state, const RingView& theirs, const NodeId& giv
   return false;
 }
 
-// Does an entry beside it, of a signer that is not out, extend this one?
+// True if a keymaster in good standing has extended this epoch, and the giver shows that with a valid signature.
 bool has_standing_successor(const RingTaking& state, const RingView& theirs, const Digest& digest) {
   return std::any_of(theirs.entries.begin(), theirs.entries.end(), [&](const RingEntryView& entry) {
     const auto next = decode_announcement(content_of(entry.announcement));
-    return next && next.value().predecessor == digest && !is_signer_out(state.verdicts, next.value());
+    if (!next || next.value().predecessor != digest || is_signer_out(state.verdicts, next.value())) return false;
+    const auto signer = decode_credential(content_of(entry.signer));
+    return signer && is_signer_heeded(state, next.value(), signer.value().identity) &&
+           verified(state, state.ring, entry).has_value();
   });
 }
 

@@ -356,3 +356,50 @@ TEST_CASE(
     CHECK(p.client->ring.newest_with_key()->epoch() == (is_late ? Epoch{1} : Epoch{2}));
   }
 }
+
+TEST_CASE("only a genuine successor lets one member bring a revoked keymaster's epoch") {
+  enum class Successor { genuine, forged, of_former_keymaster };
+  for (const Successor kind : {Successor::genuine, Successor::forged, Successor::of_former_keymaster}) {
+    CAPTURE(static_cast<int>(kind));
+    Pair p;
+    const SigningKey thief = SigningKey::generate(p.rng), other = SigningKey::generate(p.rng);
+    const SignedCredential stolen = p.credential(thief, {"keymaster"}), standing = p.credential(other, {"keymaster"});
+    const auto make = [&](const SigningKey& by, const SignedCredential& signer, std::uint64_t epoch, const Digest& on) {
+      RingEntry entry{{}, join_record(signer.content, signer.signature), EpochKey::generate(p.rng)};
+      Announcement a = p.announce(by, signer.credential.id, epoch, entry.key, on).announcement;
+      a.signed_at = wall_from_seconds(kNow - 12'000 + static_cast<std::int64_t>(epoch) * 3600);
+      const auto made = p.sign(by, a);
+      entry.announcement = join_record(made.content, made.signature);
+      return std::pair(std::move(entry), made.digest());
+    };
+    const auto insert = [&](SignedCredential member) {
+      const ByteVector record = join_record(member.content, member.signature);
+      REQUIRE(p.client->table.insert(std::move(member), record) != nullptr);
+    };
+    const auto first = make(p.server_key, p.server_credential, 1, {});
+    const auto second = make(thief, stolen, 2, first.second);
+    auto third = make(other, standing, 3, second.second);
+    RingView ring;
+    ring.entries.push_back(first.first.view(p.cluster));
+    REQUIRE(accept_ring(*p.client, ring));
+    p.client->joined = true;
+    for (int i = 0; i < 4; ++i) insert(p.credential(SigningKey::generate(p.rng)));
+    const Revocation r{stolen.credential.id, Serial{1}, wall_from_seconds(kNow - 11'000), {}};
+    const ByteVector content = encode_revocation(r);
+    p.client->verdicts.add(r, revocation_digest(content),
+                           join_record(content, p.key.sign(SignDomain::revocation, p.cluster, content)));
+    if (kind == Successor::forged) third.first.announcement.back() ^= std::byte{1};
+    if (kind == Successor::of_former_keymaster) {
+      Credential renewed = standing.credential;
+      renewed.serial = Serial{2};
+      renewed.roles.clear();
+      renewed.draws.reset();
+      insert(issue_credential(p.key, p.cluster, renewed));
+    }
+
+    ring.entries.push_back(second.first.view(p.cluster));
+    ring.entries.push_back(third.first.view(p.cluster));
+    CHECK(accept_ring(*p.client, ring) == (kind != Successor::forged));
+    CHECK(p.client->ring.newest_with_key()->epoch() == (kind == Successor::genuine ? Epoch{3} : Epoch{1}));
+  }
+}
