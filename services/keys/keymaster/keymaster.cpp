@@ -263,6 +263,8 @@ void Keymaster::on_ring() {
   const Keyring::Entry* newest = s_.ring.newest_with_key();
   const std::uint64_t commitment = newest != nullptr ? commitment_prefix(newest->commitment()) : 0;
   if (commitment == newest_) return;
+  came_after_revocation_ =
+      keyed_at_ && newest != nullptr && is_signer_out(s_.verdicts, newest->announcement.announcement);
   if (!keyed_at_) keyed_at_ = s_.now;
   newest_ = commitment;
   taken_at_ = s_.now;
@@ -304,7 +306,7 @@ void Keymaster::rotate_early() {
   const bool have_many_left = stated >= Census::kLeast && 4 * census_after_leaves() <= 3 * stated;
   const bool is_key_classical =
       has_all(s_.verdicts.features(), kPostQuantum) && !s_.ring.newest_with_key()->is_post_quantum();
-  if (!have_many_left && !is_key_classical && !is_overdue()) return early_at_.reset();
+  if (!have_many_left && !is_key_classical && !came_after_revocation_ && !is_overdue()) return early_at_.reset();
   if (!early_at_) early_at_ = s_.now + kLeftStep * (1 + rank());
   if (s_.now < *early_at_) return;
   early_at_.reset();

@@ -18,6 +18,10 @@
 // lower it by a quarter, the keymaster rotates early, so that newcomers can declare deaths in the smaller cluster.
 // It also rotates early after the order for post-quantum, until the newest epoch is a post-quantum one.
 //
+// The rotation after a revocation is the operator's, and an automatic one would make that command fail as too soon. But
+// a revoked keymaster's key can arrive later, when a partition heals, and displace the operator's. A keymaster replaces
+// such a key early.
+//
 // A rotation never goes below this node's minimum protection, and undoes what revoked keymasters have done to the
 // parameters and the census (services/keys/protection/restoration.h).
 //
@@ -97,9 +101,10 @@ class Keymaster {
   std::optional<Instant> look_at_;
   Instant strands_at_;  // when to look for epochs that nobody else takes
   Instant newest_since_;
-  std::optional<Instant> keyed_at_;  // when this process first held a key
-  Instant taken_at_;                 // when this process took the newest key, by its own clock
-  std::uint64_t newest_ = 0;         // the newest epoch's commitment
+  std::optional<Instant> keyed_at_;     // when this process first held a key
+  Instant taken_at_;                    // when this process took the newest key, by its own clock
+  std::uint64_t newest_ = 0;            // the newest epoch's commitment
+  bool came_after_revocation_ = false;  // the newest key's signer was already out when that key replaced another
   std::string_view obstacle_;
 };
 

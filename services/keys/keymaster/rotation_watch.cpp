@@ -15,13 +15,28 @@ std::vector<Gauge> rotation_gauges(const Services& services) {
            services.get<Keymaster>().is_keymaster() ? seconds(services.get<RotationWatch>().interval()) : 0}};
 }
 
+boost::json::value revoked_key_section(const Services& services) {
+  return api::to_json(services.get<RotationWatch>().revoked_key());
+}
+
+std::string revoked_key_line(const boost::json::value& section) {
+  const auto key = api::from_json<api::RevokedKey>(section);
+  return "the newest key (epoch " + key.epoch + ") was made under a credential of " + key.signer +
+         " that is evicted; run `quorumor keys rotate --dir KEYMASTERDIR`";
+}
+
+CheckResult check_revoked_key(const boost::json::value& section) {
+  return CheckResult::warning("key", revoked_key_line(section));
+}
+
 const ServiceInterface& rotation_watch_interface() {
   static const ServiceInterface offered{
       .notices = {{.kind = kRotationOverdueNotice,
                    .name = "rotation_overdue",
                    .text = "This keymaster cannot rotate, and its newest key is older than twice `rotate_interval`. "
                            "Repeated every hour."}},
-      .gauges = rotation_gauges};
+      .gauges = rotation_gauges,
+      .status = {{"revoked_key", revoked_key_section, "warning", revoked_key_line, check_revoked_key}}};
   return offered;
 }
 
@@ -37,6 +52,15 @@ std::optional<std::string> RotationWatch::problem() const {
   const std::string_view reason = keymaster.obstacle();
   return "the newest key is older than twice rotate_interval (" + to_text(interval()) +
          "): " + std::string(reason.empty() ? "this node is about to rotate it" : reason);
+}
+
+std::optional<api::RevokedKey> RotationWatch::revoked_key() const {
+  const Keyring::Entry* const newest = s_.ring.newest_with_key();
+  if (newest == nullptr || !is_signer_out(s_.verdicts, newest->announcement.announcement)) return std::nullopt;
+  const NodeId& id = newest->announcement.announcement.signer;
+  const Member* const signer = s_.table.find(id);
+  return api::RevokedKey{api::U64(newest->epoch().value),
+                         signer != nullptr ? std::string(signer->credential->credential.name) : to_hex(id)};
 }
 
 void RotationWatch::on_timer() {

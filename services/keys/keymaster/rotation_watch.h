@@ -3,9 +3,13 @@
 // The report depends only on the key's age (Keymaster::is_overdue), so it also covers causes that nobody has foreseen.
 // The notice waits for a failed attempt, which gives the reason. A keymaster that returns after a long stop and rotates
 // at its first attempt therefore logs nothing.
+//
+// Every node also reports a newest key that a revoked keymaster has made, until a rotation replaces it.
 #pragma once
 
 #include "membership/parts/service.h"
+#include "services/operations/described.h"
+#include "services/operations/fields.h"
 
 #include <optional>
 #include <string>
@@ -13,6 +17,13 @@
 namespace quorumor {
 
 inline constexpr Event::Kind kRotationOverdueNotice{60};
+
+namespace api {
+
+// The section `revoked_key` of GET /v1/status. `signer` is a name, or an id if this node does not list that member.
+QUORUMOR_JSON_OBJECT(RevokedKey, (U64, epoch), (Text, signer));
+
+}  // namespace api
 
 class RotationWatch final : public Service {
  public:
@@ -24,13 +35,14 @@ class RotationWatch final : public Service {
 
   // For the operator: that this keymaster's key is overdue, and why. Empty if it is not.
   std::optional<std::string> problem() const;
+  std::optional<api::RevokedKey> revoked_key() const;
   Duration interval() const noexcept { return s_.config.rotate_interval; }
 
   // The detector's timer calls this at least once a period.
   void on_timer() override;
 
  private:
-  Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsServices, UsesOutputs> s_;
+  Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsRing, ReadsTable, ReadsVerdicts, ReadsServices, UsesOutputs> s_;
   std::string_view told_reason_;  // empty until the first notice about the present key
   Instant told_at_;
 };

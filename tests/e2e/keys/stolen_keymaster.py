@@ -204,7 +204,10 @@ class StolenKeymaster(unittest.TestCase):
               "--from", p.path("export"), "--out", p.path("order"))
         self.at("plain-master", "apply", p.path("order"))
         self.running.remove("thief")
+        warning = r"(?m)^warning key .* a credential of thief that is evicted"
+        self.assertRegex(p.call("check", "--dir", p.path("plain-master")).stdout, warning)
         printed = self.rotate("plain-master")
+        self.assertNotRegex(p.call("check", "--dir", p.path("plain-master")).stdout, warning)
         self.assertIn("Changed defense from off to on.", printed)
         self.assertIn("Changed beta from 0.05 to 0.1.", printed)
         self.expect_as_before()

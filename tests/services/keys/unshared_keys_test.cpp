@@ -1,4 +1,5 @@
 // A stolen keymaster gives keys to a few members only, and is revoked. They must return to the keys of the others.
+#include "services/keys/keymaster/rotation_watch.h"
 #include "sim/world/authority.h"
 #include "support/labs/rotation_lab.h"
 
@@ -37,6 +38,16 @@ bool are_honest_alive(RotationLab& lab) {
   return true;
 }
 
+Config rotating_daily() {
+  Config config = Config::local();
+  config.rotate_interval = 24h;
+  return config;
+}
+
+std::string revoked_signer_at(RotationLab& lab, std::size_t node) {
+  return lab.world.peek(node).services().get<RotationWatch>().revoked_key().value_or(api::RevokedKey{}).signer;
+}
+
 }  // namespace
 
 TEST_CASE("members that hold only a revoked keymaster's unshared keys return to the cluster's key") {
@@ -49,6 +60,7 @@ TEST_CASE("members that hold only a revoked keymaster's unshared keys return to 
     give_keys_and_revoke(lab, last_victim, rotations);
     lab.world.set_reachable(nullptr);
     REQUIRE(lab.world.run_until([&] { return lab.all_hold(1) && are_honest_alive(lab); }, 60s));
+    CHECK(lab.world.peek(kFirstVictim).ring().retired().empty());  // a retired key could not be taken again
     REQUIRE_FALSE(lab.rotate(0));
     CHECK(lab.world.run_until([&] { return lab.all_hold(2) && lab.all_agree(); }, 10s));
   }
@@ -119,4 +131,35 @@ TEST_CASE("a majority keeps the keys that it took before it learned of a much ea
   REQUIRE(lab.world.run_until([&] { return lab.world.peek(0).ring().newest()->is_evicted; }, 2min));
   lab.world.run_for(1min);
   for (const std::size_t member : {0U, 2U, 3U, 4U, 5U}) CHECK(lab.epoch_of(member) == Epoch{6});
+}
+
+TEST_CASE("a revoked keymaster's key that displaces the operator's is replaced, or else reported") {
+  for (const bool is_automatic : {true, false}) {
+    CAPTURE(is_automatic);
+    RotationLab lab(67, kUnsharedKeysMembers, 2, is_automatic ? rotating_daily() : RotationLab::by_command());
+    give_keys_and_revoke(lab, 5, 3);
+    REQUIRE_FALSE(lab.rotate(0));
+    lab.world.set_reachable(nullptr);
+    REQUIRE(lab.world.run_until([&] { return lab.all_hold(4); }, 2min));
+    CHECK(revoked_signer_at(lab, 8) == "n1");
+
+    lab.world.run_for(1min);
+    CHECK(lab.all_hold(is_automatic ? 5 : 4));
+    CHECK(revoked_signer_at(lab, 8) == (is_automatic ? "" : "n1"));
+  }
+}
+
+TEST_CASE("the rotation after a keymaster's revocation is left to the operator, also after a restart") {
+  RotationLab lab(68, 5, 2, rotating_daily());
+  REQUIRE_FALSE(lab.rotate(kStolenKeymaster));
+  REQUIRE(lab.world.run_until([&] { return lab.all_hold(2); }, 10s));
+  CHECK(revoked_signer_at(lab, 3).empty());
+  REQUIRE_FALSE(sim::revoke(lab.world, kStolenKeymaster, 0, "stolen"));
+  lab.world.crash(kStolenKeymaster);
+  lab.world.run_for(1min);
+  lab.world.crash(0);
+  lab.world.start(0);
+  lab.world.run_for(1min);
+  CHECK(lab.epoch_of(0) == Epoch{2});
+  CHECK(revoked_signer_at(lab, 3) == "n1");
 }
