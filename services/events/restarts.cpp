@@ -18,8 +18,8 @@ Sequence Restarts::last_outstanding(const Member& member) const {
   if (const Restart& before = restarts_[member]; s_.now < before.until && before.last.sequence != Sequence{}) {
     return kUnknown;
   }
-  if (!member.is_live() && s_.now >= member.state_since + kWait) return {};
   if (!member.core->core.leaving) return kUnknown;
+  if (!member.is_live() && s_.now >= member.state_since + kWait) return {};
   const Sequence end = member.core->core.next_event;
   // `told` is the sequence of the member's next event to deliver. The dossier has no `events` until this node tracks
   // them.

@@ -5,7 +5,8 @@
 // * For kWait after this node has learnt of a restart, each event of that member waits for its predecessor.
 // * The predecessor of the new process's first event is the former process's last event, which a leave names. After a
 //   crash it is unknown, so the first event waits until kWait is over.
-// * The first event does not wait if the former process has been gone for kWait. Its missing events are late by then.
+// * The first event does not wait if the former process left over kWait ago. Its missing events are late by then.
+//   After a death it always waits, because this node may only have been cut off.
 //
 // An attacker can still: delay its own events.
 #pragma once
