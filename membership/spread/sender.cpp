@@ -143,7 +143,9 @@ bool Sender::add_rumors(Member& to, Message& message, std::size_t budget, const 
   if (used > budget) return false;
   if (options.with_own_core) add({RumorKind::core, s_.self->core->record, {}});
   // With its body, one introduction is enough for a member that has not heard of this node.
-  if (options.introduce && !to.met && s_.services.get<Overload>().is_crowded())
+  // Nobody asks for the body of a member that has left, and nobody can answer its service messages without one.
+  if ((options.with_own_core && s_.self->core->core.leaving) ||
+      (options.introduce && !to.met && s_.services.get<Overload>().is_crowded()))
     add({RumorKind::body, s_.self->body->record, {}});
   // Gossip tells nobody of itself, and this is no word of its own: whoever pings it tells it until it uses it.
   const HeldCredential* renewal = message.kind == MessageKind::ping ? to.renewal() : nullptr;
