@@ -13,7 +13,8 @@
 //    either, or this process was paused, gossip about crashes may be lost, and the sweep covers kSweepWide members.
 //  * The probe cycle stalls on silent members, for up to 8 periods each. While it gets fewer than one answer in two
 //    periods, this node makes up the difference with probes of the members unheard for longest. So neither earlier
-//    crashes nor local health keep it from finding the next crash.
+//    crashes nor local health keep it from finding the next crash. Answers of members with a newer key do not count,
+//    because this node cannot use the accusations that they gossip.
 //  * These sweeps include a member whose addresses have not arrived within 4 W. Each of its probes is a miss.
 //  * A newer claim of a failed member causes a probe, at most once in 2 W. Only a frame clears the flag.
 //  * When a failed member answers, this node pings up to kRecalls other failed members: a partition may have healed.

@@ -75,9 +75,16 @@ void Watch::on_erase(const Member& member) {
   failures_.on_erase(member);
 }
 
+// True if the member states a higher epoch than this node has a key for. Accusations under it do not count here.
+bool Watch::is_ahead(const NodeId& id) const {
+  const Member* const member = s_.table.find(id);
+  const Keyring::Entry* const own = s_.ring.newest_with_key();
+  return member != nullptr && own != nullptr && own->epoch() < s_.contacts[*member].stated.epoch;
+}
+
 void Watch::on_result(const ProbeResult& result) {
   if (result.answered) intake_.on_answer(result.target);  // its ack may have been overtaken
-  if (result.answered && result.kind == ProbeKind::cycle) failures_.on_cycle_answered();
+  if (result.answered && result.kind == ProbeKind::cycle && !is_ahead(result.target)) failures_.on_cycle_answered();
   follow(result);
   begin_last_probes();
 }

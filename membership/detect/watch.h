@@ -29,9 +29,9 @@ class Watch {
  public:
   static constexpr unsigned kVerificationsPerPeriod = VerificationShare::kPlaces;
 
-  using Needs =
-      quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, UsesSecretRng, UsesSampler, UsesTable,
-                      ReadsContacts, UsesQuotas, UsesPolicy, UsesCounters, ReadsJoined, ReadsLeaving, UsesServices>;
+  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, UsesSecretRng, UsesSampler,
+                                UsesTable, ReadsRing, ReadsContacts, UsesQuotas, UsesPolicy, UsesCounters, ReadsJoined,
+                                ReadsLeaving, UsesServices>;
 
   Watch(const Needs& needs, Sender& sender, Probes& probes, ProbeCycle& probe_cycle, Accuser& accuser,
         Transitions& transitions, Intake& intake)
@@ -59,6 +59,7 @@ class Watch {
   std::optional<Instant> next_deadline() const;
 
  private:
+  bool is_ahead(const NodeId& id) const;
   void follow(const ProbeResult& result);
   void hint_observers(const Member& subject);
   // Without a `hinter`, the verification is charged to the latest accuser.
