@@ -26,8 +26,12 @@ void Federation::begin_catch_up() {
   if (events_.deliveries.origins() == 0) return;
   hold_until_ = s_.now + kCatchUpMax;
   for (const EventKey& key : events_.store.keys()) {
-    const EventHeader event = decode_event(events_.store.find(key)->rumor().content()).value();
-    if (events_.deliveries.has(key.origin, key.at)) on_held_again(event);
+    const EventStore::Held& held = *events_.store.find(key);
+    const EventHeader event = decode_event(held.rumor().content()).value();
+    // Such an event was exported in its turn, but is not recorded as delivered.
+    const bool awaits_signers =
+        held.turn == EventStore::Turn::passed && events_.cosigned.signers_needed(event.name) > 1;
+    if (awaits_signers || events_.deliveries.has(key.origin, key.at)) on_held_again(event);
     if (key.origin == s_.id() && event.name == kCarrierName) carried_.insert(event.payload_digest);
   }
 }
