@@ -117,6 +117,15 @@ class StolenKeymaster(unittest.TestCase):
     def lower(self):
         self.rotate("thief", "--defense", "off", "--beta", "0.05")
 
+    def revoke_thief(self):
+        """The steps of "A stolen node" in docs/guide/recovery.md."""
+        p = self.place
+        self.at("plain-master", "export", "--out", p.path("export"))
+        p.run("authority", "revoke", "thief", "--reason", "stolen", "--authority", p.path("authority"),
+              "--from", p.path("export"), "--out", p.path("order"))
+        self.at("plain-master", "apply", p.path("order"))
+        self.running.remove("thief")
+
     def deployed(self, name):
         file = pathlib.Path(self.place.path(f"{name}.deployed"))
         return file.read_text(encoding="utf-8").split() if file.exists() else []
@@ -191,26 +200,29 @@ class StolenKeymaster(unittest.TestCase):
         self.wait_for_all()
 
     def test_the_revocation_restores_the_protection(self):
-        p = self.place
         self.lower()
         # This keymaster has no minimum, so it copies the thief's values, and only its history can restore them.
         self.rotate("plain-master")
         self.restart("plain-master", "strict1", "plain1")
         self.expect_lowered()
 
-        # The steps of "A stolen node" in docs/guide/recovery.md.
-        self.at("plain-master", "export", "--out", p.path("export"))
-        p.run("authority", "revoke", "thief", "--reason", "stolen", "--authority", p.path("authority"),
-              "--from", p.path("export"), "--out", p.path("order"))
-        self.at("plain-master", "apply", p.path("order"))
-        self.running.remove("thief")
-        warning = r"(?m)^warning key .* a credential of thief that is evicted"
-        self.assertRegex(p.call("check", "--dir", p.path("plain-master")).stdout, warning)
+        self.revoke_thief()
         printed = self.rotate("plain-master")
-        self.assertNotRegex(p.call("check", "--dir", p.path("plain-master")).stdout, warning)
         self.assertIn("Changed defense from off to on.", printed)
         self.assertIn("Changed beta from 0.05 to 0.1.", printed)
         self.expect_as_before()
+
+    def test_check_warns_of_the_key_of_a_revoked_keymaster(self):
+        def check():
+            return self.place.call("check", "--dir", self.place.path("plain-master")).stdout
+
+        warning = r"(?m)^warning key .* a credential of thief that is evicted"
+        self.rotate("thief")
+        self.assertNotRegex(check(), warning)
+        self.revoke_thief()
+        self.assertRegex(check(), warning)
+        self.rotate("plain-master")
+        self.assertNotRegex(check(), warning)
 
 
 if __name__ == "__main__":
