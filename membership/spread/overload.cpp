@@ -84,7 +84,7 @@ Duration Overload::patience_with(const Member& member) const noexcept {
 bool Overload::is_crowded() const noexcept {
   // A new process has had too few timers to notice a stall.
   if (is_mass_start() && s_.now < started_at_ + periods(kUnmeasured)) return true;
-  if (!stalled_at_ || s_.now >= *stalled_at_ + periods(kMemory)) return false;
+  if (!stalled_at_ || s_.now >= *stalled_at_ + periods(kPause)) return false;
   return !s_.joined || patience() >= periods(1) || is_mass_start();
 }
 
