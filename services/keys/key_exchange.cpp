@@ -13,6 +13,13 @@ constexpr int kVainRequestsMax = 6;
 // All members may ask one keymaster at once. The holders of the next moment share the work.
 constexpr Duration kKeySyncPause = 100ms;
 
+// True if the member states this epoch, or a newer one.
+bool may_hold(const Contact& contact, const Keyring::Entry& entry) {
+  const EntryName& stated = contact.stated;
+  const bool is_it = entry.epoch() == stated.epoch && commitment_prefix(entry.commitment()) == stated.commitment;
+  return is_it || entry.epoch() < stated.epoch;
+}
+
 }  // namespace
 
 bool is_entitled_to_keys(const ReadsClock& state, const Member& member) {
@@ -48,7 +55,7 @@ void KeyExchange::on_stated(Member& from, const std::optional<Endpoint>& endpoin
 
 void KeyExchange::ask(Member& whom, const std::optional<Endpoint>& endpoint, const Keyring::Entry& wanted) {
   if (!sender_.pacer().allows(whom, MessageKind::epoch_key_request)) return;  // it must not count as unanswered
-  if (wanted.is_post_quantum() && pause_ > kVainRequestsMax * kAskAgain) sync_over_tls(whom);
+  if (wanted.is_post_quantum() && pause_ > kVainRequestsMax * kAskAgain) sync_over_tls(choose_key_partner(whom, wanted));
   ask_at_ = s_.now + pause_;
   pause_ = std::min(pause_ + kAskAgain, kAskAgainMost);
   Message& question = sender_.blank(MessageKind::epoch_key_request);
@@ -72,18 +79,14 @@ void KeyExchange::want_announcements(Member& from, const std::optional<Endpoint>
 // Whatever is news may be had at once; what nobody would give keeps nobody from asking for it.
 void KeyExchange::on_ring() {
   pause_ = look_pause_ = kAskAgain;
-  vain_wants_ = 0;
+  vain_wants_ = key_syncs_ = 0;
   ask_at_ = s_.now;
   look_at_ = s_.now + look_pause_;
 }
 
 bool KeyExchange::ask_a_holder(const Keyring::Entry& entry) {
-  // Of those that state it, or a newer one.
-  Member* const holder = s_.sampler.draw_one(s_.table.all(), [&](const Member& m) {
-    const EntryName& stated = s_.contacts[m].stated;
-    const bool is_it = entry.epoch() == stated.epoch && commitment_prefix(entry.commitment()) == stated.commitment;
-    return is_peer(s_, m) && (is_it || entry.epoch() < stated.epoch);
-  });
+  Member* const holder = s_.sampler.draw_one(
+      s_.table.all(), [&](const Member& m) { return is_peer(s_, m) && may_hold(s_.contacts[m], entry); });
   if (holder == nullptr) return false;
   ask(*holder, std::nullopt, entry);
   return true;
@@ -178,6 +181,16 @@ std::optional<EntryName> KeyExchange::shared_post_quantum_epoch(const Member& pe
     if (entry != nullptr && entry->is_post_quantum()) return name;
   }
   return std::nullopt;
+}
+
+// A member behind a firewall counts as open at first, so a dial to `asked` may fail. If nobody can dial this node, its
+// earlier syncs show whom it can dial. Those members get only every second turn, because they may all be liars.
+const Member& KeyExchange::choose_key_partner(const Member& asked, const Keyring::Entry& wanted) {
+  if (key_syncs_++ % 2 != 0) return asked;
+  const Member* const known = s_.sampler.draw_one(s_.table.all(), [&](const Member& m) {
+    return std::ranges::count(s_.synced_with, m.id()) != 0 && is_peer(s_, m) && may_hold(s_.contacts[m], wanted);
+  });
+  return known != nullptr ? *known : asked;
 }
 
 // A sync in a tunnel would not carry the key.

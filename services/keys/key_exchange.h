@@ -37,7 +37,7 @@ class KeyExchange {
   static constexpr unsigned kVainWants = 5;  // then a sync is requested
 
   using Needs = quorumor::Needs<ReadsClock, ReadsSelf, UsesSampler, UsesRing, ReadsTable, ReadsContacts, ReadsVerdicts,
-                                UsesQuotas, UsesCounters, UsesEffects, ReadsAddresses>;
+                                UsesQuotas, UsesCounters, UsesEffects, ReadsAddresses, UsesSyncs>;
 
   KeyExchange(const Needs& needs, Sender& sender) : s_(needs), sender_(sender) {}
 
@@ -55,6 +55,7 @@ class KeyExchange {
   void ask(Member& whom, const std::optional<Endpoint>& endpoint, const Keyring::Entry& wanted);
   bool give(Member& to, const Endpoint& endpoint, const Keyring::Entry& entry);
   std::optional<EntryName> shared_post_quantum_epoch(const Member& peer) const;
+  const Member& choose_key_partner(const Member& asked, const Keyring::Entry& wanted);
   void sync_over_tls(const Member& peer);
   void want_announcements(Member& from, const std::optional<Endpoint>& endpoint);
   bool lacks_keys() const noexcept;
@@ -71,6 +72,7 @@ class KeyExchange {
   Instant want_at_;
   Instant sync_at_;          // when the next sync for a post-quantum key may start
   unsigned vain_wants_ = 0;  // since the ring last changed
+  unsigned key_syncs_ = 0;   // wished as the asker, since the ring last changed
 };
 
 }  // namespace quorumor
