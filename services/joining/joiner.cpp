@@ -20,6 +20,12 @@ bool was_gone(const Member& member) noexcept {
   return member.state == MemberState::dead || member.state == MemberState::left;
 }
 
+// A node that continues alone dials once per rejoin_interval. The sooner it finds the others that way, the less it
+// gains by waiting for them.
+Duration wait_before_alone(const Config& config) noexcept {
+  return std::clamp<Duration>(4 * config.rejoin_interval, 1min, 2min);
+}
+
 // True if this node has just started, and its syncs have left out most members although they were running. The partners
 // of those syncs came from the seed's list, so they may all be its accomplices.
 bool were_most_hidden(const Joiner::Needs& node, Instant last_sync) {
@@ -171,7 +177,7 @@ void Joiner::on_timer() {
     redraw_at_ = s_.now + kRedraw;
     ++redraws_;
     remember_members();
-    const bool is_patient = redraws_ < kRedrawsAlone || was_given_seeds();
+    const bool is_patient = redraws_ * kRedraw < wait_before_alone(s_.config) || was_given_seeds();
     if (!is_patient && s_.ring.newest_with_key() != nullptr) set_joined("alone: no member that it remembers answers");
   }
   for (Seed& seed : seeds_) {

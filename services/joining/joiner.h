@@ -36,7 +36,6 @@ class Joiner {
   static constexpr std::size_t kRemembered = 8;
   static constexpr Duration kRedraw = 10s;
   static constexpr unsigned kRedrawsUntold = 3;  // then it says that nobody answers
-  static constexpr unsigned kRedrawsAlone = 12;  // then it goes on alone, if it was given no seed
   static constexpr Duration kFirstBackoff = 500ms;
   static constexpr Duration kRefusalLag = 100ms;  // a fetched renewal arrives just before its refusal
   static constexpr std::size_t kLostDialled = 3;  // open members in one rejoin_interval, at most
@@ -46,7 +45,7 @@ class Joiner {
   void add_seeds(std::span<const Endpoint> endpoints, bool remembered);
   // Adds members of the snapshot as seeds, until there are kRemembered of them: the anchors (anchors.h), then members
   // that were not gone. Every kRedraw until this node has joined, others take the places of those that were tried in
-  // vain. After kRedrawsAlone a node without other seeds counts as joined, and goes on dialling: perhaps it is all that
+  // vain. After one to two minutes a node without other seeds counts as joined, and goes on dialling: perhaps it is all that
   // is left. (Members that it misses after the join: roll_call.h.)
   void remember_members();
   // What all names from an operator resolve to now: at most kSeedsMax, in addition to the other seeds. `news` are tried
