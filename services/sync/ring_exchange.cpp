@@ -39,19 +39,27 @@ bool agree_on(const RingTaking& state, const RingView& theirs, const NodeId& giv
   return false;
 }
 
+// Revocations apply to the serial that an announcement states, and its signer chooses that number. So the credential
+// beside it must be at least that new.
+bool is_heeded(const RingTaking& state, const RingEntryView& entry, const Announcement& a) {
+  const auto signer = decode_credential(content_of(entry.signer));
+  return signer && a.signer_serial <= signer.value().serial && is_signer_heeded(state, a, signer.value().identity);
+}
+
 // True if a keymaster in good standing has extended this epoch, and the giver shows that with a valid signature.
 bool has_standing_successor(const RingTaking& state, const RingView& theirs, const Digest& digest) {
   return std::any_of(theirs.entries.begin(), theirs.entries.end(), [&](const RingEntryView& entry) {
     const auto next = decode_announcement(content_of(entry.announcement));
-    if (!next || next.value().predecessor != digest || is_signer_out(state.verdicts, next.value())) return false;
-    const auto signer = decode_credential(content_of(entry.signer));
-    return signer && is_signer_heeded(state, next.value(), signer.value().identity) &&
+    return next && next.value().predecessor == digest && is_heeded(state, entry, next.value()) &&
            verified(state, state.ring, entry).has_value();
   });
 }
 
 // An epoch that a revoked keymaster's key began afterwards, and no other keymaster has built on.
-bool is_outlaw(const RingTaking& state, const RingView& theirs, const Announcement& a, const Digest& digest) {
+bool is_outlaw(const RingTaking& state, const RingView& theirs, const RingEntryView& entry, Announcement a,
+               const Digest& digest) {
+  if (const auto signer = decode_credential(content_of(entry.signer)))
+    a.signer_serial = std::min(a.signer_serial, signer.value().serial);
   return is_signed_when_out(state.verdicts, a) && !has_standing_successor(state, theirs, digest);
 }
 
@@ -87,7 +95,7 @@ class Taking {
                    place.error() == RingError::buried)) {
       return place.error();
     }
-    if (!giver_.is_believed && is_outlaw(state_, theirs_, a.announcement, a.digest())) return RingError::buried;
+    if (!giver_.is_believed && is_outlaw(state_, theirs_, entry, a.announcement, a.digest())) return RingError::buried;
     if (must_be_shown_by_others(entry, a)) {
       if (!agree(a)) return RingError::gap;
       return place ? ring_.offer(a, signer, excuse_) : graft(a, signer);
@@ -130,9 +138,7 @@ class Taking {
     if (giver_.is_believed) return false;
     if (ahead_of_clock(state_, a.announcement) > Duration::zero()) return true;
     // A keymaster whose key was stolen was given another. An epoch from before comes from whoever this node joins by.
-    const auto signer = decode_credential(content_of(entry.signer));
-    const bool is_heeded = signer && is_signer_heeded(state_, a.announcement, signer.value().identity);
-    if (!is_heeded && !has_standing_successor(state_, theirs_, a.digest())) return true;
+    if (!is_heeded(state_, entry, a.announcement) && !has_standing_successor(state_, theirs_, a.digest())) return true;
     return pace_left(state_, a.announcement, a.digest()) > Duration::zero();
   }
 
@@ -278,7 +284,7 @@ bool shows_outlaw(const RingTaking& state, const RingView& theirs) {
   return std::any_of(theirs.entries.begin(), theirs.entries.end(), [&](const RingEntryView& entry) {
     const Bytes content = content_of(entry.announcement);
     const auto a = decode_announcement(content);
-    return a && is_outlaw(state, theirs, a.value(), announcement_digest(content));
+    return a && is_outlaw(state, theirs, entry, a.value(), announcement_digest(content));
   });
 }
 

@@ -358,8 +358,9 @@ TEST_CASE(
 }
 
 TEST_CASE("only a genuine successor lets one member bring a revoked keymaster's epoch") {
-  enum class Successor { genuine, forged, of_former_keymaster };
-  for (const Successor kind : {Successor::genuine, Successor::forged, Successor::of_former_keymaster}) {
+  enum class Successor { genuine, forged, of_former_keymaster, with_invented_serial };
+  for (const Successor kind :
+       {Successor::genuine, Successor::forged, Successor::of_former_keymaster, Successor::with_invented_serial}) {
     CAPTURE(static_cast<int>(kind));
     Pair p;
     const SigningKey thief = SigningKey::generate(p.rng), other = SigningKey::generate(p.rng);
@@ -368,6 +369,7 @@ TEST_CASE("only a genuine successor lets one member bring a revoked keymaster's 
       RingEntry entry{{}, join_record(signer.content, signer.signature), EpochKey::generate(p.rng)};
       Announcement a = p.announce(by, signer.credential.id, epoch, entry.key, on).announcement;
       a.signed_at = wall_from_seconds(kNow - 12'000 + static_cast<std::int64_t>(epoch) * 3600);
+      if (kind == Successor::with_invented_serial && epoch == 3) a.signer_serial = Serial{99};
       const auto made = p.sign(by, a);
       entry.announcement = join_record(made.content, made.signature);
       return std::pair(std::move(entry), made.digest());
@@ -378,7 +380,8 @@ TEST_CASE("only a genuine successor lets one member bring a revoked keymaster's 
     };
     const auto first = make(p.server_key, p.server_credential, 1, {});
     const auto second = make(thief, stolen, 2, first.second);
-    auto third = make(other, standing, 3, second.second);
+    auto third = kind == Successor::with_invented_serial ? make(thief, stolen, 3, second.second)
+                                                         : make(other, standing, 3, second.second);
     RingView ring;
     ring.entries.push_back(first.first.view(p.cluster));
     REQUIRE(accept_ring(*p.client, ring));
@@ -401,5 +404,37 @@ TEST_CASE("only a genuine successor lets one member bring a revoked keymaster's 
     ring.entries.push_back(third.first.view(p.cluster));
     CHECK(accept_ring(*p.client, ring) == (kind != Successor::forged));
     CHECK(p.client->ring.newest_with_key()->epoch() == (kind == Successor::genuine ? Epoch{3} : Epoch{1}));
+  }
+}
+
+TEST_CASE("one member cannot bring an epoch that states a newer serial than its signer's credential has") {
+  for (const std::uint64_t stated : {1U, 2U}) {
+    CAPTURE(stated);
+    Pair p;
+    const SigningKey key = SigningKey::generate(p.rng);
+    const SignedCredential signer = p.credential(key, {"keymaster"});
+    RingView ring;
+    std::array<RingEntry, 2> entries;
+    Digest predecessor{};
+    for (std::size_t i = 0; i < entries.size(); ++i) {
+      entries[i] = {{}, join_record(signer.content, signer.signature), EpochKey::generate(p.rng)};
+      Announcement a = p.announce(key, signer.credential.id, i + 1, entries[i].key, predecessor).announcement;
+      a.signed_at = wall_from_seconds(kNow - 12'000 + static_cast<std::int64_t>(i) * 3600);
+      if (i == 1) a.signer_serial = Serial{stated};
+      const auto made = p.sign(key, a);
+      entries[i].announcement = join_record(made.content, made.signature);
+      predecessor = made.digest();
+    }
+    ring.entries.push_back(entries[0].view(p.cluster));
+    REQUIRE(accept_ring(*p.client, ring));
+    p.client->joined = true;
+    for (int i = 0; i < 4; ++i) {
+      SignedCredential member = p.credential(SigningKey::generate(p.rng));
+      const ByteVector record = join_record(member.content, member.signature);
+      REQUIRE(p.client->table.insert(std::move(member), record) != nullptr);
+    }
+    ring.entries.push_back(entries[1].view(p.cluster));
+    CHECK(accept_ring(*p.client, ring));
+    CHECK(p.client->ring.newest_with_key()->epoch() == (stated == 1 ? Epoch{2} : Epoch{1}));
   }
 }
