@@ -23,17 +23,16 @@ void Federation::on_held_again(const EventHeader& event) {
 
 // Scans the store, because it is restored, and may have synced, before this node begins to act as a gateway.
 void Federation::begin_catch_up() {
-  if (events_.deliveries.origins() == 0) return;
-  hold_until_ = s_.now + kCatchUpMax;
   for (const EventKey& key : events_.store.keys()) {
     const EventStore::Held& held = *events_.store.find(key);
     const EventHeader event = decode_event(held.rumor().content()).value();
     // Such an event was exported in its turn, but is not recorded as delivered.
-    const bool awaits_signers =
-        held.turn == EventStore::Turn::passed && events_.cosigned.signers_needed(event.name) > 1;
+    const bool awaits_signers = event.policy == EventPolicy::origin_signed && held.turn == EventStore::Turn::passed &&
+                                events_.cosigned.signers_needed(event.name) > 1;
     if (awaits_signers || events_.deliveries.has(key.origin, key.at)) on_held_again(event);
     if (key.origin == s_.id() && event.name == kCarrierName) carried_.insert(event.payload_digest);
   }
+  if (events_.deliveries.origins() != 0 || !backlog_.empty()) hold_until_ = s_.now + kCatchUpMax;
 }
 
 void Federation::on_effect(const Effect& effect) {

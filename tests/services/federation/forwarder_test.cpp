@@ -1,4 +1,5 @@
 // Honest gateways between simulated pools.
+#include "services/access/access.h"
 #include "services/events/commands.h"
 #include "services/federation/pool_lab.h"
 #include "services/payloads/payloads.h"
@@ -229,6 +230,26 @@ TEST_CASE("each event crosses once while the origin, the gateways' pool and the 
     CHECK(site.term == 2);
     CHECK(site.reports.size() == 2);
   }
+}
+
+TEST_CASE("an event crosses although it still awaits signers at a change of term") {
+  const RootKeys keys("root");
+  PoolLab lab(1, keys.root.fingerprint());
+  const std::vector<AllowText> rules{{{"user:deploy"}, {"role:keymaster"}, 2}};
+  const SetAllowRules set_rules{AllowRules::parse(rules).value()};
+  for (const Site::Index gateway : {0U, 1U})
+    lab.a.world.act(gateway, [&](NodeCore& core) { return core.call(lab.a.world.now(), set_rules); });
+  // The gateways stand still, so the event waits under the former term's credential.
+  const auto pause = [&lab](Duration time) {
+    for (LabPool* const each : {&lab.a, &lab.wan, &lab.b}) each->world.run_for(time);
+  };
+  REQUIRE_FALSE(lab.a.world.broadcast(0, "deploy", "v2", 10min));
+  pause(1s);
+  REQUIRE(lab.a.heard(0).empty());
+  begin_second_term(lab.a.world, keys, {.authority = "heir", .is_planned = true});
+  pause(2s);
+  lab.run(12s);
+  CHECK(lab.b.all_heard(1));
 }
 
 TEST_CASE("members behind gateways without the root hear of a new authority") {
