@@ -84,8 +84,8 @@ Duration Overload::patience_with(const Member& member) const noexcept {
 bool Overload::is_crowded() const noexcept {
   // A new process has had too few timers to notice a stall.
   if (is_mass_start() && s_.now < started_at_ + periods(kUnmeasured)) return true;
-  if (!stalled_at_ || s_.now >= *stalled_at_ + periods(kPause)) return false;
-  return !s_.joined || patience() >= periods(1) || is_mass_start();
+  const bool has_stalled = stalled_at_ && s_.now < *stalled_at_ + periods(kPause);
+  return patience() >= periods(1) || (has_stalled && (!s_.joined || is_mass_start()));
 }
 
 }  // namespace quorumor
