@@ -91,7 +91,8 @@ inline constexpr ConfigKey kConfigKeys[] = {
      "it in clusters whose members change all the time."},
     {"rejoin_interval", &Config::rejoin_interval, 1s, 1h,
      "How often this node dials the addresses of `join` that are not members, and some of the members that it "
-     "considers dead. Shorter heals a partition sooner."},
+     "considers dead. Shorter heals a partition sooner. A restarted node without seeds continues alone after four "
+     "intervals, but at least one minute and at most two."},
     {"stream_deadline", &Config::stream_deadline, 100ms, 60s,
      "How long a TLS connection may take until its peer has authenticated. Raise it for very slow links; lower it to "
      "free the connections of strangers sooner."},

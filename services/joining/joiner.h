@@ -45,8 +45,8 @@ class Joiner {
   void add_seeds(std::span<const Endpoint> endpoints, bool remembered);
   // Adds members of the snapshot as seeds, until there are kRemembered of them: the anchors (anchors.h), then members
   // that were not gone. Every kRedraw until this node has joined, others take the places of those that were tried in
-  // vain. After one to two minutes a node without other seeds counts as joined, and goes on dialling: perhaps it is all that
-  // is left. (Members that it misses after the join: roll_call.h.)
+  // vain. After one to two minutes a node without other seeds counts as joined, and goes on dialling: perhaps it is
+  // all that is left. (Members that it misses after the join: roll_call.h.)
   void remember_members();
   // What all names from an operator resolve to now: at most kSeedsMax, in addition to the other seeds. `news` are tried
   // at once. Addresses that the names no longer resolve to are still tried while there is room.

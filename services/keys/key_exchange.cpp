@@ -55,7 +55,8 @@ void KeyExchange::on_stated(Member& from, const std::optional<Endpoint>& endpoin
 
 void KeyExchange::ask(Member& whom, const std::optional<Endpoint>& endpoint, const Keyring::Entry& wanted) {
   if (!sender_.pacer().allows(whom, MessageKind::epoch_key_request)) return;  // it must not count as unanswered
-  if (wanted.is_post_quantum() && pause_ > kVainRequestsMax * kAskAgain) sync_over_tls(choose_key_partner(whom, wanted));
+  if (wanted.is_post_quantum() && pause_ > kVainRequestsMax * kAskAgain)
+    sync_over_tls(choose_key_partner(whom, wanted));
   ask_at_ = s_.now + pause_;
   pause_ = std::min(pause_ + kAskAgain, kAskAgainMost);
   Message& question = sender_.blank(MessageKind::epoch_key_request);
@@ -85,8 +86,9 @@ void KeyExchange::on_ring() {
 }
 
 bool KeyExchange::ask_a_holder(const Keyring::Entry& entry) {
-  Member* const holder = s_.sampler.draw_one(
-      s_.table.all(), [&](const Member& m) { return is_peer(s_, m) && may_hold(s_.contacts[m], entry); });
+  Member* const holder = s_.sampler.draw_one(s_.table.all(), [&](const Member& m) {
+    return is_peer(s_, m) && may_hold(s_.contacts[m], entry);
+  });
   if (holder == nullptr) return false;
   ask(*holder, std::nullopt, entry);
   return true;

@@ -43,7 +43,7 @@ void Operator::work() {
     perform(*action);
     refresh_seeds();
   }
-  // The last machine of a cluster dials the members that it remembers for two minutes, before it joins alone.
+  // The last machine of a cluster dials the members that it remembers for up to two minutes, and then joins alone.
   const Machines remaining = world_.term() > 1 ? plan_term(true).members : Machines{};
   if (remaining.size() == 1 && cast_[remaining.front()].running) {
     wait_until([this] { return !members().empty(); }, 2min);
