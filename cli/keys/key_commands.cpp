@@ -274,7 +274,7 @@ void add_rotation(CLI::App* c, KeyOptions& o) {
                 "on draws more observers, to resist liars aided by an on-path attacker (default: unchanged)")
       ->check(CLI::IsMember({"on", "off"}));
   c->add_option("--epoch-interval-min", o.interval,
-                "The shortest time to the next rotation, such as 30s (default: unchanged)");
+                "The shortest time to the next rotation, from half to twice the current one (default: unchanged)");
   c->add_flag("--keep", o.keep, "Leave the older epochs to automatic retirement");
   c->add_option("--timeout", o.timeout, "How long to wait until all members hold the new key (60s)")
       ->check(duration_between(1s, 24h));

@@ -240,6 +240,11 @@ def http_api(node: Path) -> str:
         "Fields ending in `_ms` are durations in milliseconds. Most counters in the status are also "
         "[metrics](metrics.md) of the same name. [Concepts](../guide/concepts.md) explains the terms.",
         table(["Route", "Fields"], [[f"`{path}`", fields(shape)] for path, shape in shapes.items()]),
+        "The status has these further fields while there is something to report: "
+        "[`invitations`](../protocol/invitations.md), [`lost_roles`](../protocol/renewal.md), "
+        "[`member_clock_warning`](../protocol/probes.md), [`newer_chain`](../protocol/rotation.md), "
+        "[`offenders`](../protocol/budgets.md), [`revoked_key`](../protocol/rotation.md#automatic-rotation) "
+        "and [`views`](../protocol/views.md).",
         "## Notices",
         "These are the values of `event` in `/v1/events`. `quorumor events`, [handlers](../guide/events.md) and the "
         "library's `Notice::kind` use the same names.",
