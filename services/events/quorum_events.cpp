@@ -38,6 +38,13 @@ EpochList drawing_epochs(const Keyring& ring) {
   return out;
 }
 
+// True if an earlier event of the same origin is complete, and still waits for its turn.
+bool would_overtake(const EventStore& store, const EventKey& statement) {
+  const auto& events = store.origin(statement.origin)->events;
+  return std::any_of(events.begin(), events.lower_bound(statement.at),
+                     [](const auto& earlier) { return earlier.second.turn == EventStore::Turn::waiting; });
+}
+
 }  // namespace
 
 QuorumEvents::QuorumEvents(const Needs& needs, EventCounters counters, Transitions& transitions, EventStore& store,
@@ -162,9 +169,13 @@ QuorumEvents::Count QuorumEvents::count(const Digest& content, std::size_t neede
   return out;
 }
 
+// The sender is the earliest signer whose own events stay in order that way. Waiting for them instead would let a liar
+// delay the event.
 Delivery QuorumEvents::delivery_of(const Digest& content, const Count& counted) const {
-  const auto signed_at = [this](const EventKey& key) { return store_.find(key)->at; };
-  Delivery out = store_.delivery_of(*std::ranges::min_element(counted.statements, {}, signed_at));
+  const auto rank = [this](const EventKey& key) {
+    return std::pair(would_overtake(store_, key), store_.find(key)->at);
+  };
+  Delivery out = store_.delivery_of(*std::ranges::min_element(counted.statements, {}, rank));
   gate_.access.judge_senders(out);
   std::map<NodeId, Signatory> others;
   for (auto at = open_.lower_bound({content, {}}); at != open_.end() && at->first.content == content; ++at) {
