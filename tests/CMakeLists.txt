@@ -157,6 +157,8 @@ quorumor_swarm_test(swarm_operations 1 60 --operations)
 quorumor_swarm_test(swarm_more 101 200 LABELS full)
 quorumor_swarm_test(swarm_more_views 25 200 LABELS full --views --nodes-most 8)
 quorumor_swarm_test(swarm_more_operations 61 200 LABELS full --operations)
+# Round trips exceed probe_timeout, and the probes that follow keep uplinks of 2 Mbit/s full after all faults have ended.
+quorumor_swarm_test(swarm_slow_paths 913001144 913001144 LABELS full --views --nodes-most 8)
 # Each of these scenarios shows a real or planted bug. sim/regressions/NAME.toml is the test sim_regression_NAME.
 file(GLOB regressions CONFIGURE_DEPENDS sim/regressions/*.toml)
 foreach(file IN LISTS regressions)
