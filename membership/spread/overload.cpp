@@ -80,11 +80,12 @@ Duration Overload::patience_with(const Member& member) const noexcept {
   return is_crowded() && is_young(member) ? periods(kPatienceMax) : patience();
 }
 
-// A node that has not joined cannot count the new processes.
+// A node that has not joined cannot count the new processes. A single stall may be a pause, so it counts only briefly.
 bool Overload::is_crowded() const noexcept {
   // A new process has had too few timers to notice a stall.
   if (is_mass_start() && s_.now < started_at_ + periods(kUnmeasured)) return true;
-  const bool has_stalled = stalled_at_ && s_.now < *stalled_at_ + periods(kPause);
+  const int memory = recent_lag() > Duration::zero() ? kMemory : kPause;
+  const bool has_stalled = stalled_at_ && s_.now < *stalled_at_ + periods(memory);
   return patience() >= periods(1) || (has_stalled && (!s_.joined || is_mass_start()));
 }
 

@@ -10,10 +10,10 @@
 //  * Work that can wait is paced by the patience: first pings, gossip and anti-entropy syncs.
 //  * Acks, votes, lease rounds and the gossip of orders and new events never wait.
 //
-// A node is *crowded* if its patience is a period or more, or during a mass start if it has stalled in the last kPause
-// periods or is younger than kUnmeasured periods. A mass start is a series of starts of kStartsMin different members,
-// without a pause of kPause periods. In a crowd, new processes get the most patience, because they have the most work.
-// Their records spread by introductions and syncs, which cost less than gossip.
+// A node is *crowded* if its patience is a period or more, or during a mass start if it has stalled in the last kMemory
+// periods or is younger than kUnmeasured periods. A single stall counts for kPause periods. A mass start is a series of
+// starts of kStartsMin different members, less than kPause periods apart. In a crowd, new processes get the most
+// patience, because they have the most work. Their records spread by introductions and syncs, not by costlier gossip.
 //
 // A node is *congested* if its own link or those of many members have a queue (congestion.h), which second pings,
 // relays and accusations would keep full. So probes, gossip and a voter's checks wait as if the queue's delay were a
