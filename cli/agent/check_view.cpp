@@ -33,7 +33,9 @@ CheckResult quorum_of(const api::Status& status) {
   }
   if (!o.quorum) return {"quorum", false, "no death quorum: too few members are alive"};
   if (o.m == 0) return {"quorum", true, "this node is alone, and needs no death quorum"};
-  return {"quorum", true, "the death quorum is " + text(o.k) + " of " + counted(o.m, "observer", "observers")};
+  const std::string said = "the death quorum is " + text(o.k) + " of " + counted(o.m, "observer", "observers");
+  if (o.tolerated > 0 && o.k > 1) return {"quorum", true, said};
+  return CheckResult::warning("quorum", said + ", which is not safe against a lying member");
 }
 
 CheckResult suspects_of(const api::Status& status, std::int64_t most) {
@@ -126,6 +128,27 @@ CheckResult kernel_of(const api::Status& status, double most_percent) {
           "dropped " + std::to_string(lost) + " of " + counted(came, "datagram", "datagrams")};
 }
 
+// Problems that this node survives, or that another member can cause. Each has a line only while it lasts.
+void add_warnings(const api::Status& status, std::vector<CheckResult>& out) {
+  const auto warn = [&out](const char* subject, const std::string& said) {
+    out.push_back(CheckResult::warning(subject, said));
+  };
+  if (const std::size_t dead = api::value_at(status.counts, "dead"); dead > 0)
+    warn("dead", counted(dead, "member is", "members are") + " dead; see `quorumor members --failed`");
+  if (status.foreign_chains > 0)
+    warn("keys", "some members use another key chain than this node; see `quorumor keys list`");
+  if (status.tls && status.tls->key_exchange == "post-quantum" && status.tls->classical_keys > 0)
+    warn("keys", "frames are not post-quantum yet; if this lasts, run `quorumor keys rotate --dir KEYMASTERDIR`");
+  if (status.key_memory.unlocked_bytes > 0) warn("memory", "keys may be swapped to disk; raise LimitMEMLOCK");
+  if (!status.address_conflicts.empty()) warn("conflict", "two members claim one address; see `quorumor status`");
+  if (status.lag && status.lag->recent_ms > 0)
+    warn("overload", "this node ran up to " + text(status.lag->recent_ms) + " ms late; check the host's load");
+  for (const api::OwnCheck& check : status.health_checks.value_or(std::vector<api::OwnCheck>{})) {
+    if (check.status != "passing")
+      warn("checks", "the health check " + text(check.name) + " is failing; see `quorumor status`");
+  }
+}
+
 std::vector<Endpoint> parse_endpoints(const api::Texts& texts) {
   std::vector<Endpoint> out;
   for (const std::string& each : texts) {
@@ -152,6 +175,7 @@ std::vector<CheckResult> find_faults(const api::Received<api::Status>& status, c
                                kernel_of(status, limits.lost_percent)};
   for (const auto& [section, value] : sections_of(status)) out.push_back(section->check(*value));
   if (status.earliest_expiry) out.push_back(renewal_of(*status.earliest_expiry, limits.credential_days));
+  add_warnings(status, out);
   return out;
 }
 

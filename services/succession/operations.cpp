@@ -43,8 +43,8 @@ CheckResult check_term(const boost::json::value& section) {
   const auto term = api::from_json<api::TermStatus>(section);
   if (term.reason) return {"root", /*is_well=*/false, *term.reason};
   if (!term.root) {
-    return {"root", /*is_well=*/true,
-            "not named; a root could replace a leaked authority key: see `quorumor root --help`"};
+    return CheckResult::warning("root",
+                                "not named, so a leaked authority key cannot be replaced; see `quorumor root --help`");
   }
   if (term.other_root_count > 0) {
     return {"root", /*is_well=*/false,

@@ -16,7 +16,7 @@ namespace {
 struct Told {
   json::object status =
       json::parse(R"({"joined": true, "health": 0, "counts": {"alive": 5, "suspect": 0, "unreachable": 0},
-    "observers": {"k": 2, "m": 3, "quorum": true}, "credential": {"days_left": 90, "not_after": "2027-03-01T00:00:00.000Z"},
+    "observers": {"k": 2, "m": 3, "tolerated": 1, "quorum": true}, "credential": {"days_left": 90, "not_after": "2027-03-01T00:00:00.000Z"},
     "disk": {"failing": false}, "clock_warning": null, "driver": {"datagrams_lost": "0"},
     "counters": {"datagrams_in": "1000"}})")
           .as_object();
@@ -73,6 +73,33 @@ TEST_CASE("check: another member's expiry is a warning, and no fault") {
   CHECK(told.findings().back().is_warning);
   CHECK(told.findings().back().text.starts_with("the credential of n7 expires first, in 13 days; run"));
   CHECK(told.faults().empty());
+}
+
+TEST_CASE("check: an unsafe state that the node survives is a warning") {
+  struct Case {
+    const char *subject, *key, *value;
+  };
+  const Case cases[] = {
+      {"root", "term", R"({"number": 1})"},
+      {"quorum", "observers", R"({"k": 1, "m": 1, "tolerated": 1, "quorum": true})"},
+      {"quorum", "observers", R"({"k": 2, "m": 3, "tolerated": 0, "quorum": true})"},
+      {"dead", "counts", R"({"alive": 4, "dead": 1})"},
+      {"keys", "foreign_chains", "1"},
+      {"keys", "tls", R"({"key_exchange": "post-quantum", "classical_keys": 1})"},
+      {"memory", "key_memory", R"({"bytes": 4096, "unlocked_bytes": 4096})"},
+      {"conflict", "address_conflicts", R"([{"silent": "n2", "other": "n3", "address": "192.0.2.1:7947"}])"},
+      {"overload", "lag", R"({"current_ms": 0, "recent_ms": 900})"},
+      {"checks", "health_checks", R"([{"name": "db", "status": "passing"}, {"name": "web", "status": "failing"}])"},
+  };
+  for (const Case& c : cases) {
+    CAPTURE(std::string(c.value));
+    Told told;
+    told.status[c.key] = json::parse(c.value);
+    std::string warnings;
+    for (const CheckResult& f : told.findings()) warnings += f.is_warning ? f.subject : "";
+    CHECK(warnings == c.subject);
+    CHECK(told.faults().empty());
+  }
 }
 
 TEST_CASE("check: each fault has its line, and each limit its option") {
