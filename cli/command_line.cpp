@@ -116,8 +116,7 @@ void group_commands(CLI::App& app) {
       {"Troubleshoot", {"why", "peers", "sync", "reachability", "rtt", "audit", "verify", "decode", "doctor", "debug"}},
       {"Send and share data", {"event", "signers", "query", "call", "send", "state", "payloads", "render"}},
       {"Manage keys and admission", {"export", "apply", "keys", "evict", "authority", "root", "node"}},
-      {"Get help", {"version", "help", "completion", "man-pages"}},
-      {kFormerCommands, {"succeed"}}};
+      {"Get help", {"version", "help", "completion", "man-pages"}}};
   for (const auto& [task, commands] : groups) {
     for (const char* const command : commands) app.get_subcommand(command)->group(task);
   }
@@ -170,8 +169,6 @@ Chosen parse_words(const std::vector<std::string>& words, const Program& program
   add_commands(app, chosen, program);
   add_words(app, chosen, program);
   add_manual_commands(app, chosen);
-  add_order_commands(app, chosen);  // last, as their group is
-  add_succeed_command(app, chosen);
   add_pool_options(app, choice, pool_directory);
   group_commands(app);
   read_values_as_typed(app);

@@ -122,12 +122,6 @@ Fallible<AuthorityRecord> decode_record(Bytes bytes, const std::string& file) {
   return out;
 }
 
-Fallible<AuthorityRecord> read_record(const std::string& file) {
-  if (const auto mistake = wrong_kind_at(file, FileKind::order)) return *mistake;
-  BOOST_OUTCOME_TRY(const auto bytes, read_carried(file, kAuthorityRecordMax));
-  return decode_record(bytes, input_name(file));
-}
-
 Fallible<void> check_order_place(const std::string& path) {
   if (path == kStandardStream) return success();
   BOOST_OUTCOME_TRYV(check_names_file(path));

@@ -52,7 +52,6 @@ ByteVector encode_record(const AuthorityRecord& record);
 // Ensures: the signature verifies under the record's own authority and label, or under a key that this authority
 // endorsed. `file` is for messages.
 Fallible<AuthorityRecord> decode_record(Bytes bytes, const std::string& file);
-Fallible<AuthorityRecord> read_record(const std::string& file);
 // Refuses to replace any file but an older order, so that a mistyped path destroys nothing.
 Fallible<void> check_order_place(const std::string& path);
 

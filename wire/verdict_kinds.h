@@ -15,18 +15,14 @@ struct VerdictKind {
   RumorKind kind;
   std::optional<SignDomain> domain = {};  // of the authority's signature; empty: the record is checked in another way
   std::uint8_t urgency = 8;               // in a full gossip queue (RumorQueue::urgency); 0: as that of an event
-  // Only for an order, which an operator publishes:
-  const char* noun = nullptr;
-  const char* command = nullptr;    // that signs it under `quorumor authority`, and that publishes it
-  const char* arguments = nullptr;  // of the command that signs it
+  const char* noun = nullptr;             // only for an order, which an operator publishes
 };
 
 inline constexpr VerdictKind kVerdictKinds[] = {
-    {"revocation", RumorKind::revocation, SignDomain::revocation, 8, "a revocation", "revoke", "NAME --reason TEXT"},
-    {"force-leave", RumorKind::force_leave, SignDomain::force_leave, 7, "a forced leave", "force-leave",
-     "NAME --generation N"},
-    {"feature-order", RumorKind::features, SignDomain::features, 8, "a feature order", "enable", "FEATURE"},
-    {"closure", kClosureRumor, SignDomain::closure, 8, "the closure of an invitation", "close", "ID --from EXPORT"},
+    {"revocation", RumorKind::revocation, SignDomain::revocation, 8, "a revocation"},
+    {"force-leave", RumorKind::force_leave, SignDomain::force_leave, 7, "a forced leave"},
+    {"feature-order", RumorKind::features, SignDomain::features, 8, "a feature order"},
+    {"closure", kClosureRumor, SignDomain::closure, 8, "the closure of an invitation"},
     {"endorsement", RumorKind::endorsement, SignDomain::endorsement},
     {"proof", RumorKind::proof},
     {"repeat", kRepeatRumor},

@@ -41,7 +41,6 @@ void add_watch_commands(CLI::App& app, Chosen& chosen);  // wait | check | reach
 void add_debug_command(CLI::App& app, Chosen& chosen);   // debug bundle
 void add_doctor_command(CLI::App& app, Chosen& chosen);  // doctor
 void add_key_commands(CLI::App& app, Chosen& chosen);    // keys rotate | list | status | retire, and evict
-void add_order_commands(CLI::App& app, Chosen& chosen);  // revoke | force-leave | enable | renew
 void add_audit_command(CLI::App& app, Chosen& chosen);   // audit
 void add_verify_command(CLI::App& app, Chosen& chosen);  // verify
 void add_dev_command(CLI::App& app, Chosen& chosen);     // dev

@@ -11,7 +11,6 @@
 #include "cli/common/value_options.h"
 #include "cli/keys/renewal_command.h"
 #include "cli/keys/rotation.h"
-#include "cli/node/node_commands.h"
 #include "cli/root/root_commands.h"
 #include "node/api/operations.h"
 #include "node/io/store/state_directory.h"
@@ -37,11 +36,6 @@ namespace json = boost::json;
 constexpr std::size_t kOrderFileBytesMax = std::max({kRenewalsBytesMax, kEraOrderMax, kSuccessionBytesMax});
 constexpr int kOrderCutsMax = 64;  // marks inside one order; each costs a decoding
 
-Fallible<ByteVector> order_content(const OrderOptions& o, std::size_t limit) {
-  if (o.content) return *o.content;
-  return read_carried(o.file, limit);
-}
-
 Fallible<void> check_order_cluster(const OrderOptions& o, const AuthorityRecord& record) {
   BOOST_OUTCOME_TRY(const auto status, ask_status(o.dir));
   if (status.cluster != to_hex(record.cluster())) {
@@ -54,18 +48,9 @@ Fallible<void> check_order_cluster(const OrderOptions& o, const AuthorityRecord&
   return check_agent_term(o.dir, status, record.authorities().term(), "the signer of " + input_name(o.file));
 }
 
-// The file is checked here and its cluster compared with the agent's, so that a mixed-up file gets a clear line.
-Fallible<AuthorityRecord> read_order(const OrderOptions& o, RumorKind wanted) {
-  std::error_code ignored;
-  if (!is_stream_place(o.file) && !std::filesystem::is_regular_file(o.file, ignored)) {  // a member's name, mostly
-    return fail("there is no file " + o.file + "; give the order that `quorumor authority " +
-                find_verdict(wanted)->command + " " + find_verdict(wanted)->arguments + " --out FILE` wrote");
-  }
-  BOOST_OUTCOME_TRY(const auto record, o.content ? decode_record(*o.content, input_name(o.file)) : read_record(o.file));
-  if (record.kind() != wanted) {
-    return fail(o.file + " is " + find_verdict(record.kind())->noun + "; run `quorumor apply " + shell_word(o.file) +
-                "`");
-  }
+// Compares the order's cluster with the agent's, so that a mixed-up file gets a clear line.
+Fallible<AuthorityRecord> read_order(const OrderOptions& o) {
+  BOOST_OUTCOME_TRY(const auto record, decode_record(o.content, input_name(o.file)));
   BOOST_OUTCOME_TRYV(check_order_cluster(o, record));
   return record;
 }
@@ -116,7 +101,7 @@ Fallible<api::Texts> check_voided(const OrderOptions& o, const AuthorityRecord& 
 }
 
 Fallible<int> close_invited(const OrderOptions& o) {
-  BOOST_OUTCOME_TRY(const auto record, read_order(o, kClosureRumor));
+  BOOST_OUTCOME_TRY(const auto record, read_order(o));
   BOOST_OUTCOME_TRY(const auto voided, check_voided(o, record));
   BOOST_OUTCOME_TRYV(call_agent(o.dir, PublishRevocation{order_body_of(record)}));
   BOOST_OUTCOME_TRYV(publish_closures(o.dir, record));
@@ -136,7 +121,7 @@ Fallible<void> check_vote_ending(const OrderOptions& o, const NodeId& id, VoteEn
 }
 
 Fallible<int> revoke(const OrderOptions& o) {
-  BOOST_OUTCOME_TRY(const auto record, read_order(o, RumorKind::revocation));
+  BOOST_OUTCOME_TRY(const auto record, read_order(o));
   BOOST_OUTCOME_TRYV(check_voided(o, record));
   BOOST_OUTCOME_TRYV(check_vote_ending(o, record.id(), VoteEnding::at_once));
   BOOST_OUTCOME_TRYV(call_agent(o.dir, PublishRevocation{order_body_of(record)}));
@@ -164,7 +149,7 @@ Fallible<void> check_generation(const OrderOptions& o, const AuthorityRecord& re
 }
 
 Fallible<int> force_leave(const OrderOptions& o) {
-  BOOST_OUTCOME_TRY(const auto record, read_order(o, RumorKind::force_leave));
+  BOOST_OUTCOME_TRY(const auto record, read_order(o));
   BOOST_OUTCOME_TRYV(check_generation(o, record));
   BOOST_OUTCOME_TRYV(check_vote_ending(o, record.id(), VoteEnding::at_once));
   BOOST_OUTCOME_TRYV(call_agent(o.dir, PublishForceLeave{order_body_of(record)}));
@@ -188,7 +173,7 @@ Fallible<api::Texts> members_without(const OrderOptions& o, const api::Texts& fe
 }
 
 Fallible<int> enable(const OrderOptions& o) {
-  BOOST_OUTCOME_TRY(const auto record, read_order(o, RumorKind::features));
+  BOOST_OUTCOME_TRY(const auto record, read_order(o));
   const std::vector<std::string> features = feature_names(std::get<FeatureOrder>(record.what).features);
   BOOST_OUTCOME_TRY(auto too_old, members_without(o, features));  // first: the order makes all members sign new claims
   BOOST_OUTCOME_TRY(const auto status, ask_status(o.dir));
@@ -232,19 +217,14 @@ Fallible<void> check_quorum_lives(const OrderOptions& o, const AgreedView& view)
 
 // The feature order goes first: it checks the members' versions, and carries the endorsements that the view may need.
 Fallible<int> publish_era(const OrderOptions& o) {
-  BOOST_OUTCOME_TRY(const auto content, order_content(o, kEraOrderMax));
-  const auto order = decode_era_order(content);
-  if (!order) {
-    if (const auto mistake = wrong_kind(input_name(o.file), content, FileKind::era_order)) return *mistake;
-    return fail(input_name(o.file) + " is damaged, or is not an order from `quorumor authority start-views`");
-  }
-  BOOST_OUTCOME_TRYV(check_order_cluster(o, order->features));
+  const EraOrder order = decode_era_order(o.content).value();
+  BOOST_OUTCOME_TRYV(check_order_cluster(o, order.features));
   if (!o.force) {
-    BOOST_OUTCOME_TRYV(check_quorum_lives(o, *order->first.view));
+    BOOST_OUTCOME_TRYV(check_quorum_lives(o, *order.first.view));
   }
-  BOOST_OUTCOME_TRYV(call_agent(o.dir, PublishFeatures{order_body_of(order->features), o.force}));
-  BOOST_OUTCOME_TRYV(call_agent(o.dir, TakeViewOrder{make_payload(Bytes(encode_view_order(order->first)))}));
-  const std::string view = to_string(order->first.view->number);
+  BOOST_OUTCOME_TRYV(call_agent(o.dir, PublishFeatures{order_body_of(order.features), o.force}));
+  BOOST_OUTCOME_TRYV(call_agent(o.dir, TakeViewOrder{make_payload(Bytes(encode_view_order(order.first)))}));
+  const std::string view = to_string(order.first.view->number);
   return print_answer(o.json,
                       "Views continue from view " + view +
                           " here. This node passes the order on to the other members.\n",
@@ -258,21 +238,15 @@ Fallible<void> take_back(const OrderOptions& o, const std::optional<ByteVector>&
   return write_file_atomically(std::filesystem::path(o.dir) / "credential", *before, Privacy::secret);
 }
 
-// A file is read again for read_bundle's messages, but a pipe is empty by now.
-Fallible<Bundle> renewed_bundle(Bytes content, const std::string& place) {
-  if (auto bundle = decode_bundle(content)) return std::move(bundle).value();
-  if (!is_stream_place(place)) return read_bundle(place);
-  if (const auto mistake = wrong_kind(input_name(place), content, FileKind::renewals)) return *mistake;
-  return fail(input_name(place) + " is damaged, or has neither renewals nor a bundle; ask the authority for it again");
+Fallible<int> renew_listed(const OrderOptions& o) {
+  BOOST_OUTCOME_TRY(const auto directory, StateDirectory::open(o.dir));
+  return renew_members(directory, o.content, input_name(o.file), o.json, o.force);
 }
 
 // Installs first: what a running agent takes is what its next start would take.
-Fallible<int> renew(const OrderOptions& o) {
+Fallible<int> renew_own(const OrderOptions& o) {
   BOOST_OUTCOME_TRY(const auto directory, StateDirectory::open(o.dir));
-  BOOST_OUTCOME_TRY(const auto content, order_content(o, kRenewalsBytesMax));
-  if (as_text(content).starts_with(kRenewalsMagic))
-    return renew_members(directory, content, input_name(o.file), o.json, o.force);
-  BOOST_OUTCOME_TRY(const auto bundle, renewed_bundle(content, o.file));
+  const Bundle bundle = decode_bundle(o.content).value();
   if (const Credential& renewed = bundle.credential.credential; !renewed.has_role(kVoterRole)) {
     BOOST_OUTCOME_TRYV(check_vote_ending(o, renewed.id, VoteEnding::by_a_view));
   }
@@ -297,9 +271,8 @@ Fallible<int> renew(const OrderOptions& o) {
 }
 
 Fallible<int> apply_succession(const OrderOptions& o) {
-  BOOST_OUTCOME_TRY(const SuccessionPtr order, open_succession(*o.content, input_name(o.file)));
-  const Duration timeout = o.timeout != Duration{} ? o.timeout : SucceedOptions{}.timeout;
-  return carry_out_succession({o.dir, o.file, o.root, timeout, o.force, o.json}, *order);
+  BOOST_OUTCOME_TRY(const SuccessionPtr order, open_succession(o.content, input_name(o.file)));
+  return carry_out_succession(o, *order);
 }
 
 template <RumorKind kKind>
@@ -317,8 +290,8 @@ constexpr OrderKind kOrderKinds[] = {
     verdict_order<RumorKind::force_leave>(force_leave),
     verdict_order<RumorKind::features>(enable),
     {"the start of an era of views", [](Bytes b) { return decode_era_order(b).has_value(); }, publish_era},
-    {"a list of renewals", [](Bytes b) { return decode_renewals(b).has_value(); }, renew},
-    {"one node's credential", [](Bytes b) { return decode_bundle(b).has_value(); }, renew},
+    {"a list of renewals", [](Bytes b) { return decode_renewals(b).has_value(); }, renew_listed},
+    {"one node's credential", [](Bytes b) { return decode_bundle(b).has_value(); }, renew_own},
     {"the naming of a root", [](Bytes b) { return decode_root_order(b).has_value(); }, apply_root_order},
     {"a succession", [](Bytes b) { return Succession::decode(b) != nullptr; }, apply_succession},
 };
@@ -404,29 +377,6 @@ Fallible<int> apply_orders(const OrderOptions& given) {
   return 0;
 }
 
-// The file for a name with several ids has several revocations.
-Fallible<int> revoke_each(const OrderOptions& given) {
-  const auto file = read_carrier(given.file, kOrderFileBytesMax);
-  if (!file) return is_stream_place(given.file) ? Fallible<int>(file.error()) : revoke(given);  // which gives advice
-  BOOST_OUTCOME_TRY(auto records, all_carried(file.value().view(), input_name(given.file), StrayEnd::refused));
-  OrderOptions o = given;
-  for (ByteVector& record : records) {
-    o.is_last = &record == &records.back();
-    o.content = std::move(record);
-    if (auto done = revoke(o); !done || done.value() != 0) return done;
-  }
-  return 0;
-}
-
-OrderOptions& add_order(CLI::App* c, Chosen& chosen, const char* file, Fallible<int> (*run)(const OrderOptions&)) {
-  auto o = std::make_shared<OrderOptions>();
-  c->group(kFormerCommands);
-  add_node_directory(c, o->dir, "The running node's directory")->required();
-  add_path(c, "FILE", o->file, std::string(file) + " ('-': standard input)")->required();
-  run_with(c, o, chosen, run);
-  return *o;  // the command's callback owns it
-}
-
 }  // namespace
 
 // A binary order does not state its length. It ends at the first mark up to which it decodes, signatures included.
@@ -465,33 +415,6 @@ void add_apply_command(CLI::App& app, Chosen& chosen) {
       "A succession runs last, and needs its own file for --force. With --json, each order prints one line.\n"
       "Example:\n  quorumor apply n5.revoked --dir /var/lib/quorumor");
   run_with(c, o, chosen, apply_orders);
-}
-
-void add_order_commands(CLI::App& app, Chosen& chosen) {
-  const char* const kEvicts = "Publish it even if it evicts invited members that it does not list";
-  auto* const revoking = app.add_subcommand("revoke", "Publish a revocation that the authority signed");
-  OrderOptions& revoked = add_order(revoking, chosen, "The order from `quorumor authority revoke`", revoke_each);
-  revoking->add_flag("--force", revoked.force, std::string(kEvicts) + ", or if the views would stop");
-  auto* const closing = app.add_subcommand("close", "Publish the order that closes an invitation");
-  OrderOptions& closed = add_order(closing, chosen, "The order from `quorumor authority close`", close_invited);
-  closing->add_flag("--force", closed.force, kEvicts);
-  const auto may_end_vote = [&chosen](CLI::App* command, const char* file, Fallible<int> (*run)(const OrderOptions&)) {
-    OrderOptions& options = add_order(command, chosen, file, run);
-    command->add_flag("--force", options.force, "Go on even if the views would lose their quorum of named voters");
-  };
-  may_end_vote(app.add_subcommand("force-leave", "Publish a forced leave that the authority signed"),
-               "The order from `quorumor authority force-leave`", force_leave);
-  auto* const c = app.add_subcommand("enable", "Publish a feature order that the authority signed");
-  OrderOptions& o = add_order(c, chosen, "The order from `quorumor authority enable`", enable);
-  c->add_flag("--force", o.force, "Publish it even if live members are too old; they are cut off until upgraded");
-  auto* const starting = app.add_subcommand("start-views", "Publish the order that starts or restarts agreed views");
-  OrderOptions& era = add_order(starting, chosen, "The order from `quorumor authority start-views`", publish_era);
-  starting->add_flag("--force", era.force,
-                     "Publish it even if too few of its voters are alive, or live members are too old");
-  may_end_vote(app.get_subcommand("node")->add_subcommand("renew", "Install a renewed credential without a restart"),
-               "The file from `quorumor authority renew`, or a bundle from `admit --renew`", renew);
-  may_end_vote(app.add_subcommand("renew", "Renew the cluster's credentials with a file that the authority signed"),
-               "The file from `quorumor authority renew`", renew);
 }
 
 }  // namespace quorumor

@@ -5,6 +5,7 @@
 #include "cli/common/number_option.h"
 #include "cli/common/weak_passphrase.h"
 #include "cli/node/own_request.h"
+#include "crypto/identity/authority.h"
 #include "crypto/identity/record.h"
 #include "pki/files/pem_identity.h"
 #include "pki/files/system_rng.h"
@@ -207,6 +208,21 @@ Fallible<int> init_node(const NodeDirOptions& o) {
                       out);
 }
 
+// The verified bundle that the authority issued for a node.
+Fallible<Bundle> read_bundle(const std::string& place) {
+  if (const auto mistake = wrong_kind_at(place, FileKind::bundle)) return *mistake;
+  BOOST_OUTCOME_TRY(const auto bytes, read_carried(place, kBundleMax));
+  const std::string file = input_name(place);
+  auto bundle = decode_bundle(bytes);
+  if (bundle) return std::move(bundle).value();
+  if (bundle.error() == CredentialError::bad_signature) {
+    return fail(file +
+                " is not signed by the authority that it names: damaged or forged; ask the authority for it again");
+  }
+  if (const auto mistake = wrong_kind(file, bytes, FileKind::bundle)) return *mistake;
+  return fail(file + " is damaged or not a bundle; give the file that `authority admit` wrote");
+}
+
 Fallible<int> install(const NodeDirOptions& o) {
   BOOST_OUTCOME_TRY(const auto directory, StateDirectory::open(o.dir));
   BOOST_OUTCOME_TRY(const auto bundle, read_bundle(o.file));
@@ -340,20 +356,6 @@ Fallible<int> public_key(const NodeDirOptions& o) {
 }
 
 }  // namespace
-
-Fallible<Bundle> read_bundle(const std::string& place) {
-  if (const auto mistake = wrong_kind_at(place, FileKind::bundle)) return *mistake;
-  BOOST_OUTCOME_TRY(const auto bytes, read_carried(place, kBundleMax));
-  const std::string file = input_name(place);
-  auto bundle = decode_bundle(bytes);
-  if (bundle) return std::move(bundle).value();
-  if (bundle.error() == CredentialError::bad_signature) {
-    return fail(file +
-                " is not signed by the authority that it names: damaged or forged; ask the authority for it again");
-  }
-  if (const auto mistake = wrong_kind(file, bytes, FileKind::bundle)) return *mistake;
-  return fail(file + " is damaged or not a bundle; give the file that `authority admit` wrote");
-}
 
 void add_node_commands(CLI::App& app, Chosen& chosen) {
   auto* group = app.add_subcommand("node", "Manage this node's identity and credential");

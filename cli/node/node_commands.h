@@ -3,15 +3,11 @@
 
 #include "cli/common/path_option.h"
 #include "cli/common/run_with.h"
-#include "crypto/identity/authority.h"
 #include "pki/files/passphrase_source.h"
 
 #include <string>
 
 namespace quorumor {
-
-// The verified bundle that the authority issued for a node.
-Fallible<Bundle> read_bundle(const std::string& place);
 
 // Adds both options for a passphrase; `what` is the start of their help text.
 inline void add_passphrase(CLI::App* command, PassphraseSource& into, const std::string& what) {

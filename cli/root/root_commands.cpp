@@ -213,7 +213,6 @@ void add_root_commands(CLI::App& app, Chosen& chosen) {
   add_root_keys(group, chosen);
   add_root_propose(group, chosen);
   add_root_signing(group, chosen);
-  add_root_publish(group, chosen);
 }
 
 }  // namespace quorumor

@@ -1,7 +1,8 @@
-// Shared by the files that implement `quorumor root ...`, `quorumor authority root` and `quorumor succeed`.
+// Shared by the files that implement `quorumor root ...` and `quorumor authority root`, and that apply their orders.
 #pragma once
 
 #include "cli/common/run_with.h"
+#include "cli/keys/order_commands.h"
 #include "services/succession/order/succession.h"
 
 #include <string>
@@ -11,9 +12,7 @@ namespace quorumor {
 
 void add_root_commands(CLI::App& app, Chosen& chosen);     // root
 void add_root_keys(CLI::App* group, Chosen& chosen);       // keygen | fingerprint
-void add_root_publish(CLI::App* group, Chosen& chosen);    // publish
 void add_root_propose(CLI::App* group, Chosen& chosen);    // propose
-void add_succeed_command(CLI::App& app, Chosen& chosen);   // succeed
 void add_authority_root(CLI::App* group, Chosen& chosen);  // authority root
 
 inline constexpr std::string_view kSuccessionKind = "SUCCESSION";  // of its text block
@@ -30,12 +29,9 @@ Fallible<SuccessionPtr> join_copies(const Succession& one, const Succession& oth
 // nothing. `signed_order`: nullptr for a new proposal.
 Fallible<void> check_succession_place(const std::string& place, const Succession* signed_order);
 
-struct SucceedOptions {
-  std::string dir, file, root;
-  Duration timeout = 10s;
-  bool force = false, json = false;
-};
-// `quorumor succeed` for an order that has been read, with all its guards.
-Fallible<int> carry_out_succession(const SucceedOptions& o, const Succession& order);
+// `quorumor apply` for an order that names the root. Requires: the content decodes as one.
+Fallible<int> apply_root_order(const OrderOptions& o);
+// `quorumor apply` for a succession, with all its guards.
+Fallible<int> carry_out_succession(const OrderOptions& o, const Succession& order);
 
 }  // namespace quorumor

@@ -1,13 +1,11 @@
-// `quorumor authority root` signs the order that names the root, and `quorumor root publish` gives it to an agent.
+// `quorumor authority root` signs the order that names the root, and `quorumor apply` gives it to an agent.
 #include "cli/authority/authority_commands.h"
 #include "cli/client/agent_term.h"
 #include "cli/client/asking.h"
 #include "cli/common/answer.h"
 #include "cli/common/table.h"
 #include "cli/common/value_options.h"
-#include "cli/keys/order_commands.h"
 #include "cli/root/root_commands.h"
-#include "pki/files/file_kind.h"
 #include "services/succession/operations.h"
 #include "services/views/view_objects.h"
 
@@ -21,7 +19,7 @@ constexpr std::chrono::milliseconds kRootLookPause{200};
 
 struct RootNamingOptions {
   CarriedOut out;
-  std::string authority, dir, file, passphrase_file;
+  std::string authority, dir, passphrase_file;
   std::vector<std::string> keys;
   std::size_t threshold = 0;
   Duration timeout = 5s;
@@ -111,35 +109,16 @@ Fallible<int> sign_root_order(const RootNamingOptions& o) {
                              {{"root", to_hex(root.fingerprint())}, {"order", o.out.place}});
 }
 
-Fallible<int> publish_root_content(const RootNamingOptions& o, Bytes content) {
-  const auto order = decode_root_order(content);
-  if (!order && Succession::decode(content)) {
-    return fail(input_name(o.file) + " begins a new term; carry it out with `quorumor apply FILE`");
-  }
-  if (const auto mistake = wrong_kind(input_name(o.file), content, FileKind::root_order)) return *mistake;
-  if (!order) return fail(input_name(o.file) + " is damaged, or is not an order from `quorumor authority root`");
-  BOOST_OUTCOME_TRYV(hand_in_root(o.dir, *order, input_name(o.file)));
-  return report_root_spread(o, order->authorities.term().root);
-}
-
-Fallible<int> publish_root_order(const RootNamingOptions& o) {
-  BOOST_OUTCOME_TRY(const auto content, read_carried(o.file, kSuccessionBytesMax));
-  return publish_root_content(o, content);
-}
-
-void add_root_timeout(CLI::App* command, RootNamingOptions& o) {
-  add_duration(command, "--timeout", o.timeout, "How long to wait until all members have the root (5s)", 1ms, 24h);
-}
-
 }  // namespace
 
 Fallible<int> apply_root_order(const OrderOptions& o) {
   RootNamingOptions own;
   own.dir = o.dir;
-  own.file = o.file;
   own.json = o.json;
   if (o.timeout != Duration{}) own.timeout = o.timeout;
-  return publish_root_content(own, *o.content);
+  const RootOrder order = decode_root_order(o.content).value();
+  BOOST_OUTCOME_TRYV(hand_in_root(o.dir, order, input_name(o.file)));
+  return report_root_spread(own, order.authorities.term().root);
 }
 
 void add_authority_root(CLI::App* group, Chosen& chosen) {
@@ -150,24 +129,13 @@ void add_authority_root(CLI::App* group, Chosen& chosen) {
   add_authority_path(c, o->authority);
   add_path(c, "--dir", o->dir, "A running node's directory on this machine, to publish the order at once");
   add_carried_out(c, o->out, "Without --dir: where to write the signed order");
-  add_root_timeout(c, *o);
+  add_duration(c, "--timeout", o->timeout, "How long to wait until all members have the root (5s)", 1ms, 24h);
   add_key_passphrase(c, o->passphrase_file);
   c->footer(
       "The cluster needs protocol-3. Only the root itself can name another root later.\n"
       "Example:\n  quorumor authority root --threshold 2 alice.pub bob.pub carol.pub --authority ~/authority --dir "
       "/var/lib/quorumor");
   run_with(c, o, chosen, sign_root_order);
-}
-
-void add_root_publish(CLI::App* group, Chosen& chosen) {
-  auto* c =
-      group->add_subcommand("publish", "Publish the authority's order that names the root")->group(kFormerCommands);
-  const auto o = std::make_shared<RootNamingOptions>();
-  add_path(c, "FILE", o->file, "The order from `quorumor authority root` ('-': standard input)")->required();
-  add_node_directory(c, o->dir, "The running node's directory")->required();
-  add_root_timeout(c, *o);
-  c->footer("Example:\n  quorumor root publish root.order --dir /var/lib/quorumor");
-  run_with(c, o, chosen, publish_root_order);
 }
 
 }  // namespace quorumor

@@ -1,10 +1,9 @@
-// `quorumor succeed`: gives the root's order to one node, which passes it on to the whole cluster.
+// `quorumor apply` with a succession: gives the root's order to one node, which passes it on to the whole cluster.
 #include "cli/authority/authority_commands.h"
 #include "cli/client/asking.h"
 #include "cli/client/embedded_node.h"
 #include "cli/common/answer.h"
 #include "cli/common/table.h"
-#include "cli/common/value_options.h"
 #include "cli/root/node_report.h"
 #include "cli/root/planned_guard.h"
 #include "cli/root/root_commands.h"
@@ -27,9 +26,10 @@ namespace quorumor {
 namespace {
 
 constexpr std::chrono::milliseconds kTermLookPause{250};
+constexpr Duration kTermWait = 10s;  // without --timeout
 
 // An order that the agent will refuse gets the agent's own answer.
-Fallible<void> check_order_is_current(const SucceedOptions& o, const Succession& order) {
+Fallible<void> check_order_is_current(const OrderOptions& o, const Succession& order) {
   BOOST_OUTCOME_TRY(const auto status, ask_status(o.dir));
   BOOST_OUTCOME_TRY(const auto term, call_agent(o.dir, GetTerm{}));
   const bool is_signed = !first_unsigned_order(order.head());
@@ -110,12 +110,12 @@ std::string open_bans_text(const api::Texts& ids) {
   return out;
 }
 
-Fallible<int> succeed_at_agent(const SucceedOptions& o, const Succession& order) {
+Fallible<int> succeed_at_agent(const OrderOptions& o, const Succession& order) {
   if (order.order().is_planned && !o.force) {
     BOOST_OUTCOME_TRYV(check_order_is_current(o, order));
   }
   BOOST_OUTCOME_TRYV(call_agent(o.dir, Succeed{make_payload(order.file())}));
-  const auto until = std::chrono::steady_clock::now() + o.timeout;
+  const auto until = std::chrono::steady_clock::now() + (o.timeout != Duration{} ? o.timeout : kTermWait);
   api::TermStatus term;
   std::vector<std::string> absent;
   for (;; std::this_thread::sleep_for(kTermLookPause)) {
@@ -152,7 +152,7 @@ std::optional<SuccessionHead> followed_orders(const StateDirectory& directory, c
 }
 
 // Returns `next` or `present`. Without --root the node may still have a pin, so no refusal suggests the order's root.
-Fallible<HeadVerdict> judge_at_stopped_node(const SucceedOptions& o, const StateDirectory& directory, Authorities held,
+Fallible<HeadVerdict> judge_at_stopped_node(const OrderOptions& o, const StateDirectory& directory, Authorities held,
                                             const SuccessionHead& head, bool takes_named_root) {
   const auto pin = parse_root_fingerprint(o.root);
   const auto followed = followed_orders(directory, held);
@@ -173,7 +173,7 @@ Fallible<HeadVerdict> judge_at_stopped_node(const SucceedOptions& o, const State
   return fail("only a running node can leave its term for this order; start its agent, and repeat this command");
 }
 
-Fallible<int> succeed_at_next_start(const SucceedOptions& o, const Succession& order) {
+Fallible<int> succeed_at_next_start(const OrderOptions& o, const Succession& order) {
   BOOST_OUTCOME_TRY(const auto directory, StateDirectory::open(o.dir));
   BOOST_OUTCOME_TRY(const Bundle bundle, member_bundle(directory));
   BOOST_OUTCOME_TRY(const auto guard, directory.lock());
@@ -202,14 +202,9 @@ Fallible<int> succeed_at_next_start(const SucceedOptions& o, const Succession& o
                       {{"term", order.term().number}, {"running", false}, {"open_bans", to_array(banned)}});
 }
 
-Fallible<int> succeed_from_file(const SucceedOptions& o) {
-  BOOST_OUTCOME_TRY(const SuccessionPtr order, read_succession(o.file));
-  return carry_out_succession(o, *order);
-}
-
 }  // namespace
 
-Fallible<int> carry_out_succession(const SucceedOptions& o, const Succession& order) {
+Fallible<int> carry_out_succession(const OrderOptions& o, const Succession& order) {
   if (!o.root.empty() && !parse_root_fingerprint(o.root)) {
     return misuse(std::string("--root takes ") + kRootTextRule);
   }
@@ -217,19 +212,6 @@ Fallible<int> carry_out_succession(const SucceedOptions& o, const Succession& or
   if (order.order().is_planned) warn_of_lead_moves(o.dir, order);
   const bool is_running = AdminClient::connect(o.dir).has_value() || is_held(o.dir);
   return is_running ? succeed_at_agent(o, order) : succeed_at_next_start(o, order);
-}
-
-void add_succeed_command(CLI::App& app, Chosen& chosen) {
-  auto* c = app.add_subcommand("succeed", "Carry out the root's order that replaces the authority");
-  const auto o = std::make_shared<SucceedOptions>();
-  add_path(c, "FILE", o->file, "The order, or its copies, signed by enough root keys ('-': standard input)")
-      ->required();
-  add_node_directory(c, o->dir, "The directory of a listed member or a later gateway, running or not")->required();
-  c->add_flag("--force", o->force, "Carry out a planned order even if the cluster has changed since its proposal");
-  c->add_option("--root", o->root, "For a stopped node that has the setting root: its value");
-  add_duration(c, "--timeout", o->timeout, "How long to wait until all listed members have followed (10s)", 1ms, 24h);
-  c->footer("Example:\n  quorumor succeed order.txt --dir /var/lib/quorumor");
-  run_with(c, o, chosen, succeed_from_file);
 }
 
 }  // namespace quorumor

@@ -48,7 +48,7 @@ bool begin_term(World& world, const RootKeys& keys, const TermPlan& plan);
 // and both orders without the new root's signatures. They list the same members under the thief's authority.
 std::vector<SuccessionPtr> forge_root_changes(const World& world, const Succession& genuine);
 
-// `quorumor succeed` at a running node. Empty if the node has begun to write the order, or is in that term already.
+// `quorumor apply` at a running node. Empty if the node has begun to write the order, or is in that term already.
 std::optional<Failure> give_order(World& world, World::Index to, const Succession& order);
 // Copies the order into the directory of a node that does not run.
 void place_order(World& world, World::Index at, const Succession& order);

@@ -40,7 +40,7 @@ def main(release: str, program: str) -> None:
     c = Cluster(program, release)
     form(c)
     c.by("authority", "renew", "--all", "--from", c.path("n1"), "--out", c.path("renewals"), *CENTURY)
-    c.at("n1", "renew", c.path("renewals"))
+    c.at("n1", "apply", c.path("renewals"))
     for name in NAMES[:3]:
         c.at(name, "state", "set", "home", f"of {name}")
     c.at("n1", "event", "deploy", "v1")

@@ -39,7 +39,7 @@ def form(c: Cluster) -> None:
         c.up(name, join=[] if name == "n1" else ["n1"], bootstrap=name == "n1")
     c.formed(names)
     c.by("authority", "start-views", *names, "--voters", "--lease", "2s", "--out", c.path("views.order"))
-    c.at("n1", "start-views", c.path("views.order"))
+    c.at("n1", "apply", c.path("views.order"))
     c.agreed(names)
     wait_until_stored(c, names)
 
@@ -50,7 +50,7 @@ def name_root(c: Cluster) -> None:
         c.run("root", "keygen", "--key", c.path(key), *c.unlock(key))
     c.by("authority", "root", "--threshold", "2", *[c.path(f"{key}.pub") for key in KEYS],
          "--out", c.path("root.order"))
-    c.at("n5", "root", "publish", c.path("root.order"), "--timeout", "30s")
+    c.at("n5", "apply", c.path("root.order"), "--timeout", "30s")
 
 
 def propose(c: Cluster, authority: str, term: int, keys: list[str]) -> None:

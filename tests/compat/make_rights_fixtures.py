@@ -54,7 +54,7 @@ def ban(c: Cluster) -> None:
     c.run("root", "sign", order, "--key", c.path("key1"))
     c.crash("n3")
     c.at("n1", "evict", "n3", "--reason", "stolen", "--authority", c.path("authority"))
-    c.at("n3", "succeed", order, "--force")
+    c.at("n3", "apply", order, "--force")
     c.up("n3", join=["n1"])
     wait(lambda: all(c.term(name).get("number") == 2 for name in ("n1", "n2")), PATIENCE)
     c.crash("n3")

@@ -122,7 +122,7 @@ class Cluster(agents.Place):
 
     def succeed(self, order: str, term: int, names: list[str]) -> None:
         """Applies the root's order, and waits until these nodes agree in its term. Other members may be off."""
-        done = self.call("succeed", self.path(order), "--timeout", "1s", "--dir", self.path(names[0]))
+        done = self.call("apply", self.path(order), "--timeout", "1s", "--dir", self.path(names[0]))
         wait(lambda: all(self.term(name).get("number") == term for name in names), PATIENCE, f"a term, after {done}")
         self.agreed(names)
 

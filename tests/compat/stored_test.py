@@ -37,7 +37,7 @@ class Stored(unittest.TestCase):
         self.assertIn(advice, self.refusal("keys", "rotate", "--dir", c.path(name)))
         values = {"DIR": c.path("authority"), "TOKEN": c.request(name), "FILE": c.path("renewed.bundle")}
         c.run(*[values.get(word, word) for word in shlex.split(advice)])
-        c.at(name, "node", "renew", values["FILE"])
+        c.at(name, "apply", values["FILE"])
         self.assertIsNone(c.ask(name, "status")["rotation_problem"])
 
     def test_the_cluster_forms_again_rotates_and_grows(self):
@@ -76,8 +76,8 @@ class Stored(unittest.TestCase):
         wait(lambda: all(c.epochs(n) == [6] for n in names), PATIENCE)
 
         # The order verifies, but n4 has restarted since.
-        self.assertIn("is for generation", self.refusal("force-leave", c.path("n4.left"), "--dir", c.path("n3")))
-        c.at("n3", "revoke", c.path("n6.revoked"))
+        self.assertIn("is for generation", self.refusal("apply", c.path("n4.left"), "--dir", c.path("n3")))
+        c.at("n3", "apply", c.path("n6.revoked"))
         self.assertEqual(c.agents["n6"].wait(PATIENCE), 3)
         self.assertEqual(list(pathlib.Path(c.root).rglob("*.damaged")), [])
 
@@ -186,7 +186,7 @@ class Protocol3(unittest.TestCase):
         self.assertEqual(c.ask("n1", "lease")["lease_ms"], 2000)
         wait(lambda: c.call("leader", "--self", "--lease", "--dir",
                             c.path(c.ask("n1", "view")["members"][0]["name"])).returncode == 0, PATIENCE)
-        c.at("n1", "revoke", c.path("n7.revoked"))
+        c.at("n1", "apply", c.path("n7.revoked"))
         wait(lambda: c.states("n2")["n7"]["state"] == "evicted", PATIENCE)
         self.assertEqual(list(pathlib.Path(c.root).rglob("*.damaged")), [])
 
@@ -209,10 +209,10 @@ class Protocol3(unittest.TestCase):
         c.formed(["n4", "n8"])
         wait(lambda: c.ask("n4", "status")["joined"], PATIENCE)
         self.assertFalse(c.term("n4")["root"])
-        c.call("root", "publish", c.path("root.order"), "--timeout", "1s", "--dir", c.path("n4"))  # the others are off
+        c.call("apply", c.path("root.order"), "--timeout", "1s", "--dir", c.path("n4"))  # the others are off
         self.check_term("n4", 1)
         c.crash("n4")
-        c.at("n4", "succeed", c.path("term2.order"))
+        c.at("n4", "apply", c.path("term2.order"))
         c.up("n4")
         self.check_term("n4", 2)
 

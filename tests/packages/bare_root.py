@@ -100,7 +100,7 @@ def rotate(place):
 
     order = place.path("order")
     place.run("authority", "enable", "post-quantum", "--authority", place.path("authority"), "--out", order)
-    place.command("n1", "enable", order)
+    place.command("n1", "apply", order)
     wait(lambda: all(place.ask(name, "status")["tls"]["key_exchange"] == "post-quantum" for name in NAMES), SECONDS)
     wait(lambda: place.ask("n1", "keys")["rotation_allowed_in_ms"] <= 0, SECONDS)
     before = newest("n1")

@@ -1,6 +1,7 @@
 // An authority's whole life through the library alone. This program links neither CLI11 nor the protocol core.
 #include "authority_fixture.h"
 #include "crypto/identity/request.h"
+#include "pki/files/carried.h"
 
 using namespace quorumor;
 using namespace quorumor::test;
@@ -43,5 +44,5 @@ TEST_CASE("the library creates an authority, admits, endorses a standby, revokes
   check_message(message_of(root.write_order(file, root_key, ForceLeave{n1.id, Generation{7}, WallTime{-1s}})),
                 {"clock"});
   REQUIRE(root.write_order(file, root_key, ForceLeave{n1.id, Generation{7}, f.now}).has_value());
-  CHECK(read_record(file).value().kind() == RumorKind::force_leave);
+  CHECK(decode_record(read_carried(file, kAuthorityRecordMax).value(), "F").value().kind() == RumorKind::force_leave);
 }

@@ -1,6 +1,6 @@
-// The renewed credentials that an operator has given to this node with `quorumor apply` or `quorumor renew`
-// (wire/renewals.h). Either command verifies them and writes this file. The node reads it when asked and at each start,
-// so the commands also work on a stopped node, and no crash loses a renewal.
+// The renewed credentials that an operator has given to this node with `quorumor apply` (wire/renewals.h). The command
+// verifies them and writes this file. The node reads it when asked and at each start, so the command also works on a
+// stopped node, and no crash loses a renewal.
 #pragma once
 
 #include "base/failure.h"

@@ -1,5 +1,5 @@
 // The file of a succession: the root's orders (the *head*), and what the newest term starts with (the *body*). It is
-// not secret. Signers pass it on, `quorumor succeed` takes it, and every node stores it for members that were away.
+// not secret. Signers pass it on, `quorumor apply` takes it, and every node stores it for members that were away.
 //
 //   file  "QTERM1" | head size u32 | head (succession_head.h) | body | checksum 32
 //   body  size u32 | order for the first view (view_order.h), or nothing | count u32 | credential bytes16 ...

@@ -86,8 +86,8 @@ class Mistakes(Desk):
             (2, "--replace goes with --name", [*admit, "--renew", "n1", "--replace", "o", "--out", "b"]),
             # Commands for agents, at places where none can run.
             (1, ["absent does not exist", "`quorumor node init`"], ["members", "--dir", "absent"]),
-            (1, ["no file n2", "`quorumor authority revoke NAME --reason TEXT --out"], ["revoke", "n2", "--dir", "n1"]),
-            (1, ["no file n2", "`quorumor authority force-leave NAME --generation"], ["force-leave", "n2", "--dir", "n1"]),
+            (2, "unknown subcommand 'revoke'", ["revoke", "n2", "--dir", "n1"]),
+            (2, "unknown subcommand 'renew' of `quorumor node`", ["node", "renew", "b", "--dir", "n1"]),
             (1, "auth is an authority's directory", ["members", "--dir", "auth"]),
             (1, "is not a node's directory", ["leave", "--dir", "folder"]),
             (1, "give --dir a directory for the whole cluster", ["dev", "--dir", "n1"]),
@@ -218,20 +218,20 @@ class Live(unittest.TestCase):
         p.run("authority", "admit", *self.authority, "--renew", "n3", "--pardon", "--out", p.path("new"))
         serial = lambda: json.loads(p.run("why", "n3", "--json", *self.at("n1")))["serial"]
         before = serial()
-        p.run("node", "renew", *self.at("n3"), p.path("new"))
+        p.run("apply", *self.at("n3"), p.path("new"))
         wait(lambda: serial() != before, 10)
-        self.fails(1, "has no effect", "revoke", p.path("old"), *self.at("n1"))
+        self.fails(1, "has no effect", "apply", p.path("old"), *self.at("n1"))
 
         generation = int(p.states("n1")["n3"]["generation"])
         for wrong in (generation + 1, 7):
             p.run("authority", "force-leave", "n3", "--generation", str(wrong), *self.authority, "--out", p.path("left"))
-            self.fails(1, f"--generation {generation}", "force-leave", p.path("left"), *self.at("n1"))
+            self.fails(1, f"--generation {generation}", "apply", p.path("left"), *self.at("n1"))
         self.assertEqual(p.ask("n1", "status")["force_leaves"], 0)
 
         p.run("authority", "admit", *self.authority, "--renew", "n2", "--not-after", "1000000000", "--force", "--out", p.path("b"))
         with open(os.path.join(p.path("n2"), "credential"), "rb") as credential:
             good = credential.read()
-            self.fails(1, "it has expired", "node", "renew", *self.at("n2"), p.path("b"))
+            self.fails(1, "it has expired", "apply", *self.at("n2"), p.path("b"))
         with open(os.path.join(p.path("n2"), "credential"), "rb") as credential:
             self.assertEqual(credential.read(), good)  # its next start goes on with what it uses
 
@@ -281,7 +281,7 @@ class Live(unittest.TestCase):
         shutil.rmtree(p.path("n3"))
         p.run("node", "init", *self.at("n3"))
         p.run("authority", "admit", *self.authority, "--name", "n3", "--replace", p.path("old"), *self.at("n3"))
-        p.run("revoke", p.path("old"), *self.at("n1"))
+        p.run("apply", p.path("old"), *self.at("n1"))
         p.start("n3", join=["n1"], more=self.more)
 
         def is_back(reader):

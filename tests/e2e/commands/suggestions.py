@@ -30,7 +30,6 @@ DESCRIPTIONS = ("agent/settings.cpp", "agent/config_text.cpp", "agent/handler_se
 NOT_COMPLETED = ("agent/", "node/io/", "node/api/event_log.cpp")
 # These would start servers or contact addresses, so only their options are looked up.
 NOT_RUN = {"dev", "doctor", "dashboard", "init", "render"}
-FORMER = {"revoke", "close", "force-leave", "enable", "start-views", "renew", "node renew", "succeed", "root publish"}
 
 LITERAL = r'"(?:[^"\\\n]|\\.)*"'
 TOKEN = re.compile(rf"//[^\n]*|R\"\(.*?\)\"|{LITERAL}|'(?:[^'\\]|\\.)'|[\w.]+|::|\S", re.S)
@@ -114,8 +113,8 @@ class Suggestions(unittest.TestCase):
             if self.help(path) is None:
                 return "no such command"
         rest = words[len(path):]
-        if "--from NODEDIR" in " ".join(rest) or (" ".join(path) in FORMER and not before.endswith("Example:\n")):
-            return "suggest `export` and `apply`"
+        if "--from NODEDIR" in " ".join(rest):
+            return "suggest `export`"
         if not rest and (ORIGIN.search(before) or file in DESCRIPTIONS):
             return None
         if path[0] in NOT_RUN or file in DESCRIPTIONS:

@@ -113,7 +113,7 @@ class Running(unittest.TestCase):
             self.assertIn("needs protocol-2", place.call(*words, *at_b).stderr)
 
         order = place.run("authority", "enable", "protocol-2", "--authority", place.path("authority"), "--out", "-")
-        subprocess.run([place.program, "enable", "-", *at_b], input=as_mail(order), text=True, capture_output=True,
+        subprocess.run([place.program, "apply", "-", *at_b], input=as_mail(order), text=True, capture_output=True,
                        check=True)
         wait(lambda: "k8s:zone" in place.states("b")["a"]["tags"], 20)
         place.run("event", "DROP", *at_b)

@@ -51,7 +51,7 @@ class RecipeCluster(ViewCluster):
         self.at(new, "node", "init")
         self.at(new, "authority", "admit", "--authority", self.path("authority"), "--name", old, "--replace",
                 self.path("old.revoked"))
-        self.at("n3", "revoke", self.path("old.revoked"))
+        self.at("n3", "apply", self.path("old.revoked"))
         self.begin(new, "--join", self.address("n3"))
 
     def file(self, name, path):

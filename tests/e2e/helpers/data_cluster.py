@@ -91,7 +91,7 @@ class DataCluster(Place):
     def enable(self, feature):
         order = self.path(feature + ".order")
         self.run("authority", "enable", feature, "--authority", self.path("authority"), "--out", order)
-        self.ok("n1", "enable", order)
+        self.ok("n1", "apply", order)
         for name in self.names:
             wait(lambda n=name: feature in self.ask(n, "status")["protocol"]["features"], PATIENCE)
 

@@ -52,7 +52,7 @@ class Accounts(unittest.TestCase):
     def renew_all(self, source):
         answer = self.answer("renew", "--all", "--days", "700", "--from", self.p.path(source), "--out",
                              self.p.path("renewals"))
-        self.p.run("renew", self.p.path("renewals"), "--dir", self.p.path(source))
+        self.p.run("apply", self.p.path("renewals"), "--dir", self.p.path(source))
         return answer
 
     def test_members_that_are_off_and_forgotten(self):
@@ -76,7 +76,7 @@ class Accounts(unittest.TestCase):
 
         pathlib.Path(p.path("carried")).write_text(p.run("admissions", "--dir", p.path("k1")), encoding="ascii")
         self.assertEqual(json.loads(self.close("carried").stdout)["kept"], ["web-1", "web-2", "web-3"])
-        p.run("close", self.order, "--dir", p.path("k1"))
+        p.run("apply", self.order, "--dir", p.path("k1"))
         self.assertIn("web-1", self.renew_all("k1")["renewed"])
         self.invited("web-1")
 
@@ -97,8 +97,8 @@ class Accounts(unittest.TestCase):
         self.invited("heir", "web")
         wait(lambda: any(m["id"] == former and m.get("superseded") for m in p.ask("k1", "members")), 15)
         self.assertEqual(self.close("k1", "--except", former).returncode, 0)
-        self.assertIn(f"evicts {former},", p.call("close", self.order, "--dir", p.path("k1")).stderr)
-        self.assertIn(f"Evicted: {former}.", p.run("close", self.order, "--force", "--dir", p.path("k1")))
+        self.assertIn(f"evicts {former},", p.call("apply", self.order, "--dir", p.path("k1")).stderr)
+        self.assertIn(f"Evicted: {former}.", p.run("apply", self.order, "--force", "--dir", p.path("k1")))
 
     def test_a_member_that_returns_keeps_its_name_at_an_offline_authority(self):
         p = self.p
@@ -152,7 +152,7 @@ class Accounts(unittest.TestCase):
         chosen = self.answer("renew", "web-1", "--from", p.path("k1"), "--out", p.path("renewals"))
         self.assertEqual(chosen["renewed"], ["web-1"])
         self.assertEqual(json.loads(self.close("n2").stdout)["kept"], ["web-1"])
-        p.run("close", self.order, "--dir", p.path("n2"))
+        p.run("apply", self.order, "--dir", p.path("n2"))
         self.assertEqual(p.agents["web-2"].wait(30), 3)
         self.invited("web-1")
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""On a slow disk, `tags --set`, `state set` and `revoke` wait for their writes while the agent keeps running.
+"""On a slow disk, `tags --set`, `state set` and `apply` wait for their writes while the agent keeps running.
 
     slow_disk.py PATH_TO_QUORUMOR
 
@@ -54,7 +54,7 @@ def main():
     assert place.ask("n1", "status")["tags"] == {"load": "high"}
     status_during(place, "state", "set", "load", "7")
     assert stored_load(place) == "7"
-    status_during(place, "revoke", place.path("n2.revoked"))
+    status_during(place, "apply", place.path("n2.revoked"))
 
     place.agents["n1"].kill()
     place.agents["n1"].wait()

@@ -135,7 +135,7 @@ class Supervised(unittest.TestCase):
         p.start("n2", join=["n1"])
         wait(lambda: p.all_alive(["n1", "n2"]), 20)
         p.run("authority", "revoke", "n2", "--authority", p.path("authority"), "--reason", "sold", "--out", p.path("order"))
-        p.run("revoke", p.path("order"), "--dir", p.path("n1"))
+        p.run("apply", p.path("order"), "--dir", p.path("n1"))
         self.assertEqual(p.agents["n2"].wait(timeout=10), REVOKED)
         done = p.call(*p.agent_words("n2", ["n1"])[1:])
         self.assertEqual(done.returncode, REVOKED, done.stderr)

@@ -77,7 +77,7 @@ class Invitations(unittest.TestCase):
 
         # Fifty admissions need two closures.
         self.authority("close", invitation, "--from", self.p.path("k1"), "--out", self.order)
-        published = json.loads(self.p.run("close", self.order, "--json", "--dir", self.p.path("k2")))
+        published = json.loads(self.p.run("apply", self.order, "--json", "--dir", self.p.path("k2")))
         self.assertEqual(published["evicted"], [])
         wait(lambda: self.p.all_alive([*names, *KEYMASTERS]), 60)
 
@@ -177,7 +177,7 @@ class Invitations(unittest.TestCase):
         p.run("root", "propose", "--planned", "--from", p.path("k1"), "--authority", p.path("authority"),
               "--new-authority", p.path("next"), "--out", order)
         p.run("root", "sign", order, "--key", root)
-        p.run("succeed", order, *node)
+        p.run("apply", order, *node)
         wait(lambda: all((p.ask(name, "term") or {}).get("number") == 2 for name in KEYMASTERS), 30)
         self.start("web-2")
         wait(lambda: "belongs to the former term 1" in p.log("web-2"), 30)
@@ -224,7 +224,7 @@ class Invitations(unittest.TestCase):
         self.assertEqual(p.call("authority", *revoke, "--authority", p.path("authority")).returncode, 2)
         renewals = p.path("renewals")
         self.authority("renew", "--all", "--days", "700", "--from", p.path("k1"), "--out", renewals)
-        p.run("renew", renewals, "--dir", p.path("k2"))
+        p.run("apply", renewals, "--dir", p.path("k2"))
         for name in ("web-1", "again"):
             wait(lambda name=name: p.ask(name, "status")["credential"]["days_left"] > 600, 10)
         self.assertEqual(sorted(self.listed()["members"]), ["web-1", "web-2"])
@@ -241,12 +241,12 @@ class Invitations(unittest.TestCase):
         self.join("web-2")
         self.authority("close", invitation, "--from", p.path("k1"), "--out", self.order)
         self.join("web-1")
-        self.assertIn("evicts web-1", p.call("close", self.order, "--dir", p.path("k1")).stderr)
+        self.assertIn("evicts web-1", p.call("apply", self.order, "--dir", p.path("k1")).stderr)
         self.authority("close", invitation[:6], "--from", p.path("k1"), "--except", "web-2", "--out", self.order)
-        hesitant = p.call("close", self.order, "--dir", p.path("k1"))
+        hesitant = p.call("apply", self.order, "--dir", p.path("k1"))
         self.assertEqual(hesitant.returncode, 1)
         self.assertIn("evicts web-2", hesitant.stderr)
-        p.run("close", self.order, "--force", "--dir", p.path("k1"))
+        p.run("apply", self.order, "--force", "--dir", p.path("k1"))
         self.assertEqual(p.agents["web-2"].wait(15), 3)
         self.refused("web-2", 3, "closed")
         wait(lambda: p.states("k2")["web-2"]["state"] == "evicted", 10)

@@ -136,7 +136,7 @@ class Keys(unittest.TestCase):
         bundle = p.path("n2.bundle")
         p.run("authority", "admit", "--authority", p.path("authority"), "--renew", "n2", "--role", "keymaster", "--days",
               "3", "--out", bundle)
-        renewed = self.json("node", "renew", "--dir", p.path("n2"), bundle)
+        renewed = self.json("apply", "--dir", p.path("n2"), bundle)
         self.assertTrue(renewed["running"])
         after = p.ask("n2", "status")
         self.assertEqual((after["id"], after["pid"], after["serial"]), (before["id"], before["pid"], renewed["serial"]))
@@ -147,13 +147,13 @@ class Keys(unittest.TestCase):
         wait(lambda: all(p.serial_at(n, "n2") == renewed["serial"] for n in names), 10)
         self.rotate(at="n2")  # with its new role
         wait(lambda: all(newest(p, n) == 2 for n in names), 5)
-        self.fails(["no newer"], "node", "renew", "--dir", p.path("n2"), self.stale(bundle))
+        self.fails(["no newer"], "apply", "--dir", p.path("n2"), self.stale(bundle))
 
     def stale(self, bundle):
         """A bundle older than what is installed: the first one of n2, taken from a renewal that came in between."""
         newer = bundle + ".newer"
         self.place.run("authority", "admit", "--authority", self.place.path("authority"), "--renew", "n2", "--out", newer)
-        self.place.run("node", "renew", "--dir", self.place.path("n2"), newer)
+        self.place.run("apply", "--dir", self.place.path("n2"), newer)
         return bundle
 
     def test_evict(self):
@@ -188,16 +188,15 @@ class Keys(unittest.TestCase):
         generation = p.states("n1")["n3"]["generation"]
         p.run("authority", "force-leave", "n3", "--generation", generation, *authority, "--out", p.path("left"))
         p.run("authority", "revoke", "n2", *authority, "--reason", "sold", "--out", p.path("order"))
-        self.fails(["forced leave", "quorumor apply"], "revoke", p.path("left"), "--dir", p.path("n1"))
         self.kill("n3")
-        p.run("force-leave", p.path("left"), "--dir", p.path("n1"))
+        p.run("apply", p.path("left"), "--dir", p.path("n1"))
         wait(lambda: all(p.states(n)["n3"]["state"] == "left" for n in names[:2]), 5)
         self.assertIn("The authority declared it gone (force-leave)", p.run("why", "n3", "--dir", p.path("n1")))
-        p.run("revoke", p.path("order"), "--dir", p.path("n1"))
+        p.run("apply", p.path("order"), "--dir", p.path("n1"))
         self.assertEqual(p.agents["n2"].wait(timeout=5), 3)
         p.authority("other", label="other")
         p.run("authority", "revoke", "ab" * 16, "--authority", p.path("other"), "--reason", "x", "--out", p.path("foreign"))
-        self.fails(["another cluster"], "revoke", p.path("foreign"), "--dir", p.path("n1"))
+        self.fails(["another cluster"], "apply", p.path("foreign"), "--dir", p.path("n1"))
 
     def test_two_halves_started_apart(self):
         p = self.place

@@ -92,7 +92,7 @@ class PostQuantum(unittest.TestCase):
         self.assertIn("ALPN protocol: quorumor/1", self.handshake("n2", "X25519:P-256"))
         self.assertIn(f"group: {GROUP}", self.handshake("n2", f"X25519:{GROUP}"))
 
-        self.assertIn("quorumor keys rotate", p.run("enable", self.order, "--dir", p.path("n1")))
+        self.assertIn("quorumor keys rotate", p.run("apply", self.order, "--dir", p.path("n1")))
         wait(lambda: self.tls("n2").get("key_exchange") == "post-quantum", 20)
         self.assertIn("not post-quantum yet", self.at("n2", "status").stdout)
         self.assertIn("alert insufficient security", self.handshake("n2", "X25519:P-256"))
@@ -127,9 +127,9 @@ class PostQuantum(unittest.TestCase):
         self.stop("stopped")
         wait(lambda: p.states("n1")["stopped"]["state"] == "left", 20)
 
-        self.assertRegex(self.at("running", "enable", self.order).stderr, "needs the feature post-quantum, but")
-        self.assertRegex(self.at("n1", "enable", self.order).stderr, r"post-quantum: running \(its OpenSSL\);")
-        forced = json.loads(p.run("enable", self.order, "--force", "--json", "--dir", p.path("n1")))
+        self.assertRegex(self.at("running", "apply", self.order).stderr, "needs the feature post-quantum, but")
+        self.assertRegex(self.at("n1", "apply", self.order).stderr, r"post-quantum: running \(its OpenSSL\);")
+        forced = json.loads(p.run("apply", self.order, "--force", "--json", "--dir", p.path("n1")))
         self.assertEqual(sorted(forced["too_old"]), ["running", "stopped"])
         wait(lambda: self.tls("n2").get("key_exchange") == "post-quantum", 20)
         self.wait_for_reason("running")

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""`quorumor init`, `authority renew` and `renew` with real agents.
+"""`quorumor init`, `authority renew` and `apply` with real agents.
 
     renew_all.py PATH_TO_QUORUMOR [unittest's arguments]
 """
@@ -128,7 +128,7 @@ class Expired(Case):
 
         self.issue("--all")
         begun = time.monotonic()
-        self.p.run("renew", "--dir", self.p.path("n7"), self.file)
+        self.p.run("apply", "--dir", self.p.path("n7"), self.file)
         wait(lambda: all(map(is_renewed, names)) and self.p.all_alive(names), 10)
         print(f"whole after {time.monotonic() - begun:.1f} s", flush=True)
         metrics = self.p.run("metrics", "--dir", self.p.path("n3")).splitlines()
@@ -160,9 +160,9 @@ class Commands(Case):
               "--reason", "retired")
         issued = self.issue("--all")
         self.assertEqual([issued[k] for k in ("renewed", "revoked", "expired")], [["n1", "n2"], ["n3"], ["n1", "n2"]])
-        self.assertIn("No agent runs", p.run("node", "renew", "--dir", p.path("n1"), self.file))
+        self.assertIn("No agent runs", p.run("apply", "--dir", p.path("n1"), self.file))
         text = p.run("authority", "renew", "n1", "--days", "30", "--authority", p.path("authority"), "--out", "-")
-        subprocess.run([PROGRAM, "renew", "--dir", p.path("n1"), "-"], input=text, text=True, check=True, timeout=60)
+        subprocess.run([PROGRAM, "apply", "--dir", p.path("n1"), "-"], input=text, text=True, check=True, timeout=60)
         self.assertEqual(json.loads(p.run("node", "show", "--dir", p.path("n1"), "--json"))["roles"], ["keymaster"])
         p.start("n1", bootstrap=True)
         p.start("n2", join=["n1"])
@@ -195,8 +195,8 @@ class Commands(Case):
         self.refused(1, "was revoked", *renew, self.file, "n1", "n2")
         self.refused(1, "no node named 'n9'", *renew, self.file, "n9")
         self.refused(1, "is not a file of renewals", *renew, p.path("order"), "--all")
-        self.refused(1, "another cluster", "renew", "--dir", p.path("x1"), self.file)
-        self.refused(1, "is damaged", "renew", "--dir", p.path("n1"), p.path("cut"))
+        self.refused(1, "another cluster", "apply", "--dir", p.path("x1"), self.file)
+        self.refused(1, "is damaged", "apply", "--dir", p.path("n1"), p.path("cut"))
         self.assertEqual(self.contents(), before)
 
 

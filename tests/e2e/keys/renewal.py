@@ -42,7 +42,7 @@ class World(Place):
         words = ["--role", "keymaster"] if name == "n1" else []
         self.run("authority", "admit", "--authority", self.path("authority"), "--renew", name, *words, "--out",
                  self.path(name) + ".bundle")
-        self.run("node", "renew", "--dir", self.path(name), self.path(name) + ".bundle")
+        self.run("apply", "--dir", self.path(name), self.path(name) + ".bundle")
         serial = self.ask(name, "status")["serial"]
         wait(lambda: all(self.serial_at(reader, name) == serial for reader in OTHERS), 20)
         return serial

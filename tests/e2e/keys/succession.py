@@ -66,7 +66,7 @@ class Operator:
             assert os.stat(self.p.path(order)).st_mode & 0o777 == 0o600, "a signed order is secret"
 
     def succeed_words(self, order, node):
-        return ["succeed", self.p.path(order), "--dir", self.p.path(node)]
+        return ["apply", self.p.path(order), "--dir", self.p.path(node)]
 
     def term(self, name):
         return self.p.ask(name, "term") or {}
@@ -153,11 +153,11 @@ class Theft(internet.ClusterTest):
         wait(lambda: p.ask("tk", "keys")["rotation_allowed_in_ms"] == 0, 10)
         operator.at("tk", "keys", "rotate", "--keep", "--timeout", "55s")
         p.run("authority", "start-views", *self.THIEVES, "--era", "1024", *stolen)
-        operator.at("tk", "start-views", p.path("forged"), "--force")
+        operator.at("tk", "apply", p.path("forged"), "--force")
         wait(lambda: all((p.ask(name, "view") or {}).get("era") == 1024 for name in ("p1", "p5")), 60)
         for name in self.REVOKED:
             p.run("authority", "revoke", p.states("tk")[name]["id"], "--reason", "theft", *stolen)
-            operator.at("tk", "revoke", p.path("forged"), "--force")
+            operator.at("tk", "apply", p.path("forged"), "--force")
         for name in self.REVOKED:
             self.assertEqual(p.agents[name].wait(120), 3, name)
         wait(lambda: all(p.states("p5")[name]["state"] == "evicted" for name in self.REVOKED), 30)
@@ -171,7 +171,7 @@ class Theft(internet.ClusterTest):
         p.node("t6", authority="stolen")
         p.launch("t6")
         wait(lambda: any(seed["failure"] for seed in p.ask("t6", "status")["seeds"]), 30)
-        operator.refused("has been succeeded", "revoke", p.path("forged"), "--dir", p.path("p1"))
+        operator.refused("has been succeeded", "apply", p.path("forged"), "--dir", p.path("p1"))
         operator.at("p1", "event", "secret")
         wait(lambda: all("secret" in delivered(p.events[name]) for name in self.MEMBERS), 30)
         keys = {epoch["commitment"] for epoch in p.ask("p1", "keys")["epochs"]}
@@ -340,7 +340,7 @@ class Terms(unittest.TestCase):
         root = operator.json("authority", "root", "--threshold", "2", *operator.make_keys(), "--authority",
                              p.path("authority"), "--out", p.path("root"), "--text")["root"]
         for _ in range(2):
-            published = operator.json("root", "publish", p.path("root"), "--dir", p.path("n2"), "--timeout", "55s")
+            published = operator.json("apply", p.path("root"), "--dir", p.path("n2"), "--timeout", "55s")
             self.assertEqual((published["root"], published["lacking"]), (root, []))
         self.assertEqual(names_of(operator.propose("second", "n1", "authority", "--planned")["members"]), sorted(names))
         operator.sign("second", "alice", "bob")
@@ -352,7 +352,7 @@ class Terms(unittest.TestCase):
         operator.sign("stale", "alice", "bob")
         p.run("authority", "revoke", "late", "--reason", "test", "--authority", p.path("authority"), "--out",
               p.path("revoked"))
-        operator.at("n2", "revoke", p.path("revoked"))
+        operator.at("n2", "apply", p.path("revoked"))
         operator.refused("would readmit them: late", *operator.succeed_words("stale", "n2"))
         operator.stop("n2")
         operator.refused("would readmit them: late", *operator.succeed_words("stale", "n2"))
@@ -381,7 +381,7 @@ class Terms(unittest.TestCase):
         self.invite("second-authority", "by-invitation")
         operator.together(names, 2)
         renewed = operator.json("authority", "admit", *second, "--renew", "invited", "--out", p.path("bundle"))
-        operator.at("invited", "node", "renew", p.path("bundle"))
+        operator.at("invited", "apply", p.path("bundle"))
         wait(lambda: p.serial_at("n2", "invited") == renewed["serial"], 30)
 
         # After a leak, with a new root, and by way of a stopped node.
@@ -506,9 +506,7 @@ class Commands(cli_offline.Offline):
         self.ok(*PROPOSE, "--planned", "--dry-run")
         self.assertFalse((self.at / "next").exists() or (self.at / "order").exists())
         digest = self.json(*PROPOSE, "--planned")["digest"]
-        self.fails(1, "quorumor apply", "succeed", "root", "--dir", "n1")
-        self.fails(1, "quorumor apply", "root", "publish", "order", "--dir", "n1")
-        self.fails(1, "0 of the 1", "succeed", "order", "--dir", "n1")
+        self.fails(1, "0 of the 1", "apply", "order", "--dir", "n1")
         self.fails(1, "not a root key", "root", "sign", "order", "--key", "auth/key")
 
         sign = ["root", "sign", "order", "--key", "alice", "--out", "signed"]
@@ -531,7 +529,7 @@ class Commands(cli_offline.Offline):
         signed = self.ok("root", "sign", "-", "--key", "alice", input=mail)
         self.assertIn(digest, signed.err)
         self.assertIn("signed without asking", signed.err)
-        self.assertIn("Start its agent", self.ok("succeed", "-", "--dir", "n1", input=signed.out).out)
+        self.assertIn("Start its agent", self.ok("apply", "-", "--dir", "n1", input=signed.out).out)
         self.assertEqual(self.mode("n1/succession"), 0o600)
 
 
@@ -565,7 +563,7 @@ class Token(hardware_keys.Tokens):
         self.assertEqual(self.json(*PROPOSE, "--leaked", "--key", successor)["key_uri"], successor)
         for key in (root, "alice"):
             self.ok("root", "sign", "order", "--key", key)
-        self.ok("succeed", "order", "--dir", "n1")
+        self.ok("apply", "order", "--dir", "n1")
 
         place = Place(PROGRAM)
         self.addCleanup(place.close)
@@ -573,7 +571,7 @@ class Token(hardware_keys.Tokens):
         place.start(node, bootstrap=True)
         wait(lambda: (place.ask(node, "term") or {}).get("number") == 2 and place.ask(node, "status")["joined"], 60)
         self.ok("authority", "renew", "--all", "--authority", "next", "--out", "renewals")
-        self.ok("renew", "renewals", "--dir", "n1")
+        self.ok("apply", "renewals", "--dir", "n1")
 
 
 if __name__ == "__main__":

@@ -308,11 +308,6 @@ class Apply(Case):
         states = {one["id"]: one["state"] for one in json.loads(self.sign("invitations --json").stdout)["invitations"]}
         self.assertEqual([states[one] for one in ids], ["open", "closed"])
 
-    def test_the_former_commands_come_last_in_the_help(self):
-        last = self.run_words("--help").split("Former commands")[1].split("Example")[0]
-        self.assertEqual(set(re.findall(r"^  ([a-z-]+)  ", last, re.M)),
-                         {"revoke", "close", "force-leave", "enable", "start-views", "renew", "succeed"})
-
 
 class Namesakes(Case):
     """Two machines have had the name web-1. The first has left."""
@@ -338,7 +333,7 @@ class Namesakes(Case):
         self.assertIn("give its id", self.sign("revoke web-1 --reason stolen --out order").stdout)
         again = self.sign("revoke web-1 --reason stolen --close-invitation --out order --json")
         self.assertCountEqual(json.loads(again.stdout)["ids"], self.ids)
-        self.assertNotIn("does not cover", self.run_words("revoke order --dir k1"))
+        self.assertNotIn("does not cover", self.run_words("apply order --dir k1"))
         self.assertEqual(self.states(), ["evicted", "evicted"])
         for one in self.ids:
             self.assertIn(one, self.run_words(f"authority admit --renew {one} --pardon --authority ca --out bundle"))

@@ -145,7 +145,7 @@ class Runbook(unittest.TestCase):
         p, names = self.place, self.form(4)
         p.run("authority", "admit", "--authority", p.path("authority"), "--renew", "n3", "--role", "keymaster", "--out",
               p.path("b"))
-        p.run("node", "renew", "--dir", p.path("n3"), p.path("b"))
+        p.run("apply", "--dir", p.path("n3"), p.path("b"))
         serial = p.ask("n3", "status")["serial"]
         wait(lambda: all(p.serial_at(n, "n3") == serial and p.has_stored_members(n, 3) for n in names), 60)
         for running, others in (("n1", "n2"), ("n3", "n4")):
@@ -201,7 +201,7 @@ class Runbook(unittest.TestCase):
         restored = commands("Restore a backup")[1:]
         self.run_all("Back up the authority", places)
         p.run("authority", "revoke", "n3", "--reason", "lost", "--authority", p.path("authority"), "--out", p.path("o"))
-        p.run("revoke", p.path("o"), "--dir", p.path("n1"))
+        p.run("apply", p.path("o"), "--dir", p.path("n1"))
         wait(lambda: p.states("n1")["n3"]["state"] == "evicted", 5)
         wait(lambda: os.path.exists(p.path("n1") + "/verdicts") and p.has_stored_members("n1", 1), 30)
         shutil.rmtree(p.path("authority"))
@@ -219,7 +219,7 @@ class Runbook(unittest.TestCase):
         self.assertIn("--pardon", done.stderr)
 
         p.run("authority", "admit", "--authority", p.path("authority-restored"), "--renew", "n2", "--out", p.path("b"))
-        p.run("node", "renew", "--dir", p.path("n2"), p.path("b"))
+        p.run("apply", "--dir", p.path("n2"), p.path("b"))
         wait(lambda: p.all_alive(names), 20)
 
     def test_a_lost_authority_key_with_a_standby(self):

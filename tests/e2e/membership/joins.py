@@ -41,7 +41,7 @@ def check_introducers(program):
     with_authority.start("a3", more=["--join", nobody])
     wait(lambda: nobody in with_authority.call("status", "--dir", with_authority.path("a3")).stdout, PATIENCE)
     with_authority.run(*admit[:4], "--renew", "a3", "--introduce", with_authority.address("a1"), "--out", with_authority.path("a3.bundle"))
-    with_authority.run("node", "renew", "--dir", with_authority.path("a3"), with_authority.path("a3.bundle"))
+    with_authority.run("apply", "--dir", with_authority.path("a3"), with_authority.path("a3.bundle"))
     wait(lambda: alive(with_authority, "a3") == 3, PATIENCE)
     with_authority.close()
     print("ok    a node joins by the members that its bundle names")
@@ -144,7 +144,7 @@ def check_census_of_the_authority(program):
     for told, members, knows_enough in ((["--members", "1000"], 1000, False), ([], 1000, False), (["--members", "2"], 2, True)):
         bundle = place.path(f"{len(told)}-{members}.bundle")
         place.run("authority", "admit", "--authority", place.path("authority"), "--renew", "n2", *told, "--out", bundle)
-        place.run("node", "renew", "--dir", place.path("n2"), bundle)
+        place.run("apply", "--dir", place.path("n2"), bundle)
         census = place.ask("n2", "status")["census"]
         assert census == {"members": members, "knows_enough": knows_enough, "may_judge": knows_enough}, census
     place.close()

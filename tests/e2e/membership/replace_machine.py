@@ -88,7 +88,7 @@ class InvitedCluster(Replacing):
         self.assertEqual(p.agents["n1"].wait(20), REVOKED)
         self.assertIn("stays open", warnings)
         p.run(*admit)
-        p.run("revoke", p.path("order"), "--dir", p.path("n2"))
+        p.run("apply", p.path("order"), "--dir", p.path("n2"))
         self.assertEqual(self.start_invited("n4", "n2").wait(20), 1)
         self.assertEqual(self.alive("new"), ["n1", "n2", "n3"])
 

@@ -60,7 +60,7 @@ class Doctor(internet.ClusterTest):
         order = self.cluster.path("order")
         self.cluster.run("authority", "enable", "protocol-2", "--authority", self.cluster.path("authority"),
                          "--out", order)
-        self.cluster.run("enable", order, "--dir", self.cluster.path("b1"))
+        self.cluster.run("apply", order, "--dir", self.cluster.path("b1"))
         self.check(self.doctor("b2", ["b1"]), 0, nat="^ok: behind NAT")
 
     def test_refusals_and_missing_secrets_are_named(self):

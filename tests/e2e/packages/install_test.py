@@ -138,7 +138,7 @@ def check_cluster(program, quorumor, folder):
             node.wait_for_living(other)
         check_page(quorumor, first_directory)
         run(quorumor, "authority", "admit", "--authority", folder / "authority", "--renew", "second", "--out", folder / "b")
-        run(quorumor, "node", "renew", "--dir", second_directory, folder / "b")
+        run(quorumor, "apply", "--dir", second_directory, folder / "b")
         second.wait_for("notice", "renewed")
         if second.end() != 0:
             raise Failed("second did not end well:\n" + "\n".join(second.seen))

@@ -149,7 +149,7 @@ def succeed(c, term, proposer):
                                      "--new-authority", c.path("authority"), "--out", order)
     for program, key in ((c.old, KEYS[0]), (c.new, KEYS[1])):
         c.using(program).run("root", "sign", order, "--key", c.path(key))
-    c.at(proposer, "succeed", order, "--timeout", "50s")
+    c.at(proposer, "apply", order, "--timeout", "50s")
     wait(lambda: all(c.term(name).get("number") == term for name in c.running), SECONDS)
     c.check_job()
     c.check_state()

@@ -102,13 +102,13 @@ class Failures(Case):
 
         wait(lambda: all(c.states("n3")[name]["failed"] for name in ("n1", "n2")), 30)
         self.assertEqual(self.order("order", "--from", c.path("n3"))["members"], ["n3", "n4"])
-        c.at("n4", "start-views", c.path("order"))
+        c.at("n4", "apply", c.path("order"))
         self.assertGreater(c.agree(["n3", "n4"], era=2)["token"], before["token"])
         c.launch("n1", ["n3"])
         self.assertEqual(c.agree(["n1", "n3", "n4"], era=2)["leader"], "n3")
 
         self.order("hopeless", "n2", "n3")
-        publishing = ["start-views", c.path("hopeless"), "--dir", c.path("n3")]
+        publishing = ["apply", c.path("hopeless"), "--dir", c.path("n3")]
         self.refused(1, "only 1 of the order's 2 voters are alive", *publishing)
         c.agree(["n1", "n3", "n4"], era=2)
         self.refused(0, "3.1", *publishing, "--force")
@@ -236,7 +236,7 @@ class Commands(Case):
         self.assertNotIn("views", c.ask("n1", "status"))
         self.assertEqual(self.order("first", "n2", "n1")["view"], "2.1")
         for _ in range(2):
-            c.at("n3", "start-views", c.path("first"))
+            c.at("n3", "apply", c.path("first"))
         view = c.agree(names, era=2)
         self.assertEqual((view["leader"], view["tolerated"]), ("n2", 1))
         c.at("n3", "view", "--export", c.path("chain"))
@@ -246,16 +246,16 @@ class Commands(Case):
         # A standby knows no era, and no node knows the standby.
         c.run("authority", "endorse", "--authority", c.path("authority"), "--out", c.path("standby"))
         self.order("second", "--from", c.path("n4"), "--beta", "0", "--text", authority="standby")
-        c.at("n1", "start-views", c.path("second"))
+        c.at("n1", "apply", c.path("second"))
         view = c.agree(names, era=3)
         self.assertEqual((view["leader"], view["beta"], view["tolerated"]), ("n2", "0.0", 0))
         self.assertEqual(json.loads(c.run("decode", c.path("second"), "--json"))["first"]["view"], "3.1")
         self.refused(1, "is an order", "verify", c.path("second"), "--authority", c.path("authority"))
-        self.refused(1, "already holds view 3.1", "start-views", c.path("first"), *here)
+        self.refused(1, "already holds view 3.1", "apply", c.path("first"), *here)
         self.assertEqual(self.order("first", "n1", authority="standby")["view"], "4.1")
 
         Path(c.path("bad")).write_bytes(Path(c.path("first")).read_bytes().replace(b"\x02n1", b"\x02n9"))
-        self.refused(1, "damaged", "start-views", c.path("bad"), *here)
+        self.refused(1, "damaged", "apply", c.path("bad"), *here)
         signing = ["authority", "start-views", "--authority", c.path("authority"), "--out"]
         self.refused(2, "--from", *signing, c.path("none"))
         self.refused(1, "no node named", *signing, c.path("none"), "n9")
@@ -273,7 +273,7 @@ class Commands(Case):
 
         self.order("third", "--from", c.path("n4"))
         wait(block_file, 10)
-        self.refused(1, "the order is not on disk", "start-views", c.path("third"), *here)
+        self.refused(1, "the order is not on disk", "apply", c.path("third"), *here)
 
 
 if __name__ == "__main__":
