@@ -8,7 +8,7 @@ import sys
 import stage_runner
 from stage_runner import Stage
 
-LAST_RELEASE = "eced51f6"  # 0.6
+LAST_RELEASE = "565752de"  # 0.7
 SEED = random.randrange(10**9)
 FUZZ_SECONDS = os.environ.get("QUORUMOR_FUZZ_SECONDS") or "10"
 SWARM = f"build/release/bin/quorumor-sim swarm --first-seed {SEED} --seeds 200 --fast-crypto --quiet"
@@ -69,7 +69,7 @@ FULL = [
     Stage("models", "the Spin and ProVerif models", ["scripts/model"]),
     Stage("fuzz", "all fuzzers, for QUORUMOR_FUZZ_SECONDS (default: 10) each",
           [f"scripts/fuzz --all --seconds {FUZZ_SECONDS} --jobs 2 --packaged-capnp"]),
-    Stage("upgrade", "rolling upgrades from earlier releases", ["scripts/upgrade-test"]),
+    Stage("upgrade", "a rolling upgrade from the last release", ["scripts/upgrade-test"]),
     Stage("newest", "the build and the demo with conda-forge's compiler, CMake and libraries",
           ["scripts/toolchain-test newest"]),
     Stage("examples", "the C++ examples with the static and the shared library, and with two versions of Boost",

@@ -1,4 +1,4 @@
-"""Runs the releases' examples with today's libraries: tests/e2e/run examples_test.py BUILD_FOLDER C|Python|Go
+"""Runs the last release's examples with today's libraries: tests/e2e/run examples_test.py BUILD_FOLDER C|Python|Go
 
 tests/bindings runs today's examples, and its checks change with them. The checks here stay as they are.
 """
@@ -18,27 +18,21 @@ import support  # noqa: E402
 
 
 class Examples(support.Case):
-    def check_each(self, language):
-        """Calls `check` with a new cluster and a copy of the example, for each different version of the example."""
-        versions = {}
-        for folder in sorted(HERE.glob(f"*/examples/{language}")):
-            files = tuple((file.name, file.read_bytes()) for file in sorted(folder.iterdir()))
-            versions.setdefault(files, []).append(folder.parent.parent.name)
-        self.assertTrue(versions, "no release has such an example")
-        for files, releases in versions.items():
-            with self.subTest(releases=releases):
-                place = self.cluster()
-                example = Path(place.path("examples"), language)
-                example.mkdir(parents=True)
-                for name, content in files:
-                    (example / (name if name == "CMakeLists.txt" else name.removesuffix(".txt"))).write_bytes(content)
-                self.check(place, example)
-            self.doCleanups()
+    def check_example(self, language):
+        """Calls `check` with a new cluster and a copy of the example."""
+        (folder,) = HERE.glob(f"*/examples/{language}")
+        place = self.cluster()
+        example = Path(place.path("examples"), language)
+        example.mkdir(parents=True)
+        for file in folder.iterdir():
+            name = file.name if file.name == "CMakeLists.txt" else file.name.removesuffix(".txt")
+            shutil.copy(file, example / name)
+        self.check(place, example)
 
 
 class C(Examples):
     def test_the_roster_follows_the_cluster(self):
-        self.check_each("c")
+        self.check_example("c")
 
     def check(self, place, example):
         prefix, _ = support.install(place)
@@ -62,7 +56,7 @@ class C(Examples):
 
 class Python(Examples):
     def test_the_scheduler_leads_and_surveys(self):
-        self.check_each("python")
+        self.check_example("python")
 
     def check(self, place, example):
         place.admit("py", "--role", "scheduler")
@@ -82,7 +76,7 @@ class Greeter(socketserver.BaseRequestHandler):
 
 class Go(Examples):
     def test_the_balancer_follows_its_backend(self):
-        self.check_each("go")
+        self.check_example("go")
 
     def check(self, place, example):
         _, environment = support.install(place)

@@ -33,8 +33,6 @@ def evaluated(header: pathlib.Path, expressions: list[str]) -> list[str]:
 
 def c_facts(source: pathlib.Path) -> set[str]:
     header = source / "include/quorumor/quorumor.h"
-    if not header.exists():
-        return set()
     types, numbers = {}, []
     for node in syntax_trees(source, header):
         if node["kind"] == "FunctionDecl":
@@ -69,8 +67,6 @@ def python_names(body: list[ast.stmt], scope: str) -> Iterator[str]:
 
 def python_facts(source: pathlib.Path) -> set[str]:
     package = source / "bindings/python/quorumor"
-    if not package.exists():
-        return set()
     exported = set(re.findall(r'"(\w+)"', (package / "__init__.py").read_text().partition("__all__")[2]))
     names = {name for file in package.glob("*.py") for name in python_names(ast.parse(file.read_text()).body, "")}
     return {f"python {name}" for name in exported | names if re.split(r"[.(]", name)[0] in exported}

@@ -1,7 +1,7 @@
-// Uses the library in ways that the first release allowed and its example does not show. surface_test.py reads the
+// Uses the library in ways that the last release allows and its examples do not show. surface_test.py reads the
 // output.
 //
-//   library_user NODEDIR SILENT_ADDRESS hyphens|underscores
+//   library_user NODEDIR SILENT_ADDRESS
 #include <quorumor/node.h>
 
 #include <future>
@@ -9,7 +9,7 @@
 
 namespace {
 
-// Overrides exactly the methods of the first release.
+// Overrides only the pure methods.
 class TestDouble final : public quorumor::Node {
  public:
   void join(const std::vector<std::string>& /*endpoints*/) override {}
@@ -26,13 +26,12 @@ static_assert(!std::is_abstract_v<TestDouble>, "a new method of Node must not be
 }  // namespace
 
 int main(int argc, char** argv) {
-  if (argc != 4) return 2;
+  if (argc != 3) return 2;
   quorumor::NodeOptions options;
   options.directory = argv[1];
   options.bind = {"127.0.0.1:0"};
   options.bootstrap = true;
   options.preset = quorumor::NodeOptions::Preset::local;
-  options.hyphenated_notices = std::string(argv[3]) == "hyphens";
 
   std::string notices;
   std::promise<void> join_failed;

@@ -1,4 +1,4 @@
-"""Lists the public surface of a program by using it, one fact a line. It works the same for every release:
+"""Lists the public surface of a program by using it, one fact a line.
 
   command WORDS, flag WORDS FLAG   from the help texts
   setting TABLE.KEY                from `config example`
@@ -91,13 +91,8 @@ class Observer:
         self.c = Cluster(program)
         self.facts = commands(self.c.program)
 
-    def has(self, *words):
-        return " ".join(["command quorumor", *words]) in self.facts
-
     def use(self, label, *words):
-        """Runs a command, unless the program lacks it. @NAME is a path in the cluster's directory."""
-        if not self.has(words[0]):
-            return None
+        """Runs a command. @NAME is a path in the cluster's directory."""
         done = self.c.call(*[self.c.path(word[1:]) if word.startswith("@") else word for word in words])
         self.facts.add(f"exit {label} {done.returncode}")
         if "--json" not in words or not done.stdout:
@@ -138,18 +133,16 @@ class Observer:
         self.use("authority-restore", "authority", "restore", "--from", "@backup", "--out", "@restored", "--json")
         self.use("authority-endorse", "authority", "endorse", "--out", "@standby", *by)
         for view in ("show", "list", "log"):
-            if self.has("authority", view):
-                self.use(f"authority-{view}", "authority", view, *by)
+            self.use(f"authority-{view}", "authority", view, *by)
         self.use("decode-bundle", "decode", "@b4", "--json")
         self.use("decode-order", "decode", "@revoked", "--json")
         self.use("members-no-agent", "members", "--dir", "@n4")
 
     def start(self):
         c = self.c
-        if self.has("query"):
-            script = f'env > {c.root}/env.tmp && mv {c.root}/env.tmp {c.root}/env.$SERF_EVENT'
-            c.write("agent.toml", CONFIG + '[tags]\nrole = "web"\n[[handler]]\non = ["member-join", "user", "query"]\n'
-                    f'command = ["/bin/sh", "-c", "{script}"]\n')
+        script = f'env > {c.root}/env.tmp && mv {c.root}/env.tmp {c.root}/env.$SERF_EVENT'
+        c.write("agent.toml", CONFIG + '[tags]\nrole = "web"\n[[handler]]\non = ["member-join", "user", "query"]\n'
+                f'command = ["/bin/sh", "-c", "{script}"]\n')
         c.up("n1", bootstrap=True)
         c.write("agent.toml", 'log = "json"\n' + CONFIG)
         c.up("n2", join=["n1"])
@@ -180,8 +173,8 @@ class Observer:
         self.use("event", "event", "deploy", "v1", *at)
         self.use("query", "query", "load", "--node", "n1", "--timeout", "30s", *at)
         self.use("join", "join", c.address("n2"), *at)
-        self.use("node-renew", "node", "renew", "@b2", "--dir", "@n2", "--json")
-        self.use("revoke", "revoke", "@revoked", *at)
+        self.use("apply-bundle", "apply", "@b2", "--dir", "@n2", "--json")
+        self.use("apply-revocation", "apply", "@revoked", *at)
         c.may_rotate("n1")
         self.use("keys-rotate", "keys", "rotate", "--keep", *at)
         self.use("keys-list", "keys", "list", *at)
@@ -214,7 +207,7 @@ class Observer:
                 self.facts |= fields(f"log:{line['event']}", line)
 
     def variables(self):
-        for event in ("member-join", "user", "query") if self.has("query") else ():
+        for event in ("member-join", "user", "query"):
             file = pathlib.Path(self.c.path(f"env.{event}"))
             wait(file.exists, PATIENCE)
             self.environment(event, file.read_text())
@@ -229,7 +222,7 @@ class Observer:
         c.at("v1", "node", "init")
         c.by("first", "admit", "--name", "v1", "--role", "keymaster", "--role", "voter", "--zone", "a",
              "--dir", c.path("v1"))
-        c.write("agent.toml", VOTER_CONFIG)
+        c.write("agent.toml", VOTER_CONFIG + CALL_CONFIG)
         c.up("v1", bootstrap=True, more=["--views", "--voters"])
         c.agreed(["v1"])
         wait(lambda: c.ask("v1", "members?healthy=web"), PATIENCE)
@@ -292,12 +285,7 @@ class Observer:
         self.use("apply-no-order", "apply", "@export", "--dir", "@v1")
 
     def calls(self) -> None:
-        """Restarts the voter, because earlier releases refuse these handlers."""
         c = self.c
-        c.down("v1")
-        c.write("agent.toml", VOTER_CONFIG + CALL_CONFIG)
-        c.up("v1")
-        c.agreed(["v1"])
         at = ["--dir", "@v1", "--json"]
         self.environment("call", self.use("call-text", "call", "v1", "env", "--timeout", "30s", "--dir", "@v1"))
         for name in ("echo", "fail", "unhandled"):
@@ -313,15 +301,15 @@ class Observer:
         self.use("root-keygen", "root", "keygen", "--key", "@key", "--json")
         self.use("root-fingerprint", "root", "fingerprint", "--threshold", "1", "@key.pub", "--json")
         self.use("authority-root", "authority", "root", "--threshold", "1", "@key.pub", "--out", "@root", *by)
-        self.use("root-publish", "root", "publish", "@root", *at)
+        self.use("apply-root", "apply", "@root", *at)
         self.use("authority-invite", "authority", "invite", "--introduce", self.c.address("v1"), "--out", "@i", *by)
         self.use("authority-invitations", "authority", "invitations", *by)
         self.use("root-propose", "root", "propose", "--planned", "--from", "@v1", "--new-authority", "@second",
                  "--out", "@term", *by)
-        self.use("succeed-unsigned", "succeed", "@term", "--dir", "@v1")
+        self.use("apply-unsigned-succession", "apply", "@term", "--dir", "@v1")
         self.use("root-sign", "root", "sign", "@term", "--key", "@key", "--json")
         self.use("root-show", "root", "show", "@term", "--json")
-        self.use("succeed", "succeed", "@term", *at)
+        self.use("apply-succession", "apply", "@term", *at)
         for file in ("root", "term"):
             self.use(f"decode-{file}", "decode", f"@{file}", "--json")
 
@@ -331,23 +319,19 @@ def observe(program, routes):
     observer = Observer(program)
     try:
         observer.settings()
-        if observer.has("lead"):
-            observer.start_voter()  # early, because a new leader waits for a whole lease
+        observer.start_voter()  # early, because a new leader waits for a whole lease
         observer.offline()
         observer.start()
         observer.online()
         observer.routes(routes)
         observer.variables()
         observer.ends()
-        if observer.has("lead"):
-            observer.views()
-            observer.templates()
-            observer.lease()
-            if observer.has("export"):
-                observer.rights()
-            observer.root()
-        if observer.has("call"):
-            observer.calls()
+        observer.views()
+        observer.templates()
+        observer.lease()
+        observer.rights()
+        observer.root()
+        observer.calls()
     finally:
         observer.c.close()
     return {fact for fact in observer.facts if not UNSTABLE.search(fact)}

@@ -104,8 +104,7 @@ def main(release, source, programs):
     # A fact that only some runs show is not a promise.
     facts = set.intersection(*(observe.observe(programs / "quorumor", routes) for _ in range(3)))
     facts |= headers(source) | libraries.c_facts(source) | libraries.python_facts(source) | libraries.go_facts(source)
-    if (programs / "quorumor-sim").exists():
-        facts |= observe.simulator(programs / "quorumor-sim")
+    facts |= observe.simulator(programs / "quorumor-sim")
     scenarios = source / "sim" / "scenarios"
     facts |= {f"scenario {file.relative_to(scenarios).with_suffix('')}" for file in scenarios.rglob("*.toml")}
     stats = re.search(r"std::map<std::string, std::uint64_t> out\{(.*?)\n  \};", code, re.DOTALL).group(1)

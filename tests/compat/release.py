@@ -1,5 +1,6 @@
 """Shared by the compatibility tests and by the scripts that record a release: agents at a release's fixed addresses."""
 import json
+import lzma
 import pathlib
 import shutil
 import socket
@@ -11,10 +12,11 @@ import agents  # noqa: E402
 
 wait = agents.wait
 PATIENCE = 60  # seconds, for any one step
+PLAIN_BYTES_MAX = 1 << 20  # a larger file is stored compressed
 CENTURY = ["--days", "36500"]
 # Member lists contain addresses, so a stored cluster must come back where it was.
 NETWORKS = {"ca616dc": "127.202.97", "f2065456": "127.242.6", "16136ea5": "127.161.36", "102bc171": "127.102.171",
-            "7d0dea34": "127.125.13", "eced51f6": "127.236.237"}
+            "7d0dea34": "127.125.13", "eced51f6": "127.236.237", "565752de": "127.86.87"}
 CONFIG = 'preset = "local"\nrotate_interval = "0s"\n[bootstrap]\nepoch_interval_min = "1s"\n'
 
 
@@ -54,6 +56,9 @@ class Cluster(agents.Place):
     def load(self, source):
         """Copies stored files in. Git keeps no modes, so this sets the private ones."""
         shutil.copytree(source, self.root, dirs_exist_ok=True)
+        for packed in list(pathlib.Path(self.root).rglob("*.xz")):
+            packed.with_suffix("").write_bytes(lzma.decompress(packed.read_bytes()))
+            packed.unlink()
         for path in [pathlib.Path(self.root), *pathlib.Path(self.root).rglob("*")]:
             path.chmod(0o700 if path.is_dir() else 0o600)
 
@@ -65,6 +70,9 @@ class Cluster(agents.Place):
             agent.wait(PATIENCE)
         shutil.rmtree(target, ignore_errors=True)
         shutil.copytree(self.root, target, ignore=shutil.ignore_patterns("*.log", "*.sock", "*lock", "passphrase"))
+        for file in [file for file in target.rglob("*") if file.stat().st_size > PLAIN_BYTES_MAX]:
+            pathlib.Path(f"{file}.xz").write_bytes(lzma.compress(file.read_bytes()))
+            file.unlink()
 
     def bind_words(self, name):
         return ["--bind", self.address(name)] if self.network else super().bind_words(name)

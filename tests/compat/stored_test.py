@@ -16,6 +16,7 @@ PROTOCOL2 = HERE / RELEASE / "stored_protocol2"
 PROTOCOL3 = HERE / RELEASE / "stored_protocol3"
 RIGHTS = HERE / RELEASE / "stored_rights"
 NAMES = HERE / RELEASE / "stored_names"
+HISTORY = HERE / RELEASE / "stored_history"
 IS_FIRST = RELEASE == "ca616dc"
 
 
@@ -357,6 +358,30 @@ class Names(unittest.TestCase):
         c.up("n12")
         c.up("n13")
         wait(lambda: c.term("n13").get("number") == 2, PATIENCE)
+
+
+@unittest.skipUnless(HISTORY.exists(), "this release stores no changes of parameters, and no archive of the log")
+class History(unittest.TestCase):
+    """make_history_fixtures.py describes this cluster."""
+
+    def setUp(self):
+        self.c = Cluster(PROGRAM, RELEASE)
+        self.addCleanup(self.c.close)
+        self.c.load(HISTORY)
+
+    def test_a_node_remembers_who_lowered_the_protection(self):
+        c = self.c
+        c.up("n3")
+        self.assertRegex(c.at("n3", "keys", "list"), r"n2 changed beta from 0\.2 to 0\.15")
+
+    def test_the_log_opens_whole_from_the_directory_and_from_a_backup(self):
+        c = self.c
+        expected = json.loads(c.read("expected.json"))
+        c.run("authority", "restore", "--from", c.path("authority.backup"), "--out", c.path("restored"))
+        for authority in ("authority", "restored"):
+            lines = json.loads(c.by(authority, "log", "--json"))["log"]
+            self.assertLessEqual(expected["first"].items(), lines[0].items())
+            self.assertLessEqual(expected["last"].items(), lines[expected["lines"] - 1].items())
 
 
 @unittest.skipUnless(IS_FIRST, "the files of later releases need no migration")

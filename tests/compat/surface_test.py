@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""Nothing that a release offered is gone: surface_test.py PROGRAM SIMULATOR COMPILER LIBRARY_USER EMBED_EXAMPLE..."""
+"""All that the last release offered is still there, unless removed.txt lists it.
+
+    surface_test.py PROGRAM SIMULATOR COMPILER LIBRARY_USER EMBED_EXAMPLE [-kPATTERN]
+"""
 import re
 import subprocess
 import sys
@@ -9,16 +12,18 @@ import libraries
 import observe
 from release import HERE, PATIENCE, Cluster, wait
 
-PROGRAM, SIMULATOR, COMPILER, LIBRARY_USER, *EXAMPLES = [word for word in sys.argv[1:] if not word.startswith("-k")]
+PROGRAM, SIMULATOR, COMPILER, LIBRARY_USER, EXAMPLE = [word for word in sys.argv[1:] if not word.startswith("-k")]
 SOURCE = HERE.parent.parent
-PROMISED = {line for file in HERE.glob("*/surface.txt") for line in file.read_text().splitlines()}
-# The releases contradict each other here, and the later one holds: f2065456 promises exit code 3.
-PROMISED.remove("exit agent-revoked 1")
+(RECORDED,) = HERE.glob("*/surface.txt")
+OFFERED = set(RECORDED.read_text().splitlines())
+REMOVED = {line: set(filter(re.compile(".*".join(map(re.escape, line.split("*")))).fullmatch, OFFERED))
+           for line in (HERE / "removed.txt").read_text().splitlines() if line and not line.startswith("#")}
+PROMISED = OFFERED.difference(*REMOVED.values())
 
 
 def promised(kind):
     out = {fact.split(" ", 1)[1] for fact in PROMISED if fact.startswith(kind + " ")}
-    assert out, f"no release lists any {kind}"
+    assert out, f"the release lists no {kind}"
     return out
 
 
@@ -30,7 +35,10 @@ class Surface(unittest.TestCase):
     maxDiff = None
 
     def keeps(self, wanted, present):
-        self.assertEqual(sorted(wanted - present), [], "a release offered these: restore them beside any new names")
+        self.assertEqual(sorted(wanted - present), [], "the last release offered these: restore them, or see README.md")
+
+    def test_each_removal_names_something_that_was_offered(self):
+        self.assertEqual([line for line, facts in REMOVED.items() if not facts], [])
 
     def test_program(self):
         in_source = ("cpp ", "asio ", "stat ", "word ", "python ", "go ")
@@ -72,10 +80,16 @@ class Surface(unittest.TestCase):
         for kind, facts in (("python", libraries.python_facts), ("go", libraries.go_facts)):
             self.keeps({f"{kind} {fact}" for fact in promised(kind)}, facts(SOURCE))
 
-    def test_example_configurations(self):
-        for file in HERE.glob("*/examples/agent.toml"):
-            done = subprocess.run([PROGRAM, "config", "check", file], capture_output=True, text=True)
-            self.assertEqual(done.returncode, 0, done.stderr)
+    def test_example_configuration(self):
+        c = Cluster(PROGRAM)
+        self.addCleanup(c.close)
+        kept, table = [], ""
+        for line in (RECORDED.parent / "examples/agent.toml").read_text().splitlines(keepends=True):
+            table = line.strip("[]\n") + "." if line.startswith("[") else table
+            if f"setting {table}{line.partition(' =')[0]}" not in OFFERED - PROMISED:
+                kept.append(line)
+        c.write("example.toml", "".join(kept))
+        c.run("config", "check", c.path("example.toml"))
 
     def keymaster(self):
         c = Cluster(PROGRAM)
@@ -87,30 +101,26 @@ class Surface(unittest.TestCase):
 
     def test_library(self):
         c = self.keymaster()
-        for spelling, done, failure in (("underscores", "leave_done", r"join_failed [^(]*"),
-                                        ("hyphens", "leave-done", r"join-failed .* \(127\.0\.0\.1:\d+\)")):
-            c.bind_words("nobody")
-            lines = subprocess.run([LIBRARY_USER, c.path("n1"), c.address("nobody"), spelling], capture_output=True,
-                                   text=True, check=True, timeout=PATIENCE).stdout
-            self.keeps(promised("stat"), set(re.findall(r"^stat (\w+)$", lines, re.MULTILINE)))
-            self.assertRegex(lines, f"(?m)^notice {done} ")
-            self.assertRegex(lines, f"(?m)^notice {failure}$")
+        c.bind_words("nobody")
+        lines = subprocess.run([LIBRARY_USER, c.path("n1"), c.address("nobody")], capture_output=True, text=True,
+                               check=True, timeout=PATIENCE).stdout
+        self.keeps(promised("stat"), set(re.findall(r"^stat (\w+)$", lines, re.MULTILINE)))
+        self.assertRegex(lines, "(?m)^notice leave_done ")
+        self.assertRegex(lines, "(?m)^notice join_failed [^(]*$")
 
-    def test_embed_examples(self):
-        self.assertTrue(EXAMPLES)
-        for example in EXAMPLES:
-            c = self.keymaster()
-            c.node("n2")
-            c.bind_words("n2")
-            c.up("n1", bootstrap=True)
-            with subprocess.Popen([example, c.path("n2"), c.address("n2"), "--join", c.address("n1")], text=True,
-                                  stdin=subprocess.PIPE, stdout=subprocess.PIPE) as program:
-                wait(lambda: c.states("n1").get("n2", {}).get("state") == "alive", PATIENCE)
-                printed = program.communicate("\n", PATIENCE)[0]
-            self.assertEqual(program.returncode, 0)
-            self.assertIn("member n2 alive (this program)", printed)
-            self.assertIn("member n1 ", printed)
-            wait(lambda: c.states("n1")["n2"]["state"] == "left", PATIENCE)
+    def test_embed_example(self):
+        c = self.keymaster()
+        c.node("n2")
+        c.bind_words("n2")
+        c.up("n1", bootstrap=True)
+        with subprocess.Popen([EXAMPLE, c.path("n2"), c.address("n2"), "--join", c.address("n1")], text=True,
+                              stdin=subprocess.PIPE, stdout=subprocess.PIPE) as program:
+            wait(lambda: c.states("n1").get("n2", {}).get("state") == "alive", PATIENCE)
+            printed = program.communicate("\n", PATIENCE)[0]
+        self.assertEqual(program.returncode, 0)
+        self.assertIn("member n2 alive (this program)", printed)
+        self.assertIn("member n1 ", printed)
+        wait(lambda: c.states("n1")["n2"]["state"] == "left", PATIENCE)
 
 
 if __name__ == "__main__":
