@@ -1,9 +1,8 @@
 #!/usr/bin/env python3
-"""Calls among real agents: each outcome, large payloads, handlers that call back, and a member of release 0.5.
+"""Calls among real agents: each outcome, large payloads, and handlers that call back.
 
-    calls.py [OLD_QUORUMOR] PATH_TO_QUORUMOR
-
-scripts/upgrade-test gives the old program."""
+    calls.py PATH_TO_QUORUMOR
+"""
 import json
 import os
 import signal
@@ -120,20 +119,9 @@ def check_successes_hide_no_failure(c):
     wait(lambda: "no disk" in c.log("n1"), PATIENCE)
 
 
-def check_old_member(c, old):
-    new, c.program, c.more = c.program, old, ["--preset", "local"]
-    c.launch("old")
-    c.program = new
-    wait(lambda: c.all_alive(c.names), PATIENCE)
-    c.ok("old", "send", "n2", "note", "x" * 2000)  # so n2 has a connection before its call, and n1 may have none
-    for caller in ("n1", "n2"):
-        assert outcome(c, caller, "old", "echo", "--timeout", "1h") == ("not_sent", "unsupported")
-    c.ok("n1", "send", "old", "note", "y" * 2000)
-
-
 def main():
     end_well_on_signals()
-    *olds, program = map(os.path.abspath, sys.argv[1:])
+    program = os.path.abspath(sys.argv[1])
     c = DataCluster(program, preset="lan", config=CONFIGURATION.format(program=program))
     try:
         c.form(2)
@@ -142,8 +130,6 @@ def main():
         check_expired_call_does_not_start(c)
         check_interrupted_call_does_not_start(c)
         check_successes_hide_no_failure(c)
-        for old in olds:
-            check_old_member(c, old)
     finally:
         c.close()
 

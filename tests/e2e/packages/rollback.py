@@ -3,16 +3,16 @@
 
     rollback.py OLD_QUORUMOR NEW_QUORUMOR
 
-The layout is that of upgrade_production.py. scripts/upgrade-test builds both programs and runs this."""
+The layout is that of upgrade.py. scripts/upgrade-test builds both programs and runs this."""
 import json
 import os
 from pathlib import Path
 
 from agents import end_well_on_signals, wait
-from upgrade_production import KEYS, SECONDS, Production, succeed
-from upgrade_views import KEYMASTERS, logs_on_failure, programs, step
+from mixed_cluster import KEYMASTERS, logs_on_failure, programs, step
+from upgrade import KEYS, SECONDS, Production, succeed
 
-LOWERED = "k1 changed beta from 0.1 to 0.05"
+LOWERED = "k1 changed beta from 0.2 to 0.15"
 
 
 def authority(c, program, *words, directory="authority"):
@@ -56,7 +56,8 @@ def form_new_cluster(c):
          "--authority", c.path("authority"))
     succeed(c, 2, "k2")
     admit_and_revoke(c, c.new, "thief1")
-    rotate(c, "k1", "--beta", "0.05")
+    for beta in ("0.2", "0.15"):
+        rotate(c, "k1", "--beta", beta)
     wait(lambda: all(os.path.exists(c.path(f"{name}/parameters")) for name in c.running), SECONDS)
 
 

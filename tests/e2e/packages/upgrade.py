@@ -1,328 +1,309 @@
 #!/usr/bin/env python3
-"""A rolling upgrade of ten real agents from release 0.2, then the order that switches on protocol 2.
+"""A rolling upgrade from the last release in the production layout, under events, calls and a leader's job.
 
     upgrade.py OLD_QUORUMOR NEW_QUORUMOR
 
-scripts/upgrade-test builds both programs and runs this."""
-import json
+The cluster has named voters, invitations and a root. Every machine runs `lead`. Each job appends lines to one file, so
+their order shows an overlap without a clock. scripts/upgrade-test builds both programs and runs this."""
+import contextlib
+import itertools
 import os
-import sys
-import time
+import subprocess
+import threading
+from pathlib import Path
 
-from agents import Followed, Place, Watchdog, end_well_on_signals, wait
+from agents import Followed, end_well_on_signals, wait
+from mixed_cluster import KEYMASTERS, Mixed, logs_on_failure, programs, step
+from one_job import JOB, Run, default_signals
 
-NAMES = [f"n{i}" for i in range(1, 11)]
-KEYMASTERS = ("n1", "n10")  # the first and the last to be upgraded
-CONFIGURATION = """
-tags.role = "web"
-
-[bootstrap]
-epoch_interval_min = "1s"
-
+SECONDS = 60  # for each wait
+KEYS = ["key1", "key2", "key3"]
+HANDLERS = """
 [[handler]]
-on = "query:who"
-shell = 'echo "$SERF_SELF_NAME"'
+on = "user:tick"
+shell = 'cut -d " " -f 1 >> "$QUORUMOR_DIR.ticks"'
+[[handler]]
+on = "call:echo"
+shell = "cat"
+[[allow]]
+on = "user:tick"
+from = ["name:*"]
+[[allow]]
+on = "query:echo"
+from = ["name:*"]
 """
-IDLE_SECONDS = 35  # longer than sync_interval, the slowest pace of a sync loop
-REFUSAL = "no protocol version in common"
 
 
-class Cluster:
-    """Agents of two releases, and all that each of their processes has reported."""
+class Traffic(threading.Thread):
+    """Members take turns to send an event and to call another member. Every second payload is large.
 
+    Each call must be answered. Each member must handle all events since it first joined, also those of its absences."""
+
+    def __init__(self, cluster):
+        super().__init__(daemon=True)
+        self.c = cluster
+        self.lock = threading.RLock()  # held for one turn, and by whatever changes `members`
+        self.members = {}  # the program, by name
+        self.first_event = {}  # by name
+        self.sent = 0
+        self.calls = set()  # the programs of each caller and its callee
+        self.failures = []
+        self.ended = threading.Event()
+
+    def run(self):
+        while not self.ended.wait(0.5):
+            try:
+                self.take_turn()
+            except (AssertionError, subprocess.TimeoutExpired) as failure:
+                self.failures.append(failure)
+
+    def command(self, name, payload, *words):
+        done = subprocess.run([self.members[name], *words, "-", "--dir", self.c.path(name)], input=payload,
+                              capture_output=True, text=True, timeout=2 * SECONDS)
+        assert done.returncode == 0, (name, words, done.stderr)
+        return done.stdout
+
+    def take_turn(self):
+        with self.lock:
+            pairs = list(itertools.permutations(self.members, 2))
+            if not pairs:
+                return
+            sender, callee = pairs[self.sent * 11 % len(pairs)]  # 11 divides no count of pairs here
+            payload = f"{self.sent} {'x' * (self.sent % 2 * 20_000)}\n"
+            self.command(sender, payload, "event", "--ttl", "10m", "tick")
+            self.sent += 1
+            assert self.command(sender, payload, "call", "--timeout", f"{SECONDS}s", callee, "echo") == payload
+            self.calls.add((self.members[sender], self.members[callee]))
+
+    def add(self, name, program):
+        with self.lock:
+            self.members[name] = program
+            self.first_event.setdefault(name, self.sent)
+            Path(self.c.path(f"{name}.ticks")).touch()
+
+    def missing(self, name):
+        handled = Path(self.c.path(f"{name}.ticks")).read_text(encoding="utf-8").split()
+        return set(range(self.first_event[name], self.sent)) - set(map(int, handled))
+
+    @contextlib.contextmanager
+    def paused(self):
+        """Waits until all members have handled all events, because a stop may end a handler's run."""
+        with self.lock:
+            assert not self.failures, self.failures
+            with contextlib.suppress(AssertionError):
+                wait(lambda: not any(map(self.missing, self.members)), SECONDS)
+            missing = {name: self.missing(name) for name in self.members}
+            assert not any(missing.values()), f"events that were not handled: {missing}"
+            yield
+
+
+class Production(Mixed):
     def __init__(self, old, new):
-        self.old, self.new = old, new
-        self.place = Place(old, prefix="quorumor-upgrade-")
-        self.running = {}  # the program, by name
-        self.followed = []  # (name, Followed), for each process
-        self.sent = []  # payloads
-        self.killed = set()  # (name, generation) of the processes that may be declared dead
-        with open(self.place.path("agent.toml"), "w", encoding="utf-8") as file:
-            file.write(CONFIGURATION)
+        super().__init__(old, new)
+        self.leads = {}  # the process, by name
+        self.followed = []  # for each agent process
+        os.mkfifo(self.path("idle"))
+        Path(self.path("lines")).touch()
+        with open(self.path("views.toml"), "a", encoding="utf-8") as settings:
+            settings.write(HANDLERS)
+        self.traffic = Traffic(self)
+        self.traffic.start()
 
-    def using(self, program):
-        self.place.program = program
-        return self.place
+    def close(self):
+        self.traffic.ended.set()
+        self.traffic.join()
+        for name in list(self.leads):
+            self.end_lead(name)
+        super().close()
 
-    def call(self, name, *words):
-        return self.using(self.running[name]).call(*words, "--dir", self.place.path(name))
-
-    def run(self, name, *words):
-        return self.using(self.running[name]).run(*words, "--dir", self.place.path(name))
-
-    def launch(self, name, program, join=(), more=()):
-        return self.using(program).start(name, join, more=["--config", self.place.path("agent.toml"), *more])
-
-    def start(self, name, program, join=(), more=()):
-        self.launch(name, program, join, more)
-        wait(lambda: self.status(name).get("joined"), 30, f"{name} to join")
-        self.running[name] = program
-        self.followed.append((name, Followed(os.path.join(self.place.path(name), "agent.sock"))))
+    def begin(self, name, program, more=(), seeds=None):
+        super().begin(name, program, more, seeds)
+        self.followed.append(Followed(self.path(f"{name}/agent.sock")))
+        self.traffic.add(name, program)
+        if name not in self.leads:
+            self.start_lead(name)
 
     def stop(self, name):
-        self.running.pop(name, None)
-        self.place.agents[name].terminate()
-        self.place.agents[name].wait(30)
+        self.check_understands(name)
+        with self.traffic.paused():
+            del self.traffic.members[name]
+            super().stop(name)
+        self.traffic.take_turn()  # so that the member misses an event
 
-    def write_off(self, name):
-        """From now on the others may declare this process dead."""
-        self.killed.add((name, self.status(name)["generation"]))
+    def crash(self, name):
+        with self.traffic.paused():
+            del self.traffic.members[name]
+            self.kill(name)
         del self.running[name]
 
-    def status(self, name):
-        return self.place.ask(name, "status") or {}
+    def start_lead(self, name):
+        with open(self.path(f"{name}.log"), "ab") as log:
+            self.leads[name] = subprocess.Popen(
+                [self.running[name], "lead", "--dir", self.path(name), "--", *JOB], cwd=self.root,
+                stdin=subprocess.DEVNULL, stderr=log, preexec_fn=default_signals, start_new_session=True)
 
-    def wait_until_formed(self):
-        wait(lambda: self.place.all_alive_of(self.running), 30, f"{sorted(self.running)} to see each other")
+    def end_lead(self, name):
+        self.leads[name].terminate()
+        self.leads.pop(name).wait(SECONDS)
 
-    def wait_until_dead(self, name):
-        wait(lambda: all(self.place.states(reader).get(name, {}).get("state") == "dead" for reader in self.running), 60,
-             f"all to declare {name} dead")
+    def lines(self):
+        return [Run(*line.split()) for line in Path(self.path("lines")).read_text(encoding="utf-8").split("\n")[:-1]]
 
-    def reported(self, kind, by=None):
-        return [event for name, followed in self.followed if by in (None, name)
-                for _, event in list(followed.events) if event.get("event") == kind]
+    def check_job(self):
+        """Waits until the leader's job writes. Returns all runs so far, of which no two may overlap."""
+        leader = self.agree(list(self.running))["members"][0]["name"]
+        count = len(self.lines())
+        wait(lambda: leader in {run.node for run in self.lines()[count:]}, SECONDS, f"the job to run on {leader}")
+        runs = [run for run, _ in itertools.groupby(self.lines())]
+        assert len(runs) == len(set(runs)), f"the job ran twice: {runs[:20]}"
+        for before, after in itertools.pairwise(runs):
+            assert int(after.token) >= int(before.token) + (after.node != before.node), f"a stale token: {runs}"
+        return runs
 
-    def one_of_each_release(self):
-        return {program: name for name, program in self.running.items()}.values()
+    def check_understands(self, name):
+        counters = self.ask(name, "status")["counters"]
+        assert counters["dropped"]["malformed"] == counters["rumors_bad_signature"] == "0", (name, counters)
 
-    def send_events(self):
-        for name in self.one_of_each_release():
-            self.sent.append(f"{len(self.sent)} from {name}")
-            self.run(name, "event", "step", self.sent[-1], "--ttl", "10m")
+    def syncs(self, name, peer):
+        """Newest first."""
+        return [sync for sync in self.ask(name, "syncs")["syncs"] if sync["member"] == peer]
 
-    def wait_for_events(self):
-        for name in set(self.running) & set(NAMES):
-            wait(lambda: {e["user_event"]["payload"] for e in self.reported("user_event", name)} >= set(self.sent), 30,
-                 f"{name} to get all {len(self.sent)} events")
-
-    def check_queries(self):
-        for name in self.one_of_each_release():
-            lines = [json.loads(line) for line in self.run(name, "query", "who", "--json").splitlines()]
-            answers = {line["payload"].strip() for line in lines if line.get("status") == "answered"}
-            assert answers == set(self.running), f"the query of {name} was answered by {sorted(answers)}"
-
-    def total(self, *path, among=None):
-        values = [self.status(name)["counters"] for name in among or self.running]
-        for key in path:
-            values = [value[key] for value in values]
-        return sum(int(value) for value in values)
-
-    def check_old_nodes_understand(self):
-        old = [name for name, program in self.running.items() if program == self.old]
-        for name in old:
-            counters = self.status(name)["counters"]
-            # Syncs of both releases repeat the announcements of retired epochs, and both count those as refused.
-            assert counters["rumors_refused"] == counters["announcements_refused"]["buried"], (name, counters)
-            assert counters["dropped"]["malformed"] == counters["streams_refused"] == "0", (name, counters)
-
-    def check_no_false_death(self):
-        for event in self.reported("dead"):
-            assert (event["member"], event["generation"]) in self.killed, f"a living member was declared dead: {event}"
-
-
-def step(text):
-    print(text, flush=True)
+    def term(self, name):
+        return (self.ask(name, "status") or {}).get("term", {})
 
 
 def form_old_cluster(c):
-    step("ten agents of the old release")
-    c.using(c.old).authority()
-    for name in NAMES:
-        c.place.node(name, roles=["keymaster"] if name in KEYMASTERS else [])
-    c.start("n1", c.old, more=["--bootstrap"])
-    for name in NAMES[1:]:
-        c.start(name, c.old, join=["n1"])
-    c.wait_until_formed()
+    step("three keymasters and two invited members of the old release")
+    for name in KEYMASTERS:
+        c.admit(name, "--role", "keymaster", "--role", "voter")
+        c.begin(name, c.old, ["--bootstrap", "--views", "--voters"] if name == "k1" else [])
+    c.run("authority", "invite", "--authority", c.path("authority"), "--uses", "12", "--introduce", c.address("k1"),
+          "--introduce", c.address("k2"), "--out", c.path("invitation"))
+    for name in ("m1", "m2"):
+        c.begin(name, c.old)
+    for name in c.running:
+        c.publish(name)
+    c.check_state()
 
 
-def check_doctor(c):
-    step("doctor against a seed of the old release")
-    place = c.using(c.new)
-    place.node("visitor")
-    said = place.run("doctor", "--dir", place.path("visitor"), *place.bind_words("visitor"),
-                     "--join", place.address("n1"))
-    assert "accepts this node" in said and "cannot test UDP" in said, said
-    assert "visitor" not in place.states("n1"), place.states("n1")
+def name_root(c):
+    step("the old release names a root")
+    for key in KEYS:
+        c.using(c.old).run("root", "keygen", "--key", c.path(key))
+    c.at("k1", "authority", "root", "--threshold", "2", *[c.path(f"{key}.pub") for key in KEYS],
+         "--authority", c.path("authority"))
 
 
 def upgrade(c, name):
-    """Events are sent while the node is down and after it is back. It restarts without a seed."""
+    """As the package does, this restarts only the agent. The old `lead` keeps running."""
     step(f"upgrading {name}")
     c.stop(name)
-    c.send_events()
-    c.start(name, c.new, more=["--bootstrap"] if name == "n1" else [])  # a unit file may still have that flag
-    c.wait_until_formed()
-    c.send_events()
-    c.wait_for_events()
-    c.check_queries()
-    c.check_old_nodes_understand()
+    c.begin(name, c.new)
+    c.check_state()
+    c.check_job()
 
 
-def check_versions(c):
-    step("versions and tags in the mixed cluster")
-    header, *rows = [line.split() for line in c.run("n1", "members", "--detailed").splitlines()]
-    shown = {row[0].rstrip("*"): row[header.index("PROTOCOL") - len(header)] for row in rows}
-    assert shown == {name: "1" if program == c.old else "3" for name, program in c.running.items()}, shown
-    assert c.status("n1")["protocol"]["features"] == [], "an existing cluster has switched by itself"
-    for reader in c.one_of_each_release():
-        assert all(member["tags"] == {"role": "web"} for member in c.place.states(reader).values())
+def restart_lead(c, name):
+    c.end_lead(name)
+    c.start_lead(name)
+    c.check_job()
 
 
-def rotate(c, keymaster):
-    step(f"a rotation by {keymaster}")
-    epoch = str(int(c.status(keymaster)["epoch"]) + 1)
-    wait(lambda: c.call(keymaster, "keys", "rotate").returncode == 0, 10, "epoch_interval_min to pass")
-    wait(lambda: all(c.status(name).get("epoch") == epoch for name in c.running), 30, f"all to hold epoch {epoch}")
+def join_through(c, name, program, seed):
+    """The node has no member list and no invitation, so it knows no address but that of its seed."""
+    step(f"{name} joins through {seed}, which runs the other release")
+    assert c.running[seed] != program
+    c.using(program).admit(name)
+    c.begin(name, program, seeds=[seed])
+    assert c.ask(name, "status")["joined"], c.log(name)
+    # A retry or gossip would hide a broken join, so look at the first session, from both sides.
+    for side, peer in ((name, seed), (seed, name)):
+        wait(lambda: c.syncs(side, peer), SECONDS)
+        assert c.syncs(side, peer)[-1]["result"] == "ok", (side, c.syncs(side, peer))
+    assert c.syncs(name, seed)[-1]["learned"] >= len(c.running) - 2, c.syncs(name, seed)
+    wait(lambda: c.all_alive_of(c.running), SECONDS)
+    c.publish(name)
+    c.check_state()
 
 
-def crash(c, name):
-    step(f"a crash of {name}")
-    program = c.running[name]
-    c.write_off(name)
-    c.place.agents[name].kill()
-    c.place.agents[name].wait()
-    c.wait_until_dead(name)
-    c.start(name, program)
-    c.wait_until_formed()
+def invite_through(c, name, program, keymaster):
+    step(f"{name} is admitted by {keymaster}, which runs the other release")
+    assert c.running[keymaster] != program
+    os.remove(c.path("invitation"))
+    c.using(c.running[keymaster]).run("authority", "invite", "--authority", c.path("authority"), "--keymaster",
+                                      keymaster, "--introduce", c.address(keymaster), "--out", c.path("invitation"))
+    c.begin(name, program, seeds=[])
+    c.publish(name)
+    c.check_state()
 
 
-def check_idle(c):
-    step(f"no sync in {IDLE_SECONDS} idle seconds")
-    time.sleep(10)  # the last node to start syncs with several members
-    before = c.total("syncs")
-    time.sleep(IDLE_SECONDS)
-    assert c.total("syncs") == before, f"{c.total('syncs') - before} ends of syncs in an idle cluster"
+def crash_leader(c, program, successor):
+    """Returns the name and generation of the killed agent."""
+    name = c.check_job()[-1].node
+    step(f"a crash of the leader {name}")
+    generation = c.ask(name, "status")["generation"]
+    assert c.running[name] == program
+    c.crash(name)
+    assert c.running[c.check_job()[-1].node] == successor
+    c.begin(name, program)
+    return name, generation
 
 
-def downgrade_and_return(c, name):
-    step(f"a downgrade of {name}, before the order")
-    c.stop(name)
-    c.start(name, c.old)
-    assert "members is damaged and was set aside" in c.place.log(name)
-    assert "joined the cluster (alone)" in c.place.log(name)
-    c.run(name, "join", c.place.address("n1"))
-    c.wait_until_formed()
-    c.check_queries()
-    upgrade(c, name)
-
-
-def has_feature(c, name):
-    return c.status(name).get("protocol", {}).get("features") in (["protocol-2"], ["protocol-2", "protocol-3"])
-
-
-def check_refused(c, name, seed):
-    """An agent of the old release does not get in, and says why."""
-    with open(c.place.path(name) + ".log", "w", encoding="utf-8"):
-        pass  # empties the log of an earlier process
-    c.launch(name, c.old, join=[seed])
-    wait(lambda: REFUSAL in c.place.log(name), 30, f"{name} to log why it is refused")
-    assert not c.status(name)["joined"]
-    c.stop(name)
-
-
-def switch_on(c):
-    step("the order is refused while live members are too old")
-    order = c.place.path("protocol-2.order")
-    c.using(c.new).run("authority", "enable", "protocol-2", "--authority", c.place.path("authority"), "--out", order)
-    c.place.node("straggler")
-    c.start("straggler", c.old, join=["n2"])
-    c.wait_until_formed()
-    refused = c.call("n2", "enable", order)
-    assert refused.returncode == 1 and "n10 (protocol 1), straggler (protocol 1);" in refused.stderr, refused
-    assert "is older than this command" in c.using(c.new).call("enable", order, "--dir", c.place.path("n10")).stderr
-    upgrade(c, "n10")
-    assert not any(has_feature(c, name) for name in c.running)
-
-    step("the forced order cuts off the last old member")
-    c.stop("n7")
-    c.write_off("straggler")
-    assert json.loads(c.run("n2", "enable", order, "--force", "--json"))["too_old"] == ["straggler"]
-    wait(lambda: all(has_feature(c, name) for name in c.running), 30, "all to have the order")
-    c.wait_until_dead("straggler")
-    assert all("switched on the feature protocol-2" in c.place.log(name) for name in c.running)
-    wait(lambda: REFUSAL in c.place.log("straggler"), 60, "the running old member to log why it is cut off")
-    assert c.total("dropped", "malformed", among=["straggler"]) == 0, "an old node was sent the order"
-    c.stop("straggler")
-    check_refused(c, "straggler", "n2")
-
-    step("the order reaches returning members and a newcomer")
-    c.using(c.new).node("newcomer")
-    for name, join in (("n7", []), ("straggler", []), ("newcomer", ["n3"])):
-        c.start(name, c.new, join)
-        assert has_feature(c, name), name
-    c.wait_until_formed()
-    release = c.status("n1")["version"]
-    wait(lambda: all(member["release"].startswith(release) for member in c.place.states("n1").values()), 30)
-    assert c.run("n5", "enable", order) == "Already on: protocol-2.\n"
-    c.send_events()
-    c.wait_for_events()
-    c.check_queries()
-
-
-def check_order_is_stored(c):
-    step("the order is stored, and ends downgrades")
-    for name in list(c.running):
-        c.stop(name)
-    assert c.launch("n3", c.old, join=["n1"]).wait(30) != 0, "the old release has started without the order"
-    c.launch("n3", c.new)
-    wait(lambda: has_feature(c, "n3"), 30, "n3 to read the order from its disk")
-
-
-def check_new_cluster(old, new, flags):
-    step(f"a new cluster, started with {' '.join(flags)}")
-    c = Cluster(old, new)
-    c.using(new).authority()
-    c.place.node("first", roles=["keymaster"])
-    c.place.node("old")
-    c.start("first", new, more=flags)
-    if "--protocol" in flags:
-        c.start("old", old, join=["first"])
-        c.wait_until_formed()
-    else:
-        assert has_feature(c, "first")
-        check_refused(c, "old", "first")
-        wait(lambda: REFUSAL in c.place.log("first"), 10)
-    c.place.close()
+def succeed(c, term, proposer):
+    step(f"{proposer} begins term {term} in the mixed cluster, with a signature by each release")
+    order, former = c.path(f"term{term}.order"), c.path(f"authority{term - 1}")
+    wait(lambda: c.has_stored_members(proposer, len(c.running) - 1), SECONDS)
+    os.rename(c.path("authority"), former)
+    c.using(c.running[proposer]).run("root", "propose", "--planned", "--authority", former, "--from", c.path(proposer),
+                                     "--new-authority", c.path("authority"), "--out", order)
+    for program, key in ((c.old, KEYS[0]), (c.new, KEYS[1])):
+        c.using(program).run("root", "sign", order, "--key", c.path(key))
+    with c.traffic.paused():  # a new term ends open calls
+        c.at(proposer, "apply", order, "--timeout", "50s")
+        wait(lambda: all(c.term(name).get("number") == term for name in c.running), SECONDS)
+    c.check_job()
+    c.check_state()
 
 
 def roll(c):
+    """The member that has been in the view longest leads, so this order decides which release has the job."""
     form_old_cluster(c)
-    check_doctor(c)
-    for name in NAMES[:5]:
+    name_root(c)
+    c.check_job()
+    upgrade(c, "k1")
+    restart_lead(c, "k1")
+    join_through(c, "old1", c.old, "k1")
+    join_through(c, "new1", c.new, "k3")
+    invite_through(c, "m3", c.old, "k1")
+    invite_through(c, "m4", c.new, "k3")
+    succeed(c, 2, "k3")
+    for name in ("k2", "m1", "m2"):
         upgrade(c, name)
-    check_versions(c)
-    for keymaster in KEYMASTERS:
-        rotate(c, keymaster)
-    for name in ("n3", "n8"):
-        crash(c, name)
-    check_idle(c)
-    downgrade_and_return(c, "n4")
-    for name in NAMES[5:-1]:
+    killed = {crash_leader(c, c.old, c.new), crash_leader(c, c.new, c.old)}
+    succeed(c, 3, "k2")
+    for name in ("old1", "m3", "k3"):
         upgrade(c, name)
-    switch_on(c)
-    c.check_no_false_death()
-    assert {event["member"] for event in c.reported("dead")} == {"n3", "n8", "straggler"}
-    check_order_is_stored(c)
+    step("the job moves to an old `lead` with an upgraded agent")
+    for name in ("new1", "m4"):
+        c.stop(name)
+    assert c.check_job()[-1].node == "k2"
+    restart_lead(c, "k2")
+    assert sorted(voter["name"] for voter in c.agree(list(c.running))["named_voters"]) == KEYMASTERS
+    for name in c.running:
+        c.check_understands(name)
+    dead = {(event["member"], event["generation"])
+            for followed in c.followed for _, event in list(followed.events) if event["event"] == "dead"}
+    assert dead <= killed, f"living members were declared dead: {dead - killed}"
+    with c.traffic.paused():
+        assert c.traffic.calls == set(itertools.product((c.old, c.new), repeat=2)), c.traffic.calls
 
 
 def main():
-    if len(sys.argv) != 3:
-        sys.exit(__doc__)
-    old, new = (os.path.abspath(path) for path in sys.argv[1:])
     end_well_on_signals()
-    watchdog = Watchdog()
-    for flags in (["--bootstrap"], ["--bootstrap", "--protocol", "1"]):
-        check_new_cluster(old, new, flags)
-    c = Cluster(old, new)
-    try:
+    c = Production(*programs(__doc__))
+    with logs_on_failure(c):
         roll(c)
-    except Exception:
-        for name in c.place.agents:
-            print(f"--- the end of {name}'s log", *c.place.log(name).splitlines()[-8:], sep="\n", file=sys.stderr)
-        print(watchdog.verdict(), file=sys.stderr)
-        raise
-    print(f"ok: all {len(c.sent)} events reached all ten members, and no living member was declared dead")
+        print(f"ok: {c.traffic.sent} events and calls; the job ran on {', '.join(run.node for run in c.check_job())}")
 
 
 if __name__ == "__main__":

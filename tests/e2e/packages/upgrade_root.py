@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A cluster with nodes of release 0.5 or 0.6 goes through two changes of the root.
+"""A cluster with nodes of the last release goes through two changes of the root.
 
     upgrade_root.py OLD_QUORUMOR NEW_QUORUMOR
 
@@ -8,7 +8,7 @@ import json
 import os
 
 from agents import end_well_on_signals, wait
-from upgrade_views import Mixed, logs_on_failure, programs, step
+from mixed_cluster import Mixed, logs_on_failure, programs, step
 
 SECONDS = 60  # for each wait
 
