@@ -22,12 +22,13 @@ using Kind = TomlValue::Kind;
 
 constexpr std::string_view kBootstrapName = "bootstrap";
 constexpr std::string_view kTagsName = "tags";
-constexpr std::string_view kTables[] = {"keys", "events", kBootstrapName, MinimumSetting::kTable};
+constexpr std::string_view kTables[] = {"keys", "events", kBootstrapName, kMinimumTable};
 constexpr std::string_view kArrays[] = {kPoolTable, kForwardTable, kAcceptTable, kHealthCheckTable, kAllowTable};
 constexpr const char* kAllTables =
     "; the tables are [tags], [events], [keys], [bootstrap], [minimum], [[allow]], [[health_check]] and [[handler]], "
     "and for sites [[pool]], [[forward]] and [[accept]]";
-constexpr const char* kMinimumPlace = "write minimum.defense = true above the first table, or the table [minimum]";
+constexpr const char* kMinimumPlace =
+    "write a line such as minimum.beta = 0.2 above the first table, or the table [minimum]";
 constexpr std::size_t kKeyMax = 64;  // of an unknown key, in a message
 
 // A mistake above the tables is found once for each pool.
@@ -79,7 +80,7 @@ std::string unknown(const TomlEntry& e) {
   if (e.table.empty() && e.key == kBootstrapName) {
     return "[bootstrap] is a table, with beta, epsilon and so on; to start a cluster, give the flag --bootstrap";
   }
-  if (e.key == MinimumSetting::kTable) return "unknown key '" + name + "'; " + kMinimumPlace;
+  if (e.key == kMinimumTable) return "unknown key '" + name + "'; " + kMinimumPlace;
   if (e.table == kHandlerTable || e.key == kHandlerTable) {
     return "a handler is an entry of an array of tables; write [[handler]], with two brackets";
   }
@@ -126,7 +127,7 @@ void set_tag(const GivenSetting& given, Tags& out, Problems& problems) {
   const TomlEntry& e = given.entry;
   const std::string where = given.file.empty() ? what_of(given) + ": " : given.at_value();
   if (e.value.kind != Kind::text) {
-    const bool is_minimum = e.key == MinimumSetting::kTable && e.value.kind == Kind::table;
+    const bool is_minimum = e.key == kMinimumTable && e.value.kind == Kind::table;
     const std::string advice = is_minimum ? kMinimumPlace : tag_as_setting(e, false);
     problems.push_back(where + "tags." + e.key + ": takes text; " +
                        (advice.empty() ? "put the value in quotes" : advice));
@@ -245,8 +246,8 @@ EffectiveSettings resolve_node(const std::vector<GivenSetting>& file, const std:
     problems.push_back(out.origins["bootstrap.path_attacker"] +
                        ": bootstrap.path_attacker: needs defense = true and a beta of at most 0.2");
   }
-  if (!out.settings.minimum.value().value_or(Protection{}).is_valid()) {
-    problems.push_back(out.origins["minimum.path_attacker"] + ": minimum.path_attacker: " + MinimumSetting::kPathRule);
+  if (!out.settings.minimum.value().is_valid()) {
+    problems.push_back(out.origins["minimum.path_attacker"] + ": minimum.path_attacker: " + kMinimumPathRule);
   }
   if (has_all(cluster.features, kViews) && !has_all(cluster.features, kProtocol2)) {
     problems.push_back(out.origins["bootstrap.views"] + ": bootstrap.views: needs protocol = 2 or 3");

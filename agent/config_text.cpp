@@ -31,9 +31,8 @@ constexpr const char* kBootstrapOpening =
     "cluster; other nodes learn the values when they join.";
 
 constexpr const char* kMinimumOpening =
-    "The least protection that this node applies, whatever a keymaster announces (docs/guide/protection.md). A node "
-    "has no minimum by default, so these keys are commented out. Once one is set, the others have the values shown "
-    "here.";
+    "The least protection that this node applies, whatever a keymaster announces. The defaults are those of a new "
+    "cluster. A value that is stated here also ends the warning that a keymaster has lowered the protection to it.";
 
 constexpr const char* kEventsOpening =
     "Which members' events this node's application believes. Any member may sign an event of any name.";
@@ -153,7 +152,6 @@ AgentSettings example_settings() {
   AgentSettings out;
   out.dir = "/var/lib/quorumor";
   out.advertise = "192.0.2.7:7947";
-  static_cast<void>(out.minimum.set("defense", "true", {}));
   out.join = {"192.0.2.1:7947", "192.0.2.2:7947"};
   return out;
 }
@@ -230,15 +228,15 @@ std::string example_text() {
     }
     if (setting.table() != table) {
       table = setting.table();
-      const char* const opening = table == "keys"                   ? kKeysOpening
-                                  : table == "events"               ? kEventsOpening
-                                  : table == MinimumSetting::kTable ? kMinimumOpening
-                                                                    : kBootstrapOpening;
+      const char* const opening = table == "keys"          ? kKeysOpening
+                                  : table == "events"      ? kEventsOpening
+                                  : table == kMinimumTable ? kMinimumOpening
+                                                           : kBootstrapOpening;
       out += "\n\n" + commented(opening) + "[" + std::string(table) + "]\n";
     }
     out += "\n" + commented(setting.doc());
     out += commented(capitalised(setting.takes()) + presets_of(setting, settings) + ".");
-    if (table == MinimumSetting::kTable) out += "# ";
+    if (table == kMinimumTable) out += "# ";
     out += std::string(setting.key()) + " = " + setting.text(settings).value_or("") + "\n";
   }
   out += "\n\n" + commented(kTagsDoc) + kTagsExample;

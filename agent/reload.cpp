@@ -29,7 +29,7 @@ Reload compare_settings(const AgentSettings& running, const AgentSettings& now) 
     const bool is_applied = setting.key() == "log_level" || setting.key() == "config_dir";
     if (is_of_cluster || is_applied || setting.text(running) == setting.text(now)) continue;
     if (setting.key() == "join" && missing_in(now.join, running.join).empty()) continue;  // none was taken out
-    const bool is_minimum = setting.table() == MinimumSetting::kTable;
+    const bool is_minimum = setting.table() == kMinimumTable;
     out.deferred.push_back((is_minimum ? "minimum." : "") + std::string(setting.key()));
   }
   if (running.forwards != now.forwards) out.deferred.emplace_back("[[forward]]");

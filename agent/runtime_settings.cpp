@@ -20,7 +20,7 @@ RuntimeOptions runtime_options(const AgentSettings& settings, bool bootstrap) {
   for (const std::string& text : settings.networks) out.networks.push_back(AddressRange::parse(text).value());
   out.bootstrap = bootstrap;
   out.parameters = settings.parameters;
-  out.minimum = settings.minimum.value();
+  out.minimum = settings.minimum;
   out.config = settings.config;
   out.tags = settings.tags;
   out.passphrase = {settings.passphrase_file, settings.passphrase_credential};

@@ -25,7 +25,7 @@ using Problem = std::optional<std::string>;
 constexpr std::string_view kKeys = "keys";
 constexpr std::string_view kEvents = "events";
 constexpr std::string_view kBootstrap = "bootstrap";
-constexpr std::string_view kMinimum = MinimumSetting::kTable;
+constexpr std::string_view kMinimum = kMinimumTable;
 constexpr std::string_view kHttp = "http";
 constexpr std::string_view kSerfRpc = "serf_rpc";
 constexpr std::string_view kNetworks = "networks";
@@ -128,7 +128,7 @@ constexpr Setting kMinimumSettings[] = {
     {kMinimum, "path_attacker", Setting::Cluster::path_attacker,
      "Whether this node always sizes its quorums for an on-path attacker. Needs a beta of at most 0.2."},
 };
-static_assert(std::size(kMinimumSettings) == MinimumSetting::kKeys.size());
+static_assert(std::size(kMinimumSettings) == kMinimumKeys.size());
 
 constexpr Setting kClusterSettings[] = {
     {kBootstrap, "beta", Setting::Cluster::beta,
@@ -423,10 +423,10 @@ Problem Setting::set_cluster(ClusterParameters& out, const TomlValue& value, con
   return std::nullopt;
 }
 
-Problem Setting::set_minimum(MinimumSetting& out, const TomlValue& value, const std::string& what) const {
+Problem Setting::set_minimum(Minimum& out, const TomlValue& value, const std::string& what) const {
   if (value.kind != kind()) return what + ": " + *mistyped(value);
   const std::string flag = value.flag ? "true" : "false";
-  const auto done = out.set(key_, value.kind == Kind::flag ? flag : value.text, what);
+  const auto done = set_minimum_key(out, key_, value.kind == Kind::flag ? flag : value.text, what);
   return done ? Problem() : done.error().message;
 }
 
@@ -457,9 +457,8 @@ std::optional<std::string> Setting::text(const AgentSettings& settings) const {
     return (*core)->is_duration() ? toml_quote(out) : out;
   }
   if (const auto* cluster = std::get_if<Cluster>(&member_)) {
-    if (table_ != kMinimum) return cluster_text(*cluster, settings.parameters);
-    const auto minimum = settings.minimum.value();
-    return minimum ? std::optional(cluster_text(*cluster, with_protection({}, *minimum))) : std::nullopt;
+    return cluster_text(*cluster,
+                        table_ == kMinimum ? with_protection({}, settings.minimum.value()) : settings.parameters);
   }
   if (const auto* text = std::get_if<std::string AgentSettings::*>(&member_)) {
     const std::string& value = settings.*(*text);

@@ -47,7 +47,7 @@ struct AgentSettings {
   std::vector<std::string> quorum_events, refused_events;  // patterns of names (services/events/event_rules.h)
   Config config;
   ClusterParameters parameters{.features = initial_features(limits::kVersion)};  // used with --bootstrap only
-  MinimumSetting minimum;
+  Minimum minimum;
   // Not in the table below, for their tables have no fixed keys, or come more than once.
   Tags tags;
   std::vector<Handler> handlers;      // handler_settings.h
@@ -94,7 +94,7 @@ class Setting {
   std::optional<std::string> set_root(AgentSettings& out, const TomlValue& value) const;
   std::optional<std::string> set_word(AgentSettings& out, const TomlValue& value) const;
   std::optional<std::string> set_cluster(ClusterParameters& out, const TomlValue& value, const std::string& what) const;
-  std::optional<std::string> set_minimum(MinimumSetting& out, const TomlValue& value, const std::string& what) const;
+  std::optional<std::string> set_minimum(Minimum& out, const TomlValue& value, const std::string& what) const;
   std::optional<std::string> mistyped(const TomlValue& value) const;
 
   std::string_view table_, key_;

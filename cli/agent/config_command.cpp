@@ -42,13 +42,11 @@ int check_config(const AgentFlags& o) {
   }
   for (const std::string& line : misspelt_variables(process_environment())) warn(line);
   const AgentSettings& settings = loaded.value().settings;
-  const auto minimum = settings.minimum.value();
-  if (minimum && protection_of(settings.parameters) != Protection{} &&
-      is_below(protection_of(settings.parameters), *minimum)) {
-    warn("[bootstrap] is below [minimum], so a new cluster starts with the minimum; change one of them");
+  if (const auto why = bootstrap_below_minimum(protection_of(settings.parameters), settings.minimum); !why.empty()) {
+    warn("[bootstrap]: " + why);
   }
   if (const auto note = unstorable_note(protection_of(settings.parameters))) warn("[bootstrap]: " + *note);
-  if (const auto note = unstorable_note(minimum.value_or(Protection{}))) warn("[minimum]: " + *note);
+  if (const auto note = unstorable_note(settings.minimum.value())) warn("[minimum]: " + *note);
   const char* const needed = loaded.value().settings.dir.empty() ? "; the agent needs --dir" : "";
   return print_answer(false, o.config + " is valid" + needed + "\n" + handler_guards_text(settings), {});
 }

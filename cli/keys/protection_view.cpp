@@ -18,12 +18,13 @@ std::optional<ParameterValues> newest_values(const api::Keys& keys) {
   const auto epsilon = parse_epsilon(newest->epsilon);
   const auto suite = parse_suite(newest->suite, "suite");
   if (!beta || !epsilon || !suite) return std::nullopt;
-  return ParameterValues({.suite = suite.value(),
-                          .defense = newest->defense,
-                          .beta_ppm = beta.value(),
-                          .epsilon_exponent = epsilon.value(),
-                          .min_interval_s = static_cast<std::uint32_t>(newest->epoch_interval_min_ms / 1000),
-                          .path_attacker = newest->path_attacker});
+  return ParameterValues(
+      ClusterParameters{.suite = suite.value(),
+                        .defense = newest->defense,
+                        .beta_ppm = beta.value(),
+                        .epsilon_exponent = epsilon.value(),
+                        .min_interval_s = static_cast<std::uint32_t>(newest->epoch_interval_min_ms / 1000),
+                        .path_attacker = newest->path_attacker});
 }
 
 }  // namespace

@@ -1,10 +1,11 @@
 // An epoch's *protection*: the four parameters that decide how many liars its quorums withstand. Keymasters choose
-// them, so a node can have a *minimum* protection of its own (docs/protocol/protection.md).
+// them, so every node has a *minimum* protection of its own (docs/protocol/protection.md).
 #pragma once
 
 #include "crypto/keys/announcement.h"
 
 #include <algorithm>
+#include <optional>
 
 namespace quorumor {
 
@@ -20,6 +21,27 @@ struct Protection {
 };
 
 inline constexpr Protection kWeakestProtection{false, 0, kEpsilonExponentMin, false};
+
+// A node's minimum protection, as its operator has stated it. A field that is left out has the cluster's default,
+// because a minimum with a gap protects nothing: a beta of 0 is as weak as no defense. With `defense` false, such a
+// field demands nothing.
+struct Minimum {
+  std::optional<bool> defense{};
+  std::optional<std::uint32_t> beta_ppm{};
+  std::optional<std::uint8_t> epsilon_exponent{};
+  std::optional<bool> path_attacker{};
+
+  static constexpr Minimum stating(const Protection& all) noexcept {
+    return {all.defense, all.beta_ppm, all.epsilon_exponent, all.path_attacker};
+  }
+  // The result may be invalid.
+  constexpr Protection value() const noexcept {
+    const Protection rest = defense.value_or(true) ? Protection{} : kWeakestProtection;
+    return {rest.defense, beta_ppm.value_or(rest.beta_ppm), epsilon_exponent.value_or(rest.epsilon_exponent),
+            path_attacker.value_or(rest.path_attacker)};
+  }
+  friend bool operator==(const Minimum&, const Minimum&) = default;
+};
 
 constexpr Protection protection_of(const ClusterParameters& parameters) noexcept {
   return {parameters.defense, parameters.beta_ppm, parameters.epsilon_exponent, parameters.path_attacker};

@@ -22,12 +22,10 @@ std::optional<std::size_t> least_unstorable_size(const Protection& protection) {
   return std::nullopt;
 }
 
-Protection protection_in_force(const Protection& stated, const std::optional<Protection>& minimum,
-                               std::size_t members) {
-  if (!minimum) return stated;
-  const Protection mixture = stricter_of(stated, *minimum);
+Protection protection_in_force(const Protection& stated, const Protection& minimum, std::size_t members) {
+  const Protection mixture = stricter_of(stated, minimum);
   if (mixture.is_valid() && can_store_quorum(mixture, members)) return mixture;
-  return minimum->defense ? *minimum : stated;  // a fallback must not switch the defense off
+  return minimum.defense ? minimum : stated;  // a fallback must not switch the defense off
 }
 
 }  // namespace quorumor

@@ -23,6 +23,6 @@ bool can_store_quorum(const Protection& protection, std::size_t members);
 std::optional<std::size_t> least_unstorable_size(const Protection& protection);
 
 // Requires: the minimum is valid.
-Protection protection_in_force(const Protection& stated, const std::optional<Protection>& minimum, std::size_t members);
+Protection protection_in_force(const Protection& stated, const Protection& minimum, std::size_t members);
 
 }  // namespace quorumor

@@ -40,7 +40,7 @@ void QuorumPolicy::on_ring(const Keyring& ring) {
   const auto stated_by = [](const Keyring::Entry& entry) {
     return protection_of(entry.announcement.announcement.parameters);
   };
-  overrides_plain_swim_ = minimum_ && newest_key != nullptr && !stated_by(*newest_key).defense;
+  overrides_plain_swim_ = minimum_.defense && newest_key != nullptr && !stated_by(*newest_key).defense;
   Protection of_number;
   for (const Keyring::Entry& entry : ring.drawing()) {
     if (next.empty() || next.back().epoch != entry.epoch()) of_number = kWeakestProtection;
@@ -131,7 +131,7 @@ bool QuorumPolicy::refutes_any_accuser() const noexcept {
   return overrides_plain_swim_ || std::ranges::any_of(draws_, ranks_fewer);
 }
 
-// True if a subject without a minimum takes one of the accusations that would make it suspect here.
+// True if a subject that follows the epoch takes one of the accusations that would make it suspect here.
 bool QuorumPolicy::will_be_refuted(std::size_t draw, const NodeId& subject, bool condemned) const {
   const Draw& under = draws_[draw];
   if (overrides_plain_swim_ || under.stated_observers >= under.committee.observers) return true;

@@ -25,7 +25,7 @@
 // under one of them. A fork gives liars no additional draw: a keymaster has one for each hour, however it announces it.
 // The strictest parameters of the number apply to all its draws (greater beta, lesser epsilon).
 //
-// A minimum: each draw uses the protection that minimum.h derives from the epoch's. Nodes without that minimum keep the
+// A minimum: each draw uses the protection that minimum.h derives from the epoch's. Nodes with a lower minimum keep the
 // epoch's own ranks, which has two consequences. An accuser beyond those ranks does not make a member suspect by itself
 // (Tally::needs_own_probe). And where such nodes count more accusers than this one, it refutes all of them.
 //
@@ -54,7 +54,7 @@ class QuorumPolicy final : public Policy {
 
   // `persisted_basis`: basis() as it was before a restart, or 0.
   explicit QuorumPolicy(const NodeId& own, std::size_t persisted_basis = 0,
-                        const std::optional<Protection>& minimum = std::nullopt)
+                        const Protection& minimum = kWeakestProtection)
       : own_(own), minimum_(minimum), peak_(persisted_basis) {}
   QuorumPolicy(const QuorumPolicy&) = delete;
   QuorumPolicy& operator=(const QuorumPolicy&) = delete;
@@ -96,7 +96,7 @@ class QuorumPolicy final : public Policy {
     // The others are for computed_for_.
     Protection in_force{};
     Committee committee{};
-    std::size_t stated_observers = 0;  // m at a node without a minimum
+    std::size_t stated_observers = 0;  // m by the epoch's own protection
     std::size_t worth = 0;             // ranks
   };
 
@@ -120,7 +120,7 @@ class QuorumPolicy final : public Policy {
   std::size_t count(const Draw& draw, const NodeId& subject, std::span<const Witness> witnesses) const;
 
   NodeId own_;
-  std::optional<Protection> minimum_;
+  Protection minimum_;
   bool overrides_plain_swim_ = false;
   LivePeak peak_;
   std::optional<std::size_t> absent_;

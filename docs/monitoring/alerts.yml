@@ -73,12 +73,12 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The cluster's protection is below the minimum of {{ $labels.instance }}; quorumor keys list names the keymaster that lowered it"
-      # A node without a minimum applies the lower protection, so this is no less urgent.
+      # The node applies the lower protection, so this is no less urgent.
       - alert: QuorumorProtectionLowered
         expr: quorumor_protection_lowered == 1
         labels: {severity: critical}
         annotations:
-          summary: "A keymaster has lowered the protection, and {{ $labels.instance }} has no minimum; quorumor keys list names the keymaster"
+          summary: "A keymaster has lowered the protection that {{ $labels.instance }} applies; quorumor keys list names the keymaster"
       - alert: QuorumorQuorumUnstorable
         expr: quorumor_quorum_unstorable == 1
         for: 5m

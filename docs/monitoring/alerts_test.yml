@@ -78,7 +78,7 @@ tests:
       - {expr: 'count_over_time(ALERTS[40m])', eval_time: 40m, exp_samples: []}
   - interval: 1m
     input_series:
-      # A keymaster lowers the protection for ten minutes. Only n1 has a minimum. Then it raises beta too far.
+      # A keymaster lowers the protection for ten minutes. That is below the minimum of n1 only. Then it raises beta too far.
       - {series: 'quorumor_protection_below_minimum{instance="n1"}', values: '0x9 1x9 0x20'}
       - {series: 'quorumor_protection_below_minimum{instance="n2"}', values: '0x40'}
       - {series: 'quorumor_protection_lowered{instance="n1"}', values: '0x40'}

@@ -59,7 +59,7 @@ struct NodeOptions {
   std::vector<AcceptedPool> accepted_pools{};  // at most 64; an entry for this node's own cluster is ignored
   // Timings and limits that replace those of the preset, with the names and values of an agent's configuration file:
   // {{"probe_interval", "500ms"}, {"suspicion_mult", "6"}}. Only the protocol's settings exist here, and the minimum
-  // protection: {"minimum.defense", "true"} keeps the default protection even if a keymaster is stolen.
+  // protection: {"minimum.beta", "0.2"} withstands 20 % liars, whatever a keymaster announces.
   std::map<std::string, std::string> settings{};
   LogEntry::Level log_level = LogEntry::Level::info;  // the lowest level that Callbacks::on_log gets
   // Callbacks wait in a queue until the program calls Node::dispatch. See also Callbacks::on_overflow.

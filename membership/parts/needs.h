@@ -102,7 +102,7 @@ QUORUMOR_PART(Pace, EpochPace, pace);                  // limits how fast epochs
 QUORUMOR_PART(Census, Census, census);                 // whether this node knows enough of its cluster
 QUORUMOR_PART(Provisional, Provisional, provisional);  // whether the ring rests on one member's word
 QUORUMOR_PART(Foreign, ForeignChains, foreign);        // chains that this node adopts only by an operator's command
-QUORUMOR_PART(Minimum, std::optional<Protection>, minimum);
+QUORUMOR_PART(Minimum, Minimum, minimum);
 QUORUMOR_PART(History, ParameterHistory, history);  // which keymaster has changed which parameter
 #undef QUORUMOR_PART
 
@@ -135,17 +135,8 @@ struct ReadsAddresses {
 // The policy in force; replaced when the newest epoch requires another one.
 struct UsesPolicy {
   template <class From>
-  explicit UsesPolicy(From& from) : policy(from.policy), event_policy(from.event_policy) {}
-  // The policy that counts the signers of quorum events.
-  const Policy& signers_policy() const noexcept { return event_policy ? *event_policy : *policy; }
-  // Reports a member's state to both policies.
-  void tell_policies(const NodeId& id, MemberState state) const {
-    policy->on_state(id, state);
-    if (event_policy) event_policy->on_state(id, state);
-  }
+  explicit UsesPolicy(From& from) : policy(from.policy) {}
   const std::unique_ptr<Policy>& policy;
-  // Null unless quorum events need more protection than `policy` has (NodeParts::adapt_policy).
-  const std::unique_ptr<Policy>& event_policy;
 };
 
 struct UsesOutputs {

@@ -14,7 +14,7 @@ namespace quorumor {
 void SelfClaim::begin() {
   rebuild(Incarnation{s_.ring.newest_with_key() != nullptr ? 1U : 0U}, false);
   s_.table.set_state(*s_.self, MemberState::alive, s_.now);
-  s_.tell_policies(s_.id(), MemberState::alive);
+  s_.policy->on_state(s_.id(), MemberState::alive);
   announce();
 }
 
@@ -168,7 +168,7 @@ void SelfClaim::leave() {
   if (!next) return;
   rebuild(*next, true);
   s_.table.set_state(*s_.self, MemberState::left, s_.now);
-  s_.tell_policies(s_.id(), MemberState::left);
+  s_.policy->on_state(s_.id(), MemberState::left);
   announce();
 }
 

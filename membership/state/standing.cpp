@@ -90,7 +90,7 @@ void Standing::adopt(Member& member) {
 
 void Standing::adjust(Member& member, const Part& before) {
   const Part after = part_of(member);
-  s_.tell_policies(member.id(), member.lapsed || member.copied ? MemberState::unknown : member.state);
+  s_.policy->on_state(member.id(), member.lapsed || member.copied ? MemberState::unknown : member.state);
   move(gone_, before.gone, after.gone);
   move(dead_, before.dead, after.dead);
   move(met_live_, before.met_live, after.met_live);
@@ -111,10 +111,6 @@ void Standing::adjust(Member& member, const Part& before) {
 void Standing::tell_live() {
   s_.policy->on_absent(absences_.count());
   s_.policy->on_live(s_.policy->probes_itself() ? met_live_ : s_.live, s_.now);
-  if (s_.event_policy) {
-    s_.event_policy->on_absent(absences_.count());
-    s_.event_policy->on_live(met_live_, s_.now);
-  }
   tell_census();
 }
 

@@ -54,10 +54,6 @@ Hindrance Transitions::hindrance() const noexcept {
   return s_.synced_with.size() >= syncs_to_declare() || is_confirmed() ? Hindrance::none : Hindrance::too_few_syncs;
 }
 
-bool Transitions::may_count_signers() const noexcept {
-  return may_declare() && (!s_.event_policy || (s_.census.may_judge() && !s_.table.lacks_members()));
-}
-
 // Equal digests show that a sync would bring nothing, which matters where TCP is closed. Members that fall silent do
 // not lower the number needed.
 bool Transitions::is_confirmed() const noexcept {

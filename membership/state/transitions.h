@@ -109,8 +109,6 @@ class Transitions {
   // enough of its cluster?
   Hindrance hindrance() const noexcept;
   bool may_declare() const noexcept { return hindrance() == Hindrance::none; }
-  // The same gate for quorum events, which may keep the defense when deaths have lost it.
-  bool may_count_signers() const noexcept;
   // Candidates count here until they are Unreachable: a node that is cut off from most members lacks their evidence.
   std::size_t syncs_to_declare() const noexcept { return std::min(kSyncsToDeclare, s_.live + s_.unanswering - 1); }
   Duration window_min() const noexcept;

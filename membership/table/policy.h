@@ -110,9 +110,9 @@ class Policy {
   virtual std::optional<unsigned> rank_of(const NodeId& subject, const NodeId& member, Epoch epoch) const = 0;
   // True if a member is declared dead only after this reader's own last probe.
   virtual bool probes_itself() const = 0;
-  // True if this node's minimum protection makes it judge otherwise than a node without one.
+  // True if this node's minimum protection makes it judge otherwise than the epoch says.
   virtual bool overrides_epoch() const { return false; }
-  // True if that minimum keeps the defense on, while nodes without one believe any single accuser.
+  // True if that minimum keeps the defense on, while nodes that follow the epoch believe any single accuser.
   virtual bool overrides_plain_swim() const { return false; }
   // Expected further confirmations (Lifeguard's K) for the suspicion window.
   virtual unsigned expected_confirmations() const = 0;

@@ -59,7 +59,7 @@ struct CoreOptions {
   AllowRules allow_rules;
   EventRules event_rules;  // checked
   Software software{};
-  std::optional<Protection> minimum{};      // valid
+  Minimum minimum{};                        // its value is valid
   std::vector<std::any> service_options{};  // each service takes the one of its own type (ServiceHost::option)
 };
 

@@ -66,37 +66,20 @@ void NodeParts::adapt_policy() {
   // By the newest key: one that is announced and withheld changes nothing.
   const Keyring::Entry* newest = ring.newest_with_key();
   const bool defends =
-      newest == nullptr || newest->announcement.announcement.parameters.defense || (minimum && minimum->defense);
+      newest == nullptr || newest->announcement.announcement.parameters.defense || minimum.value().defense;
   // A new policy starts from the present n, or a keymaster could lower k by switching the defense off and on.
-  const bool has_quorum = event_policy || (policy && policy->probes_itself());
+  const bool has_quorum = policy && policy->probes_itself();
   const std::size_t known_basis = has_quorum ? basis() : persisted_basis;
   if (!policy || defends != policy->probes_itself()) {
     if (defends) {
-      policy = std::make_unique<QuorumPolicy>(id(), known_basis, minimum);
+      policy = std::make_unique<QuorumPolicy>(id(), known_basis, minimum.value());
     } else {
       policy = std::make_unique<TrustingPolicy>(config.suspicion_mult);
     }
     introduce_members(*policy);
   }
   policy->on_ring(ring);
-  adapt_event_policy(known_basis);
   adapt_census();
-}
-
-// Without a minimum, deaths follow each epoch's protection. Quorum events keep the strongest that this node has held,
-// up to the defaults, so they need a policy of their own while a weaker epoch is live.
-void NodeParts::adapt_event_policy(std::size_t known_basis) {
-  const Protection kept = weaker_of(history.strongest(), Protection{});
-  const auto is_weaker = [&kept](const Keyring::Entry& entry) {
-    return is_below(protection_of(entry.announcement.announcement.parameters), kept);
-  };
-  if (minimum || !kept.defense || std::ranges::none_of(ring.entries(), is_weaker)) return event_policy.reset();
-  if (!event_policy || kept != event_minimum) {
-    event_minimum = kept;
-    event_policy = std::make_unique<QuorumPolicy>(id(), known_basis, kept);
-    introduce_members(*event_policy);
-  }
-  event_policy->on_ring(ring);
 }
 
 // The newer word counts. Why the authority's may be the greater: liars may show an early epoch, of when the cluster was
@@ -107,7 +90,7 @@ void NodeParts::adapt_census() {
   if (newest == nullptr) return;
   const Announcement& a = newest->announcement.announcement;
   const bool is_told = members_told != 0 && (a.epoch == Epoch{1} || a.signed_at < members_told_at);
-  const std::uint32_t beta_ppm = std::max(a.parameters.beta_ppm, minimum.value_or(kWeakestProtection).beta_ppm);
+  const std::uint32_t beta_ppm = std::max(a.parameters.beta_ppm, minimum.value().beta_ppm);
   census.set_stated(is_told ? members_told : a.census, beta_ppm);
 }
 

@@ -44,11 +44,9 @@ struct NodeParts {
   RumorQueue queue;
   LocalHealth health;
   Ablation without;
-  std::optional<Protection> minimum;
+  Minimum minimum;
   ParameterHistory history;
   std::unique_ptr<Policy> policy;
-  std::unique_ptr<Policy> event_policy;
-  Protection event_minimum;  // of `event_policy`
   Counters counters;
   std::size_t persisted_basis = 0;  // n as persisted by the last boot: a restart must not lower k
   std::uint32_t members_told = 0;   // by the authority, in this node's bundle
@@ -85,11 +83,10 @@ struct NodeParts {
     UsesOutputs(*this).event(kind, member, std::move(reason));
   }
   // The n that must survive a restart.
-  std::size_t basis() const { return UsesPolicy(*this).signers_policy().basis(); }
-  // Called when the ring has changed: installs the policies that the newest epoch and the minimum require, and gives
-  // them the epochs and all members.
+  std::size_t basis() const { return policy->basis(); }
+  // Called when the ring has changed: installs the policy that the newest epoch and the minimum require, and gives it
+  // the epochs and all members.
   void adapt_policy();
-  void adapt_event_policy(std::size_t known_basis);
   void introduce_members(Policy& to) const;
   void adapt_census();
 };

@@ -134,7 +134,6 @@ void NodeCore::Impl::count_only_listed(const Succession& succession) {
   state.persisted_basis = std::min(state.basis(), succession.members().size());
   state.census = Census();
   state.policy.reset();
-  state.event_policy.reset();
   state.adapt_policy();
   // Members that have gone lately would otherwise count towards n for a while.
   transitions.standing().forget_absences();

@@ -18,16 +18,16 @@ constexpr std::size_t kQuotedMax = 64;  // bytes of the program's text in a mess
 
 std::string quoted_start(const std::string& text) { return "'" + one_line(text.substr(0, kQuotedMax)) + "'"; }
 
-std::string minimum_name(std::string_view key) { return std::string(MinimumSetting::kTable) + "." + std::string(key); }
+std::string minimum_name(std::string_view key) { return std::string(kMinimumTable) + "." + std::string(key); }
 
 bool is_minimum_name(const std::string& name) {
-  return std::ranges::find(MinimumSetting::kKeys, name, minimum_name) != MinimumSetting::kKeys.end();
+  return std::ranges::find(kMinimumKeys, name, minimum_name) != kMinimumKeys.end();
 }
 
 Failure unknown_setting(const std::string& name) {
   std::vector<std::string> names;
   for (const ConfigKey& key : declared_settings()) names.emplace_back(key.name);
-  for (const std::string_view key : MinimumSetting::kKeys) names.push_back(minimum_name(key));
+  for (const std::string_view key : kMinimumKeys) names.push_back(minimum_name(key));
   const auto similar = suggest(name.substr(0, kQuotedMax), names);
   return misuse("a node has no setting " + quoted_start(name) +
                 (similar ? "; did you mean " + *similar + "?" : "; see the protocol's in `quorumor config example`"));
@@ -64,16 +64,15 @@ Fallible<void> apply_settings(const std::map<std::string, std::string>& settings
   return success();
 }
 
-Fallible<void> apply_minimum(const std::map<std::string, std::string>& settings, std::optional<Protection>& minimum) {
-  MinimumSetting read;
-  for (const std::string_view key : MinimumSetting::kKeys) {
+Fallible<void> apply_minimum(const std::map<std::string, std::string>& settings, Minimum& minimum) {
+  for (const std::string_view key : kMinimumKeys) {
     const auto given = settings.find(minimum_name(key));
     if (given == settings.end()) continue;
-    BOOST_OUTCOME_TRYV(read.set(key, one_line(given->second.substr(0, kQuotedMax)), "setting " + given->first));
+    BOOST_OUTCOME_TRYV(
+        set_minimum_key(minimum, key, one_line(given->second.substr(0, kQuotedMax)), "setting " + given->first));
   }
-  minimum = read.value();
-  if (!minimum || minimum->is_valid()) return success();
-  return misuse(std::string("setting minimum.path_attacker ") + MinimumSetting::kPathRule);
+  if (minimum.value().is_valid()) return success();
+  return misuse(std::string("setting minimum.path_attacker ") + kMinimumPathRule);
 }
 
 AllowRules to_allow_rules(const std::vector<Allow>& rules) {

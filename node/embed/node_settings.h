@@ -15,7 +15,7 @@ namespace quorumor {
 // Checks each value alone. The node checks the relations between values when it starts.
 Fallible<void> apply_settings(const std::map<std::string, std::string>& settings, Config& config);
 // Reads the settings "minimum.defense", "minimum.beta" and so on, which `apply_settings` skips.
-Fallible<void> apply_minimum(const std::map<std::string, std::string>& settings, std::optional<Protection>& minimum);
+Fallible<void> apply_minimum(const std::map<std::string, std::string>& settings, Minimum& minimum);
 
 AllowRules to_allow_rules(const std::vector<Allow>& rules);  // throws UsageError
 

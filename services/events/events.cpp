@@ -77,7 +77,7 @@ std::optional<BroadcastError> Events::check(std::string_view name, std::size_t p
   const bool is_zoned = !zone.empty() && policy != EventPolicy::question;
   const bool has_manifest = is_zoned ? payload > ZonedEvent{zone, name}.room() : is_large;
   if (has_manifest && !payloads_.has_room(payload)) return BroadcastError::payloads_full;
-  if (policy == EventPolicy::corroborated && !s_.signers_policy().quorum().quorum) return BroadcastError::no_quorum;
+  if (policy == EventPolicy::corroborated && !s_.policy->quorum().quorum) return BroadcastError::no_quorum;
   if (store.is_share_full(policy)) return BroadcastError::store_full;
   if (!own_.allows(s_.now, own_rate()) || !s_.next_event.next()) return BroadcastError::too_fast;
   return std::nullopt;

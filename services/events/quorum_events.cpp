@@ -108,7 +108,7 @@ void QuorumEvents::take(const EventKey& statement) {
   Witness witness;
   witness.accuser = statement.origin;
   witness.epochs = drawing_epochs(s_.ring);
-  if (s_.signers_policy().may_count(subject(), witness)) judge(content);
+  if (s_.policy->may_count(subject(), witness)) judge(content);
 }
 
 void QuorumEvents::on_payload(const EventKey& statement) {
@@ -116,7 +116,7 @@ void QuorumEvents::on_payload(const EventKey& statement) {
 }
 
 void QuorumEvents::follow_quorum() {
-  const std::size_t before = std::exchange(needed_, s_.signers_policy().quorum().threshold);
+  const std::size_t before = std::exchange(needed_, s_.policy->quorum().threshold);
   if (needed_ <= before) return;
   for (auto& [statement, terms] : open_) terms.needed = std::max(terms.needed, needed_);
 }
@@ -130,7 +130,7 @@ void QuorumEvents::retire(const Digest& content) {
 
 // The k of the smallest cluster that tolerates a liar, if the statement is older than this node's knowledge.
 std::size_t QuorumEvents::assumed_for(Instant signed_at) const {
-  const Policy& policy = s_.signers_policy();
+  const Policy& policy = *s_.policy;
   if (signed_at + EventStore::kSkew >= member_since_ || !policy.probes_itself()) return 1;
   return tolerated_liars(kQuorumMembersMin, policy.quorum().protection.value_or(Protection{}).beta_ppm) + 1;
 }
@@ -160,12 +160,12 @@ QuorumEvents::Count QuorumEvents::count(const Digest& content, std::size_t neede
     }
     witness.accuser = key.origin;
     witness.generation = key.at.generation;
-    if (!s_.signers_policy().may_count(drawn_for, witness) || !store_.signatory_of(key)) continue;
+    if (!s_.policy->may_count(drawn_for, witness) || !store_.signatory_of(key)) continue;
     out.witnesses.push_back(witness);
     out.statements.push_back(key);
     longest = terms.until;
   }
-  out.tally = s_.signers_policy().judge(drawn_for, out.witnesses, {});
+  out.tally = s_.policy->judge(drawn_for, out.witnesses, {});
   return out;
 }
 
@@ -195,8 +195,7 @@ Delivery QuorumEvents::delivery_of(const Digest& content, const Count& counted) 
   // Senders that were not drawn cannot replace counted ones, so only as many may go as the count had to spare.
   const std::size_t spare = counted.tally.counting - counted.needed;
   Signatures& signatures = *signatures_of(out);
-  const auto ballot =
-      s_.signers_policy().ballot(subject(), counted.witnesses);  // the statements include those of reserves
+  const auto ballot = s_.policy->ballot(subject(), counted.witnesses);  // the statements include those of reserves
   for (SignedUnder& under : signatures.of_senders) {
     const Ballot::Place counting{.id = under.id, .out_of_reach = false, .accuses = true};
     under.is_counted = ballot ? std::ranges::count(ballot->ranked, counting) > 0
@@ -210,7 +209,7 @@ Delivery QuorumEvents::delivery_of(const Digest& content, const Count& counted) 
 }
 
 void QuorumEvents::judge(const Digest& content) {
-  if (!transitions_.may_count_signers()) {
+  if (!transitions_.may_declare()) {
     was_gated_ = true;
     return;
   }
@@ -267,7 +266,7 @@ void QuorumEvents::report(const Digest& content, const Delivery& statement) cons
   Event notice{statement};
   notice.kind = Event::Kind::undeliverable;
   notice.reason = "event " + statement.topic + ": ";
-  if (transitions_.may_count_signers()) {
+  if (transitions_.may_declare()) {
     std::size_t needed = 1;  // by this node's statements, which have just ended
     for (auto at = open_.lower_bound({content, {}}); at != open_.end() && at->first.content == content; ++at) {
       if (at->first.key.origin == s_.id()) needed = std::max(needed, at->second.needed);
@@ -298,7 +297,7 @@ void QuorumEvents::on_timer() {
     return at == open_.end() || at->first.content != content;
   });
   follow_quorum();
-  if (transitions_.may_count_signers() && std::exchange(was_gated_, false)) {
+  if (transitions_.may_declare() && std::exchange(was_gated_, false)) {
     on_ring();
   } else {
     judge_some(kJudgedAgain);

@@ -4,10 +4,9 @@
 // nobody can choose a name for which liars are drawn. B liars can neither cause an event nor prevent it.
 //
 // Rules:
-// * This node delivers only while it could declare a death (Transitions::may_count_signers). An eclipsed node, or one
+// * This node delivers only while it could declare a death (Transitions::may_declare). An eclipsed node, or one
 //   that has just started, may compute k for too few members.
-// * A keymaster cannot lower k. The policy here keeps this node's minimum, or else the strongest protection that it has
-//   held, up to the defaults (NodeParts::adapt_event_policy).
+// * A keymaster cannot lower k below this node's minimum protection.
 // * A statement counts until its TTL ends, even if its signer restarts meanwhile.
 // * A statement counts only towards the largest k that was in force since it arrived. Otherwise leaves would lower k
 //   and deliver what too few have signed. Later statements are not bound by it, so it cannot block the event.

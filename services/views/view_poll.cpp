@@ -21,7 +21,7 @@ Voting ViewPoll::voting() const noexcept {
 
 std::uint32_t ViewPoll::beta_ppm() const noexcept {
   const std::uint32_t of_era = ordered_view_ ? ordered_view_->beta_ppm : view_ ? view_->beta_ppm : 0;
-  const std::uint32_t of_minimum = s_.minimum.value_or(kWeakestProtection).beta_ppm;
+  const std::uint32_t of_minimum = s_.minimum.value().beta_ppm;
   return std::max({of_era, of_minimum, s_.ring.newest()->announcement.announcement.parameters.beta_ppm});
 }
 

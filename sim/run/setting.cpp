@@ -40,7 +40,7 @@ Run::Index Run::add_member(bool is_first) {
 
 void Run::edit_options(Index i, CoreOptions& options) const {
   applications_.edit_options(i, options);
-  if (scenario_.cluster.protocol == Protocol::quorumor && scenario_.cluster.has_minimum(i)) options.minimum.emplace();
+  if (!scenario_.cluster.has_minimum(i)) options.minimum = Minimum::stating(kWeakestProtection);
   if (has_rules(stage_, i)) options.allow_rules = rules_of_guards();
   if (scenario_.advertise == Advertise::own || !world_.router_of(i)) return;
   const Endpoint unused = Endpoint::v4(198, 51, 100, static_cast<std::uint8_t>(1 + i % 250), world_.endpoint(i).port);

@@ -401,7 +401,7 @@ std::string describe(const Scenario& s) {
   if (s.network.loss_ppm.value_or(0) != 0) out += ", " + std::to_string(*s.network.loss_ppm / 10'000) + "% loss";
   if (s.cluster.links_active != 0) out += ", keys of " + std::to_string(s.cluster.links_active) + " peers";
   if (s.cluster.config.rotate_interval > 0s) out += ", rotates";
-  if (s.cluster.minimum_ppm != 0) out += s.cluster.minimum_ppm == kAllPpm ? ", minimums" : ", some minimums";
+  if (s.cluster.minimum_ppm != kAllPpm) out += ", lowered minimums";
   if (s.has_rules) out += ", rules";
   if (s.has_calls) out += ", calls";
   if (s.uplink_queue) out += ", queues";

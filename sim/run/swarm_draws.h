@@ -30,8 +30,9 @@ bool draw_short_stalls(std::uint64_t seed, Scenario& scenario);
 void draw_keymasters(std::uint64_t seed, Scenario& scenario);
 // In a tenth of the scenarios one keymaster, the only liar, begins an epoch by a draw that is not due.
 void draw_chooser(std::uint64_t seed, Scenario& scenario);
-// Minimums for some or all members. In a tenth of the clusters of five or more, a stolen keymaster is the only liar: it
-// changes the parameters while members restart and join, until it is revoked. Call it after the other liars are drawn.
+// Some or all members may accept any protection. In a tenth of the clusters of five or more, a stolen keymaster is the
+// only liar: it changes the parameters while members restart and join, until it is revoked. Call it after the other
+// liars are drawn.
 void draw_stolen_keymaster(std::uint64_t seed, Scenario& scenario);
 // In 25 % of the small clusters with NAT and without liars: after all other faults, one member is cut off for more
 // rotations than the others remember.

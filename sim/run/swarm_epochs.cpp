@@ -85,7 +85,7 @@ void draw_chooser(std::uint64_t seed, Scenario& s) {
 }
 
 void draw_stolen_keymaster(std::uint64_t seed, Scenario& s) {
-  constexpr std::array<std::uint32_t, 4> kMinimumShares{0, 0, kAllPpm / 2, kAllPpm};
+  constexpr std::array<std::uint32_t, 4> kMinimumShares{kAllPpm, 0, kAllPpm / 2, kAllPpm};
   constexpr std::size_t kThief = 1;
   Draws draw(seed, "swarm stolen keymaster");
   ClusterPart& cluster = s.cluster;

@@ -279,8 +279,8 @@ constexpr ScenarioKey kCluster[] = {
        return number(v, kEpsilonExponentMin, kEpsilonExponentMax, s.cluster.parameters.epsilon_exponent);
      }},
     {"cluster", "minimum", "a share",
-     "The share of the members that have the default protection as their minimum. With 50%, these are n1, n3 and so "
-     "on.",
+     "The share of the members that keep the default minimum protection. With 50%, these are n1, n3 and so on. The "
+     "others accept any protection.",
      [](Scenario& s, unsigned, V v) { return read_rate(v, kAllPpm, s.cluster.minimum_ppm); }},
     {"cluster", "min_interval", "a duration", "Shortest time between two epochs, in whole seconds.",
      [](Scenario& s, unsigned, V v) {

@@ -91,18 +91,18 @@ struct ClusterPart {
   ClusterParameters parameters;    // beta, epsilon, suite; `defense` follows from the protocol
   Start start = Start::formed;
   Duration stagger = std::chrono::milliseconds(100);
-  std::size_t joins_by = 1;       // how many seeds each is given: n0, n1, ...
-  std::size_t keymasters = 1;     // how many have that role, from n0 on; n0 bootstraps
-  std::size_t zones = 1;          // members are assigned to them in turn; each has a /16 of its own
-  std::uint32_t minimum_ppm = 0;  // the share of the machines that have the default protection as their minimum
-  bool signed_zones = false;      // credentials name the zones: "z0", "z1", ...
-  bool views = false;             // the cluster has agreed views, from its start or from an `enable`
-  std::size_t voters = 0;         // named voters, from n0 on; 0: everybody votes
-  std::size_t relays = 0;         // members with the role relay, from n0 on
-  bool shared_secret = false;     // members admit themselves by a passphrase: identities are free
-  bool hybrid_tls = false;        // all machines have a hybrid key exchange
-  bool reserved_kinds = false;    // members add reserved kinds to some messages, which the others must skip
-  std::size_t links_active = 0;   // how many peers' keys each holds at once; 0: as many as there are
+  std::size_t joins_by = 1;             // how many seeds each is given: n0, n1, ...
+  std::size_t keymasters = 1;           // how many have that role, from n0 on; n0 bootstraps
+  std::size_t zones = 1;                // members are assigned to them in turn; each has a /16 of its own
+  std::uint32_t minimum_ppm = kAllPpm;  // the share of the machines that keep the default minimum protection
+  bool signed_zones = false;            // credentials name the zones: "z0", "z1", ...
+  bool views = false;                   // the cluster has agreed views, from its start or from an `enable`
+  std::size_t voters = 0;               // named voters, from n0 on; 0: everybody votes
+  std::size_t relays = 0;               // members with the role relay, from n0 on
+  bool shared_secret = false;           // members admit themselves by a passphrase: identities are free
+  bool hybrid_tls = false;              // all machines have a hybrid key exchange
+  bool reserved_kinds = false;          // members add reserved kinds to some messages, which the others must skip
+  std::size_t links_active = 0;         // how many peers' keys each holds at once; 0: as many as there are
   std::optional<std::uint32_t> clock_drift_ppm{};     // see World::set_clock_drift
   std::optional<Ending> endings = Ending::container;  // of crashes and leaves; empty: each draws one
   Duration t_fail = std::chrono::seconds(5);          // heartbeat

@@ -83,7 +83,7 @@ void write_cluster(TomlLines& out, const Scenario& scenario) {
   out.put_changed("stagger", cluster.stagger, initial.stagger);
   out.put_changed("joins_by", cluster.joins_by, initial.joins_by);
   out.put_changed("keymasters", cluster.keymasters, initial.keymasters);
-  if (cluster.minimum_ppm != 0) out.put_share("minimum", cluster.minimum_ppm);
+  if (cluster.minimum_ppm != kAllPpm) out.put_share("minimum", cluster.minimum_ppm);
   out.put_changed("zones", cluster.zones, initial.zones);
   out.put_changed("signed_zones", cluster.signed_zones);
   out.put_changed("views", cluster.views);

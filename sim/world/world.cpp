@@ -98,6 +98,9 @@ void World::start(Index index, bool bootstrap) {
   rng_.fill(options.entropy);
   node.pinned_root = node.root_setting;
   if (node.root_setting) options.service_options.emplace_back(PinnedRoot{node.root_setting});
+  // The operator of a weaker cluster lowers the minimum of every node.
+  const Protection protection = protection_of(parameters_);
+  if (is_below(protection, Protection{})) options.minimum = Minimum::stating(weaker_of(protection, Protection{}));
   if (edit_options_) edit_options_(index, options);
   ++node.boot;
   Config settings = node.spec.config;

@@ -33,14 +33,14 @@ TEST_CASE("the example has every key once, and its values are the defaults") {
   const auto given = parse_config(example_file(), "examples/agent.toml");
   REQUIRE(given.has_value());
   // The keys of [minimum] are commented out, and the empty table is one entry.
-  REQUIRE(given.value().size() == all_settings().size() - MinimumSetting::kKeys.size() + 1);
+  REQUIRE(given.value().size() == all_settings().size() - kMinimumKeys.size() + 1);
   for (const Setting& setting : all_settings()) {
     CAPTURE(setting.key());
     int count = 0;
     for (const GivenSetting& g : given.value()) {
       count += g.entry.table == setting.table() && g.entry.key == setting.key() ? 1 : 0;
     }
-    CHECK(count == (setting.table() == MinimumSetting::kTable ? 0 : 1));
+    CHECK(count == (setting.table() == kMinimumTable ? 0 : 1));
   }
   const EffectiveSettings e = resolved_alone(example_file());
   AgentSettings defaults;
@@ -51,7 +51,7 @@ TEST_CASE("the example has every key once, and its values are the defaults") {
     if (!key.is_flag()) CHECK(example_file().find(key.range()) != std::string::npos);
   }
   CHECK(e.settings.parameters == defaults.parameters);
-  CHECK_FALSE(e.settings.minimum.value());
+  CHECK(e.settings.minimum == Minimum{});
   CHECK(e.settings.log == defaults.log);
   CHECK(e.settings.log_level == defaults.log_level);
 }

@@ -9,6 +9,7 @@
 #include "node/io/store/introducer_file.h"
 #include "pki/files/system_rng.h"
 #include "services/keys/keymaster/operations.h"
+#include "services/keys/protection/minimum_setting.h"
 #include "services/revocation/eviction.h"
 #include "services/succession/terms.h"
 
@@ -102,6 +103,10 @@ Fallible<bool> check_bootstrap(const RuntimeOptions& options, const std::vector<
     return misuse(
         "--voters refused: the credential of this node lacks the role voter; make the node with `quorumor "
         "init --voters`, or have the authority admit it with --role keymaster --role voter");
+  }
+  if (const std::string why = bootstrap_below_minimum(protection_of(options.parameters), options.minimum);
+      !why.empty()) {
+    return misuse(node_option("bootstrap") + " refused: " + why);
   }
   if (!boot.core.credential.credential.draws) {
     return fail(node_option("bootstrap") +

@@ -49,8 +49,8 @@ struct RuntimeOptions {
   std::vector<AddressRange> networks;    // at most Groups::kRangesMost; each is a group (defense/sampling/groups.h)
   Groups::SystemOf system_of;            // may be empty: addresses are not grouped by autonomous system
   bool bootstrap = false;
-  ClusterParameters parameters;         // for bootstrap
-  std::optional<Protection> minimum{};  // valid
+  ClusterParameters parameters;  // for bootstrap
+  Minimum minimum{};             // its value is valid
   Config config;
   PassphraseSource passphrase;  // for a sealed directory
   EventRules events;

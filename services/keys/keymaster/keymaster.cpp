@@ -151,7 +151,7 @@ std::optional<KeysError> Keymaster::rotate(const RotateOptions& options) {
   a.signed_at = signing_time(before);
   const bool recounts = next.needs_new_census || is_signer_out(s_.verdicts, before);
   a.census = recounts ? static_cast<std::uint32_t>(known_members()) : census();
-  if (is_below(protection_of(a.parameters), protection.minimum().value_or(kWeakestProtection))) {
+  if (is_below(protection_of(a.parameters), protection.minimum())) {
     return KeysError::below_minimum;
   }
   if (!is_valid(a) || !may_follow(before.parameters, a.parameters)) return KeysError::bad_parameters;
@@ -164,7 +164,7 @@ std::optional<KeysError> Keymaster::rotate(const RotateOptions& options) {
 
 // The last hour's peak: one that is restarting the cluster member by member must not state a part of it.
 std::size_t Keymaster::known_members() const noexcept {
-  return std::min<std::size_t>(std::max(s_.live, s_.signers_policy().basis()), kLinksMax);
+  return std::min<std::size_t>(std::max(s_.live, s_.policy->basis()), kLinksMax);
 }
 
 std::size_t Keymaster::census_after_leaves() const noexcept {

@@ -122,12 +122,4 @@ void ParameterHistory::keep(ParameterChange change) {
   if (change.before != change.after && changes.size() < kChangesMax) changes.push_back(std::move(change));
 }
 
-Protection ParameterHistory::strongest() const noexcept {
-  ParameterValues values = stored_.values;
-  for (const ParameterChange& change : stored_.changes) {
-    if (change.lowers_protection()) values[change.parameter] = std::max(values[change.parameter], change.before);
-  }
-  return values.protection();
-}
-
 }  // namespace quorumor

@@ -65,8 +65,6 @@ class ParameterHistory {
   const Stored& stored() const noexcept { return stored_; }
   // The caller fills in `name` and `is_revoked`, and then calls `mark_changed`.
   std::span<ParameterChange> changes() noexcept { return stored_.changes; }
-  // The strictest value of each field since the oldest setback. It may be invalid.
-  Protection strongest() const noexcept;
 
   void mark_changed() noexcept { is_changed_ = true; }
   // True if `stored` must be written. Epochs that change nothing need no write.

@@ -1,34 +1,26 @@
-// Reads a node's minimum protection from its four settings, for the agent's table [minimum] and the libraries alike.
-//
-// A node has a minimum if any of the four is given. The others then have the cluster's defaults, because a minimum with
-// a gap protects nothing: a beta of 0 is as weak as no defense. Only with `defense = false` do they demand nothing.
+// The four settings of a node's minimum protection, for the agent's table [minimum] and the libraries alike.
 #pragma once
 
 #include "base/failure.h"
 #include "crypto/keys/protection.h"
 
 #include <array>
-#include <optional>
 #include <string>
 #include <string_view>
 
 namespace quorumor {
 
-class MinimumSetting {
- public:
-  static constexpr std::string_view kTable = "minimum";
-  static constexpr std::array<std::string_view, 4> kKeys{"defense", "beta", "epsilon", "path_attacker"};
-  static constexpr const char* kPathRule = "needs defense = true and a beta of at most 0.2";
+inline constexpr std::string_view kMinimumTable = "minimum";
+inline constexpr std::array<std::string_view, 4> kMinimumKeys{"defense", "beta", "epsilon", "path_attacker"};
+// Callers must refuse a minimum whose value is invalid, with this text.
+inline constexpr const char* kMinimumPathRule = "needs defense = true and a beta of at most 0.2";
 
-  // `what` names the setting in a message. Requires: the key is one of kKeys.
-  Fallible<void> set(std::string_view key, const std::string& text, const std::string& what);
-  // Empty if nothing was set. The caller must refuse an invalid result, with kPathRule.
-  std::optional<Protection> value() const noexcept;
+// `what` names the setting in a message. Requires: the key is one of kMinimumKeys.
+Fallible<void> set_minimum_key(Minimum& minimum, std::string_view key, const std::string& text,
+                               const std::string& what);
 
- private:
-  std::optional<bool> defense_, path_attacker_;
-  std::optional<std::uint32_t> beta_ppm_;
-  std::optional<std::uint8_t> epsilon_exponent_;
-};
+// Says why a new cluster cannot begin with this protection, and which settings would allow it. Empty if it can. A field
+// that has its default is no obstacle: the first epoch raises that field to the minimum.
+std::string bootstrap_below_minimum(const Protection& wanted, const Minimum& minimum);
 
 }  // namespace quorumor

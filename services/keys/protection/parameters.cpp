@@ -68,8 +68,15 @@ std::string rotation_flag(Parameter parameter, std::uint32_t value) {
   return "--" + name + " " + parameter_text(parameter, value);
 }
 
+std::string minimum_line(Parameter parameter, std::uint32_t value) {
+  const bool is_flag = parameter == Parameter::defense || parameter == Parameter::path_attacker;
+  const std::string flag = value != 0 ? "true" : "false";
+  return std::string("minimum.") + parameter_name(parameter) + " = " +
+         (is_flag ? flag : parameter_text(parameter, value));
+}
+
 std::string protection_text(const Protection& protection) {
-  const ParameterValues values(with_protection({}, protection));
+  const ParameterValues values(protection);
   std::string out;
   for (const Parameter parameter : kParameters) {
     if (!is_protection(parameter) || (parameter == Parameter::path_attacker && !protection.path_attacker)) continue;

@@ -18,7 +18,8 @@ constexpr bool is_protection(Parameter parameter) noexcept { return parameter <=
 
 class ParameterValues {
  public:
-  ParameterValues() : ParameterValues(with_protection({}, kWeakestProtection)) {}
+  ParameterValues() : ParameterValues(kWeakestProtection) {}
+  explicit ParameterValues(const Protection& protection) noexcept : ParameterValues(with_protection({}, protection)) {}
   explicit ParameterValues(const ClusterParameters& parameters, std::uint32_t census = 0) noexcept;
 
   std::uint32_t& operator[](Parameter parameter) noexcept { return values_[static_cast<std::size_t>(parameter)]; }
@@ -44,6 +45,8 @@ const char* parameter_name(Parameter parameter) noexcept;
 std::string parameter_text(Parameter parameter, std::uint32_t value);
 // "--path-attacker on".
 std::string rotation_flag(Parameter parameter, std::uint32_t value);
+// "minimum.path_attacker = true". Requires: the parameter belongs to the protection.
+std::string minimum_line(Parameter parameter, std::uint32_t value);
 // "defense on, beta 0.1, epsilon 1e-4", and the path attacker if it is on.
 std::string protection_text(const Protection& protection);
 

@@ -18,7 +18,8 @@ std::vector<Gauge> protection_gauges(const Services& services) {
   const auto flag = [](bool is_set) { return is_set ? 1U : 0U; };
   return {{"protection_below_minimum", "1 if the newest epoch's protection is below this node's minimum.",
            flag(report && report->raise)},
-          {"protection_lowered", "1 if a keymaster has lowered the protection, and this node has no minimum.",
+          {"protection_lowered",
+           "1 if a keymaster has lowered the protection, and [minimum] does not state the new value.",
            flag(report && report->lowered)},
           {"quorum_unstorable", "1 if the newest epoch's death quorum needs more accusations than a node can store.",
            flag(report && !report->storable)}};
@@ -70,11 +71,12 @@ ProtectionWatch::ProtectionWatch(const ServiceHost& host) : s_(host), slot_(host
 }
 
 ClusterParameters ProtectionWatch::raise_first_epoch(const ClusterParameters& given) const {
-  const Protection raised = protection_of(restored_parameters(given, {}, s_.minimum));
+  const Protection raised = protection_of(restored_parameters(given, {}, minimum()));
   if (raised != protection_of(given)) {
     s_.event(kProtectionWarningNotice, *s_.self,
              "the first epoch has " + protection_text(raised) + " in place of " +
-                 protection_text(protection_of(given)) + ", because a keymaster never signs below its minimum");
+                 protection_text(protection_of(given)) +
+                 ", because a keymaster never signs below its setting [minimum]");
   }
   return with_protection(given, raised);
 }
@@ -82,7 +84,7 @@ ClusterParameters ProtectionWatch::raise_first_epoch(const ClusterParameters& gi
 ProtectionWatch::NextEpoch ProtectionWatch::next_epoch(const ClusterParameters& present) {
   judge_signers();
   const auto& changes = s_.history.stored().changes;
-  return {restored_parameters(present, changes, s_.minimum), is_census_tainted(changes)};
+  return {restored_parameters(present, changes, minimum()), is_census_tainted(changes)};
 }
 
 std::optional<api::ProtectionReport> ProtectionWatch::report() const {

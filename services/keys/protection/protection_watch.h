@@ -27,7 +27,7 @@ class ProtectionWatch final : public Service {
     bool needs_new_census = false;
   };
   NextEpoch next_epoch(const ClusterParameters& present);
-  const std::optional<Protection>& minimum() const noexcept { return s_.minimum; }
+  Protection minimum() const noexcept { return s_.minimum.value(); }
   // Empty while this node holds no key.
   std::optional<api::ProtectionReport> report() const;
 

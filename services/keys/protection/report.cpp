@@ -4,6 +4,7 @@
 #include "services/keys/protection/restoration.h"
 
 #include <algorithm>
+#include <set>
 
 namespace quorumor {
 namespace {
@@ -21,7 +22,7 @@ std::string protection_values_text(const api::ProtectionValues& values) {
 }
 
 std::string flags_to_reach(const Protection& present, const Protection& wanted) {
-  const ParameterValues from(with_protection({}, present)), to(with_protection({}, wanted));
+  const ParameterValues from(present), to(wanted);
   std::string out;
   for (const Parameter parameter : kParameters) {
     if (from[parameter] != to[parameter]) out += (out.empty() ? "" : " ") + rotation_flag(parameter, to[parameter]);
@@ -49,6 +50,16 @@ std::string undo_flags(const ParameterChange& change, const ParameterValues& pre
 std::string rotation_command(const std::string& flags) {
   const std::string rest = flags.empty() ? flags : " " + flags;
   return "`quorumor keys rotate --dir KEYMASTERDIR" + rest + "`";
+}
+
+// True if the operator has written the parameter's present value into [minimum].
+bool is_accepted(Parameter parameter, const Protection& present, const Minimum& minimum) {
+  switch (parameter) {
+    case Parameter::defense: return minimum.defense == present.defense;
+    case Parameter::beta: return minimum.beta_ppm == present.beta_ppm;
+    case Parameter::epsilon: return minimum.epsilon_exponent == present.epsilon_exponent;
+    default: return minimum.path_attacker == present.path_attacker;
+  }
 }
 
 struct Lowerings {
@@ -97,21 +108,26 @@ bool is_in_effect(const ParameterChange& change, const ParameterHistory::Stored&
          });
 }
 
-api::ProtectionReport protection_report(const ParameterHistory& history, const std::optional<Protection>& minimum,
-                                        std::size_t members) {
+api::ProtectionReport protection_report(const ParameterHistory& history, const Minimum& minimum, std::size_t members) {
   const ParameterValues& values = history.stored().values;
-  const Protection stated = values.protection();
+  const Protection stated = values.protection(), least = minimum.value();
   api::ProtectionReport out{.stated = protection_values(stated),
-                            .in_force = protection_values(protection_in_force(stated, minimum, members)),
+                            .in_force = protection_values(protection_in_force(stated, least, members)),
+                            .minimum = protection_values(least),
                             .storable = can_store_quorum(stated, members)};
-  if (minimum) out.minimum = protection_values(*minimum);
-  if (minimum && is_below(stated, *minimum)) {
-    out.raise = flags_to_reach(stated, protection_of(restored_parameters(with_protection({}, stated), {}, minimum)));
+  if (is_below(stated, least)) {
+    out.raise = flags_to_reach(stated, protection_of(restored_parameters(with_protection({}, stated), {}, least)));
   }
+  std::set<Parameter> lowered;
   for (const ParameterChange& change : history.stored().changes) {
     if (!is_in_effect(change, history.stored())) continue;
     out.changes.push_back(changed_parameter(change, values));
-    out.lowered = out.lowered || (!minimum && change.lowers_protection());
+    if (change.lowers_protection() && !is_accepted(change.parameter, stated, minimum)) lowered.insert(change.parameter);
+  }
+  out.lowered = !out.raise && !lowered.empty();
+  if (!out.lowered) return out;
+  for (const Parameter parameter : lowered) {
+    out.accept = (out.accept ? *out.accept + " and " : "") + minimum_line(parameter, values[parameter]);
   }
   return out;
 }
@@ -129,8 +145,7 @@ std::string change_advice(const api::ChangedParameter& change) {
 
 std::string protection_summary(const api::ProtectionReport& report) {
   const std::string in_force = protection_values_text(report.in_force);
-  if (!report.minimum) return in_force + "; this node has no minimum";
-  const std::string minimum = protection_values_text(*report.minimum);
+  const std::string minimum = protection_values_text(report.minimum);
   return in_force + (minimum == in_force ? ", which is this node's minimum" : "; this node's minimum is " + minimum);
 }
 
@@ -138,10 +153,10 @@ std::string protection_problem(const api::ProtectionReport& report) {
   const std::string stated = protection_values_text(report.stated);
   const Lowerings lowerings = lowerings_of(report);
   const std::string revoke = lowerings.has_unrevoked ? "revoke a keymaster that should not have done that, or " : "";
-  if (report.raise && report.minimum) {
-    return "the newest epoch (" + stated + ") is below this node's minimum (" +
-           protection_values_text(*report.minimum) + "); " + lowerings.text + revoke + "run " +
-           rotation_command(*report.raise);
+  if (report.raise) {
+    return "the newest epoch (" + stated + ") is below this node's minimum (" + protection_values_text(report.minimum) +
+           "); " + lowerings.text + revoke + "run " + rotation_command(*report.raise) +
+           ", or lower [minimum] on every node";
   }
   if (!report.storable) {
     return "with " + stated + ", a death in a cluster of this size needs more accusations than a node can store; " +
@@ -151,12 +166,12 @@ std::string protection_problem(const api::ProtectionReport& report) {
   if (!report.lowered) return {};
   return "the protection was lowered: " + lowerings.text +
          (lowerings.has_unrevoked
-              ? revoke + "accept it with the setting [minimum]"
+              ? revoke + "to accept it, set " + report.accept.value_or("") + " and restart this node"
               : "to restore it, run " + rotation_command({}) + ", and then undo what `quorumor keys list` still shows");
 }
 
 bool is_protection_fault(const api::ProtectionReport& report) noexcept {
-  return report.raise || (!report.storable && !(report.minimum && report.minimum->defense));
+  return report.raise || (!report.storable && !report.minimum.defense);
 }
 
 }  // namespace quorumor

@@ -17,17 +17,17 @@ QUORUMOR_JSON_OBJECT(ChangedParameter, (Text, parameter), (Text, before), (Text,
                      (bool, signer_revoked), (bool, lowers), (bool, proven), (Text, undo));
 // `stated` is the protection of the newest epoch, and `in_force` what this node applies. `raise` has the options of
 // `quorumor keys rotate` that meet the minimum, and is null unless the epoch is below it. `lowered` is true while a
-// keymaster has lowered the protection and this node has no minimum. `storable` is false if the epoch's quorum needs
-// more accusations than a node can store. `changes` are those that still have an effect.
+// keymaster has lowered a value, the epoch still meets the minimum, and [minimum] does not state the new value.
+// `accept` then has the settings that would state it. `storable` is false if the epoch's quorum needs more accusations
+// than a node can store. `changes` are those that still have an effect.
 QUORUMOR_JSON_OBJECT(ProtectionReport, (ProtectionValues, stated), (ProtectionValues, in_force),
-                     (optional<ProtectionValues>, minimum), (optional<Text>, raise), (bool, lowered), (bool, storable),
-                     (vector<ChangedParameter>, changes));
+                     (ProtectionValues, minimum), (optional<Text>, raise), (bool, lowered), (optional<Text>, accept),
+                     (bool, storable), (vector<ChangedParameter>, changes));
 
 }  // namespace api
 
 // Requires: the history has an epoch.
-api::ProtectionReport protection_report(const ParameterHistory& history, const std::optional<Protection>& minimum,
-                                        std::size_t members);
+api::ProtectionReport protection_report(const ParameterHistory& history, const Minimum& minimum, std::size_t members);
 api::ChangedParameter changed_parameter(const ParameterChange& change, const ParameterValues& present);
 // False for the census, for a raise that no longer holds, and for a setback that only undoes a revoked signer's raise.
 bool is_in_effect(const ParameterChange& change, const ParameterHistory::Stored& history) noexcept;
@@ -36,7 +36,7 @@ bool is_in_effect(const ParameterChange& change, const ParameterHistory::Stored&
 std::string change_text(const api::ChangedParameter& change);
 // The same, and what happens next if its signer is revoked.
 std::string change_advice(const api::ChangedParameter& change);
-// What this node applies, and whether it has a minimum.
+// What this node applies, and its minimum.
 std::string protection_summary(const api::ProtectionReport& report);
 // What is wrong, and what to do about it; empty if nothing is.
 std::string protection_problem(const api::ProtectionReport& report);

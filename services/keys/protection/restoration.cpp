@@ -30,7 +30,7 @@ bool keeps_path_attacker(const ClusterParameters& present, std::span<const Param
 }  // namespace
 
 ClusterParameters restored_parameters(const ClusterParameters& present, std::span<const ParameterChange> changes,
-                                      const std::optional<Protection>& minimum) {
+                                      const Protection& minimum) {
   ParameterValues wanted(present);
   for (const ParameterChange& change : changes) {
     std::uint32_t& value = wanted[change.parameter];
@@ -38,11 +38,10 @@ ClusterParameters restored_parameters(const ClusterParameters& present, std::spa
       value = change.before;
     }
   }
-  const Protection least = minimum.value_or(kWeakestProtection);
-  Protection protection = stricter_of(wanted.protection(), least);
+  Protection protection = stricter_of(wanted.protection(), minimum);
   protection.path_attacker = protection.path_attacker && protection.defense;
   if (!protection.is_valid()) {
-    protection.path_attacker = keeps_path_attacker(present, changes, least);
+    protection.path_attacker = keeps_path_attacker(present, changes, minimum);
     if (protection.path_attacker) protection.beta_ppm = kBetaMaxOnPath;
   }
   ClusterParameters out = with_protection(present, protection);

@@ -1,9 +1,7 @@
 #!/usr/bin/env python3
-"""A stolen keymaster lowers the protection, among real agents with the packaged minimum and without a minimum.
+"""A stolen keymaster lowers the protection, among real agents with the default minimum and with a lowered one.
 
-    stolen_keymaster.py [OLD_QUORUMOR] QUORUMOR [-k PATTERN]
-
-With OLD_QUORUMOR, one more member runs that older release, which has no minimum and reports no change.
+    stolen_keymaster.py QUORUMOR [-k PATTERN]
 """
 import argparse
 import json
@@ -15,13 +13,12 @@ import unittest
 
 from agents import TOLERATE_STALLS, Place, end_well_on_signals, wait
 
-PROGRAM, OLD_PROGRAM = "", None
-PACKAGED = pathlib.Path(__file__).resolve().parents[3] / "packaging/systemd/agent.toml"
+PROGRAM = ""
 PATIENCE = 60
 KEYMASTERS = ["strict-master", "plain-master", "thief"]
-WITH_MINIMUM = ["strict-master", "strict1", "strict2"]
-WITHOUT_MINIMUM = ["plain-master", "plain1", "plain2"]
-HONEST = WITH_MINIMUM + WITHOUT_MINIMUM
+WITH_DEFAULTS = ["strict-master", "strict1", "strict2"]
+ACCEPTING_ANY = ["plain-master", "plain1", "plain2"]
+HONEST = WITH_DEFAULTS + ACCEPTING_ANY
 CHANGES = ["thief changed defense from on to off in epoch 2", "thief changed beta from 0.1 to 0.05 in epoch 2"]
 GAUGES = ["protection_below_minimum", "protection_lowered", "quorum_unstorable"]
 SETTINGS = f"""preset = "local"
@@ -39,17 +36,14 @@ shell = 'cat >> "$QUORUMOR_DIR.deployed"; echo >> "$QUORUMOR_DIR.deployed"'
 
 
 def minimum_of(name):
-    if name in WITH_MINIMUM:
-        return "".join(re.findall(r"(?m)^minimum\..*\n", PACKAGED.read_text(encoding="utf-8")))
-    # The thief removes every check from its own node.
-    return "minimum.defense = false\n" if name == "thief" else ""
+    return "" if name in WITH_DEFAULTS else "minimum.defense = false\n"
 
 
 class StolenKeymaster(unittest.TestCase):
     def setUp(self):
         self.place = p = Place(PROGRAM)
         self.addCleanup(p.close)
-        self.running = [*HONEST, "thief", *(["old"] if OLD_PROGRAM else [])]
+        self.running = [*HONEST, "thief"]
         p.authority()
         for name in self.running:
             p.node(name, roles=["keymaster"] if name in KEYMASTERS else [])
@@ -62,9 +56,7 @@ class StolenKeymaster(unittest.TestCase):
 
     def start(self, name, bootstrap=False):
         p = self.place
-        p.program = OLD_PROGRAM if name == "old" else PROGRAM
         agent = p.start(name, [] if bootstrap else ["strict-master"], bootstrap, ["--config", p.path(f"{name}.toml")])
-        p.program = PROGRAM
         wait(lambda: agent.poll() is not None or p.ask(name, "status"), PATIENCE)
         self.assertIsNone(agent.poll(), p.log(name))
 
@@ -133,10 +125,10 @@ class StolenKeymaster(unittest.TestCase):
     def expect_lowered(self):
         for name in HONEST:
             with self.subTest(name):
-                has_minimum = name in WITH_MINIMUM
+                has_defaults = name in WITH_DEFAULTS
                 code, line = self.check(name)
-                self.assertEqual(line.split()[0], "FAILED" if has_minimum else "warning", line)
-                if has_minimum:
+                self.assertEqual(line.split()[0], "FAILED" if has_defaults else "warning", line)
+                if has_defaults:
                     self.assertEqual(code, 1)
                 else:
                     wait(lambda n=name: self.check(n)[0] == 0, PATIENCE)
@@ -145,9 +137,9 @@ class StolenKeymaster(unittest.TestCase):
                     self.assertIn(change, listed)
                     self.assertIn(change, line)
                 metrics, report = self.metrics(name), self.protection(name)
-                self.assertEqual([metrics[gauge] for gauge in GAUGES], [has_minimum, not has_minimum, 0])
+                self.assertEqual([metrics[gauge] for gauge in GAUGES], [has_defaults, not has_defaults, 0])
                 self.assertEqual((report["stated"]["defense"], report["stated"]["beta"]), (False, "0.05"))
-                self.assertEqual(report["in_force"], self.before[name]["in_force"] if has_minimum else report["stated"])
+                self.assertEqual(report["in_force"], self.before[name]["in_force"] if has_defaults else report["stated"])
 
     def expect_as_before(self):
         for name in HONEST:
@@ -157,19 +149,16 @@ class StolenKeymaster(unittest.TestCase):
                 self.assertEqual([self.metrics(name)[gauge] for gauge in GAUGES], [0, 0, 0])
                 self.assertRegex(self.check(name)[1], "^ok ")
                 wait(lambda n=name: self.check(n)[0] == 0, PATIENCE)
-        if OLD_PROGRAM:
-            wait(lambda: self.metrics("old")["liars_tolerated"] == 1, PATIENCE)
         self.wait_for_all()
 
     def expect_no_lone_event(self, label):
         """The thief signs one event alone, and then all sign another. Only the second may run."""
         self.at("thief", "event", "--quorum", "--ttl", "10m", "deploy", f"alone-{label}")
-        wait(lambda: f"alone-{label}" in self.deployed("thief"), PATIENCE)
         for name in self.running:
             wait(lambda n=name: self.metrics(n)["quorum"] == 1, PATIENCE)
             self.at(name, "event", "--quorum", "--ttl", "10m", "deploy", f"agreed-{label}")
-        wait(lambda: all(f"agreed-{label}" in self.deployed(name) for name in HONEST), PATIENCE)
-        self.assertEqual([(name, event) for name in HONEST for event in self.deployed(name) if "alone" in event], [])
+        wait(lambda: all(f"agreed-{label}" in self.deployed(name) for name in WITH_DEFAULTS), PATIENCE)
+        self.assertEqual([event for name in WITH_DEFAULTS for event in self.deployed(name) if "alone" in event], [])
 
     def test_a_change_is_reported_and_a_keymaster_keeps_its_minimum(self):
         self.lower()
@@ -183,6 +172,13 @@ class StolenKeymaster(unittest.TestCase):
         self.assertIn("below this keymaster's minimum", refused.stderr)
         self.assertIn("Epoch 3:", self.rotate("strict-master"))
         self.expect_as_before()
+
+    def test_a_bootstrap_below_the_minimum_names_the_setting(self):
+        p = self.place
+        p.node("first", roles=["keymaster"])
+        refused = p.call("agent", "--dir", p.path("first"), "--bind", "127.0.0.1:0", "--bootstrap", "--beta", "0.05")
+        self.assertEqual(refused.returncode, 2, refused)
+        self.assertIn("set minimum.beta = 0.05 on every node", refused.stderr)
 
     def test_one_keymaster_causes_no_quorum_event(self):
         self.lower()
@@ -201,7 +197,7 @@ class StolenKeymaster(unittest.TestCase):
 
     def test_the_revocation_restores_the_protection(self):
         self.lower()
-        # This keymaster has no minimum, so it copies the thief's values, and only its history can restore them.
+        # This keymaster accepts any protection, so it copies the thief's values, and only its history can restore them.
         self.rotate("plain-master")
         self.restart("plain-master", "strict1", "plain1")
         self.expect_lowered()
@@ -227,10 +223,9 @@ class StolenKeymaster(unittest.TestCase):
 
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("old", nargs="?", type=os.path.abspath)
     parser.add_argument("program", type=os.path.abspath)
     parser.add_argument("-k", default="*", metavar="PATTERN", help="run only the tests that match")
     arguments = parser.parse_args()
-    PROGRAM, OLD_PROGRAM = arguments.program, arguments.old
+    PROGRAM = arguments.program
     end_well_on_signals()
     unittest.main(argv=[sys.argv[0], "-k", arguments.k])

@@ -123,7 +123,7 @@ class Keymaster(Case):
 
     def test_start_views_warns_of_a_beta_that_a_keymaster_has_lowered(self) -> None:
         c = self.c
-        Path(c.path("fast.toml")).write_text('[bootstrap]\nepoch_interval_min = "1s"\n', encoding="utf-8")
+        Path(c.path("fast.toml")).write_text('minimum.beta = 0\nbootstrap.epoch_interval_min = "1s"\n', encoding="utf-8")
         c.add("k1", more=["--config", c.path("fast.toml")])
         signing = ("start-views", "--from", c.path("k1"), "--out")
         self.assertNotIn("fewer liars", self.authority(*signing, c.path("usual")))

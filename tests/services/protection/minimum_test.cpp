@@ -12,7 +12,7 @@ namespace {
 TEST_CASE("minimum: the stricter value of each field, unless that is invalid or cannot be stored") {
   const Protection usual{}, on_path{.path_attacker = true}, third{.beta_ppm = kBetaMax};
   const Protection extreme{true, kBetaMaxOnPath, kEpsilonExponentMax, true};
-  CHECK(protection_in_force(kDefenseOff, std::nullopt, 10) == kDefenseOff);
+  CHECK(protection_in_force(kDefenseOff, kWeakestProtection, 10) == kDefenseOff);
   CHECK(protection_in_force({false, 200'000, 2, false}, usual, 10) == Protection{true, 200'000, 4, false});
   CHECK(protection_in_force(third, on_path, 10) == on_path);
   CHECK(protection_in_force(on_path, third, 10) == third);
@@ -23,12 +23,11 @@ TEST_CASE("minimum: the stricter value of each field, unless that is invalid or 
   CHECK_FALSE(least_unstorable_size(usual));
 }
 
-TEST_CASE("minimum: a quorum that cannot be stored fails the check, unless the node has a minimum to use") {
+TEST_CASE("minimum: a quorum that cannot be stored fails the check, unless the node's minimum has the defense on") {
   const Protection extreme{true, kBetaMaxOnPath, kEpsilonExponentMax, true};
   const ParameterHistory history({.epoch = Epoch{1}, .values = ParameterValues(with_protection({}, extreme))});
-  CHECK(protection_problem(protection_report(history, std::nullopt, 2048)).empty());
-  const auto without = protection_report(history, std::nullopt, 2049),
-             with = protection_report(history, Protection{}, 2049);
+  CHECK(protection_problem(protection_report(history, kAcceptsAny, 2048)).empty());
+  const auto without = protection_report(history, kAcceptsAny, 2049), with = protection_report(history, {}, 2049);
   CHECK(is_protection_fault(without));
   CHECK(protection_problem(without).find("declares nobody dead") != std::string::npos);
   CHECK_FALSE(is_protection_fault(with));
@@ -36,19 +35,53 @@ TEST_CASE("minimum: a quorum that cannot be stored fails the check, unless the n
 }
 
 TEST_CASE("minimum: keys that are left out have the defaults, unless the defense is not demanded") {
-  MinimumSetting setting;
-  CHECK_FALSE(setting.value());
-  REQUIRE(setting.set("epsilon", "1e-6", "minimum.epsilon"));
-  CHECK(setting.value() == Protection{.epsilon_exponent = 6});
-  REQUIRE(setting.set("defense", "False", "minimum.defense"));
-  CHECK(setting.value() == Protection{false, 0, 6, false});
-  CHECK_FALSE(setting.set("beta", "10%", "minimum.beta"));
-  CHECK_FALSE(setting.set("path_attacker", "perhaps", "minimum.path_attacker"));
+  Minimum minimum;
+  CHECK(minimum.value() == Protection{});
+  REQUIRE(set_minimum_key(minimum, "epsilon", "1e-6", "minimum.epsilon"));
+  CHECK(minimum.value() == Protection{.epsilon_exponent = 6});
+  REQUIRE(set_minimum_key(minimum, "defense", "False", "minimum.defense"));
+  CHECK(minimum.value() == Protection{false, 0, 6, false});
+  CHECK_FALSE(set_minimum_key(minimum, "beta", "10%", "minimum.beta"));
+  CHECK_FALSE(set_minimum_key(minimum, "path_attacker", "perhaps", "minimum.path_attacker"));
 }
 
-TEST_CASE("minimum: a lone accuser kills a silent member only where the minimum is missing") {
-  ProtectionLab lab;
-  lab.set_minimum({2}, {.beta_ppm = 200'000});
+TEST_CASE("minimum: a bootstrap below it names the settings that would allow it") {
+  CHECK(bootstrap_below_minimum({}, {}).empty());
+  CHECK(bootstrap_below_minimum({}, {.beta_ppm = 200'000}).empty());  // the first epoch is raised
+  CHECK(bootstrap_below_minimum(kNoLiars, {.beta_ppm = 0}).empty());
+  CHECK(bootstrap_below_minimum(kDefenseOff, {}).ends_with("set minimum.defense = false on every node"));
+  CHECK(bootstrap_below_minimum({.beta_ppm = 50'000, .epsilon_exponent = 3}, {})
+            .ends_with("set minimum.beta = 0.05 and minimum.epsilon = 1e-3 on every node"));
+}
+
+TEST_CASE("minimum: a lowering above it is reported until it is undone, or the minimum states the new value") {
+  ProtectionLab lab(5);
+  lab.change(ProtectionLab::kHonest, options_for({.beta_ppm = 200'000}));
+  lab.change(ProtectionLab::kThief, options_for({}));
+  CHECK_FALSE(is_protection_fault(lab.report(3)));
+  CHECK(protection_problem(lab.report(3)).ends_with("set minimum.beta = 0.1 and restart this node"));
+  lab.set_minimum(2, {.defense = true, .beta_ppm = 50'000});
+  CHECK(lab.report(2).lowered);
+  lab.set_minimum(2, {.beta_ppm = 100'000});
+  CHECK(protection_problem(lab.report(2)).empty());
+  lab.change(ProtectionLab::kHonest, options_for({.beta_ppm = 200'000}));
+  CHECK(protection_problem(lab.report(3)).empty());
+}
+
+TEST_CASE("minimum: with no setting, every node keeps the default protection") {
+  for (const Protection& lowered : {kDefenseOff, kNoLiars}) {
+    ProtectionLab lab(5);
+    lab.change(ProtectionLab::kThief, options_for(lowered));
+    CHECK(lab.state(3).policy->quorum().protection == Protection{});
+    CHECK(is_protection_fault(lab.report(3)));
+    lab.change(ProtectionLab::kHonest);
+    CHECK(lab.stated() == Protection{});
+  }
+}
+
+TEST_CASE("minimum: a lone accuser kills a silent member only where the minimum allows that") {
+  ProtectionLab lab(10, kAcceptsAny);
+  lab.set_minimum(2, {.beta_ppm = 200'000});
   lab.change(ProtectionLab::kThief, options_for(kDefenseOff));
   REQUIRE(lab.state(2).policy->quorum().threshold > 2);  // more than the thief and node 2 itself
   // Only the thief's accusation arrives, and the subject's refutation does not.
@@ -65,10 +98,10 @@ TEST_CASE("minimum: a lone accuser kills a silent member only where the minimum 
   CHECK(lab.world.state_of(9, 2) != MemberState::dead);
 }
 
-TEST_CASE("minimum: the only node that has one still reports a crash soon") {
+TEST_CASE("minimum: the only node that keeps it still reports a crash soon") {
   for (const Protection& lowered : {kDefenseOff, kNoLiars}) {
-    ProtectionLab lab(60);
-    lab.set_minimum({2});
+    ProtectionLab lab(60, kAcceptsAny);
+    lab.set_minimum(2);
     lab.change(ProtectionLab::kThief, options_for(lowered));
     for (const std::size_t gone : {11U, 22U, 33U, 44U}) {
       lab.world.crash(gone);
@@ -80,8 +113,8 @@ TEST_CASE("minimum: the only node that has one still reports a crash soon") {
 }
 
 TEST_CASE("minimum: with the defense off, a node refutes accusers that only the others believe") {
-  ProtectionLab lab(60);
-  lab.set_minimum({2});
+  ProtectionLab lab(60, kAcceptsAny);
+  lab.set_minimum(2);
   lab.change(ProtectionLab::kThief, options_for(kDefenseOff));
   lab.world.run_for(3min);  // each member renews its session key, which raises its incarnation too
   // The accuser whose rank is worst: node 2 would not even hold its accusation.
@@ -97,8 +130,8 @@ TEST_CASE("minimum: with the defense off, a node refutes accusers that only the 
 }
 
 TEST_CASE("minimum: an accuser beyond the epoch's own ranks raises a suspicion only with this node's failed probe") {
-  ProtectionLab lab(60);
-  lab.set_minimum({2}, {.beta_ppm = 300'000});
+  ProtectionLab lab(60, kAcceptsAny);
+  lab.set_minimum(2, {.beta_ppm = 300'000});
   lab.change(ProtectionLab::kHonest, options_for(kNoLiars));
   lab.world.run_for(3min);  // the renewal of a session key would end the accusation
   constexpr std::size_t kSubject = 5;
@@ -129,7 +162,7 @@ TEST_CASE("minimum: an accuser beyond the epoch's own ranks raises a suspicion o
 TEST_CASE("minimum: a keymaster never signs below it, and no choice of the thief makes its rotation fail") {
   const Protection on_path{.path_attacker = true};
   ProtectionLab lab;
-  lab.set_minimum({ProtectionLab::kHonest}, on_path);
+  lab.set_minimum(ProtectionLab::kHonest, Minimum::stating(on_path));
   CHECK(is_protection_fault(lab.report(ProtectionLab::kHonest)));
   CHECK(lab.report(ProtectionLab::kHonest).raise == "--path-attacker on");
   lab.change(ProtectionLab::kThief, options_for({false, kBetaMax, 2, false}));
@@ -143,12 +176,11 @@ TEST_CASE("minimum: a keymaster never signs below it, and no choice of the thief
 
 TEST_CASE("minimum: the first epoch is raised to it, with a warning") {
   sim::World world(3);
-  world.set_parameters(with_protection({}, kDefenseOff));
-  world.set_edit_options([](std::size_t, CoreOptions& options) { options.minimum.emplace(); });
+  world.set_edit_options([](std::size_t, CoreOptions& options) { options.minimum.beta_ppm = 200'000; });
   sim::NodeSpec first = spec("n0", {});
   first.roles = {std::string(kKeymasterRole)};
   world.start(world.add(std::move(first)), true);
-  CHECK(world.peek(0).ring().newest_with_key()->announcement.announcement.parameters.defense);
+  CHECK(world.peek(0).ring().newest_with_key()->announcement.announcement.parameters.beta_ppm == 200'000);
   CHECK(world.count(kProtectionWarningNotice) == 1);
 }
 
@@ -163,32 +195,13 @@ TEST_CASE("quorum events: a keymaster cannot make them cheaper, also after resta
     lab.world.wipe_disk(4);
     lab.world.start(4);
     // The ring forgets the epochs that had the protection.
-    for (std::size_t i = 0; i < kRememberedLinksMax + 2; ++i) lab.change(ProtectionLab::kHonest);
+    for (std::size_t i = 0; i < kRememberedLinksMax + 2; ++i) lab.change(ProtectionLab::kThief);
     lab.restart(3);
     lab.sign("second", {ProtectionLab::kThief});
     CHECK(lab.deliveries_of("second") == 0);
     lab.sign("agreed", {0, 1, 2, 3, 4});
     CHECK(lab.deliveries_of("agreed") == 4);
   }
-}
-
-TEST_CASE("quorum events: an explicit lower minimum lowers them, and ends the warning") {
-  ProtectionLab lab(5);
-  lab.set_minimum({2}, kWeakestProtection);
-  lab.change(ProtectionLab::kThief, options_for(kDefenseOff));
-  CHECK(protection_problem(lab.report(2)).empty());
-  CHECK(lab.report(3).lowered);
-  lab.sign("alone", {ProtectionLab::kThief});
-  CHECK(lab.deliveries_of("alone") == 1);
-}
-
-TEST_CASE("quorum events: they keep no more than the defaults") {
-  ProtectionLab lab(10);
-  lab.change(ProtectionLab::kHonest, options_for({.beta_ppm = kBetaMax}));
-  const std::size_t strict = lab.state(2).policy->quorum().threshold;
-  lab.change(ProtectionLab::kHonest, options_for(kDefenseOff));
-  CHECK(UsesPolicy(lab.state(2)).signers_policy().quorum().threshold == 2);
-  CHECK(strict > 2);
 }
 
 }  // namespace

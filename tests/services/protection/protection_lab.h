@@ -9,22 +9,25 @@
 
 namespace quorumor::test {
 
+inline constexpr Minimum kAcceptsAny{.defense = false};
+
 struct ProtectionLab : RotationLab {
   static constexpr std::size_t kHonest = 0, kThief = 1;
 
-  explicit ProtectionLab(std::size_t members = 10, std::size_t keymasters = 2)
-      : RotationLab(107, members, keymasters, by_command(), initial_features(limits::kVersion)) {
-    world.set_edit_options([this](std::size_t node, CoreOptions& options) {
-      if (minimums.contains(node)) options.minimum = minimums.at(node);
-    });
+  // All nodes start with `minimum`, except that the thief has removed the limit from its own node.
+  explicit ProtectionLab(std::size_t members = 10, const Minimum& minimum = {}, std::size_t keymasters = 2)
+      : RotationLab(107, members, keymasters, by_command(), initial_features(limits::kVersion),
+                    [minimum](std::size_t node, CoreOptions& options) {
+                      options.minimum = node == kThief ? kAcceptsAny : minimum;
+                    }) {
+    for (std::size_t node = 0; node < n; ++node) minimums.push_back(state(node).minimum);
+    world.set_edit_options([this](std::size_t node, CoreOptions& options) { options.minimum = minimums.at(node); });
   }
 
-  // Restarts the nodes, as a change of the setting needs.
-  void set_minimum(const std::vector<std::size_t>& nodes, const Protection& minimum = {}) {
-    for (const std::size_t node : nodes) {
-      minimums[node] = minimum;
-      restart(node);
-    }
+  // Restarts the node, as a change of the setting needs.
+  void set_minimum(std::size_t node, const Minimum& minimum = {}) {
+    minimums[node] = minimum;
+    restart(node);
   }
   void restart(std::size_t node) {
     world.run_for(11s);  // for its snapshot
@@ -77,7 +80,7 @@ struct ProtectionLab : RotationLab {
     world.run_for(3s);
   }
 
-  std::map<std::size_t, Protection> minimums;
+  std::vector<Minimum> minimums;
 };
 
 inline RotateOptions options_for(const Protection& protection) {

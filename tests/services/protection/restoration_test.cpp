@@ -1,4 +1,5 @@
-// What the rotation after a keymaster's revocation undoes, and what operators are told.
+// What the rotation after a keymaster's revocation undoes, and what operators are told. The nodes accept any
+// protection, so that no minimum restores it.
 #include "services/keys/protection/restoration.h"
 
 #include "protection_lab.h"
@@ -10,7 +11,7 @@ namespace {
 constexpr Protection kStrong{true, 200'000, 6, true};
 
 TEST_CASE("restoration: honest rotations and a restart in between launder nothing") {
-  ProtectionLab lab(5);
+  ProtectionLab lab(5, kAcceptsAny);
   lab.change(ProtectionLab::kHonest, options_for(kStrong));
   lab.change(ProtectionLab::kThief, options_for(kWeakestProtection));
   CHECK(lab.has_logged(3, kParametersChangedNotice, "n1 changed defense from on to off in epoch 3"));
@@ -25,7 +26,6 @@ TEST_CASE("restoration: honest rotations and a restart in between launder nothin
   lab.change(ProtectionLab::kHonest);
   CHECK(lab.stated() == kStrong);
   CHECK(protection_problem(lab.report(3)).empty());
-  CHECK_FALSE(lab.state(3).event_policy);
 
   // It happens once: the operator may lower the protection afterwards.
   lab.change(ProtectionLab::kHonest, options_for({}));
@@ -34,7 +34,7 @@ TEST_CASE("restoration: honest rotations and a restart in between launder nothin
 }
 
 TEST_CASE("restoration: a keymaster that joins after the theft restores too") {
-  ProtectionLab lab(6, 2);
+  ProtectionLab lab(6, kAcceptsAny, 2);
   lab.change(ProtectionLab::kThief, options_for(kDefenseOff));
   for (int i = 0; i < 6; ++i) lab.change(ProtectionLab::kThief);
   lab.revoke_thief();
@@ -50,7 +50,7 @@ TEST_CASE("restoration: a keymaster that joins after the theft restores too") {
 }
 
 TEST_CASE("restoration: another keymaster's choice stays, and nothing is lowered") {
-  ProtectionLab lab(5);
+  ProtectionLab lab(5, kAcceptsAny);
   lab.change(ProtectionLab::kHonest, options_for({.beta_ppm = 50'000}));
   RotateOptions stolen = options_for({.beta_ppm = 0, .epsilon_exponent = 18});
   stolen.suite = Suite::aes256_gcm;
@@ -71,7 +71,7 @@ TEST_CASE("restoration: another keymaster's choice stays, and nothing is lowered
 }
 
 TEST_CASE("restoration: the interval returns by halving, and the wait is waived only after the thief's own epoch") {
-  ProtectionLab lab(5);
+  ProtectionLab lab(5, kAcceptsAny);
   for (const std::uint32_t seconds : {2U, 4U, 8U, 16U}) {
     RotateOptions longer;
     longer.min_interval_s = seconds;
@@ -88,7 +88,7 @@ TEST_CASE("restoration: the interval returns by halving, and the wait is waived 
 }
 
 TEST_CASE("restoration: the census is counted anew, also after an honest rotation") {
-  ProtectionLab lab(6);
+  ProtectionLab lab(6, kAcceptsAny);
   lab.world.act(ProtectionLab::kThief, [&](NodeCore& core) {
     return core.tell_members(lab.world.now(), Census::kMost, lab.world.wall_of(1));
   });
@@ -108,7 +108,7 @@ TEST_CASE("restoration: path_attacker and a high beta never meet") {
     return ParameterChange{.parameter = parameter, .before = before, .after = after, .is_revoked = is_revoked};
   };
   const auto restored = [](const Protection& present, const std::vector<ParameterChange>& changes,
-                           const std::optional<Protection>& minimum = std::nullopt) {
+                           const Protection& minimum = kWeakestProtection) {
     return protection_of(restored_parameters(with_protection({}, present), changes, minimum));
   };
   const ParameterChange path_dropped = by(true, Parameter::path_attacker, 1, 0);
@@ -126,7 +126,7 @@ TEST_CASE("restoration: path_attacker and a high beta never meet") {
 }
 
 TEST_CASE("history: a fork that drops a raise counts as a change by the fork's signer") {
-  ProtectionLab lab(6);
+  ProtectionLab lab(6, kAcceptsAny);
   lab.world.set_reachable(
       [](std::size_t a, std::size_t b) { return a != ProtectionLab::kThief && b != ProtectionLab::kThief; });
   REQUIRE_FALSE(lab.rotate(ProtectionLab::kHonest, options_for(kStrong)));
@@ -144,7 +144,7 @@ TEST_CASE("history: a fork that drops a raise counts as a change by the fork's s
 }
 
 TEST_CASE("history: a raise is reported also where it ends another keymaster's setback") {
-  ProtectionLab lab(4);
+  ProtectionLab lab(4, kAcceptsAny);
   lab.change(ProtectionLab::kHonest, options_for({.beta_ppm = 50'000}));
   lab.change(ProtectionLab::kThief, options_for({.beta_ppm = kBetaMax}));
   const auto changes = lab.report(3).changes;
@@ -154,7 +154,7 @@ TEST_CASE("history: a raise is reported also where it ends another keymaster's s
 
 TEST_CASE("history: an undo is always a valid protection") {
   const auto undo = [](const ParameterChange& change, const Protection& present) {
-    return changed_parameter(change, ParameterValues(with_protection({}, present))).undo;
+    return changed_parameter(change, ParameterValues(present)).undo;
   };
   CHECK(undo({Parameter::beta, 300'000, 100'000}, {.path_attacker = true}) == "--beta 0.3 --path-attacker off");
   CHECK(undo({Parameter::path_attacker, 1, 0}, {false, 300'000}) == "--defense on --beta 0.2 --path-attacker on");
@@ -162,7 +162,7 @@ TEST_CASE("history: an undo is always a valid protection") {
 
 TEST_CASE("restoration: a high beta returns although the thief has taken back an honest setback") {
   constexpr Protection kThird{.beta_ppm = kBetaMax};
-  ProtectionLab lab(4);
+  ProtectionLab lab(4, kAcceptsAny);
   lab.change(ProtectionLab::kHonest, options_for({.path_attacker = true}));
   lab.change(ProtectionLab::kHonest, options_for(kThird));
   lab.change(ProtectionLab::kThief, options_for({.beta_ppm = 0, .path_attacker = true}));
@@ -172,7 +172,7 @@ TEST_CASE("restoration: a high beta returns although the thief has taken back an
 }
 
 TEST_CASE("restoration: a change that a keymaster has missed is undone, whichever name it has") {
-  ProtectionLab lab(6, 3);
+  ProtectionLab lab(6, kAcceptsAny, 3);
   lab.world.run_for(11s);  // for its snapshot
   lab.world.crash(ProtectionLab::kHonest);
   const auto rotate_at = [&lab](std::size_t keymaster, const RotateOptions& options) {
@@ -193,18 +193,18 @@ TEST_CASE("restoration: a change that a keymaster has missed is undone, whicheve
 }
 
 TEST_CASE("history: a full list loses no setback") {
-  ProtectionLab lab(4);
+  ProtectionLab lab(4, kAcceptsAny);
   ParameterHistory::Stored stored = lab.state(3).history.stored();
   stored.changes.assign(ParameterHistory::kChangesMax - 2 * kParameters.size(), {Parameter::epsilon, 5, 4});
   ParameterHistory history(stored);
   lab.change(ProtectionLab::kThief, options_for(kDefenseOff));
   history.follow(lab.state(3).ring, {});
-  CHECK(history.strongest().defense);
+  CHECK(history.stored().changes.back().parameter == Parameter::defense);
   CHECK(history.stored().changes.back().is_unproven);
 }
 
 TEST_CASE("history: a thief that keeps changing needs no more room, and displaces no other change") {
-  ProtectionLab lab(4);
+  ProtectionLab lab(4, kAcceptsAny);
   lab.change(ProtectionLab::kHonest, options_for({.epsilon_exponent = 3}));
   for (std::uint32_t i = 0; i < 12; ++i) {
     lab.change(ProtectionLab::kThief, options_for({i % 2 == 0, 9'000 * (i % 5), 3, false}));
@@ -212,7 +212,9 @@ TEST_CASE("history: a thief that keeps changing needs no more room, and displace
   const auto changes = lab.report(3).changes;
   REQUIRE(changes.size() == 3);
   CHECK(changes[0].signer == "n0");
-  CHECK(lab.state(3).history.strongest() == Protection{});
+  lab.revoke_thief();
+  lab.change(ProtectionLab::kHonest);
+  CHECK(lab.stated() == Protection{.epsilon_exponent = 3});
 }
 
 TEST_CASE("history: the file opens only whole, in its own cluster, and with possible values") {

@@ -77,6 +77,7 @@ Fixture::Fixture(const FixtureSetup& setup)
   options.identity = SigningKey::from_seed(self.identity.seed().bytes());
   options.credential = self.credential;
   options.generation = kNodeGeneration;
+  options.minimum = Minimum::stating(weaker_of(protection_of(setup.parameters), Protection{}));
   auto copy = Keyring::deserialize(cluster_, ring_.serialize());
   options.ring = std::move(copy.value());
   options.advertise = {self.endpoint};
