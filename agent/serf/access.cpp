@@ -7,6 +7,7 @@
 #include "pki/files/file.h"
 
 #include <sodium/utils.h>
+#include <unistd.h>
 
 namespace quorumor::serf {
 namespace {
@@ -29,6 +30,12 @@ bool is_known_to_need_key(const std::string& address) {
 std::string missing_key_problem(const std::string& address) {
   return "Serf's RPC at " + address +
          " would let other machines control this node; use 127.0.0.1, or name a key file with serf_rpc_auth_file";
+}
+
+std::string user_problem(std::optional<uid_t> user) {
+  if (user == 0U || user == ::geteuid()) return {};
+  return "without a key, this port serves only the agent's user and root, and the client's user is " +
+         (user ? std::to_string(*user) : "unknown") + "; name a key file with serf_rpc_auth_file";
 }
 
 AuthKey::AuthKey(std::string_view key) : digest_(digest_of_key(key)), is_required_(!key.empty()) {}

@@ -1,10 +1,14 @@
-// Who may use Serf's RPC port. A client controls the node, so every address but loopback needs a key. The key comes
-// from a file, because arguments are visible in every process list.
+// Who may use Serf's RPC port. A client controls the node. So without a key the port is on loopback, and serves only
+// the agent's user and root, as the admin socket does. The key comes from a file, because arguments are visible in
+// every process list.
 #pragma once
 
 #include "base/failure.h"
 #include "crypto/primitives/hash.h"
 
+#include <sys/types.h>
+
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -17,6 +21,8 @@ Fallible<std::string> complete_rpc_address(const std::string& text, const std::s
 // True for a numeric address outside loopback. A name is checked once it is resolved.
 bool is_known_to_need_key(const std::string& address);
 std::string missing_key_problem(const std::string& address);
+// Why a client without a key is refused; empty if it is served. `user`: empty if unknown.
+std::string user_problem(std::optional<uid_t> user);
 
 // Holds only a hash of the key.
 class AuthKey {

@@ -1,5 +1,6 @@
 #include "agent/serf/connection.h"
 
+#include "agent/serf/client_user.h"
 #include "base/utf8.h"
 #include "node/io/asio_endpoint.h"
 
@@ -18,7 +19,7 @@ Connection::Connection(boost::asio::ip::tcp::socket socket, const AuthKey& key, 
     : socket_(std::move(socket)),
       timer_(socket_.get_executor()),
       progress_timer_(socket_.get_executor()),
-      reader_(key),
+      reader_(key, key.is_required() ? "" : user_problem(find_client_user(socket_))),
       hooks_(std::move(hooks)) {}
 
 void Connection::begin() {

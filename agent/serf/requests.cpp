@@ -309,6 +309,7 @@ std::optional<Request> RequestReader::on_header(const Body& header) {
   const auto name = field<std::string>(header, "Command");
   if (!seq) return refuse(seq.error().message);
   seq_ = seq.value();
+  if (!denial_.empty()) return refuse(denial_);
   if (!name) return refuse(name.error().message);
   if (name.value() != "handshake") {
     if (stage_ == Stage::handshake) return refuse("Handshake required");

@@ -74,7 +74,8 @@ struct Request {
 
 class RequestReader {
  public:
-  explicit RequestReader(const AuthKey& key) : key_(key) {}
+  // Unless `denial` is empty, the first request gets that error and ends the connection.
+  explicit RequestReader(const AuthKey& key, std::string denial = {}) : key_(key), denial_(std::move(denial)) {}
 
   // Consumes `input` up to the end of the next request. Returns nothing if all input is consumed before that.
   std::optional<Request> next(std::string_view& input);
@@ -90,6 +91,7 @@ class RequestReader {
   Request refuse(std::string error);
 
   AuthKey key_;
+  std::string denial_;
   Unpacker unpacker_;
   Stage stage_ = Stage::handshake;
   std::uint64_t seq_ = 0;

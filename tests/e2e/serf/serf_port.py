@@ -181,6 +181,16 @@ class SerfPort(unittest.TestCase):
         self.assertEqual({len(event["Payload"]) for _, event in records}, {4_000_000})
         wait(lambda: is_dropped(idle, "does not read") and is_dropped(slow, "reads its streams too slowly"), 30)
 
+    @unittest.skipUnless(os.geteuid() == 0, "it acts as another user")
+    def test_another_user_needs_the_key(self):
+        os.seteuid(65534)
+        try:
+            self.assertTrue(self.client("n1").call("members", answers=True)["Members"])
+            self.assertRaisesRegex(OSError, "only the agent's user and root.* 65534", self.client, "n2")
+        finally:
+            os.seteuid(0)
+        self.assertIn("is refused: without a key", self.place.log("n2"))
+
     def test_wrong_settings_stop_the_start(self):
         empty, taken = self.write("empty.toml", ""), "%s:%d" % self.rpc["n1"]
         for address in ("0.0.0.0", ":7373", "[::]:7373", "192.0.2.7"):
