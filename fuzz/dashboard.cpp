@@ -1,4 +1,4 @@
-// An HTTP request to the dashboard, with and without a token. Whatever it holds, only the listed routes
+// An HTTP request to the dashboard, on loopback and on another address. Whatever it holds, only the listed routes
 // reach the agent, and none does without the token.
 #include "base/names.h"
 #include "cli/dashboard/gate.h"
@@ -28,16 +28,17 @@ bool is_listed(std::string_view target) {
 
 void check_decisions(std::string_view head, const ServedRequest& request) {
   constexpr std::string_view kToken = "0123456789abcdef";
-  const dashboard::Gate guarded{false, {"ops.example.com"}, dashboard::token_digest(kToken)};
-  for (const dashboard::Gate& gate : {dashboard::Gate{}, guarded}) {
+  const Digest token = dashboard::token_digest(kToken);
+  for (const dashboard::Gate& gate :
+       {dashboard::Gate{true, {}, token}, dashboard::Gate{false, {"ops.example.com"}, token}}) {
     const auto action = dashboard::decide(gate, request);
     if (std::holds_alternative<dashboard::Refused>(action)) continue;
     QUORUMOR_ASSERT(head.starts_with("GET ") || head.starts_with("HEAD "));
     if (std::holds_alternative<dashboard::Asset>(action)) continue;
-    QUORUMOR_ASSERT(!gate.token || head.find(kToken) != std::string_view::npos);
+    QUORUMOR_ASSERT(head.find(kToken) != std::string_view::npos);
     if (const auto* const ask = std::get_if<dashboard::AskAgent>(&action)) QUORUMOR_ASSERT(is_listed(ask->target));
     if (const auto* const ask = std::get_if<dashboard::AskAgentForState>(&action)) {
-      QUORUMOR_ASSERT(names_member(ask->target, "/v1/state?member=") && (gate.token || !ask->shows_values));
+      QUORUMOR_ASSERT(names_member(ask->target, "/v1/state?member="));
     }
   }
 }

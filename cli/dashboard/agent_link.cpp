@@ -44,30 +44,29 @@ std::string_view string_field(const boost::json::value& line, const char* name) 
   return {field->get_string().data(), field->get_string().size()};
 }
 
-boost::json::object summarize_key(const boost::json::value& line, bool shows_values) {
+boost::json::object summarize_key(const boost::json::value& line) {
   const std::string_view value = string_field(line, "value");
   const bool is_text = string_field(line, "value_encoding") == "text";  // otherwise base64
   boost::json::object out;
   out["key"] = string_field(line, "key");
   out["size"] = is_text ? value.size() : value.substr(0, value.find('=')).size() * 3 / 4;
-  if (shows_values && is_text && value.size() <= kShownValueMax) out["value"] = value;
+  if (is_text && value.size() <= kShownValueMax) out["value"] = value;
   return out;
 }
 
 }  // namespace
 
-JsonAnswer summarize_state(const JsonAnswer& lines, bool shows_values) {
+JsonAnswer summarize_state(const JsonAnswer& lines) {
   if (lines.status != 200) return lines;
   boost::json::array keys;
   std::string_view rest = *lines.body;
   for (std::size_t end = rest.find('\n'); end != std::string_view::npos; end = rest.find('\n')) {
     boost::system::error_code ignored;
     const boost::json::value line = boost::json::parse(rest.substr(0, end), ignored);
-    if (!string_field(line, "key").empty()) keys.emplace_back(summarize_key(line, shows_values));
+    if (!string_field(line, "key").empty()) keys.emplace_back(summarize_key(line));
     rest.remove_prefix(end + 1);
   }
   boost::json::object body;
-  body["shows_values"] = shows_values;
   body["keys"] = std::move(keys);
   return {200, std::make_shared<const std::string>(boost::json::serialize(body) + "\n")};
 }

@@ -22,9 +22,9 @@ struct JsonAnswer {
 };
 JsonAnswer error_answer(unsigned status, std::string_view message);
 
-// Turns the lines of ListState into {"shows_values": ..., "keys": [{"key", "size", "value"}]}. `size` is in bytes.
-// `value` is present only with `shows_values`, and only for a short text. An error is returned unchanged.
-JsonAnswer summarize_state(const JsonAnswer& lines, bool shows_values);
+// Turns the lines of ListState into {"keys": [{"key", "size", "value"}]}. `size` is in bytes.
+// `value` is present only for a short text. An error is returned unchanged.
+JsonAnswer summarize_state(const JsonAnswer& lines);
 
 // Use it only on the loop's thread. Requires: the loop does not run after the link is destroyed.
 class AgentLink {

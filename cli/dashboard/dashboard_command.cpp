@@ -53,10 +53,11 @@ void add_dashboard_command(CLI::App& app, Chosen& chosen) {
                                                 "Serve a read-only web page about the cluster", serve_dashboard);
   CLI::App* const command = app.get_subcommand("dashboard");
   command->add_option("--listen", o->server.listen,
-                      "HOST[:PORT], or :PORT for all IPv4 addresses; needs a token unless it is loopback (default: "
+                      "HOST[:PORT], or :PORT for all IPv4 addresses; the page has no TLS (default: "
                       "127.0.0.1:9948, or a free port if that is taken)");
-  add_path(command, "--token-file", o->token_file, "Require the token in this file; - for standard input");
-  command->add_option("--allow-host", o->server.hosts, "Also answer under this host name; needs a token; repeatable");
+  add_path(command, "--token-file", o->token_file,
+           "Read the token from this file, or - for standard input (default: a random one in the printed address)");
+  command->add_option("--allow-host", o->server.hosts, "Also answer under this host name; repeatable");
 }
 
 }  // namespace quorumor

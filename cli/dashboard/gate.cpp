@@ -39,20 +39,19 @@ bool is_own_host(const Gate& gate, std::string_view host) {
 
 bool is_authorized(const Gate& gate, std::string_view authorization) {
   constexpr std::string_view kScheme = "bearer ";
-  if (!gate.token) return true;
   return lower_case(authorization.substr(0, kScheme.size())) == kScheme &&
-         token_digest(authorization.substr(kScheme.size())) == *gate.token;
+         token_digest(authorization.substr(kScheme.size())) == gate.token;
 }
 
 bool is_about_member(std::string_view route, std::string_view prefix) {
   return route.starts_with(prefix) && is_valid_member_name(route.substr(prefix.size()));
 }
 
-Decision find_route(const Gate& gate, std::string_view route) {
+Decision find_route(std::string_view route) {
   if (route == "events") return ListEvents{};
   const bool is_listed = std::find(std::begin(kAgentRoutes), std::end(kAgentRoutes), route) != std::end(kAgentRoutes);
   if (is_listed || is_about_member(route, kWhyRoute)) return AskAgent{"/v1/" + std::string(route)};
-  if (is_about_member(route, kStateRoute)) return AskAgentForState{"/v1/" + std::string(route), gate.token.has_value()};
+  if (is_about_member(route, kStateRoute)) return AskAgentForState{"/v1/" + std::string(route)};
   return Refused{404,
                  "no such route; the dashboard has status, members, keys, peers, sites, lease, events, why?name=NAME "
                  "and state?member=NAME"};
@@ -94,7 +93,7 @@ Decision decide(const Gate& gate, const ServedRequest& request) {
   if (!is_authorized(gate, request.authorization)) {
     return Refused{401, "the token is missing or wrong; send the header Authorization: Bearer TOKEN"};
   }
-  return find_route(gate, target.substr(kApiPrefix.size()));
+  return find_route(target.substr(kApiPrefix.size()));
 }
 
 }  // namespace quorumor::dashboard

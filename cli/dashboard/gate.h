@@ -3,16 +3,14 @@
 //  * The Host header must name this server. A page that points its own DNS name here (DNS rebinding) reads nothing.
 //  * Only GET and HEAD without a body are served, and only a fixed list of routes reaches the agent. The only part of a
 //    request that is passed on is a member's name, which is validated first.
-//  * If there is a token, all routes with data require it. It travels in a header, which other sites cannot set. The
-//    page's own files are public, so that the page can ask for the token.
-//  * Values of member state belong to the application and may be secret. Without a token, only their keys are served.
+//  * All routes with data require the token, because other users of the machine can reach the port too. It travels in a
+//    header, which other sites cannot set. The page's own files are public, so that the page can ask for the token.
 #pragma once
 
 #include "cli/dashboard/page/assets.h"
 #include "crypto/primitives/hash.h"
 #include "node/api/http_server.h"
 
-#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -23,7 +21,7 @@ namespace quorumor::dashboard {
 struct Gate {
   bool is_loopback = true;           // if not, Host may be any numeric address
   std::vector<std::string> hosts{};  // lower-case names that Host may have, in addition to localhost
-  std::optional<Digest> token{};     // token_digest of the token
+  Digest token{};                    // token_digest of the token
 };
 
 struct Refused {
@@ -35,7 +33,6 @@ struct AskAgent {
 };
 struct AskAgentForState {
   std::string target{};  // on the admin socket
-  bool shows_values = false;
 };
 struct ListEvents {};
 

@@ -10,6 +10,7 @@
 #include "node/io/start_thread.h"
 #include "node/io/store/host_port.h"
 #include "node/io/tcp_listener.h"
+#include "pki/files/system_rng.h"
 
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/post.hpp>
@@ -45,11 +46,13 @@ Fallible<Binding> binding_of(const ServerSettings& settings) {
       return misuse("--allow-host: not a host name; give it without scheme and port, such as ops.example.com");
     }
   }
-  if (!settings.token.empty()) out.gate.token = token_digest(settings.token);
-  if (out.gate.token || (out.gate.is_loopback && settings.hosts.empty())) return out;
-  return misuse((out.gate.is_loopback ? "--allow-host" : "--listen " + complete) +
-                " opens the dashboard to other machines, so it needs a token; run `(umask 077; openssl rand -hex 16 > "
-                "token)` and add --token-file token");
+  return out;
+}
+
+std::string random_token() {
+  ByteArray<16> bytes{};
+  SystemRng().fill(bytes);
+  return to_hex(bytes);
 }
 
 AdminAnswer to_http(const JsonAnswer& json) {
@@ -73,9 +76,7 @@ struct Server::Impl {
       boost::asio::post(loop, [later, json] { later(to_http(json)); });
     };
     if (const auto* const state = std::get_if<AskAgentForState>(&decision)) {
-      agent.get(state->target, [reply, shows_values = state->shows_values](const JsonAnswer& lines) {
-        reply(summarize_state(lines, shows_values));
-      });
+      agent.get(state->target, [reply](const JsonAnswer& lines) { reply(summarize_state(lines)); });
     } else {
       agent.get(std::get<AskAgent>(decision).target, reply);
     }
@@ -113,7 +114,10 @@ Fallible<std::unique_ptr<Server>> Server::start(const ServerSettings& settings,
                 "; give --listen a free port at an address of this machine");
   }
   impl.gate = std::move(binding.gate);
-  impl.url = "http://" + impl.http.accept_from(std::move(acceptor)) + "/";
+  const std::string token = settings.token.empty() ? random_token() : settings.token;
+  impl.gate.token = token_digest(token);
+  impl.url =
+      "http://" + impl.http.accept_from(std::move(acceptor)) + (settings.token.empty() ? "/?token=" + token : "/");
   BOOST_OUTCOME_TRYV(server->show(node_directory));
   BOOST_OUTCOME_TRY(impl.thread, start_thread([&impl] { impl.loop.run(); }));
   return server;

@@ -17,13 +17,12 @@ inline constexpr std::uint16_t kPortDefault = 9948;
 
 struct ServerSettings {
   std::string listen{};              // HOST[:PORT] or :PORT. Empty: loopback, at kPortDefault or else a free port.
-  std::string token{};               // empty: none
+  std::string token{};               // empty: a random one, which is part of the URL
   std::vector<std::string> hosts{};  // further names for the Host header
 };
 
 class Server {
  public:
-  // Refuses to listen on an address other than loopback, or to accept further host names, without a token.
   static Fallible<std::unique_ptr<Server>> start(const ServerSettings& settings,
                                                  const std::filesystem::path& node_directory);
   ~Server();

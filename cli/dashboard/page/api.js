@@ -31,7 +31,7 @@
  *   silent_observers: {id: string, name: string, state: string, self: boolean}[],
  *   history: {time: string, state: string, reason: string}[], last_heard_ms: ?number,
  *   last_probe: {result: string}}} Why
- * @typedef {{shows_values: boolean, keys: {key: string, size: number, value?: string}[]}} MemberState
+ * @typedef {{keys: {key: string, size: number, value?: string}[]}} MemberState
  * @typedef {{name: string, cluster: string, own: boolean, live: ?number, failed: ?number, disagree: boolean,
  *   gateways: {name: string, live: number, failed: number}[], unfollowed_term?: ?number}} Site
  * @typedef {{role: string, zone: string, leader: string}} LeasedScope
@@ -71,6 +71,14 @@ export function hasToken() {
 export function setToken(value) {
   token = value;
   storage()?.setItem(TOKEN_KEY, value);
+}
+
+/** Moves a token from the page's address into the storage, so that a copied link or a bookmark lacks it. */
+export function takeTokenFromAddress() {
+  const given = new URLSearchParams(location.search).get("token");
+  if (given === null) return;
+  if (/^[!-~]+$/.test(given)) setToken(given);
+  history.replaceState(null, "", location.pathname + location.hash);
 }
 
 /** @param {string} route */

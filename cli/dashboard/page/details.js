@@ -51,14 +51,11 @@ function publishedState(state) {
   if (!state?.keys.length) return [];
   const rows = state.keys.slice(0, KEYS_SHOWN).map(({key, size, value}) => el("li", {class: "spread", "data-key": key},
     el("bdi", {}, key), value ? el("code", {}, el("bdi", {}, value)) : el("span", {class: "muted"}, bytes(size))));
-  const remarks = [
-    state.keys.length > KEYS_SHOWN && `\`quorumor state list\` shows ${count(state.keys.length - KEYS_SHOWN)} more.`,
-    !state.shows_values && "Values may be secret, so only a dashboard with `--token-file` shows them.",
-  ];
+  const more = state.keys.length - KEYS_SHOWN;
   return [
     el("h3", {}, "Published state"),
     el("ul", {id: "published", class: "rows"}, rows),
-    ...remarks.map((text) => text && el("p", {class: "muted"}, withCode(text))),
+    more > 0 && el("p", {class: "muted"}, withCode(`\`quorumor state list\` shows ${count(more)} more.`)),
   ];
 }
 

@@ -1,5 +1,5 @@
 // Polls the agent and shows the result, or why there is none.
-import {ApiError, fetchSnapshot, hasToken, setToken} from "./api.js";
+import {ApiError, fetchSnapshot, hasToken, setToken, takeTokenFromAddress} from "./api.js";
 import {showDetails} from "./details.js";
 import {el, find, show} from "./dom.js";
 import {showEvents} from "./events.js";
@@ -94,5 +94,6 @@ pause.addEventListener("click", () => {
 });
 window.addEventListener("hashchange", () => showDetails(members));
 
+takeTokenFromAddress();
 show("connection", badge("Connecting", "quiet"));
 poll();

@@ -5,7 +5,6 @@
 """
 import concurrent.futures
 import contextlib
-import json
 import os
 import pathlib
 import signal
@@ -98,20 +97,26 @@ class Served(unittest.TestCase):
         wait(lambda: b'"deploy"' in self.dashboard.request("/api/events").body, 10)
         self.assertNotIn(b"secret-payload", self.dashboard.request("/api/events").body)
 
-    def test_state_values_need_a_token(self):
+    def test_state_shows_only_short_texts(self):
         values = {"a/short": b"secret-value", "b/long": b"x" * 257, "c/binary": b"\xff\0\1\2", "d/empty": b""}
         for key, value in values.items():
             file = pathlib.Path(self.place.path("value"))
             file.write_bytes(value)
             self.place.run("state", "set", key, "--file", str(file), "--dir", self.place.path("n1"))
         keys = [{"key": key, "size": len(value)} for key, value in values.items()]
-        self.assertEqual(self.dashboard.json("state?member=n1"), {"shows_values": False, "keys": keys})
+        keys[0]["value"], keys[3]["value"] = "secret-value", ""
+        self.assertEqual(self.dashboard.json("state?member=n1"), {"keys": keys})
         self.assertNotIn(b"secret-value", self.dashboard.request("/api/events").body)
         self.assertEqual(self.dashboard.request("/api/state?member=nobody").status, 404)
-        guarded = Dashboard.of(self.place, "n1", "--token-file", self.token_file(TOKEN.encode()))
-        keys[0]["value"], keys[3]["value"] = "secret-value", ""
-        answer = guarded.request("/api/state?member=n1", Authorization=f"Bearer {TOKEN}")
-        self.assertEqual(json.loads(answer.body), {"shows_values": True, "keys": keys})
+
+    def test_each_start_makes_a_token(self):
+        other = Dashboard.of(self.place, "n1")
+        self.assertRegex(other.url, r"^http://127\.0\.0\.1:\d+/\?token=[0-9a-f]{32}$")
+        self.assertEqual(other.request(f"/?token={other.token}", Authorization="").status, 200)
+        for route in ("status", "members", "events", "state?member=n1"):
+            for given, status in (("", 401), ("Bearer ", 401), (f"Bearer {self.dashboard.token}", 401),
+                                  (f"Bearer {other.token}", 200)):
+                self.assertEqual(other.request(f"/api/{route}", Authorization=given).status, status, given)
 
     def test_oversized_and_malformed_requests_are_refused(self):
         self.assertEqual(self.dashboard.request("/", Cookie="x" * 15_000).status, 200)
@@ -159,10 +164,6 @@ class Served(unittest.TestCase):
             self.assertEqual((done.returncode, done.stderr.count("\n")), (code, 1), done.stderr)
             self.assertIn(text, done.stderr)
 
-        # The port is taken, so even a faulty program cannot listen beyond loopback.
-        for host in ("0.0.0.0", "", "[::]"):
-            refused(2, "needs a token", "--listen", f"{host}:{self.dashboard.port}")
-        refused(2, "needs a token", "--allow-host", "ops.example")
         refused(2, "not a host name", "--allow-host", "https://ops.example/")
         refused(2, "--listen", "--listen", "9948")
         refused(1, "give --listen a free port", "--listen", f"127.0.0.1:{self.dashboard.port}")

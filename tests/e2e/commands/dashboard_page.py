@@ -112,7 +112,9 @@ class Page(unittest.TestCase):
     def test_1_loads_little_and_only_from_the_dashboard(self):
         loaded = self.browser.run("return [...performance.getEntriesByType('navigation'), "
                                   "...performance.getEntriesByType('resource')].map(e => [e.name, e.decodedBodySize])")
-        self.assertTrue(all(url.startswith(self.dashboard.url) for url, _ in loaded), loaded)
+        address = self.dashboard.url.partition("?")[0]
+        self.assertEqual(self.browser.run("return location.href"), address)  # without the token
+        self.assertTrue(all(url.startswith(address) for url, _ in loaded), loaded)
         self.assertTrue(10_000 < sum(size for url, size in loaded if "/api/" not in url) < 300_000, loaded)
 
     def test_2_a_tag_stays_text(self):
@@ -125,16 +127,8 @@ class Page(unittest.TestCase):
     def test_2_published_state_stays_text(self):
         self.cluster.at("n2", "state", "set", "<b>key</b>", MARKUP)
         self.select("n2")
-        self.browser.wait_for("#published", f"<b>key</b> {len(MARKUP)} B")
-        self.assertNotIn(MARKUP, self.browser.text("#published"))
-        self.browser.open(self.guarded_url())
-        self.browser.wait_for("#login", "Enter the token")
-        self.browser.press(TOKEN, ENTER)
-        self.browser.wait_for("#members", "n2")
-        self.select("n2")
         self.browser.wait_for("#published", f"<b>key</b> {MARKUP}")
         self.assertEqual(self.browser.run("return document.querySelectorAll('body script, b, img[onerror]').length"), 0)
-        self.ignore_failed_requests()
 
     def test_2_shows_checks(self):
         browser = self.browser

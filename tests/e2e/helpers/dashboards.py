@@ -35,13 +35,15 @@ class Dashboard:
         found = re.search(r"Dashboard: (\S+)", self.output())
         assert found, self.output()
         self.url = found[1]
-        self.port = urllib.parse.urlsplit(self.url).port
+        parts = urllib.parse.urlsplit(self.url)
+        self.port, self.token = parts.port, dict(urllib.parse.parse_qsl(parts.query)).get("token")
 
     @classmethod
     def of(cls, place, node, *more):
         return cls(place, "dashboard", "--dir", place.path(node), "--listen", "127.0.0.1:0", *more)
 
     def request(self, target, method="GET", body=None, **headers):
+        headers.setdefault("Authorization", f"Bearer {self.token}")
         with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.port, timeout=20)) as connection:
             connection.request(method, target, body, headers)
             response = connection.getresponse()
