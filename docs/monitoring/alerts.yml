@@ -158,3 +158,26 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A handler of {{ $labels.instance }} is too slow for the events that it wants"
+      - alert: QuorumorHandlerFailed
+        expr: increase(quorumor_handler_failures_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A handler of {{ $labels.instance }} has failed; the log there has its exit code"
+      - alert: QuorumorSenderRefused
+        expr: increase(quorumor_access_refused_total[10m]) > 0 or increase(quorumor_calls_refused_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has refused what a member sent; the log there names the sender and the rule"
+      # QuorumorNoViewQuorum covers a node that is not in touch.
+      - alert: QuorumorViewsStalled
+        expr: quorumor_agreed_view_stalled == 1 and quorumor_agreed_view_in_touch == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "Views cannot advance at {{ $labels.instance }}; quorumor check there says why"
+      - alert: QuorumorRevokedKey
+        expr: quorumor_revoked_key == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "An evicted keymaster made the newest key of {{ $labels.instance }}; run quorumor keys rotate on a keymaster"

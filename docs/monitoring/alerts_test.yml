@@ -110,3 +110,26 @@ tests:
         exp_samples:
           - {labels: '{alertname="QuorumorOffender",instance="n1"}', value: 1}
       - {expr: ALERTS, eval_time: 20m, exp_samples: []}
+  - interval: 1m
+    input_series:
+      # After ten minutes, n1 has each problem for ten minutes. n2 refuses a call, and loses its view quorum.
+      - {series: 'quorumor_handler_failures_total{instance="n1"}', values: '3x9 4x30'}
+      - {series: 'quorumor_access_refused_total{instance="n1"}', values: '0x9 1x30'}
+      - {series: 'quorumor_calls_refused_total{instance="n2"}', values: '0x9 1x30'}
+      - {series: 'quorumor_agreed_view_stalled{instance="n1"}', values: '0x9 1x9 0x20'}
+      - {series: 'quorumor_agreed_view_in_touch{instance="n1"}', values: '1x40'}
+      - {series: 'quorumor_agreed_view_stalled{instance="n2"}', values: '0x9 1x9 0x20'}
+      - {series: 'quorumor_agreed_view_in_touch{instance="n2"}', values: '1x9 0x9 1x20'}
+      - {series: 'quorumor_revoked_key{instance="n1"}', values: '0x9 1x9 0x20'}
+      - {series: 'quorumor_joined{instance="n1"}', values: '1x40'}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 9m, exp_samples: []}
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 16m
+        exp_samples:
+          - {labels: '{alertname="QuorumorHandlerFailed",instance="n1"}', value: 1}
+          - {labels: '{alertname="QuorumorSenderRefused",instance="n1"}', value: 1}
+          - {labels: '{alertname="QuorumorSenderRefused",instance="n2"}', value: 1}
+          - {labels: '{alertname="QuorumorViewsStalled",instance="n1"}', value: 1}
+          - {labels: '{alertname="QuorumorRevokedKey",instance="n1"}', value: 1}
+      - {expr: ALERTS, eval_time: 25m, exp_samples: []}

@@ -84,6 +84,8 @@ std::vector<Gauge> view_gauges(const Services& services) {
           {"agreed_view_voters_needed", "Voters that must agree on the next view.", views.quorum},
           {"agreed_view_voters_reachable", "Voters that this node can reach, itself included.", views.voters_reachable},
           {"agreed_view_in_touch", "1 if this node is in touch with a quorum of the voters.", views.in_touch ? 1U : 0U},
+          {"agreed_view_stalled", "1 if views cannot advance at this node, or it has none; quorumor check says why.",
+           status.is_on && views.reason ? 1U : 0U},
           {"agreed_view_is_member", "1 if this node is in its view.", views.member ? 1U : 0U},
           {"agreed_view_is_leader", "1 if this node leads its view.", is_leader ? 1U : 0U}};
 }

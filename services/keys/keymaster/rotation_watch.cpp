@@ -12,7 +12,9 @@ std::vector<Gauge> rotation_gauges(const Services& services) {
   return {{"epoch_age_seconds", "Age of the newest epoch whose key this node holds; 0: none.",
            seconds(services.get<Keymaster>().key_age())},
           {"rotate_interval_seconds", "This keymaster's rotate_interval; 0: this node does not rotate by itself.",
-           services.get<Keymaster>().is_keymaster() ? seconds(services.get<RotationWatch>().interval()) : 0}};
+           services.get<Keymaster>().is_keymaster() ? seconds(services.get<RotationWatch>().interval()) : 0},
+          {"revoked_key", "1 if the newest key was made by a keymaster that is now evicted.",
+           services.get<RotationWatch>().revoked_key() ? 1U : 0U}};
 }
 
 boost::json::value revoked_key_section(const Services& services) {
