@@ -133,7 +133,8 @@ Fallible<LedgerEntry> plan_admission(const Ledger& ledger, const Admission& a, W
   if (const auto problem = take_draws(a, now, out)) return *problem;
   const auto after_known = out.serial.next();  // a new entry's serial is 0
   if (!after_known) return fail("the serials of '" + a.name + "' are used up; admit it under another name and key");
-  out.serial = std::max(*after_known, Serial{static_cast<std::uint64_t>(now_seconds)});
+  const std::int64_t dated = std::clamp<std::int64_t>(unix_seconds(a.known_until.value_or(now)), 0, now_seconds);
+  out.serial = std::max(*after_known, Serial{static_cast<std::uint64_t>(dated)});
   if (revoked != nullptr) {
     const auto after_revoked = revoked->serial.next();
     if (!after_revoked) return fail("the serials of '" + a.name + "' are all revoked; use another name and key");

@@ -7,7 +7,7 @@
 //  * Each name belongs to one key, and a known key gets no further name. Admitting the same pair again is a renewal:
 //    same id, higher serial.
 //  * serial = max(the ledger's serial for this id + 1, Unix time): it rises even if the ledger was restored from an
-//    older backup.
+//    older backup. `known_until` takes the place of the time, so that a later revocation covers the new serial too.
 //  * A renewal keeps zone and roles unless the request changes them, so that it does not silently demote a keymaster.
 //  * A credential never expires before an earlier one with a role or zone that it lacks. Nodes drop an expired renewal,
 //    and the member could then use the earlier credential again.
@@ -35,8 +35,9 @@ struct Admission {
   std::optional<std::vector<std::string>> roles;  // not set: as before, or none
   WallTime not_after;                             // whole seconds
   bool pardon = false;                            // admit although revoked
-  Introducers told;            // what the node needs for its first join (crypto/identity/introducers.h)
-  std::optional<NodeId> id{};  // of a renewal, whose member may be a namesake
+  Introducers told;                       // what the node needs for its first join (crypto/identity/introducers.h)
+  std::optional<NodeId> id{};             // of a renewal, whose member may be a namesake
+  std::optional<WallTime> known_until{};  // the ledger may lack the revocations that came later
 };
 
 // Verifies a node's request token, and sets the key and the tip of draws from it.

@@ -65,6 +65,12 @@ std::set<PublicKey> former_keymasters(const Ledger& ledger) {
   return out;
 }
 
+// The member's key, unless the grants for that key belong to another member. `member` may be nullptr.
+std::set<PublicKey> granted_key(const Ledger& ledger, const Credential* member) {
+  if (member == nullptr || !ledger.owns_grants(*member)) return {};
+  return {member->identity};
+}
+
 // Covers every serial up to now. `entry` may be nothing: an id that the ledger does not know.
 Revocation make_revocation(const NodeId& id, const LedgerEntry* entry, const std::string& reason, WallTime now) {
   Revocation out;
@@ -233,6 +239,7 @@ Fallible<AuthorityDirectory> AuthorityDirectory::endorse(const fs::path& path, c
   BOOST_OUTCOME_TRY(const auto guard, lock());
   BOOST_OUTCOME_TRY(const auto known, ledger());
   BOOST_OUTCOME_TRY(const auto own, read_own_ledger(path_, cluster()));
+  BOOST_OUTCOME_TRY(const auto mark, read_restore_mark(path_));
   BOOST_OUTCOME_TRYV(make_place(path));
   BOOST_OUTCOME_TRY(const NewKey made, make_key(key_uri, KeyRole::authority, passphrase, secret_rng));
   const PublicKey& fresh = made.key.public_key();
@@ -246,7 +253,7 @@ Fallible<AuthorityDirectory> AuthorityDirectory::endorse(const fs::path& path, c
   out.key_warning_ = made.warning;
   AuthorityLine line = plain_line("endorsed", now);
   line["key"] = to_hex(fresh);
-  BOOST_OUTCOME_TRYV(log_and_act(path_, {line}, [&] { return out.write(made.stored.view(), known, own); }));
+  BOOST_OUTCOME_TRYV(log_and_act(path_, {line}, [&] { return out.write(made.stored.view(), known, own, {}, mark); }));
   return out;
 }
 
@@ -290,6 +297,10 @@ Fallible<void> AuthorityDirectory::refresh(const AuthorityDirectory& from, WallT
                 from.path_.string() + ": the standby was used since, so continue with the standby");
   }
   BOOST_OUTCOME_TRY(const auto own, read_own_ledger(from.path_, cluster()));
+  BOOST_OUTCOME_TRY(const auto mark, read_restore_mark(from.path_));
+  if (mark) {
+    BOOST_OUTCOME_TRYV(write_restore_mark(path_, mark));
+  }
   BOOST_OUTCOME_TRYV(write_own_ledger(path_, own));
   BOOST_OUTCOME_TRYV(write_ledger(newer));
   if (!term().root.empty() || from.term().root.empty()) return success();
@@ -330,11 +341,12 @@ Fallible<FileLock> AuthorityDirectory::lock() const {
 // The description comes last: until it is there, this is no authority. What a failure leaves is taken away
 // again, so that the command can be repeated.
 Fallible<void> AuthorityDirectory::write(Bytes key_file, const Ledger& ledger, const std::optional<Ledger>& own,
-                                         std::string_view log) const {
+                                         std::string_view log, const std::optional<RestoreMark>& mark) const {
   auto written = write_file_atomically(path_ / kKey, key_file, Privacy::secret);
   if (written) written = write_ledger(ledger);
   if (written) written = write_own_ledger(path_, own);
   if (written && !log.empty()) written = write_log_text(path_, log);
+  if (written) written = write_restore_mark(path_, mark);
   if (written) written = write_description(own_);
   if (!written) remove_files();
   return written;
@@ -344,6 +356,7 @@ void AuthorityDirectory::remove_files() const {
   std::error_code ignored;
   for (const char* name : {kAuthority, kKey, kLedger}) fs::remove(path_ / name, ignored);
   static_cast<void>(write_log_text(path_, {}));
+  static_cast<void>(write_restore_mark(path_, {}));
 }
 
 Fallible<void> AuthorityDirectory::write_description(const AuthorityDescription& description) const {
@@ -398,7 +411,7 @@ Fallible<void> AuthorityDirectory::write_ledger(const Ledger& ledger) const {
   return write_file_atomically(path_ / kLedger, as_bytes(lines), Privacy::secret);
 }
 
-Fallible<WipedBytes> AuthorityDirectory::backup() const {
+Fallible<WipedBytes> AuthorityDirectory::backup(WallTime now) const {
   BOOST_OUTCOME_TRY(const auto guard, lock());
   BOOST_OUTCOME_TRY(auto stored, key_file());
   BOOST_OUTCOME_TRY(auto known, ledger());
@@ -408,7 +421,7 @@ Fallible<WipedBytes> AuthorityDirectory::backup() const {
   }
   BOOST_OUTCOME_TRY(auto own, read_own_ledger(path_, cluster()));
   BOOST_OUTCOME_TRY(std::string log, read_log_text(path_));
-  return encode_backup({own_, std::move(stored), std::move(known), std::move(own), std::move(log)});
+  return encode_backup({own_, std::move(stored), std::move(known), std::move(own), std::move(log), now});
 }
 
 Fallible<AuthorityDirectory> AuthorityDirectory::restore(const fs::path& path, Bytes backup, const std::string& file,
@@ -419,8 +432,20 @@ Fallible<AuthorityDirectory> AuthorityDirectory::restore(const fs::path& path, B
   const std::string log =
       with_log_lines(read.log,
                      {plain_line("restored", now, "from a backup; what came after it is missing unless it is learnt")});
-  BOOST_OUTCOME_TRYV(out.write(read.key_file.view(), read.ledger, read.own_ledger, log));
+  // A backup that is dated after its restore was made with a wrong clock.
+  const RestoreMark mark{read.time <= now ? read.time : WallTime{}, now};
+  BOOST_OUTCOME_TRYV(out.write(read.key_file.view(), read.ledger, read.own_ledger, log, mark));
   return out;
+}
+
+Fallible<std::optional<WallTime>> AuthorityDirectory::check_may_renew(const NodeEvidence* node) const {
+  BOOST_OUTCOME_TRY(auto mark, read_restore_mark(path_));
+  if (mark && node != nullptr) mark = mark_after_learning(*mark, *node);
+  if (!mark) return std::optional<WallTime>();
+  if (mark->known_until) return mark->known_until;
+  return fail(path_.string() + " comes from a backup, so a renewal could readmit a revoked member; first run " +
+              "`quorumor authority learn --from EXPORT`, with an export that is newer than " +
+              to_text(mark->oldest_export()));
 }
 
 // --- the log ---
@@ -542,7 +567,12 @@ Fallible<Bundle> AuthorityDirectory::admit(const Admission& admission, const Sig
   if (admission.id) {
     BOOST_OUTCOME_TRYV(give_name_to(then, *admission.id));
   }
-  BOOST_OUTCOME_TRY(const auto entry, plan(then, admission, now, rng));
+  BOOST_OUTCOME_TRY(auto entry, plan(then, admission, now, rng));
+  if (then.find_id(entry.id) != nullptr) {
+    Admission renewal = admission;
+    BOOST_OUTCOME_TRY(renewal.known_until, check_may_renew());
+    BOOST_OUTCOME_TRY(entry, plan(then, renewal, now, rng));
+  }
   if (then.find_id(entry.id) == nullptr) then.make_room(now);
   then.advance(entry);
   const Bundle bundle = issue(entry, admission.told, key);
@@ -552,7 +582,7 @@ Fallible<Bundle> AuthorityDirectory::admit(const Admission& admission, const Sig
 
 Fallible<Reissued> AuthorityDirectory::reissue(const Admission& admission, const SigningKey& key, WallTime now,
                                                Rng& rng, const Handover<Reissued>& hand_over,
-                                               FormerShares shares) const {
+                                               const Closing& closing) const {
   BOOST_OUTCOME_TRY(const auto guard, lock());
   BOOST_OUTCOME_TRY(const auto known, ledger());
   const LedgerEntry* old = known.find_name(admission.name);
@@ -569,6 +599,7 @@ Fallible<Reissued> AuthorityDirectory::reissue(const Admission& admission, const
       return fail("'" + admission.name + "' belongs to this key already; leave --replace out to renew its credential");
     }
     revocation = *replaced;
+    BOOST_OUTCOME_TRY(wanted.known_until, check_may_renew());
   } else {
     is_new = !known.is_revoked(*old);
     revocation = make_revocation(old->id, old, is_new ? "" : known.find_revocation(old->id)->reason, now);
@@ -582,25 +613,19 @@ Fallible<Reissued> AuthorityDirectory::reissue(const Admission& admission, const
   then.put(revocation);
   then.advance(entry);
   Reissued out{issue(entry, admission.told, key), sign(key, revocation)};
+  std::set<std::size_t> closed;
   // A repeated call writes all orders again.
   for (const Credential& namesake : known.namesakes(admission.name)) {
     if (!known.is_revoked(namesake)) {
       then.put(make_revocation(namesake.id, &namesake, "its name went to " + to_hex(entry.id), now));
     }
-    out.namesakes.push_back(sign(key, *then.find_revocation(namesake.id)));
-    if (shares == FormerShares::open || !known.owns_grants(namesake)) continue;
-    BOOST_OUTCOME_TRY(const auto closures, close_grants(then, namesake.identity,
-                                                        shares == FormerShares::closed_with_unknown, revocation.at));
-    BOOST_OUTCOME_TRYV(add_closures(out.namesakes.back(), closures, key));
+    AuthorityRecord& order = out.namesakes.emplace_back(sign(key, *then.find_revocation(namesake.id)));
+    BOOST_OUTCOME_TRYV(close_with(order, granted_key(known, &namesake), closing, then, closed, key, now));
   }
-  if (shares != FormerShares::open && known.owns_grants(*old)) {
-    // A repeated call does not know the former key any more.
-    for (const PublicKey& former : old->identity == admission.key ? former_keymasters(then) : std::set{old->identity}) {
-      BOOST_OUTCOME_TRY(const auto closures,
-                        close_grants(then, former, shares == FormerShares::closed_with_unknown, revocation.at));
-      BOOST_OUTCOME_TRYV(add_closures(out.order, closures, key));
-    }
-  }
+  // A repeated call does not know the former key any more.
+  const bool is_repeated = old->identity == admission.key && known.owns_grants(*old);
+  const std::set<PublicKey> keymasters = is_repeated ? former_keymasters(then) : granted_key(known, old);
+  BOOST_OUTCOME_TRYV(close_with(out.order, keymasters, closing, then, closed, key, now));
   BOOST_OUTCOME_TRYV(record(known, then, now, hand_over, out));
   return out;
 }
@@ -610,6 +635,13 @@ Fallible<RenewalResult> AuthorityDirectory::renew(const RenewalRequest& request,
   static_assert(kLedgerEntriesMax <= kRenewalsMax);
   BOOST_OUTCOME_TRY(const auto guard, lock());
   BOOST_OUTCOME_TRY(const auto known, ledger());
+  BOOST_OUTCOME_TRY(auto known_until, check_may_renew());
+  // A standby's ledger is a copy too, and the first authority may have revoked members since.
+  if (is_standby() && !known_until) known_until = request.known_until;
+  if (is_standby() && !request.known_until && request.members.empty()) {
+    return fail(path_.string() + " is a standby, so a renewal could readmit a revoked member; add --from EXPORT");
+  }
+  BOOST_OUTCOME_TRY(const LeakReport leak, check_for_leak(nullptr, now));
   Ledger then = known;
   BOOST_OUTCOME_TRY(const auto named, choose_renewed(then, request));
   then.drop_expired_others(now);
@@ -624,6 +656,10 @@ Fallible<RenewalResult> AuthorityDirectory::renew(const RenewalRequest& request,
     }
     if (named.empty() && request.banned.contains(entry.identity)) {
       out.banned.push_back(name_and_id(entry));
+      continue;
+    }
+    if (named.empty() && leak.suspects.contains(entry.id)) {
+      out.suspects.push_back(name_and_id(entry));
       continue;
     }
     if (entry.not_after < now) {
@@ -641,6 +677,7 @@ Fallible<RenewalResult> AuthorityDirectory::renew(const RenewalRequest& request,
     admission.key = entry.identity;
     admission.name = entry.name;
     admission.not_after = request.not_after;
+    admission.known_until = known_until;
     if (!request.removed_roles.empty()) {
       BOOST_OUTCOME_TRY(admission.roles,
                         roles_without(entry, decided ? decided->find_id(entry.id) : nullptr, request.removed_roles));
@@ -651,6 +688,9 @@ Fallible<RenewalResult> AuthorityDirectory::renew(const RenewalRequest& request,
     out.renewed.push_back(entry.name);
     if (renewed.not_after > request.not_after) out.extended.push_back(entry.name);
     then.advance(std::move(renewed));
+  }
+  if (records.empty() && !out.suspects.empty()) {
+    return fail("every member is marked as a possible leak; to renew those that are yours, name them instead of --all");
   }
   if (records.empty()) return fail("there is no member to renew; `quorumor authority list` shows the ledger");
   const auto& chain = authorities().endorsements();
@@ -803,33 +843,11 @@ Fallible<void> AuthorityDirectory::take_known_key(Admission& admission, bool has
 
 Fallible<AuthorityRecord> AuthorityDirectory::revoke(const NodeId& id, const std::string& reason, const SigningKey& key,
                                                      WallTime now, const Handover<AuthorityRecord>& hand_over,
-                                                     bool anew, bool voids_unknown, bool closes_invitation) const {
-  const RevocationRequest request{
-      {id}, reason, anew ? std::set<NodeId>{id} : std::set<NodeId>{}, voids_unknown, closes_invitation};
+                                                     bool anew) const {
+  const RevocationRequest request{{id}, reason, anew ? std::set<NodeId>{id} : std::set<NodeId>{}};
   const auto hand_over_one = [&hand_over](const Orders& all) { return prepare_handover(hand_over, all.front()); };
   BOOST_OUTCOME_TRY(Orders orders, revoke_all(request, key, now, hand_over_one));
   return std::move(orders.front());
-}
-
-Fallible<AuthorityRecord> AuthorityDirectory::add_revocation(Ledger& into, const NodeId& id,
-                                                             const RevocationRequest& request, const SigningKey& key,
-                                                             WallTime now) const {
-  const LedgerEntry* entry = into.find_newest(id);
-  const Revocation* before = into.find_revocation(id);
-  const bool is_again =
-      !request.anew.contains(id) && before != nullptr && (entry == nullptr || into.is_revoked(*entry));
-  const Revocation revocation = is_again ? *before : make_revocation(id, entry, request.reason, now);
-  if (!is_valid(revocation)) {
-    return misuse("--reason takes at most " + std::to_string(limits::kRevocationReason) +
-                  " printable ASCII characters (and the clock must be right)");
-  }
-  into.put(revocation);
-  AuthorityRecord order = sign(key, revocation);
-  if (entry != nullptr && into.owns_grants(*entry)) {
-    BOOST_OUTCOME_TRY(const auto closures, close_grants(into, entry->identity, request.voids_unknown, revocation.at));
-    BOOST_OUTCOME_TRYV(add_closures(order, closures, key));
-  }
-  return order;
 }
 
 Fallible<AuthorityDirectory::Orders> AuthorityDirectory::revoke_all(const RevocationRequest& request,
@@ -839,20 +857,41 @@ Fallible<AuthorityDirectory::Orders> AuthorityDirectory::revoke_all(const Revoca
   BOOST_OUTCOME_TRY(const auto known, ledger());
   Ledger then = known;
   Orders orders;
-  std::set<PublicKey> closed;
+  std::set<std::size_t> closed;
   for (const NodeId& id : request.ids) {
-    BOOST_OUTCOME_TRY(AuthorityRecord order, add_revocation(then, id, request, key, now));
-    const LedgerInvitation* const invitation = request.closes_invitation ? invitation_of(known, id) : nullptr;
-    if (invitation != nullptr && closed.insert(invitation->key).second) {
-      const Voiding voiding{false, {}, request.voids_unknown};
-      const WallTime at = std::get<Revocation>(order.what).at;
-      BOOST_OUTCOME_TRY(const auto closures, close_invitation(then, invitation->id(), voiding, at));
-      BOOST_OUTCOME_TRYV(add_closures(order, closures, key));
+    const LedgerEntry* const entry = known.find_newest(id);
+    const Revocation* const before = known.find_revocation(id);
+    const bool is_again =
+        !request.anew.contains(id) && before != nullptr && (entry == nullptr || known.is_revoked(*entry));
+    const Revocation revocation = is_again ? *before : make_revocation(id, entry, request.reason, now);
+    if (!is_valid(revocation)) {
+      return misuse("--reason takes at most " + std::to_string(limits::kRevocationReason) +
+                    " printable ASCII characters (and the clock must be right)");
     }
-    orders.push_back(std::move(order));
+    then.put(revocation);
+    AuthorityRecord& order = orders.emplace_back(sign(key, revocation));
+    BOOST_OUTCOME_TRYV(close_with(order, granted_key(known, entry), request.closing, then, closed, key, now));
   }
   BOOST_OUTCOME_TRYV(record(known, then, now, hand_over, orders, request.ids));
   return orders;
+}
+
+// The closures have the revocation's time, so that a repeated command signs the same records.
+Fallible<void> AuthorityDirectory::close_with(AuthorityRecord& order, const std::set<PublicKey>& keymasters,
+                                              const Closing& closing, Ledger& ledger, std::set<std::size_t>& closed,
+                                              const SigningKey& key, WallTime now) const {
+  const WallTime at = std::get<Revocation>(order.what).at;
+  const std::vector<LedgerInvitation> before = ledger.invitations();
+  std::vector<Closure> closures;
+  for (const PublicKey& keymaster : keymasters) {
+    std::ranges::move(close_grants(ledger, keymaster, closing.voids_unknown, at), std::back_inserter(closures));
+  }
+  const auto invited = closing.keeps_invitation ? std::nullopt : find_unexpired_invitation(ledger, order.id(), now);
+  if (invited && closed.insert(invited->invitation).second) {
+    std::ranges::move(close_invitation_of(ledger, *invited, closing.voids_unknown, at), std::back_inserter(closures));
+  }
+  if (!closing.is_informed) ledger.invitations() = before;
+  return add_closures(order, closures, key);
 }
 
 Fallible<void> AuthorityDirectory::add_closures(AuthorityRecord& order, std::span<const Closure> closures,
@@ -874,7 +913,8 @@ Fallible<InvitationToken> AuthorityDirectory::invite(const InvitationRequest& re
   BOOST_OUTCOME_TRY(const auto guard, lock());
   BOOST_OUTCOME_TRY(const auto known, ledger());
   InvitationToken out{root(), label(), authorities().chain(), SigningKey::generate(secret_rng), {}, {}};
-  BOOST_OUTCOME_TRY(const auto planned, plan_invitation(known, request, out.key.public_key(), now));
+  BOOST_OUTCOME_TRY(const LeakReport leak, check_for_leak(nullptr, now));
+  BOOST_OUTCOME_TRY(const auto planned, plan_invitation(known, request, out.key.public_key(), leak.suspects, now));
   for (const auto& range : planned.ranges) out.grants.push_back(sign_grant(key, cluster(), planned.grant(range)));
   out.introducers = sign_introducers(key, cluster(), invitation_id(planned.key), request.told);
   Ledger then = known;
@@ -929,6 +969,10 @@ Fallible<Learned> AuthorityDirectory::learn(const Evidence& evidence, WallTime n
   }
   const Learned out = learn_evidence(then, evidence, signers, now);
   BOOST_OUTCOME_TRYV(record(known, then, now, Handover<Learned>{}, out, {}, &evidence));
+  // A damaged mark must not hold up a revocation either. check_may_renew reports it.
+  if (const auto mark = read_restore_mark(path_); mark && mark.value()) {
+    BOOST_OUTCOME_TRYV(write_restore_mark(path_, mark_after_learning(*mark.value(), evidence)));
+  }
   return out;
 }
 

@@ -6,11 +6,12 @@
 //   ledger       the nodes that it has admitted (ledger.h)
 //   own-ledger   the same without what it has learnt from nodes (own_ledger.h)
 //   log          what it has signed and learnt; older lines are in log-archive (authority_log.h)
+//   restored     present from a restore until the ledger is up to date again (restore_mark.h)
 //   era          the latest era of agreed views that it has signed or learnt; missing if there is none
 //   lock         held while the ledger changes
 //
 // Anybody who can read the key controls the cluster; without the key or the ledger, no node can be admitted any more.
-// So creating or restoring an authority never overwrites anything here, and a backup contains all but the last two. A
+// So creating or restoring an authority never overwrites anything here, and a backup contains all but the last three. A
 // standby (crypto/identity/authorities.h) has the same kind of directory, and all commands of an authority work with
 // it.
 #pragma once
@@ -25,6 +26,7 @@
 #include "pki/invitations/invitations.h"
 #include "pki/invitations/learning.h"
 #include "pki/leak_check.h"
+#include "pki/restore_mark.h"
 #include "pki/succession/root_order.h"
 #include "pki/succession/term_plan.h"
 #include "pki/times.h"
@@ -41,17 +43,23 @@ struct Reissued {
   std::vector<AuthorityRecord> namesakes{};  // revocations of the name's other ids
 };
 
+// A revocation closes a keymaster's shares of invitations, and the invitation that has admitted the member, whose file
+// may still be on the member's disk. The closures keep the admissions that the ledger has learnt.
+struct Closing {
+  bool keeps_invitation = false;  // a keymaster's shares are closed all the same
+  bool voids_unknown = false;     // see close_grants
+  // False if the ledger was not brought up to date first. `apply` may then withhold the closures, so the ledger does
+  // not record them, and goes on to learn new members. It learns of published closures from an export.
+  bool is_informed = true;
+};
+
 // The arguments of AuthorityDirectory::revoke, for several members.
 struct RevocationRequest {
   std::vector<NodeId> ids;
   std::string reason;
   std::set<NodeId> anew{};
-  bool voids_unknown = false, closes_invitation = false;
+  Closing closing{};
 };
-
-// What becomes of a replaced keymaster's shares of invitations. Closing them would void the admissions that the
-// ledger lacks, so `closed` fails if there is one.
-enum class FormerShares { open, closed, closed_with_unknown };
 
 struct RenewalRequest {
   std::vector<std::string> members;          // names or ids; empty: all that are not revoked
@@ -60,6 +68,8 @@ struct RenewalRequest {
   std::set<NodeId> skipped{};                // of all
   std::set<PublicKey> banned{};              // renewed only if `members` has the id
   std::vector<std::string> removed_roles{};  // each member must have them
+  // NodeEvidence::known_until of the export that was learnt for this renewal, if there is one.
+  std::optional<WallTime> known_until{};
 };
 struct RenewalResult {
   ByteVector file;  // wire/renewals.h
@@ -68,6 +78,7 @@ struct RenewalResult {
   std::vector<std::string> expired;   // renewed, or skipped on request
   std::vector<std::string> skipped;   // by their ids
   std::vector<std::string> banned;    // skipped, as "NAME (ID)"
+  std::vector<std::string> suspects;  // skipped because of a possible leak (leak_check.h), as "NAME (ID)"
   std::vector<std::string> extended;  // valid beyond `not_after`, to outlast a credential with other rights
 };
 
@@ -136,17 +147,20 @@ class AuthorityDirectory {
   Fallible<AuthorityLines> log() const;      // oldest first
   // What the log, and the node if one is given, show of signatures that this authority has not made. Changes nothing.
   Fallible<LeakReport> check_for_leak(const NodeEvidence* node, WallTime now) const;
+  // Fails if this authority was restored, and neither has learnt from a recent export nor gets one in `node`. Otherwise
+  // returns Admission::known_until for a renewal. Every function that renews a member calls it.
+  Fallible<std::optional<WallTime>> check_may_renew(const NodeEvidence* node = nullptr) const;
   // Holds the lock and updates the ledger (handover.h): an id that was issued must never be forgotten, and an id that
   // was not issued must not occupy a name.
   Fallible<Bundle> admit(const Admission& admission, const SigningKey& key, WallTime now, Rng& rng,
                          const Handover<Bundle>& hand_over = {}) const;
   // The same for a name that belongs to another key, because a machine was lost or reinstalled. Issues a new id and
   // revokes the old one; zone and roles stay unless the request changes them. If interrupted, the same call again
-  // completes the operation. With `shares` closed, the order also ends the old key's shares of invitations.
+  // completes the operation. The orders have the same closures as those of `revoke`.
   Fallible<Reissued> reissue(const Admission& admission, const SigningKey& key, WallTime now, Rng& rng,
-                             const Handover<Reissued>& hand_over = {}, FormerShares shares = FormerShares::open) const;
+                             const Handover<Reissued>& hand_over = {}, const Closing& closing = {}) const;
   // Holds the lock and updates the ledger. Issues a newer credential to each member, with the same zone, and the
-  // roles that the request does not remove.
+  // roles that the request does not remove. A standby renews all members only with `known_until`.
   Fallible<RenewalResult> renew(const RenewalRequest& request, const SigningKey& key, WallTime now, Rng& rng,
                                 const Handover<RenewalResult>& hand_over = {}) const;
   // Both hold the lock and update the ledger. A closure keeps the admissions that the ledger has learned (`learn`).
@@ -170,12 +184,10 @@ class AuthorityDirectory {
   Fallible<void> take_known_key(Admission& admission, bool has_key) const;
   // Holds the lock and updates the ledger. Revokes every serial up to now. Repeating the call is no error and gives the
   // same record, unless the member was pardoned in between. `anew`: the member is in the cluster although this ledger
-  // has it as revoked, because the ledger does not know of a pardon: a new record. The order also closes a
-  // keymaster's grants, so learn its admissions first: it fails if one is unknown, unless `voids_unknown`.
-  // With `closes_invitation`, the same holds for the invitation that has admitted the member.
+  // has it as revoked, because the ledger does not know of a pardon: a new record. The order has the closures of a
+  // default `Closing`.
   Fallible<AuthorityRecord> revoke(const NodeId& id, const std::string& reason, const SigningKey& key, WallTime now,
-                                   const Handover<AuthorityRecord>& hand_over = {}, bool anew = false,
-                                   bool voids_unknown = false, bool closes_invitation = false) const;
+                                   const Handover<AuthorityRecord>& hand_over = {}, bool anew = false) const;
   // The same for several ids as one decision, with one order for each.
   using Orders = std::vector<AuthorityRecord>;
   Fallible<Orders> revoke_all(const RevocationRequest& request, const SigningKey& key, WallTime now,
@@ -193,7 +205,7 @@ class AuthorityDirectory {
                              bool as_text = false) const;
   // The key, the description, both ledgers and the log in one file, consistent with each other; as secret as the key
   // that it contains.
-  Fallible<WipedBytes> backup() const;
+  Fallible<WipedBytes> backup(WallTime now = wall_now()) const;
 
  private:
   AuthorityDirectory(std::filesystem::path path, AuthorityDescription own)
@@ -201,17 +213,18 @@ class AuthorityDirectory {
   Fallible<LedgerEntry> plan(const Ledger& ledger, const Admission& admission, WallTime now, Rng& rng) const;
   Bundle issue(const LedgerEntry& entry, const Introducers& told, const SigningKey& key) const;
   Fallible<void> add_closures(AuthorityRecord& order, std::span<const Closure> closures, const SigningKey& key) const;
+  // `keymasters`: the keys whose shares end. `closed`: the invitations that earlier orders of this decision close.
+  Fallible<void> close_with(AuthorityRecord& order, const std::set<PublicKey>& keymasters, const Closing& closing,
+                            Ledger& ledger, std::set<std::size_t>& closed, const SigningKey& key, WallTime now) const;
   Fallible<std::vector<ViewMember>> view_members(const std::vector<std::string>& words, WallTime now) const;
   Fallible<FileLock> lock() const;
   Fallible<WipedBytes> key_file() const;
   Fallible<void> write(Bytes key_file, const Ledger& ledger, const std::optional<Ledger>& own = {},
-                       std::string_view log = {}) const;
+                       std::string_view log = {}, const std::optional<RestoreMark>& mark = {}) const;
   void remove_files() const;
   Fallible<void> write_description(const AuthorityDescription& description) const;
   Fallible<void> write_ledger(const Ledger& ledger) const;
   Fallible<void> write_era(std::uint32_t era) const;
-  Fallible<AuthorityRecord> add_revocation(Ledger& into, const NodeId& id, const RevocationRequest& request,
-                                           const SigningKey& key, WallTime now) const;
   Fallible<LeakCheck> leak_check(const Ledger& known, const Ledger& own) const;
   Fallible<AuthorityLines> lines_of_change(const Ledger& before, const Ledger& after, const std::optional<Ledger>& own,
                                            WallTime now, const NodeEvidence* learnt) const;

@@ -3,6 +3,7 @@
 #include "base/utf8.h"
 #include "pki/files/later_format.h"
 #include "pki/stored_json.h"
+#include "pki/times.h"
 
 #include <boost/json/array.hpp>
 #include <boost/json/serialize.hpp>
@@ -77,6 +78,7 @@ WipedBytes encode_backup(const AuthorityBackup& backup) {
   out["ledger"] = backup.ledger.serialize();
   if (backup.own_ledger) out["own_ledger"] = backup.own_ledger->serialize();
   if (!backup.log.empty()) out["log"] = valid_utf8(backup.log);  // a damaged line must not spoil the backup
+  if (backup.time != WallTime{}) out["time"] = to_text(backup.time);
   const std::string check = to_hex(backup_checksum(json::serialize(out)));
   out["check"] = check;
   std::string text = json::serialize(out) + "\n";
@@ -105,8 +107,12 @@ Fallible<AuthorityBackup> decode_backup(Bytes bytes, const std::string& file) {
   if (const auto own_lines = text_at(*object, "own_ledger")) {
     BOOST_OUTCOME_TRY(own, Ledger::parse(description->authorities.cluster(), *own_lines, file + " (own ledger)"));
   }
-  return AuthorityBackup{std::move(*description), std::move(key_file), std::move(ledger), std::move(own),
-                         text_at(*object, "log").value_or("")};
+  return AuthorityBackup{std::move(*description),
+                         std::move(key_file),
+                         std::move(ledger),
+                         std::move(own),
+                         text_at(*object, "log").value_or(""),
+                         parse_rfc3339(text_at(*object, "time").value_or("")).value_or(WallTime{})};
 }
 
 }  // namespace quorumor

@@ -27,6 +27,7 @@ struct AuthorityBackup {
   Ledger ledger;
   std::optional<Ledger> own_ledger{};  // own_ledger.h
   std::string log{};                   // authority_log.h; releases up to 0.6 neither write nor read it
+  WallTime time{};                     // zero in a backup of release 0.7 or earlier
 };
 
 WipedBytes encode_backup(const AuthorityBackup& backup);

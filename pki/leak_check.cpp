@@ -202,6 +202,7 @@ AuthorityLines LeakCheck::add_news(const NodeEvidence& node, WallTime now) {
 
 LeakReport LeakCheck::report(WallTime now) const {
   std::set<std::string> leaks, unknown, leaked_members;
+  std::set<NodeId> suspects;
   const std::string today = to_text(now);
   for (std::size_t i = 0; i < history_.lines.size(); ++i) {
     const AuthorityLine& line = history_.lines[i];
@@ -222,6 +223,7 @@ LeakReport LeakCheck::report(WallTime now) const {
     if (doubt == kDoubtLeak) {
       const auto roles = words_of(line, "roles").value_or(std::vector<std::string>{});
       leaked_members.insert(member);
+      suspects.insert(id);
       leaks.insert(member + (roles.empty() ? "" : " with the roles " + comma_list(roles)));
       continue;
     }
@@ -233,7 +235,8 @@ LeakReport LeakCheck::report(WallTime now) const {
   std::erase_if(unknown, [&](const std::string& member) { return leaked_members.contains(member); });
   return {{leaks.begin(), leaks.end()},
           {unknown.begin(), unknown.end()},
-          gap_.empty() ? "a standby may have signed them" : gap_};
+          gap_.empty() ? "a standby may have signed them" : gap_,
+          std::move(suspects)};
 }
 
 AuthorityLines learnt_closure_lines(const Ledger& before, const Ledger& after, const NodeEvidence& node,

@@ -6,6 +6,7 @@
 //   tell. The same holds for what a known standby has signed.
 // * With a shared secret, every member has the key, so nothing is reported.
 // * A possible leak stays reported until this authority revokes the member. A renewal does not end the report.
+//   Meanwhile the member gets a new credential, or a share of an invitation, only if the operator names it.
 //
 // A thief still goes unnoticed if the node does not hold the thief's records, or hides them from its export.
 #pragma once
@@ -14,6 +15,7 @@
 #include "pki/authority_log.h"
 #include "pki/invitations/learning.h"
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -22,7 +24,8 @@ namespace quorumor {
 struct LeakReport {
   // Both have "NAME (ID)" for a credential. The first also has other records, such as "the standby KEY".
   std::vector<std::string> possible_leak{}, cannot_tell{};
-  std::string why_unknown{};  // completes "cannot tell, because ..."
+  std::string why_unknown{};    // completes "cannot tell, because ..."
+  std::set<NodeId> suspects{};  // the members in `possible_leak`
 };
 
 class LeakCheck {

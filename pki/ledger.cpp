@@ -365,13 +365,6 @@ std::map<NodeId, Ledger::Invited> Ledger::invited() const {
   return out;
 }
 
-bool Ledger::has_open_grants(const PublicKey& keymaster) const noexcept {
-  return std::any_of(invitations_.begin(), invitations_.end(), [&](const LedgerInvitation& invitation) {
-    return std::any_of(invitation.ranges.begin(), invitation.ranges.end(),
-                       [&](const auto& range) { return range.keymaster == keymaster && !range.is_closed; });
-  });
-}
-
 bool Ledger::owns_grants(const Credential& member) const noexcept {
   return member.has_role(kKeymasterRole) || std::ranges::none_of(entries_, [&member](const LedgerEntry& entry) {
            return entry.identity == member.identity && entry.has_role(kKeymasterRole);

@@ -103,8 +103,6 @@ class Ledger {
     WallTime at;
   };
   std::map<NodeId, Invited> invited() const;
-  // True if this key may still admit nodes, or could if its keymaster lied about the time.
-  bool has_open_grants(const PublicKey& keymaster) const noexcept;
   // False if the grants for this member's key belong to a keymaster with another id. Any applicant can name that key.
   bool owns_grants(const Credential& member) const noexcept;
 

@@ -2,6 +2,7 @@
 #include "base/text.h"
 #include "cli/authority/authority_commands.h"
 #include "cli/authority/revoked_members.h"
+#include "cli/client/closures.h"
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"
 #include "cli/common/path_option.h"
@@ -40,7 +41,7 @@ struct AdmitOptions {
   bool no_roles = false;
   bool pardon = false;
   bool force = false;
-  bool voids_unknown = false;
+  Closing closing;
 };
 
 // What was issued; the order only if a name went to another key.
@@ -50,6 +51,7 @@ struct Issue {
   std::vector<std::string> invitations{};  // ids of those in which the replaced key had an open share
   std::vector<std::string> namesakes{};    // ids that the order revokes too
   WallTime narrowed_until{};               // see Ledger::narrowed_until
+  std::string closed{};                    // lines about the order's closures
 };
 
 Fallible<WallTime> expiry(const AdmitOptions& o, WallTime now) {
@@ -98,7 +100,9 @@ Fallible<void> check_admit_usage(const AdmitOptions& o) {
   if (o.no_roles && o.has_roles) return misuse("--role and --no-roles exclude each other; give one of them");
   if (o.name.empty() == o.renew.empty()) return misuse("give either --name NAME, or --renew NAME for a known node");
   if (!o.from.empty() && o.replace.empty()) return misuse("--from goes with --replace FILE");
-  if (o.voids_unknown && o.from.empty()) return misuse("--void-unknown goes with --replace FILE and --from EXPORT");
+  if (o.closing.keeps_invitation && o.replace.empty()) return misuse("--keep-invitation goes with --replace FILE");
+  if (o.closing.voids_unknown && o.from.empty())
+    return misuse("--void-unknown goes with --replace FILE and --from EXPORT");
   if (!o.renew.empty()) return check_renew_usage(o);
   if (o.pardon) return misuse("--pardon goes with --renew NAME");
   if (o.dir.empty() == o.request.empty()) {
@@ -142,12 +146,11 @@ Fallible<Finish> hand_over_both(const AdmitOptions& o, const std::optional<State
   });
 }
 
-// Returns the invitations in which the present holder of the name has an open share. Without --from those shares stay
-// open, so no admission needs to be known.
+// Returns the invitations in which the present holder of the name has an open share.
 Fallible<std::vector<std::string>> learn_before_replacing(const AdmitOptions& o, const AuthorityDirectory& authority) {
   std::vector<Credential> members;
   if (!o.from.empty()) {
-    BOOST_OUTCOME_TRY(members, learn_before_revoking(authority, o.name, o.from, false));
+    BOOST_OUTCOME_TRY(members, learn_before_revoking(authority, o.name, o.from, o.closing));
   }
   BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
   for (const Credential& one : members) {
@@ -180,16 +183,18 @@ Fallible<Issue> issue(const AdmitOptions& o, const AuthorityDirectory& authority
   }
   const auto hand_over = [&](const Reissued& both) { return hand_over_both(o, node, both); };
   BOOST_OUTCOME_TRY(auto invitations, learn_before_replacing(o, authority));
-  const FormerShares shares = o.from.empty()    ? FormerShares::open
-                              : o.voids_unknown ? FormerShares::closed_with_unknown
-                                                : FormerShares::closed;
+  Closing closing = o.closing;
+  closing.is_informed = !o.from.empty();
   BOOST_OUTCOME_TRY(const auto before, authority.ledger());
-  BOOST_OUTCOME_TRY(auto both, authority.reissue(admission, key, now, rng, hand_over, shares));
+  BOOST_OUTCOME_TRY(auto both, authority.reissue(admission, key, now, rng, hand_over, closing));
   Issue out{std::move(both.bundle), std::move(both.order), std::move(invitations)};
   std::vector<Credential> revoked = before.namesakes(o.name);
   for (const Credential& namesake : revoked) out.namesakes.push_back(to_hex(namesake.id));
   if (const LedgerEntry* const old = before.find_id(out.order->id())) revoked.push_back(*old);
-  warn_of_same_key(before, revoked);
+  BOOST_OUTCOME_TRY(const auto after, authority.ledger());
+  warn_of_what_remains(after, revoked);
+  for (const AuthorityRecord& order : both.namesakes) out.closed += closures_text(order);
+  out.closed += closures_text(*out.order);
   return out;
 }
 
@@ -249,7 +254,7 @@ std::string next_steps(const AdmitOptions& o, const Issue& issued) {
           (issued.namesakes.empty() ? "" : " and " + comma_list(issued.namesakes)) + "). Wrote " + o.replace +
           " (no secret); pass it to any other running node:\n"
           "  quorumor apply " +
-          file_word(o.replace) + " --dir NODEDIR\n" + out +
+          file_word(o.replace) + " --dir NODEDIR\n" + issued.closed + out +
           "Start the new node, then rotate on a keymaster:\n  quorumor keys rotate --dir KEYMASTERDIR\n";
   }
   if (issued.narrowed_until > wall_now()) {
@@ -281,11 +286,6 @@ Fallible<int> admit(const AdmitOptions& o) {
     warnings.push_back(
         "a name of more than 64 characters can join only a cluster with protocol-2; `quorumor status` shows whether it "
         "is on");
-  }
-  if (o.from.empty() && !admitted.invitations.empty()) {
-    warnings.push_back("the former keymaster's share of the invitations " + comma_list(admitted.invitations) +
-                       " stays open, so a thief of its key and an invitation could add members; to close that share, "
-                       "repeat this command with --from EXPORT and publish the new order");
   }
   for (const std::string& warning : warnings) warn(warning);
 
@@ -333,7 +333,7 @@ void add_authority_admission(CLI::App* group, Chosen& chosen) {
   add_path(c, "--replace", o->replace,
            "With --name: move the name to a new machine, and write the old machine's revocation to this file");
   add_from(c, o->from, "from which --replace learns the invited members");
-  add_void_unknown(c, o->voids_unknown);
+  add_closing(c, o->closing);
   const auto sets = [](bool& flag) { return [&flag](const std::string&) { flag = true; }; };
   c->add_option("--zone", o->zone, "Failure zone ('' for none; default: unchanged)")->each(sets(o->has_zone));
   c->add_option("--role", o->roles, "A role such as keymaster; may repeat (default: unchanged)")

@@ -119,15 +119,14 @@ Fallible<int> restore(const AuthorityOptions& o) {
   describe(out, authority);
   out["dir"] = o.out;
   out["members"] = ledger.entries().size();
-  return print_answer(
-      o.json,
-      "Restored the authority '" + authority.label() + "' with " + std::to_string(ledger.entries().size()) +
-          " members into " + o.out + ".\n" +
-          "It lacks all changes since the backup, so it could admit a member twice or renew a revoked one.\n"
-          "Before you use it, run `quorumor export --dir NODEDIR --out EXPORT` on a keymaster. Then run here:\n"
-          "  quorumor authority learn --authority " +
-          shell_word(o.out) + " --from EXPORT\n",
-      out);
+  return print_answer(o.json,
+                      "Restored the authority '" + authority.label() + "' with " +
+                          std::to_string(ledger.entries().size()) + " members into " + o.out + ".\n" +
+                          "It lacks all changes since the backup, so it renews nobody until it has read a new export.\n"
+                          "Run `quorumor export --dir NODEDIR --out EXPORT` on a keymaster. Then run here:\n"
+                          "  quorumor authority learn --authority " +
+                          shell_word(o.out) + " --from EXPORT\n",
+                      out);
 }
 
 // --- the command line ---

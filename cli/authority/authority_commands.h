@@ -51,14 +51,15 @@ Fallible<void> check_output_place(const std::string& path, std::string_view magi
 Fallible<std::vector<std::string>> warn_of_unknown(const AuthorityDirectory& authority);
 // Warns if the word is a name that an invitation may have given to a member that the ledger lacks.
 void warn_of_heir(const Ledger& ledger, const std::string& member);
-void add_void_unknown(CLI::App* command, bool& flag);
-// Learns from `from`, if given, which id an invited member's name has now, and a keymaster's admissions: its revocation
-// voids those that the ledger lacks. So it fails for such a keymaster without `from`. Returns members_to_revoke.
+// Learns from `from`, if given, which id an invited member's name has now, and the admissions that the revocation's
+// closures are to keep. Returns members_to_revoke.
 Fallible<std::vector<Credential>> learn_before_revoking(const AuthorityDirectory& authority, const std::string& member,
-                                                        const std::string& from, bool closes_invitation,
+                                                        const std::string& from, const Closing& closing,
                                                         bool even_revoked = false);
-void add_close_invitation(CLI::App* c, bool& out);
-Fallible<void> warn_of_open_invitation(const AuthorityDirectory& authority, const NodeId& member);
+// Adds --keep-invitation and --void-unknown. Returns the first.
+CLI::Option* add_closing(CLI::App* command, Closing& into);
+// Adds --close-invitation, which states the default.
+void add_close_invitation(CLI::App* command, CLI::Option* keep);
 // Makes an invitation and writes its line. Returns its id.
 Fallible<std::string> write_invitation(const AuthorityDirectory& authority, const SigningKey& key,
                                        const InvitationRequest& request, const std::string& place);

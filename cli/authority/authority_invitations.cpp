@@ -198,6 +198,10 @@ Fallible<int> write_closure(const CloseOptions& o) {
                              out);
 }
 
+void add_void_unknown(CLI::App* command, bool& flag) {
+  command->add_flag("--void-unknown", flag, "Also evict invited members that neither the authority nor the node knows");
+}
+
 void add_invite(CLI::App* group, Chosen& chosen) {
   auto* c =
       group->add_subcommand("invite", "Write an invitation, with which new nodes join while the authority is offline");
@@ -241,34 +245,27 @@ Fallible<std::string> write_invitation(const AuthorityDirectory& authority, cons
   return named.id();
 }
 
-void add_close_invitation(CLI::App* c, bool& out) {
-  c->add_flag("--close-invitation", out, "Also close the member's invitation, so that its thief cannot join again");
+CLI::Option* add_closing(CLI::App* command, Closing& into) {
+  add_void_unknown(command, into.voids_unknown);
+  return command->add_flag("--keep-invitation", into.keeps_invitation,
+                           "Leave the member's invitation open, although a copy on its disk can admit it again");
 }
 
-Fallible<void> warn_of_open_invitation(const AuthorityDirectory& authority, const NodeId& member) {
-  BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
-  const LedgerInvitation* const open = invitation_of(ledger, member);
-  if (open == nullptr || open->is_closed() || open->expires < wall_now()) return success();
-  const bool is_used_up = open->used() >= open->uses();
-  if (is_used_up && !may_have_unknown_shares(ledger, *open)) return success();
-  warn("its invitation " + open->id() + (is_used_up ? " may be open until " : " is open until ") +
-       to_text(open->expires) +
-       ", so a copy on its disk can admit it again; repeat this command with --close-invitation");
-  return success();
+void add_close_invitation(CLI::App* command, CLI::Option* keep) {
+  command->add_flag("--close-invitation", "Close the member's invitation too, which is the default")->excludes(keep);
 }
 
 Fallible<std::vector<Credential>> learn_before_revoking(const AuthorityDirectory& authority, const std::string& member,
-                                                        const std::string& from, bool closes_invitation,
+                                                        const std::string& from, const Closing& closing,
                                                         bool even_revoked) {
-  if (closes_invitation && from.empty()) {
-    return misuse("--close-invitation needs --from EXPORT, so that the invitation's other members stay");
-  }
   Learned learned;
   if (!from.empty()) {
     BOOST_OUTCOME_TRY(const auto before, authority.ledger());
     const auto typed = array_from_hex<sizeof(NodeId)>(member);
     const LedgerEntry* const known = typed ? before.find_newest(*typed) : before.find_name(member);
-    const bool closes = closes_invitation || (known != nullptr && known->has_role(kKeymasterRole));
+    const bool may_be_invited = known == nullptr || find_unexpired_invitation(before, known->id, wall_now());
+    const bool closes =
+        (may_be_invited && !closing.keeps_invitation) || (known != nullptr && known->has_role(kKeymasterRole));
     // Any admission that the node lacks may have this name. An invited member cannot use a name that has a role.
     const bool may_have_namesakes = !typed && (known == nullptr || known->roles.empty());
     BOOST_OUTCOME_TRY(learned, learn_from(authority, from, {closes, !closes && !may_have_namesakes}));
@@ -283,11 +280,6 @@ Fallible<std::vector<Credential>> learn_before_revoking(const AuthorityDirectory
   if (!from.empty()) return members;
   const auto invited = ledger.invited();
   for (const Credential& one : members) {
-    if (ledger.has_open_grants(one.identity) && ledger.owns_grants(one)) {
-      return misuse("'" + one.name +
-                    "' is the keymaster of invitations, and its revocation voids the admissions that " +
-                    "the authority does not know; add --from EXPORT, so that those of your members stay");
-    }
     if (one.name == member && invited.contains(one.id)) {
       return misuse("an invitation may have given the name '" + member + "' to a new member; add --from EXPORT, or " +
                     "give the id from `quorumor members --json`");
@@ -305,10 +297,6 @@ void warn_of_heir(const Ledger& ledger, const std::string& member) {
   if (entry == nullptr || !entry->roles.empty() || std::ranges::none_of(ledger.invitations(), may_give_name)) return;
   warn("'" + member + "' means " + to_hex(entry->id) + " here; if an invitation has given that name to a new member, " +
        "run `quorumor authority learn --from EXPORT` first");
-}
-
-void add_void_unknown(CLI::App* command, bool& flag) {
-  command->add_flag("--void-unknown", flag, "Also evict invited members that neither the authority nor the node knows");
 }
 
 void add_authority_invitations(CLI::App* group, Chosen& chosen) {

@@ -208,6 +208,7 @@ Fallible<int> learn(const LearnOptions& o) {
   BOOST_OUTCOME_TRY(const auto learned, learn_from(authority, o.from, node, {.is_checked = true}));
   BOOST_OUTCOME_TRY(const auto banned, warn_of_unsigned(authority, node, input_name(o.from)));
   BOOST_OUTCOME_TRY(const auto unknown, warn_of_unknown(authority));
+  if (const auto may_renew = authority.check_may_renew(); !may_renew) warn(may_renew.error().message);
   const std::size_t credentials = learned.verified_credentials, revocations = learned.verified_revocations;
   boost::json::object out;
   out["credentials"] = credentials;
@@ -249,7 +250,11 @@ Fallible<NodeEvidence> evidence_of(const ClusterId& cluster, const NodeSource& s
     }
   }
   BOOST_OUTCOME_TRYV(add_decisions(cluster, source, out));
-  if (const auto agent = source.agent()) add_agent_members(*agent, out);
+  if (source.find("credential") != nullptr) out.exported_at = source.time;
+  if (const auto agent = source.agent()) {
+    add_agent_members(*agent, out);
+    if (agent->status.joined) out.known_until = source.time;
+  }
   return out;
 }
 

@@ -21,7 +21,8 @@ struct VerdictOptions {
   std::string authority, member, reason, passphrase_file, from;
   std::vector<std::string> features;
   std::uint64_t generation = 0;
-  bool json = false, anew = false, voids_unknown = false, closes_invitation = false;
+  Closing closing;
+  bool json = false, anew = false;
 };
 
 Fallible<int> sign_revoke(const VerdictOptions& o) {
@@ -30,10 +31,10 @@ Fallible<int> sign_revoke(const VerdictOptions& o) {
                   " printable ASCII characters: every node keeps and shows it");
   BOOST_OUTCOME_TRYV(check_order_place(o.out.place));
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
-  BOOST_OUTCOME_TRY(const auto members,
-                    learn_before_revoking(authority, o.member, o.from, o.closes_invitation, o.anew));
+  BOOST_OUTCOME_TRY(const auto members, learn_before_revoking(authority, o.member, o.from, o.closing, o.anew));
   BOOST_OUTCOME_TRY(const auto key, key_of(authority, o.passphrase_file));
-  RevocationRequest request{ids_of_members(members), o.reason, {}, o.voids_unknown, o.closes_invitation};
+  RevocationRequest request{ids_of_members(members), o.reason, {}, o.closing};
+  request.closing.is_informed = !o.from.empty();
   if (o.anew) request.anew.insert(request.ids.begin(), request.ids.end());
   const auto hand_over = [&o](const AuthorityDirectory::Orders& all) { return stage_orders(o.out, all); };
   BOOST_OUTCOME_TRY(const auto orders, authority.revoke_all(request, key, wall_now(), hand_over));
@@ -135,14 +136,14 @@ Fallible<Features> parse_features(const std::vector<std::string>& names) {
 }
 
 void add_authority_orders(CLI::App* group, Chosen& chosen) {
-  auto* c = group->add_subcommand("revoke", "Sign an order that permanently excludes a member");
+  auto* c =
+      group->add_subcommand("revoke", "Sign an order that permanently excludes a member, and closes its invitation");
   auto o = std::make_shared<VerdictOptions>();
   add_member(c, *o);
   add_places(c, *o);
   c->add_option("--reason", o->reason, "The reason; every node keeps it")->required();
-  add_from(c, o->from, "to learn the invited members from; a keymaster's admissions stay");
-  add_close_invitation(c, o->closes_invitation);
-  add_void_unknown(c, o->voids_unknown);
+  add_from(c, o->from, "to learn the invited members from, so that they stay");
+  add_close_invitation(c, add_closing(c, o->closing));
   c->add_flag("--anew", o->anew,
               "Sign a new order instead of repeating an earlier one; use it if the member was readmitted and this "
               "ledger is out of date");

@@ -74,11 +74,7 @@ std::string renewal_text(const RenewOptions& o, const RenewalResult& done, const
   add("Skipped as gone: ", comma_list(done.skipped));
   add("Not running, but renewed: ", comma_list(gone));
   if (!done.banned.empty()) out += "Revoke each banned member, or give its id to renew it anyway.\n";
-  if (!gone.empty() && o.all && !o.skip_gone) {
-    out +=
-        "Revoke those that are retired. --skip-gone would skip all of them, so a machine that is only switched off "
-        "would be locked out when its credential expires.\n";
-  }
+  if (!gone.empty() && o.all && !o.skip_gone) out += "Revoke those that are retired.\n";
   return out + "The renewals are not secret. Copy them to any one node and run:\n  quorumor apply " +
          file_word(o.out.place) + " --dir NODEDIR\n";
 }
@@ -98,13 +94,23 @@ Fallible<void> warn_of_remaining_grants(const AuthorityDirectory& authority) {
   return success();
 }
 
-Fallible<int> renew_credentials(const RenewOptions& o) {
+void warn_of_suspects(const RenewalResult& done) {
+  if (done.suspects.empty()) return;
+  warn("these members get no renewal, because of the possible leak: " + comma_list(done.suspects) +
+       "; renew those that are yours by name, and revoke the others");
+}
+
+Fallible<void> check_renewal_options(const RenewOptions& o) {
   if (o.all != o.members.empty()) return misuse("give either --all or the names of members");
   if (o.all && !o.removed_roles.empty()) return misuse("--remove-role goes with the names of members, not with --all");
   if (o.skip_expired && !o.all) return misuse("--skip-expired goes with --all");
   if (o.skip_gone && (!o.all || o.from.empty())) return misuse("--skip-gone goes with --all and --from EXPORT");
   BOOST_OUTCOME_TRYV(check_days(o.days));
-  BOOST_OUTCOME_TRYV(check_output_place(o.out.place, kRenewalsMagic, kRenewalsBytesMax, "a file of renewals"));
+  return check_output_place(o.out.place, kRenewalsMagic, kRenewalsBytesMax, "a file of renewals");
+}
+
+Fallible<int> renew_credentials(const RenewOptions& o) {
+  BOOST_OUTCOME_TRYV(check_renewal_options(o));
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
   BOOST_OUTCOME_TRY(const auto key, key_of(authority, o.passphrase_file));
   std::vector<std::string> members = o.members, displaced, unknown, excluded;
@@ -140,10 +146,12 @@ Fallible<int> renew_credentials(const RenewOptions& o) {
   SystemRng rng;
   const auto hand_over = [&o](const RenewalResult& result) { return stage_carried(o.out, "RENEWALS", result.file); };
   const AbsentMembers absent = absent_members(ledger, node);
-  const RenewalRequest request{members,        not_after,
-                               o.skip_expired, o.skip_gone ? absent.forgotten : std::set<NodeId>{},
-                               node.banned,    o.removed_roles};
+  RenewalRequest request{members,        not_after,
+                         o.skip_expired, o.skip_gone ? absent.forgotten : std::set<NodeId>{},
+                         node.banned,    o.removed_roles};
+  if (node.exported_at) request.known_until = node.known_until;
   BOOST_OUTCOME_TRY(const auto done, authority.renew(request, key, now, rng, hand_over));
+  warn_of_suspects(done);
   BOOST_OUTCOME_TRYV(warn_of_remaining_grants(authority));
   std::vector<std::string> gone = done.renewed;
   std::erase_if(gone, [&absent](const std::string& name) { return !absent.names.contains(name); });
@@ -161,6 +169,7 @@ Fallible<int> renew_credentials(const RenewOptions& o) {
   out["excluded"] = to_array(excluded);
   out["skipped"] = to_array(done.skipped);
   out["banned"] = to_array(done.banned);
+  out["skipped_as_leak"] = to_array(done.suspects);
   out["extended"] = to_array(done.extended);
   out["not_running"] = to_array(gone);
   add_leak_report(out, leak);
@@ -186,7 +195,7 @@ void add_authority_renewal(CLI::App* group, Chosen& chosen) {
   auto* c = group->add_subcommand("renew", "Renew the credentials of all or some members into one file");
   const auto o = std::make_shared<RenewOptions>();
   c->add_option("NAME", o->members, "Renew only these members (names or ids)");
-  c->add_flag("--all", o->all, "Renew every member in the ledger that is not revoked");
+  c->add_flag("--all", o->all, "Renew every member that is neither revoked nor marked as a possible leak");
   c->add_flag("--skip-expired", o->skip_expired, "With --all: leave out members whose credential has expired");
   c->add_flag("--skip-gone", o->skip_gone,
               "With --all: leave out members that --from does not list. A node forgets a member one day after it left, "

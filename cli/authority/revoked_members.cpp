@@ -11,7 +11,6 @@
 #include <boost/json/value.hpp>
 
 #include <algorithm>
-#include <set>
 
 namespace quorumor {
 namespace {
@@ -26,6 +25,15 @@ void warn_of_usable_grants(const Ledger& ledger, const Credential& revoked) {
     warn("a thief of " + revoked.name + " can still lure nodes that use the invitation " + invitation.id() +
          " into a false cluster; if it was stolen, give new nodes a new invitation without its address");
   }
+}
+
+// A thief of a keymaster could sign other admissions under these numbers.
+void warn_of_spared_numbers(const Ledger& ledger, const Credential& revoked) {
+  std::vector<UnknownAdmission> spared = unknown_admissions(ledger, wall_now());
+  std::erase_if(spared, [&revoked](const UnknownAdmission& one) { return one.keymaster != revoked.identity; });
+  if (spared.empty() || !ledger.owns_grants(revoked)) return;
+  warn("the order does not evict " + describe_unknown(ledger, spared) +
+       "; to settle them, repeat this command with --from an export of an older member, or add --void-unknown");
 }
 
 }  // namespace
@@ -49,8 +57,12 @@ Fallible<Finish> stage_orders(const CarriedOut& out, std::span<const AuthorityRe
   return Finish([all = std::move(blocks)] { return write_standard_output(as_bytes(all)); });
 }
 
-// They are not revoked along with it, because an applicant can name the key of any member.
-std::vector<std::string> warn_of_same_key(const Ledger& ledger, std::span<const Credential> revoked) {
+std::vector<std::string> warn_of_what_remains(const Ledger& ledger, std::span<const Credential> revoked) {
+  for (const Credential& member : revoked) {
+    warn_of_usable_grants(ledger, member);
+    warn_of_spared_numbers(ledger, member);
+  }
+  // They are not revoked along with it, because an applicant can name the key of any member.
   std::vector<std::string> others = others_with_same_key(ledger, revoked);
   if (!others.empty()) {
     warn("these members have the same key, and stay valid: " + comma_list(others) +
@@ -62,16 +74,11 @@ std::vector<std::string> warn_of_same_key(const Ledger& ledger, std::span<const 
 Fallible<std::string> report_revoked(const AuthorityDirectory& authority, std::span<const Credential> members,
                                      boost::json::object& out) {
   BOOST_OUTCOME_TRY(const Ledger ledger, authority.ledger());
-  std::set<const LedgerInvitation*> invitations;
   std::vector<std::string> ids;
-  for (const Credential& member : members) {
-    ids.push_back(to_hex(member.id));
-    warn_of_usable_grants(ledger, member);
-    if (!invitations.insert(invitation_of(ledger, member.id)).second) continue;
-    BOOST_OUTCOME_TRYV(warn_of_open_invitation(authority, member.id));
-  }
+  ids.reserve(members.size());
+  for (const Credential& member : members) ids.push_back(to_hex(member.id));
   out["ids"] = to_array(ids);
-  out["same_key"] = to_array(warn_of_same_key(ledger, members));
+  out["same_key"] = to_array(warn_of_what_remains(ledger, members));
   if (members.size() == 1) return std::string();
   return "The name " + members.back().name + " means " + std::to_string(members.size()) +
          " members: " + ids_with_admission_times(ledger, members) +

@@ -14,12 +14,12 @@ namespace quorumor {
 std::vector<NodeId> ids_of_members(std::span<const Credential> members);
 // Stages one file for `quorumor apply`. Several orders are always written as text.
 Fallible<Finish> stage_orders(const CarriedOut& out, std::span<const AuthorityRecord> orders);
-// Warns of open invitations and of other members with the same keys, and adds `ids` and `same_key` to `out`. Returns
-// lines that list the members if there are several.
+// Calls warn_of_what_remains, and adds `ids` and `same_key` to `out`. Returns lines that list the members if there are
+// several.
 Fallible<std::string> report_revoked(const AuthorityDirectory& authority, std::span<const Credential> members,
                                      boost::json::object& out);
-// Returns those members as "NAME (ID)".
-std::vector<std::string> warn_of_same_key(const Ledger& ledger, std::span<const Credential> revoked);
+// Warns of what a thief of these members can still use. Returns the other members with the same keys as "NAME (ID)".
+std::vector<std::string> warn_of_what_remains(const Ledger& ledger, std::span<const Credential> revoked);
 
 // "NAME (ID)", or only the id if `members` has no name for it.
 std::string revoked_member_text(std::span<const Credential> members, const NodeId& id);

@@ -1,11 +1,13 @@
 #include "cli/client/closures.h"
 
+#include "base/text.h"
 #include "cli/client/asking.h"
 #include "services/admission/operations.h"
 #include "services/revocation/operations.h"
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 namespace quorumor {
 namespace {
@@ -37,7 +39,7 @@ Fallible<std::vector<std::string>> voided_members(const std::string& dir, const 
   BOOST_OUTCOME_TRY(const api::Members members, ask_members(dir));
   for (const AccountLine& line : records) {
     const auto credential = decode_credential(content_of(line.record));
-    if (!line.is_admission() || !credential) continue;
+    if (!line.is_admission() || !credential || credential.value().id == order.id()) continue;
     const Admitted admitted = credential.value().admitted.value_or(Admitted{});
     const auto voids = [&admitted](const Closure& closure) { return closure.voids(admitted); };
     if (std::any_of(closures.begin(), closures.end(), voids)) out.push_back(name_or_id(credential.value(), members));
@@ -66,6 +68,39 @@ Fallible<void> publish_closures(const std::string& dir, const AuthorityRecord& o
     BOOST_OUTCOME_TRYV(call_agent(dir, PublishRevocation{OrderBody::of(record, order.endorsements)}));
   }
   return success();
+}
+
+Fallible<PublishedClosures> close_after_revoking(const std::string& dir, std::span<const AuthorityRecord> revocations,
+                                                 bool is_forced) {
+  PublishedClosures out;
+  for (const AuthorityRecord& order : revocations) {
+    std::map<PublicKey, std::vector<ByteVector>> by_invitation;
+    for (const ByteVector& record : order.closures) {
+      by_invitation[decode_closure(content_of(record)).value().invitation].push_back(record);
+    }
+    AuthorityRecord part = order;
+    for (auto& [invitation, records] : by_invitation) {
+      part.closures = std::move(records);
+      BOOST_OUTCOME_TRY(const auto voided, voided_members(dir, part));
+      if (!voided.empty() && !is_forced) {
+        out.withheld.push_back(invitation_text(invitation));
+        out.spared.insert(out.spared.end(), voided.begin(), voided.end());
+        continue;
+      }
+      BOOST_OUTCOME_TRYV(publish_closures(dir, part));
+      out.text += closures_text(part) + (voided.empty() ? "" : "Evicted: " + comma_list(voided) + ".\n");
+    }
+  }
+  return out;
+}
+
+std::string withheld_text(const PublishedClosures& closures) {
+  const auto listed = [](const std::vector<std::string>& words) {
+    const std::set<std::string> distinct(words.begin(), words.end());
+    return comma_list(std::vector(distinct.begin(), distinct.end()));
+  };
+  return "the revocation is published, but the invitation " + listed(closures.withheld) +
+         " stays open, because its closure also evicts " + listed(closures.spared);
 }
 
 }  // namespace quorumor

@@ -34,11 +34,10 @@ struct KeyOptions {
       passphrase_file;
   std::string timeout = "60s";
   std::uint64_t epoch = 0;
+  Closing closing;
   bool keep = false;
   bool force = false;
   bool watch = false;
-  bool voids_unknown = false;
-  bool closes_invitation = false;
   bool json = false;
 };
 
@@ -176,7 +175,7 @@ Fallible<std::vector<Credential>> check_eviction(const KeyOptions& o, const Auth
     const auto node = read_evidence(authority.cluster(), o.dir);
     warn_of_leak(authority, node ? &node.value() : nullptr);
   }
-  BOOST_OUTCOME_TRY(auto members, must_learn ? learn_before_revoking(authority, o.member, o.dir, o.closes_invitation)
+  BOOST_OUTCOME_TRY(auto members, must_learn ? learn_before_revoking(authority, o.member, o.dir, o.closing)
                                              : members_to_revoke(ledger, o.member));
   const auto is_covered = [&members](const std::string& id) {
     return std::ranges::any_of(members, [&id](const Credential& one) { return to_hex(one.id) == id; });
@@ -205,7 +204,7 @@ bool may_be_revoked(const std::string& dir, const NodeId& id) {
 Fallible<int> evict(const KeyOptions& o) {
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
   BOOST_OUTCOME_TRY(const auto members, check_eviction(o, authority));
-  RevocationRequest request{ids_of_members(members), o.reason, {}, o.voids_unknown, o.closes_invitation};
+  RevocationRequest request{ids_of_members(members), o.reason, {}, o.closing};
   if (!o.force) {
     BOOST_OUTCOME_TRYV(check_voters_remain(o.dir, request.ids, VoteEnding::at_once));
   }
@@ -231,10 +230,11 @@ Fallible<int> evict(const KeyOptions& o) {
   BOOST_OUTCOME_TRY(const std::string several, report_revoked(authority, members, reported));
   std::string said;
   for (const AuthorityRecord& one : revoked) {
-    if (const auto closed = publish_closures(o.dir, one); !closed && !doubt) doubt = closed.error();
     said += revoked_member_text(members, one.id()) + " is revoked" +
-            (&one == &revoked.back() ? "; rotating the key.\n" : ".\n") + closures_text(one);
+            (&one == &revoked.back() ? "; rotating the key.\n" : ".\n");
   }
+  const auto closed = close_after_revoking(o.dir, revoked, /*is_forced=*/false);
+  if (!closed && !doubt) doubt = closed.error();
   if (doubt) {
     return fail(o.member + " is revoked, but the key is not rotated: " + doubt->message +
                 "; fix that and run the same command again");
@@ -244,12 +244,13 @@ Fallible<int> evict(const KeyOptions& o) {
                 " is still a member and has no new key: its credential is newer than this machine's clock; set the "
                 "clock, then run the same command again");
   }
-  if (!o.json) std::printf("%s%s", said.c_str(), several.c_str());
+  if (!o.json) print_now(said + closed.value().text + several);
 
   RotationOrder order = order_of(o);
   order.patient = true;
   const auto done = run_rotation(order);
   if (!done) return fail(o.member + " is revoked, but the rotation is not finished: " + done.error().message);
+  if (!closed.value().withheld.empty()) return fail(withheld_text(closed.value()) + "; run the same command again");
   json::object out = api::to_object(done.value());
   out["id"] = to_hex(request.ids.back());
   for (const auto& field : reported) out[field.key()] = field.value();
@@ -327,8 +328,7 @@ void add_key_commands(CLI::App& app, Chosen& chosen) {
   c->add_flag("--force", o->force, "Go on even if the views would lose their quorum of named voters");
   add_path(c, "--passphrase-file", o->passphrase_file,
            "File with the passphrase of a sealed authority key, or its token's PIN ('-': standard input)");
-  add_close_invitation(c, o->closes_invitation);
-  add_void_unknown(c, o->voids_unknown);
+  add_close_invitation(c, add_closing(c, o->closing));
   add_rotation(c, *o);
 }
 

@@ -26,7 +26,9 @@
 #include "wire/verdict_kinds.h"
 
 #include <algorithm>
+#include <optional>
 #include <set>
+#include <utility>
 
 namespace quorumor {
 namespace {
@@ -120,18 +122,22 @@ Fallible<void> check_vote_ending(const OrderOptions& o, const NodeId& id, VoteEn
   return o.force ? success() : check_voters_remain(o.dir, {&id, 1}, ending);
 }
 
+// Leaves the order's closures to close_after_revoking.
 Fallible<int> revoke(const OrderOptions& o) {
   BOOST_OUTCOME_TRY(const auto record, read_order(o));
-  BOOST_OUTCOME_TRYV(check_voided(o, record));
-  BOOST_OUTCOME_TRYV(check_vote_ending(o, record.id(), VoteEnding::at_once));
+  if (auto checked = check_vote_ending(o, record.id(), VoteEnding::at_once); !checked) {
+    if (const auto voided = voided_members(o.dir, record); voided && !voided.value().empty()) {
+      checked.error().message +=
+          "; --force would also evict " + text(voided.value()) + ", so first write the order again from a new export";
+    }
+    return checked.error();
+  }
   BOOST_OUTCOME_TRYV(call_agent(o.dir, PublishRevocation{order_body_of(record)}));
-  BOOST_OUTCOME_TRYV(publish_closures(o.dir, record));
   BOOST_OUTCOME_TRYV(check_effect(o, record));
   return report(o, record,
                 "is revoked here. This node passes the order on to the other members.\n"
                 "Next, rotate the cluster key on a keymaster, because the revoked member knows it:\n"
-                "  quorumor keys rotate --dir KEYMASTERDIR\n" +
-                    closures_text(record));
+                "  quorumor keys rotate --dir KEYMASTERDIR\n");
 }
 
 // An order for a generation that the member never had says nothing now, or is about a process that is still to come.
@@ -353,7 +359,17 @@ Fallible<void> join_successions(std::vector<FoundOrder>& orders, const std::stri
   return success();
 }
 
-// Stops at the first order that fails, because a later one may depend on it.
+Fallible<void> close_with_revocations(const OrderOptions& o, const std::vector<AuthorityRecord>& revocations) {
+  const auto closed = close_after_revoking(o.dir, revocations, o.force);
+  if (!closed) return fail("the revocation is published, but not its closures: " + closed.error().message);
+  if (!o.json) print_now(closed.value().text);
+  if (closed.value().withheld.empty()) return success();
+  return fail(withheld_text(closed.value()) +
+              "; add --force if you mean that. Otherwise have the authority write the order again, with --from a new "
+              "export");
+}
+
+// Stops at the first order that fails, because a later one may depend on it. A revocation's closures stop nothing.
 Fallible<int> apply_orders(const OrderOptions& given) {
   const std::string name = input_name(given.file);
   BOOST_OUTCOME_TRY(const auto file, read_carrier(given.file, kOrderFileBytesMax));
@@ -365,6 +381,8 @@ Fallible<int> apply_orders(const OrderOptions& given) {
                 "; apply those first, and the succession alone once every member has them");
   }
   OrderOptions o = given;
+  std::vector<AuthorityRecord> revocations;  // published, but not yet their closures
+  std::optional<Failure> withheld;
   for (std::size_t i = 0; i < orders.size(); ++i) {
     const std::string which = "order " + text(i + 1) + " of " + text(orders.size());
     if (!o.json) print_now((orders.size() > 1 ? which + " in " : "") + name + " is " + orders[i].kind->noun + ".\n");
@@ -372,8 +390,19 @@ Fallible<int> apply_orders(const OrderOptions& given) {
     o.is_last = i + 1 == orders.size();
     auto done = orders[i].kind->carry_out(o);
     if (!done && orders.size() > 1) done.error().message.insert(0, "stopped at " + which + ": ");
-    if (!done || done.value() != 0) return done;
+    if (done && orders[i].kind->carry_out == revoke) revocations.push_back(decode_record(o.content, name).value());
+    const bool stops = !done || done.value() != 0;
+    // A closure may void a member that the next order revokes anyway.
+    if (!stops && !o.is_last && orders[i + 1].kind->carry_out == revoke) continue;
+    if (const auto closed = close_with_revocations(o, std::exchange(revocations, {})); !closed) {
+      if (withheld) warn(withheld->message);
+      withheld = closed.error();
+    }
+    if (!stops) continue;
+    if (withheld) warn(withheld->message);
+    return done;
   }
+  if (withheld) return *withheld;
   return 0;
 }
 

@@ -103,7 +103,7 @@ Fallible<TermWishes> read_term_wishes(const ProposeOptions& o) {
 }
 
 Fallible<TermPlan> plan_proposal(const ProposeOptions& o, std::optional<NodeReport>& node, Rng& rng) {
-  BOOST_OUTCOME_TRY(const TermWishes wishes, read_term_wishes(o));
+  BOOST_OUTCOME_TRY(TermWishes wishes, read_term_wishes(o));
   std::optional<AuthorityDirectory> authority;
   std::optional<FormerAuthority> former;
   if (!o.authority.empty()) {
@@ -113,9 +113,11 @@ Fallible<TermPlan> plan_proposal(const ProposeOptions& o, std::optional<NodeRepo
   }
   BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase({o.from_passphrase_file, {}}));
   BOOST_OUTCOME_TRY(node, read_node_report(o.from, passphrase));
-  BOOST_OUTCOME_TRY(TermPlan plan, plan_term(*node, former ? &*former : nullptr, wishes, wall_now(), rng));
-  if (authority) warn_of_leak(*authority, &node->evidence);
-  return plan;
+  if (authority) {
+    BOOST_OUTCOME_TRYV(authority->check_may_renew(&node->evidence));
+    wishes.suspects = warn_of_leak(*authority, &node->evidence).suspects;
+  }
+  return plan_term(*node, former ? &*former : nullptr, wishes, wall_now(), rng);
 }
 
 // The node may never have met a member that the proposer drops from the ledger.

@@ -3,13 +3,14 @@
 #include "base/text.h"
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 
 namespace quorumor {
 namespace {
 
 Fallible<std::vector<PublicKey>> granted_keymasters(const Ledger& ledger, const std::vector<std::string>& names,
-                                                    WallTime now) {
+                                                    const std::set<NodeId>& suspects, WallTime now) {
   const auto can_admit = [&](const LedgerEntry& entry) {
     return entry.has_role(kKeymasterRole) && !ledger.is_revoked(entry) && entry.not_after > now;
   };
@@ -21,8 +22,12 @@ Fallible<std::vector<PublicKey>> granted_keymasters(const Ledger& ledger, const 
   }
   std::vector<PublicKey> out;
   for (const LedgerEntry& entry : ledger.entries()) {
-    const bool is_named = names.empty() || std::find(names.begin(), names.end(), entry.name) != names.end();
-    if (is_named && can_admit(entry)) out.push_back(entry.identity);
+    const bool is_meant = names.empty() ? !suspects.contains(entry.id) : std::ranges::count(names, entry.name) > 0;
+    if (is_meant && can_admit(entry)) out.push_back(entry.identity);
+  }
+  if (out.empty() && std::ranges::any_of(ledger.entries(), can_admit)) {
+    return fail(
+        "every keymaster is marked as a possible leak; see `quorumor authority log`, and name yours with --keymaster");
   }
   if (out.empty()) return fail("an invitation needs a keymaster; admit or renew a node with --role keymaster first");
   if (out.size() > kGrantsMax) {
@@ -54,9 +59,26 @@ void void_numbers(Ledger& ledger, const std::vector<UnknownAdmission>& numbers, 
   }
 }
 
-Failure refuse_to_void(const Ledger& ledger, const std::vector<UnknownAdmission>& unknown) {
-  return fail("the order would evict " + describe_unknown(ledger, unknown) +
-              "; give --from an export of that keymaster or of an older member, or add --void-unknown");
+// Closes the numbers from `first` to before `end` of one invitation.
+std::vector<Closure> close_numbers(Ledger& ledger, std::size_t index, std::uint16_t first, std::uint16_t end,
+                                   bool voids_unknown, WallTime now) {
+  std::vector<UnknownAdmission> unknown = unknown_admissions(ledger, now);
+  std::erase_if(unknown, [&](const UnknownAdmission& one) {
+    return one.invitation != index || one.number < first || one.number >= end;
+  });
+  LedgerInvitation& invitation = ledger.invitations()[index];
+  std::set<std::uint16_t> spared;
+  if (voids_unknown) {
+    void_numbers(ledger, unknown, now);
+  } else {
+    for (const UnknownAdmission& one : unknown) {
+      // Under a closed share, the ledger learns only the numbers that it lists.
+      const WallTime latest = invitation.admitted.lower_bound(one.number)->second.at;
+      invitation.admitted[one.number] = LedgerInvitation::Use::unknown(latest);
+      spared.insert(one.number);
+    }
+  }
+  return invitation.close(first, end, spared, now);
 }
 
 }  // namespace
@@ -107,14 +129,14 @@ std::string describe_unknown(const Ledger& ledger, const std::vector<UnknownAdmi
 }
 
 Fallible<LedgerInvitation> plan_invitation(const Ledger& ledger, const InvitationRequest& request, const PublicKey& key,
-                                           WallTime now) {
+                                           const std::set<NodeId>& suspects, WallTime now) {
   BOOST_OUTCOME_TRYV(check_invitation_request(request));
   if (ledger.invitations().size() >= kLedgerInvitationsMax) {
     return fail("the ledger holds " + std::to_string(kLedgerInvitationsMax) +
                 " invitations, which is its limit; admit nodes with `authority admit`, or begin a new term; see "
                 "`quorumor root --help`");
   }
-  BOOST_OUTCOME_TRY(const auto keymasters, granted_keymasters(ledger, request.keymasters, now));
+  BOOST_OUTCOME_TRY(const auto keymasters, granted_keymasters(ledger, request.keymasters, suspects, now));
   LedgerInvitation out{key, request.expires, request.lifetime, request.pattern, request.zone, {}, {}};
   const std::size_t shares = std::min(keymasters.size(), request.uses);
   for (std::size_t i = 0; i < shares; ++i) {
@@ -135,13 +157,17 @@ Fallible<std::size_t> find_invitation(const Ledger& ledger, const std::string& i
               "'; `quorumor authority invitations` lists the ids");
 }
 
-const LedgerInvitation* invitation_of(const Ledger& ledger, const NodeId& member) {
-  for (const LedgerInvitation& invitation : ledger.invitations()) {
-    for (const auto& [number, use] : invitation.admitted) {
-      if (invited_id(invitation.key, number) == member) return &invitation;
+std::optional<InvitedAs> find_unexpired_invitation(const Ledger& ledger, const NodeId& member, WallTime now) {
+  for (std::size_t index = 0; index < ledger.invitations().size(); ++index) {
+    const LedgerInvitation& invitation = ledger.invitations()[index];
+    if (invitation.expires + kClockTolerance < now) continue;
+    for (const LedgerInvitation::Range& range : invitation.ranges) {
+      for (std::uint16_t number = range.first; number < range.end; ++number) {
+        if (invited_id(invitation.key, number) == member) return InvitedAs{index, number};
+      }
     }
   }
-  return nullptr;
+  return std::nullopt;
 }
 
 Fallible<std::vector<Closure>> close_invitation(Ledger& ledger, const std::string& id, const Voiding& voiding,
@@ -155,7 +181,10 @@ Fallible<std::vector<Closure>> close_invitation(Ledger& ledger, const std::strin
     const bool is_named = std::erase(unmet, to_hex(invited_id(invitation.key, one.number))) > 0;
     (is_named || voiding.all || voiding.unknown ? asked : unasked).push_back(one);
   }
-  if (!unasked.empty()) return refuse_to_void(ledger, unasked);
+  if (!unasked.empty()) {
+    return fail("the order would evict " + describe_unknown(ledger, unasked) +
+                "; give --from an export of that keymaster or of an older member, or add --void-unknown");
+  }
   void_numbers(ledger, asked, now);
   for (auto& [number, use] : invitation.admitted) {
     const NodeId member = invited_id(invitation.key, number);
@@ -175,20 +204,24 @@ Fallible<std::vector<Closure>> close_invitation(Ledger& ledger, const std::strin
                 "`quorumor authority revoke NAME --reason TEXT` for it");
   }
   // All numbers, because a ledger from a backup may not know every grant.
-  return invitation.close(0, kInvitationUsesMax, now);
+  return invitation.close(0, kInvitationUsesMax, {}, now);
 }
 
-Fallible<std::vector<Closure>> close_grants(Ledger& ledger, const PublicKey& keymaster, bool voids_unknown,
-                                            WallTime now) {
-  std::vector<UnknownAdmission> unknown = unknown_admissions(ledger, now);
-  std::erase_if(unknown, [&](const UnknownAdmission& one) { return one.keymaster != keymaster; });
-  if (!unknown.empty() && !voids_unknown) return refuse_to_void(ledger, unknown);
-  void_numbers(ledger, unknown, now);
+std::vector<Closure> close_invitation_of(Ledger& ledger, const InvitedAs& member, bool voids_unknown, WallTime now) {
+  // The member's number shows that all lower numbers of its share are used.
+  LedgerInvitation& invitation = ledger.invitations()[member.invitation];
+  const WallTime latest = std::min(wall_from_seconds(unix_seconds(now)), invitation.expires);
+  invitation.admitted.try_emplace(member.number, LedgerInvitation::Use::unknown(latest));
+  return close_numbers(ledger, member.invitation, 0, kInvitationUsesMax, voids_unknown, now);
+}
+
+std::vector<Closure> close_grants(Ledger& ledger, const PublicKey& keymaster, bool voids_unknown, WallTime now) {
   std::vector<Closure> out;
-  for (LedgerInvitation& invitation : ledger.invitations()) {
-    for (const LedgerInvitation::Range& range : invitation.ranges) {
+  for (std::size_t index = 0; index < ledger.invitations().size(); ++index) {
+    for (const LedgerInvitation::Range& range : ledger.invitations()[index].ranges) {
       if (range.keymaster != keymaster) continue;
-      for (Closure& closure : invitation.close(range.first, range.end, now)) out.push_back(std::move(closure));
+      std::ranges::move(close_numbers(ledger, index, range.first, range.end, voids_unknown, now),
+                        std::back_inserter(out));
     }
   }
   return out;

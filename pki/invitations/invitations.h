@@ -5,6 +5,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -43,18 +44,25 @@ std::string some_of(std::vector<std::string> words, std::size_t shown = 20);
 // The keymaster's name, or the beginning of its key if the ledger no longer has it.
 std::string keymaster_name(const Ledger& ledger, const PublicKey& keymaster);
 
-// Shares the uses evenly between the keymasters.
+// Shares the uses evenly between the keymasters. One of the `suspects` gets a share only if the request names it.
 Fallible<LedgerInvitation> plan_invitation(const Ledger& ledger, const InvitationRequest& request, const PublicKey& key,
-                                           WallTime now);
+                                           const std::set<NodeId>& suspects, WallTime now);
 // `id`: as LedgerInvitation::id shows it, or a beginning that only one has.
 Fallible<std::size_t> find_invitation(const Ledger& ledger, const std::string& id);
-// The invitation that has admitted the member; nullptr if there is none.
-const LedgerInvitation* invitation_of(const Ledger& ledger, const NodeId& member);
+// An invited member's id follows from its invitation and its number, so the ledger need not have learnt the admission.
+struct InvitedAs {
+  std::size_t invitation = 0;  // in Ledger::invitations
+  std::uint16_t number = 0;
+};
+// Empty unless the member was admitted by an invitation that has not expired.
+std::optional<InvitedAs> find_unexpired_invitation(const Ledger& ledger, const NodeId& member, WallTime now);
 // Changes the ledger, and returns at least one closure. Fails if it would void an unknown admission unasked.
 Fallible<std::vector<Closure>> close_invitation(Ledger& ledger, const std::string& id, const Voiding& voiding,
                                                 WallTime now);
-// The same for all grants to a keymaster; it may have none.
-Fallible<std::vector<Closure>> close_grants(Ledger& ledger, const PublicKey& keymaster, bool voids_unknown,
-                                            WallTime now);
+
+// Both are for a revocation, so they cannot fail. They leave the numbers of unknown admissions open, unless
+// `voids_unknown`. An honest keymaster never uses those numbers again.
+std::vector<Closure> close_invitation_of(Ledger& ledger, const InvitedAs& member, bool voids_unknown, WallTime now);
+std::vector<Closure> close_grants(Ledger& ledger, const PublicKey& keymaster, bool voids_unknown, WallTime now);
 
 }  // namespace quorumor

@@ -55,6 +55,9 @@ struct NodeEvidence {
   // Nothing signs these two, so they never enter the authority's directory.
   std::uint32_t era = 0;
   std::set<PublicKey> banned{};  // in the node's term
+
+  std::optional<WallTime> exported_at{};  // empty for a single file of a node
+  WallTime known_until{};                 // the same if the node was running and had joined; otherwise zero
 };
 
 struct Learned {

@@ -41,10 +41,15 @@ bool LedgerInvitation::is_closed() const noexcept {
   return std::all_of(ranges.begin(), ranges.end(), [](const Range& range) { return range.is_closed; });
 }
 
-std::vector<Closure> LedgerInvitation::close(std::uint16_t first, std::uint16_t end, WallTime now) {
+std::vector<Closure> LedgerInvitation::close(std::uint16_t first, std::uint16_t end,
+                                             const std::set<std::uint16_t>& spared, WallTime now) {
   for (Range& range : ranges) range.is_closed = range.is_closed || (first <= range.first && range.end <= end);
   std::vector<Closure> out{{key, first, end, now, {}}};
   for (auto at = admitted.lower_bound(first); at != admitted.end() && at->first < end; ++at) {
+    if (spared.contains(at->first)) {
+      out.back().end = at->first;
+      out.push_back({key, static_cast<std::uint16_t>(at->first + 1), end, now, {}});
+    }
     if (at->second.is_void() || at->second.is_unknown()) continue;
     if (out.back().kept.size() == kClosureKeptMax) {
       out.back().end = at->first;
@@ -52,6 +57,7 @@ std::vector<Closure> LedgerInvitation::close(std::uint16_t first, std::uint16_t 
     }
     out.back().kept.push_back(at->second.digest);
   }
+  std::erase_if(out, [](const Closure& closure) { return closure.first == closure.end; });
   for (Closure& closure : out) std::sort(closure.kept.begin(), closure.kept.end());
   return out;
 }

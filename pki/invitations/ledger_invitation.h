@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -55,7 +56,9 @@ struct LedgerInvitation {
   std::size_t used() const noexcept;
   bool is_closed() const noexcept;
   // Closes the ranges from `first` to before `end`, and returns closures that keep the admissions in `admitted`.
-  std::vector<Closure> close(std::uint16_t first, std::uint16_t end, WallTime now);
+  // No closure covers a number in `spared`. Requires: those numbers are in `admitted`.
+  std::vector<Closure> close(std::uint16_t first, std::uint16_t end, const std::set<std::uint16_t>& spared,
+                             WallTime now);
   friend bool operator==(const LedgerInvitation&, const LedgerInvitation&) = default;
 };
 

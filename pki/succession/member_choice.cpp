@@ -128,6 +128,8 @@ class MemberChooser {
       one.why_out = "superseded, or its admission is void";
     } else if (!one.is_in_ledger) {
       one.why_out = is_revoked_at_node(c) ? "not in the ledger, and revoked at the node" : "not in the ledger";
+    } else if (wishes_.is_planned && wishes_.suspects.contains(c.id)) {
+      one.why_out = "possible leak";
     } else if (c.not_after <= now_) {
       one.why_out = "expired";
     } else if (wishes_.is_planned && is_force_left(c.id)) {

@@ -52,6 +52,7 @@ struct TermWishes {
     std::optional<Digest> draw_tip{};
   };
   std::map<PublicKey, Stated> stated{};
+  std::set<NodeId> suspects{};  // of the former authority's LeakReport
 };
 
 }  // namespace quorumor

@@ -46,6 +46,23 @@ struct LearningDesk : AuthorityFixture {
     return authority.renew({.members = {member}, .not_after = now + span, .removed_roles = removed}, key, now, rng);
   }
   std::vector<Credential> to_revoke(const std::string& word) const { return members_to_revoke(ledger(), word).value(); }
+  AuthorityRecord revoke(const NodeId& member, const Closing& closing = {}) const {
+    return authority.revoke_all({{member}, "stolen", {}, closing}, key, now).value().front();
+  }
+  // For each of the four numbers: 'k' if the order keeps its admission, 'x' if it voids it, '.' if it leaves it open.
+  std::string effect(const AuthorityRecord& order, const std::vector<ByteVector>& admissions) const {
+    std::string out = "....";
+    for (const ByteVector& record : order.closures) {
+      const Closure closure = decode_closure(content_of(record)).value();
+      for (std::uint16_t number = 0; number < 4; ++number) {
+        if (!closure.covers(token.key.public_key(), number)) continue;
+        const bool is_kept = number < admissions.size() &&
+                             !closure.voids(decode_credential(content_of(admissions[number])).value().admitted.value());
+        out[number] = is_kept ? 'k' : 'x';
+      }
+    }
+    return out;
+  }
   Fallible<AuthorityRecord> close(const Voiding& voiding = {}) const {
     return authority.close(invitation, voiding, key, now);
   }
@@ -66,8 +83,6 @@ TEST_CASE("learning: no order voids an unknown admission unasked") {
   CHECK(desk.ledger().invitations().front().used() == 2);
   const std::string unknown = to_hex(desk.id(0));
   check_message(message_of(desk.close()), {unknown.c_str(), "k1", "--void-unknown"});
-  check_message(message_of(desk.authority.revoke(desk.keymaster_id, "lost", desk.key, desk.now)), {unknown.c_str()});
-  CHECK(desk.ledger().revocations().empty());
 
   SUBCASE("another node knows it") {
     desk.learn(desk.node({off}));
@@ -78,6 +93,38 @@ TEST_CASE("learning: no order voids an unknown admission unasked") {
   SUBCASE("it has expired") { desk.now += 26h; }
   CHECK(keeps(desk.close(), latest));
   CHECK_FALSE(keeps(desk.close({true, {}, false}), latest));
+}
+
+TEST_CASE("learning: a revocation closes the member's invitation, and spares unknown admissions") {
+  LearningDesk desk;
+  const std::vector all{desk.admission("a", 0), desk.admission("off", 1), desk.admission("c", 2)};
+  desk.learn(desk.node({all[0], all[2]}));
+
+  SUBCASE("by default") {
+    CHECK(desk.effect(desk.revoke(desk.id(0)), all) == "k.kx");
+    CHECK(desk.ledger().invitations().front().is_closed());
+    desk.learn(desk.node({all[1]}));
+    CHECK(desk.ledger().find_name("off") != nullptr);
+  }
+  SUBCASE("a keymaster") { CHECK(desk.effect(desk.revoke(desk.keymaster_id), all) == "k.kx"); }
+  SUBCASE("--void-unknown") { CHECK(desk.effect(desk.revoke(desk.id(0), {.voids_unknown = true}), all) == "kxkx"); }
+  SUBCASE("--keep-invitation") { CHECK(desk.effect(desk.revoke(desk.id(0), {true}), all) == "...."); }
+  SUBCASE("a replaced machine") {
+    CHECK(desk.effect(desk.authority.reissue(desk.ask("a"), desk.key, desk.now, desk.rng).value().order, all) ==
+          "k.kx");
+  }
+  SUBCASE("an expired invitation") {
+    desk.now += 3h;
+    CHECK(desk.effect(desk.revoke(desk.id(0)), all) == "....");
+  }
+}
+
+TEST_CASE("learning: a revocation without an export closes the invitation, and the ledger goes on learning") {
+  LearningDesk desk;
+  const std::vector all{desk.admission("a", 0), desk.admission("b", 1), desk.admission("c", 2)};
+  CHECK(desk.effect(desk.revoke(desk.id(1), {.is_informed = false}), all) == ".xxx");
+  desk.learn(desk.node(all));
+  CHECK(desk.ledger().find_name("c") != nullptr);
 }
 
 TEST_CASE("learning: a keymaster's book counts numbers whose credentials are lost") {
@@ -250,7 +297,7 @@ TEST_CASE("learning: members that share a key are renewed and revoked one by one
   CHECK(desk.learn(evidence).conflicts.empty());
   CHECK(desk.renew("a").has_value());
   CHECK(others_with_same_key(desk.ledger(), desk.to_revoke("a")).size() == 2);
-  CHECK(desk.authority.revoke(desk.id(0), "stolen", desk.key, desk.now).value().closures.empty());
+  CHECK(desk.revoke(desk.id(0), {.keeps_invitation = true}).closures.empty());
   CHECK(desk.learn(evidence).excluded.size() == 1);
   Admission renewal = desk.ask("b");
   REQUIRE(desk.authority.take_known_key(renewal, false).has_value());

@@ -286,6 +286,7 @@ class Authority(Offline):
         self.assertEqual(restored["members"], 1)
         self.assertEqual(self.json("authority", "show", "--authority", "auth"),
                          self.json("authority", "show", "--authority", "again"))
+        self.ok("authority", "learn", "--authority", "again", "--from", "n1")
         renewed = self.admit("n1", "--dir", "n1", authority="again")
         self.assertEqual(renewed["id"], first["id"])
         text = (self.at / "b").read_text().replace("n1", "n9")

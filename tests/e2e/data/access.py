@@ -125,11 +125,11 @@ class Story:
     def an_eviction_is_final_once_the_invitation_is_closed(self):
         p = self.place
         evict = ("evict", "runner-1", "--authority", p.path("authority"), "--reason", "stolen")
-        done = self.at("k1", *evict)
-        assert done.returncode == 0 and "--close-invitation" in done.stderr, done
+        done = self.at("k1", *evict, "--keep-invitation")
+        assert done.returncode == 0, done
         wait(lambda: "may return by the invitation" in self.at("lb", "check").stdout, PATIENCE)
         assert "its eviction" in self.at("lb", "access", "runner-1").stdout
-        done = self.at("k1", *evict, "--close-invitation")
+        done = self.at("k1", *evict)
         assert done.returncode == 0 and "invitation" not in done.stderr, done
         assert "also closes invitation" in done.stdout, done
         wait(lambda: "invitation" not in self.at("lb", "check").stdout, PATIENCE)

@@ -69,10 +69,9 @@ class Accounts(unittest.TestCase):
 
         listed = self.answer("invitations", "--from", p.path("n2"))
         self.assertEqual((listed["invitations"][0]["state"], len(listed["unknown"])), ("used up", 2))
-        revoked = self.authority("revoke", "k1", "--reason", "x", "--from", p.path("n2"), "--out", self.order)
-        for refused in (self.close("n2"), revoked):
-            self.assertEqual(refused.returncode, 1)
-            self.assertIn(listed["unknown"][0], refused.stderr)
+        refused = self.close("n2")
+        self.assertEqual(refused.returncode, 1)
+        self.assertIn(listed["unknown"][0], refused.stderr)
 
         pathlib.Path(p.path("carried")).write_text(p.run("admissions", "--dir", p.path("k1")), encoding="ascii")
         self.assertEqual(json.loads(self.close("carried").stdout)["kept"], ["web-1", "web-2", "web-3"])

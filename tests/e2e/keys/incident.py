@@ -88,6 +88,24 @@ class Leak(Case):
         self.assertEqual(self.call("authority list --authority @authority").stderr, "")
         self.assertEqual([line["name"] for line in self.log() if line.get("doubt") == "possible_leak"], ["web-9"])
 
+    def test_the_member_of_a_copy_gets_nothing_unless_it_is_named(self):
+        self.p.node("web-9", "stolen", roles=["keymaster"])
+        by = " --authority @authority --json"
+        for source in (" --from @web-9", ""):
+            done = self.call("authority renew --all --out @r" + by + source)
+            self.assertEqual(json.loads(done.stdout)["renewed"], ["k1"])
+            self.assertRegex(done.stderr, "no renewal.* web-9 ")
+        self.call("authority invite --uses 2 --introduce 127.0.0.1:1 --out @i" + by)
+        self.assertRegex(self.log()[-1]["detail"], "keymasters k1$")
+        self.call("root keygen --key @alice")
+        self.call("authority root --threshold 1 @alice.pub --out @root" + by)
+        self.start(["k1"])
+        self.call("apply @root --dir @k1")
+        proposed = self.call("root propose --planned --dry-run --from @k1 --new-authority @next --out @order" + by)
+        self.assertEqual([(one["name"], one["reason"]) for one in json.loads(proposed.stdout)["left_out"]],
+                         [("web-9", "possible leak")])
+        self.assertEqual(json.loads(self.call("authority renew web-9 --out @r" + by).stdout)["renewed"], ["web-9"])
+
     def test_a_promotion_is_reported_although_the_ledger_has_a_newer_credential(self):
         self.call("authority admit --authority @stolen --renew k1 --role keymaster --role ops --dir @k1")
         for _ in range(2):

@@ -91,7 +91,7 @@ class Invitations(unittest.TestCase):
         wait(lambda: p.all_alive_of(["k1", "web-1"]), 30)
         done = p.call("authority", "revoke", "web-1", "--authority", p.path("restored"), "--from", p.path("k1"),
                       "--reason", "stolen", "--out", self.order)
-        self.assertRegex(done.stderr, "open until .* --close-invitation")
+        self.assertIn("also closes invitation", done.stdout)
         for authority in ("restored", "authority"):
             listed = p.run("authority", "invitations", "--authority", p.path(authority), "--from", p.path("k1"))
             self.assertEqual("may be open at other keymasters" in listed, authority == "restored", listed)
@@ -258,10 +258,6 @@ class Invitations(unittest.TestCase):
         p = self.p
         self.invite(4, "--keymaster", "k2")
         self.join("web-1")
-        blind = p.call("authority", "revoke", "k2", "--reason", "x", "--authority", p.path("authority"), "--out",
-                       self.order)
-        self.assertEqual(blind.returncode, 2)
-        self.assertIn("--from", blind.stderr)
         p.run("evict", "k2", "--reason", "stolen", "--keep", "--authority", p.path("authority"), "--dir", p.path("k1"))
         self.assertEqual(p.agents["k2"].wait(30), 3)  # until it hears of the order, it signs void admissions
         self.refused("web-2", 1, "closed")

@@ -12,6 +12,7 @@ import re
 import shutil
 import subprocess
 import sys
+import time
 import unittest
 
 from agents import Place, end_well_on_signals, wait
@@ -268,7 +269,7 @@ class Apply(Case):
     def test_an_order_keeps_its_guard_and_stops_the_rest(self):
         self.invite("web-1")
         self.sign(f"close {self.invitation()['id']} --text --out close")
-        self.sign("revoke web-1 --reason stolen --text --out revoke")
+        self.sign("revoke web-1 --reason stolen --keep-invitation --text --out revoke")
         self.invite("web-2")
         both = read("close") + read("revoke")
         write("both", mailed(both))
@@ -356,13 +357,118 @@ class Namesakes(Case):
                 command.kill()
 
 
+class Revocation(Case):
+    """A revoked machine stays out, although it has the invitation."""
+
+    def setUp(self):
+        super().setUp()
+        self.invite("web-1", "web-2")
+        self.ids = {name: self.p.ask(name, "status")["id"] for name in ("web-1", "web-2")}
+
+    def stays_out(self, name, *members):
+        self.assertEqual(self.state(name), "evicted")
+        thief = self.p.start("thief", more=["--invitation", "invitation", "--name", name])
+        self.assertEqual(thief.wait(PATIENCE), 1)
+        self.assertIn("closed", self.p.log("thief"))
+        self.assertEqual([self.state(member) for member in members], ["alive"] * len(members))
+
+    def revoke_without_export(self, name, out="order"):
+        self.run_words(f"authority revoke {self.ids[name]} --reason stolen --authority ca --out {out}")
+
+    def test_by_name(self):
+        self.sign("revoke web-1 --reason stolen --out order")
+        self.assertIn("also closes invitation", self.run_words("apply order --dir k1"))
+        self.stays_out("web-1", "web-2")
+
+    def test_by_an_id_that_the_ledger_lacks(self):
+        self.revoke_without_export("web-2")
+        self.revoke_without_export("web-1", "other")
+        write("both", read("other") + read("order"))
+        self.run_words("apply both --dir k1")
+        self.stays_out("web-2")
+
+    def test_by_a_replacement(self):
+        self.run_words("node init --dir spare")
+        self.sign("admit --name web-1 --replace order --dir spare")
+        self.run_words("apply order --dir k1")
+        self.stays_out("web-1", "web-2")
+
+    def test_the_invitation_can_be_kept(self):
+        self.sign("revoke web-1 --reason retired --keep-invitation --out order")
+        self.run_words("apply order --dir k1")
+        self.invite("web-3")
+
+    def test_a_closure_that_would_evict_a_member_holds_up_no_revocation(self):
+        self.revoke_without_export("web-1", "1")
+        self.revoke_without_export("web-2", "2")
+        self.run_words("authority enable event-rate-200 --authority ca --out 3")
+        self.invite("late")
+        write("orders", b"".join(map(read, "123")))
+        self.refused("stays open, because its closure also evicts late;", "apply orders --dir k1")
+        self.assertEqual([self.state(name) for name in ("web-1", "web-2", "late")], ["evicted", "evicted", "alive"])
+        self.assertIn("event-rate-200", self.p.ask("k1", "status")["protocol"]["features"])
+        self.assertIn("late", self.renewal()["renewed"])
+        self.sign(f"revoke {self.ids['web-1']} --reason stolen --out order")
+        self.run_words("apply order --dir k1")
+        self.stays_out("web-1", "late")
+
+    def test_force_evicts_a_member_that_has_joined_since_the_export(self):
+        self.sign("revoke web-1 --reason stolen --out order")
+        self.invite("late")
+        self.refused("also evicts late;", "apply order --dir k1")
+        self.assertIn("Evicted: late.", self.run_words("apply order --force --dir k1"))
+        self.stays_out("late", "web-2")
+
+
+class OutdatedAuthority(Case):
+    """The authority revokes web-1 after a backup, a standby and the export `early` were made."""
+
+    def setUp(self):
+        super().setUp()
+        self.invite("web-1")
+        self.sign("renew --all --out renewals")
+        self.run_words("authority backup --authority ca --out backup")
+        self.run_words("authority endorse --authority ca --out standby")
+        self.run_words("export --dir k1 --out early")
+        self.next_second()
+        self.revoked = int(json.loads(self.sign("revoke web-1 --reason stolen --out order --json").stdout)["serial"])
+        self.run_words("apply order --dir k1")
+        self.next_second()
+        self.run_words("authority restore --from backup --out restored")
+
+    def next_second(self):
+        began = int(time.time())
+        wait(lambda: int(time.time()) > began, PATIENCE)
+
+    def test_it_renews_nobody_before_an_export(self):
+        self.run_words("authority endorse --authority restored --out second")
+        self.run_words("authority learn --authority restored --from k1/credential")
+        for authority in ("restored", "second"):
+            for line in ("renew --all --out r", "renew web-1 --out r", "admit --renew web-1 --out r",
+                         "admit --name web-1 --dir web-1", "renew --all --from k1/credential --out r"):
+                done = self.p.call("authority", *line.split(), "--authority", authority)
+                self.assertEqual(done.returncode, 1, line)
+                self.assertIn("could readmit a revoked member", done.stderr)
+        self.refused("add --from EXPORT", "authority renew --all --authority standby --out r")
+        for authority in ("restored", "standby"):
+            said = self.run_words(f"authority renew --all --authority {authority} --from k1 --out r --json")
+            self.assertEqual(json.loads(said)["renewed"], ["k1"])
+
+    def test_an_export_from_before_the_revocation_does_not_undo_it(self):
+        for authority in ("restored", "standby"):
+            self.run_words(f"authority renew --all --days 700 --authority {authority} --from early --out r")
+            renewals = json.loads(self.run_words("decode --json r"))["credentials"]
+            serials = {one["name"]: one["serial"] for one in renewals}
+            self.assertLessEqual(int(serials["web-1"]), self.revoked)
+
+
 class Renewal(Case):
     def excluded(self):
         return sorted(member.split()[0] for member in self.renewal()["excluded"])
 
     def test_members_that_an_unpublished_order_excludes_are_named(self):
         self.invite("excepted", "revoked", "replaced", "kept")
-        self.sign("revoke revoked --reason test --out 1")
+        self.sign("revoke revoked --reason test --keep-invitation --out 1")
         token = json.loads(self.run_words("node init --dir new --json"))["request"]
         self.sign(f"admit --name replaced --replace 2 --request {token} --out bundle")
         self.sign(f"close {self.invitation()['id']} --except excepted --out 3")

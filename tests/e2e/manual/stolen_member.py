@@ -183,10 +183,10 @@ class Fleet:
     def it_cannot_return_after_the_runbook(self):
         export, revoke, publish, rotate = (line.partition("#")[0] for line in next(
             b.text for b in blocks("docs/guide/recovery.md") if b.section == "A stolen node").splitlines())
-        for name, more in (("runner-1", "--close-invitation"), ("runner-2", "")):
+        for name in ("runner-1", "runner-2"):
             self.k1.run(export.replace("--dir KEYMASTERDIR", NODE))
             self.k1.give("cluster.export", self.offline)
-            self.offline.run(f"{revoke.replace('n5', name)} {more}")
+            self.offline.run(revoke.replace("n5", name))
             self.offline.run("rm cluster.export")
             self.offline.give(f"{name}.revoked", self.k1)
             self.k1.run(publish.replace("n5", name).replace("--dir NODEDIR", NODE))

@@ -184,7 +184,7 @@ class Year:
         _, sign, publish, rotate = (line.replace("n5", self.stolen.name)
                                     for line in manual("recovery", "A stolen node")[:4])
         self.export()
-        assert "also closes invitation" in self.offline.run(f"{sign} --close-invitation")
+        assert "also closes invitation" in self.offline.run(sign)
         assert "also closes invitation" in self.apply(publish)
         self.rotate(rotate)
         self.settle()

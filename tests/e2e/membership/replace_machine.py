@@ -31,7 +31,7 @@ class Replacing(unittest.TestCase):
         p.start("n1", bootstrap=True, more=["--config", p.path("n1.toml"), *agent])
 
     def replace(self, name, witness, keymaster, without=None):
-        """Returns the words of the first command, and its warnings."""
+        """Returns the words of the first command, and what `apply` has written to standard error."""
         p = self.p
         token = json.loads(p.run("node", "init", "--dir", p.path("new"), "--json"))["request"]
         real = {"authority": p.path("authority"), "n2": name, "TOKEN": token, "NODEDIR": p.path(witness),
@@ -44,7 +44,8 @@ class Replacing(unittest.TestCase):
         given = admit[:admit.index(without)] + admit[admit.index(without) + 2:] if without else admit
         admitted = p.call(*given)
         self.assertEqual(admitted.returncode, 0, admitted.stderr)
-        p.run(*revoke)
+        applied = p.call(*revoke)
+        self.assertEqual(applied.returncode, 1 if without else 0, applied.stderr)
         self.assertNotIn("--bootstrap", p.run("node", "install", "--dir", p.path("new"), p.path("bundle")))
         self.assertRegex(admitted.stdout, "(?s)quorumor apply.*node install.*Start the new node.*keys rotate")
         p.start("new")
@@ -53,7 +54,7 @@ class Replacing(unittest.TestCase):
         p.run(*rotate)
         for reader in ("new", witness):
             wait(lambda reader=reader: self.alive(reader) == ["n1", "n2", "n3"], 20)
-        return admit, admitted.stderr
+        return admit, applied.stderr
 
     def alive(self, reader):
         return sorted(m["name"] for m in self.p.ask(reader, "members") if m["state"] == "alive")
