@@ -16,10 +16,11 @@ RUN cmake --preset release -DQUORUMOR_TESTS=OFF -DQUORUMOR_BENCH=OFF && \
 
 # Debian instead of an empty base, because handlers need a shell.
 FROM ${BASE}
-# Docker gives a new volume the owner of the directory that it covers. compose.yaml uses the last two.
+# Docker gives a new volume the owner of the directory that it covers. compose.yaml uses all but the first.
 RUN groupadd --gid 7947 quorumor && \
     useradd --uid 7947 --gid 7947 --home-dir /var/lib/quorumor --shell /usr/sbin/nologin quorumor && \
-    install -d -o quorumor -g quorumor -m 700 /var/lib/quorumor /var/lib/quorumor-authority /var/lib/quorumor-invitation
+    install -d -o quorumor -g quorumor -m 700 /var/lib/quorumor /var/lib/quorumor-authority /var/lib/quorumor-invitation \
+        /var/lib/quorumor-2 /var/lib/quorumor-3 /var/lib/quorumor-4
 COPY --from=build /src/build/release/bin/quorumor /usr/local/bin/quorumor
 COPY --from=build /src/LICENSE /src/NOTICE /usr/local/share/doc/quorumor/
 # Numeric, so that Kubernetes can verify runAsNonRoot.

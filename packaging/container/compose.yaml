@@ -1,4 +1,4 @@
-# A trial cluster on one machine: a keymaster, and members that join with an invitation.
+# A trial cluster on one machine: four keymasters that are also the voters, and members that join with an invitation.
 #
 #   docker compose -f packaging/container/compose.yaml up --build --detach
 #   docker compose -f packaging/container/compose.yaml exec keymaster quorumor members
@@ -16,8 +16,14 @@ x-quorumor: &quorumor
 
 x-settings: &settings
   QUORUMOR_HTTP: ":9947"
-  # Sets the default protection as the minimum, so that a keymaster cannot lower it (docs/guide/protection.md).
-  QUORUMOR_MINIMUM_DEFENSE: "true"
+  QUORUMOR_JOIN: keymaster,keymaster-2,keymaster-3,keymaster-4
+
+x-keymaster: &keymaster
+  <<: *quorumor
+  restart: on-failure:10
+  environment: *settings
+  depends_on:
+    setup: {condition: service_completed_successfully}
 
 services:
   # Runs at each `up`: creates what is missing, and writes a new invitation.
@@ -32,27 +38,37 @@ services:
         authority=/var/lib/quorumor-authority/authority
         invitation=/var/lib/quorumor-invitation/invitation
         [ -e "$$authority" ] || quorumor authority init --label compose --out "$$authority"
-        [ -e "$$QUORUMOR_DIR/identity" ] || quorumor node init --dir "$$QUORUMOR_DIR"
-        [ -e "$$QUORUMOR_DIR/credential" ] ||
-          quorumor authority admit --authority "$$authority" --name keymaster --role keymaster --dir "$$QUORUMOR_DIR"
+        for suffix in "" -2 -3 -4; do
+          node=/var/lib/quorumor$$suffix/node
+          [ -e "$$node/identity" ] || quorumor node init --dir "$$node"
+          [ -e "$$node/credential" ] || quorumor authority admit --authority "$$authority" --name "keymaster$$suffix" \
+            --role keymaster --role voter --dir "$$node"
+        done
         rm -f "$$invitation"
         quorumor authority invite --authority "$$authority" --name '*' --uses 20 --expires 24h \
           --introduce keymaster:7947 --out "$$invitation"
     volumes:
       - keymaster:/var/lib/quorumor
+      - keymaster-2:/var/lib/quorumor-2
+      - keymaster-3:/var/lib/quorumor-3
+      - keymaster-4:/var/lib/quorumor-4
       - authority:/var/lib/quorumor-authority
       - invitation:/var/lib/quorumor-invitation
 
   keymaster:
-    <<: *quorumor
-    command: [agent, --bootstrap]
-    restart: on-failure:10
-    environment:
-      <<: *settings
+    <<: *keymaster
+    command: [agent, --bootstrap, --views, --voters]
     ports: ["127.0.0.1:9947:9947"]
     volumes: ["keymaster:/var/lib/quorumor"]
-    depends_on:
-      setup: {condition: service_completed_successfully}
+  keymaster-2:
+    <<: *keymaster
+    volumes: ["keymaster-2:/var/lib/quorumor"]
+  keymaster-3:
+    <<: *keymaster
+    volumes: ["keymaster-3:/var/lib/quorumor"]
+  keymaster-4:
+    <<: *keymaster
+    volumes: ["keymaster-4:/var/lib/quorumor"]
 
   # Each member keeps its directory in the image's anonymous volume, and is named after its container's host name.
   member:
@@ -62,7 +78,6 @@ services:
     environment:
       <<: *settings
       QUORUMOR_INVITATION: /var/lib/quorumor-invitation/invitation
-      QUORUMOR_JOIN: keymaster
     volumes: ["invitation:/var/lib/quorumor-invitation:ro"]
     depends_on:
       keymaster: {condition: service_started}
@@ -71,3 +86,6 @@ volumes:
   authority:
   invitation:
   keymaster:
+  keymaster-2:
+  keymaster-3:
+  keymaster-4:

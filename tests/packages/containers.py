@@ -62,6 +62,8 @@ class Case(unittest.TestCase):
 
 
 class Compose(Case):
+    KEYMASTERS = ["keymaster", "keymaster-2", "keymaster-3", "keymaster-4"]
+
     def compose(self, words):
         return self.shell(f"docker compose -f packaging/container/compose.yaml {words}")
 
@@ -69,9 +71,9 @@ class Compose(Case):
         """Returns the containers. A member's name is its host name, which is its container's short id."""
         members = [line[:12] for line in self.compose("ps --quiet member").split()]
         self.assertEqual(len(members), count)
-        containers = ["quorumor-keymaster-1", *members]
+        containers = [*(f"quorumor-{name}-1" for name in self.KEYMASTERS), *members]
         for container in containers:
-            self.expect(container, ["keymaster", *members])
+            self.expect(container, [*self.KEYMASTERS, *members])
             run("podman", "healthcheck", "run", container)
             self.assertNotIn("NOT locked", run("podman", "exec", container, "quorumor", "status"))
         self.until(lambda: answers("127.0.0.1", 9947, "/readyz"))
@@ -89,15 +91,17 @@ class Compose(Case):
         self.shell(command(MANUAL, "docker compose .* up"))
         self.expect_members(3)
         self.assertIn("keymaster*", self.shell(command(MANUAL, "docker compose .* exec")))
+        voters = "Named voters: " + ", ".join(self.KEYMASTERS)
+        self.until(lambda: voters in self.compose("exec keymaster quorumor view"))
         self.compose("up --detach --scale member=5")
         self.expect_members(5)
         self.compose("up --detach --scale member=2")
         before = self.expect_members(2)
         self.compose("stop")
-        self.assertEqual(run("podman", "inspect", "--format", "{{.State.ExitCode}}", *before).split(), ["0"] * 3)
+        self.assertEqual(run("podman", "inspect", "--format", "{{.State.ExitCode}}", *before).split(), ["0"] * 6)
         self.compose("up --detach")
         self.assertLess(set(before), set(self.expect_members(3)))
-        self.compose("down")  # keeps the keymaster's volume, and drops the members'
+        self.compose("down")  # keeps the keymasters' volumes, and drops the members'
         self.compose("up --detach")
         self.expect_members(3)
 
@@ -162,25 +166,25 @@ class Chart(Case):
         self.until(lambda: f"Named voters: {text}." in self.shell(view))
 
     def test_install_upgrade_and_restart(self):
-        keymasters = [f"quorumor-keymaster-{index}" for index in range(3)]
+        keymasters = [f"quorumor-keymaster-{index}" for index in range(4)]
         self.install()
         token = self.request(keymasters[1])
         self.cluster.kubectl("delete", "pod", keymasters[1])
         self.assertEqual(self.request(keymasters[1]), token)
         self.admit_and_invite(keymasters)
-        before = self.expect_pods(3, 3)
+        before = self.expect_pods(4, 3)
         self.expect_voters(", ".join(keymasters))
         self.assertIn("--bootstrap", str(self.cluster.pods[keymasters[0]]["spec"]))
 
         self.shell(self.note("helm upgrade"))
-        after = self.expect_pods(3, 3)
+        after = self.expect_pods(4, 3)
         self.assertEqual([name for name in sorted(after) if after[name] != before[name]], keymasters)
         self.assertNotIn("--bootstrap", str(self.cluster.pods[keymasters[0]]["spec"]))
         self.assertEqual({pod["spec"]["containers"][0]["image"] for pod in self.cluster.pods.values()}, {self.image})
 
         run("podman", "kill", *(f"{name}-agent" for name in after))
         self.cluster.kubectl("delete", "pods", "--all")
-        self.assertFalse(set(self.expect_pods(3, 3).values()) & set(after.values()))
+        self.assertFalse(set(self.expect_pods(4, 3).values()) & set(after.values()))
         self.expect_voters(", ".join(keymasters))
 
     def test_one_keymaster_and_members_without_volumes(self):

@@ -9,17 +9,19 @@ settings:
   log: json
   reap_after: 1h
 # A configuration file for all agents, for handlers: TOML in one string, as from --set-file config=agent.toml.
+# Handlers run for what a keymaster sends. To let the members send too, add a rule:
+#   [[allow]]
+#   on = "user:deploy"
+#   from = ["role:keymaster", "name:quorumor-member-*"]
 config: ""
-# Whether the agents have the default protection as their minimum, so that a keymaster cannot lower it.
-# auto: true at `helm install`, and unchanged by `helm upgrade`. `helm template` sees no release, so it assumes true.
-# A minimum in settings or config, such as {minimum: {beta: 0.2}}, replaces the default one.
-defaultMinimum: auto
 
 # Keymasters are the seeds, and countersign invitations. The authority admits each one.
-# With the role voter they also keep the agreed views, whatever happens to the members. Three survive the loss of one.
+# With the role voter they also keep the agreed views, whatever happens to the members.
 keymasters:
-  replicas: 3
-  # The first keymaster starts a new cluster if its volume holds no keys. Set this to false once the cluster runs.
+  # auto: four at `helm install`, and unchanged by `helm upgrade`. Four tolerate one voter that fails, lies or is restored.
+  replicas: auto
+  # The first keymaster starts a new cluster if its volume holds no keys and no pod is ready.
+  # Set this to false once the cluster runs.
   bootstrap: true
   # The scheduler prefers different nodes for them. With true, a pod stays pending rather than make the spread uneven.
   requireSpread: false

@@ -31,23 +31,10 @@ settings:
   tags: {role: web, rack: 7}
   bootstrap: {defense: false}
 """
-DEFAULT_MINIMUM = {"defense": "true", "beta": "0.1", "epsilon": "1e-4", "path_attacker": "false"}
-# These mention a minimum, but set none.
-NO_MINIMUM = """# minimum.defense = false
-[minimum]
-# beta = 0.2
-[tags]
-minimum = "3"
-[[handler]]
-on = "user"
-shell = '''
-minimum.beta=3
-'''
-"""
 
 
 class ApiServer(http.server.ThreadingHTTPServer):
-    """As much of Kubernetes as the template function `lookup` needs. It holds the release's ConfigMap."""
+    """As much of Kubernetes as the template function `lookup` needs. It holds the keymasters' StatefulSet."""
 
     KINDS = {"v1": ["ConfigMap", "Service"], "apps/v1": ["StatefulSet"], "policy/v1": ["PodDisruptionBudget"]}
 
@@ -77,13 +64,10 @@ class ApiServer(http.server.ThreadingHTTPServer):
         return json.dumps({"clusters": [{"name": "c", "cluster": {"server": f"http://127.0.0.1:{self.server_port}"}}],
                            "contexts": [{"name": "c", "context": {"cluster": "c"}}], "current-context": "c"})
 
-    def store(self, manifests):
-        config_map = re.search(r"(?s)kind: ConfigMap.*?\ndata:", manifests)[0]
-        metadata = {"name": "x"}
-        if annotations := re.findall(r'(quorumor/\S+): "(.*)"', config_map):
-            metadata["annotations"] = dict(annotations)
-        self.objects["/api/v1/namespaces/default/configmaps/x"] = {
-            "apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata}
+    def store(self, replicas):
+        self.objects["/apis/apps/v1/namespaces/default/statefulsets/x-keymaster"] = {
+            "apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "x-keymaster"},
+            "spec": {"replicas": replicas}}
 
 
 class Templates(unittest.TestCase):
@@ -124,12 +108,8 @@ class Templates(unittest.TestCase):
         self.assertEqual(shown.returncode, 0, shown.stderr)
         return shown.stdout
 
-    def minimum(self, manifests):
-        """The keys of [minimum], which must be the same for all agents."""
-        tables = [re.search(r"(?ms)^\[minimum\]$(.*?)(?:^\[|\Z)", self.settings(manifests, role))[1]
-                  for role in ("keymaster", "member")]
-        self.assertEqual(*tables)
-        return dict(re.findall(r"(?m)^(\w+) = (\S+)", tables[0]))
+    def keymasters(self, *words):
+        return int(re.search(r"serviceName: x-keymaster\s+replicas: (\d+)\n", self.render(*words))[1])
 
     def test_lint(self):
         self.helm("lint", "--strict", CHART)
@@ -141,43 +121,41 @@ class Templates(unittest.TestCase):
             self.assertIn(part, shown)
         self.assertIn('join = ["x-keymaster.default.svc:7947"]', self.settings(self.render("--set", "settings=null")))
 
-    def test_an_installation_has_the_default_minimum_unless_it_has_its_own(self):
-        def config(text):
-            return "--set-file", "config=" + self.write("own.toml", text)
-
-        self.assertEqual(self.minimum(self.render()), DEFAULT_MINIMUM)
-        self.assertEqual(self.minimum(self.render(*config(NO_MINIMUM))), DEFAULT_MINIMUM)
-        self.assertEqual(self.minimum(self.render("--set", "settings.minimum.defense=")), DEFAULT_MINIMUM)
-        self.assertEqual(self.minimum(self.render("--set", "defaultMinimum=false")), {})
-        self.assertEqual(self.minimum(self.render("--set", "settings.minimum.beta=0.2")),
-                         {**DEFAULT_MINIMUM, "beta": "0.2"})
-        self.assertEqual(self.minimum(self.render("--set", "settings.minimum.defense=false"))["defense"], "false")
-        for text in ("[minimum]\ndefense = false", "minimum.defense = false", "minimum = { defense = false }",
-                     "tags.a = \"'''#\"\r\n[ 'minimum' ]  # ours\r\n\r\n# plain SWIM\r\n\"defense\" = false  # '''"):
-            self.assertEqual(self.minimum(self.render(*config(text)))["defense"], "false", text)
-        self.assertNotIn("QUORUMOR_MINIMUM", self.render(*config("[[pool]]\n[pool.minimum]\ndefense = false")))
-
-    def test_an_upgrade_keeps_the_default_minimum_and_adds_none(self):
+    def test_an_installation_has_four_voters_and_an_upgrade_keeps_their_number(self):
+        self.assertEqual([self.keymasters(), self.keymasters("--set", "keymasters.replicas=7")], [4, 7])
         server = ApiServer()
         self.addCleanup(server.server_close)
         self.addCleanup(server.shutdown)
         self.write("kubeconfig", server.kubeconfig())
+        upgrade = ["--is-upgrade", "--dry-run=server", "--disable-openapi-validation", "--take-ownership"]
+        for replicas in (1, 3, 4, 7):
+            server.store(replicas)
+            self.assertEqual(self.keymasters(*upgrade), replicas)
+        self.assertEqual(self.keymasters(*upgrade, "--set", "keymasters.replicas=5"), 5)
+        # With --reuse-values, Helm passes on the values of chart 0.7.0.
+        self.assertEqual(self.keymasters(*upgrade, "--set", "keymasters.replicas=3,defaultMinimum=auto"), 3)
 
-        def upgrade(*words):
-            manifests = self.render("--is-upgrade", "--dry-run=server", "--disable-openapi-validation",
-                                    "--take-ownership", *words)
-            server.store(manifests)
-            return self.minimum(manifests)
+    def test_the_example_rule_is_valid(self):
+        values = pathlib.Path(CHART, "values.yaml").read_text(encoding="utf-8")
+        rule = self.write("rule.toml", "\n".join(re.findall(r"(?m)^#   (.*)", values)))
+        self.assertIn("name:quorumor-member-*", self.settings(self.render("--set-file", "config=" + rule)))
 
-        server.store(self.render())
-        self.assertEqual([upgrade(), upgrade()], [DEFAULT_MINIMUM] * 2)
-        self.assertEqual([upgrade("--set", "settings.minimum.beta=0.2")["beta"], upgrade()], ["0.2", DEFAULT_MINIMUM])
-        self.assertEqual([upgrade("--set", "defaultMinimum=false"), upgrade()], [{}] * 2)
+    def test_the_first_keymaster_bootstraps_only_while_no_pod_is_ready(self):
+        manifests = self.render()
+        script = re.search(r"(?s)- \|\n( +set -- agent.*?)env:", manifests)[1]
+        service = re.search(r"(?s)kind: Service\s+metadata:\s+name: x-ready\n.*?ports:", manifests)[0]
+        self.assertNotIn("publishNotReadyAddresses", service)
 
-        server.store("kind: ConfigMap\ndata:")  # as chart 0.6.0 left it
-        # With --reuse-values, Helm takes the older chart's defaults, which lack the value.
-        self.assertEqual([upgrade("--set", "defaultMinimum=null"), upgrade(), upgrade()], [{}] * 3)
-        self.assertEqual([upgrade("--set", "defaultMinimum=true"), upgrade()], [DEFAULT_MINIMUM] * 2)
+        def arguments(index, addresses):
+            """The two programs are replaced by scripts that only print."""
+            programs = {"quorumor": 'echo "$@"', "getent": f"[ $2 = x-ready.default.svc ] && echo {addresses}"}
+            for name, body in programs.items():
+                os.chmod(self.write(name, "#!/bin/sh\n" + body), 0o700)
+            variables = {"PATH": self.place.root + ":" + os.environ["PATH"], "POD_INDEX": str(index)}
+            return subprocess.check_output(["sh", "-ec", script], env=variables, text=True)
+
+        self.assertEqual(["--bootstrap" in arguments(*case) for case in ((0, ""), (0, "192.0.2.1"), (1, ""))],
+                         [True, False, False])
 
     def test_voters_are_spread_and_drained_one_at_a_time(self):
         def labels(text, after):
@@ -197,7 +175,7 @@ class Templates(unittest.TestCase):
                                   ("--set", r"settings.tags.a=1\,b=2", "settings.tags.a has a comma"),
                                   ("--set", "image.tag=1", "image"), ("--set", "config.log=json", "config"),
                                   ("--set", "members=null", "members"),
-                                  ("--set", "defaultMinimum=no", "defaultMinimum"),
+                                  ("--set", "keymasters.replicas=many", "replicas"),
                                   ("--set-string", "keymasters.bootstrap=false", "boolean")):
             self.assertIn(part, self.render(flag, value, code=1))
         self.assertIn("begin it with a letter", self.render(name="1st", code=1))

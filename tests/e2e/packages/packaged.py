@@ -68,18 +68,6 @@ class Packaged(unittest.TestCase):
         self.install()
         self.assertEqual(self.config.read_text(encoding="utf-8"), edited)
 
-    def test_a_new_installation_has_the_default_protection_as_its_minimum(self):
-        def minimum(*words, **variables):
-            shown = self.call("config", "show", *words, **variables)
-            table = re.search(r"(?ms)^\[minimum\]$(.*?)(?:^\[|\Z)", shown)[1]
-            return re.findall(r"(?m)^\w+ = \S+", table)
-
-        self.install()
-        defaults = minimum(QUORUMOR_MINIMUM_DEFENSE="true")
-        self.assertIn("defense = true", defaults)
-        self.assertEqual(minimum("--config", self.config), defaults)
-        self.assertIn('QUORUMOR_MINIMUM_DEFENSE: "true"', self.shipped("container/compose.yaml"))
-
     @unittest.skipUnless(shutil.which("rpmbuild"), "no rpmbuild here")
     def test_an_upgrade_of_the_rpm_keeps_an_unedited_file(self):
         """The packages have the real spec and empty files. Up to 0.6.0, the configuration was not a ghost file."""

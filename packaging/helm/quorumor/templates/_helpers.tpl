@@ -43,30 +43,18 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 
 {{/*
-The value defaultMinimum as "true" or "false". With auto, an upgrade reads the former choice from the ConfigMap, because
-Helm itself remembers no default. The ConfigMap of chart 0.6.0 and older has no such annotation.
+The number of keymasters. With auto, an upgrade reads it from the StatefulSet, because Helm remembers no default. A dry
+run without a server sees none, and shows the three that chart 0.7.0 installed.
 */}}
-{{- define "quorumor.defaultMinimum" -}}
-{{- if kindIs "bool" .Values.defaultMinimum }}
-  {{- .Values.defaultMinimum }}
+{{- define "quorumor.keymasters" -}}
+{{- if ne (toString .Values.keymasters.replicas) "auto" }}
+  {{- .Values.keymasters.replicas }}
 {{- else if .Release.IsInstall }}
-  {{- true }}
+  {{- 4 }}
 {{- else }}
-  {{- $former := lookup "v1" "ConfigMap" .Release.Namespace (include "quorumor.name" .) }}
-  {{- dig "metadata" "annotations" "quorumor/default-minimum" "" $former | eq "true" }}
+  {{- $name := printf "%s-keymaster" (include "quorumor.name" .) }}
+  {{- lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "replicas" 3 }}
 {{- end }}
-{{- end }}
-
-{{/* Not empty if the dict .variables or the TOML text .config sets a minimum. Older Helm versions lack fromToml. */}}
-{{- define "quorumor.hasOwnMinimum" -}}
-{{- range $name, $value := .variables }}
-  {{- if and $value (regexMatch "^QUORUMOR_MINIMUM_(DEFENSE|BETA|EPSILON|PATH_ATTACKER)$" $name) }}yes{{ end }}
-{{- end }}
-{{- /* Strings of several lines and comments are removed first: a handler's script may contain anything. */}}
-{{- $skipped := `(?s:"""(?:\\.|[^\\])*?"{3,5}|\x27{3}.*?\x27{3,5})|#.*|\x{FEFF}|("(?:\\.|[^"\\\n])*"|\x27[^\x27\n]*\x27)` }}
-{{- $text := regexReplaceAll `["\x27 \t]` (regexReplaceAll $skipped .config "${1}") "" }}
-{{- $key := `(defense|beta|epsilon|path_attacker)=` }}
-{{- if regexMatch (printf `(?m)^(\[(pool\.)?minimum\]\s*|minimum\.|minimum=\{)%s` $key) $text }}yes{{ end }}
 {{- end }}
 
 {{/* The same for every container of the chart. */}}

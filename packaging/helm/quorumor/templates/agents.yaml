@@ -1,6 +1,7 @@
 {{- range $role, $group := dict "keymaster" .Values.keymasters "member" .Values.members }}
 {{- $name := printf "%s-%s" (include "quorumor.name" $) $role }}
 {{- $isKeymaster := eq $role "keymaster" }}
+{{- $replicas := $isKeymaster | ternary (include "quorumor.keymasters" $) $group.replicas }}
 {{- if and $isKeymaster (not $group.storage) }}
 {{- fail "keymasters.storage is empty; a keymaster needs a volume for its identity and the cluster's keys" }}
 {{- end }}
@@ -9,15 +10,10 @@
 {{- $_ := set $variables "QUORUMOR_INVITATION" "/run/secrets/quorumor/invitation" }}
 {{- end }}
 {{- /* The only keymaster is its own only seed: it would wait for itself. The members find it. */}}
-{{- if not (and $isKeymaster (eq (int $group.replicas) 1)) }}
+{{- if not (and $isKeymaster (eq (int $replicas) 1)) }}
 {{- $_ := set $variables "QUORUMOR_JOIN" (include "quorumor.seeds" $) }}
 {{- end }}
 {{- include "quorumor.addSettings" (dict "variables" $variables "prefix" "QUORUMOR" "settings" $.Values.settings) }}
-{{- /* A variable overrides the file, so the default must not be set beside the operator's minimum. */}}
-{{- $hasOwnMinimum := include "quorumor.hasOwnMinimum" (dict "variables" $variables "config" ($.Values.config | default "")) }}
-{{- if and (not $hasOwnMinimum) (eq (include "quorumor.defaultMinimum" $) "true") }}
-{{- $_ := set $variables "QUORUMOR_MINIMUM_DEFENSE" "true" }}
-{{- end }}
 {{- if not (hasSuffix ":9947" $variables.QUORUMOR_HTTP) }}
 {{- fail "the probes and Services use port 9947; remove settings.http" }}
 {{- end }}
@@ -45,7 +41,7 @@ metadata:
   labels: {{- include "quorumor.labels" $ | nindent 4 }}
 spec:
   serviceName: {{ $name }}
-  replicas: {{ $group.replicas }}
+  replicas: {{ $replicas }}
   # After a full stop, the first pod becomes ready only when it meets another.
   podManagementPolicy: Parallel
   selector:
@@ -117,7 +113,8 @@ spec:
           args:
             - |
               set -- agent --config /etc/quorumor/agent.toml
-              if [ "$POD_INDEX" = 0 ]; then
+              # A keymaster that has lost its volume must join the running cluster, and not start another.
+              if [ "$POD_INDEX" = 0 ] && [ -z "$(getent hosts {{ include "quorumor.name" $ }}-ready.{{ $.Release.Namespace }}.svc)" ]; then
                 set -- "$@" --bootstrap
                 case $(quorumor node show --dir "$QUORUMOR_DIR" --json) in
                   *'"voter"'*) set -- "$@" --views --voters ;;
