@@ -5,6 +5,7 @@
 #include "cli/client/asking.h"
 #include "cli/cluster/scope_options.h"
 #include "cli/common/table.h"
+#include "cli/lead/job_lock.h"
 #include "cli/lead/lease_holder.h"
 #include "node/api/readings.h"
 #include "node/io/blocked_signals.h"
@@ -79,19 +80,31 @@ int check_program(const std::string& path) {
   return ::access(path.c_str(), X_OK) == 0 ? 0 : errno;
 }
 
-// 0 if execvp would find a program of this name, otherwise the errno.
-int find_program(const std::string& name) {
-  if (name.empty() || name.find('/') != std::string::npos) return check_program(name);
+struct FoundProgram {
+  std::string file;
+  int error = 0;  // an errno
+};
+
+// Finds a program as execvp would.
+FoundProgram find_program(const std::string& name) {
+  if (name.empty() || name.find('/') != std::string::npos) return {name, check_program(name)};
   const char* const path = std::getenv("PATH");
   std::istringstream folders(std::string(path != nullptr ? path : "/bin:/usr/bin") + ":");
   int error = ENOENT;
   for (std::string folder; std::getline(folders, folder, ':');) {
     const std::string file = (folder.empty() ? "." : folder).append("/").append(name);
     const int found = check_program(file);
-    if (found == 0) return 0;
+    if (found == 0) return {file};
     if (found == EACCES && ::access(file.c_str(), F_OK) == 0) error = found;
   }
-  return error;
+  return {name, error};
+}
+
+// The command with its program's absolute path. Links stay, so a job is the same job after a new release.
+std::vector<std::string> job_of(std::vector<std::string> command, const FoundProgram& program) {
+  std::error_code ignored;
+  command.front() = std::filesystem::absolute(program.file, ignored).lexically_normal();
+  return command;
 }
 
 int report_not_started(const std::string& program, int error) {
@@ -102,13 +115,18 @@ int report_not_started(const std::string& program, int error) {
 
 class Lead {
  public:
-  explicit Lead(const LeadOptions& options)
-      : dir_(options.dir), command_(options.command), holder_(options), waits_(!options.no_wait) {}
+  Lead(const LeadOptions& options, const FoundProgram& program)
+      : dir_(options.dir),
+        command_(options.command),
+        job_(job_of(command_, program)),
+        holder_(options),
+        waits_(!options.no_wait) {}
 
   Fallible<int> run() {
     while (ending_signal == 0) {
       BOOST_OUTCOME_TRYV(refuse_read_only_socket());
-      const LeaseStep step = holder_.step(true);
+      Descriptor job_lock;
+      BOOST_OUTCOME_TRY(const LeaseStep step, ask_to_start(job_lock));
       const std::string id = step.grant ? holder_.leader_id() : "";
       if (step.grant && !id.empty()) {
         const auto code = run_command(*step.grant, id);
@@ -124,6 +142,7 @@ class Lead {
         if (step.is_deposed) holder_.release();
         say("waiting for the lease: " + step.reason);
       }
+      job_lock = Descriptor();
       reap_children();
       std::this_thread::sleep_for(kLeadPause);
     }
@@ -132,6 +151,14 @@ class Lead {
   }
 
  private:
+  // Only a leader takes the lock, so a `lead` that waits in another scope holds up nothing.
+  Fallible<LeaseStep> ask_to_start(Descriptor& job_lock) {
+    if (LeaseStep step = holder_.step(false); !step.reason.empty()) return step;
+    BOOST_OUTCOME_TRY(job_lock, try_lock_job(dir_, job_));
+    if (job_lock.is_open()) return holder_.step(true);
+    return LeaseStep{.reason = "the same command already runs on this node", .is_handover = true};
+  }
+
   // That socket shows the lease but never grants it. The agent may start later, so this asks until it has answered.
   Fallible<void> refuse_read_only_socket() {
     if (has_admin_socket_) return success();
@@ -221,7 +248,7 @@ class Lead {
   }
 
   std::string dir_;
-  std::vector<std::string> command_;
+  std::vector<std::string> command_, job_;
   LeaseHolder holder_;
   bool waits_;
   std::string said_;
@@ -231,7 +258,8 @@ class Lead {
 };
 
 Fallible<int> lead(const LeadOptions& o) {
-  if (const int error = find_program(o.command.front())) return report_not_started(o.command.front(), error);
+  const FoundProgram program = find_program(o.command.front());
+  if (program.error != 0) return report_not_started(o.command.front(), program.error);
   // A wrong path is a mistake, but an agent that does not run yet is not.
   if (std::error_code ignored; !std::filesystem::is_directory(o.dir, ignored)) {
     BOOST_OUTCOME_TRYV(AdminClient::connect(o.dir));
@@ -241,7 +269,7 @@ Fallible<int> lead(const LeadOptions& o) {
   }
   forward_signals();
   keep_guards_running();
-  return Lead(o).run();
+  return Lead(o, program).run();
 }
 
 }  // namespace
@@ -252,11 +280,12 @@ void add_lead_command(CLI::App& app, Chosen& chosen) {
   CLI::App* const command = app.get_subcommand("lead")->positionals_at_end();
   add_scope_options(command, o->role, o->zone);
   command->add_flag("--no-wait", o->no_wait,
-                    "Try once, as for cron; exit 75 if another member leads, or in a handover");
+                    "Try once, as for cron; exit 75 if it is not this node's turn, or the command still runs");
   command->add_option("COMMAND", o->command, "The program and its arguments, after --")->required();
   command->footer(
       "Example: quorumor lead --dir NODEDIR --role db -- ./report --daily\n"
       "Run it on every member that may lead. The command gets the fencing token in QUORUMOR_VIEW_TOKEN.\n"
+      "A node runs one copy of a program with the same arguments. Another `lead` waits until that copy has ended.\n"
       "Before the lease ends, the command and its children get SIGTERM, then SIGKILL, and `lead` waits again.\n"
       "With --no-wait it never starts the command again, and exits 1 if the agent or the voters do not answer.\n"
       "Signals are forwarded. After SIGTERM, the lease is kept until all of the command's processes have ended.\n"

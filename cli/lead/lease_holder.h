@@ -27,7 +27,7 @@ struct LeaseStep {
   std::optional<LeaseGrant> grant{};
   bool is_deposed = false;   // the agent says that this node does not lead
   std::string reason{};      // why a request brought no grant
-  bool is_handover = false;  // this node leads, but an earlier lease may still hold
+  bool is_handover = false;  // this node leads, but an earlier lease or run of the job may not have ended
 };
 
 class LeaseHolder {

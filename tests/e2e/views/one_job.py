@@ -9,6 +9,7 @@ import json
 import os
 import pty
 import select
+import shutil
 import signal
 import struct
 import subprocess
@@ -133,7 +134,8 @@ class Commands(Case):
         arguments = ["", "--", "--dir", "-x", "[a,b]", "{}", "%%", "a b", "members", "++", "\u00fc\n"]
         self.assertEqual(self.finish("printf", "%s|", *arguments).stdout, "|".join(arguments) + "|")
         self.assertEqual(self.finish("cat", input="text").stdout, "text")
-        self.assertEqual(self.finish("ls", "/proc/self/fd").stdout.split(), ["0", "1", "2", "3"])
+        self.assertEqual(self.finish("ls", "/proc/self/fd").stdout.split()[4:], ["3"])
+        self.assertIn("jobs.lock", self.finish("ls", "-l", "/proc/self/fd").stdout)  # the only other descriptor
         self.assertRegex(self.finish("cat", "/proc/self/status").stdout, r"SigBlk:\s0+\nSigIgn:\s\w*0{7}\n")
         leader = self.c.json_at("n2", "leader", "--role", "db")
         names = ["VIEW", "VIEW_TOKEN", "LEADER", "LEADER_ID", "IS_LEADER"]
@@ -220,6 +222,40 @@ class Commands(Case):
         wait(has_started, SECONDS)
         c.kill("n1")
         self.assertEqual(leads[-1].wait(SECONDS), 143)
+
+    def test_a_node_runs_one_copy_of_each_job(self):
+        job = ["sh", "-c", "echo $$ >> pids; exec sleep 600"]
+        first = self.lead("n1", job)
+        wait(lambda: self.lines_of("pids"), SECONDS)
+        for options, program in (([], "sh"), (["--role", "keymaster"], shutil.which("sh"))):
+            done = self.finish(program, *job[1:], options=["--no-wait", *options])
+            self.assertEqual(done.returncode, 75)
+            self.assertIn("already runs on this node", done.stderr)
+        self.assertEqual(self.finish("sh", "-c", "exit 7").returncode, 7)  # another job
+        self.lead("n1", job)
+        self.wait_for_line("n1", "already runs")
+        earlier = self.lines_of("pids")
+        first.kill()
+        wait(lambda: self.lines_of("pids") != earlier, SECONDS)
+        self.assertEqual(list(filter(is_running, earlier)), [])
+
+    def test_no_second_copy_starts_beside_orphans_or_after_a_restart_of_the_agent(self):
+        c = self.cluster()
+        c.add("n1", more=["--views"])
+        job = ["sh", "-c", "sleep 600 & echo $PPID $! >> pids; wait"]
+        first = self.lead("n1", job)
+        wait(lambda: self.lines_of("pids"), SECONDS)
+        guard, orphan = map(int, self.lines_of("pids")[0].split())
+        self.addCleanup(lambda: is_running(orphan) and os.kill(orphan, signal.SIGKILL))
+        pause(first.pid)
+        os.kill(guard, signal.SIGKILL)
+        first.kill()
+        c.kill("n1")
+        c.launch("n1")
+        self.lead("n1", job)
+        self.wait_for_line("n1", "already runs")
+        os.kill(orphan, signal.SIGKILL)
+        wait(lambda: len(self.lines_of("pids")) == 2, SECONDS)
 
     def test_nothing_outlives_a_killed_lead(self):
         lead = self.lead("n1", ["sh", "-c", FAMILY + "wait"])
