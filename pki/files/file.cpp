@@ -240,14 +240,16 @@ int sync_folder(const fs::path& folder) {
   return ::fsync(directory.get()) == 0 || errno == EINVAL ? 0 : errno;
 }
 
-Fallible<void> write_file_atomically(const fs::path& path, Bytes content, Privacy privacy) {
+Fallible<void> write_file_atomically(const fs::path& path, Bytes content, Privacy privacy,
+                                     const BeforeRename& before_rename) {
   if (!path.has_filename()) return fail("cannot write '" + path.string() + "': the path has no file name");
   const fs::path temporary = temporary_for(path);
   int error = write_temporary(temporary, content, privacy);
-  if (error == 0) error = put_in_place(temporary, path);
-  if (error == 0) return success();
+  const Fallible<void> prepared = error == 0 && before_rename ? before_rename(temporary) : success();
+  if (error == 0 && prepared) error = put_in_place(temporary, path);
+  if (error == 0 && prepared) return success();
   if (error != EEXIST) ::unlink(temporary.c_str());
-  return os_failure("write", path, error);
+  return prepared ? os_failure("write", path, error) : prepared.error();
 }
 
 Fallible<void> replace_secret_file(const fs::path& path, Bytes content) {

@@ -10,6 +10,7 @@
 #include "pki/files/descriptor.h"
 
 #include <filesystem>
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -44,7 +45,10 @@ class WipedBytes {
 };
 
 // Never follows a symbolic link at `path`: the link is replaced, and its target stays unchanged.
-Fallible<void> write_file_atomically(const std::filesystem::path& path, Bytes content, Privacy privacy);
+// `before_rename` gets the complete temporary file. If it fails, so does the write.
+using BeforeRename = std::function<Fallible<void>(const std::filesystem::path& temporary)>;
+Fallible<void> write_file_atomically(const std::filesystem::path& path, Bytes content, Privacy privacy,
+                                     const BeforeRename& before_rename = nullptr);
 // The same with Privacy::secret. The replaced file is overwritten with zeros before it is deleted, unless it has
 // another hard link (which may be a backup). This is best effort: copy-on-write file systems, data journals, flash
 // drives, snapshots or a crash at this moment may keep the old bytes.

@@ -66,6 +66,9 @@ Leases::Scope* Leases::find(const Among& among) noexcept {
 void Leases::on_start() {
   started_at_ = s_.now;
   has_had_view_ = views_.view() != nullptr;
+  // If the voters that knew of a later view were all restored, the others confirm this one while a lease may still run.
+  if (has_had_view_ && views_.has_copied_files() && views_.view()->tolerated == 0)
+    abstains_until_ = s_.now + with_drift(views_.view()->lease);
 }
 
 // Catches up with the view service. Open rounds and stated ages refer to the old view, so a new view discards them.

@@ -142,7 +142,7 @@ class Leases final : public Service {
   // other voters than those of `previous_view_`.
   Instant agreements_since_;
   bool has_had_view_ = false;  // this process found a view on disk, or has received one since
-  Instant abstains_until_;     // a voter that started without a stored view agrees to nothing before this time
+  Instant abstains_until_;     // a voter that started with no view, or a copy, agrees to nothing before this time
 
   std::optional<Instant> started_at_;
   std::optional<Instant> lingers_until_;  // set when the leave begins

@@ -7,10 +7,10 @@
 
 namespace quorumor {
 
-// Acks carry the notes only if they have bad news.
+// Acks carry the notes only if they have bad news. To the others, an abstention has the effect of a failing disk.
 void Views::fill_notes(const Member& /*to*/, MessageKind kind, Notes& notes) {
   if (!view()) return;
-  ViewStateNote state{.is_disk_failing = is_disk_failing(), .is_orphaned = log_.is_orphaned()};
+  ViewStateNote state{.is_disk_failing = is_unable(), .is_orphaned = log_.is_orphaned()};
   if (kind != MessageKind::ping && !state.is_disk_failing && !state.is_orphaned) return;
   std::copy_n(view()->digest.begin(), state.digest.size(), state.digest.begin());
   notes.add(NoteTag::view, encode_view_note(view()->number));
@@ -112,7 +112,15 @@ bool Views::dispatch(const Member& sender, const ViewMessage& message) {
   return true;
 }
 
+// True if this voter has precommitted a change, and enough voters are able to finish it without the asker.
+bool Views::must_decide_before_answering(const Member& asker) const {
+  const auto can_vote = [&](const ViewVoter& voter) { return voter.id != asker.id() && !able_.is_unable(voter.id); };
+  return voter_ && voter_->state().locked &&
+         static_cast<std::size_t>(std::ranges::count_if(view()->voters, can_vote)) >= view()->quorum();
+}
+
 void Views::on_check(const Member& sender, const ViewMessage::Check& check) {
+  if (check.ticket == kCopyTicket && must_decide_before_answering(sender)) return;
   // A leaving member gets no reply while an undecided change may add it, so that it stays (view_leave.h).
   if (check.ticket == kLeaveTicket && voter_ && voter_->may_add(sender.id())) return;
   // The reply lets the member go, and its signed leave may have been lost. So it must not count as a new voter,
@@ -123,7 +131,7 @@ void Views::on_check(const Member& sender, const ViewMessage::Check& check) {
   if (!view() || log_.is_orphaned() || (check.ticket == kPollTicket && !view()->lists(s_.id()))) {
     return outbox_.send_without_view(sender.id(), ViewMessage::Reply{check.ticket});
   }
-  const bool is_able = file_.is_on_disk() && !is_disk_failing() && (!s_.leaving || view()->lists(s_.id()));
+  const bool is_able = file_.is_on_disk() && !is_unable() && (!s_.leaving || view()->lists(s_.id()));
   outbox_.send(sender.id(), ViewMessage::Reply{check.ticket, view()->digest, is_able});
 }
 
@@ -131,8 +139,10 @@ void Views::on_reply(const Member& sender, const ViewNumber& held, const ViewMes
   poll_.on_reply(sender, held, reply);
   if (!view() || reply.ticket == kPollTicket) return;
   evidence_.on_reply(sender, reply.ticket);
-  const bool is_current = !check_for_fork(sender, held, reply.digest) && held.era == view()->number.era &&
-                          held.count + kViewsBehindMax >= view()->number.count;
+  const bool is_same_side = !check_for_fork(sender, held, reply.digest);
+  if (reply.ticket == kCopyTicket && is_same_side) abstention_.on_answer(sender, held);
+  const bool is_current =
+      is_same_side && held.era == view()->number.era && held.count + kViewsBehindMax >= view()->number.count;
   able_.on_reply(sender, is_current && reply.is_on_disk);
   leave_.on_reply(sender, held, reply);
   planner_.on_evidence();

@@ -26,9 +26,11 @@ inline constexpr MessageKind kViewMessage{68}, kViewPartMessage{69};
 inline constexpr std::size_t kViewPartBytes = 896;  // fits a relayed datagram
 inline constexpr std::size_t kViewInlineMax = 768;  // of a change inside a proposal
 
-// Reserved tickets tell the purpose of a check: a poll (view_poll.h), the sender's leave (view_leave.h), or only to
-// learn the member's view and whether it can vote. Checks that collect evidence (view_evidence.h) count from 1.
-inline constexpr std::uint32_t kPollTicket = 0, kLeaveTicket = 0xffff'fffe, kStatusTicket = 0xffff'ffff;
+// Reserved tickets tell the purpose of a check: a poll (view_poll.h), the sender's copied files (abstention.h), its
+// leave (view_leave.h), or only to learn the member's view and whether it can vote. Checks that collect evidence
+// (view_evidence.h) count from 1.
+inline constexpr std::uint32_t kPollTicket = 0, kCopyTicket = 0xffff'fffd, kLeaveTicket = 0xffff'fffe,
+                               kStatusTicket = 0xffff'ffff;
 
 // Names something that may be too large for a datagram. Fields that the kind does not use are zero.
 struct Parcel {

@@ -74,6 +74,20 @@ std::string Views::missing_voters() const {
   return comma_list(names);
 }
 
+std::string Views::abstention_advice() const {
+  std::vector<std::string> awaited;
+  for (const ViewVoter& voter : view()->voters) {
+    if (abstention_.is_awaited(voter.id)) awaited.push_back(name_of(voter));
+  }
+  std::ranges::sort(awaited);
+  return "this node's files are a copy, as after a restore, so it does not vote until the other voters have "
+         "confirmed " +
+         to_string(view()->number) + "; bring voters back (" + comma_list(awaited) +
+         "), or if they are lost for good, " + kRestartViews +
+         "; if the files were only moved, stop this node and remove `" + std::string(kVoteStampName) +
+         "` from its directory";
+}
+
 std::string Views::trouble() const {
   if (!is_on()) {
     return s_.joined ? "this cluster has no agreed views; switch them on with `quorumor authority start-views --from "
@@ -93,6 +107,7 @@ std::string Views::trouble() const {
            ", which this node cannot verify yet; bring voters back (" + missing_voters() +
            "), or if other nodes have a quorum, stop this one and remove the file `views` from its directory";
   }
+  if (abstains() && !is_disk_failing()) return abstention_advice();
   if (const std::size_t reachable = voters_reachable(); reachable < view()->quorum()) {
     return "views have stopped at " + to_string(view()->number) + ": this node reaches " + std::to_string(reachable) +
            " of " + std::to_string(view()->voters.size()) + " voters, and a change needs " +

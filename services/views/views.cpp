@@ -19,7 +19,7 @@ constexpr MessageRule kViewsMessages[] = {{kViewMessage, &kViewsBudgets[0]}, {kV
 constexpr StoredFile kViewsFile{"views", kViewChainBytesMax, [](const ClusterId& cluster, Bytes content) {
                                   return ViewLog::decode(cluster, content).has_value();
                                 }};
-constexpr StoredFile kVotesFile{"votes", kVoteFileBytesMax, [](const ClusterId& cluster, Bytes content) {
+constexpr StoredFile kVotesFile{kVoteFileName, kVoteFileBytesMax, [](const ClusterId& cluster, Bytes content) {
                                   return decode_vote_file(cluster, content).has_value();
                                 }};
 
@@ -60,7 +60,8 @@ Views::Views(const ServiceHost& host)
       planner_(host, log_.view(), evidence_, able_),
       poll_(host, log_.view(), pending_order_.view, outbox_, fetcher_),
       forks_(host, log_),
-      leave_(host, log_.view(), outbox_) {}
+      leave_(host, log_.view(), outbox_),
+      abstention_(host, log_.view(), outbox_) {}
 
 bool Views::is_on() const noexcept { return view() || pending_order_.view || has_all(cluster_features(s_), kViews); }
 
@@ -82,6 +83,8 @@ void Views::on_start() {
   if (!view()) return;
   orphan_if_fork_lost();
   begin_voting();
+  // An only voter does not abstain, so the members need time to tell it of the views that its backup lacks.
+  if (abstention_.is_copy()) planner_.hold_until(s_.now + kHealPeriods * s_.config.probe_interval);
   begin_confirmation();
   report(/*before=*/nullptr);
 }
@@ -98,7 +101,8 @@ void Views::drop_views() {
 
 // A new authority ends all views and votes of the former one. Its succession may bring the first view of a new era.
 void Views::on_term(const Succession& succession) {
-  if (view()) votes_.file.write(encode_vote_file(s_.cluster, {}), /*before_sending=*/true);
+  // Copied votes stay, because a write would make them count as original. They are of no view of the new term.
+  if (view() && !abstention_.is_copy()) votes_.file.write(encode_vote_file(s_.cluster, {}), /*before_sending=*/true);
   drop_views();
   has_news_ = true;
   const auto order = open_view_order(succession.first_view(), s_.authorities);
@@ -207,8 +211,9 @@ void Views::advance() {
     due_ = next_period_at_;
   }
   if (view()) {
-    if (able_.is_unable(s_.id()) != is_disk_failing()) must_recount_voters_ = true;
-    able_.set_own(!is_disk_failing());
+    advance_abstention();
+    if (able_.is_unable(s_.id()) != is_unable()) must_recount_voters_ = true;
+    able_.set_own(!is_unable());
     if (must_recount_voters_) update_in_touch();
     if (leave_.is_going() && !leave_.has_begun()) on_member(*s_.self);
     keep_earlier(due_, leave_.advance(situation()));
@@ -244,6 +249,7 @@ void Views::on_period() {
   }
   update_in_touch();
   ask_to_confirm();
+  abstention_.ask();
   forks_.on_period();
   const bool is_deciding = situation().is_deciding;
   const bool is_stalled = std::exchange(was_deciding_, is_deciding) && is_deciding;
@@ -298,6 +304,20 @@ void Views::advance_confirmation() {
                                                                                     : nullptr);
 }
 
+// The driver takes the next write of the votes as the end of the copy, so the confirmed view must be on disk first.
+void Views::advance_abstention() {
+  if (!file_.is_on_disk()) return;
+  if (abstention_.may_end(is_confirmed())) {
+    const bool has_abstained = abstains();
+    abstention_.end();
+    votes_.file.mark_changed();
+    if (has_abstained) begin_voting();
+  }
+  // A voter writes the file itself.
+  if (!voter_ && !abstention_.is_copy() && votes_.file.is_due())
+    votes_.file.write(encode_vote_file(s_.cluster, votes_.restored.value_or(VoteFile{})));
+}
+
 // Adopting a view replaces `voter_` with the one for the next decision, which then advances too.
 void Views::advance_voter() {
   while (voter_) {
@@ -305,6 +325,7 @@ void Views::advance_voter() {
     keep_earlier(due_, planner_.advance());
     auto decided = voter_->advance(file_.is_on_disk(), !out_of_touch_since_);
     if (!decided) return keep_earlier(due_, voter_->next_deadline());
+    abstention_.on_decision();
     adopt_step(std::move(decided->step), std::move(decided->view), /*is_current=*/true);
   }
 }
@@ -375,9 +396,11 @@ void Views::on_adopted(const ViewPtr& before, bool is_current) {
 void Views::begin_voting() {
   voter_.reset();
   planner_.on_view();
+  abstention_.on_view();
   has_news_ = must_recount_voters_ = true;
   const auto index = view()->voter_index(s_.id());
   if (!index || log_.is_orphaned() || view()->voters[*index].identity != s_.identity.public_key()) return;
+  if (abstains()) return;
   VoteFile stored;
   if (votes_.restored) {
     // The file of views is older than the votes: this node has voted on this view before, and no longer knows how.

@@ -17,7 +17,7 @@
 //   the data          chain/view.h; on disk: view_log.h, vote_file.h
 //   what to change    view_evidence.h, view_planner.h, able_voters.h
 //   the decision      voter.h, agreement/agreement.h, view_roles.h
-//   coming and going  view_poll.h, fork_watch.h, view_leave.h
+//   coming and going  view_poll.h, fork_watch.h, view_leave.h, abstention.h
 //   the network       view_message.h, view_outbox.h, parcels.h, view_limits.h
 //   for applications  operations.h, view_status.h, view_objects.h, view_notices.h, view_reports.h
 //
@@ -30,6 +30,7 @@
 // The hooks only take note. All work happens at the end of the call.
 #pragma once
 
+#include "services/views/abstention.h"
 #include "services/views/fork_watch.h"
 #include "services/views/view_leave.h"
 #include "services/views/view_log.h"
@@ -71,6 +72,8 @@ class Views final : public Service {
   bool is_orphaned() const noexcept { return log_.is_orphaned(); }
   bool is_on_disk() const noexcept { return file_.is_on_disk(); }
   bool is_confirmed() const noexcept { return !confirmers_; }
+  bool abstains() const { return abstention_.abstains(); }  // see abstention.h
+  bool has_copied_files() const noexcept { return abstention_.is_copy(); }
   std::string name_of(const ViewVoter& voter) const;
   std::string trouble() const;  // what is wrong, and what the operator can do; empty if all is well
   ByteVector export_chain() const;
@@ -111,6 +114,7 @@ class Views final : public Service {
 
   // views.cpp
   bool is_disk_failing() const noexcept { return file_.is_failing() || votes_.file.is_failing(); }
+  bool is_unable() const { return is_disk_failing() || abstains(); }  // to vote
   ViewLeave::Situation situation() const { return {!out_of_touch_since_, voter_ && voter_->is_deciding()}; }
   void orphan_if_fork_lost();
   void begin_first_era_if_founder();
@@ -122,6 +126,7 @@ class Views final : public Service {
   bool has_enough_confirmers() const;
   void ask_to_confirm();
   void advance_confirmation();
+  void advance_abstention();
   void advance_voter();
   void advance_readiness();
   void adopt_step(ViewStep step, ViewPtr next, bool is_current);
@@ -132,12 +137,14 @@ class Views final : public Service {
   void notify_random_members();
   // view_operator.cpp
   std::string missing_voters() const;
+  std::string abstention_advice() const;
   bool is_relieved() const;
   Fallible<void> give_up_vote(bool is_forced);
   void answer_retirement();
   // view_exchange.cpp
   bool check_for_fork(const Member& sender, const ViewNumber& held, Bytes digest_start);
   void on_other_view(const Member& sender, bool is_orphaned);
+  bool must_decide_before_answering(const Member& asker) const;
   void on_check(const Member& sender, const ViewMessage::Check& check);
   void on_reply(const Member& sender, const ViewNumber& held, const ViewMessage::Reply& reply);
   void on_view_stated(const Member& sender, const ViewNumber& held);
@@ -172,6 +179,7 @@ class Views final : public Service {
   ViewPoll poll_;
   ForkWatch forks_;
   ViewLeave leave_;
+  Abstention abstention_;
   std::unique_ptr<ViewVoting> voter_;
   std::pair<Digest, ByteVector> served_view_;  // the latest that a member asked for, encoded
 

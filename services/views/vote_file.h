@@ -13,6 +13,8 @@
 
 namespace quorumor {
 
+inline constexpr std::string_view kVoteFileName = "votes";
+inline constexpr std::string_view kVoteStampName = "votes.stamp";  // node/io/store/votes_stamp.h
 inline constexpr std::size_t kVoteFileBytesMax = std::size_t{8} << 20;
 
 struct VoteFile {

@@ -21,6 +21,20 @@ bool has_lost_votes(const World& world, World::Index node) {
   return world.disk(node).was_set_back(slot_of(*Votes::kDeclaration.file));
 }
 
+namespace {
+
+// With f = 0, a restored voter abstains until the others confirm its view. That needs another voter with all its votes.
+bool is_restore_harmless(const World& world, const AgreedView& view, World::Index voter) {
+  const auto has_lost_too = [&](const ViewVoter& other) {
+    const auto machine = world.find(other.id);
+    return machine && *machine != voter && has_lost_votes(world, *machine);
+  };
+  return view.tolerated == 0 && view.voters.size() > 1 && !world.disk(voter).was_ever_wiped() &&
+         std::ranges::none_of(view.voters, has_lost_too);
+}
+
+}  // namespace
+
 bool ViewHistory::note(const Stage& stage, const Recorded& r) {
   if (r.event.kind != kViewNotice || !stage.cast.is_honest(r.node)) return false;
   const ViewPtr& view = r.event.details<NewView>().view;
@@ -71,6 +85,7 @@ bool ViewHistory::is_within_bounds(const Stage& stage, const ViewNumber& number)
       const auto machine = stage.world.find(voter.id);
       if (!machine || stage.cast[*machine].byzantine) return true;
       if (!may_vote_twice(stage.world, *machine, view.number)) return false;
+      if (is_restore_harmless(stage.world, view, *machine)) return false;
       const ViewPtr held = view_of(stage.world, *machine);
       return counts_losses || (held && held->number == view.number);
     };

@@ -34,7 +34,8 @@ class ViewHistory {
   std::vector<World::Index> removed_by(const World& world, const AgreedView& view) const;
   // False if this view or an earlier one of its era has more faulty voters than it tolerates. Then nothing is promised
   // of later views. A voter that has lost its votes is faulty in the views that existed at the loss. That affects
-  // later views only if the era has forked, or while that voter still holds such a view.
+  // later views only if the era has forked, or while that voter still holds such a view. A single restored voter is not
+  // faulty in a view in which it must abstain.
   bool is_within_bounds(const Stage& stage, const ViewNumber& number) const;
 
  private:

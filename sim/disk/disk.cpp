@@ -19,6 +19,7 @@ bool Disk::write(What what, Bytes bytes, bool waited_for) {
   if (!is_member_change(bytes)) file.now.clear();
   file.now.insert(file.now.end(), bytes.begin(), bytes.end());
   if (waited_for || fault_ != Fault::lose) file.durable = file.now;
+  file.is_copy = false;
   ++version_;
   return true;
 }
@@ -38,11 +39,16 @@ void Disk::crash() {
   ++version_;
 }
 
-void Disk::wipe() { restore(Disk(), std::nullopt); }
+void Disk::wipe() {
+  restore(Disk(), std::nullopt);
+  for (File& file : files_) file.is_copy = false;
+  was_ever_wiped_ = true;
+}
 
 void Disk::restore(const Disk& backup, std::optional<What> kept) {
   for (std::size_t kind = 0; kind < files_.size(); ++kind) {
-    if (kept != static_cast<What>(kind)) files_[kind] = {backup.files_[kind].now, backup.files_[kind].now, true};
+    const ByteVector& content = backup.files_[kind].now;
+    if (kept != static_cast<What>(kind)) files_[kind] = {content, content, /*was_set_back=*/true, /*is_copy=*/true};
   }
   ++version_;
   ++wipes_;

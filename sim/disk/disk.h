@@ -54,18 +54,23 @@ class Disk {
   unsigned wipes() const noexcept { return wipes_; }
   // True once a wipe or a backup has replaced this file.
   bool was_set_back(What what) const { return files_[static_cast<std::size_t>(what)].was_set_back; }
+  // True if a backup has replaced this file since its last write, which the daemon notices of `votes`. A wipe leaves
+  // nothing to notice.
+  bool is_copy(What what) const { return files_[static_cast<std::size_t>(what)].is_copy; }
+  bool was_ever_wiped() const noexcept { return was_ever_wiped_; }
 
  private:
   struct File {
     ByteVector now;
     ByteVector durable;  // differs only under `lose`
-    bool was_set_back = false;
+    bool was_set_back = false, is_copy = false;
   };
   std::vector<File> files_;  // by slot
   Fault fault_ = Fault::none;
   std::size_t torn_ = 0;
   std::uint64_t version_ = 0;
   unsigned wipes_ = 0;
+  bool was_ever_wiped_ = false;
 };
 
 // A process crashes during its next call of that kind; the remaining outputs of the call do not happen.

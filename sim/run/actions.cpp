@@ -215,16 +215,18 @@ void Run::on_links(const Action& action) {
   });
 }
 
-void Run::isolate(Index i, Duration lasts) {
+void Run::isolate(const std::vector<Index>& group, Duration lasts) {
   NetworkModel::Links links;
   links.both_ways = true;
-  links.from = {i};
+  links.from = group;
   for (Index other = 0; other < world_.size(); ++other) {
-    if (other != i) links.to.push_back(other);
+    if (std::ranges::count(group, other) == 0) links.to.push_back(other);
   }
-  cast_.note_at_fault(i);
-  disturb(i);
-  note("cut", i);
+  for (const Index i : group) {
+    cast_.note_at_fault(i);
+    disturb(i);
+    note("cut", i);
+  }
   later(lasts, [this, rule = world_.network().cut(links)] {
     world_.network().undo(rule);
     mark("mended");

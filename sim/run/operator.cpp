@@ -65,7 +65,8 @@ void Operator::perform(const Action& action) {
     case What::renew_all: return renew_all();
     case What::enable: return enable(action);
     case What::backup: return back_up(action);
-    case What::restore: return restore(action);
+    case What::restore:
+      return action.peers.kind == Picks::Kind::none ? restore(action) : restore_into_partition(action);
     case What::name_root: give_root(); return;
     case What::promote: return promote(action);
     case What::evict: return evict(action);

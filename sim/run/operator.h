@@ -8,7 +8,7 @@
 //    cluster was calm. Otherwise the machine returns when the run heals.
 //  * One member that others can dial stays, and so do enough members to tolerate the liars.
 //  * Seeds behave like a DNS name: they name machines that still exist.
-//  * A voter is restored only while the other voters run.
+//  * A voter is restored only while the other voters run, unless the scenario asks for a partition.
 //  * An order of the root lists every machine that is neither discarded, revoked nor convicted. The operator gives it
 //    to one member, and again while no running member has it. Agents that a thief has stopped are restarted.
 //  * A planned order that `apply` refuses is proposed again. After ten refusals, the operator names the running
@@ -117,6 +117,7 @@ class Operator {
   void start_some(const Action& action);
   void lose(const Action& action);
   bool can_lose(Index machine) const;
+  void restore_into_partition(const Action& action);
   Index add_machine(std::optional<Index> predecessor, std::optional<InvitedNode> invited = std::nullopt,
                     bool keeps_name = false);
 

@@ -323,7 +323,7 @@ void Operator::restore(const Action& action) {
     run_.note("restore", i);
     const Duration isolation = action.lasts.value_or(Duration{});
     on_fault(world_.now() + isolation);
-    if (action.lasts) run_.isolate(i, isolation);
+    if (action.lasts) run_.isolate({i}, isolation);
     run_.start_member(i);
     const ViewPtr restored = view_of(world_, i);
     const bool has_repeated = is_keymaster && apply_to_restored(i, isolation);

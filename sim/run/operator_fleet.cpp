@@ -239,4 +239,27 @@ void Operator::lose(const Action& action) {
   }
 }
 
+// The worst time for a restore. The peers are cut off while the others decide views. Then the machine crashes, gets its
+// old votes back, and reaches only those peers.
+void Operator::restore_into_partition(const Action& action) {
+  const Machines chosen = choose(action);
+  const auto backup = chosen.empty() ? backups_.end() : backups_.find(chosen.front());
+  if (backup == backups_.end()) return;
+  const Index machine = backup->first;
+  const Duration lasts = action.lasts.value_or(kCalmWaitPeriods * period_);
+  Machines group = pick(action.peers, world_, cast_, Eligible::running, run_.rng_);
+  on_fault(world_.now() + 2 * lasts);
+  run_.isolate(group, lasts);
+  sleep(lasts);
+  if (!cast_[machine].running || run_.is_stopped()) return;
+  run_.stop_member(machine, Fault::crash);
+  world_.restore_disk(machine, backup->second.disk, /*kept=*/std::nullopt);
+  world_.set_bundle(machine, backup->second.credential, backup->second.chain);
+  run_.note("restore", machine);
+  group.push_back(machine);
+  run_.isolate(group, lasts);
+  run_.start_member(machine);
+  sleep(lasts);
+}
+
 }  // namespace quorumor::sim

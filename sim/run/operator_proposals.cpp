@@ -73,7 +73,7 @@ void Operator::propose(const Action& action) {
   const Index node = *proposer_;
   if (action.lasts) {
     on_fault(world_.now() + 2 * *action.lasts);
-    run_.isolate(node, 2 * *action.lasts);
+    run_.isolate({node}, 2 * *action.lasts);
     sleep(*action.lasts);
   }
   proposal_ = cast_.is_reader(node) ? propose_at(node) : nullptr;

@@ -74,7 +74,7 @@ class Run : private Watcher {
   void on_join(const Action& action);
   void on_churn(const Action& action);
   void on_links(const Action& action);
-  void isolate(Index i, Duration lasts);
+  void isolate(const std::vector<Index>& group, Duration lasts);
   void on_mend();
   void on_skew(const Action& action);
   void on_epochs(const Action& action);

@@ -67,6 +67,16 @@ class Plan {
     if (draw_.chance(50)) add(What::grow).count = draw_.between(2, 2 * s_.cluster.nodes);
   }
 
+  // The leader n0 is cut off and replaced. Then one of the other voters is restored, and reaches only n0.
+  void restore_voter() {
+    at_ += 10 * period_;
+    add(What::backup, all_members());
+    const std::size_t voter = draw_.between(1, 2);
+    Action& action = add(What::restore, members_between(voter, voter));
+    action.peers = members_between(0, 0);
+    action.lasts = periods(15, 40);
+  }
+
   void change_few() {
     add(What::replace, random_members(3)).overlaps = draw_.chance(50);
     add(What::shrink, random_members(draw_.between(2, 6)));
@@ -373,6 +383,17 @@ void draw_large_fleet(Draws& draw, Scenario& s) {
   s.duration = plan.end() + 1s;
 }
 
+void draw_restored_voter(Draws& draw, Scenario& s) {
+  ClusterPart& c = s.cluster;
+  c.parameters.features = initial_features(3);
+  c.views = true;
+  c.voters = c.nodes > 3 && draw.chance(25) ? 4 : 3;
+  Plan plan(draw, s);
+  plan.restore_voter();
+  s.duration = plan.end() + 90 * c.config.probe_interval;
+  if (draw.chance(30)) s.actions.push_back(draw_passing_fault(draw, s));
+}
+
 }  // namespace
 
 void draw_operations(std::uint64_t seed, std::size_t nodes_most, Scenario& s) {
@@ -383,6 +404,7 @@ void draw_operations(std::uint64_t seed, std::size_t nodes_most, Scenario& s) {
   c.nodes = is_tenfold ? draw.between(2, 3) : std::min(draw_fleet_size(draw), nodes_most);
   draw_fleet(draw, s);
   if (!is_tenfold && Draws(seed, "swarm calm succession").chance(10)) return draw_calm_succession(draw, s);
+  if (c.nodes >= 3 && Draws(seed, "swarm restored voter").chance(4)) return draw_restored_voter(draw, s);
   if (c.nodes >= 5 && draw.chance(35)) draw_fleet_liar(draw, s);
   if (c.nodes >= 4 && draw.chance(15)) {
     NatPart& nat = s.nats.emplace_back();

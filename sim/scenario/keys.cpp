@@ -392,7 +392,8 @@ constexpr ScenarioKey kActionKeys[] = {
      "The other side of a cut, flip-flop or degradation (default: all other members). For a join: the seeds (default: "
      "joins_by honest members that run). For a renewal: the members that pass the new credentials on before their "
      "owners have them. For `reach`: the members that ping `who` (default: all others). For a message: its recipients "
-     "(default: one random member).",
+     "(default: one random member). For `restore`: members that are cut off for the time `for`, and then are the only "
+     "ones that the restored machine reaches, for as long again.",
      [](Scenario& s, unsigned i, V v) { return read_picks(v, action(s, i).peers); }},
     {"action", "for", "a duration",
      "How long a pause, block, starvation, cut, flip-flop, degradation, skew (default: for ever), disk fault or closed "

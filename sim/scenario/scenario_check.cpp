@@ -124,12 +124,12 @@ void check_action(const Scenario& s, const Action& a, Problems& out) {
   check_picks(s, a.who, where, out);
   check_picks(s, a.peers, where, out);
   check_operation(s, a, where, out);
-  const bool takes_peers =
-      a.what == What::join || a.what == What::renew || a.what == What::reach || a.what == What::message;
+  const bool takes_peers = a.what == What::restore || a.what == What::join || a.what == What::renew ||
+                           a.what == What::reach || a.what == What::message;
   if (!takes_links(a.what) && ((a.peers.kind != Picks::Kind::none && !takes_peers) || a.one_way)) {
-    out.push_back(
-        where +
-        ": `peers` and `one_way` belong to cut, flip-flop and degrade; `peers` also to join, renew, reach and message");
+    out.push_back(where +
+                  ": `peers` and `one_way` belong to cut, flip-flop and degrade; `peers` also to join, renew, reach, "
+                  "message and restore");
   }
   if (a.rejects && a.what != What::cut) out.push_back(where + ": `rejects` belongs to cut");
   if ((a.what == What::starve) != a.cpu.has_value())

@@ -6,6 +6,8 @@
 #include "services/events/commands.h"
 #include "services/joining/commands.h"
 #include "services/succession/terms.h"
+#include "services/views/abstention.h"
+#include "services/views/vote_file.h"
 #include "sim/world/streams.h"
 #include "sim/world/world_parts.h"
 
@@ -68,6 +70,8 @@ void World::read_disk(const Node& node, CoreOptions& options) const {
     if (!service->file) continue;
     const Persist::What slot = slot_of(*service->file);
     options.files[slot] = node.disk.file(slot);
+    if (service->file->name == kVoteFileName)
+      options.service_options.emplace_back(CopiedVotes{node.disk.is_copy(slot)});
   }
 }
 

@@ -12,6 +12,7 @@
 #include "services/keys/protection/minimum_setting.h"
 #include "services/revocation/eviction.h"
 #include "services/succession/terms.h"
+#include "services/views/abstention.h"
 
 #include <algorithm>
 
@@ -211,6 +212,8 @@ Fallible<Boot> boot_from(const StateDirectory& directory, const ValidatedConfig&
   // A stream of its own: the generation's random bits are public, and nothing else may follow from them.
   Drbg rng{out.core.entropy, "generation"};
   BOOST_OUTCOME_TRY(out.core.generation, directory.next_generation(wall, rng));
+  BOOST_OUTCOME_TRY(const bool is_copy, directory.has_copied_votes());
+  out.core.service_options.emplace_back(CopiedVotes{is_copy});
   return out;
 }
 

@@ -7,7 +7,9 @@
 #include "node/io/store/first_release.h"
 #include "node/io/store/generation_file.h"
 #include "node/io/store/introducer_file.h"
+#include "node/io/store/votes_stamp.h"
 #include "pki/files/later_format.h"
+#include "services/views/vote_file.h"
 
 #include <algorithm>
 
@@ -277,6 +279,7 @@ Fallible<ByteVector> StateDirectory::service_file(const ClusterId& cluster, cons
 }
 
 Fallible<void> StateDirectory::store_service_file(const StoredFile& declared, Bytes content) const {
+  if (declared.name == kVoteFileName) return write_stamped_votes(path_, content);
   const fs::path file = path_ / declared.name;
   if (!content.empty()) return write_file_atomically(file, content, Privacy::secret);
   // To a service, no file and an empty one are the same. A removal also works on a full disk.
@@ -284,6 +287,13 @@ Fallible<void> StateDirectory::store_service_file(const StoredFile& declared, By
   if (fs::remove(file, error)) error.assign(sync_folder(path_), std::generic_category());
   if (error) return fail("cannot remove " + file.string() + ": " + error.message());
   return success();
+}
+
+Fallible<bool> StateDirectory::has_copied_votes() const {
+  if (!is_dry_run_) {
+    BOOST_OUTCOME_TRYV(ensure_votes_stamp(path_));
+  }
+  return are_votes_copied(path_);
 }
 
 Fallible<std::optional<Generation>> StateDirectory::generation() const {

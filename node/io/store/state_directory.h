@@ -13,6 +13,8 @@
 //   applicant    the name for which a waiting node has generated its identity (applicant_file.h)
 //   tags         what commands have changed of this node's tags (node/io/runtime/own_tags.h)
 //   *.ca616dc    the ring and the member list as they were before their migration (first_release.h); never read
+//   votes.stamp  tells whether these files are a copy (votes_stamp.h)
+//   jobs.lock    held by the jobs of `quorumor lead` (cli/lead/job_lock.h)
 //   lock         held by the running agent, so that a second start does not look like a clone
 //   agent.sock   the admin socket, 0600
 // Each checksum covers all bytes before it, under its own domain, so that no file is accepted in place of another.
@@ -84,6 +86,8 @@ class StateDirectory {
   // The file that a service declares; empty if there is none yet.
   Fallible<ByteVector> service_file(const ClusterId& cluster, const StoredFile& declared) const;
   Fallible<void> store_service_file(const StoredFile& declared, Bytes content) const;
+  // See votes_stamp.h. Also stamps a directory that has no stamp, except in a dry run.
+  Fallible<bool> has_copied_votes() const;
   // max(persisted + 1, wall clock ms) << 16 | 16 random bits, persisted before it is returned. `persisted` is
   // the stored value's upper 48 bits.
   Fallible<Generation> next_generation(WallTime wall, Rng& rng) const;

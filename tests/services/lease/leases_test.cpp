@@ -55,6 +55,14 @@ struct LeaseLab : ViewsLab {
     REQUIRE(within(30s, [&] { return ask(i).held; }));
     return world.now();
   }
+  void split(std::vector<Index> some, std::vector<Index> others) {
+    world.network().cut({std::move(some), std::move(others)});
+  }
+  // Requires: the member does not run.
+  void restore(Index i, const sim::Disk& backup) {
+    world.restore_disk(i, backup, std::nullopt);
+    world.start(i);
+  }
   Index leader_without(Index gone) const {
     AgreedView rest = *view(gone);
     std::erase_if(rest.members, [&](const ViewMember& member) { return member.id == world.id(gone); });
@@ -409,6 +417,98 @@ TEST_CASE("a process that starts with an earlier era on its disk gives no releas
   REQUIRE(lab.has(1, 0));
   lab.world.leave(0);
   CHECK(lab.first_lease(1) >= asked + 20s);
+}
+
+TEST_CASE("restored voters: one does not give the lease back to a replaced leader") {
+  LeaseLab lab(3);
+  lab.first_lease(0);
+  const LeaseLab::Index heir = lab.leader_without(0), restored = 3 - heir;
+  const sim::Disk backup = lab.world.disk(restored);
+  lab.split({0}, {heir, restored});
+  lab.first_lease(heir);
+  lab.world.crash(restored);
+  lab.world.network().mend_all();
+  lab.split({0, restored}, {heir});
+  lab.restore(restored, backup);
+  for (int start = 0; start < 2; ++start) {
+    CHECK_FALSE(lab.within(30s, [&] { return lab.ask(0).held; }));
+    CHECK_FALSE(lab.status(0).in_touch);
+    CHECK(lab.status(restored).reason.find("bring voters back (n" + std::to_string(heir) + ")") != std::string::npos);
+    lab.world.crash(restored);
+    lab.world.start(restored);
+  }
+  lab.world.network().mend_all();
+  REQUIRE(lab.settle(3min));
+  lab.first_lease(heir);
+  // Once it is confirmed, the voter needs only one other after a restart.
+  lab.world.crash(0);
+  lab.world.crash(restored);
+  lab.world.start(restored);
+  lab.first_lease(heir);
+}
+
+TEST_CASE("restored voters: all of them at once release each other") {
+  for (const std::size_t voters : {1U, 2U, 3U, 4U}) {
+    CAPTURE(voters);
+    LeaseLab lab(voters, voters);
+    for (LeaseLab::Index i = 0; i < voters; ++i) lab.world.crash(i);
+    for (LeaseLab::Index i = 0; i < voters; ++i) lab.restore(i, sim::Disk(lab.world.disk(i)));
+    CHECK(lab.views(0).abstains() == (voters == 2 || voters == 3));
+    lab.first_lease(0);
+  }
+}
+
+TEST_CASE("restored voters: an only voter learns its later views before it grants a lease") {
+  LeaseLab lab(2, 1);
+  const sim::Disk backup = lab.world.disk(0);
+  lab.add();
+  REQUIRE(lab.agree_on(3, 20s));
+  lab.first_lease(0);
+  const auto token = lab.ask(0).token;
+  lab.world.crash(0);
+  lab.restore(0, backup);
+  lab.first_lease(0);
+  CHECK(lab.ask(0).token >= token);
+}
+
+TEST_CASE("restored voters: one of four votes although another is down") {
+  LeaseLab lab(4, 4);
+  lab.world.crash(2);
+  lab.world.crash(3);
+  lab.restore(2, sim::Disk(lab.world.disk(2)));
+  lab.first_lease(0);
+}
+
+TEST_CASE("restored voters: a new era ends an abstention for a lost voter") {
+  LeaseLab lab(3);
+  lab.world.crash(1);
+  lab.world.crash(2);
+  lab.restore(1, sim::Disk(lab.world.disk(1)));
+  CHECK_FALSE(lab.within(20s, [&] { return lab.ask(0).held; }));
+  lab.begin_era(2, kLeaseDefault);
+  lab.first_lease(0);
+}
+
+TEST_CASE("restored voters: a voter does not confirm one while its own precommit is undecided") {
+  LeaseLab lab(4);
+  const sim::Disk backup = lab.world.disk(2);
+  lab.split({0}, {1, 2, 3});
+  // n2 decides the removal of n0 with the precommit of n1, which never hears of that.
+  lab.views(2).set_filter([before = lab.view(2)->number](const NodeId&, const ViewMessage& message) {
+    const auto* const vote = std::get_if<ViewMessage::Vote>(&message.body);
+    return message.held == before && (vote == nullptr || vote->kind == ViewStatement::Kind::prevote);
+  });
+  REQUIRE(lab.within(1min, [&] { return !lab.has(2, 0); }));
+  lab.world.crash(2);
+  REQUIRE(lab.has(1, 0));
+  lab.world.network().mend_all();
+  lab.split({0}, {1});
+  lab.drop<ViewMessage::Vote>(0);
+  lab.restore(2, backup);
+  CHECK_FALSE(lab.within(20s, [&] { return !lab.views(2).abstains(); }));
+  lab.views(0).set_filter(nullptr);
+  lab.world.network().mend_all();
+  CHECK(lab.within(1min, [&] { return !lab.views(2).abstains(); }));
 }
 
 TEST_CASE("a request has its whole period, also if an older one of its round runs out") {
