@@ -19,8 +19,6 @@ namespace json = boost::json;
 
 namespace {
 
-constexpr std::int64_t kClockDoubted = 3'600'000;  // ms: agents up to 0.5 report their last warning, however old
-
 std::string counted(std::integral auto n, const char* one, const char* several) {
   return std::to_string(n) + " " + (n == 1 ? one : several);
 }
@@ -51,9 +49,8 @@ CheckResult suspects_of(const api::Status& status, std::int64_t most) {
 }
 
 CheckResult keymasters_of(const api::Status& status) {
-  if (!status.keymasters_alive) return {"keymasters", true, "this agent does not report them"};
   if (status.rotation_problem) return {"keymasters", false, text(status.rotation_problem)};
-  const std::size_t alive = *status.keymasters_alive;
+  const std::size_t alive = status.keymasters_alive.value_or(0);
   return {"keymasters", alive > 0,
           alive > 0 ? counted(alive, "keymaster is", "keymasters are") + " alive" : kNoKeymaster};
 }
@@ -115,13 +112,11 @@ CheckResult reachable_of(const api::Status& status) {
 CheckResult clock_of(const api::Status& status) {
   const auto& warning = status.clock_warning;
   if (!warning) return {"clock", true, "no problem with this machine's clock was seen"};
-  const std::int64_t age = warning->age_ms;
-  return {"clock", age > kClockDoubted, (age > 0 ? format_age(age) + " ago: " : "") + text(warning->message)};
+  return {"clock", false, text(warning->message)};
 }
 
 CheckResult kernel_of(const api::Status& status, double most_percent) {
-  const api::Datagrams totals{status.counters.datagrams_in, status.driver.datagrams_lost};  // for agents up to 0.5
-  const api::Datagrams counts = status.recent_datagrams.value_or(totals);
+  const api::Datagrams counts = status.recent_datagrams.value_or(api::Datagrams{});
   const std::uint64_t lost = counts.lost.value(), came = counts.received.value() + lost;
   const double percent = came == 0 ? 0 : 100.0 * static_cast<double>(lost) / static_cast<double>(came);
   return {"kernel", percent <= most_percent,

@@ -139,7 +139,7 @@ Fallible<void> strip_member_data(const ClusterId& cluster, NodeSource& node) {
   kept.members = std::move(held.members);
   kept.floors = std::move(held.floors);
   for (SnapshotRecord& member : kept.members) {
-    // Release 0.5 would take a forgotten member with a core for a running one.
+    // A forgotten member's record has its credential in `body`, and the authority does not need its core.
     (is_floor_record(member) ? member.core : member.body).clear();
   }
   part->second = encode_members(cluster, kept);

@@ -46,9 +46,8 @@ std::string failure_text(const api::Observers& observers) {
 std::string yearly_text(const api::Observers& observers) {
   if (observers.tolerated == 0 || observers.k == 1) return {};
   const double chance = observers.capture_per_year;
-  if (chance >= 1e-15) return "; chance in a year that they hold some member's quorum: " + odds(chance);
-  // An older agent does not state the figure, so a zero is only believed where the numbers show it.
-  return observers.k > observers.tolerated ? "; chance in a year that they hold some member's quorum: none" : "";
+  return "; chance in a year that they hold some member's quorum: " +
+         (chance < 1e-15 ? std::string("none") : odds(chance));
 }
 
 std::string observers_line(const api::Observers& observers) {

@@ -10,7 +10,7 @@ std::vector<CheckResult> advise_on_access(const api::GetAccess::Result& any_memb
 
 // Warns that this node's own `rule` refuses `what`, such as "user:deploy".
 void warn_of_own_rule(const std::string& rule, const std::string& what);
-// Asks the agent, and warns if it has such a rule. `kind` is as in a rule's `on`. An older agent causes no warning.
+// Asks the agent, and warns if it has such a rule. `kind` is as in a rule's `on`.
 void warn_if_refused_here(const std::string& dir, const std::string& kind, const std::string& name);
 
 }  // namespace quorumor

@@ -80,10 +80,6 @@ Fallible<int> list_members(const MembersOptions& o) {
   MembersWatch watch;
   for (;;) {
     BOOST_OUTCOME_TRY(const auto all, ask_members(o.dir));
-    // An empty list would empty the caller's load balancer.
-    if (filter.usable && !all.empty() && !all.front().source.contains("usable")) {
-      return fail("the running agent is too old for --usable and --healthy; restart it with this release");
-    }
     BOOST_OUTCOME_TRY(const std::string text, listing_of(o, filter_members(all, filter), watch));
     if (!o.watch) {
       BOOST_OUTCOME_TRYV(print_all(text));

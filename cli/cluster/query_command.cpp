@@ -106,17 +106,6 @@ std::string answer_line(const api::QueryAnswer& answer) {
   return answer.truncated ? out + "  [truncated: the answer is too long, or the rest did not arrive in time]\n" : out;
 }
 
-// An older agent does not know large answers, and cuts them.
-Fallible<AdminClient> open_query(const std::string& dir, Question question) {
-  for (;; question.wants_large_answers = false) {
-    BOOST_OUTCOME_TRY(auto client, AdminClient::connect(dir));
-    const auto opened = client.follow(request_of(SendQuery::of(question)));
-    if (opened) return client;
-    const bool is_older = opened.error().message.find("unknown key in the body") != std::string::npos;
-    if (!is_older || !question.wants_large_answers) return opened.error();
-  }
-}
-
 std::string summary(const api::QueryEnd& end, const AnswerCounts& counts) {
   std::string out =
       text(end.answered - std::min<std::size_t>(end.answered, counts.refused)) + " of " + text(end.asked) + " answered";
@@ -125,7 +114,7 @@ std::string summary(const api::QueryEnd& end, const AnswerCounts& counts) {
   return out + (end.no_answer.empty() ? "" : "; no answer: " + text(end.no_answer)) + "\n";
 }
 
-// The summary counts only pools whose gateways report. An older agent has no sites.
+// The summary counts only pools whose gateways report.
 void warn_of_lost_sites(const std::string& dir) {
   const auto answer = call_agent(dir, ListSites{});
   if (!answer) return;
@@ -147,7 +136,8 @@ Failure fail_to_select(const QueryFlags& o) {
 
 Fallible<int> query(const QueryFlags& o) {
   BOOST_OUTCOME_TRY(const Question question, question_of(o));
-  BOOST_OUTCOME_TRY(auto client, open_query(o.dir, question));
+  BOOST_OUTCOME_TRY(auto client, AdminClient::connect(o.dir));
+  BOOST_OUTCOME_TRYV(client.follow(request_of(SendQuery::of(question))));
   warn_if_refused_here(o.dir, "query", o.name);
   AnswerCounts counts;
   for (;;) {

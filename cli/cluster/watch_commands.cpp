@@ -119,7 +119,7 @@ Fallible<int> check(const CheckOptions& o) {
   for (CheckResult& advice : advise_on_paths(status, others)) findings.push_back(std::move(advice));
   BOOST_OUTCOME_TRY(const auto members, ask_members(o.dir));
   for (CheckResult& fault : find_namesakes(members)) findings.push_back(std::move(fault));
-  // Earlier releases and the read-only socket lack this route.
+  // The read-only socket lacks this route.
   if (const auto access = call_agent(o.dir, api::GetAccess{})) {
     for (CheckResult& advice : advise_on_access(access.value())) findings.push_back(std::move(advice));
   }
@@ -189,8 +189,8 @@ Fallible<int> own_rtt(const ReachOptions& o) {
   return print_answer(o.json, rtt_text(us) + "\n", out);
 }
 
-// An agent has no figure while coordinates are off or unsettled, and an older agent lacks the route. Then the command
-// does what --measure does, which also explains a wrong name.
+// An agent has no figure while coordinates are off or unsettled. Then the command does what --measure does, which also
+// explains a wrong name.
 Fallible<int> rtt(const ReachOptions& o) {
   const bool is_pair = !o.other.empty();
   if (is_pair && o.measure) return claimed_rtt(o);

@@ -82,7 +82,7 @@ std::string typed_member(const std::string& text) { return member_name_from(text
 
 CLI::Option* add_carried_out(CLI::App* command, CarriedOut& into, const std::string& help) {
   CLI::Option* const out = add_path(command, "--out", into.place, help + " ('-': standard output, as text)");
-  command->add_flag("--text", into.text, "Write text that can be pasted; release 0.2 reads only binary");
+  command->add_flag("--text", into.text, "Write text that can be pasted, in place of a binary file");
   return out;
 }
 

@@ -48,12 +48,6 @@ Fallible<std::chrono::milliseconds> read_ttl(const std::string& text) {
   return misuse("--ttl '" + text + "' is not a time from 1ms to 1h (3600 seconds), such as 30s");
 }
 
-// A small event takes the route that older agents have too.
-Fallible<std::string> post_event(const std::string& dir, const SendUserEvent& event) {
-  const bool is_small = event.payload->size() <= limits::kEventPayload;
-  return send_to_agent(dir, is_small ? request_of(SendJsonEvent::of(event)) : request_of(event));
-}
-
 std::string percent_of(std::size_t part, std::size_t whole) {
   return std::to_string(100 * part / std::max<std::size_t>(whole, 1)) + "%";
 }
@@ -150,7 +144,7 @@ Fallible<int> send_event(const EventFlags& o) {
   BOOST_OUTCOME_TRY(std::string payload, read_payload(o.payload));
   SendUserEvent event{o.name, ttl, o.needs_quorum, {}, make_payload(std::move(payload))};
   if (!zone.empty()) event.zone = zone;
-  BOOST_OUTCOME_TRY(const std::string answer, post_event(o.dir, event));
+  BOOST_OUTCOME_TRY(const std::string answer, send_to_agent(o.dir, request_of(event)));
   BOOST_OUTCOME_TRY(const auto sent, read_answer<api::EventSent>(answer));
   boost::json::object out = api::to_object(sent);
   if (sent.refused_by) warn_of_own_rule(*sent.refused_by, "user:" + o.name);

@@ -17,10 +17,6 @@ constexpr std::chrono::seconds kSettleMax{30};
 constexpr std::chrono::seconds kAskingMax{10};
 constexpr std::chrono::seconds kLinePatience{5};
 
-Failure too_old(const std::string& directory) {
-  return fail("the agent of " + directory + " is older than this command; restart it with this release");
-}
-
 std::string process_of(const api::Status& status) { return status.id + "/" + status.generation; }
 
 // The agent has neither met the member nor given it up. Another member's suspicion decides nothing.
@@ -89,7 +85,6 @@ Fallible<std::optional<Snapshot>> AgentReader::look() {
 Fallible<Snapshot> AgentReader::read(const api::Received<api::Status>& status) const {
   Snapshot out;
   BOOST_OUTCOME_TRY(out.members, ask_members(directory_));
-  if (out.members.empty() || !out.members.front().source.contains("usable")) return too_old(directory_);
   if (wanted_.addresses) {
     BOOST_OUTCOME_TRYV(read_addresses(out));
   }
@@ -111,9 +106,8 @@ Fallible<Snapshot> AgentReader::read(const api::Received<api::Status>& status) c
 }
 
 Fallible<void> AgentReader::read_addresses(Snapshot& out) const {
-  const auto answer = call_agent(directory_, AskAddresses{});
-  if (!answer) return ask_status(directory_) ? too_old(directory_) : answer.error();
-  for (const api::AnsweredAddress& one : answer.value()) {
+  BOOST_OUTCOME_TRY(const auto answer, call_agent(directory_, AskAddresses{}));
+  for (const api::AnsweredAddress& one : answer) {
     if (one.address) out.addresses[one.id] = *one.address;
     out.is_asking = out.is_asking || one.asking;
   }

@@ -23,7 +23,6 @@ CounterList list_counters(const Counters& counters) {
   for (std::size_t i = 0; i < size; ++i)                \
     out.push_back({#name, help, counters.name[i], #label, to_string(static_cast<Enum>(i))});
   QUORUMOR_COUNTERS(QUORUMOR_LIST_ONE, QUORUMOR_LIST_BY)
-  out.push_back({"last_looks", "The same as quorumor_last_probes_total, under its first name.", counters.last_probes});
   std::size_t next = 0;
   for (const ServiceDeclaration* service : declared_services()) {
     for (const ServiceCounter& c : service->counters) out.push_back({c.name, c.help, counters.of_services.at(next++)});

@@ -40,7 +40,7 @@ Fallible<WipedBytes> read_carrier(const std::string& place, std::size_t limit);
 // Reads one record in either form from a file or "-".
 Fallible<ByteVector> read_carried(const std::string& place, std::size_t limit);
 
-// Where a command writes a record. A file is binary unless `text` is set, because earlier releases read only that form.
+// Where a command writes a record. A file is binary unless `text` is set.
 struct CarriedOut {
   std::string place;  // "-": standard output, always as text
   bool text = false;

@@ -177,15 +177,6 @@ Fallible<api::EventSent> SendUserEvent::serve(const RouteContext& context) const
   return out;
 }
 
-SendJsonEvent SendJsonEvent::of(const SendUserEvent& event) {
-  const auto [text, encoding] = encode_payload(bytes_of(event.payload));
-  SendJsonEvent out{event.name,    text,      encoding, event.ttl_ms.value_or(kEventTtlDefault).count(),
-                    /*quorum=*/{}, event.zone};
-  if (event.quorum) out.quorum = true;
-  out.event = event;
-  return out;
-}
-
 Fallible<void> SendJsonEvent::validate() {
   BOOST_OUTCOME_TRY(const ByteVector bytes, read_message(*this, event.name));
   event.payload = make_payload(Bytes(bytes));

@@ -80,7 +80,6 @@ struct SendJsonEvent {
       .status = 202,
       .not_found_status = 409};
 
-  static SendJsonEvent of(const SendUserEvent& event);
   Fallible<void> validate();
   Fallible<api::EventSent> serve(const RouteContext& context) const { return event.serve(context); }
 };

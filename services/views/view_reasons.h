@@ -1,5 +1,4 @@
-// Reasons in the status of the views that the command line recognizes. It also reads them from older agents, so their
-// wording must stay.
+// Reasons in the status of the views that the command line recognizes.
 #pragma once
 
 #include <string_view>

@@ -17,8 +17,8 @@ struct Told {
   json::object status =
       json::parse(R"({"joined": true, "health": 0, "counts": {"alive": 5, "suspect": 0, "unreachable": 0},
     "observers": {"k": 2, "m": 3, "tolerated": 1, "quorum": true}, "credential": {"days_left": 90, "not_after": "2027-03-01T00:00:00.000Z"},
-    "disk": {"failing": false}, "clock_warning": null, "driver": {"datagrams_lost": "0"},
-    "counters": {"datagrams_in": "1000"}})")
+    "disk": {"failing": false}, "clock_warning": null, "keymasters_alive": 2,
+    "recent_datagrams": {"received": "1000", "lost": "0"}})")
           .as_object();
   json::object keys =
       json::parse(R"({"epochs": [{"state": "live", "age_ms": 900000000}, {"state": "newest", "age_ms": 60000}]})")
@@ -51,7 +51,7 @@ TEST_CASE("check: a node that is well") {
         "ok      health      0 (0 best, 7 worst)\n"
         "ok      address     this node answers other members' probes\n"
         "ok      epoch       the cluster's key is 1m00s old\n"
-        "ok      keymasters  this agent does not report them\n"
+        "ok      keymasters  2 keymasters are alive\n"
         "ok      credential  valid for 90 days, until 2027-03-01T00:00:00.000Z\n"
         "ok      disk        5.0 GB free\n"
         "ok      clock       no problem with this machine's clock was seen\n"
@@ -134,9 +134,8 @@ TEST_CASE("check: each fault has its line, and each limit its option") {
          set(t.status, "recent_datagrams", R"({"received": "10", "lost": "0"})");
        }},
       {"clock ", [&](Told& t) { set(t.status, "clock_warning", R"({"age_ms": 5000, "message": "ahead"})"); }},
-      {"", [&](Told& t) { set(t.status, "clock_warning", R"({"age_ms": 4000000, "message": "ahead"})"); }},
-      {"kernel ", [&](Told& t) { set(t.status, "driver", R"({"datagrams_lost": "20"})"); }},
-      {"", [&](Told& t) { set(t.status, "driver", R"({"datagrams_lost": "9"})"); }},
+      {"kernel ", [&](Told& t) { set(t.status, "recent_datagrams", R"({"received": "1000", "lost": "20"})"); }},
+      {"", [&](Told& t) { set(t.status, "recent_datagrams", R"({"received": "1000", "lost": "9"})"); }},
   };
   for (std::size_t i = 0; i < std::size(cases); ++i) {
     CAPTURE(i);
@@ -206,7 +205,7 @@ TEST_CASE("check --local: only this node's credential and disk can fail") {
   told.status["health"] = 7;
   told.status["often_accused"] = true;
   told.status["counts"] = {{"suspect", 3}};
-  told.status["driver"] = {{"datagrams_lost", "900"}};
+  told.status["recent_datagrams"] = {{"received", "100"}, {"lost", "900"}};
   told.status["clock_warning"] = {{"age_ms", 0}, {"message", "an event is dated in the future"}};
   told.limits.credential_days = 91;
   CHECK(passes());

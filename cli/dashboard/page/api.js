@@ -96,7 +96,7 @@ async function get(route) {
 }
 
 /**
- * Null if the agent's release lacks the route, or the cluster lacks the feature.
+ * Null if the agent does not know the subject, or the cluster lacks the feature.
  * @param {string} route
  */
 function getIfOffered(route) {

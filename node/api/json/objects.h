@@ -1,8 +1,7 @@
 // The JSON objects of the node's own routes. The agent and the CLI both write and read them through these descriptions
 // (services/operations/described.h). Released fields keep their names, types and order.
 //
-// Times are RFC 3339 with milliseconds. An optional field is null where it does not apply, or is missing from the
-// answers of an older agent.
+// Times are RFC 3339 with milliseconds. An optional field is null where it does not apply.
 //
 // A U64 is written as a string, because jq would round it. A Keyed<T> is an object whose keys are data. Hundredths is a
 // number with two decimals. A Received<T> is a T with the JSON that it was read from, so unknown fields survive.
@@ -143,14 +142,13 @@ QUORUMOR_JSON_OBJECT(LastProbe, (Text, result), (optional<Text>, ended), (option
 QUORUMOR_JSON_OBJECT(SharedAddress, (Text, address), (Text, id), (Text, name));
 // To declare a death, this node must know enough members (Census), and have synced with `needed` of them.
 QUORUMOR_JSON_OBJECT(MayDeclare, (bool, allowed), (optional<bool>, may_judge), (Count, synced_with), (Count, needed));
-// `last_look` repeats `last_probe` under its name in release 0.1. `defense` is true if a death needs a quorum.
-// `missing` says what a death still lacks.
+// `defense` is true if a death needs a quorum. `missing` says what a death still lacks.
 QUORUMOR_JSON_OBJECT(Why, (Text, id), (Text, name), (bool, self), (Text, state), (bool, failed), (bool, lapsed),
                      (Text, since), (Integer, since_ms), (optional<U64>, serial), (optional<U64>, generation),
                      (optional<U64>, incarnation), (vector<Past>, history), (bool, defense),
                      (vector<Accuser>, accusers), (Tally, tally), (vector<SilentObserver>, silent_observers),
-                     (vector<Muted>, muted), (optional<Window>, window), (LastProbe, last_look),
-                     (LastProbe, last_probe), (optional<Text>, last_heard), (optional<Integer>, last_heard_ms),
+                     (vector<Muted>, muted), (optional<Window>, window), (LastProbe, last_probe),
+                     (optional<Text>, last_heard), (optional<Integer>, last_heard_ms),
                      (optional<Integer>, round_trip_us), (Hundredths, phi), (vector<SharedAddress>, shared_addresses),
                      (MayDeclare, may_declare), (optional<U64>, refutations), (Texts, missing));
 // `certificate` is the signed evidence for the member's death, leave or eviction, which a third party can check.

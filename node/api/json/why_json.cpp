@@ -59,7 +59,6 @@ api::Why why_of(const Explanation& e, WallTime at) {
                .incarnation = only_if(e.has_claim, U64(e.coordinate.incarnation.value)),
                .defense = e.defended,
                .tally = {e.tally.counting, e.tally.needed, e.tally.suspected, e.tally.condemned, e.tally.quorum},
-               .last_look = probe,
                .last_probe = probe,
                .last_heard = time_before(at, e.last_heard),
                .last_heard_ms = to_ms(e.last_heard),

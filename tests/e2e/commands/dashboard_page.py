@@ -162,7 +162,7 @@ class Page(unittest.TestCase):
             site.update(change)
             browser.wait_for("#sites", row)
             self.assertEqual(browser.text("#headline"), headline)
-        answers["sites"] = 404  # an agent of an older release
+        answers["sites"] = {"sites": []}
         browser.wait_for("#headline", "All 4 members are alive")
 
     def test_2_shows_the_lease(self):

@@ -147,7 +147,7 @@ class Payloads(Case):
         self.assertIn("password", text)
         self.assertNotIn("swordfish", text)
 
-    def test_answers_arrive_whole_unless_the_client_is_older(self):
+    def test_answers_arrive_whole_if_the_client_asks_for_that(self):
         c, content = self.c, noise(100_000)
         lines = [json.loads(line) for line in c.ok("n1", "query", "dump", self.file(content), "--json").splitlines()]
         answers = [base64.b64decode(a["payload"]) for a in lines if a.get("status") == "answered"]

@@ -263,13 +263,6 @@ class Render(RenderTest):
             saved = "\ufeff" + self.printed(name, "--show-template").replace("\n", "\r\n")
             self.assertEqual(self.printed(saved, "--port", "80"), self.printed(name, "--port", "80"))
 
-    def test_an_older_agent_empties_no_file(self):
-        for one in self.agent.members:
-            del one["usable"]
-        done = self.call(NAMES, "--out", "out", "--once")
-        self.assertEqual((done.returncode, "older" in done.stderr), (1, True))
-        self.assertFalse(os.path.exists(self.place.path("out")))
-
     def test_the_file_is_replaced_only_on_a_change_and_keeps_its_access(self):
         path = self.write("out", "old")
         os.chmod(path, 0o640)

@@ -1,4 +1,5 @@
 #include "services/events/operations.h"
+#include "services/operations/payload_text.h"
 #include "services/operations/request_text.h"
 
 #include <doctest/doctest.h>
@@ -10,14 +11,12 @@ using namespace quorumor;
 TEST_CASE("an order comes back as it was given") {
   using namespace std::string_view_literals;
   for (const std::string_view payload : {"v1.2 \"x\""sv, "\0\xff"sv, ""sv}) {
-    SendUserEvent order;
-    order.name = "deploy";
-    order.payload = make_payload(std::string(payload));
-    order.ttl_ms = std::chrono::milliseconds{1500};
-    const auto back = parse_valid<SendJsonEvent>({.body = api::json_text(SendJsonEvent::of(order))});
+    const auto [text, encoding] = encode_payload(as_bytes(payload));
+    const SendJsonEvent order{.name = "deploy", .payload = text, .payload_encoding = encoding, .ttl_ms = 1500};
+    const auto back = parse_valid<SendJsonEvent>({.body = api::json_text(order)});
     REQUIRE(back.has_value());
-    CHECK(back.value().event.name == order.name);
-    CHECK(*back.value().event.payload == *order.payload);
+    CHECK(back.value().event.name == "deploy");
+    CHECK(*back.value().event.payload == *make_payload(std::string(payload)));
     CHECK(back.value().event.ttl_ms.value_or(0ms) == 1500ms);
   }
   CHECK(parse_valid<SendJsonEvent>({.body = R"({"name":"e"})"}).value().event.ttl_ms == kEventTtlDefault);

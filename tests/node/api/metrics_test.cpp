@@ -70,13 +70,12 @@ TEST_CASE("no counter is forgotten or shown twice") {
     for (std::size_t at = text.find(end); at != std::string::npos; at = text.find(end, at + 1)) ++found;
     return found;
   };
-  const std::uint64_t renamed = view.stats.counters.last_probes;  // also shown as last_looks
   std::size_t used = offsetof(Counters, of_services) / 8;
   for (const ServiceDeclaration* service : declared_services()) used += service->counters.size();
   const std::string status = status_json(view);
   for (std::size_t i = 0; i < used; ++i) {
     CHECK(status.find(":\"" + std::to_string(1'000'000 + i) + '"') != std::string::npos);
-    CHECK(count(1'000'000 + i) == (1'000'000 + i == renamed ? 2 : 1));
+    CHECK(count(1'000'000 + i) == 1);
   }
   for (std::size_t i = 0; i < sizeof(DriverCounters) / 8; ++i) CHECK(count(2'000'000 + i) == 1);
 }

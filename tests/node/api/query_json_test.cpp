@@ -82,8 +82,6 @@ TEST_CASE("a query gets large answers only if it asks for them") {
   CHECK_FALSE(parse_valid<SendQuery>({.body = R"({"name":"q"})"}).value().question.wants_large_answers);
   Question question;
   question.name = "q";
-  CHECK(api::json_text(SendQuery::of(question)).find("large") ==
-        std::string::npos);  // an older agent would refuse the key
   question.wants_large_answers = true;
   CHECK(parse_valid<SendQuery>({.body = api::json_text(SendQuery::of(question))}).value().question.wants_large_answers);
 }

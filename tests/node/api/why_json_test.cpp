@@ -45,7 +45,6 @@ TEST_CASE("an explanation has every key; u64 values are strings, moments are tol
     "window": {"began": "2024-02-29T12:00:57.642Z", "began_ms": 2400, "ends": "2024-02-29T12:01:01.642Z",
                "ends_ms": -1600, "over": false, "deferrals": 1, "deferrals_most": 2},
     "last_probe": {"result": "none", "ended": null, "ended_ms": null},
-    "last_look": {"result": "none", "ended": null, "ended_ms": null},
     "last_heard": "2024-02-29T12:00:54.142Z", "last_heard_ms": 5900, "round_trip_us": 1250, "phi": 12.35,
     "shared_addresses": [{"address": "192.0.2.7:7947", "id": "03030303030303030303030303030303", "name": "n3"}],
     "may_declare": {"allowed": true, "may_judge": true, "synced_with": 3, "needed": 3},
