@@ -4,7 +4,6 @@
 // tests/cli/decoded_test.cpp requires that `quorumor decode` knows each one in this table.
 #pragma once
 
-#include <array>
 #include <string_view>
 
 namespace quorumor {
@@ -52,12 +51,9 @@ inline constexpr std::string_view kViewChainMagic = "QVIEW1";
 inline constexpr std::string_view kCertificateMagic = "QCERT1";
 inline constexpr std::string_view kExportMagic = "QEXPT1";
 
-// The first release's formats, which are still read
+// The first release's formats, which node/io/store/old_formats/ reads
 inline constexpr std::string_view kFirstRingMagic = "QRING3";
 inline constexpr std::string_view kFirstSnapshotMagic = "QSNAP2";
-
-// Formats that are recognized only to be refused
-inline constexpr std::array<std::string_view, 4> kFormerRingMagics = {"QRING1", "QRING2", "QRING4", "QRING5"};
 
 // The prefix that all versions of a format share.
 constexpr std::string_view any_version(std::string_view magic) noexcept { return magic.substr(0, magic.size() - 1); }

@@ -6,6 +6,7 @@
 #include "cli/inspect/decoded.h"
 #include "envelope_keys.h"
 #include "input.h"
+#include "node/io/store/old_formats/first_ring.h"
 #include "reasons.h"
 #include "target.h"
 #include "wire/renewals.h"
@@ -38,7 +39,7 @@ constexpr Checksummed kChecksummed[] = {{kRenewalsMagic, "quorumor renewals"},
 Keyring ring_of(Bytes input) {
   ClusterId cluster{};
   if (input.size() >= 6 + cluster.size()) std::copy_n(input.begin() + 6, cluster.size(), cluster.begin());
-  auto ring = Keyring::deserialize(cluster, input);
+  auto ring = decode_stored_ring(cluster, input);
   return ring ? std::move(ring).value() : Keyring(cluster);
 }
 

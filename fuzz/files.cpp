@@ -15,8 +15,9 @@
 #include "input.h"
 #include "membership/state/renewal_file.h"
 #include "membership/table/member_log.h"
-#include "node/io/store/first_release.h"
 #include "node/io/store/generation_file.h"
+#include "node/io/store/old_formats/first_ring.h"
+#include "node/io/store/old_formats/first_snapshot.h"
 #include "pki/authority_formats.h"
 #include "pki/authority_key.h"
 #include "pki/authority_log.h"
@@ -85,11 +86,11 @@ ClusterId other_than(ClusterId cluster) {
 
 void read_ring(Bytes bytes) {
   const ClusterId cluster = cluster_in(bytes);
-  const auto ring = rings.note(Keyring::deserialize(cluster, bytes));
+  const auto ring = rings.note(decode_stored_ring(cluster, bytes));
   if (!ring) return;
-  QUORUMOR_ASSERT(rings.note(Keyring::deserialize(other_than(cluster), bytes)).error() == RingError::wrong_cluster);
+  QUORUMOR_ASSERT(rings.note(decode_stored_ring(other_than(cluster), bytes)).error() == RingError::wrong_cluster);
   const ByteVector again = ring.value().serialize();
-  QUORUMOR_ASSERT(equal(again, bytes) || as_text(bytes).starts_with(kFirstRingMagic));
+  QUORUMOR_ASSERT(equal(again, bytes) || is_first_ring(bytes));
   QUORUMOR_ASSERT(Keyring::deserialize(cluster, again).value().serialize() == again);
   if (const auto* newest = ring.value().newest_with_key()) {
     QUORUMOR_ASSERT(ring.value().find_tag(newest->secrets.tag) != nullptr);

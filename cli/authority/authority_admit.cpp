@@ -10,7 +10,6 @@
 #include "cli/common/value_options.h"
 #include "cli/node/own_request.h"
 #include "membership/parts/census.h"
-#include "node/io/store/first_release.h"
 #include "node/io/store/host_port.h"
 #include "node/io/store/state_directory.h"
 #include "pki/files/system_rng.h"

@@ -7,6 +7,7 @@
 #include "cli/common/value_options.h"
 #include "membership/table/floor_record.h"
 #include "node/io/store/given_renewals.h"
+#include "node/io/store/old_formats/first_ring.h"
 #include "node/io/store/state_directory.h"
 #include "pki/files/file_kind.h"
 #include "pki/files/later_format.h"
@@ -166,7 +167,7 @@ Fallible<std::optional<Keyring>> read_copied_ring(const std::string& dir, const 
   if (!bytes) return std::optional<Keyring>{};
   const WipedBytes secret(std::move(*bytes));
   if (const auto later = later_format(dir + "/ring", secret.view())) return *later;
-  auto ring = Keyring::deserialize(term, secret.view());
+  auto ring = decode_stored_ring(term, secret.view());
   if (ring) return std::optional<Keyring>(std::move(ring).value());
   if (ring.error() == RingError::wrong_cluster) return std::optional<Keyring>{};  // of a former term
   return fail(dir + "/ring is damaged, or sealed; a copy of a sealed directory also needs its sealed file identity");

@@ -12,8 +12,9 @@
 #include "membership/table/floor_record.h"
 #include "membership/table/member_log.h"
 #include "membership/table/precedence.h"
-#include "node/io/store/first_release.h"
 #include "node/io/store/generation_file.h"
+#include "node/io/store/old_formats/first_ring.h"
+#include "node/io/store/old_formats/first_snapshot.h"
 #include "pki/authority_record.h"
 #include "pki/files/carried.h"
 #include "pki/node_export.h"
@@ -112,7 +113,7 @@ json::array entries_json(const std::vector<Keyring::Entry>& entries) {
 }
 
 std::optional<json::object> decoded_ring(Bytes bytes) {
-  const auto ring = Keyring::deserialize(cluster_named_in(bytes), bytes);
+  const auto ring = decode_stored_ring(cluster_named_in(bytes), bytes);
   if (!ring) return std::nullopt;
   return json::object{{"format", "ring"},
                       {"cluster", to_hex(ring.value().cluster())},

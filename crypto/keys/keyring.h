@@ -67,7 +67,6 @@ enum class RingError : std::uint8_t {
   unknown_epoch,
   wrong_key,
   damaged,
-  old_layout,
   wrong_cluster
 };
 
@@ -193,10 +192,7 @@ class Keyring {
   //   entry: content bytes16 | signature 64 | signer bytes16 | has key u8 | key 32 if it has
   //   link:  content bytes16, of an announcement
   // Deserialising checks the parts against each other; the caller verifies signatures unless the bytes come from its
-  // own disk. On error: damaged (truncated, any bit flipped, inconsistent), old_layout (QRING1, 2, 4 and 5,
-  // which no release wrote), wrong_cluster.
-  // "QRING3" of release ca616dc is read too. Its entry has seed 32 after the signer, and its link starts with epoch u64
-  // | digest 32 | seed 32 | signed time i64 | min interval u32. These fields follow from the contents, and are skipped.
+  // own disk. On error: damaged (truncated, any bit flipped, inconsistent), wrong_cluster.
   ByteVector serialize() const;
   static Result<Keyring, RingError> deserialize(const ClusterId& cluster, Bytes bytes);
 

@@ -13,8 +13,6 @@ namespace quorumor {
 namespace {
 
 constexpr std::string_view kRingDomain = "quorumor ring";
-// The bytes that QRING3 has in addition (keyring.h).
-constexpr std::size_t kFirstEntrySkipped = 32, kFirstLinkSkipped = 8 + 32 + 32 + 8 + 4;
 
 }  // namespace
 
@@ -39,10 +37,9 @@ struct KeyringCodec {
   }
 
   // Ensures: an entry whose parts agree with each other.
-  static std::optional<Keyring::Entry> read_entry(Reader& r, const ClusterId& cluster, bool is_first_layout) {
+  static std::optional<Keyring::Entry> read_entry(Reader& r, const ClusterId& cluster) {
     Keyring::Entry out;
     if (!read_announcement(r, AnnouncementKind::begin, out.announcement, out.signer)) return std::nullopt;
-    if (is_first_layout) r.raw(kFirstEntrySkipped);
     const std::uint8_t has_key = r.u8();
     if (r.failed() || has_key > 1) return std::nullopt;
     if (out.epoch() == Epoch{1} && out.announcement.announcement.predecessor != Digest{}) return std::nullopt;
@@ -57,9 +54,9 @@ struct KeyringCodec {
     return out;
   }
 
-  static bool read_live(Reader& r, Keyring& out, std::size_t count, bool is_first_layout) {
+  static bool read_live(Reader& r, Keyring& out, std::size_t count) {
     for (std::size_t i = 0; i < count; ++i) {
-      auto entry = read_entry(r, out.cluster_, is_first_layout);
+      auto entry = read_entry(r, out.cluster_);
       if (!entry || entry->epoch() <= out.floor_) return false;
       if (!out.entries_.empty() && !out.entries_.back().stands_before(*entry)) return false;
       entry->arrived = ++out.arrivals_;
@@ -69,9 +66,9 @@ struct KeyringCodec {
     return with_key <= kLiveEpochsMax && count - with_key <= kKeylessMax;
   }
 
-  static bool read_retired(Reader& r, Keyring& out, std::size_t count, bool is_first_layout) {
+  static bool read_retired(Reader& r, Keyring& out, std::size_t count) {
     for (std::size_t i = 0; i < count; ++i) {
-      auto entry = read_entry(r, out.cluster_, is_first_layout);
+      auto entry = read_entry(r, out.cluster_);
       if (!entry || !entry->has_key()) return false;
       if (!out.retired_.empty() && !out.retired_.back().stands_before(*entry)) return false;
       out.retired_.push_back(std::move(*entry));
@@ -79,13 +76,11 @@ struct KeyringCodec {
     return true;
   }
 
-  static bool read_rest(Reader& r, Keyring& out, bool is_first_layout) {
+  static bool read_rest(Reader& r, Keyring& out) {
     const std::size_t count = r.u8();
     if (r.failed() || count > kRememberedLinksMax) return false;
     for (std::size_t i = 0; i < count; ++i) {
-      if (is_first_layout) r.raw(kFirstLinkSkipped);
       const Bytes content = r.bytes16();
-      if (is_first_layout && content.empty()) continue;  // QRING3 allowed a link without its announcement
       auto decoded = decode_announcement(content);
       if (r.failed() || !decoded || decoded.value().kind != AnnouncementKind::begin) return false;
       out.links_.push_back({announcement_digest(content), to_vector(content), std::move(decoded).value()});
@@ -138,9 +133,7 @@ ByteVector Keyring::serialize() const {
 Result<Keyring, RingError> Keyring::deserialize(const ClusterId& cluster, Bytes bytes) {
   if (bytes.size() > kRingBytesMax) return RingError::damaged;
   ContainerReader r(bytes, kRingDomain);
-  if (std::count(kFormerRingMagics.begin(), kFormerRingMagics.end(), r.magic()) > 0) return RingError::old_layout;
-  const bool is_first_layout = r.magic() == kFirstRingMagic;
-  if (!is_first_layout && r.magic() != kRingMagic) return RingError::damaged;
+  if (r.magic() != kRingMagic) return RingError::damaged;
   const bool is_ours = r.array<32>() == cluster;
   Keyring out(cluster);
   out.floor_ = Epoch{r.u64()};
@@ -149,9 +142,8 @@ Result<Keyring, RingError> Keyring::deserialize(const ClusterId& cluster, Bytes 
   if (r.failed() || live > kLiveEpochsMax + kKeylessMax || retired > kRetiredEpochsMax) return RingError::damaged;
   if (!is_ours) return RingError::wrong_cluster;
 
-  const bool sound = KeyringCodec::read_live(r, out, live, is_first_layout) &&
-                     KeyringCodec::read_retired(r, out, retired, is_first_layout) &&
-                     KeyringCodec::read_rest(r, out, is_first_layout);
+  const bool sound = KeyringCodec::read_live(r, out, live) && KeyringCodec::read_retired(r, out, retired) &&
+                     KeyringCodec::read_rest(r, out);
   if (!sound || !r.finish()) return RingError::damaged;
   return out;
 }

@@ -5,7 +5,6 @@
 #include "node/core/services.h"
 #include "node/io/address_problem.h"
 #include "node/io/store/applicant_file.h"
-#include "node/io/store/first_release.h"
 #include "node/io/store/introducer_file.h"
 #include "pki/files/system_rng.h"
 #include "services/keys/keymaster/operations.h"

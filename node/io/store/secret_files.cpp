@@ -4,7 +4,8 @@
 #include "base/magics.h"
 #include "base/wording.h"
 #include "crypto/primitives/container.h"
-#include "node/io/store/first_release.h"
+#include "node/io/store/old_formats/first_ring.h"
+#include "node/io/store/old_formats/migration.h"
 #include "pki/files/later_format.h"
 #include "pki/files/sealed_file.h"
 #include "pki/files/seed_file.h"
@@ -32,15 +33,6 @@ Failure damaged_ring(const fs::path& file) {
               node_option("join") + ": the cluster gives its keys again to a member with a valid credential");
 }
 
-Failure old_ring(const fs::path& file) {
-  return fail(
-      file.string() + " was written by an older version (its layout is no longer read); move it away and start with " +
-      node_option("join") +
-      ": the cluster gives its keys again to a member with a valid credential. If every node's ring is that old, "
-      "start a new cluster with " +
-      node_option("bootstrap"));
-}
-
 Failure no_memory() { return fail("not enough memory to use the passphrase (64 MiB); free some and try again"); }
 
 Failure needs_passphrase(const fs::path& file) {
@@ -58,7 +50,7 @@ std::optional<ClusterId> cluster_of(Bytes serialized) {
   Reader r(serialized);
   r.raw(kMagicBytes);
   const ClusterId cluster{r.array<32>()};
-  if (r.failed() || !Keyring::deserialize(cluster, serialized)) return std::nullopt;
+  if (r.failed() || !decode_stored_ring(cluster, serialized)) return std::nullopt;
   return cluster;
 }
 
@@ -195,10 +187,9 @@ Fallible<std::optional<Keyring>> SecretFiles::ring(const ClusterId& cluster, boo
   if (sealed && sealed->bound != cluster && !ignores_others) return foreign;
   BOOST_OUTCOME_TRY(const auto plain, open_ring(ring_path(), stored->view()));
   if (const auto later = later_format(ring_path().string(), plain.view())) return *later;
-  auto ring = Keyring::deserialize(cluster, plain.view());
+  auto ring = decode_stored_ring(cluster, plain.view());
   if (ring) return std::optional<Keyring>(std::move(ring).value());
   if (ring.error() == RingError::wrong_cluster && ignores_others) return std::optional<Keyring>{};
-  if (ring.error() == RingError::old_layout) return old_ring(ring_path());
   return ring.error() == RingError::wrong_cluster ? foreign : damaged_ring(ring_path());
 }
 
@@ -237,7 +228,7 @@ Fallible<bool> SecretFiles::migrate_ring(const ClusterId& cluster) const {
   BOOST_OUTCOME_TRY(const auto stored, ring_file(ring_path()));
   if (!held || !stored) return false;
   BOOST_OUTCOME_TRY(const auto plain, open_ring(ring_path(), stored->view()));
-  if (!as_text(plain.view()).starts_with(kFirstRingMagic)) return false;
+  if (!is_first_ring(plain.view())) return false;
   BOOST_OUTCOME_TRYV(replace_secret_file(copy_before_migration(ring_path()), stored->view()));
   const WipedBytes migrated(held->serialize());
   BOOST_OUTCOME_TRYV(store_ring(migrated.view()));

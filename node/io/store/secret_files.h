@@ -7,7 +7,7 @@
 //    remain.
 //  * Sealing and unsealing write the ring first and the identity, which records the choice, last: if interrupted in
 //    between, running the same command again completes it. No file is replaced before it has been opened and checked.
-//  * The copy of a migrated ring (first_release.h) is sealed and unsealed with the ring.
+//  * The copy of a migrated ring (old_formats/migration.h) is sealed and unsealed with the ring.
 //  * A wrong passphrase, damage or a foreign file gives a one-line error, and nothing changes.
 #pragma once
 
@@ -37,7 +37,7 @@ class SecretFiles {
   Fallible<void> store_ring(Bytes serialized) const;
 
   // Requires: the caller holds the directory's lock.
-  // Rewrites a ring of release ca616dc, after copying it. Returns whether it was one.
+  // Rewrites a ring of release 0.1, after copying it. Returns whether it was one.
   Fallible<bool> migrate_ring(const ClusterId& cluster) const;
   Fallible<void> seal(const WipedBytes& passphrase, Rng& secret_rng);
   Fallible<void> unseal(const Passphrase& passphrase);

@@ -4,9 +4,10 @@
 #include "crypto/identity/request.h"
 #include "membership/parts/service.h"
 #include "membership/state/renewal_file.h"
-#include "node/io/store/first_release.h"
 #include "node/io/store/generation_file.h"
 #include "node/io/store/introducer_file.h"
+#include "node/io/store/old_formats/first_snapshot.h"
+#include "node/io/store/old_formats/migration.h"
 #include "node/io/store/votes_stamp.h"
 #include "pki/files/later_format.h"
 #include "services/views/vote_file.h"
@@ -182,7 +183,7 @@ Fallible<std::optional<Keyring>> StateDirectory::ring(const ClusterId& cluster) 
 
 Fallible<void> StateDirectory::migrate(const ClusterId& cluster, std::vector<std::string>& notes) const {
   const auto note = [&](const char* name) {
-    notes.push_back("converted " + (path_ / name).string() + " from release ca616dc; the old file is kept as " +
+    notes.push_back("converted " + (path_ / name).string() + " from release 0.1; the old file is kept as " +
                     copy_before_migration(name).string());
   };
   if (is_dry_run_ || term_id(cluster) != cluster) return success();

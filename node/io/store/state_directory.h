@@ -12,7 +12,7 @@
 //   request      the node's request for admission (cli/node/own_request.h); no secret; damaged counts as missing
 //   applicant    the name for which a waiting node has generated its identity (applicant_file.h)
 //   tags         what commands have changed of this node's tags (node/io/runtime/own_tags.h)
-//   *.ca616dc    the ring and the member list as they were before their migration (first_release.h); never read
+//   *.ca616dc    the ring and the member list as they were before their migration (old_formats/); never read
 //   votes.stamp  tells whether these files are a copy (votes_stamp.h)
 //   jobs.lock    held by the jobs of `quorumor lead` (cli/lead/job_lock.h)
 //   lock         held by the running agent, so that a second start does not look like a clone
@@ -72,7 +72,7 @@ class StateDirectory {
   // The same for a newer credential that a running node received from another member (membership/state/renewal_file.h).
   // Changes nothing if the operator has installed a newer one in the meantime. One of a new term replaces any other.
   Fallible<void> store_renewal(Bytes encoded) const;
-  // Converts the files of release ca616dc (first_release.h), with a note for each. Requires: lock and unlock.
+  // Converts the files of release 0.1 (old_formats/), with a note for each. Requires: lock and unlock.
   Fallible<void> migrate(const ClusterId& cluster, std::vector<std::string>& notes) const;
   // The ring of the credential's term. One of a former term counts as none.
   Fallible<std::optional<Keyring>> ring(const ClusterId& cluster) const;

@@ -34,11 +34,9 @@ TEST_CASE("golden vector: a serialised ring") {
   REQUIRE(again);
   CHECK(shape(again.value()) == "1+ 2-");
   CHECK(again.value().serialize() == ring.serialize());
-  for (const char* layout : {"ring_1", "ring_2", "ring_4", "ring_5"}) {
-    CHECK(Keyring::deserialize(cluster, v.at(layout)).error() == RingError::old_layout);
+  for (const char* layout : {"ring_1", "ring_2", "ring_3", "ring_4", "ring_5"}) {
+    CHECK(Keyring::deserialize(cluster, v.at(layout)).error() == RingError::damaged);
   }
-  // QRING3 is read, and these bytes do not have its layout.
-  CHECK(Keyring::deserialize(cluster, v.at("ring_3")).error() == RingError::damaged);
 }
 
 TEST_CASE("a ring survives its serialisation: floor, entries, seeds, keys, secrets") {

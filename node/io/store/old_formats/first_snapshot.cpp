@@ -1,4 +1,4 @@
-#include "node/io/store/first_release.h"
+#include "node/io/store/old_formats/first_snapshot.h"
 
 #include "base/magics.h"
 #include "crypto/primitives/container.h"
@@ -37,11 +37,6 @@ bool read_first_windows(Reader& r, std::vector<SnapshotWindow>& out) {
 }
 
 }  // namespace
-
-std::filesystem::path copy_before_migration(std::filesystem::path file) {
-  file += ".ca616dc";  // the commit of release 0.1
-  return file;
-}
 
 bool is_first_snapshot(Bytes bytes) noexcept { return as_text(bytes).starts_with(kFirstSnapshotMagic); }
 
