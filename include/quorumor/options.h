@@ -46,9 +46,6 @@ struct NodeOptions {
   // Opens `directory`/agent.sock (mode 0600), as an agent does: then `quorumor members --dir DIRECTORY` and the other
   // commands work on this node. `quorumor leave` also ends the node, which reports `leave_done`, then `stopped`.
   bool admin_socket = false;
-  // Notices as release ca616dc gave them: `kind` has hyphens (`leave-done`), and `reason` ends with " (ENDPOINT)" if
-  // there is an endpoint.
-  bool hyphenated_notices = false;
   // With `bootstrap`: the protocol version that every member must speak. 2 also admits nodes of release 16136ea5,
   // and 1 those of f2065456.
   unsigned protocol = 3;

@@ -126,7 +126,6 @@ class Host::OpenCall {
 
 void Host::adopt(const NodeOptions& options, Callbacks callbacks) {
   if (callbacks.on_ready && !options.polled) throw UsageError("Callbacks::on_ready needs NodeOptions::polled");
-  hyphenates_ = options.hyphenated_notices;
   if (options.polled) {
     mailbox_ = std::make_shared<Mailbox>(std::move(callbacks));
     callbacks_ = mailbox_->queueing();
@@ -419,14 +418,11 @@ void Host::tell_notice(const Event& event, WallTime at) {
     if (callbacks_.on_view) invoke("on_view", [&] { callbacks_.on_view(to_view(*news->view, driver().core().id())); });
     return;
   }
-  Notice out = to_notice(event, at);
+  const Notice out = to_notice(event, at);
   using Kind = Event::Kind;
   if (event.kind == Kind::join_failed || event.kind == Kind::join_refused || event.kind == Kind::seed_refused) {
     join_problem_ = out.kind + " at " + out.endpoint + ": " + out.reason;
   }
-  // The option keeps the notices of release 0.1: hyphens in the kind, and the address in the reason.
-  if (hyphenates_) std::replace(out.kind.begin(), out.kind.end(), '_', '-');
-  if (hyphenates_ && !out.endpoint.empty()) out.reason += " (" + out.endpoint + ")";
   notice(out);
 }
 

@@ -106,7 +106,6 @@ class Host : public std::enable_shared_from_this<Host> {
   void forget(std::uint64_t task_number);
 
   Callbacks callbacks_;
-  bool hyphenates_ = false;                 // NodeOptions::hyphenated_notices
   std::shared_ptr<Mailbox> mailbox_;        // only with NodeOptions::polled
   bool is_review_due_ = false;              // of the mailbox
   std::shared_ptr<ReportBacklog> backlog_;  // only without a mailbox
