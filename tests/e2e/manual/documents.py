@@ -43,7 +43,7 @@ RUNBOOK = "docs/guide/recovery.md"
 ALONE = ["README.md", *guides("getting-started", "sites", "leader", "incident"), "docs/reference/agent.md",
          "docs/development/simulator.md", "sim/README.md", "docs/recipes/one-job.md"]
 AT_FIVE = [*guides("access", "members", "keys", "protection", "data", "events", "monitoring", "troubleshooting",
-                   "health", "older-clusters"), "docs/reference/templates.md", "docs/reference/http-api.md"]
+                   "health", "upgrade"), "docs/reference/templates.md", "docs/reference/http-api.md"]
 # These build fuzzers or run long simulations, which have tests of their own.
 NOT_RUN = ["docs/development/fuzzing.md", "fuzz/README.md", "docs/reference/attacks.md"]
 # For developers of one folder. They are checked like the manual, but are not part of it.
