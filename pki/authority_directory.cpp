@@ -636,8 +636,8 @@ Fallible<RenewalResult> AuthorityDirectory::renew(const RenewalRequest& request,
   BOOST_OUTCOME_TRY(const auto guard, lock());
   BOOST_OUTCOME_TRY(const auto known, ledger());
   BOOST_OUTCOME_TRY(auto known_until, check_may_renew());
-  // A standby's ledger is a copy too, and the first authority may have revoked members since.
-  if (is_standby() && !known_until) known_until = request.known_until;
+  // This directory may be a copy, whose original has revoked members since.
+  if (request.members.empty() && !known_until) known_until = request.known_until.value_or(WallTime{});
   if (is_standby() && !request.known_until && request.members.empty()) {
     return fail(path_.string() + " is a standby, so a renewal could readmit a revoked member; add --from EXPORT");
   }

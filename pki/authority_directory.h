@@ -160,7 +160,8 @@ class AuthorityDirectory {
   Fallible<Reissued> reissue(const Admission& admission, const SigningKey& key, WallTime now, Rng& rng,
                              const Handover<Reissued>& hand_over = {}, const Closing& closing = {}) const;
   // Holds the lock and updates the ledger. Issues a newer credential to each member, with the same zone, and the
-  // roles that the request does not remove. A standby renews all members only with `known_until`.
+  // roles that the request does not remove. A renewal of all members undoes no revocation that the ledger lacks,
+  // because its serials do not come from the clock (Admission::known_until). A standby makes one only after an export.
   Fallible<RenewalResult> renew(const RenewalRequest& request, const SigningKey& key, WallTime now, Rng& rng,
                                 const Handover<RenewalResult>& hand_over = {}) const;
   // Both hold the lock and update the ledger. A closure keeps the admissions that the ledger has learned (`learn`).

@@ -197,15 +197,15 @@ bool lacks_signer(const AuthorityLine& line) {
   return field_of(line, "did") == "revoked" || (is_credential_line(line) && serial_of(line) != kInvitedSerial.value);
 }
 
-// The authority makes a credential valid from five minutes before its issue, and takes the time as the serial. Repeated
-// issues within a second push the serial ahead, and a credential that is issued as expired has an earlier validity.
+// The authority makes a credential valid from five minutes before its issue. A credential that is issued as expired has
+// an earlier validity, so its serial tells the time instead.
 WallTime signing_time(const Credential& credential) {
   if (credential.serial == kInvitedSerial) return credential.not_before;
   const auto second = std::min(credential.serial.value, static_cast<std::uint64_t>(kLatestSecond));
   const WallTime by_serial = wall_from_seconds(static_cast<std::int64_t>(second));
   const WallTime by_validity = credential.not_before + std::chrono::minutes{5};
   const bool was_expired = credential.not_after - credential.not_before == std::chrono::hours{1};
-  return was_expired ? by_serial : std::min(by_serial, by_validity);
+  return was_expired ? by_serial : by_validity;
 }
 
 AuthorityLine plain_line(const char* did, std::optional<WallTime> at, const std::string& detail) {

@@ -134,13 +134,6 @@ Fallible<int> renew_credentials(const RenewOptions& o) {
     BOOST_OUTCOME_TRY(unknown, warn_of_unknown(authority));
   }
   BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
-  // The order that closes an invitation may never have been published.
-  const auto is_open = [](const LedgerInvitation& one) { return one.used() < one.uses(); };
-  if (o.all && o.from.empty() && std::any_of(ledger.invitations().begin(), ledger.invitations().end(), is_open)) {
-    warn(
-        "invitations may have admitted members that this authority does not know; add --from EXPORT to renew them "
-        "too");
-  }
   const WallTime now = wall_now();
   const WallTime not_after = wall_from_seconds(unix_seconds(now)) + std::chrono::hours{24} * o.days;
   SystemRng rng;
@@ -152,6 +145,13 @@ Fallible<int> renew_credentials(const RenewOptions& o) {
   if (node.exported_at) request.known_until = node.known_until;
   BOOST_OUTCOME_TRY(const auto done, authority.renew(request, key, now, rng, hand_over));
   warn_of_suspects(done);
+  // The order that closes an invitation may never have been published.
+  const auto is_open = [](const LedgerInvitation& one) { return one.used() < one.uses(); };
+  if (o.all && o.from.empty() && std::any_of(ledger.invitations().begin(), ledger.invitations().end(), is_open)) {
+    warn(
+        "invitations may have admitted members that this authority does not know; add --from EXPORT to renew them "
+        "too");
+  }
   BOOST_OUTCOME_TRYV(warn_of_remaining_grants(authority));
   std::vector<std::string> gone = done.renewed;
   std::erase_if(gone, [&absent](const std::string& name) { return !absent.names.contains(name); });

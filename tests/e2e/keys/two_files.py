@@ -421,7 +421,7 @@ class Revocation(Case):
 
 
 class OutdatedAuthority(Case):
-    """The authority revokes web-1 after a backup, a standby and the export `early` were made."""
+    """The authority revokes web-1 after a backup, a standby, a copy and the export `early` were made."""
 
     def setUp(self):
         super().setUp()
@@ -429,6 +429,7 @@ class OutdatedAuthority(Case):
         self.sign("renew --all --out renewals")
         self.run_words("authority backup --authority ca --out backup")
         self.run_words("authority endorse --authority ca --out standby")
+        shutil.copytree("ca", "copy")
         self.run_words("export --dir k1 --out early")
         self.next_second()
         self.revoked = int(json.loads(self.sign("revoke web-1 --reason stolen --out order --json").stdout)["serial"])
@@ -455,8 +456,8 @@ class OutdatedAuthority(Case):
             self.assertEqual(json.loads(said)["renewed"], ["k1"])
 
     def test_an_export_from_before_the_revocation_does_not_undo_it(self):
-        for authority in ("restored", "standby"):
-            self.run_words(f"authority renew --all --days 700 --authority {authority} --from early --out r")
+        for authority in ("restored --from early", "standby --from early", "copy"):
+            self.run_words(f"authority renew --all --days 700 --authority {authority} --out r")
             renewals = json.loads(self.run_words("decode --json r"))["credentials"]
             serials = {one["name"]: one["serial"] for one in renewals}
             self.assertLessEqual(int(serials["web-1"]), self.revoked)
