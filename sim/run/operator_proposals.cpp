@@ -138,10 +138,22 @@ void Operator::evict_again(const Machines& banned) {
   }
 }
 
+// As `authority revoke --from` does, this also closes the machine's invitation.
 void Operator::revoke_at(Index by, Index machine) {
+  const auto invitation = std::ranges::find_if(invitations_, [machine](const Invitation& held) {
+    return !held.is_closed && held.admitted.contains(machine);
+  });
+  const bool closes = invitation != invitations_.end() && learn_admissions(*invitation, by);
   cast_.revoke(machine);
   run_.note("revoke", machine);
   revoke(world_, machine, by, {}, run_.newest_serial_of(machine));
+  if (!closes) return;
+  std::vector<InvitedNode> kept;
+  for (const auto& [admitted, node] : invitation->admitted) {
+    if (learnt_.contains(admitted)) kept.push_back(node);
+  }
+  run_.note("close-invitation", by);
+  invitation->is_closed = !close_invitation(world_, by, invitation->token, kept);
 }
 
 // The agent ends `for` later, and its thief keeps the disk. Keymasters stay, and so does a quorum of honest voters.

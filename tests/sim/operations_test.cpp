@@ -162,6 +162,14 @@ TEST_CASE("all operations of the authority work in a later term, and a backup of
   CHECK(result.passed());
 }
 
+TEST_CASE("the operator closes the invitation of a revoked machine, and writes a new one") {
+  const std::string invite = operation("invite", "count = 2");
+  const RunResult result = run_fleet(invite + operation("evict", "who = \"n4\"") + invite);
+  CHECK(story_of(result, {"revoke", "close-invitation"}).find(", close-invitation") != std::string::npos);
+  CHECK(story_of(result, {"gave"}) == "");
+  CHECK(result.passed());
+}
+
 TEST_CASE("an outdated order is refused and proposed again") {
   for (const std::string& change :
        {operation("grow", "count = 1"), operation("promote", "who = \"n1\""), operation("evict", "who = \"n1\""),
