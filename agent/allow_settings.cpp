@@ -4,7 +4,6 @@
 #include "agent/pool_settings.h"
 #include "base/text.h"
 #include "base/typed_text.h"
-#include "node/api/access_report.h"
 
 #include <algorithm>
 
@@ -67,7 +66,12 @@ AllowRules read_allow_rules(const std::vector<GivenSetting>& file, Problems& pro
       texts.push_back(std::move(table.text));
     }
   }
-  return AllowRules::parse(texts).value();
+  AllowRules out = AllowRules::parse(texts).value();
+  // If a wrong rule is left out, the numbers of the others would be wrong.
+  if (texts.size() == tables.size()) {
+    for (std::string& line : out.never_applying()) problems.push_back(std::move(line));
+  }
+  return out;
 }
 
 std::string allow_rules_text(const AllowRules& rules) {
@@ -116,16 +120,10 @@ std::vector<std::string> advise_on_rules(const AgentSettings& settings) {
                       "', and no [[accept]] or [[pool]] does; correct the name");
     }
   }
-  const EventRules events{settings.quorum_events, settings.refused_events};
-  for (const Handler& handler : settings.handlers) {
-    for (const Trigger& trigger : handler.on) {
-      const auto is_uncovered = [&](const AllowTarget& target) {
-        return is_open_to_one(events, target) && !settings.allow.reach(target, {}).rule;
-      };
-      if (trigger.word == "quorum" || std::ranges::none_of(targets_of({"", trigger.word, trigger.topic}), is_uncovered))
-        continue;
-      out.push_back("any member can run the handler " + name_of(handler) + " for " + trigger.text() +
-                    "; add an [[allow]] rule");
+  if (!settings.allow.reach({AllowKind::check}, {}).rule) {
+    for (const Handler& handler : settings.handlers) {
+      if (std::ranges::count(handler.on, "checks", &Trigger::word) == 0) continue;
+      out.push_back("any member can run the handler " + name_of(handler) + " for checks; add an [[allow]] rule");
     }
   }
   return out;

@@ -57,8 +57,9 @@ constexpr const char* kHandlerExample =
     "# timeout = \"30s\"\n";
 
 constexpr const char* kAllowDoc =
-    "Who may make this node act, an [[allow]] for each rule, 64 at most (docs/guide/access.md). Without a rule, any "
-    "member runs every handler. `on` takes user, query, message, state and check, each alone or with :NAME or "
+    "Who may make this node act, an [[allow]] for each rule, 64 at most (docs/guide/access.md). A handler that no rule "
+    "covers runs only for this node, and for members with the role ops or keymaster. `on` takes user, query, message, "
+    "state and check, each alone or with :NAME or "
     ":PREFIX*, and * for all. The first rule whose `on` matches decides. `from` takes role:ROLE, zone:ZONE and "
     "name:PATTERN. With `signers`, that many members must send the same event. SIGHUP applies changes.";
 constexpr const char* kAllowExample =

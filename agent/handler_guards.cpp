@@ -43,7 +43,9 @@ std::string allowed_senders(const AgentSettings& settings, const Trigger& trigge
   const EventRules events{settings.quorum_events, settings.refused_events};
   const AllowText* const rule = part.rule ? &settings.allow.all()[*part.rule].text : nullptr;
   if (rule != nullptr && rule->from.empty()) return "nobody";
-  std::string out = rule != nullptr ? comma_list(rule->from) : "any member";
+  const char* const uncovered =
+      part.names.kind == AllowKind::check ? "any member" : "role:ops, role:keymaster, this node";
+  std::string out = rule != nullptr ? comma_list(rule->from) : uncovered;
   if (rule != nullptr && rule->signers > 1) out.insert(0, std::to_string(rule->signers) + " signers of ");
   if (!is_open_to_one(events, part.names)) {
     const bool has_quorum = part.names.kind == AllowKind::user &&

@@ -333,8 +333,9 @@ Fallible<void> PoolNode::start(const RuntimeOptions& options) {
 
 Fallible<void> PoolNode::resume() {
   if (!has_started()) return success();
-  BOOST_OUTCOME_TRYV(
-      handlers_->resume({settings_.quorum_events, settings_.refused_events}, [this] { plan_rights_check(); }));
+  const auto has_stream = [this](const Delivery& event) { return serf_ && serf_->wants(event); };
+  BOOST_OUTCOME_TRYV(handlers_->resume(
+      {settings_.quorum_events, settings_.refused_events}, [this] { plan_rights_check(); }, has_stream));
   note_rights();
   const bool was_said = check_validity(runtime_->credential(), runtime_->wall_now()) != Validity::valid;
   if (!was_said) warn_of_expiry();  // else by the core, which doubts the clock
@@ -414,6 +415,7 @@ void PoolNode::reload(const AgentSettings& now) {
   const bool have_moved = !std::ranges::equal(settings_.handlers, now.handlers, {}, &Handler::origin, &Handler::origin);
   settings_.handlers = now.handlers;
   if ((news.has_new_handlers || have_moved) && handlers_) handlers_->replace(settings_.handlers);
+  if (news.has_new_rules && handlers_) handlers_->on_new_rules();
   settings_.health_checks = now.health_checks;
   if (news.has_new_checks && checks_) {
     checks_->replace(settings_.health_checks);
@@ -570,10 +572,10 @@ void PoolNode::plan_rights_check() {
 
 void PoolNode::on_event(const Report& event, WallTime at) {
   if (event->kind == kCallNotice) return handlers_->on_event(event);
-  note_report(event, admin_->on_event(event, at));
+  if (!event.is_delivery() || !event.delivery().is_repeat) note_report(event, admin_->on_event(event, at));
   if (event->kind == Event::Kind::joined || event->kind == Event::Kind::renewed) plan_rights_check();
   if (read_only_) read_only_->announce();
-  if (serf_) serf_->on_event(event);
+  if (serf_ && handlers_->may_run(event)) serf_->on_event(event);
   handlers_->on_event(event);
   if (event->kind == Event::Kind::joined) warn_of_unpublished_checks();
   if (event->kind == Event::Kind::clone_alarm) end(kExitCloned);

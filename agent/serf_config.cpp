@@ -1,6 +1,7 @@
 #include "agent/serf_config.h"
 
 #include "agent/config_file.h"
+#include "agent/handlers/handlers.h"
 #include "base/names.h"
 #include "base/text.h"
 #include "base/typed_text.h"
@@ -12,6 +13,7 @@
 #include <boost/json/parser.hpp>
 
 #include <algorithm>
+#include <set>
 
 namespace quorumor {
 namespace {
@@ -139,6 +141,7 @@ class SerfConversion {
       add("tags." + shown_name(key), &Draft::tags, toml_quote(key) + " = " + toml_quote(value) + "\n");
     }
     add_handlers();
+    add_rule();
     for (const auto& [key, reason] : given_.left_out) leave_out(key, reason);
     std::string out = "# Converted from Serf's configuration. Set dir here, or start the agent with --dir.\n";
     for (const std::string& note : notes_) out += "# " + note + "\n";
@@ -264,6 +267,22 @@ class SerfConversion {
                      "\n[[handler]]\non = " + toml_quote(filter) + "\nshell = " + toml_quote(script) + "\n")) {
         note("event_handlers", "a handler is killed after 30s, unless you set its timeout");
       }
+    }
+  }
+
+  // In Serf, any member can trigger a handler, and reach a client's stream.
+  void add_rule() {
+    const AgentSettings settings = resolve_settings(parse_config(draft_.text(), "new").value(), {}).value().settings;
+    std::set<std::string> on;
+    if (!settings.serf_rpc.empty()) on = {"user", "query"};
+    for (const HandlerTrigger& trigger : triggers_of(settings.handlers)) {
+      for (const AllowTarget& target : targets_of(trigger)) on.insert(target.text());
+    }
+    if (on.empty()) return;
+    const std::string rule = "\n[[allow]]\non = " + toml_array({on.begin(), on.end()}) + "\nfrom = [\"name:*\"]\n";
+    if (add("[[allow]]", &Draft::handlers, rule)) {
+      note("[[allow]]",
+           "as in Serf, any member can run handlers; remove the rule to trust only the roles ops and keymaster");
     }
   }
 

@@ -50,5 +50,5 @@ FUZZ_TARGET(rules) {
   for (const AllowRule& rule : rules.all()) {
     for (const AllowTarget& target : rule.on) check_rule_target(rules, target);
   }
-  fuzz::note_outcome(rules.hidden().size() + rules.mistaken_patterns().size());
+  fuzz::note_outcome(rules.hidden().size() + rules.never_applying().size() + rules.mistaken_patterns().size());
 }

@@ -60,8 +60,7 @@ void read_as_added_file(const std::vector<GivenSetting>& file) {
   QUORUMOR_ASSERT(once);
   const AgentSettings &single = once.value().settings, &doubled = twice.value().settings;
   QUORUMOR_ASSERT(doubled.handlers.size() == 2 * single.handlers.size());
-  QUORUMOR_ASSERT(doubled.allow.all().size() == 2 * single.allow.all().size());
-  QUORUMOR_ASSERT(ineffective_rule_warnings(doubled).size() >= single.allow.all().size());
+  QUORUMOR_ASSERT(single.allow.empty());  // the second copy of a rule never applies, which is an error
 }
 
 void read_configuration(std::string_view text) {

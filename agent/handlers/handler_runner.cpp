@@ -451,7 +451,8 @@ void HandlerRunner::drop_refused(FunctionRef<bool(Delivery&)> admits) {
       refused.queue.push_ordered(std::move(waiting));
     }
     if (!refused.queue.empty())
-      shared_->drop(refused, "an [[allow]] rule refuses them, or their sender's credential has ended");
+      shared_->drop(refused,
+                    "an [[allow]] rule refuses them, or their sender is not trusted, or its credential has ended");
   }
   shared_->notify();
 }
@@ -472,12 +473,19 @@ void HandlerRunner::resume(std::shared_ptr<EventJournal> journal, PendingFile st
   if (!shared_->is_idle()) shared_->start_thread();
 }
 
+void HandlerRunner::release_stored() {
+  const std::lock_guard lock{shared_->mutex};
+  for (const auto& lane : shared_->lanes) lane->is_held = false;
+  shared_->notify();
+}
+
 Fallible<std::size_t> HandlerRunner::suspend() {
   std::unique_lock lock{shared_->mutex};
   shared_->skip_calls([](const Lane::Query& call) { return call.not_run ? "the agent ends" : nullptr; });
   std::size_t kept = 0;
   for (const auto& lane : shared_->lanes) {
     shared_->forget(lane->running_number);
+    lane->is_held = false;
     kept += lane->queue.extract_if([](const Lane::Waiting& waiting) { return waiting.number.has_value(); }).size();
   }
   const std::shared_ptr<EventJournal> journal = shared_->journal;

@@ -54,9 +54,11 @@ class HandlerRunner {
   void replace(std::vector<Handler> handlers);
   // Drops and reports the waiting events, queries and messages that `admits` refuses. It may change their senders.
   void drop_refused(FunctionRef<bool(Delivery&)> admits);
-  // Starts the runs that `journal` has loaded, and keeps user events and messages in it from now on until their
+  // Queues the runs that `journal` has loaded, and keeps user events and messages in it from now on until their
   // programs end. Requires: called after the first `replace` and before the first `offer`.
   void resume(std::shared_ptr<EventJournal> journal, PendingFile stored, const SharedEnvironment& own);
+  // Starts the runs of `resume`. Until then, their handlers run only for member events.
+  void release_stored();
   // Leaves the waiting user events and messages to the next process, closes the journal, and returns their number.
   // Blocks for the last write. A run that has started counts as done: otherwise a handler that restarts the agent would
   // do so forever. Calls that have not started are dropped.

@@ -4,6 +4,7 @@
 #include "node/core/services.h"
 #include "services/access/access.h"
 #include "services/messages/commands.h"
+#include "services/state/state_change.h"
 
 #include <boost/asio/post.hpp>
 
@@ -19,6 +20,13 @@ constexpr Duration kGather = 100ms;
 // Not every change of the table has a notice: a member is met, or an address arrives, without one. So the roster is
 // also updated at this interval, and every kGather while it expects a join.
 constexpr Duration kRosterInterval = 1s;
+// Stored runs wait this long after the first sync. The renewals that remove roles follow that sync, and so does the
+// sync with a second member, which matters if the first is the thief.
+constexpr Duration kAfterFirstSync = 2s;
+
+bool may_still_run(const Access& access, Delivery& event) {
+  return access.review(event) && access.may_run_handlers(allow_kind_of(event), event);
+}
 
 std::string absolute(const std::string& directory) {
   std::error_code error;
@@ -47,6 +55,7 @@ Handlers::Handlers(boost::asio::io_context& loop, Runtime& runtime, const std::s
       tell_(std::move(tell)),
       answer_(std::move(answer)),
       timer_(loop),
+      release_timer_(loop),
       runner_([this](HandlerReport report) {
         const std::lock_guard lock{mutex_};
         reports_.push_back(std::move(report));
@@ -60,7 +69,10 @@ Fallible<void> Handlers::check_stored(const StateDirectory& directory) {
   return success();
 }
 
-Fallible<void> Handlers::resume(const EventRules& rules, std::function<void()> on_rights) {
+Fallible<void> Handlers::resume(const EventRules& rules, std::function<void()> on_rights,
+                                Access::HasHandler has_stream) {
+  has_stream_ = std::move(has_stream);
+  runtime_.call(DeclareHandlers{[this](const Delivery& data) { return is_taken(data); }});
   BOOST_OUTCOME_TRY(const SigningKey identity, runtime_.directory().identity());
   journal_ = std::make_shared<EventJournal>(runtime_.directory().path() / "pending", identity);
   std::string note;
@@ -68,13 +80,12 @@ Fallible<void> Handlers::resume(const EventRules& rules, std::function<void()> o
   runtime_.write_before_members([journal = journal_] { return journal->flush(); });
   const auto tell = [this](HandlerReport::End end, const std::string& text) { tell_({end, "queue: " + text}); };
   if (!note.empty()) tell(HandlerReport::End::failed, note);
-  const Access& access = runtime_.core().services().get<Access>();
   std::size_t refused = 0;
   RunCounts counts;
   for (auto at = stored.runs.begin(); at != stored.runs.end();) {
     const auto run = at++;
-    access.rights.infer_signatures(run->second.event);
-    if (rules.admits(run->second.event) && access.review(run->second.event)) continue;
+    access().rights.infer_signatures(run->second.event);
+    if (rules.admits(run->second.event) && may_still_run(access(), run->second.event)) continue;
     ++counts[occasion_of(run->second.event, std::nullopt).description()];
     journal_->remove(run->first);
     stored.runs.erase(run);
@@ -83,15 +94,17 @@ Fallible<void> Handlers::resume(const EventRules& rules, std::function<void()> o
   if (refused > 0) {
     tell(HandlerReport::End::failed, std::to_string(refused) +
                                          " stored runs are dropped, because [events] or [[allow]] refuses them, or "
-                                         "their sender's credential has ended: " +
+                                         "their sender is not trusted, or its credential has ended: " +
                                          counted_runs_text(counts));
   }
   if (!stored.runs.empty()) {
-    tell(HandlerReport::End::done, std::to_string(stored.runs.size()) + " runs are left from before the restart");
+    tell(HandlerReport::End::done, std::to_string(stored.runs.size()) +
+                                       " runs are left from before the restart; they start once this node has joined");
   }
   runner_.resume(journal_, std::move(stored), environment());
-  runtime_.call(
-      LimitMessages{[this](const Delivery& message, std::size_t count) { return runner_.has_room(message, count); }});
+  runtime_.call(LimitMessages{[this](const Delivery& message, std::size_t count) {
+    return !access().may_run_handlers(AllowKind::message, message) || runner_.has_room(message, count);
+  }});
   runtime_.call(WatchRights{[this, on_rights = std::move(on_rights)] {
     if (on_rights) on_rights();
     if (!std::exchange(is_review_due_, true)) runtime_.post([this] { drop_refused(); });
@@ -108,8 +121,21 @@ Fallible<void> Handlers::resume(const EventRules& rules, std::function<void()> o
 
 void Handlers::drop_refused() {
   is_review_due_ = false;
-  const Access& access = runtime_.core().services().get<Access>();
-  runner_.drop_refused([&access](Delivery& event) { return access.review(event); });
+  runner_.drop_refused([this](Delivery& event) { return may_still_run(access(), event); });
+  for (const Delivery& change : state_.review(access(), StateFilter::Changed::rights)) offer_if_wanted(change);
+}
+
+void Handlers::on_new_rules() {
+  for (const Delivery& change : state_.review(access(), StateFilter::Changed::rules)) offer_if_wanted(change);
+}
+
+void Handlers::release_stored_runs() {
+  release_timer_.expires_after(kAfterFirstSync);
+  release_timer_.async_wait([this](boost::system::error_code error) {
+    if (error || has_ended_) return;
+    drop_refused();
+    runner_.release_stored();
+  });
 }
 
 void Handlers::replace(std::vector<Handler> handlers) {
@@ -146,13 +172,35 @@ void Handlers::tell_reports() {
 void Handlers::on_call(const Report& call) {
   const bool is_wanted = runner_.is_wanted(call);
   const auto served = runtime_.core().read(ReadServedCall{call.delivery().sequence});
-  if (is_wanted && offer(occasion_of(call, std::nullopt), served)) return;
+  if (is_wanted && may_run(call) && offer(occasion_of(call, std::nullopt), served)) return;
   runtime_.begin_if_open(
       AnswerCall{call.delivery().sequence, is_wanted ? CallEnding::not_sent : CallEnding::no_handler});
 }
 
+bool Handlers::may_run(const Report& event) const {
+  if (!event.is_delivery() || signatures_of(event.delivery()) == nullptr) return true;
+  return access().may_run_handlers(allow_kind_of(event.delivery()), event.delivery());
+}
+
+// The core has reported the refusal, and has told the sender of a message.
+void Handlers::on_refused(const Delivery& data) {
+  if (data.kind != Delivery::Kind::query) return;
+  if (is_taken(data)) return answer_(data, AnswerStatus::failed, as_bytes(kRefusedAnswer));
+  answer_(data, AnswerStatus::received, {});
+}
+
+void Handlers::on_state_key(const Delivery& change) {
+  if (!runner_.is_wanted(change)) return state_.forget(change);
+  if (const auto passed = state_.pass(access(), change)) offer(occasion_of(*passed, std::nullopt));
+}
+
 void Handlers::on_event(const Report& event) {
   if (event->kind == kCallNotice) return on_call(event);
+  if (!may_run(event)) return on_refused(event.delivery());
+  if (event->kind == Event::Kind::joined) release_stored_runs();
+  if (event->kind == kStateNotice) {
+    return declared_notice(kStateNotice)->split(event, [this](const Report& key) { on_state_key(key.delivery()); });
+  }
   if (const NoticeType* const notice = declared_notice(event->kind);
       notice != nullptr && notice->backlog != Backlog::member) {
     if (notice->split == nullptr) return offer_if_wanted(event);
@@ -222,6 +270,7 @@ void Handlers::look(bool updates_roster) {
 void Handlers::flush() {
   has_ended_ = true;
   timer_.cancel();
+  release_timer_.cancel();
   look(wants_roster_);
 }
 

@@ -4,6 +4,7 @@
 
 #include "agent/handlers/handler_runner.h"
 #include "agent/handlers/member_news.h"
+#include "agent/handlers/state_filter.h"
 #include "node/api/access_report.h"
 #include "node/io/runtime/runtime.h"
 
@@ -24,11 +25,16 @@ class Handlers {
 
   // Fails if `resume` could not read the stored runs.
   static Fallible<void> check_stored(const StateDirectory& directory);
-  // Starts the runs that waited when the last agent ended, except those whose senders have lost the right. Reads the
-  // disk. Requires: called once, before the first event. `on_rights` is called as WatchRights::wake is.
-  Fallible<void> resume(const EventRules& rules, std::function<void()> on_rights = {});
+  // Loads the runs that waited when the last agent ended. They start after the node has joined, unless their senders
+  // have lost the right. Reads the disk. Requires: called once, before the first event. `on_rights` is called as
+  // WatchRights::wake is. `has_stream` says whether a client of Serf's RPC takes an event.
+  Fallible<void> resume(const EventRules& rules, std::function<void()> on_rights, Access::HasHandler has_stream);
   // Judges the waiting runs again. Call it after a change of the rules; the core signals all other changes.
   void drop_refused();
+  // Gives the handlers the state that the new rules admit, and withdraws the state that they no longer admit.
+  void on_new_rules();
+  // False if the sender may not run handlers (Access::may_run_handlers). A change of state is judged later, by key.
+  bool may_run(const Report& event) const;
   // See HandlerRunner. Call it before the runtime closes, because the next agent may then open the journal.
   Fallible<std::size_t> suspend() { return runner_.suspend(); }
 
@@ -48,6 +54,11 @@ class Handlers {
   void look(bool updates_roster);
   void look_within(Duration pause);
   bool offer(Occasion occasion, std::shared_ptr<ServedCall> served = nullptr);  // as HandlerRunner::offer
+  const Access& access() const { return runtime_.core().services().get<Access>(); }
+  bool is_taken(const Delivery& data) const { return runner_.is_wanted(data) || has_stream_(data); }
+  void on_refused(const Delivery& data);
+  void on_state_key(const Delivery& change);
+  void release_stored_runs();
   void on_call(const Report& call);
   void offer_if_wanted(const Report& event);
   const SharedEnvironment& environment();
@@ -60,10 +71,13 @@ class Handlers {
   Answer answer_;
   SharedEnvironment own_environment_;
   std::shared_ptr<EventJournal> journal_;
+  Access::HasHandler has_stream_;
+  StateFilter state_;
   MemberNews news_;
   MemberRoster roster_;
   bool wants_roster_ = false;  // a handler has one of Serf's member events as its trigger
   boost::asio::steady_timer timer_;
+  boost::asio::steady_timer release_timer_;
   bool is_armed_ = false;
   bool has_ended_ = false;
   bool is_review_due_ = false;

@@ -58,9 +58,10 @@ void Lane::add(Waiting waiting) {
   }
 }
 
-bool Lane::can_take() const { return queue.can_pop(may_start_run); }
+bool Lane::can_take() const { return !is_held && queue.can_pop(may_start_run); }
 
 std::optional<Lane::Waiting> Lane::take() {
+  if (is_held) return std::nullopt;
   std::optional<Waiting> out = queue.pop(may_start_run);
   if (!out || backlog_of(out->event->kind) != Backlog::newest_by_topic) return out;
   const Topic topic{out->event->kind, out->event->id, out->event.topic()};
@@ -114,6 +115,7 @@ Lanes stored_lanes(PendingFile&& stored, const SharedEnvironment& own_environmen
     for (auto& [number, run] : stored.runs) {
       if (run.handler == id) lane.queue.push_ordered({std::move(run.event), own_environment, nullptr, number});
     }
+    lane.is_held = !lane.queue.empty();
   }
   return out;
 }

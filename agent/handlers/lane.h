@@ -59,6 +59,7 @@ struct Lane {
   std::optional<Occasion> member_run;           // its part of the current batch of member events
   std::optional<std::uint64_t> running_number;  // of the running program's event in the journal
   bool is_running = false;
+  bool is_held = false;          // `queue` begins with stored runs, whose senders may have lost their rights meanwhile
   bool ran_member_last = false;  // member events and others take turns, so neither starves
 
   // With Backlog::newest_by_topic, a topic has at most one run in `queue`, with its newest value. So a slow handler

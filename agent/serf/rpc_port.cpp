@@ -118,6 +118,8 @@ void RpcPort::serve(const ServedNode& node) {
   impl_->accept_if_ready();
 }
 
+bool RpcPort::wants(const Delivery& event) const { return impl_->commands && impl_->commands->streams().wants(event); }
+
 void RpcPort::on_event(const Report& event) { impl_->commands->streams().on_event(event); }
 
 void RpcPort::on_handler_answer(const Delivery& query, AnswerStatus status, Bytes payload) {

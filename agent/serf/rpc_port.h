@@ -35,6 +35,7 @@ class RpcPort {
   // Requires: called once, before the runtime's first event and before the functions below.
   void serve(const ServedNode& node);
   // See ClientStreams. Requires: not closed.
+  bool wants(const Delivery& event) const;
   void on_event(const Report& event);
   void on_handler_answer(const Delivery& query, AnswerStatus status, Bytes payload);
   // Sends what the sockets still take, and closes them. Call it before the runtime closes.

@@ -30,7 +30,8 @@ class ClientStreams {
   Fallible<void> respond(const Client& client, std::uint64_t id, std::string_view payload);
   void stop(const Client& client, std::uint64_t seq);
 
-  // Requires: called with every event of the runtime, before the handlers get it.
+  bool wants(const Delivery& event) const { return event.kind != kCallNotice && !wanting(event).empty(); }
+  // Requires: called with every event that may run handlers, before the handlers get it.
   void on_event(const Report& report);
   // Takes the place of SendAnswer for the handlers.
   void on_handler_answer(const Delivery& query, AnswerStatus status, Bytes payload);

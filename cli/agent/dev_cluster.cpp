@@ -48,6 +48,7 @@ Fallible<void> prepare_node(const DevCluster::Node& node, bool keymaster, const 
   admission.zone = node.site;
   admission.roles.emplace();
   if (keymaster) admission.roles->emplace_back(kKeymasterRole);
+  admission.roles->emplace_back(kOpsRole);
   const WallTime now = wall_now();
   admission.not_after = wall_from_seconds(unix_seconds(now) + std::chrono::seconds(kValidity).count());
   BOOST_OUTCOME_TRY(const auto bundle, authority.admit(admission, key, now, rng));
@@ -137,7 +138,11 @@ Fallible<DevCluster> DevCluster::prepare_sites(const std::filesystem::path& dire
   }
   BOOST_OUTCOME_TRY(auto wan, prepare_pool(directory / "authority-wan", kDevWan, gateways));
   common.accepted.push_back(std::move(wan));
-  out.accepted_ = federation_text(common);
+  // A forwarded event runs a handler only under a rule that names its pool.
+  std::vector<std::string> senders;
+  for (const AcceptSetting& pool : common.accepted) senders.push_back(pool.name + "/role:ops");
+  out.accepted_ =
+      federation_text(common) + "\n[[allow]]\non = [\"user\", \"query\"]\nfrom = " + toml_array(senders) + "\n";
   return out;
 }
 

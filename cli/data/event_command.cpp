@@ -148,6 +148,11 @@ Fallible<int> send_event(const EventFlags& o) {
   BOOST_OUTCOME_TRY(const auto sent, read_answer<api::EventSent>(answer));
   boost::json::object out = api::to_object(sent);
   if (sent.refused_by) warn_of_own_rule(*sent.refused_by, "user:" + o.name);
+  if (sent.untrusted) {
+    warn("this node has neither the role ops nor keymaster, so other members run a handler for the event only if " +
+         std::string(o.needs_quorum ? "a signer has such a role, or if " : "") +
+         "an [[allow]] rule there admits this node");
+  }
   const std::string done = sent_event_text(event, sent);
   // Members fetch the payload of a quorum event only when it has its quorum, so that is not waited for.
   if (o.needs_quorum || !sent.root) return print_answer(o.json, done, out);
@@ -187,8 +192,8 @@ void add_event_command(CLI::App& app, Chosen& chosen) {
   add_payload_source(c, o->payload, "PAYLOAD", "At most 16 MiB; optional");
   c->add_option("--ttl", o->ttl, "How long members pass the event on: 1ms to 1h, such as 30s")->capture_default_str();
   c->add_flag("--quorum", o->needs_quorum,
-              "Sign the event, and deliver it only when an event quorum has signed the same name and payload. With "
-              "fewer than four members, one signature is enough");
+              "Sign the event, and deliver it only when an event quorum has signed the same name and payload. That "
+              "takes at least two members");
   c->add_option_function<std::string>(
       "--zone", [o](const std::string& zone) { o->zone = zone; },
       "Deliver only to the members of this zone, in this pool");

@@ -187,6 +187,7 @@ struct Delivery : ReportHeader {
   std::chrono::milliseconds ttl{};
   bool wants_acks = false;             // query: members that have no handler for it answer too
   bool needs_quorum = false;           // several members have signed it, each for itself
+  bool is_repeat = false;              // it was delivered before, but the agent's handlers did not get it then
   std::vector<std::string> signers{};  // their names, sorted; `id` is that of one of them
   std::vector<Principal> senders{};    // the member `id`, then some of the other signers
   std::string zone{};                  // the only zone whose members get it; empty for all

@@ -1,6 +1,7 @@
 #include "node/api/access_report.h"
 
 #include "base/duration_text.h"
+#include "base/text.h"
 #include "node/api/node_context.h"
 #include "services/access/access.h"
 #include "services/admission/admissions.h"
@@ -15,9 +16,12 @@ namespace {
 // No member and no data has this name, so only the pattern `*` matches it.
 constexpr const char* kAnyOtherName = "?";
 
-api::Ability ability_for(const AllowRules& rules, const AllowTarget& target, const Principal& member) {
+using Uncovered = AllowRules::Uncovered;
+
+api::Ability ability_for(const AllowRules& rules, const AllowTarget& target, const Principal& member,
+                         Uncovered uncovered = Uncovered::accepted) {
   // The member's easiest way to have the target accepted: the deciding rule, and how many signers it needs.
-  const AllowRules::Reach reach = rules.reach(target, member);
+  const AllowRules::Reach reach = rules.reach(target, member, uncovered);
   return {.on = target.text(),
           .signers = reach.signers,
           .by_rule = true,
@@ -26,19 +30,27 @@ api::Ability ability_for(const AllowRules& rules, const AllowTarget& target, con
 
 // Adds an ability for each of the trigger's targets, and one for the notices that also run the handler.
 void add_handler_abilities(const HandlerTrigger& trigger, const EventGate& gate, const Principal& member,
-                           std::vector<api::Ability>& out) {
+                           bool is_trusted, std::vector<api::Ability>& out) {
   const std::vector<AllowTarget> targets = targets_of(trigger);
   for (const AllowTarget& target : targets) {
-    api::Ability ability = ability_for(gate.access.rules(), target, member);
+    const bool needs_trust = target.kind != AllowKind::check;
+    const Uncovered uncovered = needs_trust && !is_trusted ? Uncovered::refused : Uncovered::accepted;
+    api::Ability ability = ability_for(gate.access.rules(), target, member, uncovered);
+    const bool is_by_trust = needs_trust && !gate.access.rules().reach(target, member, uncovered).rule;
+    if (is_by_trust) ability.reason += is_trusted ? ": it is trusted" : ": it is not trusted";
+    // A member of this pool can help a quorum even if it is refused alone. All signers of a forwarded event are
+    // foreign.
+    const bool is_barred = ability.signers == 0U && !member.pool.empty();
     ability.handler = trigger.handler;
     if (trigger.word == "quorum") ability.on.replace(0, ability.on.find(':'), "quorum");
-    if (trigger.word == "quorum" || !is_open_to_one(gate.rules, target)) {
+    if (!is_barred && (trigger.word == "quorum" || !is_open_to_one(gate.rules, target))) {
       // One member is not enough, whatever the rules say. Only a user event can have a quorum, so other kinds are
       // refused.
       const bool is_refused = target.kind != AllowKind::user ||
                               (!target.is_prefix && gate.rules.rule_of(target.name) == EventRules::Rule::refused);
       ability.signers = is_refused ? std::optional<api::Count>(0) : std::nullopt;
       ability.reason = trigger.word == "quorum" ? "the handler's trigger" : "[events]";
+      if (is_by_trust && !is_trusted && !is_refused) ability.reason += "; another signer must be trusted";
     }
     out.push_back(std::move(ability));
   }
@@ -89,7 +101,7 @@ api::ForwardedSender forwarded_sender(const AllowTerm& term, std::span<const Han
   };
   for (const HandlerTrigger& trigger : triggers) {
     if (std::ranges::any_of(targets_of(trigger), is_forwarded))
-      add_handler_abilities(trigger, gate, member, out.abilities);
+      add_handler_abilities(trigger, gate, member, /*is_trusted=*/false, out.abilities);
   }
   std::erase_if(out.abilities, [](const api::Ability& one) { return !one.by_rule; });
   for (api::Ability& one : out.abilities) {
@@ -178,6 +190,7 @@ Fallible<api::GetAccess::Result> api::GetAccess::serve(const NodeContext& c) con
   const AllowRules& rules = gate.access.rules();
   Result out;
   out.rule_warnings = find_rule_warnings(rules, c);
+  for (const std::string& line : gate.access.untrusted_senders()) out.rule_warnings.push_back(one_line(line));
   Principal member{.name = kAnyOtherName};
   std::optional<NodeId> id;
   bool is_evicted = false;
@@ -193,7 +206,9 @@ Fallible<api::GetAccess::Result> api::GetAccess::serve(const NodeContext& c) con
   }
   const auto& list_triggers = c.admin.program().triggers;
   const std::vector<HandlerTrigger> triggers = list_triggers ? list_triggers() : std::vector<HandlerTrigger>();
-  for (const HandlerTrigger& trigger : triggers) add_handler_abilities(trigger, gate, member, out.abilities);
+  const bool is_trusted = gate.access.is_trusted(member) || id == c.core.id();
+  for (const HandlerTrigger& trigger : triggers)
+    add_handler_abilities(trigger, gate, member, is_trusted, out.abilities);
   // The sites are the known pools. Only this node's own pool has no name.
   for (const SiteView& site : c.services().get<Federation>().sites()) {
     if (!name && !site.name.empty()) add_forwarded_senders(site.name, triggers, gate, out.forwarded);

@@ -49,7 +49,8 @@ struct GetAccess {
       .text =
           "Lists what the member `?name=NAME` can make this node do, and its open invitation. Without a name: what "
           "any member can, what the members of accepted pools can, and all open invitations. "
-          "`rule_warnings` names the rules that never decide, and patterns in the wrong syntax."};
+          "`rule_warnings` names the entries of rules that never decide, patterns in the wrong syntax, and the "
+          "untrusted senders that handlers have refused in the last hour."};
 
   Fallible<void> validate() { return name ? read_member_name("name", *name) : success(); }
   Fallible<Result> serve(const NodeContext& c) const;

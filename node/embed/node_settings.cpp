@@ -81,6 +81,7 @@ AllowRules to_allow_rules(const std::vector<Allow>& rules) {
   for (const Allow& rule : rules) texts.push_back({rule.on, rule.from, rule.signers});
   auto parsed = AllowRules::parse(texts);
   if (!parsed) throw UsageError(parsed.error().message);
+  if (const auto lines = parsed.value().never_applying(); !lines.empty()) throw UsageError(lines.front());
   return std::move(parsed).value();
 }
 

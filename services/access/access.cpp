@@ -5,6 +5,7 @@
 #include "services/operations/route_of.h"
 
 #include <algorithm>
+#include <tuple>
 
 namespace quorumor {
 namespace {
@@ -14,12 +15,29 @@ const ServiceInterface& access_interface() {
       .routes = {route_of<GetOwnAccess>()},
       .notices = {{.kind = kRefusedNotice,
                    .name = "access_refused",
-                   .text = "An `[[allow]]` rule has refused what a member sent. Comes at a limited rate."},
+                   .text = "An `[[allow]]` rule has refused what a member sent, or a handler has not run because no "
+                           "rule covers it and the sender is not trusted. Comes at a limited rate."},
                   {.kind = kSignersNotice,
                    .name = "signers_awaited",
                    .text = "An event waits until as many members have sent it as its `[[allow]]` rule needs.",
                    .level = LogLevel::info}}};
   return offered;
+}
+
+constexpr std::string_view kEarlierCredential =
+    ", because it was signed with an earlier credential, before a renewal or a new authority; send it again if it is "
+    "still needed";
+
+// Says why an untrusted sender has run no handler, and gives the rule that would allow it.
+std::string untrusted_text(const AllowTarget& what, const Delivery& data) {
+  const std::string pool = data.origin_pool.empty() ? "" : data.origin_pool + "/";
+  const std::string why = !pool.empty()       ? "the sender is in another pool"
+                          : data.needs_quorum ? "no signer has the role ops or keymaster"
+                                              : "the sender has neither the role ops nor keymaster";
+  // A rule cannot name every key of state.
+  const std::string on = parse_allow_targets(what.text()) ? what.text() : AllowTarget{what.kind}.text();
+  return ", because " + why + "; to allow it, add an [[allow]] rule with on = \"" + on +
+         R"(" and from = ["role:ops", "role:keymaster", ")" + pool + "name:" + data.name + "\"]";
 }
 
 // The next signer of an event takes the place of a removed first one.
@@ -76,6 +94,10 @@ std::optional<std::size_t> Access::refusing_own(AllowKind kind, std::string_view
   return clearance_of(*s_.self).refusing(kind, name);
 }
 
+bool Access::is_own_untrusted(AllowKind kind, std::string_view name) const {
+  return !rules_.find(kind, name) && !is_trusted(principal_of(*s_.self));
+}
+
 bool Access::counts(const Principal& signer, std::string_view name) const noexcept {
   const auto rule = rules_.find(AllowKind::user, name);
   return !rule || (!signer.name.empty() && rules_.all()[*rule].admits(signer));
@@ -84,7 +106,8 @@ bool Access::counts(const Principal& signer, std::string_view name) const noexce
 void Access::add_signers(Delivery& event, std::vector<Signatory> others) const {
   std::erase_if(others, [](const Signatory& one) { return one.rights.name.empty(); });
   std::ranges::stable_sort(others, {}, [&](const Signatory& one) {
-    return std::pair(!counts(one.rights, event.topic), one.rights.roles.empty());
+    return std::tuple(!counts(one.rights, event.topic), !is_trusted_here(one.under.id, one.rights),
+                      one.rights.roles.empty());
   });
   others.resize(std::min(others.size(), AllowRule::kSignersMax));
   for (Signatory& other : others) {
@@ -131,21 +154,78 @@ bool Access::is_refused_for_earlier_credential(const Delivery& event, const Allo
 std::string Access::refusal_suffix(const Delivery& event, std::size_t rule) const {
   if (!event.origin_pool.empty()) return " in pool " + event.origin_pool;
   if (!is_refused_for_earlier_credential(event, rules_.all()[rule])) return {};
-  return ", because it was signed with an earlier credential, before a renewal or a new authority; send it again if it "
-         "is still needed";
+  return std::string(kEarlierCredential);
 }
 
 void Access::note_refusal(const NodeId& id, std::string sender, const AllowTarget& what, std::size_t rule,
                           std::string_view suffix) {
+  std::string reason = allow_rule_name(rule) + " refuses " + what.text() + " of " + sender + std::string(suffix);
+  report_refusal(id, std::move(sender), std::move(reason));
+}
+
+void Access::report_refusal(const NodeId& id, std::string sender, std::string reason) {
   ++counters_["access_refused"];
   const Member* const member = s_.table.find(id);
   if (!(member != nullptr ? notices_.own(*member) : notices_of_unlisted_).take(s_.now, kNotices)) return;
   Event notice;
   notice.kind = kRefusedNotice;
   notice.id = id;
-  notice.reason = allow_rule_name(rule) + " refuses " + what.text() + " of " + sender + std::string(suffix);
+  notice.reason = std::move(reason);
   notice.name = std::move(sender);
   s_.out.push(std::move(notice));
+}
+
+// --- handlers that no rule covers ---
+
+bool Access::is_trusted(const Principal& member) const noexcept {
+  const auto gives_trust = [](const std::string& role) { return role == kOpsRole || role == kKeymasterRole; };
+  return member.pool.empty() &&
+         (s_.self->credential->credential.admitted_itself || std::ranges::any_of(member.roles, gives_trust));
+}
+
+bool Access::is_trusted_here(const NodeId& id, const Principal& member) const noexcept {
+  return is_trusted(member) || (member.pool.empty() && id == s_.self->id());
+}
+
+bool Access::is_trusted_now(const NodeId& id) const {
+  const auto member = find_principal(id);
+  return member && is_trusted(*member);
+}
+
+bool Access::may_run_handlers(AllowKind kind, const Delivery& data) const noexcept {
+  if (rules_.find(kind, data.topic)) return !rules_.refusing(kind, data.topic, data.senders);
+  if (!data.origin_pool.empty()) return false;
+  const Signatures* const signatures = signatures_of(data);
+  for (std::size_t i = 0; i < data.senders.size(); ++i) {
+    if (is_trusted_here(signatures != nullptr ? signatures->of_senders[i].id : data.id, data.senders[i])) return true;
+  }
+  return false;
+}
+
+bool Access::is_kept_from_handlers(AllowKind kind, const Delivery& data) const {
+  return has_handlers() && !may_run_handlers(kind, data) && has_handler_(data);
+}
+
+bool Access::admits_to_handlers(AllowKind kind, const Delivery& data) {
+  if (!is_kept_from_handlers(kind, data)) return true;
+  const AllowTarget what{kind, data.topic, /*is_prefix=*/false};
+  const bool has_earlier_credential = data.origin_pool.empty() && is_trusted_now(data.id);
+  std::string text = "no handler runs for " + what.text() + " of " + data.name +
+                     (has_earlier_credential ? std::string(kEarlierCredential) : untrusted_text(what, data));
+  std::erase_if(untrusted_, [&data](const Untrusted& one) { return one.id == data.id; });
+  if (untrusted_.size() == kUntrustedMax) untrusted_.erase(untrusted_.begin());
+  untrusted_.push_back({data.id, what, text, s_.now});
+  report_refusal(data.id, data.name, std::move(text));
+  return false;
+}
+
+std::vector<std::string> Access::untrusted_senders() const {
+  std::vector<std::string> out;
+  for (const Untrusted& one : untrusted_) {
+    const bool is_settled = rules_.find(one.what.kind, one.what.name) || is_trusted_now(one.id);
+    if (!is_settled && s_.now < one.at + kUntrustedKept) out.push_back(one.text);
+  }
+  return out;
 }
 
 // --- changes of rights ---

@@ -4,6 +4,10 @@
 // It holds the node's [[allow]] rules, says who a member is to them, and reports refusals. The services that give data
 // to applications ask it just before they do. They still store and forward what it refuses.
 //
+// Data that no rule covers reaches the application, but runs the agent's handlers only if a *trusted* member has sent
+// it: one of this cluster with the role ops or keymaster, or the node itself. Under a shared secret every member is
+// trusted, because each can give itself any role.
+//
 // Rights are judged when they are used (rights.h), also if the node has no rule. A queue outside the core asks for a
 // signal with WatchRights, and then passes its entries to `review`.
 //
@@ -42,8 +46,12 @@ inline constexpr Event::Kind kRefusedNotice{47}, kSignersNotice{48};
 class Access final : public Service {
  public:
   static constexpr ServiceCounter kCounters[] = {
-      {"access_refused", "Events, queries, messages, changes of state and check results that an allow rule refused."}};
+      {"access_refused",
+       "Events, queries, messages, changes of state and check results that an allow rule refused, "
+       "or that ran no handler because the sender is not trusted."}};
   static constexpr Rate kNotices{1, 10s, 10};
+  static constexpr std::size_t kUntrustedMax = 8;
+  static constexpr Duration kUntrustedKept = 1h;
   static const ServiceDeclaration kDeclaration;
 
   explicit Access(const ServiceHost& host);
@@ -69,11 +77,28 @@ class Access final : public Service {
 
   // The index of the rule that refuses what this node itself sends under that name, whoever else signs it.
   std::optional<std::size_t> refusing_own(AllowKind kind, std::string_view name) const;
+  // True if no rule covers that name, and other nodes do not trust this one.
+  bool is_own_untrusted(AllowKind kind, std::string_view name) const;
+
+  // Whether other nodes trust the member. This node also trusts itself.
+  bool is_trusted(const Principal& member) const noexcept;
+  // True if a handler of the agent takes this event, query, message, call or key of state. Libraries leave it unset.
+  using HasHandler = std::function<bool(const Delivery&)>;
+  void set_handlers(HasHandler has_handler) { has_handler_ = std::move(has_handler); }
+  bool has_handlers() const noexcept { return has_handler_ != nullptr; }
+  // True if a rule admits the data, or if none covers it and one of its senders is trusted.
+  bool may_run_handlers(AllowKind kind, const Delivery& data) const noexcept;
+  // True if a handler takes the data and must not run.
+  bool is_kept_from_handlers(AllowKind kind, const Delivery& data) const;
+  // The opposite, and a refusal is noted. Requires: no rule refuses the data.
+  bool admits_to_handlers(AllowKind kind, const Delivery& data);
+  // One line for each recent refusal of `admits_to_handlers` that no new rule or role has ended.
+  std::vector<std::string> untrusted_senders() const;
 
   // True if the member counts towards the rule for user events of this name, or there is no such rule.
   bool counts(const Principal& signer, std::string_view name) const noexcept;
-  // Adds other signers to the event's senders, up to AllowRule::kSignersMax. Those that count come first, and then
-  // those with a role, which a later rule may need.
+  // Adds other signers to the event's senders, up to AllowRule::kSignersMax. Those that count come first, then the
+  // trusted ones, and then those with a role, which a later rule may need.
   // Requires: set_sender was called.
   void add_signers(Delivery& event, std::vector<Signatory> others) const;
 
@@ -103,6 +128,16 @@ class Access final : public Service {
   Rights rights;
 
  private:
+  struct Untrusted {
+    NodeId id;
+    AllowTarget what;
+    std::string text;
+    Instant at;
+  };
+
+  bool is_trusted_here(const NodeId& id, const Principal& member) const noexcept;
+  bool is_trusted_now(const NodeId& id) const;
+  void report_refusal(const NodeId& id, std::string sender, std::string reason);
   // True if the rule permits the sender now, but not with the rights of the credential that signed the event.
   bool is_refused_for_earlier_credential(const Delivery& event, const AllowRule& rule) const;
   std::string refusal_suffix(const Delivery& event, std::size_t rule) const;
@@ -116,6 +151,8 @@ class Access final : public Service {
   std::uint64_t changes_ = 0;
   PerMember<Gcra> notices_{s_.table};
   Gcra notices_of_unlisted_;
+  HasHandler has_handler_;
+  std::vector<Untrusted> untrusted_;  // oldest first, and one for each sender
 
   std::function<void()> wake_;
   bool rights_may_have_changed_ = false;
@@ -126,6 +163,11 @@ class Access final : public Service {
 struct WatchRights {
   std::function<void()> wake;
   void apply(const Services& services) const { services.get<Access>().watch(wake); }
+};
+
+struct DeclareHandlers {
+  Access::HasHandler has_handler;
+  void apply(const Services& services) const { services.get<Access>().set_handlers(has_handler); }
 };
 
 // Also applies to the state and the checks that the node holds.

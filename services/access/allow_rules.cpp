@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
 #include <utility>
 
 namespace quorumor {
@@ -195,8 +196,8 @@ std::optional<std::size_t> AllowRules::refusing(const Delivery& event) const noe
 }
 
 // Finds the fewest signers among the rules that decide some name of `wanted`. Two targets overlap only if one covers
-// the other. If no target covers all of `wanted`, some name matches no rule, and so needs only one signer.
-AllowRules::Reach AllowRules::reach(const AllowTarget& wanted, const Principal& member) const {
+// the other. If no target covers all of `wanted`, some name matches no rule.
+AllowRules::Reach AllowRules::reach(const AllowTarget& wanted, const Principal& member, Uncovered uncovered) const {
   Reach out;
   std::vector<const AllowTarget*> earlier;
   for (std::size_t i = 0; i < all().size(); ++i) {
@@ -211,10 +212,11 @@ AllowRules::Reach AllowRules::reach(const AllowTarget& wanted, const Principal& 
       earlier.push_back(&target);
     }
   }
-  return {/*signers=*/1, /*rule=*/std::nullopt};
+  if (uncovered == Uncovered::accepted) return {/*signers=*/1, /*rule=*/std::nullopt};
+  return out.signers > 0 ? out : Reach{};
 }
 
-std::vector<std::string> AllowRules::hidden() const {
+std::vector<std::string> AllowRules::hidden_entries(std::size_t index) const {
   const auto first_covering = [this](const AllowTarget& target) {
     const auto covers = [&](const AllowTarget& one) { return one.covers(target); };
     const auto rule =
@@ -222,17 +224,30 @@ std::vector<std::string> AllowRules::hidden() const {
     return static_cast<std::size_t>(rule - all().begin());
   };
   std::vector<std::string> out;
+  for (const std::string& word : all()[index].text.on) {
+    const auto targets = parse_allow_targets(word);
+    std::size_t last = 0;
+    for (const AllowTarget& target : targets.value()) last = std::max(last, first_covering(target));
+    if (last == index) continue;
+    const std::string& earlier = all()[last].text.origin;
+    out.push_back(placed_rule_name(all()[index], index) + " never decides '" + std::string(trim(word)) +
+                  "', because rule " + std::to_string(last + 1) + (earlier.empty() ? "" : " (" + earlier + ")") +
+                  " matches first; move it above that rule, or into a file that is read earlier");
+  }
+  return out;
+}
+
+std::vector<std::string> AllowRules::hidden() const {
+  std::vector<std::string> out;
+  for (std::size_t i = 0; i < all().size(); ++i) std::ranges::move(hidden_entries(i), std::back_inserter(out));
+  return out;
+}
+
+std::vector<std::string> AllowRules::never_applying() const {
+  std::vector<std::string> out;
   for (std::size_t i = 0; i < all().size(); ++i) {
-    for (const std::string& word : all()[i].text.on) {
-      const auto targets = parse_allow_targets(word);
-      std::size_t last = 0;
-      for (const AllowTarget& target : targets.value()) last = std::max(last, first_covering(target));
-      if (last == i) continue;
-      const std::string& earlier = all()[last].text.origin;
-      out.push_back(placed_rule_name(all()[i], i) + " never decides '" + std::string(trim(word)) + "', because rule " +
-                    std::to_string(last + 1) + (earlier.empty() ? "" : " (" + earlier + ")") +
-                    " matches first; move it above that rule, or into a file that is read earlier");
-    }
+    std::vector<std::string> lines = hidden_entries(i);
+    if (lines.size() == all()[i].text.on.size()) std::ranges::move(lines, std::back_inserter(out));
   }
   return out;
 }

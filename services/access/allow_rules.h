@@ -1,7 +1,7 @@
 // The [[allow]] rules of a node: which members may make it act (docs/guide/access.md). Pure, and cheap to copy.
 //
-// The first rule whose `on` matches decides, and what no rule matches is accepted. Terms test a Principal, which has
-// only what an authority has signed.
+// The first rule whose `on` matches decides. What no rule matches is accepted, but runs handlers only if its sender is
+// trusted (access.h). Terms test a Principal, which has only what an authority has signed.
 #pragma once
 
 #include "base/failure.h"
@@ -16,6 +16,8 @@
 #include <vector>
 
 namespace quorumor {
+
+inline constexpr std::string_view kOpsRole = "ops";
 
 enum class AllowKind : std::uint8_t { user, query, message, state, check };
 std::optional<AllowKind> parse_allow_kind(std::string_view word) noexcept;
@@ -93,9 +95,13 @@ class AllowRules {
     std::size_t signers = 0;            // 0: there is none
     std::optional<std::size_t> rule{};  // empty: no rule matches that name
   };
-  Reach reach(const AllowTarget& wanted, const Principal& member) const;
+  // What happens to the member's data if no rule matches its name.
+  enum class Uncovered : std::uint8_t { accepted, refused };
+  Reach reach(const AllowTarget& wanted, const Principal& member, Uncovered uncovered = Uncovered::accepted) const;
   // One line for each entry of an `on` that an earlier rule hides.
   std::vector<std::string> hidden() const;
+  // The same, but only of the rules whose entries are all hidden. Such a rule is an error in a configuration.
+  std::vector<std::string> never_applying() const;
   // One line for each pattern that looks like a regular expression. A pattern that matches a name in `members` is taken
   // as intended.
   std::vector<std::string> mistaken_patterns(std::span<const std::string> members = {}) const;
@@ -103,6 +109,8 @@ class AllowRules {
   friend bool operator==(const AllowRules& a, const AllowRules& b) noexcept;
 
  private:
+  std::vector<std::string> hidden_entries(std::size_t index) const;
+
   std::shared_ptr<const std::vector<AllowRule>> rules_;  // null if there is none
   bool has_signers_ = false;
 };

@@ -240,7 +240,7 @@ bool IncomingCalls::admit(Caller& caller, const Request& request, Delivery& deli
   // `judge_senders` fails if the caller's credential is void. `rules` is the application's policy on event names, which
   // can refuse a name or demand a quorum for it. `access` applies the operator's access rules.
   if (is_own_name(delivery.topic) || !gate_.access.judge_senders(delivery) || !gate_.rules.admits(delivery) ||
-      !gate_.access.admits(delivery)) {
+      !gate_.access.admits(delivery) || !gate_.access.admits_to_handlers(AllowKind::query, delivery)) {
     ++counters_["calls_refused"];
     caller.refusals.take(s_.now, kRefusedCallRate);
     reply(caller, request, CallEnding::refused);

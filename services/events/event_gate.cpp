@@ -16,8 +16,9 @@ bool EventGate::deliver(Delivery event) {
     if (event.kind == Delivery::Kind::query) answer_refused(event);
     return false;
   }
+  const bool is_admitted = access.admits_to_handlers(allow_kind_of(event), event);
   s_.out.push(std::move(event));
-  return true;
+  return is_admitted;
 }
 
 // Takes an event or a query whose name is reserved, or is refused by the node's EventRules.

@@ -26,7 +26,7 @@ class EventGate {
 
   EventGate(const Needs& needs, Access& rules_holder) : access(rules_holder), s_(needs) {}
 
-  // True if the application gets it.
+  // True if the application gets it, and no handler of the agent refuses its sender (Access::may_run_handlers).
   bool deliver(Delivery event);
   std::uint64_t refused() const noexcept { return refused_; }
 

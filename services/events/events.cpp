@@ -508,7 +508,6 @@ Rumor Events::find(const NodeId& origin, Sequence sequence) const {
 // --- across a restart ---
 
 void Events::restore(const Snapshot& snapshot) {
-  if (s_.table.all().size() > 1) quorum.note_returning();
   if (snapshot.events) {
     for (const auto& entry : snapshot.events->delivered) deliveries.restore(entry);
     quorum.restore(snapshot.events->agreed);

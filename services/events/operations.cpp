@@ -173,6 +173,7 @@ Fallible<api::EventSent> SendUserEvent::serve(const RouteContext& context) const
   api::EventSent out = manifest ? api::EventSent{/*accepted=*/true, manifest->size, to_hex(manifest->root)}
                                 : api::EventSent{/*accepted=*/true};
   if (refusal) out.refused_by = *refusal;
+  if (events.gate.access.is_own_untrusted(AllowKind::user, name)) out.untrusted = true;
   if (needs_signers) out.signers = count_signers(context.services(), *this, waited);
   return out;
 }

@@ -29,7 +29,7 @@ QUORUMOR_JSON_OBJECT(WaitingEvent, (Text, name), (Text, zone), (Texts, signers),
 // The answer to an event. `refused_by` and `signers` follow this node's own rules. Only a large payload has `size` and
 // `root`.
 QUORUMOR_JSON_OBJECT(EventSent, (bool, accepted), (Omittable<Count>, size), (Omittable<Text>, root),
-                     (Omittable<Text>, refused_by), (Omittable<SignerCount>, signers));
+                     (Omittable<Text>, refused_by), (Omittable<SignerCount>, signers), (Omittable<bool>, untrusted));
 
 }  // namespace api
 
@@ -76,7 +76,8 @@ struct SendJsonEvent {
           R"("quorum": false}`. Only `name` is required. The encoding is `text` or `base64`. For a payload of more )"
           R"(than 512 bytes, the answer has its `size` and `root`. With `zone`, only the members of that zone get )"
           R"(the event. If this node's own rules refuse the event, the answer has `refused_by`. If they need several )"
-          R"(signers, it has `signers`, with `found`, `needed` and `repeated`.)",
+          R"(signers, it has `signers`, with `found`, `needed` and `repeated`. If no rule covers the event, and )"
+          R"(this node is not trusted, it has `untrusted`.)",
       .status = 202,
       .not_found_status = 409};
 

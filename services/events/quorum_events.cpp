@@ -1,6 +1,5 @@
 #include "services/events/quorum_events.h"
 
-#include "defense/quorum/committee.h"
 #include "services/events/forwarding.h"
 
 #include <algorithm>
@@ -11,6 +10,7 @@ namespace quorumor {
 namespace {
 
 constexpr Duration kLookEvery = 1s;
+constexpr std::size_t kSignersMin = 2;  // unless this node is the only member
 constexpr std::size_t kAll = std::numeric_limits<std::size_t>::max();
 constexpr std::size_t kNode = 64;  // the overhead of an entry in a map
 constexpr std::size_t kTexts = limits::kEventPayload + 2 * kNameMax;
@@ -55,8 +55,7 @@ QuorumEvents::QuorumEvents(const Needs& needs, EventCounters counters, Transitio
       store_(store),
       deliveries_(deliveries),
       gate_(gate),
-      large_(large),
-      member_since_(s_.now) {}
+      large_(large) {}
 
 void QuorumEvents::on_drop(const EventKey& key, const EventStore::Held& held) {
   if (held.policy == EventPolicy::corroborated) open_.erase({content_digest(held), key});
@@ -99,7 +98,7 @@ void QuorumEvents::take(const EventKey& statement) {
   if (gate_.forwarding != nullptr && refused_.contains(content)) gate_.forwarding->on_late_statement(statement);
   const Instant until = held->until - EventStore::kSkew;
   follow_quorum();
-  const std::size_t needed = std::max(needed_, assumed_for(until - (held->ends - held->at)));
+  const std::size_t needed = std::max(needed_, statement.origin == s_.id() ? 1 : kSignersMin);
   open_.emplace(Statement{content, statement}, Terms{until, needed});
   if (statement.origin == s_.id()) {
     Own& own = own_[content];
@@ -116,7 +115,12 @@ void QuorumEvents::on_payload(const EventKey& statement) {
 }
 
 void QuorumEvents::follow_quorum() {
-  const std::size_t before = std::exchange(needed_, s_.policy->quorum().threshold);
+  // A dead member still counts: whoever can cut it off must gain nothing.
+  const bool has_others = std::ranges::any_of(s_.table.all(), [this](const Member* member) {
+    return member != s_.self && member->state != MemberState::left && member->state != MemberState::evicted;
+  });
+  const std::size_t threshold = s_.policy->quorum().threshold;
+  const std::size_t before = std::exchange(needed_, std::max(threshold, has_others ? kSignersMin : 1));
   if (needed_ <= before) return;
   for (auto& [statement, terms] : open_) terms.needed = std::max(terms.needed, needed_);
 }
@@ -126,13 +130,6 @@ void QuorumEvents::retire(const Digest& content) {
   for (auto at = open_.lower_bound({content, {}}); at != open_.end() && at->first.content == content; ++at) {
     if (at->second.needed > needed_) deliveries_.add(at->first.key.origin, at->first.key.at);
   }
-}
-
-// The k of the smallest cluster that tolerates a liar, if the statement is older than this node's knowledge.
-std::size_t QuorumEvents::assumed_for(Instant signed_at) const {
-  const Policy& policy = *s_.policy;
-  if (signed_at + EventStore::kSkew >= member_since_ || !policy.probes_itself()) return 1;
-  return tolerated_liars(kQuorumMembersMin, policy.quorum().protection.value_or(Protection{}).beta_ppm) + 1;
 }
 
 bool QuorumEvents::is_live(const Open::value_type& statement) const noexcept {
@@ -227,8 +224,14 @@ void QuorumEvents::judge(const Digest& content) {
   const bool is_first = !refused_.contains(content);
   if (is_first && gate_.forwarding != nullptr) gate_.forwarding->on_local_event(out, statements);
   if (!is_own_name(out.topic) && gate_.access.rules().refusing(out)) {
-    refused_.insert(content);
+    refused_.try_emplace(content, false);
     if (is_first) gate_.deliver(std::move(out));  // it reports the refusal
+    return;
+  }
+  out.is_repeat = !is_first && refused_.at(content);
+  if (!is_own_name(out.topic) && gate_.access.is_kept_from_handlers(AllowKind::user, out)) {
+    refused_[content] = true;
+    if (!out.is_repeat) gate_.deliver(std::move(out));
     return;
   }
   refused_.erase(content);
@@ -292,9 +295,9 @@ void QuorumEvents::on_timer() {
   unwritten_ = std::min(unwritten_, done_.size());
   if (s_.now < look_at_) return;
   look_at_ = s_.now + kLookEvery;
-  std::erase_if(refused_, [this](const Digest& content) {
-    const auto at = open_.lower_bound({content, {}});
-    return at == open_.end() || at->first.content != content;
+  std::erase_if(refused_, [this](const auto& refused) {
+    const auto at = open_.lower_bound({refused.first, {}});
+    return at == open_.end() || at->first.content != refused.first;
   });
   follow_quorum();
   if (transitions_.may_declare() && std::exchange(was_gated_, false)) {

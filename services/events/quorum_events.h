@@ -10,8 +10,8 @@
 // * A statement counts until its TTL ends, even if its signer restarts meanwhile.
 // * A statement counts only towards the largest k that was in force since it arrived. Otherwise leaves would lower k
 //   and deliver what too few have signed. Later statements are not bound by it, so it cannot block the event.
-// * A newcomer is not told of leaves, so it cannot know the k of statements from before its start. It assumes at least
-//   the k of kQuorumMembersMin members: one such statement is never enough.
+// * Whatever the cluster's size and protection, k is at least 2 until all other members have left or are evicted. Even
+//   then only this node's own statement is enough.
 // * That k is not stored. A statement that needs more than the present k enters the record of deliveries, so a restart
 //   ignores it.
 // * No statement is discarded for not counting yet. Open statements are judged again when the gate opens or the epochs
@@ -20,6 +20,8 @@
 //   late signers would cause it twice. Statements enter the record of deliveries when they are used or absorbed.
 // * If an [[allow]] rule refuses the event, its statements stay open, so that permitted members can still sign. The
 //   application sees one of those as the sender.
+// * They also stay open if the agent has a handler that needs a trusted signer (services/access/access.h). The event is
+//   delivered at its quorum, and again with Delivery::is_repeat once a trusted member has signed.
 // * If the event is not delivered when this node's own statement ends, the application gets Event::undeliverable.
 //
 // Bound: statements live in the event store, and this class only indexes them. So each signer has its own share, and
@@ -35,7 +37,6 @@
 
 #include <deque>
 #include <map>
-#include <set>
 
 namespace quorumor {
 
@@ -66,7 +67,6 @@ class QuorumEvents {
   bool has_delivered(const EventStore::Held& statement) const;  // the event that the statement is about
   void note_delivered(const Digest& content, WallTime ends);
 
-  void note_returning() noexcept { member_since_ = Instant::min(); }  // this node was a member before it started
   void restore(const std::vector<EventSnapshot::Agreed>& agreed);
   // Adds all delivered contents, or only those since note_written.
   void save(EventSnapshot& out, bool all) const;
@@ -107,7 +107,6 @@ class QuorumEvents {
   Delivery delivery_of(const Digest& content, const Count& counted) const;
   void follow_quorum();
   void retire(const Digest& content);
-  std::size_t assumed_for(Instant signed_at) const;
   Count count(const Digest& content, std::size_t needed_most) const;
   void judge(const Digest& content);
   void judge_some(std::size_t contents);
@@ -121,10 +120,10 @@ class QuorumEvents {
   Deliveries& deliveries_;
   EventGate& gate_;
   LargeEvents& large_;
-  Instant member_since_;  // the start of this process, unless it has a stored member list
   Open open_;
   std::map<Digest, Own> own_;  // contents that this process has signed and not delivered yet
-  std::set<Digest> refused_;   // contents of open statements whose quorum a rule has refused
+  // Contents of open statements whose quorum a rule or a handler has refused. True if the event was delivered anyway.
+  std::map<Digest, bool> refused_;
   std::deque<Done> done_;      // oldest first
   std::size_t unwritten_ = 0;  // at the end of done_
   Digest judged_{};            // the last content that was judged again

@@ -58,7 +58,7 @@ Delivery delivery_of(const ForwardedEvent& forwarded, const Envelope& envelope, 
   }
   access.add_signers(out, std::move(others));
   // If signers are revoked while the event waits in a queue, this many must remain.
-  signatures_of(out)->needed = std::min(pool.given.liars + 1, out.senders.size());
+  signatures_of(out)->needed = std::min(pool.given.signers_needed(), out.senders.size());
   std::ranges::sort(out.signers);
   return out;
 }
@@ -163,7 +163,7 @@ bool Federation::is_undelivered(PoolTag pool, const ForwardedEvent& forwarded) c
     return !is_quorum || !events_.quorum.is_absorbed(content, statement.event.at);
   };
   const auto news = static_cast<std::size_t>(std::ranges::count_if(forwarded.statements, is_new));
-  return news > (is_quorum ? pools_.find(pool)->given.liars : 0);
+  return news >= (is_quorum ? pools_.find(pool)->given.signers_needed() : 1);
 }
 
 void Federation::record_delivery(PoolTag pool, const ForwardedEvent& forwarded) {

@@ -39,7 +39,7 @@ Result<ForwardedEvent, EnvelopeFault> open_envelope(TrustedPools& pools, Envelop
     if (is_own_name(event.name) || event.payload_digest != payload) return EnvelopeFault::invalid;
     if (event.is_large && !decode_manifest(envelope.payload)) return EnvelopeFault::invalid;
     const bool is_quorum = event.policy == EventPolicy::corroborated;
-    if (is_quorum) needed = pool->given.liars + 1;
+    if (is_quorum) needed = pool->given.signers_needed();
     if (is_quorum ? envelope.records.size() < needed : envelope.records.size() > 1) return EnvelopeFault::invalid;
     // Strictly ascending origins rule out a signer that is counted twice.
     if (last && (event.origin <= last->origin || event.name != last->name || event.is_large != last->is_large)) {

@@ -2,6 +2,7 @@
 
 #include "membership/parts/cluster_features.h"
 #include "membership/state/signed_by.h"
+#include "services/state/state_change.h"
 
 #include <algorithm>
 
@@ -210,6 +211,11 @@ void StateStore::push_notice(const Member& owner, std::string name, std::uint64_
   event.name = std::move(name);
   if (owner.core) event.generation = owner.core->core.at.generation;
   event.sequence = Sequence{version};
+  for (const StateChange& change : changes) {
+    // This only reports the refusal. The agent keeps the value from its handlers (agent/handlers/state_filter.h).
+    if (change.value && access_.has_handlers())
+      access_.admits_to_handlers(AllowKind::state, state_key_event(event, change));
+  }
   event.detail = std::move(changes);
   s_.out.push(std::move(event));
 }

@@ -15,8 +15,6 @@
 
 namespace quorumor::sim {
 
-inline constexpr std::string_view kOpsRole = "ops";
-
 enum class Guard : std::uint8_t { none, role, name, pair };
 Guard guard_of(std::string_view name);
 bool has_rules(const Stage& stage, World::Index machine);

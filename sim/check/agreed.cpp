@@ -18,7 +18,10 @@ class Agreed final : public QuorumChecker {
     const NodeParts& state = look_into(stage.world, r.node);
     note_event(stage, r);
     if (!r.delivery.origin_pool.empty()) return;  // its signers are not in this world
-    if (r.event.kind != Event::Kind::user_event || !r.delivery.needs_quorum || !state.policy->probes_itself()) return;
+    if (r.event.kind != Event::Kind::user_event || !r.delivery.needs_quorum) return;
+    if (r.delivery.signers.size() < 2 && r.event.id != stage.world.id(r.node))
+      return report(stage, r, "that one other member has signed");
+    if (!state.policy->probes_itself()) return;
     const Committee quorum = required(stage, r);
     const auto& signers = r.delivery.signers;
     const bool is_twice = std::adjacent_find(signers.begin(), signers.end()) != signers.end();

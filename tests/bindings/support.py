@@ -15,6 +15,9 @@ LIBRARY = BUILD / "lib" / "libquorumor-c.so.0"
 N2_SETTINGS = TOLERATE_STALLS + """
 [tags]
 role = "db"
+[[allow]]
+on = "query:hello"
+from = ["name:*"]
 [[handler]]
 on = "query:hello"
 shell = "printf 'hello '; cat"

@@ -291,6 +291,9 @@ class Names(unittest.TestCase):
         self.c = Cluster(PROGRAM, RELEASE)
         self.addCleanup(self.c.close)
         self.c.load(NAMES)
+        # The upgrade step for handlers that run for members without a role.
+        rule = '[[allow]]\non = "user"\nfrom = ["name:*"]\n'
+        self.c.write("agent.toml", self.c.read("agent.toml").decode() + rule)
         self.expected = json.loads(self.c.read("expected.json"))
         self.ids = self.expected["ids"]
 
@@ -316,6 +319,7 @@ class Names(unittest.TestCase):
         c.up("n1", join=["n2"])
         c.at("n1", "apply", c.path("n5.closed"), "--force")
         wait(lambda: "waiting runs are dropped" in c.log("n1"), PATIENCE)
+        c.up("n2")  # stored runs start after the first sync
         self.assertEqual(self.finish_runs(), ["direct", "invited", "two-signers"])
 
     def test_a_name_revokes_its_namesake_too(self):

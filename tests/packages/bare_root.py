@@ -68,7 +68,7 @@ class BareRoot(Place):
         return self.run(*words, "--dir", self.path(name))
 
     def launch(self, name, *more):
-        self.node(name, roles=["keymaster"] if name == "n1" else [])
+        self.node(name, roles=["keymaster"] if name == "n1" else ["ops"])
         self.start(name, more=["--config", self.path("agent.toml"), *more])
 
 

@@ -47,7 +47,7 @@ class Mixed(Place):
 def form(place):
     place.on("emulated").authority()
     for name in NAMES:
-        place.on(name).node(name, roles=["keymaster"] if name.endswith("1") else [])
+        place.on(name).node(name, roles=["keymaster"] if name.endswith("1") else ["ops"])
     place.launch("native-1", "--bootstrap", "--views")
     for name in NAMES[1:]:
         place.launch(name)

@@ -68,6 +68,7 @@ struct Process {
     std::string note;
     runner.replace(std::move(handlers));
     runner.resume(journal, journal->load(note).value(), nullptr);
+    runner.release_stored();
   }
   void offer(const Report& news) { REQUIRE(runner.offer(occasion_of(news, std::nullopt))); }
   void wait_for_runs(std::uint64_t runs) const {

@@ -139,11 +139,15 @@ class ConfigDirectory(unittest.TestCase):
 
         two = rule("user:deploy") + "signers = 2\n"
         self.configure(rule("*") + two)
+        self.check(2, "agent.toml:6: [[allow]] rule 2 never decides 'user:deploy'")
+        self.configure(rule("*"))
         p.cluster(1, more=["--config", str(self.main)])
-        for said in (p.log("n1"), at("check")):
-            self.assertIn("agent.toml:6: [[allow]] rule 2 never decides 'user:deploy'", said)
+        self.configure(rule("*") + two)
+        reload("rule 2 never decides")
+        self.assertNotIn("signers", at("event", "deploy", "v0"))
+        self.configure(rule("*"))
         file = self.add("deploy.toml", two + handler("user:fail", "exit 1"))
-        reload("rule 3 never decides")
+        reload("configuration read again")
         self.assertIn("1 of 2 signers", at("event", "deploy", "v1"))
         file = file.rename(self.added / "moved.toml")
         reload("configuration read again")

@@ -97,7 +97,7 @@ class Running(unittest.TestCase):
         self.addCleanup(place.close)
         place.authority()
         place.node("a", roles=["keymaster"])
-        place.node("b")
+        place.node("b", roles=["ops"])
         with open(place.path("c.toml"), "w", encoding="utf-8") as file:
             file.write('[tags]\n"k8s:zone" = "x"\ncity = "M\u00fcnchen"\n[events]\nrefused = "drop"\n'
                        '[[handler]]\non = "user"\n'

@@ -22,6 +22,7 @@ on = "user:slow"
 timeout = "5m"
 shell = 'echo "$QUORUMOR_FROM/$QUORUMOR_FROM_ROLES" >> {root}/slow; until [ -e {root}/go ]; do sleep 0.05; done'
 """
+OPEN = '[[allow]]\non = "*"\nfrom = ["name:*"]\n'
 CHECK = '[[health_check]]\nname = "web"\nshell = "true"\ninterval = "100ms"\n'
 
 
@@ -38,7 +39,7 @@ class Story:
         p.run("authority", "invite", "--authority", p.path("authority"), "--name", "*", "--uses", "9", "--expires",
               "1h", "--introduce", p.address("k1"), "--out", p.path("invitation"))
         self.start("runner-1", CHECK, "--invitation", p.path("invitation"), "--name", "runner-1")
-        for name, config in (("lb", self.handlers), ("ops-1", ""), ("ops-2", ""), ("web-1", CHECK)):
+        for name, config in (("lb", OPEN + self.handlers), ("ops-1", ""), ("ops-2", ""), ("web-1", CHECK)):
             self.start(name, config, "--join", p.address("k1"))
         wait(lambda: p.all_alive(list(p.agents)), PATIENCE)
 
@@ -70,13 +71,11 @@ class Story:
         self.at("runner-1", "state", "set", "key", str(len(self.lines("ran"))))
         return self.at("runner-1", "query", "load", "--node", "lb"), self.at("runner-1", "send", "lb", "drain", "now")
 
-    def without_rules_the_runner_does_everything(self):
+    def under_an_open_rule_the_runner_does_everything(self):
         self.attack()
         wait(lambda: self.lines("ran") == ["runner-1//"] * 4, PATIENCE)
         wait(lambda: self.backends() == ["runner-1", "web-1"], PATIENCE)
         assert "any member can run 'sh' for user:deploy" in self.at("lb", "check").stdout
-        checked = self.place.call("config", "check", self.place.path("lb.toml"))
-        assert checked.returncode == 0 and "for query:load; add an [[allow]] rule" in checked.stderr, checked
 
     def new_rules_apply_to_what_the_node_holds(self):
         for name in ("runner-1", "runner-1", "ops-1"):
@@ -148,13 +147,15 @@ class Story:
             done = check(text)
             assert done.returncode == 2 and advice in done.stderr, done
         done = check(self.rules + '[[allow]]\non = "query:load"\nfrom = []\n')
-        assert done.returncode == 0 and "rule 4 never decides 'query:load'" in done.stderr, done
+        assert done.returncode == 2 and "rule 4 never decides 'query:load'" in done.stderr, done
+        done = check('[[allow]]\non = "user"\nfrom = []\n[[allow]]\non = ["user:a", "query"]\nfrom = []\n')
+        assert done.returncode == 0 and "rule 2 never decides 'user:a'" in done.stderr, done
 
 
 def main():
     end_well_on_signals()
     story = Story(os.path.abspath(sys.argv[1]))
-    for step in (story.without_rules_the_runner_does_everything, story.new_rules_apply_to_what_the_node_holds,
+    for step in (story.under_an_open_rule_the_runner_does_everything, story.new_rules_apply_to_what_the_node_holds,
                  story.a_waiting_run_keeps_its_roles_across_a_restart, story.with_rules_the_runner_does_nothing,
                  story.access_says_what_is_left, story.an_eviction_is_final_once_the_invitation_is_closed,
                  story.config_check_names_wrong_and_hidden_rules):

@@ -41,7 +41,7 @@ def orders_end_waiting_runs_without_any_rule(p):
     p.node("k1", roles=["keymaster"])
     p.start("k1", bootstrap=True)
     for name in ("web", "stolen", "omitted"):
-        p.node(name)
+        p.node(name, roles=["ops"])
         start(p, name, handler if name == "web" else "", "k1")
     wait(lambda: p.all_alive(list(p.agents)), PATIENCE)
     key = json.loads(p.run("root", "keygen", "--key", p.path("holder"), "--json"))["file"]

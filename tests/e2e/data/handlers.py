@@ -74,7 +74,7 @@ def broadcast(place, name, topic, times):
 def start(place, out):
     place.authority()
     for name in ("n1", "n2", "n3"):
-        place.node(name, roles=["keymaster"] if name == "n1" else [])
+        place.node(name, roles=["keymaster"] if name == "n1" else ["ops"])
     script, file = os.path.join(out, "serf.sh"), os.path.join(out, "agent.toml")
     with open(script, "w", encoding="utf-8") as to:
         to.write(SERF_SCRIPT.replace("OUT", out))

@@ -18,6 +18,9 @@ from agents import Followed, Place, end_well_on_signals, free_port, wait
 
 PATIENCE = 20
 HANDLERS = """
+[[allow]]
+on = "state"
+from = ["name:*"]
 [[handler]]
 on = "checks"
 shell = 'cat > {root}/new && mv {root}/new {root}/checks-$QUORUMOR_FROM'

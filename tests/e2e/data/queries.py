@@ -38,7 +38,7 @@ NAMES = ("n1", "n2", "n3", "n4")
 def start(place):
     place.authority()
     for name in NAMES:
-        place.node(name, roles=["keymaster"] if name == "n1" else [])
+        place.node(name, roles=["keymaster"] if name == "n1" else ["ops"])
         file = place.path(name + ".toml")
         with open(file, "w", encoding="utf-8") as to:
             to.write(CONFIGURATION.format(role="db" if name == "n4" else "web-" + name))

@@ -29,6 +29,9 @@ SETTINGS = """
 [bootstrap]
 views = true
 voters = true
+[[allow]]
+on = "query"
+from = ["name:*"]
 [[handler]]
 on = "call:size"
 shell = "wc -c"

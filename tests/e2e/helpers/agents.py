@@ -188,12 +188,12 @@ class Place:
         wait(is_begun, 20)
         return tries[-1]
 
-    def cluster(self, n, more=()):
+    def cluster(self, n, more=(), roles=()):
         """Forms a cluster of n agents; returns their names and the seconds from the last start to all-see-all."""
         self.authority()
         names = [f"n{i}" for i in range(1, n + 1)]
         for name in names:
-            self.node(name, roles=["keymaster"] if name == "n1" else [])
+            self.node(name, roles=["keymaster"] if name == "n1" else roles)
         self.start("n1", bootstrap=True, more=more)
         wait(lambda: self.ask("n1", "status"), 10)
         for name in names[1:]:

@@ -35,7 +35,7 @@ class DataCluster(Place):
         """Starts an agent, for the first time or again."""
         is_first = not self.names
         if name not in self.names:
-            self.node(name, roles=["keymaster"] if is_first else [])
+            self.node(name, roles=["keymaster"] if is_first else ["ops"])
             self.names.append(name)
         self.address(name)
         seeds = [other for other in self.names if other != name][:1]

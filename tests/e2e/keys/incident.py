@@ -160,6 +160,9 @@ class AgentLog(Case):
 [[allow]]
 on = "user:deploy"
 from = ["role:ops"]
+[[allow]]
+on = "user:junk"
+from = ["name:*"]
 [[handler]]
 on = ["user", "call"]
 shell = "true"

@@ -13,6 +13,9 @@ from agents import Place, end_well_on_signals, wait
 
 # One handler takes all triggers, so its runs keep their order, and the event `mark` shows that earlier runs are over.
 HANDLER = """
+[[allow]]
+on = "state:backend"
+from = ["name:*"]
 [[handler]]
 on = ["state:backend", "forgotten", "member-reap", "user:mark"]
 shell = '''

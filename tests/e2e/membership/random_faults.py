@@ -37,7 +37,7 @@ class Cluster(Place):
         with open(self.path("agent.toml"), "w") as file:
             file.write(CONFIG.format(root=self.root))
         self.flags = ["--config", self.path("agent.toml")]
-        self.names, _ = self.cluster(MEMBERS, self.flags)
+        self.names, _ = self.cluster(MEMBERS, self.flags, roles=["ops"])
 
     def at(self, name, *words):
         return self.run(*words, "--dir", self.path(name))

@@ -6,7 +6,14 @@
 import agents
 import internet
 
-LONG_ANSWER = '[[handler]]\non = "query:long"\nshell = "printf %0880d 0"\n'
+LONG_ANSWER = """
+[[allow]]
+on = "query:long"
+from = ["name:*"]
+[[handler]]
+on = "query:long"
+shell = "printf %0880d 0"
+"""
 
 
 class ClosedPorts(internet.ClusterTest):

@@ -16,6 +16,9 @@ NAMES = [f"{site}{i}" for site in SITES for i in range(1, 6)]
 GATEWAYS = [name for name in NAMES if name[1] in "12"]
 
 HANDLER = """
+[[allow]]
+on = "query:load"
+from = ["name:*", "a/name:*"]
 [[handler]]
 on = "query:load"
 shell = 'echo "$SERF_SELF_NAME for $QUORUMOR_ORIGIN_POOL"'

@@ -56,7 +56,7 @@ class TwoPools(Case):
         for pool, first, second in (("lan", "g", "a"), ("wan", "gw", "w")):
             p.authority(pool, label=pool)
             p.node(first, pool, roles=["keymaster"])
-            p.node(second, pool)
+            p.node(second, pool, roles=["ops"])
             p.bind_words(first)
         self.http = f"127.0.0.1:{free_port()}"
         self.configure()

@@ -11,6 +11,9 @@ import internet
 import networks
 
 HANDLERS = """
+[[allow]]
+on = "query"
+from = ["name:*"]
 [[handler]]
 on = "call:size"
 shell = "wc -c"

@@ -46,7 +46,7 @@ def start_agents(place):
     """The tests run `serf agent` from PATH and connect 500 ms later, which is too soon for a busy machine. So the
     agents start here, and `serf` does nothing. The seed of agent-one is a closed port, so the tests' join is real."""
     place.ports.update({"agent-one": 7946, "agent-two": 7947, "closed": 7999})
-    place.node("agent-one")
+    place.node("agent-one", roles=["ops"])
     place.node("agent-two", roles=["keymaster"])
     place.start("agent-one", join=["closed"], more=["--serf-rpc", "127.0.0.1:7374"])
     place.start("agent-two", bootstrap=True, more=["--serf-rpc", "127.0.0.1:7375"])

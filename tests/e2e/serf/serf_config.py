@@ -21,7 +21,8 @@ OURS = {"name": "web1", "preset": "wan", "log_level": "debug", "reap_after": "1h
         "coordinates": False, "bind": "eth0:7947", "advertise": "192.0.2.7:5000", "serf_rpc": "0.0.0.0:7373",
         "serf_rpc_auth_file": "/etc/quorumor/serf-rpc.key", "join": ["192.0.2.1:7947", "192.0.2.2"],
         "tags": {"dc": "east", "role": "web"},
-        "handler": [{"on": "*", "shell": "all.sh"}, {"on": "user:deploy,member-join", "shell": 'deploy.sh "x=1"'}]}
+        "handler": [{"on": "*", "shell": "all.sh"}, {"on": "user:deploy,member-join", "shell": 'deploy.sh "x=1"'}],
+        "allow": [{"on": ["query", "user", "user:deploy"], "from": ["name:*"]}]}
 
 
 class FromSerf(unittest.TestCase):

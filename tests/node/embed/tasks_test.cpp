@@ -29,6 +29,7 @@ TEST_CASE("a call ends as its callback decides") {
 
   server->set_allow({{{"query:echo"}, {"role:ops"}}});
   CHECK_THROWS_AS(server->set_allow({{{"nonsense"}, {}}}), UsageError);
+  CHECK_THROWS_AS(server->set_allow({{{"*"}, {}}, {{"query:echo"}, {"role:ops"}}}), UsageError);  // it never applies
   CHECK(client->call("n1", "echo", "").status == CallStatus::refused);
   server->set_allow({{{"query:echo"}, {"role:voter"}}});
   CHECK(client->call("n1", "echo", "").answered());

@@ -82,6 +82,8 @@ TEST_CASE("allow rules: a hidden entry is named, and reaches nothing") {
   const AllowRules rules =
       rules_from({{{"user:de*"}, {"role:ops"}, 2}, {{"user:deploy", "user:status"}, {"name:*"}}, {{"*"}, {}}});
   REQUIRE(rules.hidden().size() == 1);
+  CHECK(rules_from({{{"user"}, {}}, {{"user:a", "user:b"}, {}}}).never_applying().size() == 2);
+  CHECK(rules_from({{{"user"}, {}}, {{"user:a", "query"}, {}}, {{"*"}, {}}}).never_applying().empty());
   CHECK(rules.hidden().front().starts_with("[[allow]] rule 2 never decides 'user:deploy', because rule 1"));
   CHECK(rules.reach({AllowKind::user, "deploy", false}, a_backend()).signers == 0);
   CHECK(rules.reach({AllowKind::user, "deploy", false}, an_operator()).signers == 2);

@@ -302,7 +302,7 @@ TEST_CASE("quorum event: leaves that lower the quorum do not deliver what too fe
     CHECK(lab.told("deploy") == 0);
 
     lab.world.clear_events();
-    for (std::size_t i = 0; i < lab.needed(); ++i) REQUIRE_FALSE(lab.sign(i, "deploy"));
+    for (std::size_t i = 0; i < std::max<std::size_t>(lab.needed(), 2); ++i) REQUIRE_FALSE(lab.sign(i, "deploy"));
     lab.world.run_for(5s);
     CHECK(lab.told("deploy") == shrink.remaining);  // new statements need only the new quorum
   }
@@ -319,7 +319,7 @@ TEST_CASE("quorum event: a newcomer does not act on one signature from a time wh
   const auto late = lab.world.add(spec("late", {0}));
   lab.world.start(late);
   lab.world.run_for(20s);
-  REQUIRE_FALSE(lab.sign(0, "fresh"));  // the newcomer can act on a quorum
+  for (const std::size_t i : {0U, 1U}) REQUIRE_FALSE(lab.sign(i, "fresh"));  // the newcomer can act on a quorum
   lab.world.run_for(5s);
   REQUIRE(lab.told("fresh") == 3);
   CHECK(CoreAccess::impl(lab.world.peek(late)).quorum_events.statements() == 1);
@@ -328,13 +328,36 @@ TEST_CASE("quorum event: a newcomer does not act on one signature from a time wh
   CHECK(lab.told("deploy") == 0);
 }
 
-TEST_CASE("quorum event: in a cluster of three one signature is enough, also for a member that was down") {
-  QuorumLab lab(3);
+TEST_CASE("quorum event: in a small cluster two signatures are needed, and reach a member that was down") {
+  for (const std::size_t members : {2U, 3U}) {
+    CAPTURE(members);
+    QuorumLab lab(members);
+    lab.world.run_for(15s);
+    for (std::size_t i = 0; i < members; ++i) REQUIRE_FALSE(lab.sign(i, "alone", std::to_string(i), 10s));
+    if (members == 3) lab.world.crash(2);
+    for (const std::size_t i : {0U, 1U}) REQUIRE_FALSE(lab.sign(i, "deploy", "v2", 10min));
+    lab.world.run_for(30s);
+    if (members == 3) lab.world.start(2);
+    lab.world.run_for(20s);
+    CHECK(lab.told("alone") == 0);
+    CHECK(lab.told("deploy") == members);
+  }
+}
+
+TEST_CASE("quorum event: one signature is enough once the others have left, but not while they are dead") {
+  QuorumLab lab(2);
   lab.world.run_for(15s);
-  lab.world.crash(2);
-  REQUIRE_FALSE(lab.sign(0, "deploy", "v2", 10min));
-  lab.world.run_for(30s);
-  lab.world.start(2);
-  lab.world.run_for(20s);
-  CHECK(lab.told("deploy") == 3);
+  bool has_left = false;
+  SUBCASE("dead") { lab.world.crash(1); }
+  SUBCASE("left") {
+    REQUIRE_FALSE(lab.sign(1, "parting", "v2", 10min));
+    lab.world.run_for(2s);
+    lab.shrink_to(1);
+    has_left = true;
+  }
+  lab.world.run_for(3min);
+  REQUIRE_FALSE(lab.sign(0, "deploy"));
+  lab.world.run_for(5s);
+  CHECK(lab.told("deploy") == (has_left ? 1 : 0));
+  CHECK(lab.told("parting") == 0);
 }
