@@ -13,7 +13,6 @@
 #include "sim/world/formed.h"
 #include "target.h"
 #include "violations.h"
-#include "wire/features.h"
 
 #include <algorithm>
 #include <cmath>
@@ -92,12 +91,11 @@ Action fault_of(const CoreScript::Step& step, Duration at, const sim::ClusterPar
 }
 
 // 0: none. A liar is the second member, which may be a keymaster. Liars and outsiders aim at the first. The cluster
-// gets the features that the adversary attacks.
+// has views if the adversary attacks them.
 void add_adversary(sim::Scenario& scenario, std::uint8_t which) {
   if (which == 0) return;
   const auto all = sim::behaviours();
   const sim::Behaviour& behaviour = all[(which - 1u) % all.size()];
-  if (behaviour.needs_views || behaviour.needs_data) scenario.cluster.parameters.features = initial_features(3);
   scenario.cluster.views = behaviour.needs_views;
   sim::AdversaryPart part;
   part.behaviour = behaviour.name;

@@ -1,4 +1,4 @@
-// A lying member of today's protocol, in a cluster with all services. The input changes what that member sends during a
+// A lying member in a cluster with all services. The input changes what that member sends during a
 // scripted run (conversation/lies.h). No lie may end a process or break an invariant of the simulator's checkers.
 #include "fuzz/conversation/conversation.h"
 #include "fuzz/conversation/lie_mutator.h"

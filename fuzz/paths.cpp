@@ -3,7 +3,7 @@
 // through the third member. No message may end a process or make it hold more than its limits, and the listener sends
 // the stranger at most three bytes for each byte from there.
 #include "aftermath.h"
-#include "path_peer.h"
+#include "insider.h"
 #include "reasons.h"
 #include "sim/check/memory_bound.h"
 #include "sim/memo/memo.h"
@@ -42,7 +42,7 @@ ByteVector sealed_by_liar(sim::World& world, sim::World::Index to, Bytes plain) 
 FUZZ_TARGET(paths) {
   sim::set_fast_crypto(true);
   sim::World world(fuzz::kInsiderSeed, sim::kChainLinksShort);
-  fuzz::form_paths_cluster(world);
+  fuzz::form_insiders_cluster(world);
   const Endpoint stranger = Endpoint::v4(203, 0, 113, 9, 53);
   std::size_t in = 0, out = 0;
   bool is_named = false;  // an offer may name the stranger, which gets a few challenges then

@@ -56,7 +56,7 @@ constexpr StoredFormat kStoredFormats[] = {
 // The node has the identity of the liar's peer, from whose disk most seeds come.
 void start_with_file(sim::World& world, const StoredFile& file, Bytes content) {
   world.set_recording(false);
-  world.set_parameters({.features = initial_features(limits::kVersion) | kViews | kVoters});
+  world.set_parameters({.features = kViews | kVoters});
   world.set_signed_zones(true);
   world.set_edit_options([](sim::World::Index, CoreOptions& options) {
     options.service_options.emplace_back(ForeignPools{fuzz::far_pool_of_scenes()});

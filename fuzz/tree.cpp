@@ -3,7 +3,7 @@
 #include "services/broadcast/tree.h"
 
 #include "aftermath.h"
-#include "path_peer.h"
+#include "insider.h"
 #include "sim/memo/memo.h"
 #include "sim/world/process.h"
 #include "target.h"
@@ -41,7 +41,7 @@ void say_to_tree(sim::World& world, Bytes payload) {
 FUZZ_TARGET(tree) {
   sim::set_fast_crypto(true);
   sim::World world(fuzz::kInsiderSeed, sim::kChainLinksShort);
-  fuzz::form_paths_cluster(world);
+  fuzz::form_insiders_cluster(world);
   std::size_t sent = 0;
   std::vector<std::size_t> deliveries(world.size());
   world.set_listener([&](const auto& r) { deliveries[r.node] += r.event.kind == Event::Kind::user_event ? 1U : 0U; });

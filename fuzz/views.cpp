@@ -7,7 +7,7 @@
 #include "services/views/operations.h"
 #include "sim/world/authority.h"
 
-#include "path_peer.h"
+#include "insider.h"
 #include "sim/memo/memo.h"
 #include "sim/world/process.h"
 #include "target.h"
@@ -76,7 +76,7 @@ FUZZ_TARGET(views) {
   sim::set_fast_crypto(true);
   NoteForger forger;
   sim::World world(fuzz::kInsiderSeed, sim::kChainLinksShort);
-  fuzz::form_paths_cluster(world);
+  fuzz::form_insiders_cluster(world);
   order_views(world);
   CoreAccess::impl(world.core(fuzz::kInsider)).state.services.add(NoteForger::kDeclaration, forger);
   for (const fuzz::Said& said : fuzz::read_said(input, kViewMessagesMax)) {

@@ -31,7 +31,6 @@ sim::Scenario scenario_of(const Scene& scene) {
   out.cluster.keymasters = kSceneKeymasters;
   out.cluster.config = sim::by_command(Config::local());
   kCallSlotsSetting.write(out.cluster.config, 2);
-  out.cluster.parameters.features = initial_features(limits::kVersion);
   out.cluster.views = out.has_rules = true;
   if (scene.changes_term) out.actions.emplace_back().what = sim::Action::What::succeed;
   return out;

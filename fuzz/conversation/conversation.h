@@ -1,4 +1,4 @@
-// One run of a scene: a formed cluster of today's protocol, its liar, its applications, and the simulator's safety
+// One run of a scene: a formed cluster, its liar, its applications, and the simulator's safety
 // checkers. Every member has agreed views, signed zones, early failure and a foreign pool, and most have access rules.
 // The first four members are the voters, so the cluster tolerates its one liar.
 #pragma once

@@ -1,4 +1,4 @@
-#include "path_peer.h"
+#include "insider.h"
 #include "seeds.h"
 #include "wire/path_message.h"
 
@@ -25,7 +25,7 @@ void make_path_seeds() {
   using Route = path::Challenge::Route;
   using Type = path::Segment::Type;
   sim::World world(kInsiderSeed, sim::kChainLinksShort);
-  form_paths_cluster(world);
+  form_insiders_cluster(world);
   const NodeId listener = world.id(kListener), third = world.id(2);
   const Endpoint address = Endpoint::v4(198, 51, 100, 7, 7947);
   const ByteVector filler(path::kPartSize, std::byte{8});

@@ -142,7 +142,7 @@ void make_announcements(Rng& rng) {
   wrong.at(157, "floor", little_endian<std::uint32_t>(0));
   wrong.at(165, "revocations", byte(kAnnouncedRevocationsMax + 1));
   Announcement founded = a;
-  founded.parameters.features = kProtocol2;
+  founded.parameters.features = Features{1};
   const ByteVector with_features = encode_announcement(founded);
   wrong_content(RumorKind::announcement, "announcement_features", with_features)
       .at(with_features.size() - 4, "none", byte(0));
@@ -179,7 +179,7 @@ void make_orders() {
 }
 
 void make_extended() {
-  Body body{node(1), 1, 2, {Endpoint::v4(192, 0, 2, 1, 7947)}, {}, encode_body_fields(kProtocol2, "1.0")};
+  Body body{node(1), 1, 2, {Endpoint::v4(192, 0, 2, 1, 7947)}, {}, encode_body_fields(Features{1}, "1.0")};
   append_field(body.fields, 9, as_bytes("later"));
   const Wrong wrong = wrong_content(RumorKind::body, "body_fields", encode_body(body));
   wrong.at(18, "of_protocol_1", byte(1));
@@ -187,7 +187,7 @@ void make_extended() {
   wrong.at(39, "release", byte(' '));
   wrong.at(42, "order", byte(2));
   wrong.at(42, "critical", byte(kCriticalField));
-  FeatureOrder order{kProtocol2, kThen};
+  FeatureOrder order{Features{1}, kThen};
   append_field(order.fields, 1, as_bytes("later"));
   const Wrong wrong_order = wrong_content(RumorKind::features, "feature_order", encode_feature_order(order));
   wrong_order.at(1, "none", byte(0));

@@ -182,7 +182,7 @@ void make_odd_streams(Rng& rng) {
   encode_echo({{}, Endpoint::v4(192, 0, 2, 1, 1)}, MutableBytes(echo).subspan(1));
   save("stream/echo_reply", echo);
   ByteVector ticket;
-  append_visit_ticket({{}, kProtocol2, Endpoint::v6({std::byte{0xfd}}, 1)}, ticket);
+  append_visit_ticket({{}, Features{1}, Endpoint::v6({std::byte{0xfd}}, 1)}, ticket);
   save("stream/visit_ticket", Bytes(ticket).subspan(3));  // the length's last byte is the target's first
 }
 

@@ -17,7 +17,6 @@ class SeedNode {
 
   SeedNode() {
     world_.set_recording(false);
-    world_.set_parameters({.features = initial_features(limits::kVersion)});
     sim::start_formed(world_, 1, Config::local());
   }
 

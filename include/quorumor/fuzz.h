@@ -105,7 +105,7 @@ inline std::string_view text_of(const std::uint8_t* data, std::size_t size) {
 // 120 ms pass after each other step. What no node would accept does nothing, such as a payload of 513 bytes;
 // answers are cut to 900 bytes. After several changes of one member's tags, the next arrive late: add a `wait`.
 //
-// If the Setup has `messages`, `state_keys` or a larger `payload_max`, the cluster has protocol-2 and four more steps:
+// The mutator writes four more steps if the Setup has `messages`, `state_keys` or a larger `payload_max`:
 //
 //   n1 send NAME BYTES      a message to your program     n1 set KEY BYTES    changes the state of n1
 //   n1 stretch SIZE         see below                     n1 unset KEY

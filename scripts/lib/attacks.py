@@ -218,7 +218,7 @@ def section(name, scenario, data):
         rows.append(f"| {label(figure)} | {values[0]} | {values[1]} | {test} |")
     runs, lasts = arms.get(OURS, {}).get("runs", 0), re.sub(r"(?<=\d)(?=[a-z])", " ", scenario["duration"])
     how = (f"`quorumor-sim run attacks/{name}`: {scenario['cluster']['nodes']} members, "
-           f"protocol {scenario['cluster'].get('wire_protocol', 1)}, {runs} run{'s' * (runs != 1)} of "
+           f"{runs} run{'s' * (runs != 1)} of "
            f"{lasts} ([scenario](../../sim/scenarios/attacks/{name}.toml)).")
     return "\n".join([f"### {name}\n", wrapped(scenario["description"]), verdict(arms), *rows, "",
                       wrapped(against(name, scenario, data)), "", how, ""])

@@ -103,7 +103,7 @@ def actions(trial: Trial) -> list[Table]:
 
 
 def scenario_text(trial: Trial) -> str:
-    cluster: Table = {"nodes": trial.members, "wire_protocol": 3, "joins_by": SERVERS, "crashes": "machine",
+    cluster: Table = {"nodes": trial.members, "joins_by": SERVERS, "crashes": "machine",
                       "zones": min(trial.members, 64), "beta": f"{max(10, 100 * trial.liars // trial.members)}%"}
     tables: list[tuple[str, Table]] = [("", {"seed": trial.seed, "runs": 1, "warm_up": "20s",
                                              "duration": f"{trial.seconds}s"}),

@@ -190,7 +190,7 @@ def main() -> int:
         parser.exit(2, f"quorumor: '{name}' is not measured; choose from: {', '.join([*BEHAVIOURS, MIXTURE])}\n")
     simulator = Simulator(options.simulator, max(1, options.jobs))
     is_met = measure(simulator, options)
-    print(f"\nProtocol 3, seed {options.seed}, {sum(simulator.cpu_seconds.values()) / 60:.1f} CPU-minutes. "
+    print(f"\nSeed {options.seed}, {sum(simulator.cpu_seconds.values()) / 60:.1f} CPU-minutes. "
           f"The scenarios and results are in {simulator.folder.relative_to(ROOT)}.")
     return 0 if is_met else 1
 

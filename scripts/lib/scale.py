@@ -194,7 +194,7 @@ def matches_simulator(programs: str, cluster: Cluster, own: dict[str, float]) ->
     """Compares the idle traffic with that of a cluster in which every member runs the real core."""
     path = cluster.place.path("simulated.json")
     subprocess.run([os.path.join(programs, "quorumor-sim"), "run", "long/steady-thousand", "--fast-crypto", "--quiet",
-                    "--runs", "1", "--set", "cluster.wire_protocol=3", "--json", path],
+                    "--runs", "1", "--json", path],
                    check=True, stdout=subprocess.DEVNULL)
     with open(path, encoding="utf-8") as file:
         simulated = json.load(file)["points"][0]["runs"][0]["figures"]

@@ -80,8 +80,7 @@ def scenario(name, entries, members, protocol, share, seconds):
     """Liars are n1 and those after it. Who is aimed at is honest: the last member."""
     liars = members * share // 100
     text = [f'name = "{name}"', "runs = 1", f'duration = "{seconds}s"', "[cluster]", f"nodes = {members}",
-            f'protocol = "{protocol}"', f'beta = "{share}%"', 'min_interval = "60s"', "keymasters = 2",
-            "wire_protocol = 3"]
+            f'protocol = "{protocol}"', f'beta = "{share}%"', 'min_interval = "60s"', "keymasters = 2"]
     for entry in entries:
         one = {"behaviour": entry["behaviour"]}
         if "who" in entry:

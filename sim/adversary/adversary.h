@@ -57,7 +57,7 @@ struct Behaviour {
   std::unique_ptr<Adversary> (*make)(const AdversaryPart& part, AdversaryContext context) = nullptr;
   bool drawn_apart = false;  // the swarm does not draw it among all behaviours
   bool needs_nat = false;    // it has an effect only where members are hidden
-  bool needs_data = false;   // it has an effect only with protocol 2, while members send application data
+  bool needs_data = false;   // it has an effect only while members send application data
   bool needs_views = false;  // it has an effect only in a cluster with agreed views
   bool needs_twins = false;  // each liar gets a second machine with its identity
   bool cuts_links = false;   // although in bounds, it drops what honest members send to each other

@@ -112,8 +112,7 @@ class FailoverInTime final : public Overdue {
         const Member* const held = state.table.find(stage.world.id(gone));
         const bool is_named = e->view->voting == Voting::named;
         is_gone = is_gone && held != nullptr && (held->state == MemberState::dead || (is_named && held->is_failed()));
-        has_crashed = has_crashed && held != nullptr && state.services.get<Crashes>().has_crashed(*held) &&
-                      has_all(cluster_features(state), kProtocol3);
+        has_crashed = has_crashed && held != nullptr && state.services.get<Crashes>().has_crashed(*held);
       }
       if (has_crashed) note_due(stage, gone, kAfterCrash, "has failed early at all voters, and stays in the view");
       if (is_gone) note_due(stage, gone, kAfterLoss, "is gone at all voters, and stays in the view");

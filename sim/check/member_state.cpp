@@ -168,7 +168,6 @@ class StatesAgree final : public Checker {
     return std::nullopt;
   }
 
-  // The owner does not count: without protocol 3 it keeps its results to itself.
   static std::optional<Split> find_split_checks(const Stage& stage, World::Index owner) {
     const World& world = stage.world;
     if (!stage.cast.is_reader(owner) || !world.is_running(owner)) return std::nullopt;

@@ -83,9 +83,7 @@ std::string render_point(const Point& point) {
   if (point.runs.empty()) return s.name + ": no run was finished\n";
   std::string out = s.name + ": " + to_string(s.cluster.protocol) + ", " + std::to_string(s.cluster.nodes) +
                     " members, " + number_text(std::chrono::duration<double>(s.duration).count()) + " s, " +
-                    seeds_of(point);
-  if (s.cluster.protocol != Protocol::heartbeat) out += ", protocol " + std::to_string(s.cluster.wire_protocol());
-  out += "\n";
+                    seeds_of(point) + "\n";
   if (!s.description.empty()) out += "  " + s.description + "\n";
   const auto summary = summarise(point.runs);
   std::vector<Row> rows;

@@ -27,11 +27,6 @@ class Others {
   Others(sim::World& world, const Setup& setup, const EventRules& rules)
       : world_(world), payload_max_(std::min(setup.payload_max, limits::kLargePayload)) {
     world_.set_recording(false);
-    if (has_protocol_2(setup)) {
-      ClusterParameters parameters;
-      parameters.features = kProtocol2;
-      world_.set_parameters(parameters);
-    }
     sim::start_formed(world_, Step::kMembers - 1, Config::local());
     world_.run_for(kAfterStart);
     for (const char* name : {"n3", "self"}) {
@@ -142,7 +137,7 @@ class Others {
 std::string run_cluster(std::string_view script, const Setup& setup, const std::function<Program(Node&)>& start) {
   crypto_init();
   sim::set_fast_crypto(true);
-  const Steps steps = read_steps(script, has_protocol_2(setup));
+  const Steps steps = read_steps(script);
   sim::World world(1, sim::kChainLinksShort);
   const EventRules rules{setup.quorum_events, setup.refused_events};
   require(check_event_rules(rules));

@@ -44,7 +44,8 @@ class Mutation {
     return verb == Step::Verb::tag || verb == Step::Verb::untag ? setup_.tags : setup_.queries;
   }
   Step new_step() {
-    const unsigned verbs = has_protocol_2(setup_) ? Step::kVerbs : Step::kProtocol1Verbs;
+    const bool has_data = !setup_.messages.empty() || !setup_.state_keys.empty() || setup_.payload_max > kPayloadMax;
+    const unsigned verbs = has_data ? Step::kVerbs : Step::kBasicVerbs;
     Step out{static_cast<unsigned>(below(Step::kMembers)), static_cast<Step::Verb>(below(verbs))};
     if (out.verb == Step::Verb::stretch) out.size = new_size();
     const auto& names = names_for(out.verb);
@@ -84,7 +85,7 @@ std::size_t put(std::vector<Step> steps, std::uint8_t* out, std::size_t most) {
 
 std::size_t mutate_script(std::uint8_t* script, std::size_t size, std::size_t most, unsigned seed, const Setup& setup,
                           MutateBytes mutate_bytes) {
-  std::vector<Step> steps = read_steps(text_of(script, size), has_protocol_2(setup)).all;
+  std::vector<Step> steps = read_steps(text_of(script, size)).all;
   Mutation(setup, seed, mutate_bytes).apply(steps);
   return put(std::move(steps), script, most);
 }

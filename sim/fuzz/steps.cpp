@@ -61,7 +61,7 @@ std::optional<Step> read_step(std::string_view line) {
 
 }  // namespace
 
-Steps read_steps(std::string_view script, bool allows_protocol_2) {
+Steps read_steps(std::string_view script) {
   Steps out;
   for (std::size_t number = 1; !script.empty(); ++number) {
     std::string_view line = take_until(script, '\n');
@@ -71,8 +71,6 @@ Steps read_steps(std::string_view script, bool allows_protocol_2) {
     std::string why;
     if (!step) {
       why = "write steps like `n1 event NAME PAYLOAD`; quorumor/fuzz.h lists them";
-    } else if (step->verb > Step::Verb::wait && !allows_protocol_2) {
-      why = "set `messages`, `state_keys` or `payload_max` in the Setup";
     } else if (out.all.size() == Step::kMost) {
       why = "a script has " + std::to_string(Step::kMost) + " steps at most";
     } else {

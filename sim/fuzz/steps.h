@@ -11,14 +11,14 @@
 namespace quorumor::fuzz {
 
 struct Step {
-  // The verbs after `wait` need protocol 2.
+  // The mutator writes the verbs after `wait` only if the Setup has messages, state or large payloads.
   // clang-format off
   enum class Verb : std::uint8_t {
     event, agree, query, answer, fail, tag, untag, crash, start, leave, evict, forget, wait, send, set, unset, stretch
   };
   // clang-format on
   static constexpr unsigned kVerbs = static_cast<unsigned>(Verb::stretch) + 1;
-  static constexpr unsigned kProtocol1Verbs = static_cast<unsigned>(Verb::wait) + 1;
+  static constexpr unsigned kBasicVerbs = static_cast<unsigned>(Verb::wait) + 1;
   static constexpr unsigned kMembers = 4;
   static constexpr std::size_t kMost = 64;  // of a script
 
@@ -37,11 +37,7 @@ struct Steps {
   std::string problem;  // of the first line that was left out, for a person; empty: none was
 };
 
-inline bool has_protocol_2(const Setup& setup) noexcept {
-  return !setup.messages.empty() || !setup.state_keys.empty() || setup.payload_max > kPayloadMax;
-}
-
-Steps read_steps(std::string_view script, bool allows_protocol_2 = true);
+Steps read_steps(std::string_view script);
 std::string write_steps(const std::vector<Step>& steps);
 
 }  // namespace quorumor::fuzz

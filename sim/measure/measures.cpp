@@ -21,7 +21,7 @@ std::vector<std::unique_ptr<Measure>> measures(const Stage& stage) {
   out.push_back(paths_measure());
   if (stage.scenario.cluster.zones > 1) out.push_back(zones_measure());
   if (stage.scenario.cluster.views) out.push_back(view_changes_measure());
-  if (has_all(stage.scenario.cluster.parameters.features, kProtocol2)) out.push_back(estimates_measure());
+  out.push_back(estimates_measure());
   out.push_back(costs_measure());
   return out;
 }

@@ -126,7 +126,6 @@ json::object of(const Point& point) {
   if (!point.is_drawn) {
     out["description"] = point.scenario.description;
     out["protocol"] = to_string(point.scenario.cluster.protocol);
-    out["wire_protocol"] = point.scenario.cluster.wire_protocol();
     out["nodes"] = point.scenario.cluster.nodes;
     out["duration_s"] = seconds(point.scenario.duration);
   }

@@ -25,9 +25,6 @@ Forwarder::Pool side_of(std::string name, World& world, World::Index node) {
 
 FarPool::FarPool(World& home, Cast& cast, Audience& audience, std::uint64_t seed)
     : home_(home), cast_(cast), audience_(audience), far_(~seed, kChainLinksShort) {
-  ClusterParameters parameters;
-  parameters.features = initial_features(3);
-  far_.set_parameters(parameters);
   far_.set_recording(false);
   far_.set_listener([this](const Recorded& r) { on_far_event(r); });
   const ForeignPool accepted{.name = "home",

@@ -27,8 +27,7 @@ Operator::Operator(Run& run)
       world_(run.world_),
       cast_(run.cast_),
       scenario_(run.scenario_),
-      period_(scenario_.cluster.config.probe_interval),
-      has_protocol_3_(has_all(scenario_.cluster.parameters.features, kProtocol3)) {}
+      period_(scenario_.cluster.config.probe_interval) {}
 
 void Operator::work() {
   std::vector<const Action*> operations;

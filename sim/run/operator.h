@@ -179,7 +179,7 @@ class Operator {
   std::deque<Invitation> invitations_;
   std::set<Index> learnt_;  // invited machines that are in the authority's ledger
   std::size_t applicants_ = 0;
-  bool has_protocol_3_ = false, is_post_quantum_ = false;
+  bool is_post_quantum_ = false;
   SuccessionPtr proposal_;  // signed, and not yet used
   std::optional<Index> proposer_;
   Instant gives_order_from_;  // until then, only a revoked member spreads it

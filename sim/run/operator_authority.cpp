@@ -179,7 +179,7 @@ void Operator::reinstall(const Action& action) {
 
 // The authority's `--from`, with this member and, as the manual advises, with the invitation's keymasters. Returns
 // false if the authority would report that it may not know every admission: a later number of the same keymaster shows
-// a gap, or a keymaster cannot be asked and has not announced its admissions.
+// a gap.
 bool Operator::learn_admissions(const Invitation& invitation, Index from) {
   Machines asked{from};
   std::ranges::copy_if(invitation.keymasters, std::back_inserter(asked),
@@ -199,8 +199,7 @@ bool Operator::learn_admissions(const Invitation& invitation, Index from) {
   const auto shows_gap = [](const auto& first, const auto& next) {
     return !first.second && next.second && first.first / kUsesPerKeymaster == next.first / kUsesPerKeymaster;
   };
-  return std::ranges::adjacent_find(is_known, shows_gap) == is_known.end() &&
-         (has_protocol_3_ || asked.size() > invitation.keymasters.size());
+  return std::ranges::adjacent_find(is_known, shows_gap) == is_known.end();
 }
 
 // Returns false if an invitation is still open.
@@ -252,14 +251,13 @@ void Operator::renew_all() {
 // An order for views lists the live members, so the operator first waits until the list is right.
 void Operator::enable(const Action& action) {
   const bool is_views = action.feature == Action::Feature::views;
-  const Features features = action.feature == Action::Feature::post_quantum ? kPostQuantum : initial_features(3);
   if (is_views) wait_until([this] { return is_agreed(); }, kAgreedWaitPeriods * period_);
   wait_until([this] { return !members().empty(); }, kAgreedWaitPeriods * period_);  // later orders depend on this one
   const auto has_it = [&](Index i) {
     if (!cast_.is_reader(i)) return true;
     const NodeParts& state = look_into(world_, i);
     const ViewPtr held = state.services.get<quorumor::Views>().view();
-    return is_views ? held && held->number.era >= run_.era_ : has_all(cluster_features(state), features);
+    return is_views ? held && held->number.era >= run_.era_ : has_all(cluster_features(state), kPostQuantum);
   };
   const Machines all = members();
   const auto by = any_of(all);
@@ -274,10 +272,10 @@ void Operator::enable(const Action& action) {
     }
   } else {
     run_.note("enable", *by);
-    run_.enable_features(*by, features);
+    run_.enable_features(*by, kPostQuantum);
   }
   if (!expect("the order", all, has_it) || is_views) return;
-  (features == kPostQuantum ? is_post_quantum_ : has_protocol_3_) = true;
+  is_post_quantum_ = true;
 }
 
 void Operator::restart_views() {
@@ -304,13 +302,13 @@ bool Operator::may_restore(Index machine) const {
   return others > 0;
 }
 
-// As docs/guide/recovery.md says: without protocol 3 invitations are closed first, and `votes` is not restored, unless
-// `wipe` says so.
+// As docs/guide/recovery.md says, `votes` is not restored, unless `wipe` says so. Some operators close the
+// invitations first.
 void Operator::restore(const Action& action) {
   for (const Index i : choose(action)) {
     const auto backup = backups_.find(i);
     const bool is_keymaster = has_role(i, kKeymasterRole);
-    const bool closes = is_keymaster && (!has_protocol_3_ || run_.rng_.below(3) == 0);
+    const bool closes = is_keymaster && run_.rng_.below(3) == 0;
     if (backup == backups_.end() || (closes && !close_invitations())) continue;
     // Other members must hold what the backup lacks.
     if (!wait_until([this] { return is_agreed(); }, kAgreedWaitPeriods * period_) || spare({i}).empty()) continue;

@@ -136,7 +136,7 @@ bool Operator::is_convicted(Index machine) const {
 
 // The first view has the running machines, in the order of the last view that no thief has made.
 TermPlan Operator::plan_term(bool is_planned) const {
-  TermPlan plan{.is_planned = is_planned, .features = initial_features(3) | (is_post_quantum_ ? kPostQuantum : 0)};
+  TermPlan plan{.is_planned = is_planned, .features = is_post_quantum_ ? kPostQuantum : 0};
   for (Index i = 0; i < cast_.size(); ++i) {
     const Cast::Role& role = cast_[i];
     if (role.is_twin || role.is_thief || role.is_discarded || role.revoked || world_.is_left_out(i)) continue;
@@ -173,7 +173,6 @@ Operator::Machines Operator::adopt_term(SuccessionPtr order) {
   invitations_.clear();
   proposal_ = nullptr;
   proposer_.reset();
-  has_protocol_3_ = true;
   run_.era_ = first_era_of(world_.term());
   if (const auto first = decode_view_order(world_.order().first_view())) newest_view_ = first->view;
   return listed;

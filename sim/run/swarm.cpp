@@ -263,10 +263,9 @@ void draw_crash_liars(std::uint64_t seed, Scenario& s) {
   s.adversaries.push_back(std::move(part));
 }
 
-// A thief of the authority's key can sign any role. Renewals spread only with protocol 2.
+// A thief of the authority's key can sign any role.
 void draw_rules(std::uint64_t seed, Scenario& s) {
-  s.has_rules =
-      Draws(seed, "swarm rules").chance(35) && has_all(s.cluster.parameters.features, kProtocol2) && !s.has_thief();
+  s.has_rules = Draws(seed, "swarm rules").chance(35) && !s.has_thief();
 }
 
 void draw_root_changes(std::uint64_t seed, Scenario& s) {
@@ -350,14 +349,13 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
   c.parameters.suite = draw.chance(30) ? Suite::aes256_gcm : Suite::chacha20_poly1305;
   if (draw.chance(25)) c.links_active = draw.between(1, std::max<std::uint64_t>(2, c.nodes / 2));
   Draws versions(seed, "swarm versions");
-  c.parameters.features = initial_features(versions.chance(70) || options.views ? 2 : 1);
+  versions.chance(70);  // skips a draw, so that known seeds keep their scenarios
   c.reserved_kinds = versions.chance(70);
   s.network = draw_network(draw);
   s.warm_up = draw.between(1s, 5s);
   s.duration = draw.between(30s, std::max<Duration>(31s, options.duration_most));
   if (is_on_small_host) {
     draw_small_host(seed, options.nodes_most, s);
-    c.parameters.features = initial_features(3);
     return s;
   }
   if (!options.views && draw_short_stalls(seed, s)) return s;
@@ -384,7 +382,6 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
   draw_bursts(seed, s);
   draw_zones(seed, s);
   if (options.views) draw_views(seed, s);
-  if (has_all(c.parameters.features, kProtocol2) && versions.chance(60)) c.parameters.features = initial_features(3);
   draw_common_parts(seed, s);
   draw_missed_rotations(seed, s);
   return s;
@@ -394,7 +391,6 @@ std::string describe(const Scenario& s) {
   std::string out = "n=" + std::to_string(s.cluster.nodes);
   if (s.cluster.views) out += ", views";
   if (s.cluster.voters > 0) out += ", " + std::to_string(s.cluster.voters) + " named voters";
-  if (has_all(s.cluster.parameters.features, kProtocol3)) out += ", protocol 3";
   if (s.cluster.hybrid_tls) out += ", hybrid TLS";
   if (s.cluster.signed_zones) out += ", " + std::to_string(s.cluster.zones) + " signed zones";
   if (s.cluster.config.reap_after < 1min) out += ", forgets";

@@ -13,7 +13,7 @@ inline constexpr std::size_t kSwarmNodesDefault = 24;
 struct SwarmOptions {
   std::size_t nodes_most = kSwarmNodesDefault;  // at least 4
   Duration duration_most = std::chrono::seconds(120);
-  bool views = false;       // every seed has protocol 2, agreed views, and attacks on them
+  bool views = false;       // every seed has agreed views, and attacks on them
   bool operations = false;  // an operator changes the fleet; `views` and `duration_most` do not apply
 };
 Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options = {});

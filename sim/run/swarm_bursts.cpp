@@ -69,12 +69,12 @@ void draw_bursts(std::uint64_t seed, Scenario& s) {
   if (draw.chance(70)) draw_quorum_event(draw, s);
   // A gateway forwards the events of all members at the rate of one, so `events-once` would have no deadline.
   if (draw.chance(15) && !(s.workload && s.workload->has_far_pool)) draw_event_burst(draw, s);
-  if (draw.chance(15) && has_all(s.cluster.parameters.features, kProtocol2)) draw_message_bursts(draw, s);
+  if (draw.chance(15)) draw_message_bursts(draw, s);
 }
 
 void draw_calls(std::uint64_t seed, Scenario& s) {
   Draws draw(seed, "swarm calls");
-  s.has_calls = has_all(s.cluster.parameters.features, kProtocol2) && draw.chance(33);
+  s.has_calls = draw.chance(33);
   if (!s.has_calls) return;
   if (draw.chance(70)) kCallSlotsSetting.write(s.cluster.config, static_cast<std::int64_t>(draw.between(2, 16)));
   if (draw.chance(50)) kCallRateSetting.write(s.cluster.config, static_cast<std::int64_t>(draw.between(50, 200)));

@@ -103,7 +103,7 @@ void draw_workload(std::uint64_t seed, Scenario& s) {
 
 void draw_application_data(std::uint64_t seed, Scenario& s) {
   Draws draw(seed, "swarm application data");
-  if ((s.cluster.parameters.features & kProtocol2) == 0 || draw.chance(50)) return;
+  if (draw.chance(50)) return;
   if (draw.chance(70)) {
     Action event = draw_repeated(draw, s, Action::What::event, 4s);
     event.size = draw_large_size(draw);

@@ -42,18 +42,18 @@ void draw_clock_jumps(std::uint64_t seed, Scenario& scenario);
 // Crashes in the middle of a call, and failing disks, in half of the scenarios. Mostly of the keymaster; then epochs
 // follow one another too, so that there is something to lose.
 void draw_disk_faults(std::uint64_t seed, Scenario& scenario);
-// In a third of the scenarios: NAT, closed ports, a small MTU, and changes of addresses. Only with protocol 2.
+// In half of the scenarios: NAT, closed ports, a small MTU, and changes of addresses.
 void draw_networks(std::uint64_t seed, Scenario& scenario);
 // With NAT: some members may be designated relays. With three seeds, which are open, a liar also lies as a relay.
 void draw_relays(std::uint64_t seed, Scenario& scenario);
 // In half of the scenarios with NAT: the members behind routers advertise an address that some or all cannot reach.
 void draw_advertise(std::uint64_t seed, Scenario& scenario);
-// In half of the scenarios of protocol 2: large events, direct messages, member state, and liars that attack them.
+// In half of the scenarios: large events, direct messages, member state, and liars that attack them.
 void draw_application_data(std::uint64_t seed, Scenario& scenario);
 // Brief events and a quorum event. In 15 % of the scenarios each, all members send a burst of events at once, and two
 // send each other a burst of messages.
 void draw_bursts(std::uint64_t seed, Scenario& scenario);
-// In a third of the scenarios of protocol 2: calls, mostly with limits that their floods reach.
+// In a third of the scenarios: calls, mostly with limits that their floods reach.
 void draw_calls(std::uint64_t seed, Scenario& scenario);
 // In half of the scenarios with calls: uplinks with a rate and a queue. Some of those with NAT or closed ports also
 // lose large TCP segments.
@@ -62,8 +62,7 @@ void draw_links(std::uint64_t seed, Scenario& scenario);
 void draw_workload(std::uint64_t seed, Scenario& scenario);
 // In half of the scenarios with several zones: signed zones, distances between them, a lost zone, and a zone blocker.
 void draw_zones(std::uint64_t seed, Scenario& scenario);
-// Agreed views, with joins and leaves, and with twins, lying voters, split votes or crashes of voters. Requires:
-// protocol 2.
+// Agreed views, with joins and leaves, and with twins, lying voters, split votes or crashes of voters.
 void draw_views(std::uint64_t seed, Scenario& scenario);
 
 }  // namespace quorumor::sim

@@ -104,7 +104,7 @@ void draw_links(std::uint64_t seed, Scenario& s) {
 
 void draw_networks(std::uint64_t seed, Scenario& s) {
   Draws draw(seed, "swarm networks");
-  if (s.cluster.parameters.features != initial_features(2) || !draw.chance(48)) return;
+  if (!draw.chance(48)) return;
   if (draw.chance(75)) s.nats.push_back(draw_nat(draw));
   if (s.nats.empty() || draw.chance(25)) s.ports.push_back(draw_ports(draw, s));
   for (std::uint64_t changes = draw.below(4); changes > 0; --changes) s.actions.push_back(draw_change(draw, s));

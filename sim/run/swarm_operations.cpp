@@ -212,7 +212,7 @@ void draw_fleet(Draws& draw, Scenario& s) {
   c.keymasters = draw.chance(70) ? 1 : std::min<std::size_t>(c.nodes, draw.between(2, 3));
   c.zones = draw.between(1, std::min<std::size_t>(3, c.nodes));
   c.signed_zones = c.zones > 1 && draw.chance(50);
-  c.parameters.features = initial_features(draw.chance(80) ? 3 : 2);
+  draw.chance(80);  // skips a draw, so that known seeds keep their scenarios
   c.views = draw.chance(92);
   if (c.views && draw.chance(45)) c.voters = std::min(c.nodes, kNamedVoters[draw.below(kNamedVoters.size())]);
   if (draw.chance(25)) {
@@ -265,14 +265,11 @@ Action draw_passing_fault(Draws& draw, const Scenario& s) {
   return a;
 }
 
-// Named voters need protocol 3, so a cluster of protocol 2 gets them by two orders.
 void draw_plan(Draws& draw, Scenario& s, bool is_tenfold) {
   const ClusterPart& c = s.cluster;
   Plan plan(draw, s);
-  const bool is_old = !has_all(c.parameters.features, kProtocol3);
-  const bool orders_views = c.views && ((is_old && c.voters > 0) || draw.chance(10));
-  if ((is_old || orders_views) && c.voters == 0 && draw.chance(50)) plan.add_any();
-  if (is_old && (c.voters > 0 || draw.chance(50))) plan.enable(Action::Feature::protocol_3);
+  const bool orders_views = c.views && draw.chance(10);
+  if (orders_views && c.voters == 0 && draw.chance(50)) plan.add_any();
   if (orders_views) plan.enable(Action::Feature::views);
   if (is_tenfold) plan.scale_tenfold();
   for (std::uint64_t left = is_tenfold ? draw.below(2) : draw.between(1, 3); left > 0; --left) plan.add_any();
@@ -332,13 +329,9 @@ void draw_terms(std::uint64_t seed, Scenario& s) {
     action.at = at;
     return action;
   };
-  std::vector<Duration> times;  // from the order for protocol 3 on
+  std::vector<Duration> times;
   for (const Action& action : s.actions) {
-    if (action.feature == Action::Feature::protocol_3) times.clear();
     if (is_operation(action.what)) times.push_back(action.at);
-  }
-  if (!has_all(s.cluster.parameters.features, kProtocol3) && !s.enables(Action::Feature::protocol_3)) {
-    add(What::enable, {}).feature = Action::Feature::protocol_3;
   }
   const auto draw_time = [&] { return times[draw.below(times.size())]; };
   if (s.cluster.hybrid_tls && draw.chance(80)) add(What::enable, draw_time()).feature = Action::Feature::post_quantum;
@@ -363,7 +356,6 @@ void draw_terms(std::uint64_t seed, Scenario& s) {
 // What `planned-unnoticed` is about: a planned order on a good network, and then 60 periods without a fault.
 void draw_calm_succession(Draws& draw, Scenario& s) {
   const Config& config = s.cluster.config;
-  s.cluster.parameters.features = initial_features(3);
   s.network = {};
   s.network.latency = Latency{Latency::Shape::uniform, 100us, draw.between(1ms, config.probe_timeout / 5)};
   if (draw.chance(30)) s.network.loss_ppm = static_cast<std::uint32_t>(draw.between(1'000, 20'000));
@@ -376,7 +368,6 @@ void draw_large_fleet(Draws& draw, Scenario& s) {
   ClusterPart& c = s.cluster;
   c.nodes = kDrawnVotersNodes;
   c.views = true;
-  c.parameters.features = initial_features(3);
   s.warm_up = 1s;
   Plan plan(draw, s);
   plan.change_few();
@@ -385,7 +376,6 @@ void draw_large_fleet(Draws& draw, Scenario& s) {
 
 void draw_restored_voter(Draws& draw, Scenario& s) {
   ClusterPart& c = s.cluster;
-  c.parameters.features = initial_features(3);
   c.views = true;
   c.voters = c.nodes > 3 && draw.chance(25) ? 4 : 3;
   Plan plan(draw, s);

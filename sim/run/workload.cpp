@@ -71,7 +71,7 @@ void Applications::draw_state_changes(Index member) {
     std::string key = "k" + std::to_string(draw_.below(3));
     change_state(member, std::move(key), draw_.chance(25) ? std::nullopt : std::optional(draw_size()));
     if (left % 3 != 0) continue;
-    // The results of health checks share the heads and deltas of the keys. A node without protocol-3 holds them back.
+    // The results of health checks share the heads and deltas of the keys.
     const SetChecks checks{left % 9 == 0 ? CheckResults{} : CheckResults{{"c", left % 2 == 0}}};
     world_.act(member, [&](NodeCore& core) {
       const auto done = core.call(world_.now_of(member), checks);

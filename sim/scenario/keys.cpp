@@ -228,11 +228,10 @@ constexpr ScenarioKey kCluster[] = {
      "Whether credentials name the zones, as z0, z1, ... Only then does traffic prefer the zone.",
      [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.signed_zones); }},
     {"cluster", "views", "true or false",
-     "Whether the cluster has agreed views: from its start, or from an action that enables them. Needs "
-     "wire_protocol = 2 or 3.",
+     "Whether the cluster has agreed views: from its start, or from an action that enables them.",
      [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.views); }},
     {"cluster", "voters", "a number",
-     "How many members have the role voter, from n0 on. Only they vote on views. Needs protocol 3. 0: everybody votes.",
+     "How many members have the role voter, from n0 on. Only they vote on views. 0: everybody votes.",
      [](Scenario& s, unsigned, V v) { return number(v, 0, 100, s.cluster.voters); }},
     {"cluster", "relays", "a number",
      "How many members have the role relay, from n0 on. Hidden members prefer them. Start \"formed\" then means "
@@ -253,14 +252,6 @@ constexpr ScenarioKey kCluster[] = {
      [](Scenario& s, unsigned, V v) { return word(v, kAdvertised, s.advertise); }},
     {"cluster", "hybrid_tls", "true or false", "Whether all machines have hybrid TLS, which \"post-quantum\" needs.",
      [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.hybrid_tls); }},
-    {"cluster", "wire_protocol", "1, 2 or 3",
-     "The protocol version that the cluster starts with, as `quorumor agent --bootstrap --protocol` sets it (1).",
-     [](Scenario& s, unsigned, V v) {
-       unsigned protocol = 1;
-       Complaint wrong = number(v, limits::kVersionMin, limits::kVersion, protocol);
-       s.cluster.parameters.features = initial_features(protocol);
-       return wrong;
-     }},
     {"cluster", "reserved_kinds", "true or false",
      "Whether members add rumors, messages, stream frames and record fields of reserved kinds, which others must skip.",
      [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.reserved_kinds); }},
@@ -432,15 +423,14 @@ constexpr ScenarioKey kActionKeys[] = {
      "The order of `succeed` or `leak` changes the root. Some members pin a root first, and get orders from a thief of "
      "the former root.",
      [](Scenario& s, unsigned i, V v) { return read_flag(v, action(s, i).changes_root); }},
-    {"action", "feature", "a word", "What `enable` switches on: \"protocol-3\", \"views\" or \"post-quantum\".",
+    {"action", "feature", "a word", "What `enable` switches on: \"views\" or \"post-quantum\".",
      [](Scenario& s, unsigned i, V v) { return word(v, kFeatures, action(s, i).feature.emplace()); }},
     {"action", "count", "a number",
      "How many new members join. For `state`: the number of keys, of which each change draws one (1). For `roll` (1), "
      "`replace` and `shrink` (all): how many machines at a time. For `leak`: the thief's machines (2).",
      [](Scenario& s, unsigned i, V v) { return number(v, 1, 10'000, action(s, i).count); }},
     {"action", "size", "a number",
-     "Bytes of an event's or a message's payload, or of a value of `state` (16). At most 16 MiB; an event of more than "
-     "512 needs protocol 2.",
+     "Bytes of an event's or a message's payload, or of a value of `state` (16). At most 16 MiB.",
      [](Scenario& s, unsigned i, V v) { return number(v, 0, limits::kLargePayload, action(s, i).size); }},
     {"action", "delete", "true or false", "`state` deletes the key instead of setting it.",
      [](Scenario& s, unsigned i, V v) { return read_flag(v, action(s, i).deletes); }},

@@ -112,9 +112,6 @@ struct ClusterPart {
   bool has_minimum(std::size_t machine) const noexcept {
     return (std::uint64_t{machine} + 1) * minimum_ppm / kAllPpm > std::uint64_t{machine} * minimum_ppm / kAllPpm;
   }
-  int wire_protocol() const noexcept {
-    return 1 + (has_all(parameters.features, kProtocol2) ? 1 : 0) + (has_all(parameters.features, kProtocol3) ? 1 : 0);
-  }
   bool is_defended() const noexcept { return protocol == Protocol::quorumor && defenses == Defenses{}; }
   friend bool operator==(const ClusterPart&, const ClusterPart&) = default;
 };
@@ -215,7 +212,7 @@ struct Action {
     force_order,        // a revoked member carries out the proposed order
     leak                // a thief admits `count` machines and harms `who`; the root's order follows `lasts` later
   };
-  enum class Feature : std::uint8_t { protocol_3, views, post_quantum };
+  enum class Feature : std::uint8_t { views, post_quantum };
   What what = What::crash;
   Duration at{};                  // from the beginning of the measured time
   std::optional<Duration> every;  // again and again, until `until`

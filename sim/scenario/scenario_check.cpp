@@ -75,21 +75,17 @@ void check_operation(const Scenario& s, const Action& a, const std::string& wher
     out.push_back(where + (a.feature ? ": `feature` belongs to enable" : ": `feature` is missing"));
   }
   if (a.feature == Action::Feature::views && !s.cluster.views) out.push_back(where + ": set views = true in [cluster]");
-  const bool gets_protocol_3 =
-      has_all(s.cluster.parameters.features, kProtocol3) || s.enables(Action::Feature::protocol_3);
-  if (a.feature == Action::Feature::post_quantum && (!s.cluster.hybrid_tls || !gets_protocol_3)) {
-    out.push_back(where + ": set hybrid_tls = true and wire_protocol = 3 in [cluster]");
+  if (a.feature == Action::Feature::post_quantum && !s.cluster.hybrid_tls) {
+    out.push_back(where + ": set hybrid_tls = true in [cluster]");
   }
-  if ((a.what == What::name_root || a.what == What::propose || begins_term(a.what)) &&
-      (!gets_protocol_3 || s.cluster.shared_secret)) {
-    out.push_back(where + ": a root needs wire_protocol = 3 in [cluster], and no shared secret");
+  if ((a.what == What::name_root || a.what == What::propose || begins_term(a.what)) && s.cluster.shared_secret) {
+    out.push_back(where + ": a root needs an authority; remove shared_secret from [cluster]");
   }
   if (!is_operation(a.what)) return;
   if (a.every) out.push_back(where + ": an operation does not repeat, so remove `every`");
   if (!takes_members(a.what) && a.who.kind != Picks::Kind::none) out.push_back(where + ": it takes no `who`");
-  if ((a.what == What::invite || a.what == What::reinstall) &&
-      (!has_all(s.cluster.parameters.features, kProtocol2) || s.cluster.shared_secret)) {
-    out.push_back(where + ": invitations need wire_protocol = 2 or 3 in [cluster], and no shared secret");
+  if ((a.what == What::invite || a.what == What::reinstall) && s.cluster.shared_secret) {
+    out.push_back(where + ": invitations need an authority; remove shared_secret from [cluster]");
   }
 }
 
@@ -98,17 +94,13 @@ void check_voters(const Scenario& s, Problems& out) {
   if (c.voters == 0) return;
   if (c.voters > c.nodes) out.push_back("[cluster] more voters than nodes");
   if (!c.views) out.push_back("[cluster] voters need views = true");
-  const bool gets_protocol_3 = s.enables(Action::Feature::protocol_3) && s.enables(Action::Feature::views);
-  if (!has_all(c.parameters.features, kProtocol3) && !gets_protocol_3) {
-    out.push_back("[cluster] voters need protocol 3; set wire_protocol = 3");
-  }
 }
 
 void check_traffic(const Scenario& s, Problems& out) {
   if (s.workload && s.workload->kinds.empty()) out.push_back("[workload] `kinds` is missing");
   if (!s.workload && !s.has_rules) return;
-  if (!has_all(s.cluster.parameters.features, kProtocol2) || s.cluster.shared_secret) {
-    out.push_back("[workload] and access_rules need wire_protocol = 2 or 3 in [cluster], and no shared secret");
+  if (s.cluster.shared_secret) {
+    out.push_back("[workload] and access_rules need an authority; remove shared_secret from [cluster]");
   }
   if (s.cluster.protocol == Protocol::heartbeat) {
     out.push_back("protocol \"heartbeat\" supports neither [workload] nor access_rules");
@@ -159,12 +151,6 @@ void check_action(const Scenario& s, const Action& a, Problems& out) {
   }
   if (a.agrees && a.what != What::event) out.push_back(where + ": `quorum` belongs to event");
   if (a.deletes && a.what != What::state) out.push_back(where + ": `delete` belongs to state");
-  const bool is_large_event = a.what == What::event && a.size > limits::kEventPayload;
-  if ((is_large_event || a.what == What::message || a.what == What::state) &&
-      (s.cluster.parameters.features & kProtocol2) == 0) {
-    out.push_back(where + (is_large_event ? ": more than 512 bytes need" : ": it needs") +
-                  " protocol 2; set wire_protocol = 2 in [cluster]");
-  }
   if (a.what == What::order_views && !s.cluster.views) out.push_back(where + ": set views = true in [cluster]");
   if (a.what == What::skew && !a.offset) out.push_back(where + ": `offset` is missing");
   if (a.what == What::degrade && a.profile == LinkProfile{}) {
@@ -213,9 +199,6 @@ void check_networks(const Scenario& s, Problems& out) {
     if (names_first(nat.who) && nat.kind != NatChoice::one_to_one && !is_one_network) out.push_back(where + seed);
     if (nat.who.kind == Picks::Kind::share) ppm += nat.who.ppm;
   }
-  if (!s.nats.empty() && s.cluster.parameters.features == initial_features(1)) {
-    out.push_back("[[nat]] needs protocol 2; set wire_protocol = 2 in [cluster]");
-  }
   if (ppm > kAllPpm) out.push_back("the shares of all [[nat]] add up to more than 100%");
   if (s.uplink_queue && !s.uplink_kbit) out.emplace_back("network.uplink_queue: also give network.uplink_kbit");
   for (const PortsPart& part : s.ports) {
@@ -261,9 +244,6 @@ Problems find_problems(const Scenario& s) {
   }
   if (s.cluster.t_cleanup < s.cluster.t_fail) out.push_back("[cluster] t_cleanup is below t_fail");
   if (s.cluster.zones > s.cluster.nodes) out.push_back("[cluster] more zones than nodes");
-  if (s.cluster.views && (s.cluster.parameters.features & kProtocol2) == 0) {
-    out.push_back("[cluster] views need protocol 2; set wire_protocol = 2");
-  }
   if (s.cluster.protocol == Protocol::heartbeat && !s.latency_matrix_file.empty()) {
     out.push_back("protocol \"heartbeat\" supports no latency_matrix");
   }

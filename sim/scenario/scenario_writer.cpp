@@ -64,8 +64,6 @@ class TomlLines {
 
 void write_parameters(TomlLines& out, const ClusterParameters& parameters) {
   const ClusterParameters initial;
-  if (has_all(parameters.features, kProtocol2))
-    out.put("wire_protocol", has_all(parameters.features, kProtocol3) ? 3 : 2);
   if (parameters.suite == Suite::aes256_gcm) out.put("suite", kSuites[1]);
   if (parameters.beta_ppm != initial.beta_ppm) out.put_share("beta", parameters.beta_ppm);
   out.put_changed<std::size_t>("epsilon_exponent", parameters.epsilon_exponent, initial.epsilon_exponent);

@@ -60,7 +60,7 @@ inline constexpr std::array<std::string_view, 48> kActions = {"crash",
                                                               "succeed",
                                                               "force-order",
                                                               "leak"};
-inline constexpr std::array<std::string_view, 3> kFeatures = {"protocol-3", "views", "post-quantum"};
+inline constexpr std::array<std::string_view, 2> kFeatures = {"views", "post-quantum"};
 inline constexpr std::array<std::string_view, 6> kNats = {"one-to-one", "address-filtered", "port-filtered",
                                                           "symmetric",  "firewall",         "mixed"};
 inline constexpr std::array<std::string_view, 6> kNatPlaces = {"one-to-one", "address-filtered", "port-filtered",

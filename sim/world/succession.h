@@ -31,7 +31,7 @@ struct TermPlan {
   bool is_planned = true;
   std::vector<World::Index> members{};       // that stay; at least one is a keymaster
   std::map<World::Index, Serial> renewed{};  // serials that were issued after World::ledger_entry
-  Features features = initial_features(3);   // views follow from `view`
+  Features features = 0;                     // besides those of every cluster; views follow from `view`
   std::vector<World::Index> view{};          // some of `members`, the leader first; empty: no views
   Voting voting = Voting::everybody;
   ViewPtr continued{};        // if set, the first view continues this one, in place of `view`

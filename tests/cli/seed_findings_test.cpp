@@ -12,12 +12,14 @@ namespace {
 
 Endpoint address_of(const char* text) { return Endpoint::parse(text).value(); }
 
-SeedReport healthy_report(Features features = kProtocol2) {
+SeedReport healthy_report() {
   SeedReport out;
   out.name = "seed.example:7947";
   out.at = address_of("192.0.2.1:7947");
   out.stage = SeedReport::Stage::greeted;
-  out.answer = {VisitAnswer::Kind::ticket, "p1", {{}, features, address_of("192.0.2.9:51000")}};
+  out.answer = {VisitAnswer::Kind::ticket,
+                "p1",
+                {{}, initial_features(limits::kVersion), address_of("192.0.2.9:51000")}};
   out.socket = address_of("0.0.0.0:7947");
   out.observed = address_of("192.0.2.9:7947");
   out.largest_echo = limits::kDatagram;
@@ -41,22 +43,18 @@ std::string nat_line(const std::vector<SeedReport>& reports, const char* adverti
 }  // namespace
 
 TEST_CASE("lost TCP segments are a warning, although datagrams pass") {
-  SeedReport report = healthy_report(kProtocol2);
+  SeedReport report = healthy_report();
   report.loses_large_segments = true;
   CHECK(verdicts_of(report) == "seed+ mtu? udp+ ");
 }
 
-TEST_CASE("blocked UDP and a small MTU are warnings with protocol-2, and failures without") {
-  for (const Features features : {kProtocol2, Features{0}}) {
-    SeedReport report = healthy_report(features);
-    CHECK(verdicts_of(report) == "seed+ udp+ mtu+ ");
-    report.largest_echo = 900;
-    CHECK(verdicts_of(report) == (features != 0 ? "seed+ udp+ mtu? " : "seed+ udp+ mtu! "));
-    report.observed.reset();
-    CHECK(verdicts_of(report) == (features != 0 ? "seed+ udp? " : "seed+ udp! "));
-    const std::string text = judge_seed(report, {}).back().text;
-    CHECK((text.find("quorumor authority enable protocol-2") != std::string::npos) == (features == 0));
-  }
+TEST_CASE("blocked UDP and a small MTU are warnings") {
+  SeedReport report = healthy_report();
+  CHECK(verdicts_of(report) == "seed+ udp+ mtu+ ");
+  report.largest_echo = 900;
+  CHECK(verdicts_of(report) == "seed+ udp+ mtu? ");
+  report.observed.reset();
+  CHECK(verdicts_of(report) == "seed+ udp? ");
 }
 
 TEST_CASE("nothing is claimed about UDP or NAT without a ticket") {
@@ -88,8 +86,6 @@ TEST_CASE("NAT is found by the address or port that a seed sees") {
 
   report.observed.reset();  // TCP shows it too, but not the port
   CHECK(nat_line({report}).starts_with("ok      nat         behind NAT: 'p1' sees this node at 192.0.2.9;"));
-  report.answer.ticket.features = 0;
-  CHECK(nat_line({report}).starts_with("FAILED"));
   CHECK(nat_line({report}, "192.0.2.9:8000").starts_with("ok "));
 }
 

@@ -25,7 +25,7 @@ struct RecordFixture {
 TEST_CASE("an order comes back as it was, and its rumor verifies") {
   RecordFixture f;
   const ForceLeave leave{{}, Generation{~std::uint64_t{0}}, wall_from_seconds(1'800'000'000)};
-  const OrderContent orders[] = {f.revocation(), leave, FeatureOrder{kProtocol2, leave.at}};
+  const OrderContent orders[] = {f.revocation(), leave, FeatureOrder{kEventRate200, leave.at}};
   for (const auto& order : orders) {
     const AuthorityRecord made = sign_record(f.authority, "prod/dc1", order);
     const auto read = decode_record(encode_record(made), "F");

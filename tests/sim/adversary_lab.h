@@ -22,12 +22,9 @@ struct AdversaryLab {
     world.clear_events();
   }
 
-  // Six members of protocol 2, of which n2 sends a large event every second.
+  // Six members, of which n2 sends a large event every second.
   struct WithData {};
   explicit AdversaryLab(WithData) : world(1), cast(0) {
-    ClusterParameters parameters;
-    parameters.features = kProtocol2;
-    world.set_parameters(parameters);
     sim::start_formed(world, 6, Config{});
     world.run_for(2s);
     for (int i = 0; i < 5; ++i) {
@@ -39,9 +36,6 @@ struct AdversaryLab {
   // Three public members, and three behind NAT.
   struct Hidden {};
   explicit AdversaryLab(Hidden) : world(1), cast(0) {
-    ClusterParameters parameters;
-    parameters.features = kProtocol2;
-    world.set_parameters(parameters);
     for (std::uint32_t i = 0; i < 6; ++i) {
       sim::NodeSpec node = spec("n" + std::to_string(i), std::vector<Index>(i == 0 ? 0 : 1, 0));
       node.zone = i;

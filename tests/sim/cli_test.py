@@ -160,7 +160,7 @@ class Results(Sim):
         self.assertEqual(data["set"], [{"key": "runs", "value": "2"}])
         point, = data["points"]
         self.assertEqual(sorted(point), ["at", "description", "duration_s", "name", "nodes", "protocol", "runs",
-                                         "summary", "wire_protocol"])
+                                         "summary"])
         self.assertEqual(sorted(point["summary"]["false_deaths"]), ["count", "max", "mean", "min", "p50", "p90", "p99"])
         self.assertEqual([run["seed"] for run in point["runs"]], ["1", "2"])
         for run in point["runs"]:

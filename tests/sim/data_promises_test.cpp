@@ -25,15 +25,9 @@ namespace {
 constexpr std::size_t kBothSizes[] = {10, 20'000};
 
 struct DataLab : Watched {
-  DataLab() : Watched(1, 3, parameters()) {
+  DataLab() : Watched(1, 3) {
     audience.add(applications);
     run(2s);
-  }
-
-  static ClusterParameters parameters() {
-    ClusterParameters out;
-    out.features = initial_features(3);
-    return out;
   }
 
   void make_up(std::size_t node, const Output& made_up) {
@@ -422,7 +416,6 @@ TEST_CASE("a workload sends every kind of data, small and large, and keeps all p
   using Kind = sim::Workload::Kind;
   sim::Scenario scenario;
   scenario.cluster.nodes = 3;
-  scenario.cluster.parameters = DataLab::parameters();
   scenario.duration = 15s;
   scenario.workload = {{Kind::event, Kind::message, Kind::query, Kind::state, Kind::tags}, 200ms};
   std::string trace;

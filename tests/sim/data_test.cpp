@@ -16,15 +16,8 @@ using namespace quorumor::test;
 
 namespace {
 
-ClusterParameters with_protocol_2() {
-  ClusterParameters parameters;
-  parameters.features = kProtocol2;
-  return parameters;
-}
-
 sim::RunResult run_text(const std::string& text) {
-  const auto parsed =
-      sim::parse_scenario("warm_up = \"2s\"\ncheck.liveness = false\ncluster.wire_protocol = 2\n" + text, "s.toml");
+  const auto parsed = sim::parse_scenario("warm_up = \"2s\"\ncheck.liveness = false\n" + text, "s.toml");
   if (!parsed) FAIL(parsed.error().front());
   return sim::run_scenario(parsed.value(), 1);
 }
@@ -87,16 +80,8 @@ TEST_CASE("a change of state is everywhere when the last member has it") {
   CHECK(late.figures.at("state_delivery_s.max") >= 2);
 }
 
-TEST_CASE("application data needs protocol 2") {
-  for (const std::string action : {"do = \"event\"\nsize = 513", "do = \"message\"", "do = \"state\""}) {
-    const auto parsed = sim::parse_scenario("[[action]]\nwho = \"n0\"\n" + action, "s.toml");
-    REQUIRE_FALSE(parsed);
-    CHECK(parsed.error().front().find("wire_protocol = 2") != std::string::npos);
-  }
-}
-
 TEST_CASE("data-intact: a wrong byte, a missing byte and another payload are reported") {
-  Watched w(1, 2, with_protocol_2());
+  Watched w(1, 2);
   const sim::TestData data{1, 600};
   Delivery event = message_from(w, 0, data);
   output(w, 1, event);
@@ -111,7 +96,7 @@ TEST_CASE("data-intact: a wrong byte, a missing byte and another payload are rep
 }
 
 TEST_CASE("messages-once reports each way to break it") {
-  Watched w(1, 3, with_protocol_2());
+  Watched w(1, 3);
   const sim::TestData data{1, 8};
   w.audience.tell_message({0, 1, data.serial, 1s});
   std::string expected;
@@ -141,14 +126,14 @@ TEST_CASE("messages-once reports each way to break it") {
 }
 
 TEST_CASE("states-signed: a state that its honest owner never had is reported") {
-  Watched w(1, 4, with_protocol_2());
+  Watched w(1, 4);
   w.run(2s);
   equivocate(w, 500ms);
   CHECK(first(w, "states-signed").what.ends_with("never got from n1"));
 }
 
 TEST_CASE("states-signed: a member that goes back to an older version is reported") {
-  Watched w(1, 2, with_protocol_2());
+  Watched w(1, 2);
   w.cast.corrupt(1);
   w.run(2s);
   equivocate(w, 1500ms);
@@ -166,7 +151,7 @@ TEST_CASE("states-signed: a member that goes back to an older version is reporte
 TEST_CASE("states-agree: two states of one liar are reported, unless the tie-break settles them") {
   for (const bool has_tie_break : {true, false}) {
     CAPTURE(has_tie_break);
-    Watched w(1, 3, with_protocol_2());
+    Watched w(1, 3);
     w.cast.corrupt(1);
     for (std::size_t i = 0; i < 3; ++i) inside(w, i).state.without.state_tie_break = !has_tie_break;
     w.run(2s);
@@ -178,7 +163,7 @@ TEST_CASE("states-agree: two states of one liar are reported, unless the tie-bre
 }
 
 TEST_CASE("honest-readable: a message of the tree that does not decode is reported") {
-  Watched w(1, 2, with_protocol_2());
+  Watched w(1, 2);
   w.run(2s);
   const std::size_t reader = 1;
   sim::tell(w.world, 0, std::span(&reader, 1), [](NodeParts&, const Member&, Message& message) {
@@ -191,7 +176,7 @@ TEST_CASE("honest-readable: a message of the tree that does not decode is report
 }
 
 TEST_CASE("memory-bound: payloads count, and a state above its limit is reported") {
-  Watched w(1, 2, with_protocol_2());
+  Watched w(1, 2);
   w.run(2s);
   const std::size_t before = sim::memory_of(w.world, 1);
   REQUIRE_FALSE(w.world.broadcast(0, "large", std::string(100'000, 'x')));

@@ -104,14 +104,12 @@ TEST_CASE("fuzzed cluster: messages, state and large payloads reach a program th
   const fuzz::Setup small{.messages = {"job"}};
   const std::string too_long(513, 'x');
   CHECK(heard_of("n1 send job " + too_long + "\nn1 event e " + too_long + "\nwait", small) == heard_of("wait", small));
-  const std::string problem = fuzz::run_cluster("n1 set load 7", {}, [](Node&) { return fuzz::Program{}; });
-  CHECK(problem.ends_with("in the Setup"));
 }
 
 TEST_CASE("fuzzed cluster: the program hears nothing that a real node would keep from it") {
   const fuzz::Setup setup{.quorum_events = {"deploy"}, .refused_events = {"debug*"}};
   const std::string script =
-      "n1 event deploy v1\nn1 query debug.heap\nn1 event quorumor.x\nn1 event UPPER\n"
+      "n1 event deploy v1\nn1 query debug.heap\nn1 event quorumor.x\nn1 event a*b\n"
       "n1 tag port \\x00\nn3 event early\nn1 event long " +
       std::string(513, 'x');
   CHECK(heard_of(script, setup) == heard_of("", setup));
@@ -139,7 +137,7 @@ TEST_CASE("fuzzed cluster: the program reads tags, and gets the answers of the s
 TEST_CASE("fuzzed cluster: the node refuses what a real node refuses, leaves, and is silent once it is closed") {
   const Lines lines = heard_of("wait\nn1 event late", {.quorum_events = {"deploy"}}, [](Node& node) {
     CHECK_THROWS_AS(node.broadcast("deploy", ""), Error);
-    CHECK_THROWS_AS(node.broadcast("big", std::string(513, 'x')), Error);
+    CHECK_THROWS_AS(node.broadcast("big", std::string(limits::kLargePayload + 1, 'x')), Error);
     CHECK_THROWS_AS(node.set_tags({{"a b", ""}}), Error);
     CHECK_THROWS_AS(node.join({"[nowhere"}), Error);
     node.set_tags({{"role", "web"}});
@@ -186,9 +184,9 @@ TEST_CASE("fuzzed cluster: a line that is no step is named, and left out") {
 TEST_CASE("fuzzed cluster: mutations stay scripts, fit, and come to every step under the program's names") {
   fuzz::Setup setup{{"deploy"}, {"load"}, {"port"}};
   std::set<std::string> all_names{"", "deploy", "load", "port", "unexpected"};
-  unsigned all_verbs = fuzz::Step::kProtocol1Verbs;
-  SUBCASE("protocol 1") {}
-  SUBCASE("protocol 2") {
+  unsigned all_verbs = fuzz::Step::kBasicVerbs;
+  SUBCASE("events, queries and tags") {}
+  SUBCASE("also messages and state") {
     setup.messages = {"job"};
     setup.state_keys = {"zone"};
     all_names.insert({"job", "zone"});

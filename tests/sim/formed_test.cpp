@@ -48,6 +48,7 @@ TEST_CASE("one that forms itself ends up with the same members, at the same cost
   sim::World formed(3), grown(3);
   sim::start_formed(formed, 8);
   form_cluster(grown, 8);
+  formed.run_for(60s);
   grown.run_for(60s);
   const auto cost = [](sim::World& world) {
     const auto before = world.datagrams();

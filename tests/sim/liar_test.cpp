@@ -47,8 +47,7 @@ TEST_CASE("a lie to one reader reaches that reader") {
   sim::Liar liar(world, 1);
   liar.accuse(3, {5});
   CHECK(liar.told() == 1);
-  world.run_for(3ms);
-  CHECK(world.state_of(3, 5) == MemberState::suspect);
+  CHECK(world.run_until([&] { return world.state_of(3, 5) == MemberState::suspect; }, 3ms));
 }
 
 TEST_CASE("an accuser without end accuses every incarnation, until it stops, or is no more") {

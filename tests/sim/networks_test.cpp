@@ -15,7 +15,7 @@ using namespace quorumor::sim;
 namespace {
 
 Scenario scenario_of(const std::string& text) {
-  auto parsed = parse_scenario("cluster.wire_protocol = 2\n" + text, "s.toml");
+  auto parsed = parse_scenario(text, "s.toml");
   if (!parsed) FAIL(parsed.error().front());
   return std::move(parsed).value();
 }

@@ -23,9 +23,8 @@ std::string operation(const std::string& what, const std::string& keys = "") {
 }
 
 auto parse_fleet(const std::string& tables) {
-  return parse_scenario(
-      "warm_up = \"2s\"\nduration = \"6s\"\ncheck.within = \"40s\"\n[cluster]\nnodes = 3\nwire_protocol = 3\n" + tables,
-      "s.toml");
+  return parse_scenario("warm_up = \"2s\"\nduration = \"6s\"\ncheck.within = \"40s\"\n[cluster]\nnodes = 3\n" + tables,
+                        "s.toml");
 }
 
 RunResult run_fleet(const std::string& tables, std::function<void(World&)> visit = nullptr) {

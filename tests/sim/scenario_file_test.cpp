@@ -215,28 +215,27 @@ TEST_CASE("mistakes about routers and ports are one line each") {
     const char* text;
     const char* says;
   } kRows[] = {
-      {"[nat]\nwho = \"n1\"", "s.toml:3:7: [nat] is a list: write [[nat]]"},
-      {"[[nat]]\nkind = \"mixed\"", "s.toml: [[nat]] of line 3: `who` is missing"},
-      {"[[nat]]\nkind = \"symetric\"", "s.toml:3:8: nat.1.kind is not an allowed word; did you mean \"symmetric\"?"},
-      {"[[nat]]\nwho = \"n20\"", "s.toml: [[nat]] of line 3: there is no n20; members are n0 to n19"},
+      {"[nat]\nwho = \"n1\"", "s.toml:2:7: [nat] is a list: write [[nat]]"},
+      {"[[nat]]\nkind = \"mixed\"", "s.toml: [[nat]] of line 2: `who` is missing"},
+      {"[[nat]]\nkind = \"symetric\"", "s.toml:2:8: nat.1.kind is not an allowed word; did you mean \"symmetric\"?"},
+      {"[[nat]]\nwho = \"n20\"", "s.toml: [[nat]] of line 2: there is no n20; members are n0 to n19"},
       {"[[nat]]\nwho = \"all\"",
-       "s.toml: [[nat]] of line 3: the others join by n0, so it must accept TCP; leave n0 out of `who`"},
+       "s.toml: [[nat]] of line 2: the others join by n0, so it must accept TCP; leave n0 out of `who`"},
       {"[[nat]]\nwho = \"3 relays of n1\"",
-       "s.toml: [[nat]] of line 3: \"3 relays of n1\" is not known at the start; name the members"},
+       "s.toml: [[nat]] of line 2: \"3 relays of n1\" is not known at the start; name the members"},
       {"[[nat]]\nwho = \"60%\"\n[[nat]]\nwho = \"50%\"", "s.toml: the shares of all [[nat]] add up to more than 100%"},
       {"[[ports]]\nwho = \"n1\"",
-       "s.toml: [[ports]] of line 3: give block_udp = true, close_tcp = true, datagram_max or segment_max"},
+       "s.toml: [[ports]] of line 2: give block_udp = true, close_tcp = true, datagram_max or segment_max"},
       {"[[ports]]\nwho = \"n0..n3\"\nclose_tcp = true",
-       "s.toml: [[ports]] of line 3: the others join by n0, so it must accept TCP; leave n0 out of `who`"},
+       "s.toml: [[ports]] of line 2: the others join by n0, so it must accept TCP; leave n0 out of `who`"},
       {"[[action]]\ndo = \"close\"\nwho = \"n1\"",
-       "s.toml: [[action]] of line 3 (close): give block_udp = true or close_tcp = true"},
+       "s.toml: [[action]] of line 2 (close): give block_udp = true or close_tcp = true"},
       {"[[action]]\ndo = \"crash\"\nwho = \"n1\"\nnat = \"none\"",
-       "s.toml: [[action]] of line 3 (crash): `nat` belongs to roam"},
+       "s.toml: [[action]] of line 2 (crash): `nat` belongs to roam"},
       {"[[action]]\ndo = \"roam\"\nwho = \"n1\"\nfor = \"1s\"",
-       "s.toml: [[action]] of line 3 (roam): it does not end, so remove `for`"},
+       "s.toml: [[action]] of line 2 (roam): it does not end, so remove `for`"},
   };
-  for (const auto& row : kRows) CHECK(bad(std::string("cluster.wire_protocol = 2\n") + row.text) == row.says);
-  CHECK(bad("[[nat]]\nwho = \"n1\"") == "s.toml: [[nat]] needs protocol 2; set wire_protocol = 2 in [cluster]");
+  for (const auto& row : kRows) CHECK(bad(row.text) == row.says);
   CHECK(bad("", {{"nat.1.who", "n1"}}) == "--set nat.1.who: there is no [[nat]] number 1 in the file");
 }
 
@@ -284,10 +283,9 @@ TEST_CASE("each scenario of the swarm is the same after it has been written and 
   }
 }
 
-TEST_CASE("a workload needs its kinds and protocol 2") {
-  CHECK(bad("cluster.wire_protocol = 2\nworkload.bursts = true").ends_with("`kinds` is missing"));
+TEST_CASE("a workload needs its kinds") {
+  CHECK(bad("workload.bursts = true").ends_with("`kinds` is missing"));
   CHECK(bad(R"(workload.kinds = ["event", "mesage"])").ends_with(R"(did you mean "message"?)"));
-  CHECK(bad(R"(workload.kinds = ["event"])").find("wire_protocol = 2") != std::string::npos);
 }
 
 TEST_CASE("a key of a hundred thousand parts is refused, and does not overflow the stack") {

@@ -7,7 +7,7 @@ Those of more than 40 members run once, the others as often as they say. Folder 
 published, and scripts/figures runs them. So is long/: hours of virtual time, minutes each.
 
 --defended-attacks runs only the folder attacks/, with all defenses and one seed. Those in CONTROLS also run
-without one defense, where the attack must succeed. All attacks run protocol 3, and those in OLDER also an older one.
+without one defense, where the attack must succeed.
 """
 import concurrent.futures
 import os
@@ -18,8 +18,6 @@ import tomllib
 
 MEMBERS_FEW = 40
 CONTROLS = {"authority-thief": "cluster.succession=false"}
-OLDER = {"victim-accuser": 1, "event-flooder": 1, "eclipser": 1, "keymaster-forker": 1, "replayer": 1,
-         "relay-cheater": 2, "equivocating-proposer": 2, "chunk-forger": 2}
 
 
 def arms(scenario):
@@ -44,10 +42,7 @@ def jobs(folder):
 def defended_attacks(folder):
     for file in sorted(folder.glob("attacks/*.toml")):
         words = ["run", f"attacks/{file.stem}", "--quiet", "--fast-crypto", "--jobs", "1", "--runs", "1"]
-        assert tomllib.loads(file.read_text())["cluster"].get("wire_protocol") == 3, f"{file} must run protocol 3"
         yield words
-        if file.stem in OLDER:
-            yield [*words, "--set", f"cluster.wire_protocol={OLDER[file.stem]}"]
         if file.stem in CONTROLS:
             yield [*words, "--set", CONTROLS[file.stem]]
 

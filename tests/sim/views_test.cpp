@@ -24,8 +24,7 @@ const std::string kJoins = "[[action]]\ndo = \"join\"\ncount = 1\nevery = \"3s\"
 
 RunResult run_views(const std::string& top, const std::string& tables, std::function<void(World&)> visit = nullptr) {
   const auto parsed =
-      parse_scenario("warm_up = \"2s\"\n" + top + "\n[cluster]\nnodes = 5\nwire_protocol = 2\nviews = true\n" + tables,
-                     "s.toml");
+      parse_scenario("warm_up = \"2s\"\n" + top + "\n[cluster]\nnodes = 5\nviews = true\n" + tables, "s.toml");
   if (!parsed) FAIL(parsed.error().front());
   REQUIRE(find_run_problems(parsed.value()).empty());
   RunOptions options;
@@ -162,7 +161,6 @@ TEST_CASE("with the flag, every seed of the swarm has views") {
   for (std::uint64_t seed = 1; seed <= 100; ++seed) {
     const Scenario scenario = swarm_scenario(seed, {.views = true});
     CHECK(scenario.cluster.views);
-    CHECK((scenario.cluster.parameters.features & kProtocol2) != 0);
     CHECK(find_run_problems(scenario).empty());
     CHECK_FALSE(swarm_scenario(seed).cluster.views);
   }

@@ -38,7 +38,7 @@ TEST_CASE("only signed zones keep traffic in the zone") {
 
 TEST_CASE("between two members, an event and a payload cross once") {
   const auto figures = [](const std::string& size) {
-    const std::string cluster = "duration = \"2s\"\n[cluster]\nnodes = 2\nzones = 2\nwire_protocol = 2\n";
+    const std::string cluster = "duration = \"2s\"\n[cluster]\nnodes = 2\nzones = 2\n";
     return run_scenario(zone_scenario_of(cluster + "[[action]]\ndo = \"event\"\nwho = \"n0\"\nsize = " + size), 1)
         .figures;
   };

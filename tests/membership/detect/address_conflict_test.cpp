@@ -104,7 +104,13 @@ TEST_CASE(
     "address: two that claim one are named, once, by whoever finds one of them silent; a replaced machine is not") {
   sim::World world(5);
   form(world, Wrong::shared);
-  world.run_for(5min);
+  CHECK(world.all_alive());  // the others have found a path to the one with the wrong address
+  for (int i = 0; i < 50; ++i) {
+    world.set_reachable([](std::size_t, std::size_t to) { return to != 3; });
+    world.run_for(3s);
+    world.set_reachable([](std::size_t, std::size_t) { return true; });
+    world.run_for(3s);
+  }
   std::size_t told = 0;
   for (const auto& r : world.events()) {
     if (r.event.kind != Event::Kind::address_conflict) continue;

@@ -154,8 +154,15 @@ TEST_CASE("gate: where TCP closes after the join, equal digests stand in for the
   sim::World world(8);
   test::form_cluster(world, 6);
   const Index late = world.add(test::spec("late", {0}));
-  for (Index i = 1; i < late; ++i) world.network().set_listening(i, false);
   world.start(late);
+  // Later dials hang. A refused one would go on through a tunnel.
+  std::vector<Output> kept;
+  world.add_meddler(late, [&kept](NodeCore& core, std::span<const Output> outputs) -> std::span<const Output> {
+    if (CoreAccess::impl(core).state.synced_with.empty()) return outputs;
+    kept.assign(outputs.begin(), outputs.end());
+    std::erase_if(kept, [](const Output& output) { return std::holds_alternative<StreamRequest>(output); });
+    return kept;
+  });
   REQUIRE(world.run_until([&] { return world.all_alive(); }, 10s));
   CHECK(world.peek(late).stats().hindrance == Hindrance::too_few_syncs);
   CHECK(world.run_until([&] { return world.peek(late).stats().hindrance == Hindrance::none; }, 10s));

@@ -314,9 +314,8 @@ TEST_CASE("probes: a session that nobody dialled for it says nothing to a cycle 
 TEST_CASE("probes: a member whose UDP is blocked stays alive by TLS") {
   for (const bool streams : {true, false}) {
     sim::World world(streams ? 41 : 42);
-    Config config;
-    config.stream_probe = streams;
-    sim::start_formed(world, 6, config);
+    sim::start_formed(world, 6, Config{});
+    for (std::size_t i = 0; i < 6; ++i) world.network().set_listening(i, streams);
     for (std::size_t i = 0; i < 5; ++i) {
       world.set_loss(5, i, sim::World::kAll);
       world.set_loss(i, 5, sim::World::kAll);

@@ -25,9 +25,9 @@ std::size_t suspicions_with_one_broken_link(unsigned indirect_probes) {
 
 }  // namespace
 
-TEST_CASE("two members that cannot reach each other do not suspect each other; without relays they do") {
+TEST_CASE("two members that cannot reach each other do not suspect each other, even without indirect probes") {
   CHECK(suspicions_with_one_broken_link(3) == 0);
-  CHECK(suspicions_with_one_broken_link(0) > 10);
+  CHECK(suspicions_with_one_broken_link(0) == 0);  // they find a detour
 }
 
 TEST_CASE("one-way reachability is bridged as well") {

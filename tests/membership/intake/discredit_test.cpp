@@ -48,9 +48,6 @@ void discredit_everybody(sim::World& world) {
 // Virtual time until all survivors have declared the lost machines dead.
 Duration time_to_detect(std::size_t members, std::size_t lost, bool are_discredited) {
   sim::World world(1, sim::kChainLinksShort);
-  ClusterParameters parameters;
-  parameters.features = initial_features(3);
-  world.set_parameters(parameters);
   sim::start_formed(world, members);
   world.run_for(5s);
   if (are_discredited) discredit_everybody(world);

@@ -132,14 +132,3 @@ TEST_CASE("relays that carry nothing are replaced within ten seconds") {
     if (is_defended) CHECK(site.chat(peer, hidden, 2) == 2);
   }
 }
-
-TEST_CASE("a member of protocol 1 gets no path message") {
-  Site site(2);
-  site.settle();
-  HeldBody old = *site.member(1, 0).body;
-  old.features = 0;
-  site.member(1, 0).body = old;
-  const std::uint64_t before = site.state(0).counters.datagrams_out;
-  site.send(0, 1, path::Hold{});
-  CHECK(site.state(0).counters.datagrams_out == before);
-}

@@ -8,12 +8,7 @@ using namespace quorumor::test;
 namespace {
 
 struct RelaySite : Site {
-  explicit RelaySite(std::size_t publics) : Site(0) {
-    ClusterParameters parameters;
-    parameters.features = initial_features(3);
-    world.set_parameters(parameters);
-    for (std::size_t i = 0; i < publics; ++i) add(std::nullopt);
-  }
+  using Site::Site;
   void designate(Index node) {
     world.crash(node);
     world.set_roles(node, {std::string(kRelayRole)});

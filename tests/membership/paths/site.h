@@ -1,4 +1,4 @@
-// A simulated cluster of protocol 2, in which the first members are public and others may be behind routers.
+// A simulated cluster, in which the first members are public and others may be behind routers.
 #pragma once
 
 #include "services/joining/commands.h"
@@ -14,9 +14,6 @@ struct Site {
 
   explicit Site(std::size_t publics, std::uint64_t seed = 1, const sim::Ports& ports = {})
       : world(seed, sim::kChainLinksShort) {
-    ClusterParameters parameters;
-    parameters.features = kProtocol2;
-    world.set_parameters(parameters);
     world.set_latency(5ms, 15ms);
     for (std::size_t i = 0; i < publics; ++i) add(std::nullopt, ports);
   }

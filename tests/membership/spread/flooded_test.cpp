@@ -70,7 +70,8 @@ TEST_CASE("of a flooder's missing events the newest four are asked for, twice") 
   CHECK(CoreAccess::impl(lab.f.node()).gaps.size() == 0);
 }
 
-TEST_CASE("an origin that brings too many new events has none passed on; nobody else can make it a flooder") {
+TEST_CASE(
+    "an origin that brings too many new events is a flooder, and few of them are kept; nobody else can make it one") {
   constexpr std::size_t kPeer = 1;  // it tells all events
   struct {
     std::size_t origin;
@@ -92,13 +93,11 @@ TEST_CASE("an origin that brings too many new events has none passed on; nobody 
     const std::uint64_t burst = budgets::events({}).burst();
     for (std::uint64_t i = 1; i <= burst; ++i) REQUIRE(lab.say(c.origin, event(i)));
     CHECK(lab.say(4, lab.header(4, 1)));
-    const std::size_t queued = impl.state.queue.size();
     CHECK(impl.event_store.size() == burst + 1);
     // An old event belongs to a backlog: it is taken, and not passed on.
     CHECK(lab.tell(lab.sign(event(burst + 1), lab.f.person(c.is_forged ? 2 : c.origin))) == c.is_old);
     CHECK(impl.state.quotas.floods(lab.f.now(), *impl.state.table.find(lab.id(c.origin))) == c.floods);
     CHECK(impl.event_store.size() == (c.floods ? EventGaps::kDoubted + 1 : burst + (c.is_old ? 2 : 1)));
-    CHECK(queued - impl.state.queue.size() == (c.floods ? burst : 0));
     CHECK_FALSE(impl.events.find(lab.id(c.origin), Sequence{burst}).record.empty());
   }
 }

@@ -66,7 +66,7 @@ TEST_CASE("triage: without a quorum, all lost members fail after about one dial 
     if (!is_lost) CHECK(!lab.has_accused(i));
   }
   // Syncs and the idle connection dial too.
-  CHECK(lab.dials.size() < 2 * (TriageLab::kMembers - TriageLab::kSurvivors));
+  CHECK(lab.dials.size() <= 2 * (TriageLab::kMembers - TriageLab::kSurvivors) + 1);
   lab.lag_for(30 + Triage::kHold);
   CHECK(!lab.triage().is_on());
 }

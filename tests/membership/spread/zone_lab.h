@@ -1,4 +1,4 @@
-// A simulated cluster of protocol 2 whose credentials carry zones. Zones are one `round_trip` apart.
+// A simulated cluster whose credentials carry zones. Zones are one `round_trip` apart.
 #pragma once
 
 #include "membership/paths/site.h"

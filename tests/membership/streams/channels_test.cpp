@@ -305,34 +305,14 @@ TEST_CASE("send refuses a large message and the node itself, and limits dials to
   CHECK(c.send(c.bulk, 0, 1, 1, kChannelMessageMax + 1) == SendResult::too_large);
   CHECK(c.send(c.bulk, 0, 0) == SendResult::unreachable);
   c.world.crash(1);
+  // Without a proven path, no tunnel takes over from a failed dial.
+  sim::with_core(c.world, 0,
+                 [&](auto& impl) { impl.state.contacts.own(*impl.state.table.find(c.world.id(1))).proven.reset(); });
   for (std::size_t failed = 1; failed <= Channels::kDials.burst(); ++failed) {
     CHECK(c.send(c.chat, 0, 1) == SendResult::queued);
     REQUIRE(c.world.run_until([&] { return c.at(c.chat, 0, 1).closed == failed; }, 1s));
   }
   CHECK(c.send(c.chat, 0, 1) == SendResult::no_connection);
-}
-
-TEST_CASE("a member of protocol 1 is not dialled") {
-  ChannelCluster c(2);
-  sim::with_core(c.world, 0, [&](auto& impl) {
-    Member& member = *impl.state.table.find(c.world.id(1));
-    Body body = decode_body(member.body->record).value();
-    body.protocol_max = 1;
-    body.fields = {};
-    member.body = HeldBody(encode_body(body), body);
-  });
-  CHECK(c.send(c.chat, 0, 1) == SendResult::unsupported);
-  CHECK(c.counters(0).streams_out == 0);
-}
-
-TEST_CASE("a server that answers without the flag, as protocol 1 does, is sent nothing but the hello") {
-  ChannelPeer lab;
-  lab.version = 1;
-  lab.dial_to_send();
-  lab.greet();
-  CHECK(lab.closed);
-  CHECK(lab.told == std::vector{StreamKind::hello});
-  CHECK(lab.peer().closed == 1);
 }
 
 TEST_CASE("unknown channels and frame types are skipped and counted") {

@@ -352,11 +352,12 @@ TEST_CASE("a feature order is refused while the members' versions are unknown, u
   const auto order = [&](Features features) {
     return signed_order(c.n2, SignDomain::features, encode_feature_order({features, c.n2.runtime->wall_now()}));
   };
-  test::check_message(c.n2.ask("POST", "/v1/enable", order(kProtocol2)).body, {"cannot check the members' versions"});
+  test::check_message(c.n2.ask("POST", "/v1/enable", order(kEventRate200)).body,
+                      {"cannot check the members' versions"});
   test::check_message(c.n2.ask("POST", "/v1/enable?force=true", order(1U << 20)).body, {"this release lacks"});
   CHECK(c.n2.runtime->core().verdicts().features() == 0);
-  CHECK(c.n2.ask("POST", "/v1/enable?force=true", order(kProtocol2)).status == 202);
-  CHECK(c.n2.runtime->core().verdicts().features() == kProtocol2);
+  CHECK(c.n2.ask("POST", "/v1/enable?force=true", order(kEventRate200)).status == 202);
+  CHECK(c.n2.runtime->core().verdicts().features() == kEventRate200);
 }
 
 TEST_CASE("a disk that refuses a keymaster's new key: no epoch begins, the node lives on, and the next try works") {

@@ -10,7 +10,7 @@
 namespace quorumor::admin_test {
 
 struct AdminNode {
-  // Without `seed` the node is a keymaster that starts a cluster of protocol 1. Its name is "n" and its number. It
+  // Without `seed` the node is a keymaster that starts a cluster. Its name is "n" and its number. It
   // answers each query with the query's payload.
   AdminNode(boost::asio::io_context& its_loop, unsigned char number, const AdminNode* seed = nullptr,
             const LogRing* log = nullptr)
@@ -23,7 +23,7 @@ struct AdminNode {
     options.config = Config::local();
     options.bootstrap = seed == nullptr;
     options.parameters.min_interval_s = 1;
-    options.parameters.features = 0;
+    options.parameters.features = initial_features(limits::kVersion);
     if (seed != nullptr) options.join = {seed->address()};
     const auto on_event = [this](const Report& event, WallTime at) {
       static_cast<void>(admin->on_event(event, at));

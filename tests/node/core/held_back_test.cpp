@@ -40,9 +40,7 @@ TEST_CASE("an overtaken ack is a sign of life only if it answers a running probe
 }
 
 TEST_CASE("a member's own path frames do not hide that it lives") {
-  auto setup = DetectorLab::quiet(6);
-  setup.parameters.features = kProtocol2;
-  DetectorLab lab(setup);
+  DetectorLab lab(DetectorLab::quiet(6));
   Message message = lab.blank(MessageKind::want);
   for (std::size_t i = 1; i <= 3; ++i) {
     message.rumors.push_back({RumorKind::credential, lab.f.person(i).credential_record, {}});

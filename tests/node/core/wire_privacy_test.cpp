@@ -57,16 +57,19 @@ TEST_CASE("beyond type and epoch tag, steady traffic is indistinguishable from n
   world.set_capture(true);
   world.run_for(20min);
   std::size_t pings = 0;
-  constexpr std::size_t kSize = 117;  // a ping or ack without news: equal content but for sequence and digest
-  std::vector<std::array<std::uint32_t, 256>> histogram(kSize);
+  std::array<std::size_t, limits::kDatagram + 1> of_size{};
+  for (const auto& c : world.captured()) ++of_size.at(c.datagram.size());
+  // Most are pings or acks without news, which differ in a few fields only.
+  const auto size = static_cast<std::size_t>(std::ranges::max_element(of_size) - of_size.begin());
+  std::vector<std::array<std::uint32_t, 256>> histogram(size);
   for (const auto& c : world.captured()) {
-    if (c.datagram.size() != kSize) continue;
+    if (c.datagram.size() != size) continue;
     ++pings;
-    for (std::size_t i = 0; i < kSize; ++i) ++histogram[i][std::to_integer<std::size_t>(c.datagram[i])];
+    for (std::size_t i = 0; i < size; ++i) ++histogram[i][std::to_integer<std::size_t>(c.datagram[i])];
   }
   REQUIRE(pings > 10'000);
   const double expected = static_cast<double>(pings) / 256;
-  for (std::size_t i = 5; i < kSize; ++i) {
+  for (std::size_t i = 5; i < size; ++i) {
     double chi = 0;
     for (const std::uint32_t seen : histogram[i]) {
       const double off = static_cast<double>(seen) - expected;

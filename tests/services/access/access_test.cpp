@@ -27,9 +27,6 @@ struct AccessLab {
     world.set_edit_options([this](Index node, CoreOptions& options) {
       if (node == kRuled) options.allow_rules = rules;
     });
-    ClusterParameters parameters = world.parameters();
-    parameters.features = initial_features(3);
-    world.set_parameters(parameters);
     world.add(spec("k1"));
     for (const char* const name : {"ruled", "runner-1", "ops-1", "ops-2", "ops-3"}) {
       sim::NodeSpec one = spec(name, {kKeymaster});

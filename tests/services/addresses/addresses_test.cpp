@@ -17,9 +17,6 @@ struct AddressLab {
   static constexpr Index kReader = 0, kOther = 1, kSubject = 2;
 
   AddressLab() {
-    ClusterParameters parameters = world.parameters();
-    parameters.features = initial_features(3);
-    world.set_parameters(parameters);
     world.set_edit_options([this](Index node, CoreOptions& options) {
       if (node == kSubject && !claimed.empty()) options.advertise = claimed;
     });

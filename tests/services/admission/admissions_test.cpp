@@ -46,16 +46,6 @@ TEST_CASE("each refusal names its cause") {
   CHECK(lab.ask(token, "a", "web-1") == Outcome::no_keymaster);
 }
 
-TEST_CASE("while old members are admitted, no node accepts an invited one") {
-  InvitationLab lab(0);
-  const InvitationToken token = lab.invite(2);
-  CHECK(lab.ask(token, "a", "web-1") == Outcome::needs_protocol_2);
-  const InvitedNode forged = sim::forge_admission(lab.world, kFirstKeymaster, token, "a", "web-1", 0);
-  lab.show(forged);
-  CHECK_FALSE(lab.lists(kOther, forged));
-  CHECK(sim::close_invitation(lab.world, kMember, token, {}) == VerdictError::needs_protocol_2);
-}
-
 TEST_CASE("a name is given away only after its holder has failed") {
   InvitationLab lab;
   const InvitationToken token = lab.invite(3);
@@ -180,22 +170,6 @@ TEST_CASE("rule 4: the id follows from the invitation and the number") {
   const SigningKey& key = CoreAccess::impl(lab.world.core(kFirstKeymaster)).state.identity;
   forged.credential.signature = key.sign(SignDomain::admission, lab.world.cluster(), content_of(statement));
   CHECK(lab.show(forged) == IntakeResult::refused);
-}
-
-TEST_CASE("without protocol 3, two admissions under one number convict the keymaster, not the member") {
-  InvitationLab lab;
-  const InvitationToken token = lab.invite(2);
-  const InvitedNode honest = lab.admit(token, "web-1");
-  const World::Index member = lab.join(honest), liar = lab.keymaster_of(honest);
-  const InvitedNode twin = sim::forge_admission(lab.world, liar, token, "thief", "web-9", number_of(honest));
-  SUBCASE("by gossip") { lab.show(twin); }
-  SUBCASE("in a hello") { sim::start_invited(lab.world, twin, kOther); }
-  lab.world.run_for(10s);
-  for (const World::Index reader : {kMember, kOther}) {
-    CHECK(lab.world.state_of(liar, reader) == MemberState::evicted);
-    CHECK(lab.lists(reader, honest));
-    CHECK(CoreAccess::impl(lab.world.core(reader)).state.table.find(lab.world.id(member))->is_live());
-  }
 }
 
 TEST_CASE("a proof against a second key does not evict the member at a node that hears the proof first") {

@@ -23,8 +23,7 @@ inline ByteVector record_of_node(const InvitedNode& node) {
 struct InvitationLab {
   World world{1};
 
-  explicit InvitationLab(Features features = kProtocol2) {
-    world.set_parameters({.features = features});
+  InvitationLab() {
     for (std::size_t i = 0; i < 4; ++i) {
       auto spec = test::spec("n" + std::to_string(i), std::vector<std::size_t>(i == 0 ? 0 : 1, 0));
       if (i <= kSecondKeymaster) spec.roles = {std::string(kKeymasterRole)};

@@ -18,8 +18,6 @@ struct RestoreLab : InvitationLab {
   InvitationToken token = sim::invite(world, "one", {kFirstKeymaster}, 4);
   sim::Disk backup = world.disk(kFirstKeymaster);
 
-  explicit RestoreLab(Features features = initial_features(3)) : InvitationLab(features) {}
-
   auto& state(World::Index node) { return CoreAccess::impl(world.core(node)).state; }
 
   // The keymaster, and machines that are added from now on, reach no other member.
@@ -87,7 +85,7 @@ ByteVector repeat_of(const InvitedNode& one, const InvitedNode& other) {
 }  // namespace
 
 TEST_CASE("a keymaster whose seeds do not answer admits after some seconds") {
-  RestoreLab lab(kProtocol2);
+  RestoreLab lab;
   lab.world.set_seeds(kFirstKeymaster, {kMember});
   lab.restore_apart();
   Applicant early(lab.token, sim::machine_key("a").public_key(), "web-1");
@@ -193,10 +191,7 @@ TEST_CASE("a renewal reaches its owner although the only other member lists the 
 }
 
 TEST_CASE("a closure from before the restore voids only the second admission") {
-  Features features = initial_features(3);
-  SUBCASE("protocol 3") {}
-  SUBCASE("protocol 2") { features = kProtocol2; }
-  RestoreLab lab(features);
+  RestoreLab lab;
   const InvitedNode first = lab.admit(lab.token, "web-1");
   lab.join(first);
   REQUIRE_FALSE(sim::close_invitation(lab.world, kMember, lab.token, {first}));
@@ -207,8 +202,8 @@ TEST_CASE("a closure from before the restore voids only the second admission") {
   CHECK(lab.world.run_until([&] { return lab.sees_alive(kFirstKeymaster, first); }, 180s));
 }
 
-TEST_CASE("only the keymaster and a holder of the token can raise the alarm, and only with protocol 3") {
-  RestoreLab lab, old(kProtocol2);
+TEST_CASE("only the keymaster and a holder of the token can raise the alarm") {
+  RestoreLab lab;
   const auto by = [](RestoreLab& in, World::Index signer, const std::string& name) {
     return sim::forge_admission(in.world, signer, in.token, name, name, 0);
   };
@@ -218,7 +213,6 @@ TEST_CASE("only the keymaster and a holder of the token can raise the alarm, and
   CHECK(offer(lab, kMember) == IntakeResult::forged);
   CHECK(test::offer(lab.world, kOther, kLatestAdmissionRumor, record_of_node(by(lab, kMember, "a"))) ==
         IntakeResult::forged);
-  CHECK(offer(old, kFirstKeymaster) == IntakeResult::refused);
   CHECK(offer(lab, kFirstKeymaster) == IntakeResult::accepted);
 }
 
@@ -247,32 +241,6 @@ TEST_CASE("a repeat of a renewed member's number raises the alarm") {
   REQUIRE_FALSE(lab.lists(kOther, first));
   lab.show(sim::forge_admission(lab.world, kFirstKeymaster, lab.token, "twin", "web-2", 0));
   CHECK_FALSE(lab.state(kOther).verdicts.repeat_of(renewed.id).empty());
-}
-
-TEST_CASE("a node that may not know of protocol 3 convicts no keymaster") {
-  RestoreLab lab(kProtocol2);
-  const InvitedNode first = lab.admit(lab.token, "web-1");
-  lab.join(first);
-  const InvitedNode twin = sim::forge_admission(lab.world, kFirstKeymaster, lab.token, "twin", "web-2", 0);
-  lab.show(twin, kFirstKeymaster);
-  CHECK(lab.state(kFirstKeymaster).verdicts.convictions() == 0);
-
-  const World::Index joiner = lab.world.add(test::spec("joiner", {kMember}));
-  lab.world.start(joiner);
-  const Proof proof = prove(RumorKind::credential, record_of_node(first), record_of_node(twin),
-                            lab.state(kFirstKeymaster).self->credential->record)
-                          .value();
-  CHECK(test::offer(lab.world, joiner, RumorKind::proof, encode_proof(proof)) == IntakeResult::known);
-}
-
-TEST_CASE("a joiner drops a latest admission when its keys show that protocol 3 is off") {
-  RestoreLab lab(kProtocol2);
-  const InvitedNode node = lab.admit(lab.token, "web-1");
-  const World::Index joiner = lab.world.add(test::spec("joiner", {kMember}));
-  lab.world.start(joiner);
-  REQUIRE(test::offer(lab.world, joiner, kLatestAdmissionRumor, record_of_node(node)) == IntakeResult::accepted);
-  lab.world.run_for(10s);
-  CHECK(lab.state(joiner).verdicts.size() == lab.state(kMember).verdicts.size());
 }
 
 TEST_CASE("a keymaster accounts for all its admissions after a restart, and a newcomer knows the latest") {

@@ -9,7 +9,7 @@ using namespace quorumor;
 using namespace quorumor::test::invited;
 
 TEST_CASE("one key: keymasters refuse it under another name, before and after its member has joined") {
-  InvitationLab lab(kProtocol2 | kProtocol3);
+  InvitationLab lab;
   const InvitationToken first = sim::invite(lab.world, "one", {kFirstKeymaster}, 3);
   const InvitationToken second = sim::invite(lab.world, "two", {kSecondKeymaster}, 3);
   const InvitedNode node = lab.admit(first, "web-1");

@@ -1,4 +1,4 @@
-// Events beyond the limits of protocol 1: higher rates and large payloads.
+// Events at higher rates, and with large payloads.
 #include "services/broadcast/tree_lab.h"
 #include "services/payloads/payloads.h"
 #include "services/revocation/commands.h"
@@ -50,19 +50,6 @@ TEST_CASE("event rate: an order raises it, and nobody is refused or suspected") 
   }
 }
 
-TEST_CASE("event rate: protocol 2 comes first") {
-  TreeLab lab(3, 0);
-  CHECK(switch_on(lab.world, kEventRate200) == VerdictError::needs_protocol_2);
-  CHECK(switch_on(lab.world, kEventRate200 | kProtocol2) == VerdictError::needs_protocol_2);
-  CHECK(lab.world.broadcast(0, "e", large_text(513)) == BroadcastError::needs_protocol_2);
-  REQUIRE_FALSE(switch_on(lab.world, kProtocol2));
-  lab.world.run_for(10s);
-  REQUIRE_FALSE(switch_on(lab.world, kEventRate200));
-  lab.world.run_for(10s);
-  CHECK(lab.world.all_alive());
-  CHECK(lab.impl(2).state.quotas.crowd().event_rate == 200);
-}
-
 TEST_CASE("large event: each member gets it once and in order, a late joiner too") {
   TreeLab lab(8);
   const std::string text = large_text(100'000);
@@ -98,7 +85,7 @@ TEST_CASE("large event: a quorum signs the payload, and a copy of its manifest i
 }
 
 TEST_CASE("flood: a flooder's events are not passed on, unless only its pings were refused, which liars can cause") {
-  TreeLab lab(30, initial_features(3));
+  TreeLab lab(30);
   lab.shape();
   bool floods_with_hints = false;
   SUBCASE("pings") {}

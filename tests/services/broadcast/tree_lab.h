@@ -1,4 +1,4 @@
-// A cluster of protocol 2 whose members send events.
+// A cluster whose members send events.
 #pragma once
 
 #include "services/broadcast/tree.h"
@@ -13,10 +13,7 @@ struct TreeLab {
   sim::World world;
   std::size_t sent = 0;
 
-  explicit TreeLab(std::size_t members, Features features = kProtocol2, std::uint64_t seed = 1) : world(seed) {
-    ClusterParameters parameters;
-    parameters.features = features;
-    world.set_parameters(parameters);
+  explicit TreeLab(std::size_t members, std::uint64_t seed = 1) : world(seed) {
     world.set_keep_snapshots(false);
     world.set_latency(1ms, 5ms);
     form_cluster(world, members);

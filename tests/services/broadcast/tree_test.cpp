@@ -71,13 +71,6 @@ TEST_CASE("tree: a member that joins or restarts gets the next event at once") {
   CHECK(lab.delivered(5) == 1);
 }
 
-TEST_CASE("tree: a cluster that admits protocol 1 gossips its events") {
-  TreeLab lab(8, 0);
-  lab.send(2, 2s);
-  CHECK(lab.delivered() == 8);
-  CHECK(lab.counted("tree_pushes") == 0);
-}
-
 TEST_CASE("tree: invented ids take bounded memory and few grafts") {
   TreeLab lab(4);
   lab.shape();

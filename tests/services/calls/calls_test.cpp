@@ -16,11 +16,7 @@ struct CallLab : Site {
   Ticket tickets = 0;
   bool echoes = true;  // otherwise the test answers
 
-  explicit CallLab(std::size_t members, decltype(Config::of_services) settings = {}, Features features = kProtocol2)
-      : Site(0) {
-    ClusterParameters parameters;
-    parameters.features = features;
-    world.set_parameters(parameters);
+  explicit CallLab(std::size_t members, decltype(Config::of_services) settings = {}) : Site(0) {
     config.of_services = std::move(settings);
     config.streams_max = 16;
     for (std::size_t i = 0; i < members; ++i) add(std::nullopt);
@@ -188,7 +184,7 @@ TEST_CASE("calls wait for their rate, and refused calls for a lower one") {
 
 TEST_CASE("on a long link, the windows of requests and answers grow within their share of memory") {
   const auto round_trips_with = [](std::int64_t memory) {
-    CallLab lab(2, {{"payload_memory", memory}}, initial_features(3));
+    CallLab lab(2, {{"payload_memory", memory}});
     sim::LinkProfile far;
     far.latency = sim::Latency{.least = 100ms, .most = 100ms};
     lab.world.set_latency(10us, 10us);  // a simulated stream drains after this time
@@ -204,7 +200,7 @@ TEST_CASE("on a long link, the windows of requests and answers grow within their
 }
 
 TEST_CASE("a link that loses large segments costs one call, in either direction") {
-  CallLab lab(2, {}, initial_features(3));
+  CallLab lab(2);
   lab.world.set_ports(1, {.segment_max = 1452});
   REQUIRE(lab.outcome(lab.call(0, 1), 10s) == "answered");
   Site::Index from = 0;
@@ -216,7 +212,7 @@ TEST_CASE("a link that loses large segments costs one call, in either direction"
 }
 
 TEST_CASE("a large call between hidden members fills a slow uplink, and causes no suspicion") {
-  CallLab lab(3, {}, initial_features(3));
+  CallLab lab(3);
   const auto from = lab.hide(), to = lab.hide(sim::NatKind::symmetric);
   lab.settle();
   lab.world.set_uplink(1'000'000, 2s);
@@ -569,7 +565,7 @@ TEST_CASE("a call outlasts a new generation of the same process, and its connect
 }
 
 TEST_CASE("a node that resumes gets new keys for its connections, although its disk takes no new generation") {
-  CallLab lab(2, {}, kProtocol2 | kProtocol3);
+  CallLab lab(2);
   REQUIRE(lab.outcome(lab.call(0, 1)) == "answered");
   const auto exporter = [&] { return lab.state(0).services.channels().connection_to(lab.world.id(1))->exporter; };
   const auto first = exporter();

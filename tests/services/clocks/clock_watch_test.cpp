@@ -8,12 +8,7 @@ using namespace quorumor::test;
 
 namespace {
 
-void form_with_notes(sim::World& world, std::size_t members) {
-  ClusterParameters parameters;
-  parameters.features = kProtocol2;
-  world.set_parameters(parameters);
-  form_cluster(world, members);
-}
+void form_with_notes(sim::World& world, std::size_t members) { form_cluster(world, members); }
 
 std::string clock_problem(sim::World& world, std::size_t node) {
   const ClockWatch& clocks = world.peek(node).services().get<ClockWatch>();

@@ -10,11 +10,22 @@ using quorumor::bench::Fixture;
 
 namespace {
 
+// Services add notes to pings and acks, such as coordinates.
+std::size_t size_without_notes(Fixture& f, Bytes datagram) {
+  alignas(8) std::array<std::byte, limits::kDatagram> plain{};
+  const auto opened = f.open(datagram, 1, plain);
+  Message message;
+  if (!opened || !decode_message(*opened, message)) return datagram.size();
+  const std::size_t with_notes = message_size(message);
+  message.notes.clear();
+  return datagram.size() - (with_notes - message_size(message));
+}
+
 // Sizes of the datagrams that the node sends in answer.
 std::vector<std::size_t> answers(Fixture& f, const Message& message) {
   std::vector<std::size_t> out;
   for (const Output& o : f.node().on_datagram(f.now(), f.peer().endpoint, f.frame(message))) {
-    if (const auto* t = std::get_if<Transmit>(&o)) out.push_back(t->datagram.size());
+    if (const auto* t = std::get_if<Transmit>(&o)) out.push_back(size_without_notes(f, t->datagram));
   }
   return out;
 }

@@ -60,6 +60,7 @@ struct GapLab : EventLab {
       alignas(8) std::array<std::byte, limits::kDatagram> plain{};
       const auto opened = f.open(t.datagram, to, plain);
       REQUIRE(opened.has_value());
+      if (path::is_message(*opened)) continue;
       Message m;
       REQUIRE(decode_message(*opened, m).has_value());
       Asked asked{to, {}, f.now()};
@@ -294,7 +295,7 @@ TEST_CASE("long events are given in four datagrams at most, those that are over 
     std::set<std::uint64_t> out;
     for (const Output& o : lab.f.node().on_datagram(lab.f.now(), lab.f.peer().endpoint, lab.f.frame(want))) {
       const auto* t = std::get_if<Transmit>(&o);
-      if (t == nullptr) continue;
+      if (t == nullptr || t->to != lab.f.peer().endpoint) continue;
       alignas(8) std::array<std::byte, limits::kDatagram> plain{};
       const auto opened = lab.f.open(t->datagram, 1, plain);
       REQUIRE(opened.has_value());

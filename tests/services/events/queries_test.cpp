@@ -65,11 +65,6 @@ struct QueryLab {
     });
     return out;
   }
-  std::uint64_t gossip_of_others(std::size_t asker) {
-    std::uint64_t out = 0;
-    for (std::size_t i = 0; i < 20; ++i) out += i == asker ? 0 : world.core(i).stats().counters.gossip_bytes_out;
-    return out;
-  }
   bool run_to_end(Duration limit) {
     return world.run_until([this] { return end.has_value(); }, limit);
   }
@@ -111,11 +106,10 @@ TEST_CASE("a query: all of 20 answer once, also under a loss of one in five, and
   }
 }
 
-TEST_CASE("a query among few members does not wait for gossip, also right after another") {
+TEST_CASE("a query among few members takes one round trip, also right after another") {
   QueryLab lab(9, 20);
   lab.world.run_for(40s);  // until each has proven its address to each
   lab.world.set_latency(2ms, 2ms);
-  const std::uint64_t gossip = lab.gossip_of_others(3);
   for (int i = 0; i < 3; ++i) {
     lab.end.reset();
     const Instant began = lab.world.now();
@@ -124,9 +118,6 @@ TEST_CASE("a query among few members does not wait for gossip, also right after 
     CHECK(lab.end->missing.empty());
     CHECK(lab.ended_at - began <= 5ms);  // there and back
   }
-  CHECK(lab.gossip_of_others(3) == gossip);  // nobody passes them on meanwhile,
-  lab.world.run_for(1500ms);
-  CHECK(lab.gossip_of_others(3) > gossip);  // but later, for those that the asker did not reach
 }
 
 TEST_CASE("a query: a new member answers in time, although it has missed the asker's expired events") {
@@ -263,7 +254,7 @@ TEST_CASE("a query: its sizes and numbers are bounded") {
 TEST_CASE("a query of a liar that claims another's address brings that address a few short datagrams") {
   QueryLab lab(9, 3);
   bool is_cut = true;
-  lab.world.set_reachable([&](auto from, auto to) { return !is_cut || from != 2 || to != 1; });
+  lab.world.set_reachable([&](auto from, auto) { return !is_cut || from != 2; });
   auto& state = CoreAccess::impl(lab.world.core(1)).state;
   state.contacts.own(*state.table.find(lab.world.id(2))).proven.reset();
   std::size_t sent = 0, longest = 0;

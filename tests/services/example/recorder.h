@@ -32,7 +32,7 @@ struct Recorder final : Service {
     std::string text;
     using Result = NoResult;
     Fallible<Result> run(const Services& services) const {
-      if (!services.get<Recorder>().hold(join_record(as_bytes(text), {}))) return fail("the cluster is of protocol 1");
+      if (!services.get<Recorder>().hold(join_record(as_bytes(text), {}))) return fail("the record was refused");
       return NoResult{};
     }
   };

@@ -10,10 +10,7 @@ namespace quorumor {
 namespace {
 
 struct ServiceLab {
-  explicit ServiceLab(unsigned protocol = 2) {
-    world.set_parameters({.features = initial_features(protocol)});
-    test::form_cluster(world, 4);
-  }
+  ServiceLab() { test::form_cluster(world, 4); }
   // The member that has answered a greeting, or the failure's message. Empty for any other result.
   std::string run(std::size_t node, const AnyOperation& operation, Duration time = 50ms) {
     std::string answer = "no result";
@@ -74,17 +71,6 @@ TEST_CASE("example service: its setting has a default, and is among the node's s
   CHECK(lab.run(0, Greet{"n3", "hello"}, 0ms).starts_with("the last greeting"));
   key->write(CoreAccess::impl(lab.world.core(1)).state.config, Duration(100ms).count());
   CHECK(lab.run(1, Greet{"n2", "hello"}, 200ms) == "the member has not answered in time");
-}
-
-TEST_CASE("services: a member of protocol 1 is sent none of their messages or rumors") {
-  ServiceLab lab(1);
-  Member& old = *CoreAccess::impl(lab.world.core(0)).state.table.find(lab.world.id(2));
-  HeldBody body = *old.body;
-  body.features = 0;
-  old.body = body;
-  CHECK(lab.run(0, Greet{"n2", ""}) == "that member cannot be greeted");
-  CHECK(lab.run(0, Greet{"n1", ""}) == "n1");
-  CHECK(lab.run(0, Recorder::Record{"x"}) == "the cluster is of protocol 1");
 }
 
 TEST_CASE("services: a kind that no service declares is skipped and counted") {

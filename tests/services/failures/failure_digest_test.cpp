@@ -42,7 +42,6 @@ TEST_CASE("failure digest: a node that misses all gossip finds each crash among 
   constexpr Index kMembers = 300, kCrashes = 5, kDeaf = 7;
   constexpr std::size_t kBareMax = 160;  // bytes of a ping or an ack without rumors
   sim::World world(1);
-  world.set_parameters({.features = initial_features(limits::kVersion)});
   sim::start_formed(world, kMembers);
   world.run_for(3s);
   const auto filter = world.set_path([](Index, Index to, Bytes datagram) {
@@ -60,7 +59,6 @@ TEST_CASE("failure digest: a node that misses all gossip finds each crash among 
 
 TEST_CASE("failure digest: acks carry it only from a failure until the member is omitted, and it causes no sync") {
   sim::World world(2);
-  world.set_parameters({.features = initial_features(limits::kVersion)});
   sim::start_formed(world, 8);
   world.run_for(3s);
   CHECK_FALSE(has_note(world, 0));
@@ -76,7 +74,6 @@ TEST_CASE("failure digest: acks carry it only from a failure until the member is
 
 TEST_CASE("failure digest: false digests fail nobody, and cause one sync in kPausePeriods") {
   sim::World world(3);
-  world.set_parameters({.features = initial_features(limits::kVersion)});
   sim::start_formed(world, 8);
   world.run_for(3s);
   const std::uint64_t before = streams_out(world, 0);
@@ -93,7 +90,6 @@ TEST_CASE("failure digest: false digests fail nobody, and cause one sync in kPau
 
 TEST_CASE("failure digest: a third of the answers can neither cause a sync nor prevent one") {
   sim::World world(4);
-  world.set_parameters({.features = initial_features(limits::kVersion)});
   sim::start_formed(world, 8);
   world.crash(7);
   world.run_for(1min);

@@ -11,10 +11,7 @@ namespace {
 
 // n0 to n2 are in the zone east, n3 and n4 in west.
 struct ZonedEventLab : Site {
-  explicit ZonedEventLab(Features features = kProtocol2) : Site(0) {
-    ClusterParameters parameters;
-    parameters.features = features;
-    world.set_parameters(parameters);
+  ZonedEventLab() : Site(0) {
     for (Index i = 0; i < 5; ++i) {
       world.add(spec("n" + std::to_string(i), i == 0 ? std::vector<Index>{} : std::vector<Index>{0}));
       Credential credential = world.credential(i).credential;
@@ -71,10 +68,9 @@ TEST_CASE("only the zone's members are asked its query") {
   CHECK(lab.receivers(Event::Kind::query, sample_payload(0)) == kWest);
 }
 
-TEST_CASE("a zone needs a valid name and protocol 2") {
+TEST_CASE("a zone needs a valid name") {
   const auto check = [](const ZonedEventLab& lab, std::string_view zone) {
     return lab.world.peek(0).services().get<Events>().check("deploy", 0, 60s, EventPolicy::origin_signed, zone);
   };
   CHECK(check(ZonedEventLab(), "West 1") == BroadcastError::bad_zone);
-  CHECK(check(ZonedEventLab(0), "west") == BroadcastError::bad_zone);
 }

@@ -87,7 +87,7 @@ struct QuantumLab {
   Config config;
 
   QuantumLab() {
-    world.set_parameters({.min_interval_s = 1, .features = initial_features(3)});
+    world.set_parameters({.min_interval_s = 1});
     config.rotate_interval = 0s;
   }
 

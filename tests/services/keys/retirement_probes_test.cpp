@@ -40,7 +40,7 @@ TEST_CASE("all of 70 members obey a retirement within 2 s, for about 32 probes e
 }
 
 TEST_CASE("a member that has missed a retirement gets it when it probes or is probed") {
-  RotationLab lab(33, 30, 1, lan_by_command(), initial_features(3));
+  RotationLab lab(33, 30, 1, lan_by_command());
   lab.world.run_for(5s);
   REQUIRE_FALSE(lab.rotate(0));
   lab.world.run_for(30s);
@@ -62,7 +62,7 @@ TEST_CASE("a member that has missed a retirement gets it when it probes or is pr
 }
 
 TEST_CASE("a member that is the last to hold a retirement does not wait for its probe cycle") {
-  RotationLab lab(35, 40, 1, lan_by_command(), initial_features(3));
+  RotationLab lab(35, 40, 1, lan_by_command());
   lab.world.run_for(5s);
   REQUIRE_FALSE(lab.rotate(0));
   REQUIRE(lab.world.run_until([&] { return lab.all_hold(2); }, 3s));
@@ -75,7 +75,7 @@ TEST_CASE("a member that is the last to hold a retirement does not wait for its 
 }
 
 TEST_CASE("a false note about retirements changes nothing, and gets few replies") {
-  RotationLab lab(34, 4, 1, lan_by_command(), initial_features(3));
+  RotationLab lab(34, 4, 1, lan_by_command());
   REQUIRE_FALSE(lab.rotate(0));
   lab.world.run_for(5s);
   REQUIRE_FALSE(lab.retire(0, 1));

@@ -1,5 +1,5 @@
 // Renewal of session keys in whole clusters (docs/protocol/session-keys.md): what a recorder learns from a theft, and
-// that members notice nothing. A cluster of protocol 2 has the key schedule of release 16136ea5.
+// that members notice nothing.
 #include "sim/world/process.h"
 #include "support/labs/rotation_lab.h"
 
@@ -10,8 +10,7 @@ namespace quorumor {
 namespace {
 
 struct SessionLab : test::RotationLab {
-  explicit SessionLab(std::size_t members, unsigned protocol = 3, const Config& config = by_command())
-      : RotationLab(1, members, 1, config, initial_features(protocol)) {
+  explicit SessionLab(std::size_t members, const Config& config = by_command()) : RotationLab(1, members, 1, config) {
     world.run_for(3s);
     world.clear_events();
   }
@@ -133,69 +132,62 @@ class SessionRecorder {
   std::vector<Frame> frames_;
 };
 
-TEST_CASE("session keys: a theft after two rotations opens the current frames, and earlier ones only in protocol 2") {
-  for (const unsigned protocol : {2U, 3U}) {
-    CAPTURE(protocol);
-    SessionLab lab(3, protocol);
-    const SessionRecorder recorder(lab);
-    Instant rotated_at;
-    for (const std::uint64_t epoch : {2U, 3U}) {
-      lab.world.run_for(3s);
-      rotated_at = lab.world.now();
-      lab.rotate_to(epoch);
-      REQUIRE_FALSE(lab.retire(0, epoch - 1));
-      REQUIRE(lab.world.run_until([&] { return lab.all_retired(epoch - 1); }, 10s));
-    }
-    const auto has_wiped = [](const NodeParts& s) { return s.ring.retired().empty(); };
-    REQUIRE(lab.world.run_until([&] { return lab.holds_for_all(has_wiped); }, 30s));
-    const Instant wiped_at = lab.world.now();
-    const Links::Secrets stolen = lab.parts(SessionRecorder::kVictim).links.copy_secrets();
-    lab.world.run_for(2s);
-
-    const auto current = recorder.attack(stolen, wiped_at, Instant::max());
-    CHECK(current.recorded > 10);
-    CHECK(current.opened == current.recorded);
-    const auto earlier = recorder.attack(stolen, Instant{}, rotated_at);
-    CHECK(earlier.recorded > 10);
-    CHECK(earlier.opened == (protocol == 2 ? earlier.recorded : 0));
+TEST_CASE("session keys: a theft after two rotations opens the current frames, and no earlier ones") {
+  SessionLab lab(3);
+  const SessionRecorder recorder(lab);
+  Instant rotated_at;
+  for (const std::uint64_t epoch : {2U, 3U}) {
+    lab.world.run_for(3s);
+    rotated_at = lab.world.now();
+    lab.rotate_to(epoch);
+    REQUIRE_FALSE(lab.retire(0, epoch - 1));
+    REQUIRE(lab.world.run_until([&] { return lab.all_retired(epoch - 1); }, 10s));
   }
+  const auto has_wiped = [](const NodeParts& s) { return s.ring.retired().empty(); };
+  REQUIRE(lab.world.run_until([&] { return lab.holds_for_all(has_wiped); }, 30s));
+  const Instant wiped_at = lab.world.now();
+  const Links::Secrets stolen = lab.parts(SessionRecorder::kVictim).links.copy_secrets();
+  lab.world.run_for(2s);
+
+  const auto current = recorder.attack(stolen, wiped_at, Instant::max());
+  CHECK(current.recorded > 10);
+  CHECK(current.opened == current.recorded);
+  const auto earlier = recorder.attack(stolen, Instant{}, rotated_at);
+  CHECK(earlier.recorded > 10);
+  CHECK(earlier.opened == 0);
 }
 
-TEST_CASE("session keys: an early copy of the secrets and the generator reads on only in protocol 2") {
-  for (const unsigned protocol : {2U, 3U}) {
-    CAPTURE(protocol);
-    SessionLab lab(3, protocol);
-    const SessionRecorder recorder(lab);
-    // A generator cannot be copied, so the victim gets one whose seed the thief knows.
-    Drbg& generator = CoreAccess::impl(lab.world.core(SessionRecorder::kVictim)).state.secret_rng;
-    generator = Drbg(ByteArray<32>{}, "stolen");
-    ByteVector predicted(std::size_t{16} * 1024);
-    Drbg(ByteArray<32>{}, "stolen").fill(predicted);
-    Links::Secrets stolen = lab.parts(SessionRecorder::kVictim).links.copy_secrets();
-    lab.world.run_for(1s);
-    const Instant rotated_at = lab.world.now();
-    lab.rotate_to(2);
-    lab.world.run_for(1s);
-    CHECK(lab.parts(SessionRecorder::kVictim).counters.session_keys_renewed == (protocol == 2 ? 0 : 1));
-    ByteArray<32> drawn;
-    generator.fill(drawn);
-    CHECK((std::search(predicted.begin(), predicted.end(), drawn.begin(), drawn.end()) != predicted.end()) ==
-          (protocol == 2));
-    lab.world.run_for(3 * lab.window());
-    const Instant switched_at = lab.world.now();
-    lab.world.run_for(3s);
+TEST_CASE("session keys: an early copy of the secrets and the generator opens no frame after a renewal") {
+  SessionLab lab(3);
+  const SessionRecorder recorder(lab);
+  // A generator cannot be copied, so the victim gets one whose seed the thief knows.
+  Drbg& generator = CoreAccess::impl(lab.world.core(SessionRecorder::kVictim)).state.secret_rng;
+  generator = Drbg(ByteArray<32>{}, "stolen");
+  ByteVector predicted(std::size_t{16} * 1024);
+  Drbg(ByteArray<32>{}, "stolen").fill(predicted);
+  Links::Secrets stolen = lab.parts(SessionRecorder::kVictim).links.copy_secrets();
+  lab.world.run_for(1s);
+  const Instant rotated_at = lab.world.now();
+  lab.rotate_to(2);
+  lab.world.run_for(1s);
+  CHECK(lab.parts(SessionRecorder::kVictim).counters.session_keys_renewed == 1);
+  ByteArray<32> drawn;
+  generator.fill(drawn);
+  CHECK(std::search(predicted.begin(), predicted.end(), drawn.begin(), drawn.end()) == predicted.end());
+  lab.world.run_for(3 * lab.window());
+  const Instant switched_at = lab.world.now();
+  lab.world.run_for(3s);
 
-    for (std::size_t at = 0; at + 32 <= predicted.size(); at += 8) {
-      SessionKey guess = SessionKey::from_bytes(Bytes(predicted).subspan(at).first<32>());
-      if (recorder.is_victims(guess.public_key())) stolen.session_keys.push_back(std::move(guess));
-    }
-    const auto before = recorder.attack(stolen, Instant{}, rotated_at);
-    CHECK(before.recorded > 5);
-    CHECK(before.opened == before.recorded);
-    const auto after = recorder.attack(stolen, switched_at, Instant::max());
-    CHECK(after.recorded > 10);
-    CHECK(after.opened == (protocol == 2 ? after.recorded : 0));
+  for (std::size_t at = 0; at + 32 <= predicted.size(); at += 8) {
+    SessionKey guess = SessionKey::from_bytes(Bytes(predicted).subspan(at).first<32>());
+    if (recorder.is_victims(guess.public_key())) stolen.session_keys.push_back(std::move(guess));
   }
+  const auto before = recorder.attack(stolen, Instant{}, rotated_at);
+  CHECK(before.recorded > 5);
+  CHECK(before.opened == before.recorded);
+  const auto after = recorder.attack(stolen, switched_at, Instant::max());
+  CHECK(after.recorded > 10);
+  CHECK(after.opened == 0);
 }
 
 TEST_CASE("session keys: a renewal loses no frame, and causes no notice") {
@@ -236,18 +228,6 @@ TEST_CASE("session keys: a member that misses all claims returns, before the wip
       CHECK(lab.world.count(Event::Kind::member_cloned) + lab.world.count(Event::Kind::clone_alarm) == 0);
     }
   }
-}
-
-TEST_CASE("session keys: a cluster without protocol 3 ignores a numbered key") {
-  SessionLab lab(3, 2);
-  const NodeParts& liar = lab.parts(1);
-  Core core = liar.self->core->whole();
-  core.at.incarnation.value += 1;
-  core.key_number = 1;
-  const auto content = encode_core(core);
-  const ByteVector record = join_record(content, liar.identity.sign(SignDomain::core, liar.cluster, content));
-  CHECK(test::offer(lab.world, 0, RumorKind::core, record) == IntakeResult::known);
-  CHECK(lab.parts(0).table.find(liar.id())->core->whole().key_number == 0);
 }
 
 }  // namespace

@@ -21,7 +21,6 @@ struct OfflineLab : Site {
 
   OfflineLab(std::size_t servers, std::size_t devices) : Site(0) {
     ClusterParameters parameters;
-    parameters.features = initial_features(3);
     parameters.min_interval_s = 1;
     world.set_parameters(parameters);
     for (std::size_t i = 0; i < servers; ++i) add(std::nullopt);

@@ -189,13 +189,6 @@ TEST_CASE("a voter lists a scope and its leader while the lease is in use") {
   CHECK_FALSE(in_use().has_value());
 }
 
-TEST_CASE("a cluster without protocol-3 has no lease") {
-  const ViewsLab lab(3);
-  const auto lease = lab.world.peek(0).read(GetLease{});
-  REQUIRE_FALSE(lease);
-  CHECK(lease.error().message.find("protocol-3") != std::string::npos);
-}
-
 TEST_CASE("a leader that is cut off gets no lease, and its successor waits for the last one") {
   LeaseLab lab;
   const auto next = lab.leader_without(0);

@@ -282,14 +282,9 @@ TEST_CASE("a message that cannot be sent fails at once, and says what to do") {
   lab.world.add(spec("n1", {0}));
   lab.world.start(4);
   lab.world.run_for(3s);
-  Member& old = lab.member(2, 0);
-  Body body = decode_body(old.body->record).value();
-  body.protocol_max = 1;
-  old.body = HeldBody(to_vector(old.body->record), body);
 
   CHECK(mentions(lab.post(0, "n9", {}), "no member 'n9'"));
   CHECK(mentions(lab.post(0, "n\n", {}), "name or id"));
-  CHECK(mentions(lab.post(0, "n2", {}), "upgrade"));
   CHECK(mentions(lab.post(0, "n3", {}), "not running"));
   CHECK(mentions(lab.post(0, "n0", {}, "a b"), "letters"));
   CHECK(mentions(lab.post(0, "n0", {}, "quorumor.x"), "another name"));
@@ -298,14 +293,6 @@ TEST_CASE("a message that cannot be sent fails at once, and says what to do") {
   CHECK(lab.tickets == 0);
   CHECK(lab.results.empty());
   CHECK(lab.post(0, "n1", {}) == "");  // one of the two members holds the name
-}
-
-TEST_CASE("a cluster of protocol 1 is told how to switch messages on") {
-  sim::World world(1);
-  form_cluster(world, 2);
-  const auto sent = world.core(0).call(world.now(), DirectMessage{"n1", "note"}, 1);
-  REQUIRE_FALSE(sent);
-  CHECK(mentions(sent.error().message, "enable protocol-2"));
 }
 
 TEST_CASE("large messages do not time out while they wait for each other") {

@@ -17,7 +17,7 @@ struct OffenderLab : RotationLab {
   using Index = sim::World::Index;
   static constexpr Index kReader = 0, kSender = 1, kOther = 2;
 
-  OffenderLab() : RotationLab(1, 5, 1, Config{}, initial_features(3)) {}
+  OffenderLab() : RotationLab(1, 5, 1, Config{}) {}
 
   // The sender sends such messages to the reader, without pacing.
   void send(MessageKind kind, Duration every, Duration lasts) {

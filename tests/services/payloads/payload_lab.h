@@ -1,4 +1,4 @@
-// A simulated cluster of protocol 2, with access to its payload services.
+// A simulated cluster, with access to its payload services.
 #pragma once
 
 #include "membership/paths/site.h"

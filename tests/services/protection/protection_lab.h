@@ -1,4 +1,4 @@
-// A cluster of protocol 3 in which n0 and n1 are keymasters. n1 is the stolen one.
+// A cluster in which n0 and n1 are keymasters. n1 is the stolen one.
 #pragma once
 
 #include "services/keys/protection/protection_watch.h"
@@ -16,10 +16,9 @@ struct ProtectionLab : RotationLab {
 
   // All nodes start with `minimum`, except that the thief has removed the limit from its own node.
   explicit ProtectionLab(std::size_t members = 10, const Minimum& minimum = {}, std::size_t keymasters = 2)
-      : RotationLab(107, members, keymasters, by_command(), initial_features(limits::kVersion),
-                    [minimum](std::size_t node, CoreOptions& options) {
-                      options.minimum = node == kThief ? kAcceptsAny : minimum;
-                    }) {
+      : RotationLab(107, members, keymasters, by_command(), [minimum](std::size_t node, CoreOptions& options) {
+          options.minimum = node == kThief ? kAcceptsAny : minimum;
+        }) {
     for (std::size_t node = 0; node < n; ++node) minimums.push_back(state(node).minimum);
     world.set_edit_options([this](std::size_t node, CoreOptions& options) { options.minimum = minimums.at(node); });
   }

@@ -95,7 +95,7 @@ struct Greeted {
   std::size_t frames = 0;
   std::optional<Refusal> refusal;
 };
-Greeted greet(RenewalLab& lab, World::Index server, World::Index as, World::Index signer, std::uint8_t version = 2) {
+Greeted greet(RenewalLab& lab, World::Index server, World::Index as, World::Index signer) {
   World& world = lab.world;
   struct Stream {
     ByteArray<32> exporter{};
@@ -110,8 +110,7 @@ Greeted greet(RenewalLab& lab, World::Index server, World::Index as, World::Inde
   const ByteVector credential = join_record(world.credential(as).content, world.credential(as).signature);
   StreamMessage message;
   message.kind = StreamKind::hello;
-  message.hello.version_max = version;
-  message.hello.features = version > 1 ? kSupportedFeatures : 0;
+  message.hello.features = kSupportedFeatures;
   message.hello.credential = credential;
   message.hello.proof = lab.impl(signer).state.identity.sign(SignDomain::session, world.cluster(),
                                                              session_proof_content(false, stream->exporter));
@@ -215,7 +214,7 @@ TEST_CASE("renewals: an expired member gets its own credential and nothing else"
     CHECK(answer.frames == 0);
     CHECK(answer.refusal == Refusal::expired);
   }
-  SUBCASE("with one, it must prove its key and speak protocol 2") {
+  SUBCASE("with one, it must prove its key") {
     world.set_reachable([](std::size_t a, std::size_t b) { return a != 2 && b != 2; });
     world.start(2);
     const Greeted answer = greet(lab, 0, 2, 2);
@@ -223,7 +222,6 @@ TEST_CASE("renewals: an expired member gets its own credential and nothing else"
     CHECK(answer.rumors == std::vector{RumorKind::credential});
     CHECK(answer.refusal == Refusal::expired);
     CHECK(greet(lab, 0, 2, 1).frames == 0);
-    CHECK(greet(lab, 0, 2, 2, 1).frames == 0);
   }
   SUBCASE("a revoked renewal is dropped, and never sent") {
     REQUIRE_FALSE(sim::revoke(world, 2, 0, "stolen", Serial{2}));

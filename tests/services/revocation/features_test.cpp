@@ -1,5 +1,4 @@
-// Cluster features: how they are switched on, whom they reach, and whom they cut off. tests/e2e/packages/upgrade.py
-// does the same with the real old release.
+// Cluster features: how they are switched on, whom they reach, and whom they cut off.
 #include "membership/parts/cluster_features.h"
 #include "membership/state/forget_member.h"
 #include "services/keys/keymaster/commands.h"
@@ -15,6 +14,7 @@ using quorumor::test::form_cluster;
 
 namespace {
 
+constexpr Features kFeature = kEventRate200;
 constexpr Features kOfLaterRelease = Features{1} << 31;
 
 ByteVector signed_order(const World& world, Features features, SignDomain domain = SignDomain::features) {
@@ -28,7 +28,7 @@ std::optional<VerdictError> enable(World& world, World::Index by, const ByteVect
   });
 }
 
-bool has_protocol_2(const World& world, World::Index node) { return world.peek(node).stats().features == kProtocol2; }
+bool has_feature(const World& world, World::Index node) { return has_all(world.peek(node).stats().features, kFeature); }
 
 std::uint64_t total(const World& world, std::uint64_t Counters::*counter) {
   std::uint64_t sum = 0;
@@ -67,6 +67,20 @@ void change_body(World& world, World::Index node, const std::function<void(Body&
   world.run_for(2s);
 }
 
+void omit_feature(Body& body) { body.fields = encode_body_fields(kSupportedFeatures & ~kFeature, "earlier"); }
+
+// A simulated member's hellos state every feature. So drop all streams, as members would refuse those of an old
+// release.
+void refuse_streams(World& world) {
+  for (World::Index i = 0; i < world.size(); ++i) {
+    world.add_meddler(i, [kept = std::vector<Output>{}](NodeCore&, std::span<const Output> outputs) mutable {
+      kept.assign(outputs.begin(), outputs.end());
+      std::erase_if(kept, [](const Output& output) { return std::holds_alternative<StreamRequest>(output); });
+      return std::span<const Output>(kept);
+    });
+  }
+}
+
 const Member& held_by(const World& world, World::Index reader, World::Index subject) {
   return *CoreAccess::impl(world.peek(reader)).state.table.find(world.id(subject));
 }
@@ -75,15 +89,15 @@ const Member& held_by(const World& world, World::Index reader, World::Index subj
 
 TEST_CASE("a new cluster starts with its features, and a rotation keeps them") {
   World world(1);
-  world.set_parameters({.min_interval_s = 1, .features = kProtocol2});
+  world.set_parameters({.min_interval_s = 1, .features = kFeature});
   form_cluster(world, 5);
   CHECK(all_state(world, "simulated"));
+  for (World::Index i = 0; i < world.size(); ++i) CHECK(world.peek(i).stats().incarnation == Incarnation{1});
   REQUIRE_FALSE(sim::bring(world, 0, [&](NodeCore& core) { return core.call(world.now(), Rotate{}); }));
   world.run_for(5s);
   for (World::Index i = 0; i < world.size(); ++i) {
     CHECK(world.peek(i).stats().epoch == Epoch{2});
-    CHECK(has_protocol_2(world, i));
-    CHECK(world.peek(i).stats().incarnation == Incarnation{1});
+    CHECK(has_feature(world, i));
   }
 }
 
@@ -91,20 +105,19 @@ TEST_CASE("an order spreads, is stored, and reaches returning members and newcom
   World world(2);
   form_cluster(world, 6);
   world.run_for(30s);
-  CHECK_FALSE(has_protocol_2(world, 0));  // although every member speaks it
-  CHECK(all_state(world, ""));
+  CHECK_FALSE(has_feature(world, 0));  // although every member supports it
   world.crash(5);
-  REQUIRE_FALSE(enable(world, 1, signed_order(world, kProtocol2)));
+  REQUIRE_FALSE(enable(world, 1, signed_order(world, kFeature)));
   world.run_for(2s);
-  for (World::Index i = 0; i < 5; ++i) CHECK(has_protocol_2(world, i));
+  for (World::Index i = 0; i < 5; ++i) CHECK(has_feature(world, i));
 
   world.restart(2);
-  CHECK(has_protocol_2(world, 2));  // before it has heard anybody
+  CHECK(has_feature(world, 2));  // before it has heard anybody
   world.start(5);
   world.start(world.add(test::spec("newcomer", {3})));
   REQUIRE(world.run_until([&] { return world.all_alive() && all_state(world, "simulated"); }, 20s));
-  CHECK(has_protocol_2(world, 5));
-  CHECK(has_protocol_2(world, 6));
+  CHECK(has_feature(world, 5));
+  CHECK(has_feature(world, 6));
   world.run_for(40s);
   const std::uint64_t syncs = total(world, &Counters::syncs);
   world.run_for(70s);
@@ -113,51 +126,41 @@ TEST_CASE("an order spreads, is stored, and reaches returning members and newcom
 
 TEST_CASE("a member that missed all gossip of an order gets it by a sync") {
   World world(3);
-  world.set_parameters({.features = kProtocol2});  // so the order changes no claim
   form_cluster(world, 4);
   world.run_for(30s);
-  const ByteVector order = signed_order(world, kProtocol2);
+  const ByteVector order = signed_order(world, kFeature);
   world.act(0, [&](NodeCore& core) {
     auto& impl = CoreAccess::impl(core);
     impl.begin(world.now());
     impl.state.verdicts.add(decode_feature_order(content_of(order)).value(), order);
     return impl.end();
   });
-  CHECK(world.run_until([&] { return world.peek(3).verdicts().features() == kProtocol2; }, 60s));
+  CHECK(world.run_until([&] { return world.peek(3).verdicts().features() == kFeature; }, 60s));
 }
 
 TEST_CASE("only the authority switches a feature on") {
   World world(4);
   form_cluster(world, 3);
-  const ByteVector content = encode_feature_order({kProtocol2, world.wall_of(0)});
+  const ByteVector content = encode_feature_order({kFeature, world.wall_of(0)});
   const SigningKey& keymaster = CoreAccess::impl(world.peek(0)).state.identity;
   const ByteVector by_keymaster = join_record(content, keymaster.sign(SignDomain::features, world.cluster(), content));
-  for (const ByteVector& order : {by_keymaster, signed_order(world, kProtocol2, SignDomain::revocation)}) {
+  for (const ByteVector& order : {by_keymaster, signed_order(world, kFeature, SignDomain::revocation)}) {
     CHECK(enable(world, 1, order) == VerdictError::wrong_signature);
     CHECK(test::offer(world, 1, RumorKind::features, order) == IntakeResult::forged);
   }
-  CHECK_FALSE(has_protocol_2(world, 1));
+  CHECK_FALSE(has_feature(world, 1));
 }
 
-TEST_CASE("one order takes a cluster of protocol 1 to protocol 3") {
-  World world(1);
-  form_cluster(world, 4);
-  REQUIRE_FALSE(enable(world, 1, signed_order(world, initial_features(3))));
-  world.run_for(30s);
-  CHECK(world.all_alive());
-  for (World::Index i = 0; i < 4; ++i) CHECK(world.peek(i).stats().features == initial_features(3));
-}
-
-TEST_CASE("a member that states protocol 1 does not hold an order back, and is not sent it by gossip") {
+TEST_CASE("a member that lacks a feature does not hold an order back, and is not sent it by gossip") {
   World world(5);
   form_cluster(world, 5);
   world.run_for(30s);
-  change_body(world, 4, [](Body& body) { body.protocol_max = 1; });
-  CHECK(world.peek(0).stats().protocol_1_members == 1);
-  REQUIRE_FALSE(enable(world, 0, signed_order(world, kProtocol2)));
+  change_body(world, 4, omit_feature);
+  refuse_streams(world);
+  REQUIRE_FALSE(enable(world, 0, signed_order(world, kFeature)));
   world.run_for(1500ms);
-  for (World::Index i = 0; i < 4; ++i) CHECK(has_protocol_2(world, i));
-  CHECK_FALSE(has_protocol_2(world, 4));
+  for (World::Index i = 0; i < 4; ++i) CHECK(has_feature(world, i));
+  CHECK_FALSE(has_feature(world, 4));
   CHECK(total(world, &Counters::frames_too_old) > 0);
 }
 
@@ -165,39 +168,35 @@ TEST_CASE("a member is too old for a feature only if its body states that it lac
   for (const bool has_fields : {false, true}) {
     CAPTURE(has_fields);
     World world(12);
-    world.set_parameters({.features = kProtocol2 | kEventRate200});
+    world.set_parameters({.features = kFeature});
     form_cluster(world, 3);
     // A node that changes its tags before it has a keyring signs such a body without fields.
     Member& held = *CoreAccess::impl(world.core(0)).state.table.find(world.id(2));
     Body body = decode_body(held.body->record).value();
-    body.fields = has_fields ? encode_body_fields(kProtocol2, "earlier", {}, false) : ByteVector{};
+    body.fields =
+        has_fields ? encode_body_fields(initial_features(limits::kVersion), "earlier", {}, false) : ByteVector{};
     held.body = HeldBody(encode_body(body), body);
     REQUIRE(held.core->core.at.incarnation != Incarnation{0});
     CHECK(is_too_old(CoreAccess::impl(world.peek(0)).state, held) == has_fields);
   }
 }
 
-TEST_CASE("a body with fields is held only once protocol 2 is on, and keeps its unknown fields") {
-  for (const Features features : {Features{0}, kProtocol2}) {
-    World world(6);
-    world.set_parameters({.features = features});
-    form_cluster(world, 3);
-    change_body(world, 2, [](Body& body) {
-      body.metadata = to_vector(as_bytes("metadata"));
-      append_field(body.fields, 9, as_bytes("later"));
-    });
-    const Member& held = held_by(world, 0, 2);
-    REQUIRE(static_cast<bool>(held.body) == (features != 0));
-    if (!held.body) continue;
-    CHECK(held.body->record == held_by(world, 2, 2).body->record);
-    CHECK(as_text(held.body->metadata()) == "metadata");
-    CHECK(world.peek(0).stats().counters.unknown_fields == 1);
-  }
+TEST_CASE("a body keeps its unknown fields") {
+  World world(6);
+  form_cluster(world, 3);
+  change_body(world, 2, [](Body& body) {
+    body.metadata = to_vector(as_bytes("metadata"));
+    append_field(body.fields, 9, as_bytes("later"));
+  });
+  const Member& held = held_by(world, 0, 2);
+  REQUIRE(static_cast<bool>(held.body));
+  CHECK(held.body->record == held_by(world, 2, 2).body->record);
+  CHECK(as_text(held.body->metadata()) == "metadata");
+  CHECK(world.peek(0).stats().counters.unknown_fields == 1);
 }
 
 TEST_CASE("reserved kinds are counted, and cost their senders nothing") {
   World world(7);
-  world.set_parameters({.features = kProtocol2});
   world.set_reserved_kinds(true);
   form_cluster(world, 8);
   world.run_for(30s);
@@ -229,13 +228,13 @@ TEST_CASE("an unknown stream frame is skipped only after the hello") {
   CHECK(lab.refusal == Refusal::malformed);
 }
 
-TEST_CASE("a session with a peer of protocol 1 ends when the feature is switched on, and no other begins") {
+TEST_CASE("a session with a peer that lacks a feature ends when that is switched on, and no other begins") {
   test::StreamLab lab(4);
-  lab.version = 1;
+  lab.features &= ~kFeature;
   lab.accept();
   lab.greet();
   REQUIRE_FALSE(lab.closed);
-  lab.impl.state.verdicts.add(FeatureOrder{kProtocol2, {}}, ByteVector(kFeatureOrderContentMin + limits::kSignature));
+  lab.impl.state.verdicts.add(FeatureOrder{kFeature, {}}, ByteVector(kFeatureOrderContentMin + limits::kSignature));
   lab.say(StreamKind::done);
   CHECK(lab.refusal == Refusal::unknown_version);
   lab.accept();
@@ -247,7 +246,7 @@ TEST_CASE("a session with a peer of protocol 1 ends when the feature is switched
 TEST_CASE("an order for an unsupported feature is not published, and silences a node that receives it") {
   World world(8);
   form_cluster(world, 3);
-  const ByteVector order = signed_order(world, kProtocol2 | kOfLaterRelease);
+  const ByteVector order = signed_order(world, kFeature | kOfLaterRelease);
   CHECK(enable(world, 0, order) == VerdictError::malformed);
   CHECK(world.peek(0).verdicts().features() == 0);
   CHECK(test::offer(world, 1, RumorKind::features, order) == IntakeResult::accepted);
@@ -259,19 +258,19 @@ TEST_CASE("an order for an unsupported feature is not published, and silences a 
 
 TEST_CASE("an unsupported feature in an epoch makes no node refuse another") {
   World world(9);
-  world.set_parameters({.features = kProtocol2 | kOfLaterRelease});
+  world.set_parameters({.features = kFeature | kOfLaterRelease});
   world.start(world.add(test::spec("first", {})), true);
   world.start(world.add(test::spec("second", {0})));
   world.run_for(20s);
   CHECK(world.all_alive());
-  CHECK(has_protocol_2(world, 1));
+  CHECK(has_feature(world, 1));
 }
 
 TEST_CASE("a client listens to a server that lacks a feature of its epochs, and tells it nothing") {
   test::StreamLab lab(4);
-  lab.version = 1;
+  lab.features &= ~kFeature;
   auto& newest = const_cast<Keyring::Entry&>(*lab.impl.state.ring.newest_with_key());
-  newest.announcement.announcement.parameters.features = kProtocol2;
+  newest.announcement.announcement.parameters.features |= kFeature;
   lab.accept();
   lab.greet();
   CHECK(lab.refusal == Refusal::unknown_version);
@@ -292,14 +291,14 @@ TEST_CASE("a first epoch with features gives way to a chain without them, unless
     world.crash(0);
     world.wipe_disk(0);
     world.move(0, 1);
-    world.set_parameters({.features = kProtocol2});
+    world.set_parameters({.features = kFeature});
     world.start(0, true);
     if (is_used) world.start(world.add(test::spec("newcomer", {0})));
     world.run_for(5s);
     world.join(0, {world.endpoint(1)});
     world.run_for(10s);
-    CHECK(has_protocol_2(world, 0) == is_used);
-    CHECK_FALSE(has_protocol_2(world, 1));
+    CHECK(has_feature(world, 0) == is_used);
+    CHECK_FALSE(has_feature(world, 1));
     if (is_used) continue;
     CHECK(world.all_alive());
     world.run_for(40s);
@@ -313,17 +312,9 @@ TEST_CASE("a member that is too old gets no new claims, and cannot return withou
   World world(11);
   form_cluster(world, 4);
   world.run_for(30s);
-  change_body(world, 3, [](Body& body) { body.protocol_max = 1; });
-  // Its hellos state protocol 2, so refuse its streams as the others would refuse those of an old release.
-  std::vector<Output> kept;
-  for (World::Index i = 0; i < world.size(); ++i) {
-    world.add_meddler(i, [&kept](NodeCore&, std::span<const Output> outputs) -> std::span<const Output> {
-      kept.assign(outputs.begin(), outputs.end());
-      std::erase_if(kept, [](const Output& output) { return std::holds_alternative<StreamRequest>(output); });
-      return kept;
-    });
-  }
-  for (World::Index i = 0; i < 3; ++i) REQUIRE_FALSE(enable(world, i, signed_order(world, kProtocol2)));
+  change_body(world, 3, omit_feature);
+  refuse_streams(world);
+  for (World::Index i = 0; i < 3; ++i) REQUIRE_FALSE(enable(world, i, signed_order(world, kFeature)));
 
   SUBCASE("it keeps the addresses of the others") {
     world.run_for(60s);

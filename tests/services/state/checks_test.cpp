@@ -12,8 +12,7 @@ namespace {
 const CheckResults kWebPassing{{"web", true}}, kWebFailing{{"web", false}};
 
 struct CheckLab : StateLab {
-  explicit CheckLab(std::size_t members, Features features = kProtocol2 | kProtocol3)
-      : StateLab(members, {}, features) {}
+  using StateLab::StateLab;
 
   std::optional<Failure> publish(Index i, const CheckResults& results) {
     return sim::bring(world, i, [&](NodeCore& core) { return core.call(world.now(), SetChecks{results}); });
@@ -132,20 +131,6 @@ TEST_CASE("a flapping check is paced, delays no key, and its last result arrives
   }
   REQUIRE_FALSE(lab.publish(1, {{"last", true}}));
   CHECK(lab.all_show(1, {{"last", true}}));
-}
-
-TEST_CASE("results wait for protocol-3") {
-  CheckLab lab(2, kProtocol2);
-  REQUIRE_FALSE(lab.publish(1, kWebPassing));
-  lab.set(1, "a", "1");
-  CHECK(lab.within(3s, [&] { return lab.all_see(1, {{"a", "1"}}); }));
-  CHECK(lab.store(1).find(lab.world.id(1))->image.checks() == nullptr);
-  CHECK(lab.world.count(kChecksNotice) == 0);
-
-  const StateImage early = test::image_of({{"a", "2"}}).with_checks(encode_check_results(kWebPassing));
-  lab.offer(1, 0, lab.sign(1, 1, early, 9), early.delta(0));
-  CHECK(lab.shown(0, 1).empty());
-  CHECK(lab.seen(0, 1) == Values{{"a", "1"}});
 }
 
 TEST_CASE("the results under a name are those of its holder") {

@@ -53,13 +53,6 @@ TEST_CASE("a wrong key or size changes nothing, and the error says what to do") 
   CHECK(lab.reaches_all(0, 1s));
 }
 
-TEST_CASE("state needs protocol-2") {
-  StateLab lab(2, {}, 0);
-  const auto error = lab.attempt(0, {set_to("a", "1")});
-  REQUIRE(error);
-  CHECK(error->message.find("enable protocol-2") != std::string::npos);
-}
-
 TEST_CASE("a change of a 60 KiB state costs about its own size") {
   StateLab lab(6);
   std::vector<StateChange> all;

@@ -1,4 +1,4 @@
-// A simulated cluster of protocol 2, and what the tests of member state ask of it.
+// A simulated cluster, and what the tests of member state ask of it.
 #pragma once
 
 #include "services/state/member_state.h"
@@ -24,9 +24,7 @@ struct StateLab {
   sim::World world{1};
   Config config;
 
-  explicit StateLab(std::size_t members, Config of_all = {}, Features features = kProtocol2)
-      : config(std::move(of_all)) {
-    world.set_parameters({.features = features});
+  explicit StateLab(std::size_t members, Config of_all = {}) : config(std::move(of_all)) {
     for (std::size_t i = 0; i < members; ++i) {
       add();
       if (i == 0) world.run_for(100ms);

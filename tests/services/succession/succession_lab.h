@@ -1,4 +1,4 @@
-// A simulated cluster with protocol 3 and a root. The tests of this folder are part of the program services_revocation.
+// A simulated cluster with a root. The tests of this folder are part of the program services_revocation.
 #pragma once
 
 #include "services/succession/operations.h"
@@ -31,7 +31,7 @@ struct SuccessionLab {
   std::vector<Index> members;  // without a thief's machines
 
   explicit SuccessionLab(const TermShape& given = {}) : shape(given) {
-    world.set_parameters({.min_interval_s = 1, .features = initial_features(3) | (shape.has_views ? kViews : 0)});
+    world.set_parameters({.min_interval_s = 1, .features = shape.has_views ? kViews : 0});
     for (Index i = 0; i < shape.members; ++i) {
       sim::NodeSpec added = spec("n" + std::to_string(i), i == 0 ? std::vector<Index>{} : std::vector<Index>{0});
       if (i < shape.keymasters) added.roles = {std::string(kKeymasterRole)};

@@ -24,8 +24,8 @@ struct ViewsLab {
 
   explicit ViewsLab(std::size_t members, Start start = Start::order, std::uint64_t seed = 1, std::uint32_t zones = 0)
       : world(seed) {
-    world.set_parameters({.features = start == Start::bootstrap ? kProtocol2 | kViews : kProtocol2});
     if (start == Start::bootstrap) {
+      world.set_parameters({.features = kViews});
       start_cluster(world, members);
     } else {
       sim::start_formed(world, members, {}, zones);
@@ -35,7 +35,7 @@ struct ViewsLab {
   }
   // The first members have the role.
   ViewsLab(std::size_t members, Named named, std::uint64_t seed = 1) : world(seed) {
-    world.set_parameters({.features = initial_features(3) | kViews | (named.voters > 0 ? kVoters : 0)});
+    world.set_parameters({.features = kViews | (named.voters > 0 ? kVoters : 0)});
     world.set_early_failure(named.fails_early);
     sim::NodeSpec founder = spec("n0");
     founder.roles.emplace_back(kVoterRole);

@@ -39,6 +39,7 @@ std::unique_ptr<Person> Fixture::make_person(const std::string& name, const Fixt
   Body body;
   body.id = c.id;
   body.endpoints = {p->endpoint};
+  body.fields = encode_body_fields(process_features(/*has_hybrid_tls=*/false), "fixture");
   p->body_record = encode_body(body);
   Core core;
   core.id = c.id;
@@ -68,6 +69,7 @@ Fixture::Fixture(const FixtureSetup& setup)
   a.epoch = Epoch{1};
   a.commitment = key.commitment(cluster_);
   a.parameters = setup.parameters;
+  a.parameters.features |= initial_features(limits::kVersion);
   a.signed_at = wall_from_seconds(kStart);
   ring_.bootstrap(sign_announcement(self.identity, cluster_, a), std::move(key));
 

@@ -19,11 +19,10 @@ struct RotationLab {
   }
   // The first `keymasters` members may rotate; the first bootstraps.
   RotationLab(std::uint64_t seed, std::size_t members, std::size_t keymasters = 1, Config config = by_command(),
-              Features features = 0, std::function<void(std::size_t, CoreOptions&)> edit_options = {})
+              std::function<void(std::size_t, CoreOptions&)> edit_options = {})
       : world(seed), n(members) {
     ClusterParameters parameters;
     parameters.min_interval_s = 1;
-    parameters.features = features;
     world.set_parameters(parameters);
     world.set_edit_options(std::move(edit_options));
     for (std::size_t i = 0; i < n; ++i) {

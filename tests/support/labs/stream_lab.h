@@ -12,8 +12,8 @@ struct StreamLab : DetectorLab {
   std::size_t speaker = kPeer;  // the member that greets
   StreamId id = 0;
   bool drains = true;
-  std::uint8_t version = limits::kVersion;  // the highest that the peer speaks
-  std::vector<StreamKind> told;             // by the node
+  Features features = kSupportedFeatures;  // that the peer states
+  std::vector<StreamKind> told;            // by the node
   std::optional<Refusal> refusal;
   bool closed = false;
   std::vector<StreamId> ended;  // by the node, this stream or an earlier one
@@ -55,7 +55,7 @@ struct StreamLab : DetectorLab {
     const Person& peer = f.person(speaker);
     StreamMessage hello;
     hello.kind = StreamKind::hello;
-    hello.hello.version_max = version;
+    hello.hello.features = features;
     hello.hello.credential = peer.credential_record;
     hello.hello.probe = greeting == Greeting::probe;
     hello.hello.wants_all = greeting == Greeting::wants_all;

@@ -1,4 +1,4 @@
-// How protocol 2 grows: unknown kinds are skipped, and signed records carry extension fields.
+// How the protocol grows: unknown kinds are skipped, and signed records carry extension fields.
 #include "wire/fields.h"
 
 #include <doctest/doctest.h>
@@ -38,7 +38,7 @@ TEST_CASE("golden vectors of a body with fields and of feature orders") {
   CHECK(fields.release == "1.2.3+abc");
   CHECK(fields.skipped == 1);
 
-  FeatureOrder order{kProtocol2, wall_from_millis(1'700'000'000'123)};
+  FeatureOrder order{Features{1}, wall_from_millis(1'700'000'000'123)};
   CHECK(encode_feature_order(order) == vectors.at("feature_order"));
   CHECK(decode_feature_order(vectors.at("feature_order")).value() == order);
   append_field(order.fields, 5, as_bytes("later"));
@@ -98,7 +98,7 @@ TEST_CASE("extension fields of a body") {
   }
 }
 
-TEST_CASE("fields are bounded, and a body of protocol 1 has none") {
+TEST_CASE("fields are bounded, and a body whose highest version is 1 has none") {
   Body body = extended_body();
   body.fields.clear();
   append_field(body.fields, 9, ByteVector(limits::kBodyFields - 3));
@@ -127,7 +127,7 @@ TEST_CASE("an announcement states the cluster's first features, and later epochs
   content.resize(content.size() + 4);
   CHECK_FALSE(decode_announcement(content));  // no features have one encoding
   content[content.size() - 4] = std::byte{1};
-  announcement.parameters.features = kProtocol2;
+  announcement.parameters.features = 1;
   CHECK(encode_announcement(announcement) == content);
   CHECK(decode_announcement(content).value() == announcement);
   CHECK(may_follow(announcement.parameters, announcement.parameters));
@@ -162,7 +162,7 @@ TEST_CASE("a message of an unknown kind keeps its header and its rumors") {
   test::RawSegment raw;
   const std::size_t root = raw.add_root(7, 2);
   raw.words[root] = 9;                                           // newest epoch
-  raw.words[root + 6] = std::uint64_t{kMessageKinds + 4} << 16;  // after the four forms of protocol 2
+  raw.words[root + 6] = std::uint64_t{kMessageKinds + 4} << 16;  // after the four newest forms
   raw.add_bytes(root + 7, as_bytes("content of a later release"));
   raw.add_small_rumors(root + 8, 2);
   Message read;
@@ -203,17 +203,14 @@ TEST_CASE("unknown stream frames and their unknown rumors are skipped") {
 }
 
 TEST_CASE("names of features") {
-  CHECK(feature_names(0x80000001) == std::vector<std::string>{"protocol-2", "bit-31"});
-  CHECK(parse_feature("protocol-2") == kProtocol2);
+  CHECK(feature_names(0x80000010) == std::vector<std::string>{"views", "bit-31"});
+  CHECK(parse_feature("views") == kViews);
   CHECK_FALSE(parse_feature("bit-31"));
-  CHECK(supported_features(1, 0xff) == 0);
-  CHECK(supported_features(2, 0) == kProtocol2);
-  CHECK(supported_features(3, 0) == (kProtocol2 | kProtocol3));
 }
 
 TEST_CASE("a retirement is a field without a value") {
-  CHECK_FALSE(decode_body_fields(encode_body_fields(kProtocol2, "1")).value().is_retired);
-  CHECK(decode_body_fields(encode_body_fields(kProtocol2, "1", {}, true)).value().is_retired);
+  CHECK_FALSE(decode_body_fields(encode_body_fields(kViews, "1")).value().is_retired);
+  CHECK(decode_body_fields(encode_body_fields(kViews, "1", {}, true)).value().is_retired);
   ByteVector fields;
   append_field(fields, 4, as_bytes("x"));
   CHECK_FALSE(decode_body_fields(fields).has_value());

@@ -7,7 +7,7 @@
 using namespace quorumor;
 
 TEST_CASE("a visit's ticket is one stream frame") {
-  const VisitTicket ticket{{std::byte{7}}, kProtocol2, Endpoint::v6({std::byte{0xfd}}, 9)};
+  const VisitTicket ticket{{std::byte{7}}, Features{1}, Endpoint::v6({std::byte{0xfd}}, 9)};
   ByteVector framed;
   append_visit_ticket(ticket, framed);
   StreamReader reader;
