@@ -84,7 +84,7 @@ Result<EffectiveSettings, Problems> load_settings(const std::string& file, const
     BOOST_OUTCOME_TRY(given, read_config_file(file));
   }
   BOOST_OUTCOME_TRY(auto overrides, read_variables(process_environment()));
-  // In release f2065456 the file's `dir` overrides QUORUMOR_DIR, which shells set for other commands.
+  // The file's `dir` overrides QUORUMOR_DIR, which shells set for other commands.
   const auto is_dir = [](const GivenSetting& one) {
     const TomlEntry& e = one.entry;
     return e.key == "dir" && (e.table.empty() || (e.table == kPoolTable && e.element == 1));

@@ -10,6 +10,7 @@
 #include "membership/table/floor_record.h"
 #include "membership/table/member_log.h"
 #include "node/io/store/given_renewals.h"
+#include "node/io/store/old_formats/first_snapshot.h"
 #include "pki/files/file.h"
 #include "pki/files/file_kind.h"
 #include "pki/files/later_format.h"
@@ -108,7 +109,7 @@ Fallible<void> add_evidence(const ClusterId& cluster, Bytes bytes, const std::st
     return success();
   }
   if (verdicts.error() == VerdictFileError::wrong_cluster) return foreign;
-  const auto log = decode_members(cluster, bytes);
+  const auto log = decode_stored_members(cluster, bytes);
   if (log) {
     add_members(log.value().snapshot, out);
     return success();

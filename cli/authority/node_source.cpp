@@ -8,6 +8,7 @@
 #include "membership/table/floor_record.h"
 #include "node/io/store/given_renewals.h"
 #include "node/io/store/old_formats/first_ring.h"
+#include "node/io/store/old_formats/first_snapshot.h"
 #include "node/io/store/state_directory.h"
 #include "pki/files/file_kind.h"
 #include "pki/files/later_format.h"
@@ -45,7 +46,7 @@ bool is_renewal_list(const ClusterId& /*cluster*/, Bytes file) { return decode_r
 // All are public. Never add `identity`, `ring`, `state` or `pending`.
 constexpr ExportedFile kExportedFiles[] = {
     {"verdicts", [](const ClusterId& id, Bytes file) { return decode_verdicts(id, file).has_value(); }},
-    {"members", [](const ClusterId& id, Bytes file) { return decode_members(id, file).has_value(); }},
+    {"members", [](const ClusterId& id, Bytes file) { return decode_stored_members(id, file).has_value(); }},
     {"credential", [](const ClusterId&, Bytes file) { return decode_bundle(file).has_value(); }},
     {"admissions", [](const ClusterId& id, Bytes file) { return AdmissionBook::decode(id, file).has_value(); }},
     {"issued", [](const ClusterId& id, Bytes file) { return Issued::decode(id, file).has_value(); }},
@@ -134,7 +135,7 @@ Fallible<NodeSource> read_directory_source(const std::string& dir) {
 Fallible<void> strip_member_data(const ClusterId& cluster, NodeSource& node) {
   const auto part = node.parts.find("members");
   if (part == node.parts.end()) return success();
-  auto log = decode_members(cluster, part->second);
+  auto log = decode_stored_members(cluster, part->second);
   if (!log) return fail(node.name_of("members") + " is damaged; use another node");
   Snapshot held = std::move(log.value().snapshot), kept;
   kept.members = std::move(held.members);

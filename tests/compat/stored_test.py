@@ -85,7 +85,9 @@ class Stored(unittest.TestCase):
     def test_authorities_and_backups_open(self):
         c = self.c
         c.run("authority", "restore", "--from", c.path("authority.backup"), "--out", c.path("restored"))
-        c.by("restored", "learn", "--from", c.path("n3"))
+        c.at("n3", "export", "--out", c.path("export"))
+        for source in ("n3", "export"):
+            c.by("restored", "learn", "--from", c.path(source))
         for authority in ("authority", "restored", "standby"):
             listed = c.by(authority, "list")
             self.assertRegex(listed, r"n5 .*stolen")

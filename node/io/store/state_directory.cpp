@@ -220,10 +220,7 @@ Fallible<Snapshot> StateDirectory::snapshot(const ClusterId& cluster, std::strin
   if (!is_too_large) {
     BOOST_OUTCOME_TRY(const auto bytes, read_file(file, kMemberLogBytesMax, Privacy::secret));
     if (!bytes) return Snapshot{};
-    if (is_dry_run_ && is_first_snapshot(*bytes)) {
-      if (auto old = decode_first_snapshot(cluster, *bytes)) return std::move(old).value();
-    }
-    auto decoded = decode_members(cluster, *bytes);
+    auto decoded = decode_stored_members(cluster, *bytes);
     if (decoded && decoded.value().lost > 0) {
       note = "the last " + std::to_string(decoded.value().lost) + " bytes of " + file.string() +
              " are torn and were passed over; this node goes on with what is before them";

@@ -53,4 +53,11 @@ Result<Snapshot, SnapshotError> decode_first_snapshot(const ClusterId& cluster, 
   return out;
 }
 
+Result<MemberLog, SnapshotError> decode_stored_members(const ClusterId& cluster, Bytes bytes) {
+  if (!is_first_snapshot(bytes)) return decode_members(cluster, bytes);
+  auto snapshot = decode_first_snapshot(cluster, bytes);
+  if (!snapshot) return snapshot.error();
+  return MemberLog{std::move(snapshot).value()};
+}
+
 }  // namespace quorumor

@@ -5,7 +5,7 @@
 //   | BLAKE2b-256 of all before
 #pragma once
 
-#include "membership/table/snapshot.h"
+#include "membership/table/member_log.h"
 
 namespace quorumor {
 
@@ -13,5 +13,7 @@ namespace quorumor {
 bool is_first_snapshot(Bytes bytes) noexcept;
 // Ensures: encode_snapshot accepts the result.
 Result<Snapshot, SnapshotError> decode_first_snapshot(const ClusterId& cluster, Bytes bytes);
+// decode_members for a file that any release has stored.
+Result<MemberLog, SnapshotError> decode_stored_members(const ClusterId& cluster, Bytes bytes);
 
 }  // namespace quorumor
