@@ -73,6 +73,7 @@ bool is_refused_answer(const api::QueryAnswer& answer) {
 
 struct AnswerCounts {
   std::size_t from_handler = 0;  // also from one that failed
+  std::size_t succeeded = 0;
   std::size_t without_handler = 0;
   std::size_t refused = 0;
   std::string last_without_handler{};  // that member's name; empty if it is in another pool
@@ -82,6 +83,7 @@ struct AnswerCounts {
       ++without_handler;
       last_without_handler = answer.pool ? "" : answer.member;
     }
+    if (answer.status == "answered") ++succeeded;
     if (answer.status == "answered" || answer.status == "failed")
       ++(is_refused_answer(answer) ? refused : from_handler);
   }
@@ -152,6 +154,9 @@ Fallible<int> query(const QueryFlags& o) {
     if (end.asked && is_refused_by_all(o.dir, counts)) {
       return fail("[[allow]] rules refused the query, and no handler answered; ask from a member that the rules allow");
     }
+    if (end.asked && counts.from_handler > 0 && counts.succeeded == 0) {
+      return fail("every handler has failed; the members' logs have the exit codes");
+    }
     // Without acknowledgements silence says nothing.
     if (end.asked) return end.no_answer.empty() || o.no_ack ? 0 : 1;
   }
@@ -179,7 +184,7 @@ void add_query_command(CLI::App& app, Chosen& chosen) {
   c->add_flag("--short-answers", o->short_answers, "Take only the first 900 bytes of each answer; the rest needs TCP");
   c->footer(
       "The command ends when all selected members have answered. Exit 1 if some do not.\n"
-      "Also exit 1 if rules refused every answer. A failed handler counts as an answer.\n"
+      "Also exit 1 if every handler has failed, or rules refused every answer.\n"
       "A member answers with a handler for `query:NAME`; without one it only acknowledges the query.\n"
       "An answer may have 16 MiB, and all large answers together 64 MiB. Others are cut to 900 bytes.\n"
       "If gateways forward the query, members of other pools answer too, as POOL/MEMBER, with at most 1 MiB each.");

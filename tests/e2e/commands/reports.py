@@ -55,7 +55,7 @@ class Reports(unittest.TestCase):
         self.says("event never --dir n1", "events.refused")
         self.assertNotIn("has failed", self.says("query load --dir n2", "0 of 2 answered; 2 refused", code=1))
         self.says("query load --json --dir n2", code=1)
-        self.says("query load --dir n1", "its handler has failed")
+        self.says("query load --dir n1", "every handler has failed", code=1)
         self.place.node("n3")
         self.place.start("n3", join=["n1"])  # without rules and handlers, it only acknowledges
         wait(lambda: self.place.all_alive(["n1", "n2", "n3"]), 30)

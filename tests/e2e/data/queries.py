@@ -68,7 +68,8 @@ def check_answers(place):
     code, lines, _ = query(place, "n1", "greet", "--tag", "role=web.*", "--node", "n2", "--node", "n4")
     assert (code, lines) == (0, ["1 of 1 answered", "n2: query greet  from n2"]), (code, lines)
     code, lines, _ = query(place, "n1", "broken", "--node", "n2")
-    assert (code, lines) == (0, ["1 of 1 answered", "n2: its handler has failed: no disk"]), (code, lines)
+    assert (code, lines[:2]) == (1, ["1 of 1 answered", "n2: its handler has failed: no disk"]), (code, lines)
+    assert lines[2].startswith("quorumor: every handler has failed"), lines
     code, lines, _ = query(place, "n1", "long", "--json")
     answers = [json.loads(line) for line in lines]
     assert [a["payload"] for a in answers if a.get("status") == "answered"] == ["x" * 100_000] * 4
