@@ -215,8 +215,10 @@ class StolenKeymaster(unittest.TestCase):
         warning = r"(?m)^warning key .* a credential of thief that is evicted"
         self.rotate("thief")
         self.assertNotRegex(check(), warning)
+        self.assertIn("quorumor_revoked_key 0", self.place.run("metrics", "--dir", self.place.path("plain-master")))
         self.revoke_thief()
         self.assertRegex(check(), warning)
+        self.assertIn("quorumor_revoked_key 1", self.place.run("metrics", "--dir", self.place.path("plain-master")))
         self.rotate("plain-master")
         self.assertNotRegex(check(), warning)
 

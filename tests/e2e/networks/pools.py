@@ -277,6 +277,7 @@ shell = 'echo $QUORUMOR_VIEW $(cut -f1) >> "$QUORUMOR_DIR.views"'
         p.agents["n1"].kill()
         p.agents[other].kill()
         wait(lambda: "quorumor_agreed_view_in_touch 0" in p.run("metrics", "--dir", p.path(heir)), PATIENCE)
+        self.assertIn("quorumor_agreed_view_stalled 1", p.run("metrics", "--dir", p.path(heir)))
         self.assertTrue(re.search(r"FAILED +views +\w", p.call("check", "--dir", p.path(heir)).stdout))
 
         p.agents[heir].kill()
