@@ -88,8 +88,9 @@ void PoolNode::note(LogLevel level, std::string_view key, const std::string& tex
   arm_limit_timer();
 }
 
-void PoolNode::remember(LogLevel level, std::string_view key, const std::string& text, std::string_view member) {
-  recent_.add(Clock::wall_now(), level, key, text, member);
+void PoolNode::remember(LogLevel level, std::string_view key, const std::string& text, std::string_view member,
+                        std::string_view summary) {
+  recent_.add(Clock::wall_now(), level, key, text, member, summary);
   if (admin_) admin_->on_lines();
   if (waiting_server_) waiting_server_->announce();
 }
@@ -295,6 +296,9 @@ Fallible<void> PoolNode::start(const RuntimeOptions& options) {
   cluster_ = runtime_->cluster();
   label_ = runtime_->label();
   rights_.emplace(runtime_->core());
+  addresses_.emplace(
+      loop_, [this](const AddressLog::Visit& visit) { runtime_->core().for_each_member(visit); },
+      std::bind_front(&PoolNode::note_address, this));
   const auto on_report = [this](const HandlerReport& report) { on_handler(report); };
   const auto on_answer = [this](const Delivery& query, AnswerStatus status, Bytes payload) {
     if (serf_) return serf_->on_handler_answer(query, status, payload);
@@ -356,8 +360,12 @@ void PoolNode::start_checks() {
 }
 
 void PoolNode::on_check(const CheckStatus& status) {
-  note(status.is_passing ? LogLevel::info : LogLevel::warning, "health_check",
-       "health check " + status.name + " is " + check_word(status.is_passing) + ": " + status.reason);
+  const LogLevel level = status.is_passing ? LogLevel::info : LogLevel::warning;
+  const std::string summary = "health check " + status.name + " is " + check_word(status.is_passing);
+  const std::string text = summary + ": " + status.reason;
+  log_.write(clock_.now(), level, "health_check", text);
+  remember(level, "health_check", text, {}, summary);
+  arm_limit_timer();
   publish_checks();
 }
 
@@ -392,16 +400,16 @@ void PoolNode::on_error(const std::string& line) {
 void PoolNode::on_handler(const HandlerReport& report) {
   using End = HandlerReport::End;
   const LogLevel level = report.end == End::done ? LogLevel::info : LogLevel::warning;
+  const bool has_output = !report.output.empty();
+  const std::string text = "handler " + report.text + (has_output ? ": " : "") + report.output + report.facts;
   // The last reports say which events were dropped, so the log's rate limit must not hide them.
-  const std::string text = "handler " + report.text + report.facts;
   if (is_finishing_) return log_.write_last(level, "handler", text);
-  if (report.log_key.empty()) return note(level, "handler", text);
-  if (report.source.empty()) {
-    log_.write_limited_by(report.log_key, clock_.now(), level, "handler", text);
+  if (report.log_key.empty() || report.source.empty()) {
+    log_.write_limited_by(report.log_key.empty() ? "handler" : report.log_key, clock_.now(), level, "handler", text);
   } else {
     log_.write_from(report.source, report.log_key, clock_.now(), level, "handler", text);
   }
-  remember(level, "handler", text);
+  remember(level, "handler", text, {}, has_output ? "handler " + report.text + report.facts : "");
   arm_limit_timer();
 }
 
@@ -511,6 +519,8 @@ void PoolNode::finish_handlers() {
 void PoolNode::close_runtime() {
   note_rights();
   rights_.reset();
+  if (addresses_) addresses_->look();
+  addresses_.reset();
   rights_timer_.cancel();
   if (checks_) checks_->replace({}, "the agent ends");
   checks_.reset();
@@ -560,6 +570,14 @@ void PoolNode::note_rights() {
   }
 }
 
+// The lines after a start share one rate limit, because a large cluster has thousands.
+void PoolNode::note_address(std::string_view member, const std::string& line, bool is_initial) {
+  if (is_initial) return note(LogLevel::info, "address", line, member);
+  log_.write_from(member, "address", clock_.now(), LogLevel::info, "address", line, member);
+  remember(LogLevel::info, "address", line, member);
+  arm_limit_timer();
+}
+
 void PoolNode::plan_rights_check() {
   if (!rights_ || std::exchange(is_rights_check_due_, true)) return;
   rights_timer_.expires_after(rights_->pause());
@@ -574,6 +592,7 @@ void PoolNode::on_event(const Report& event, WallTime at) {
   if (event->kind == kCallNotice) return handlers_->on_event(event);
   if (!event.is_delivery() || !event.delivery().is_repeat) note_report(event, admin_->on_event(event, at));
   if (event->kind == Event::Kind::joined || event->kind == Event::Kind::renewed) plan_rights_check();
+  if (addresses_ && !event.is_delivery()) addresses_->on_notice(event.notice());
   if (read_only_) read_only_->announce();
   if (serf_ && handlers_->may_run(event)) serf_->on_event(event);
   handlers_->on_event(event);

@@ -7,6 +7,7 @@
 // ports.
 #pragma once
 
+#include "agent/address_log.h"
 #include "agent/handlers/handlers.h"
 #include "agent/health/health_checks.h"
 #include "agent/log.h"
@@ -50,7 +51,8 @@ class PoolNode {
   void give_up(const Failure& failure);
   void note(LogLevel level, std::string_view key, const std::string& text, std::string_view member = {});
   // Adds a line for `quorumor monitor` only.
-  void remember(LogLevel level, std::string_view key, const std::string& text, std::string_view member = {});
+  void remember(LogLevel level, std::string_view key, const std::string& text, std::string_view member = {},
+                std::string_view summary = {});
   // Runs the stored handlers, and starts the health checks. Call it once all nodes are open, before the loop runs.
   Fallible<void> resume();
   void reload(const AgentSettings& now);
@@ -98,6 +100,7 @@ class PoolNode {
   void note_report(const Report& event, Sentence sentence);
   bool is_guarded_event(const Delivery& data) const;
   void note_rights();
+  void note_address(std::string_view member, const std::string& line, bool is_initial);
   void plan_rights_check();
   void on_error(const std::string& line);
   void on_handler(const HandlerReport& report);
@@ -121,7 +124,8 @@ class PoolNode {
   boost::asio::steady_timer limit_timer_;                                 // tells how many lines the log left out
   boost::asio::steady_timer leave_timer_;
   boost::asio::steady_timer rights_timer_;
-  std::optional<RightsWatch> rights_;  // empty unless the node runs
+  std::optional<RightsWatch> rights_;    // empty unless the node runs
+  std::optional<AddressLog> addresses_;  // empty unless the node runs
   ExpiryWatch expiry_watch_;
   std::string release_;
   Groups::SystemOf system_of_;

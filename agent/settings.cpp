@@ -83,8 +83,8 @@ constexpr Setting kAgentSettings[] = {
      "unless given. Clients control this node, and the port has no TLS. Any address but loopback needs "
      "serf_rpc_auth_file. \"\" for none."},
     {"", "serf_rpc_auth_file", &AgentSettings::serf_rpc_auth_file,
-     "The file (mode 0600) with the key that clients of serf_rpc must send. Without it, every user of this machine "
-     "can use the port. \"\" for none."},
+     "The file (mode 0600) with the key that clients of serf_rpc must send. Without it, the port serves only the "
+     "agent's user and root. \"\" for none."},
     {"", "read_only_dir", &AgentSettings::read_only_dir,
      "A directory for a second, read-only admin socket, such as /run/quorumor. Users in the directory's group can give "
      "it as --dir to `quorumor render`, `members` and other commands that only read. It serves no keys, logs, events "

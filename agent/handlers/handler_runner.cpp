@@ -328,7 +328,8 @@ void HandlerRunner::Shared::start_one(const std::shared_ptr<Lane>& lane, const H
                       .environment = std::move(environment),
                       .deadlines = time_limit(handler.timeout),
                       .keeps_background_jobs = true,
-                      .is_answer = job.query != nullptr};
+                      .is_answer = job.query != nullptr,
+                      .splits_errors = job.query != nullptr && job.query->served != nullptr};
   auto process = ChildProcess::start(launch, input_for(handler, job.occasion));
   const Report& event = job.occasion.event;
   std::string source = event.is_delivery() ? source_of(event.delivery()) : "";
@@ -363,9 +364,10 @@ bool HandlerRunner::Shared::look_after(Running& run) {
   if (!process.update().has_ended) return false;
   const bool has_timed_out = process.state().has_expired;
   const bool is_well = !has_timed_out && process.exit_code() == 0;
-  const std::string output = process.output().tail();
-  std::string text = run.what + ": " + how_it_ended(process, run.timeout, SteadyClock::now() - run.began) +
-                     (output.empty() ? "" : ": " + output);
+  std::string text = run.what + ": " + how_it_ended(process, run.timeout, SteadyClock::now() - run.began);
+  std::string answer = process.output().take_head();
+  if (!is_well) answer += process.errors().take_head().substr(0, limits::kLargePayload + 1 - answer.size());
+  std::string output = !run.part.query ? process.output().tail() : is_well ? process.errors().tail() : "";
   if (const auto detached = process.detach_output(); !detached) {
     text += "; its background job cannot write output: " + detached.error().message;
   }
@@ -376,8 +378,9 @@ bool HandlerRunner::Shared::look_after(Running& run) {
           .text = std::move(text),
           .log_key = log_key_of(*run.lane, end),
           .source = run.source,
-          .facts = run.facts},
-         run.part, process.output().take_head());
+          .facts = run.facts,
+          .output = std::move(output)},
+         run.part, std::move(answer));
   counters.failures += is_well ? 0 : 1;
   counters.timeouts += has_timed_out ? 1 : 0;
   release(*run.lane);

@@ -7,6 +7,9 @@
 // large payloads (payload_budget.h). Overflow is dropped and counted. Runs for member state are bounded by the number
 // of keys instead (lane.h). Of a program's output the last kOutputKept bytes are reported. A running program has a copy
 // of its input, and a query's program collects up to 16 MiB of output.
+//
+// The answer to a query is both output streams, as in Serf. The answer to a call is standard output, and after a
+// failure standard error too. An answer is private, so a report's `output` never repeats it.
 #pragma once
 
 #include "agent/handlers/event_journal.h"
@@ -23,7 +26,7 @@ namespace quorumor {
 
 struct HandlerReport {
   enum class End { done, failed, timed_out } end = End::done;
-  std::string text;  // "'notify' for member-failed: exit code 3 after 12ms: last lines | of its output"
+  std::string text;  // "'notify' for member-failed: exit code 3 after 12ms"
   // Set in one report for each query: this node's answer (query_answer.h). Its text may exceed limits::kLargePayload by
   // one byte, which tells the core to mark the answer as truncated.
   std::optional<Delivery> query = {};
@@ -33,6 +36,7 @@ struct HandlerReport {
   std::string log_key = {};  // reports with the same key share a rate limit in the log; may be empty
   std::string source = {};   // of the data that has run the handler (rights_text.h); empty for a notice
   std::string facts = {};    // of that data, for the log
+  std::string output = {};   // "last lines | of its output"; never a part of an answer
 };
 
 class HandlerRunner {

@@ -59,25 +59,37 @@ ChildProcess::Started ChildProcess::start(const Launch& launch, std::string_view
 
 ChildProcess::Started ChildProcess::start_attached(const Launch& launch) { return spawn(launch, Descriptor()); }
 
+Fallible<Descriptor> ChildProcess::Pipe::open() {
+  int ends[2] = {-1, -1};
+  if (::pipe2(ends, O_CLOEXEC) != 0) return cannot_start(errno);
+  read_end = Descriptor(ends[0]);
+  ::fcntl(read_end.get(), F_SETFL, O_NONBLOCK);
+  return Descriptor(ends[1]);
+}
+
 ChildProcess::Started ChildProcess::spawn(const Launch& launch, const Descriptor& input) {
-  int sockets[2] = {-1, -1}, ends[2] = {-1, -1};
+  int sockets[2] = {-1, -1};
   if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sockets) != 0) return cannot_start(errno);
   Descriptor socket(sockets[0]);
   const Descriptor guards_socket(sockets[1]);
-  if (input.is_open() && ::pipe2(ends, O_CLOEXEC) != 0) return cannot_start(errno);
-  Descriptor pipe(ends[0]);
-  const Descriptor output(ends[1]);
-  if (pipe.is_open()) ::fcntl(pipe.get(), F_SETFL, O_NONBLOCK);
+  Pipe output_pipe{ProgramOutput(launch.is_answer)}, errors_pipe{ProgramOutput(launch.is_answer)};
+  Descriptor output, errors;
+  if (input.is_open()) {
+    BOOST_OUTCOME_TRY(output, output_pipe.open());
+  }
+  if (input.is_open() && launch.splits_errors) {
+    BOOST_OUTCOME_TRY(errors, errors_pipe.open());
+  }
   const std::vector<std::string> variables = joined_environment(launch.environment);
   const std::vector<char*> command = pointers_to(launch.command), environment = pointers_to(variables);
   const GuardPlan plan{command.data(), launch.deadlines, launch.keeps_background_jobs, !input.is_open(),
                        guards_socket.get()};
-  const pid_t guard = start_guard(plan, environment.data(), input.get(), output.get());
+  const pid_t guard =
+      start_guard(plan, environment.data(), input.get(), output.get(), (errors.is_open() ? errors : output).get());
   if (guard < 0) return cannot_start(errno);
-  std::unique_ptr<ChildProcess> out(new ChildProcess(launch.is_answer));
+  std::unique_ptr<ChildProcess> out(new ChildProcess(std::move(output_pipe), std::move(errors_pipe)));
   out->guard_ = guard;
   out->socket_ = std::move(socket);
-  out->pipe_ = std::move(pipe);
   return out;
 }
 
@@ -108,8 +120,8 @@ void ChildProcess::stop(BootTime kill) noexcept {
   send({GuardRequest::Kind::stop, 0, {.kill = kill}});
 }
 
-std::array<pollfd, 2> ChildProcess::sources() const noexcept {
-  return {{{socket_.get(), POLLIN, 0}, {output_.is_closed() ? -1 : pipe_.get(), POLLIN, 0}}};
+std::array<pollfd, 3> ChildProcess::sources() const noexcept {
+  return {{{socket_.get(), POLLIN, 0}, output_.source(), errors_.source()}};
 }
 
 const ChildState& ChildProcess::update(std::chrono::milliseconds patience) {
@@ -117,7 +129,9 @@ const ChildState& ChildProcess::update(std::chrono::milliseconds patience) {
   auto watched = sources();
   if (patience.count() > 0) ::poll(watched.data(), watched.size(), static_cast<int>(patience.count()));
   receive();
-  if (pipe_.is_open()) output_.read_from(pipe_.get());  // second, so that a status comes with the program's last output
+  for (Pipe* const pipe : {&output_, &errors_}) {  // second, so that a status comes with the program's last output
+    if (pipe->has_writer()) pipe->content.read_from(pipe->read_end.get());
+  }
   return state_;
 }
 
@@ -159,12 +173,17 @@ std::string ChildProcess::ending() const {
 }
 
 Fallible<void> ChildProcess::detach_output() {
-  if (output_.is_closed()) return success();
-  const Descriptor pipe = std::move(pipe_);
-  ::fcntl(pipe.get(), F_SETFL, 0);  // blocking again
+  BOOST_OUTCOME_TRYV(detach(output_));
+  return detach(errors_);
+}
+
+Fallible<void> ChildProcess::detach(Pipe& pipe) {
+  if (!pipe.has_writer()) return success();
+  const Descriptor read_end = std::move(pipe.read_end);
+  ::fcntl(read_end.get(), F_SETFL, 0);  // blocking again
   const Launch launch{.command = {"/bin/sh", "-c", "exec 3<&0 >/dev/null 2>&1; cd /; command -p cat <&3 &"},
                       .keeps_background_jobs = true};
-  BOOST_OUTCOME_TRY(const auto shell, spawn(launch, pipe));
+  BOOST_OUTCOME_TRY(const auto shell, spawn(launch, read_end));
   while (!shell->update(kStopGrace).has_ended) {
   }
   if (shell->exit_code() != 0) return fail("/bin/sh: " + shell->ending());

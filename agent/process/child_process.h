@@ -33,6 +33,7 @@ struct Launch {
   Deadlines deadlines{};
   bool keeps_background_jobs = false;  // if the program ends by itself
   bool is_answer = false;              // see ProgramOutput
+  bool splits_errors = false;          // standard error has a pipe of its own
 };
 
 class ChildProcess {
@@ -54,12 +55,13 @@ class ChildProcess {
   void resume_guard() const noexcept;
   void stop(BootTime kill = boot_time() + kStopGrace) noexcept;
 
-  // The guard's socket and the output, or -1 for a closed one. Call `update` when one is readable.
-  std::array<pollfd, 2> sources() const noexcept;
+  // The guard's socket, the output and the errors, or -1 for a closed one. Call `update` when one is readable.
+  std::array<pollfd, 3> sources() const noexcept;
   // Waits for news for `patience` at most, and reads them.
   const ChildState& update(std::chrono::milliseconds patience = {});
   const ChildState& state() const noexcept { return state_; }
-  ProgramOutput& output() noexcept { return output_; }
+  ProgramOutput& output() noexcept { return output_.content; }
+  ProgramOutput& errors() noexcept { return errors_.content; }  // empty without `splits_errors`
   // The guard was killed. The program dies with it, but its children run on.
   bool is_guard_lost() const noexcept { return state_.has_ended && !has_last_packet_; }
 
@@ -67,19 +69,29 @@ class ChildProcess {
   int exit_code() const noexcept;  // as a shell's
   std::string ending() const;      // "exit code 3", "ended by signal 9" or "cannot start: ..."
 
-  // Call after the end. If a background job still holds the output pipe, passes the pipe to a `cat` that discards the
+  // Call after the end. If a background job still holds an output pipe, passes the pipe to a `cat` that discards the
   // output and ends with the job. So the job gets no SIGPIPE, even after this process has ended.
   Fallible<void> detach_output();
 
  private:
-  explicit ChildProcess(bool is_answer) : output_(is_answer) {}
+  struct Pipe {
+    ProgramOutput content;
+    Descriptor read_end{};
+
+    Fallible<Descriptor> open();  // returns the other end
+    bool has_writer() const noexcept { return read_end.is_open() && !content.is_closed(); }
+    pollfd source() const noexcept { return {has_writer() ? read_end.get() : -1, POLLIN, 0}; }
+  };
+
+  ChildProcess(Pipe output, Pipe errors) : output_(std::move(output)), errors_(std::move(errors)) {}
+  static Fallible<void> detach(Pipe& pipe);
   static Started spawn(const Launch& launch, const Descriptor& input);
   void send(const GuardRequest& request) const noexcept;
   void receive();
 
   pid_t guard_ = -1;
-  Descriptor socket_, pipe_;
-  ProgramOutput output_;
+  Descriptor socket_;
+  Pipe output_, errors_;
   ChildState state_;
   BootTime kill_ = BootTime::max();  // the earliest that `stop` has set
   bool has_last_packet_ = false;

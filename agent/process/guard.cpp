@@ -44,7 +44,10 @@ void restore_signals(bool keeps_ignored) {
   ::setsid();
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (::getppid() != guard) ::_exit(1);
-  if (!plan.is_attached) ::dup2(STDOUT_FILENO, STDERR_FILENO);
+  if (!plan.is_attached) {
+    ::dup2(kProgramErrors, STDERR_FILENO);
+    ::close(kProgramErrors);
+  }
   restore_signals(plan.is_attached);
   ::execvp(plan.command[0], plan.command);
   const int error = errno;

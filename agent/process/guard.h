@@ -50,6 +50,9 @@ struct ChildState {
   bool operator==(const ChildState&) const = default;
 };
 
+// In a guard that is not attached, this descriptor is the program's standard error. The guard's own is its owner's.
+inline constexpr int kProgramErrors = 5;
+
 struct GuardPlan {
   char* const* command = nullptr;  // as for execvp
   Deadlines deadlines{};

@@ -28,6 +28,7 @@ enum : int { mark = 1, socket, file, is_attached, keeps_background_jobs, termina
 constexpr const char* kGuardMark = "--as-guard";
 // The descriptors of a guard that is not attached.
 constexpr int kGuardSocket = STDERR_FILENO + 1, kGuardFile = kGuardSocket + 1;
+static_assert(kProgramErrors == kGuardFile + 1);
 
 constinit int own_program_file = -1;
 
@@ -58,18 +59,19 @@ void drop_input_in_background() {
 }
 
 // Keeps only these descriptors and standard error. The owner's sockets, locks and key files are closed.
-bool keep_own_descriptors(int input, int output, int socket) {
+bool keep_own_descriptors(int input, int output, int errors, int socket) {
   // An owner that was started without its standard descriptors has other things at those numbers.
-  for (int* const own : {&input, &output, &socket}) {
-    if (*own <= kGuardFile) *own = ::fcntl(*own, F_DUPFD, kGuardFile + 1);
+  for (int* const own : {&input, &output, &errors, &socket}) {
+    if (*own <= kProgramErrors) *own = ::fcntl(*own, F_DUPFD, kProgramErrors + 1);
     if (*own < 0) return false;
   }
   ::dup2(input, STDIN_FILENO);
   ::dup2(output, STDOUT_FILENO);
-  if (::fcntl(STDERR_FILENO, F_GETFD) != 0) ::dup2(output, STDERR_FILENO);
+  if (::fcntl(STDERR_FILENO, F_GETFD) != 0) ::dup2(errors, STDERR_FILENO);
   ::dup2(socket, kGuardSocket);
   ::dup2(own_program_file, kGuardFile);
-  ::closefrom(kGuardFile + 1);
+  ::dup2(errors, kProgramErrors);
+  ::closefrom(kProgramErrors + 1);
   return true;
 }
 
@@ -77,7 +79,7 @@ struct GuardExec {
   const GuardPlan& plan;
   char* const* arguments;
   char* const* environment;
-  int input, output;
+  int input, output, errors;
   int socket, file;  // their numbers in the guard
 };
 
@@ -85,7 +87,7 @@ struct GuardExec {
 [[noreturn, gnu::noinline]] void execute_guard(const GuardExec& exec) noexcept {
   if (exec.plan.is_attached) drop_input_in_background();
   ::setsid();
-  if (!exec.plan.is_attached && !keep_own_descriptors(exec.input, exec.output, exec.plan.socket)) {
+  if (!exec.plan.is_attached && !keep_own_descriptors(exec.input, exec.output, exec.errors, exec.plan.socket)) {
     end_guard(exec.plan.socket, {.start_error = errno});
   }
   ::fcntl(exec.socket, F_SETFD, 0);
@@ -141,7 +143,7 @@ void become_guard_if_asked(int count, char** arguments) {
 
 }  // namespace
 
-pid_t start_guard(const GuardPlan& plan, char* const* environment, int input, int output) {
+pid_t start_guard(const GuardPlan& plan, char* const* environment, int input, int output, int errors) {
   if (own_program_file < 0) {
     errno = ENOEXEC;
     return -1;
@@ -159,7 +161,7 @@ pid_t start_guard(const GuardPlan& plan, char* const* environment, int input, in
   for (char* const* word = plan.command; *word != nullptr; ++word) words.emplace_back(*word);
   const std::vector<char*> arguments = argument_vector(words);
   const BlockedSignals blocked;
-  return vfork_guard({plan, arguments.data(), environment, input, output, socket, file});
+  return vfork_guard({plan, arguments.data(), environment, input, output, errors, socket, file});
 }
 
 }  // namespace quorumor

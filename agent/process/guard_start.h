@@ -15,7 +15,7 @@
 namespace quorumor {
 
 // Returns the guard's process id, or -1 with errno set. A later failure arrives on the plan's socket. Unless the plan
-// is attached, `input` and `output` become the program's standard descriptors.
-pid_t start_guard(const GuardPlan& plan, char* const* environment, int input, int output);
+// is attached, `input`, `output` and `errors` become the program's standard descriptors.
+pid_t start_guard(const GuardPlan& plan, char* const* environment, int input, int output, int errors);
 
 }  // namespace quorumor

@@ -1,5 +1,5 @@
-// `debug bundle`: what an agent and its machine can tell, in a directory to send to whoever helps. No secrets: the API
-// has none, and the payloads of applications' events are taken out.
+// `debug bundle`: what an agent and its machine can tell, in a directory to send to strangers. The API has no keys.
+// Payloads and the output of programs are taken out. So are the digests of payloads, which reveal a short one.
 #include "cli/client/admin_client.h"
 #include "cli/client/asking.h"
 #include "cli/common/answer.h"
@@ -12,6 +12,8 @@
 
 #include <sys/resource.h>
 #include <sys/utsname.h>
+
+#include <regex>
 
 namespace quorumor {
 namespace {
@@ -36,17 +38,37 @@ std::string machine_text() {
          "\nopen files " + limit_text(RLIMIT_NOFILE) + "\nlocked memory " + limit_text(RLIMIT_MEMLOCK) + "\n";
 }
 
-// A line for each entry, without what applications have sent.
-std::string lines_without_payloads(const std::vector<boost::json::value>& events) {
+std::string events_without_payloads(const std::vector<boost::json::value>& events) {
   std::string out;
   for (boost::json::value event : events) {
-    for (const char* key : {"user_event", "message"}) {
-      boost::json::value* const sent = event.is_object() ? event.get_object().if_contains(key) : nullptr;
-      if (sent != nullptr && sent->is_object()) sent->get_object().erase("payload");
+    if (!event.is_object()) continue;
+    for (auto& field : event.get_object()) {
+      if (boost::json::object* const part = field.value().if_object()) part->erase("payload");
     }
     out += boost::json::serialize(event) + "\n";
   }
   return out;
+}
+
+std::string log_without_output(const std::vector<boost::json::value>& log) {
+  const std::regex digest("; sha256 [0-9a-f]{64}");
+  std::string out;
+  for (const boost::json::value& entry : log) {
+    auto line = api::from_json<api::LogLine>(entry);
+    line.message = std::regex_replace(line.summary.value_or(line.message), digest, "");
+    line.summary.reset();
+    out += api::json_text(line) + "\n";
+  }
+  return out;
+}
+
+std::string status_without_output(const api::Received<api::Status>& status) {
+  boost::json::object out = status.source;
+  if (auto checks = status.health_checks) {
+    for (api::OwnCheck& check : *checks) check.reason = "omitted";
+    out["health_checks"] = api::to_json(*checks);
+  }
+  return boost::json::serialize(out) + "\n";
 }
 
 class DebugBundle {
@@ -84,25 +106,25 @@ Fallible<void> explain_members(DebugBundle& bundle, const std::string& members) 
 Fallible<int> write_bundle(const BundleOptions& o) {
   BOOST_OUTCOME_TRYV(check_may_create(o.out));
   if (may_exist(o.out)) return fail(o.out + " exists already; name a directory that does not");
-  BOOST_OUTCOME_TRYV(ask_status(o.dir));  // before anything is made
+  BOOST_OUTCOME_TRY(const auto status, ask_status(o.dir));  // before anything is made
   BOOST_OUTCOME_TRYV(make_private_directory(o.out));
   DebugBundle bundle(o.dir, o.out);
-  BOOST_OUTCOME_TRYV(bundle.save("status.json", request_of(api::GetStatus{})));
+  BOOST_OUTCOME_TRYV(bundle.write("status.json", status_without_output(status)));
   BOOST_OUTCOME_TRY(const std::string members, bundle.save("members.json", request_of(api::GetMembers{})));
   BOOST_OUTCOME_TRYV(bundle.save("peers.json", request_of(api::GetPeers{})));
   BOOST_OUTCOME_TRYV(bundle.save("keys.json", request_of(GetKeys{})));
   BOOST_OUTCOME_TRYV(bundle.save("metrics.txt", request_of(api::GetMetrics{})));
   BOOST_OUTCOME_TRYV(explain_members(bundle, members));
   BOOST_OUTCOME_TRY(const auto history, ask_for(o.dir, api::GetHistory{}));
-  BOOST_OUTCOME_TRYV(bundle.write("events.ndjson", lines_without_payloads(history.events)));
-  BOOST_OUTCOME_TRYV(bundle.write("log.ndjson", lines_without_payloads(history.log)));
+  BOOST_OUTCOME_TRYV(bundle.write("events.ndjson", events_without_payloads(history.events)));
+  BOOST_OUTCOME_TRYV(bundle.write("log.ndjson", log_without_output(history.log)));
   BOOST_OUTCOME_TRYV(bundle.write("machine.txt", machine_text()));
   boost::json::object out;
   out["directory"] = o.out;
   out["files"] = bundle.files();
   return print_answer(o.json,
                       "Wrote " + std::to_string(bundle.files()) + " files to " + o.out +
-                          ": names, addresses and the log, but no key and no event's payload.\n",
+                          ": names, addresses, tags and the log, but no key, payload, answer or output of a program.\n",
                       out);
 }
 

@@ -381,6 +381,10 @@ void Intake::on_stream_of(const NodeId& peer) {
   if (member->state != MemberState::unknown) on_heard(*member);
 }
 
+void Intake::on_connected_from(const NodeId& peer, const Endpoint& source) {
+  if (const Member* const member = s_.table.find(peer)) s_.contacts.own(*member).source = source;
+}
+
 void Intake::on_answer(const NodeId& peer) {
   Member* const member = s_.table.find(peer);
   if (member == nullptr || member == s_.self) return;

@@ -51,6 +51,7 @@ class Intake {
   const Discredit& discredit() const noexcept { return discredit_; }
   // The other end of a stream has authenticated as `peer`: counts as hearing a frame of it now.
   void on_stream_of(const NodeId& peer);
+  void on_connected_from(const NodeId& peer, const Endpoint& source);
   // A stream or a probe has succeeded: counts as hearing a frame of the peer's current process.
   void on_answer(const NodeId& peer);
   const WayBack& way_back() const noexcept { return back_; }

@@ -98,6 +98,7 @@ struct MemberView {
   Coordinate at;
   const std::vector<Endpoint>* endpoints = nullptr;  // nullptr: body unknown
   std::optional<Endpoint> proven;                    // the one of them at which it has answered this node
+  Endpoint source{};                                 // where its traffic last came from, if it came directly
   Bytes metadata;
   std::uint8_t protocol = 0;  // the highest version that it speaks; 0: body unknown
   Features features = 0;      // that it supports

@@ -287,6 +287,8 @@ void Connections::on_hello(Connection& connection, const Hello& hello) {
   // The peer has just proved that it runs, so its floor must no longer block its claim.
   s_.floors.readmit(connection.peer.id);
   intake_.take({RumorKind::credential, hello.credential, {}});
+  if (connection.is_inbound() && connection.endpoint.is_ip())
+    intake_.on_connected_from(connection.peer.id, connection.endpoint);
   // The hello counts as hearing from the member.
   if (has_features(connection)) intake_.on_stream_of(connection.peer.id);
   if (!connection.is_inbound() && connection.is_tcp)

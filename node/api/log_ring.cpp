@@ -16,11 +16,11 @@ const char* to_string(LogLevel level) noexcept {
   return "?";
 }
 
-void LogRing::add(WallTime at, LogLevel level, std::string_view key, std::string_view message,
-                  std::string_view member) {
-  const api::LogLine line{api::U64(newest() + 1), to_text_ms(at),
-                          to_string(level),       std::string(key),
-                          std::string(message),   api::only_if(!member.empty(), std::string(member))};
+void LogRing::add(WallTime at, LogLevel level, std::string_view key, std::string_view message, std::string_view member,
+                  std::string_view summary) {
+  api::LogLine line{api::U64(newest() + 1), to_text_ms(at),       to_string(level),
+                    std::string(key),       std::string(message), api::only_if(!member.empty(), std::string(member))};
+  if (!summary.empty()) line.summary = std::string(summary);
   put(at, valid_utf8(api::json_text(line)));
 }
 

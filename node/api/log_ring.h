@@ -72,7 +72,9 @@ class LineRing {
 class LogRing final : public LineRing {
  public:
   using LineRing::LineRing;
-  void add(WallTime at, LogLevel level, std::string_view key, std::string_view message, std::string_view member);
+  // Requires: if `message` has a program's output, `summary` is the same without it. Debug bundles rely on that.
+  void add(WallTime at, LogLevel level, std::string_view key, std::string_view message, std::string_view member,
+           std::string_view summary = {});
 };
 
 }  // namespace quorumor

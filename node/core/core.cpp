@@ -513,6 +513,7 @@ void NodeCore::for_each_member(const std::function<void(const MemberView&)>& vis
     const Contact& contact = impl_->state.contacts[*m];
     const RoundTrips& trips = impl_->probes.round_trips(*m);
     if (contact.proven && contact.proven->is_ip()) v.proven = contact.proven;
+    v.source = contact.source;
     v.answers = contact.answers;
     v.path = kind_of_path(impl_->state, *m);
     v.is_hidden = has_relays(*m);

@@ -163,8 +163,9 @@ QUORUMOR_JSON_OBJECT(Cause, (Text, kind), (Texts, accusers), (Count, needed));
 QUORUMOR_JSON_OBJECT(EventLine, (U64, seq), (Text, time), (Text, event), (optional<Text>, member), (optional<Text>, id),
                      (optional<U64>, generation), (optional<U64>, incarnation), (optional<Text>, endpoint),
                      (optional<Text>, reason), (optional<Cause>, cause), (optional<UserEvent>, user_event));
+// If `message` has a program's output, `summary` is the same without it.
 QUORUMOR_JSON_OBJECT(LogLine, (U64, seq), (Text, time), (Text, level), (Text, event), (Text, message),
-                     (optional<Text>, member));
+                     (optional<Text>, member), (Omittable<Text>, summary));
 // GET /v1/history: the lines that both streams still hold.
 QUORUMOR_JSON_OBJECT(History, (vector<boost::json::value>, events), (vector<boost::json::value>, log));
 

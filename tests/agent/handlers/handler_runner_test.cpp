@@ -68,9 +68,7 @@ struct Lab {
   std::string output() {
     runner.finish(kHandlerWait);
     REQUIRE(reports.size() == 1);
-    const std::string& text = reports.front().text;
-    const std::size_t at = text.find("ms: ");
-    return at == std::string::npos ? "" : text.substr(at + 4);
+    return reports.front().output;
   }
 };
 
@@ -241,6 +239,26 @@ TEST_CASE("a waiting call runs once although a reload makes its handler less spe
   std::filesystem::remove_all(directory);
 }
 
+TEST_CASE("a call's answer has standard error only after a failure, and no report repeats an answer") {
+  struct Row {
+    const char *line, *answer, *logged;
+  };
+  const Row rows[] = {
+      {"printf err >&2; printf out", "out", "err"},
+      {"printf err >&2; printf out; false", "outerr", ""},
+      {"head -c 200000 /dev/zero | tr '\\0' '\\n' >&2; printf out", "out", ""},  // more than a pipe holds
+      {"sleep 1 >&- & printf out", "out", ""},
+  };
+  for (const Row& row : rows) {
+    CAPTURE(std::string(row.line));
+    Lab lab({shell("call:get", row.line)});
+    lab.call("get");
+    CHECK(lab.answers() == row.answer);
+    CHECK(lab.output() == row.logged);
+    CHECK(lab.reports.front().text.ends_with("ms"));
+  }
+}
+
 TEST_CASE("the most specific handler answers a call, and the others run too") {
   std::vector<Handler> handlers;
   for (const char* on : {"*", "query", "call", "query:pay", "call:pay"}) {
@@ -292,7 +310,7 @@ TEST_CASE("handlers can be replaced while one runs") {
   lab.offer(member_news(Event::Kind::member_dead, "n5"), "n5");
   lab.runner.finish(kHandlerWait);
   REQUIRE(lab.reports.size() == 2);
-  CHECK(lab.reports[0].text.ends_with("ms: new"));
+  CHECK(lab.reports[0].output == "new");
   CHECK(lab.reports[1].text == "'sh' for user:deploy from n2: killed, because the agent ends");
 }
 
@@ -377,7 +395,7 @@ TEST_CASE("a query that several handlers want has one answer") {
     std::erase_if(lab.reports, [](const HandlerReport& report) { return !report.query; });
     REQUIRE(lab.reports.size() == 1);
     CHECK(lab.reports[0].answer == row.answer);
-    CHECK(lab.reports[0].text.size() < 2 * HandlerRunner::kOutputKept);
+    CHECK(lab.reports[0].output.empty());
   }
 }
 
@@ -415,7 +433,7 @@ TEST_CASE("a large payload is the exact input, and a program need not read it") 
   lab.runner.finish(kHandlerWait);
   CHECK(lab.runner.counters().runs == 2);
   CHECK(lab.runner.counters().failures == 0);
-  std::erase_if(lab.reports, [](const HandlerReport& report) { return report.text.ends_with("ms"); });
+  std::erase_if(lab.reports, [](const HandlerReport& report) { return report.output.empty(); });
   CHECK(lab.output() == "16777216 16777216");
 }
 
