@@ -3,7 +3,7 @@
 
     systemd.py BASE_SYSTEM DEB [STEP...]
 
-It first deploys three durable machines and an invited one as docs/guide/deploy.md says. Each step in STEPS then starts
+It first deploys four durable machines and an invited one as docs/guide/deploy.md says. Each step in STEPS then starts
 from a healthy cluster and leaves one.
 """
 import os
@@ -74,14 +74,14 @@ class Fleet:
 
     def is_healthy(self):
         for machine in self.members():
-            until(machine, "quorumor wait --members 4 && quorumor check")
+            until(machine, "quorumor wait --members 5 && quorumor check")
             machine.run_until_shown(self.page.check)
 
     def deploy(self):
-        *self.durable, self.web, offline = map(self.install, ("k1", "k2", "k3", "web-1", "offline"))
+        *self.durable, self.web, offline = map(self.install, ("k1", "k2", "k3", "k4", "web-1", "offline"))
         self.page = Page(offline)
         self.page.deploy(self.durable, [self.web])
-        prints(self.web, "systemctl status quorumor", "Status: .*4 alive")
+        prints(self.web, "systemctl status quorumor", "Status: .*5 alive")
         agent = self.web.run(f"cat /proc/{show(self.web, 'MainPID')}/status")
         assert "Seccomp:\t2" in agent and "CapBnd:\t0000000000000000" in agent, agent
 
@@ -118,7 +118,7 @@ class Fleet:
         self.web.run(f"kill -STOP {show(self.web, 'MainPID')}")
         prints(self.web, "journalctl -u quorumor", "Failed with result .watchdog")
         until(self.web, "systemctl is-active quorumor")
-        assert [show(machine, "NRestarts") for machine in self.members()] == ["0", "0", "0", "1"]
+        assert [show(machine, "NRestarts") for machine in self.members()] == ["0", "0", "0", "0", "1"]
 
     def busy_port_at_a_start(self):
         """The unit retries a runtime error without a limit, so the agent returns once its port is free."""
@@ -152,13 +152,13 @@ class Fleet:
         drop_in(machine, "LoadCredential=invitation:/root/web.invitation")
         loaded = "/run/credentials/quorumor.service/invitation"
         machine.configure(self.page.invited.text.replace("/etc/quorumor/invitation", loaded))
-        machine.run(self.page.start.text + "quorumor wait --members 5; systemctl stop quorumor")
+        machine.run(self.page.start.text + "quorumor wait --members 6; systemctl stop quorumor")
         machine.run("install -o quorumor -m 600 <(echo tundra-ANVIL-7731-mosaic-plinth-quorum) /srv/passphrase\n"
                     f"{AS_AGENT} node seal --dir /var/lib/quorumor --passphrase-file /srv/passphrase\n"
                     "systemd-creds encrypt --name quorumor /srv/passphrase /etc/quorumor/passphrase.cred")
         drop_in(machine, "LoadCredentialEncrypted=quorumor:/etc/quorumor/passphrase.cred")
         machine.configure(settings_of(self.page.durable) + "keys.passphrase_credential = 'quorumor'\n")
-        machine.run("systemctl start quorumor; quorumor wait --members 5; systemctl reload quorumor")
+        machine.run("systemctl start quorumor; quorumor wait --members 6; systemctl reload quorumor")
         machine.run("apt-get remove quorumor")
         prints(self.web, "quorumor members", "^web-2 +left")
         machine.close()
@@ -244,7 +244,7 @@ class Fleet:
 
     def replacement(self):
         """k2 is lost, and a new machine takes its name by docs/guide/members.md, "Replace a machine"."""
-        k1, old, _ = self.durable
+        k1, old = self.durable[:2]
         offline = self.page.offline
         old.crash()
         new = self.durable[1] = self.install("k2-new")
@@ -255,7 +255,7 @@ class Fleet:
         self.page.admit_durable(new, "k2", sign)
         offline.give("old-k2.revoked", k1)
         k1.run(revoke.replace("NODEDIR", "/var/lib/quorumor"))
-        new.run(self.page.start.text + "quorumor wait --members 4")
+        new.run(self.page.start.text + "quorumor wait --members 5")
         k1.run(rotate.replace("KEYMASTERDIR", "/var/lib/quorumor"))
         old.boot()
         prints(old, "systemctl show quorumor -p ActiveState", "=failed")
@@ -263,20 +263,20 @@ class Fleet:
         old.close()
 
     def full_stop(self):
-        """After an orderly stop and after a crash of all, two durable machines elect a leader without the third."""
+        """After an orderly stop and after a crash of all, three durable machines elect a leader without the fourth."""
         for stop in (SystemdMachine.shut_down, SystemdMachine.crash):
             for machine in self.members():
                 stop(machine)
-            for machine in (self.web, *self.durable[:2]):
+            for machine in (self.web, *self.durable[:3]):
                 machine.boot()
-            wait(self.one_of_two_has_the_lease, 30)
-            self.durable[2].boot()
+            wait(self.one_of_three_has_the_lease, 30)
+            self.durable[3].boot()
             self.is_healthy()
 
-    def one_of_two_has_the_lease(self):
+    def one_of_three_has_the_lease(self):
         """The lease needs a view quorum. `leader` alone would also answer from a stored view."""
         time.sleep(0.5)
-        return any(machine.succeeds("quorumor leader --role voter --self --lease") for machine in self.durable[:2])
+        return any(machine.succeeds("quorumor leader --role voter --self --lease") for machine in self.durable[:3])
 
 
 STEPS = ["commands_need_no_dir", "reload", "invalid_file_at_a_start", "watchdog", "busy_port_at_a_start", "upgrade",

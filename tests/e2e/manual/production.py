@@ -127,13 +127,13 @@ class Page:
             machine.run_until_shown(self.check)
 
 
-def run_section(k1, k2, k3, web1, web2, offline):
+def run_section(k1, k2, k3, k4, web1, web2, offline):
     page = Page(offline)
-    page.deploy([k1, k2, k3], [web1, web2])
-    print("ok    the page's commands give three durable and two invited machines")
+    page.deploy([k1, k2, k3, k4], [web1, web2])
+    print("ok    the page's commands give four durable and two invited machines")
 
     assert not page.offline.succeeds(page.invite.text.replace("--passphrase-file PASSFILE", "").rstrip())
-    assert not any(k2.succeeds(f"curl -fsm 5 192.0.2.{host}:9947/metrics") for host in (1, 4))
+    assert not any(k2.succeeds(f"curl -fsm 5 192.0.2.{host}:9947/metrics") for host in (1, 5))
     web2.run(page.delete_invitation.text + "kill $!; wait $!\n" + page.start.text)
     web2.run_until_shown(page.check)
     print("ok    the authority is sealed, the metrics are private, and a restart needs no invitation")
@@ -141,12 +141,12 @@ def run_section(k1, k2, k3, web1, web2, offline):
     k1.crash()
     web1.crash()
     web1.run("rm -r var/lib/quorumor/*\n" + page.join.text)
-    wait(lambda: web1.succeeds("quorumor leader --role voter --dir /var/lib/quorumor | grep -w 'k[23]'"), 120)
+    wait(lambda: web1.succeeds("quorumor leader --role voter --dir /var/lib/quorumor | grep -w 'k[234]'"), 120)
     print("ok    without k1, a machine with an empty disk is admitted and finds a new leader")
 
 
 def main():
-    with hosts_named(["k1", "k2", "k3", "web-1", "web-2", "offline"], Machine) as machines:
+    with hosts_named(["k1", "k2", "k3", "k4", "web-1", "web-2", "offline"], Machine) as machines:
         run_section(*machines)
 
 

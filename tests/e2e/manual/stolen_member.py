@@ -44,8 +44,8 @@ def serve(machine, http):
 
 class Fleet:
     def __init__(self, machines):
-        self.k1, self.k2, self.k3, self.backend, self.balancer, self.runner, self.offline = machines
-        self.durable = machines[:3]
+        *self.durable, self.backend, self.balancer, self.runner, self.offline = machines
+        self.k1, self.k2 = self.durable[:2]
         self.page = Page(self.offline)
         self.handlers = recipe("deploy", "toml", "handler") + "\n" + recipe("shared-file", "toml", "handler").replace(
             "name:n1", "name:k1")
@@ -57,7 +57,7 @@ class Fleet:
         self.balancer.write("/etc/quorumor/agent.d/handlers.toml", edit(self.handlers))
         self.balancer.run("chmod 644 /etc/quorumor/agent.d/*")
         self.balancer.run("kill $AGENT; wait $AGENT; systemctl enable --now quorumor; AGENT=$!")
-        self.balancer.run(f"until quorumor wait {NODE} --members 5; do sleep 0.1; done")
+        self.balancer.run(f"until quorumor wait {NODE} --members 6; do sleep 0.1; done")
 
     def set_up(self):
         self.page.deploy(self.durable, [self.backend, self.balancer])
@@ -112,7 +112,7 @@ class Fleet:
         serve(runner, "server { listen 8080; return 200 'runner'; }")
         self.address = runner.run("ip -br -4 addr | grep -o '192\\.0\\.2\\.[0-9]*'").strip()
         self.start_thief("runner-2", f"--advertise {FOREIGN}:7942")
-        runner.run(f"until quorumor wait {NODE} --members 6; do sleep 0.1; done")
+        runner.run(f"until quorumor wait {NODE} --members 8; do sleep 0.1; done")
         self.start_job(runner)
         wait(lambda: "runner-2 is left out" in self.balancer.run("cat render.log"), PATIENCE)
         wait(lambda: "runner-1.cluster.internal" in self.rendered(), PATIENCE)
@@ -205,7 +205,7 @@ def main():
     if not installed("nginx"):
         print("skip  nginx is not installed")
         return
-    with hosts_named(["k1", "k2", "k3", "web-1", "web-2", "runner-1", "offline"], Machine) as machines:
+    with hosts_named(["k1", "k2", "k3", "k4", "web-1", "web-2", "runner-1", "offline"], Machine) as machines:
         fleet = Fleet(machines)
         run_steps(fleet.set_up, fleet.steal, fleet.the_runner_gains_nothing, fleet.the_operators_still_can,
                   fleet.without_the_rules_it_gains_all_but_the_address,

@@ -46,8 +46,9 @@ def usable(machine):
 
 class Year:
     def __init__(self, machines):
-        self.k1, self.k2, self.k3, self.new_k1, self.web, self.retired, self.stolen, self.late, self.offline = machines
-        self.members = {m.name: m for m in (self.k1, self.k2, self.k3, self.web, self.retired, self.stolen)}
+        *self.durable, self.new_k1, self.web, self.retired, self.stolen, self.late, self.offline = machines
+        self.k1, self.k2 = self.durable[:2]
+        self.members = {m.name: m for m in (*self.durable, self.web, self.retired, self.stolen)}
         self.page = Page(self.offline)
         self.root = Path(self.offline.directory).parent
         self.day = 0
@@ -134,10 +135,10 @@ class Year:
         self.is_refused(self.stolen, with_invitation)
 
     def a_cluster_starts_and_a_succession_is_proposed(self):
-        self.page.deploy([self.k1, self.k2, self.k3], [self.web, self.retired])
+        self.page.deploy(self.durable, [self.web, self.retired])
         self.offline.run(self.page.invite.text.replace("24h", "9000h"))  # the thief's stays valid
         self.page.join_invited(self.stolen)
-        for machine in (self.k1, self.k2, self.k3):
+        for machine in self.durable:
             self.start_job(machine)
         *prepare, publish = manual("keys", "Name a root")
         self.offline.run("\n".join(prepare))
@@ -171,7 +172,7 @@ class Year:
         self.settle()
 
     def a_new_invitation_admits_a_machine(self):
-        self.offline.run(f"{self.page.invite.text.replace('192.0.2.1:', '192.0.2.4:').rstrip()} --days {VALID_DAYS}")
+        self.offline.run(f"{self.page.invite.text.replace('192.0.2.1:', '192.0.2.5:').rstrip()} --days {VALID_DAYS}")
         self.page.join_invited(self.late)
         self.members[self.late.name] = self.late
         self.settle()
@@ -230,7 +231,8 @@ class Year:
 
 
 def main():
-    with hosts_named(["k1", "k2", "k3", "new-k1", "web-1", "web-2", "web-3", "web-4", "offline"], Machine) as machines:
+    names = ["k1", "k2", "k3", "k4", "new-k1", "web-1", "web-2", "web-3", "web-4", "offline"]
+    with hosts_named(names, Machine) as machines:
         year = Year(machines)
         run_steps(year.a_cluster_starts_and_a_succession_is_proposed, year.a_retired_machine_gets_no_renewal,
                   year.it_expires, year.the_leading_voter_is_replaced, year.a_new_invitation_admits_a_machine,
