@@ -4,7 +4,7 @@
     stolen_member.py PATH_TO_QUORUMOR
 
 The runner has joined by an invitation for `runner-*`, and uses ordinary commands. Its second agent advertises the
-address of another machine. Without the rules, the same commands reach the handlers, the balancer and the job.
+address of another machine. Under open rules, the same commands reach the handlers, the balancer and the job.
 Before the theft is noticed, a spare replaces the second agent under its name.
 """
 import json
@@ -33,8 +33,8 @@ def service(page, language):
     return re.search(r"^ExecStart=(.*)$", recipe(page, language, "ExecStart="), re.M).group(1)
 
 
-def without_rules(text):
-    return re.sub(r"^\[\[allow\]\]\n(.+\n)*", "", text, flags=re.M)
+def admitting_all(text):
+    return re.sub(r"^from = .*\n(signers = .*\n)?", 'from = ["name:*"]\n', text, flags=re.M)
 
 
 def serve(machine, http):
@@ -155,8 +155,8 @@ class Fleet:
         wait(lambda: self.balancer.succeeds("grep good /srv/shared/app.conf"), PATIENCE)
         assert self.harms() == set()
 
-    def without_the_rules_it_gains_all_but_the_address(self):
-        self.configure_balancer(without_rules)
+    def with_open_rules_it_gains_all_but_the_address(self):
+        self.configure_balancer(admitting_all)
         wait(lambda: "requests" in self.harms(), PATIENCE)
         wait(lambda: self.balancer.succeeds(f"quorumor state get k1 file/app.conf {NODE}"), PATIENCE)
         self.attack(8)
@@ -208,7 +208,7 @@ def main():
     with hosts_named(["k1", "k2", "k3", "k4", "web-1", "web-2", "runner-1", "offline"], Machine) as machines:
         fleet = Fleet(machines)
         run_steps(fleet.set_up, fleet.steal, fleet.the_runner_gains_nothing, fleet.the_operators_still_can,
-                  fleet.without_the_rules_it_gains_all_but_the_address,
+                  fleet.with_open_rules_it_gains_all_but_the_address,
                   fleet.a_spare_takes_the_name_before_the_theft_is_noticed, fleet.it_cannot_return_after_the_runbook)
 
 
