@@ -6,7 +6,7 @@ endif()
 
 # Raise this when a struct or the virtual functions of quorumor/node.h differ from the last released library, and
 # rename the package in packaging/debian.
-set(quorumor_abi 4)
+set(quorumor_abi 5)
 
 add_library(quorumor_quorumor SHARED ${generated}/empty.cpp)
 target_link_libraries(quorumor_quorumor PRIVATE $<LINK_LIBRARY:WHOLE_ARCHIVE,quorumor_embed>)
