@@ -25,7 +25,7 @@ struct RestoredDesk : AuthorityFixture {
     if (is_running) node.known_until = exported;
     REQUIRE(restored.learn(node, now).has_value());
     now += 1min;
-    if (!restored.renew({{}, now + 48h}, key, now, rng)) return std::nullopt;
+    if (!restored.renew({{"n1"}, now + 48h}, key, now, rng)) return std::nullopt;
     return wall_from_seconds(static_cast<std::int64_t>(restored.ledger().value().find_id(member.id)->serial.value));
   }
 };

@@ -314,7 +314,7 @@ TEST_CASE("succession: the own ledger has the authority's decisions, and nothing
   for (const Credential& forged : {usurper, promoted, c.stranger("thief")}) c.feed(forged);
   c.feed_revocation(k1);
   REQUIRE(c.authority.learn(c.node.evidence, c.now).value().credentials == 3);
-  REQUIRE(c.authority.renew({{}, n2.not_after}, c.key, c.now, c.rng).has_value());
+  REQUIRE(c.authority.renew({{"n2", "n3", "thief"}, n2.not_after}, c.key, c.now, c.rng).has_value());
   REQUIRE(c.admit(c.authority, "n4").has_value());
 
   const Ledger own = c.authority.own_ledger().value();
