@@ -230,7 +230,10 @@ void Rights::infer_signatures(Delivery& event) const {
   // A member that ignored its renewal has signed under an older credential than the assumed one.
   for (std::size_t i = 0; is_direct && i < event.senders.size(); ++i) {
     const auto known = read_held_credential(known_credential(s_, out.of_senders[i].id));
-    if (known) keep_common(event.senders[i], *known);
+    if (!known) continue;
+    // Releases up to 0.4 stored no roles, and a run without one would now be dropped as untrusted.
+    if (event.senders[i].roles.empty()) event.senders[i].roles = known->roles;
+    keep_common(event.senders[i], *known);
   }
   event.detail = std::move(out);
 }

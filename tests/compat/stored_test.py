@@ -141,12 +141,12 @@ class Protocol2(unittest.TestCase):
         c.up("n3")  # alone, so all that it shows comes from its files
         self.assertEqual(c.ask("n3", "view")["digest"], expected["view"]["digest"])
         self.assertEqual({n: c.serial_at("n3", n) for n in expected["serials"]}, expected["serials"])
-        wait(lambda: pathlib.Path(c.path("n3.got")).exists() and c.read("n3.got").strip() == b"v1", PATIENCE)
 
         names = ["n3", "n1", "n2", "n4"]
         for name in names[1:]:
             c.up(name)
         c.formed(names)
+        wait(lambda: pathlib.Path(c.path("n3.got")).exists() and c.read("n3.got").strip() == b"v1", PATIENCE)
         for owner in names[:3]:
             wait(lambda: c.call("state", "get", owner, "home", "--dir", c.path("n4")).stdout == f"of {owner}", PATIENCE)
         c.invite("n5")
@@ -258,6 +258,7 @@ class Rights(unittest.TestCase):
         c.write("n1.go", "")
         c.write("n1.got", "")
         c.up("n1")
+        c.up("n2")  # stored runs start after the first sync
         wait(lambda: sorted(c.read("n1.got").split()) == [b"by-role", b"by-zone", b"private"], PATIENCE)
 
     def test_the_ban_and_the_answered_addresses_stay(self):
@@ -304,6 +305,7 @@ class Names(unittest.TestCase):
         c = self.c
         c.write("n1.got", "")
         c.write("n1.go", "")
+        c.up("n2")  # stored runs start after the first sync
         wait(lambda: b"two-signers" in c.read("n1.got"), PATIENCE)
         return c.read("n1.got").decode().split()
 
@@ -321,7 +323,6 @@ class Names(unittest.TestCase):
         c.up("n1", join=["n2"])
         c.at("n1", "apply", c.path("n5.closed"), "--force")
         wait(lambda: "waiting runs are dropped" in c.log("n1"), PATIENCE)
-        c.up("n2")  # stored runs start after the first sync
         self.assertEqual(self.finish_runs(), ["direct", "invited", "two-signers"])
 
     def test_a_name_revokes_its_namesake_too(self):

@@ -8,6 +8,7 @@ import os
 import pathlib
 import signal
 import sys
+import time
 import unittest
 
 from agents import TOLERATE_STALLS, Followed, Place, end_well_on_signals, free_port, wait
@@ -160,7 +161,7 @@ class Defaults(Case):
         self.reload(rule("state"))  # the handler has no key that this could delete
         self.expect_runs()
         self.reload("")
-        self.order("renew", "till", "--role", "ops")
+        self.order("admit", "--renew", "till", "--role", "ops", at="till")
         self.expect_runs("kset/till")
 
         self.hold.touch()
@@ -280,16 +281,32 @@ class StoredRuns(Case):
         self.start_server()
         self.expect_runs("waiting/laptop", "waiting/k1")
 
-    def test_they_stay_stored_until_the_node_joins_or_continues_alone(self):
+    def test_they_stay_stored_until_the_node_joins(self):
         self.store_runs()
         for name in ("till", "k1"):
             self.p.agents[name].kill()
         self.start_server()
         self.logged("cannot reach")
+        time.sleep(3)  # longer than a node that has joined would wait
         self.stop("server")
         self.assertEqual(self.ran(), [])
-        self.start("server", self.handler())  # without seeds, it continues alone
+        self.start_server()
+        self.start("k1", "")
         self.expect_runs("waiting/laptop", "waiting/k1")
+
+    def test_they_start_when_the_node_continues_alone(self):
+        self.form(["user"], {})
+        self.hold.touch()
+        for name in ("running", "waiting"):
+            self.send("k1", name)
+        self.stop("k1")
+        wait(lambda: self.p.states("server")["k1"]["state"] == "left", PATIENCE)
+        self.p.agents["server"].terminate()
+        self.logged("1 runs are stored for the next start")
+        self.hold.unlink()
+        self.p.agents["server"].wait(PATIENCE)
+        self.start("server", self.handler())
+        self.expect_runs("running/k1", "waiting/k1")
 
 
 if __name__ == "__main__":
