@@ -249,11 +249,8 @@ EffectiveSettings resolve_node(const std::vector<GivenSetting>& file, const std:
   if (!out.settings.minimum.value().is_valid()) {
     problems.push_back(out.origins["minimum.path_attacker"] + ": minimum.path_attacker: " + kMinimumPathRule);
   }
-  if (has_all(cluster.features, kViews) && !has_all(cluster.features, kProtocol2)) {
-    problems.push_back(out.origins["bootstrap.views"] + ": bootstrap.views: needs protocol = 2 or 3");
-  }
-  if (has_all(cluster.features, kVoters) && !has_all(cluster.features, kViews | kProtocol3)) {
-    problems.push_back(out.origins["bootstrap.voters"] + ": bootstrap.voters: needs views = true and protocol = 3");
+  if (has_all(cluster.features, kVoters) && !has_all(cluster.features, kViews)) {
+    problems.push_back(out.origins["bootstrap.voters"] + ": bootstrap.voters: needs views = true");
   }
   check_together(file.empty() ? "" : file.front().file, out, unset, problems);
   check_addresses(out, unset, problems);

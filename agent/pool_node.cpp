@@ -377,12 +377,6 @@ void PoolNode::publish_checks() {
   }
 }
 
-void PoolNode::warn_of_unpublished_checks() {
-  if (settings_.health_checks.empty()) return;
-  const Stats stats = runtime_->core().stats();
-  if (stats.joined && !has_all(stats.features, kProtocol3)) note(LogLevel::warning, "note", kChecksNeedProtocol3);
-}
-
 std::vector<api::OwnCheck> PoolNode::own_checks() const {
   if (!checks_) return {};
   return api::list_of(checks_->statuses(), [](const CheckStatus& status) {
@@ -428,7 +422,6 @@ void PoolNode::reload(const AgentSettings& now) {
   if (news.has_new_checks && checks_) {
     checks_->replace(settings_.health_checks);
     publish_checks();
-    warn_of_unpublished_checks();
   }
   if (news.has_new_tags) {
     const Fallible<void> changed = runtime_ ? runtime_->configure_tags(now.tags) : check_tags(now.tags);
@@ -596,7 +589,6 @@ void PoolNode::on_event(const Report& event, WallTime at) {
   if (read_only_) read_only_->announce();
   if (serf_ && handlers_->may_run(event)) serf_->on_event(event);
   handlers_->on_event(event);
-  if (event->kind == Event::Kind::joined) warn_of_unpublished_checks();
   if (event->kind == Event::Kind::clone_alarm) end(kExitCloned);
   if (event->kind == Event::Kind::revoked) end(kExitRevoked);
   if (event->kind == Event::Kind::left) end(kExitLeft);

@@ -107,7 +107,6 @@ class PoolNode {
   void start_checks();
   void on_check(const CheckStatus& status);
   void publish_checks();
-  void warn_of_unpublished_checks();
   std::vector<api::OwnCheck> own_checks() const;
   void on_renewed();
   void arm_limit_timer();

@@ -149,18 +149,15 @@ constexpr Setting kClusterSettings[] = {
      "The shortest time between two rotations of the cluster's key. Longer keeps a stolen keymaster from rotating all "
      "the time; shorter lets one eviction follow another sooner. A rotation may double or halve the value, up to 24h. "
      "It never falls below 1m, or below its value at bootstrap if that is less than 1m."},
-    {kBootstrap, "protocol", Setting::Cluster::protocol,
-     "The protocol version that every member must speak. 2 also admits nodes of release 0.3, and 1 those of "
-     "0.2, until the authority switches on a later protocol."},
     {kBootstrap, "views", Setting::Cluster::views,
-     "Whether the members agree on a sequence of views, for `quorumor view`, `leader` and `owners`. Needs protocol 2. "
+     "Whether the members agree on a sequence of views, for `quorumor view`, `leader` and `owners`. "
      "The authority can also switch views on later."},
     {kBootstrap, "voters", Setting::Cluster::voters,
      "Whether only members with the role `voter` vote on the views. Use it for any fleet whose machines come and go. "
-     "Needs views, protocol 3, and that role for the first node."},
+     "Needs views, and that role for the first node."},
 };
-// The floor of the interval follows from epoch_interval_min (NodeCore::bootstrap), and the features have three entries.
-static_assert(std::size(kClusterSettings) == field_count<ClusterParameters>() + 1,
+// The floor of the interval follows from epoch_interval_min (NodeCore::bootstrap), and the features have two entries.
+static_assert(std::size(kClusterSettings) == field_count<ClusterParameters>(),
               "a member of ClusterParameters has no entry in kClusterSettings");
 
 std::vector<Setting> make_all() {
@@ -254,8 +251,6 @@ std::string cluster_text(Setting::Cluster member, const ClusterParameters& p) {
     case Setting::Cluster::suite: return toml_quote(suite_text(p.suite));
     case Setting::Cluster::defense: return p.defense ? "true" : "false";
     case Setting::Cluster::path_attacker: return p.path_attacker ? "true" : "false";
-    case Setting::Cluster::protocol:
-      return has_all(p.features, kProtocol3) ? "3" : has_all(p.features, kProtocol2) ? "2" : "1";
     case Setting::Cluster::views: return has_all(p.features, kViews) ? "true" : "false";
     case Setting::Cluster::voters: return has_all(p.features, kVoters) ? "true" : "false";
     case Setting::Cluster::epoch_interval_min: break;
@@ -296,7 +291,6 @@ std::string Setting::takes() const {
   if (cluster == nullptr && (key_ == "name" || key_ == "passphrase_credential")) return "a name";
   if (cluster == nullptr) return key_ == "advertise" || key_ == kHttp || key_ == kSerfRpc ? "an address" : "a path";
   if (*cluster == Cluster::beta) return "a fraction from 0 to 0.333333, with at most 6 decimals";
-  if (*cluster == Cluster::protocol) return "1, 2 or 3";
   if (*cluster == Cluster::epsilon) return "a power of ten from 1e-2 to 1e-18";
   if (is_switch(*cluster)) return "true or false";
   return "a duration from " + to_text(kEpochIntervalLeast) + " to " + to_text(kEpochIntervalMost);
@@ -391,13 +385,6 @@ Problem Setting::set_cluster(ClusterParameters& out, const TomlValue& value, con
   if (member == Cluster::path_attacker) out.path_attacker = value.flag;
   if (member == Cluster::views) out.features = (out.features & ~kViews) | (value.flag ? kViews : 0);
   if (member == Cluster::voters) out.features = (out.features & ~kVoters) | (value.flag ? kVoters : 0);
-  if (member == Cluster::protocol) {
-    const auto version = whole_number(value.text);
-    if (!version || *version < limits::kVersionMin || *version > limits::kVersion) {
-      return what + ": " + quoted(value.text) + " is not " + takes();
-    }
-    out.features = initial_features(static_cast<unsigned>(*version)) | (out.features & (kViews | kVoters));
-  }
   if (member == Cluster::beta) {
     const auto ppm = parse_beta(value.text, what);
     if (!ppm) return ppm.error().message;

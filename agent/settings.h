@@ -46,7 +46,7 @@ struct AgentSettings {
   std::string passphrase_file, passphrase_credential;      // empty: none; at most one of the two
   std::vector<std::string> quorum_events, refused_events;  // patterns of names (services/events/event_rules.h)
   Config config;
-  ClusterParameters parameters{.features = initial_features(limits::kVersion)};  // used with --bootstrap only
+  ClusterParameters parameters;  // used with --bootstrap only
   Minimum minimum;
   // Not in the table below, for their tables have no fixed keys, or come more than once.
   Tags tags;
@@ -65,7 +65,7 @@ struct AgentSettings {
 class Setting {
  public:
   // The members of ClusterParameters. In the table [minimum], those of Protection.
-  enum class Cluster { beta, epsilon, suite, defense, path_attacker, epoch_interval_min, protocol, views, voters };
+  enum class Cluster { beta, epsilon, suite, defense, path_attacker, epoch_interval_min, views, voters };
   using Member =
       std::variant<const ConfigKey*, std::string AgentSettings::*, std::vector<std::string> AgentSettings::*, Cluster>;
 

@@ -9,7 +9,7 @@
 namespace quorumor {
 
 inline constexpr std::size_t kNameMax = 64;         // characters
-inline constexpr std::size_t kMemberNameMax = 253;  // as long as a host name; above kNameMax it needs protocol 2
+inline constexpr std::size_t kMemberNameMax = 253;  // as long as a host name
 
 // 1 to 64 characters of [a-z0-9._-].
 constexpr bool is_valid_name(std::string_view text, bool slash_allowed = false, std::size_t most = kNameMax) noexcept {

@@ -80,7 +80,7 @@ void add_commands(CLI::App& app, Chosen& chosen, const Program& program) {
 // `version` and `help [COMMAND...]`, as words beside the flags.
 void add_words(CLI::App& app, Chosen& chosen, const Program& program) {
   auto as_json = std::make_shared<bool>(false);
-  auto* version = app.add_subcommand("version", "Print the version, commit, protocol range and library versions");
+  auto* version = app.add_subcommand("version", "Print the version, commit, protocol and library versions");
   version->add_flag("--json", *as_json, "Print JSON");
   version->callback(
       [&chosen, as_json, print = program.print_version] { chosen = [as_json, print] { return print(*as_json); }; });

@@ -20,9 +20,8 @@ namespace {
 // Scripts read the first line, which is the same as the output of --version.
 int print_version(bool as_json) {
   using quorumor::limits::kVersion;
-  using quorumor::limits::kVersionMin;
   std::string text = std::string("quorumor ") + quorumor::kVersionText + "\ncommit: " + quorumor::build_commit() +
-                     "\nprotocol: " + std::to_string(kVersionMin) + " to " + std::to_string(kVersion) + "\n";
+                     "\nprotocol: " + std::to_string(kVersion) + "\n";
   boost::json::object libraries;
   for (const auto& [name, version] : quorumor::library_versions()) {
     text += name + ": " + version + "\n";
@@ -31,7 +30,7 @@ int print_version(bool as_json) {
   return quorumor::print_answer(as_json, text,
                                 {{"version", quorumor::kVersionText},
                                  {"commit", quorumor::build_commit()},
-                                 {"protocol_min", kVersionMin},
+                                 {"protocol_min", kVersion},
                                  {"protocol_max", kVersion},
                                  {"libraries", std::move(libraries)}});
 }

@@ -749,8 +749,7 @@ Fallible<void> AuthorityDirectory::write_era(std::uint32_t era) const {
 
 Fallible<EraOrder> AuthorityDirectory::start_views(const EraRequest& request, const SigningKey& key, WallTime now,
                                                    Rng& rng, const Handover<EraOrder>& hand_over) const {
-  const Features needed = kViews | (request.voting == Voting::named || request.lease != kLeaseDefault ? kProtocol3 : 0);
-  const FeatureOrder features{needed, wall_from_seconds(unix_seconds(now))};
+  const FeatureOrder features{kViews, wall_from_seconds(unix_seconds(now))};
   if (!is_valid(features)) return fail(kBadClock);
   BOOST_OUTCOME_TRY(const auto guard, lock());
   BOOST_OUTCOME_TRY(auto members, view_members(request.members, now));

@@ -1,5 +1,5 @@
-// Two rumors about the admissions that keymasters have signed (docs/protocol/invitations.md). Both need protocol 3, and
-// consist of credentials, so every member can check them.
+// Two rumors about the admissions that keymasters have signed (docs/protocol/invitations.md). Both consist of
+// credentials, so every member can check them.
 //
 //   Latest admission   the credential with the highest number under its grant
 //   Repeat             credential record bytes16 | second credential record without its grant record

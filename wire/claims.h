@@ -4,12 +4,12 @@
 //
 // Core content:  version u8 = 1 | id 16 | serial u64 | generation u64 | incarnation u64 | session key 32
 //                | flags u8 (bit 0: leaving; others refused) | next event u64 | body digest 32
-//                Version 2, only with kProtocol3, has incarnation u32 | key number u32 (not 0) for the incarnation.
+//                Version 2 has incarnation u32 | key number u32 (not 0) for the incarnation.
 // Body content:  version u8 = 1 | id 16 | protocol min u8 | protocol max u8 | endpoint count u8
 //                | {family u8 (4 or 6) | address 4 or 16 | port u16} ... | metadata bytes16 | fields (wire/fields.h)
 // Body fields:   1: features u32 | 2: release, printable ASCII without spaces
 //                | 3: reach = flags u8 (bit 0: hidden, 1: narrow, 2: no UDP; others ignored) | 0 to 4 relay ids
-// Protocol 1 refuses a body with fields, so members add them only once the cluster has switched on kProtocol2.
+// A body without fields is valid. Releases up to 0.7 signed such bodies, and member lists still hold them.
 #pragma once
 
 #include "base/codec.h"
@@ -70,11 +70,11 @@ inline bool shows_copy(const Core& a, const Core& b) noexcept {
 
 struct Body {
   NodeId id{};
-  std::uint8_t protocol_min = limits::kVersionMin;
+  std::uint8_t protocol_min = limits::kVersion;
   std::uint8_t protocol_max = limits::kVersion;
   std::vector<Endpoint> endpoints;  // 1 to 4, usable ones (Endpoint::is_unusable)
   ByteVector metadata;              // at most 512 bytes
-  ByteVector fields{};              // encoded, with those that this release does not know; none in protocol 1
+  ByteVector fields{};              // encoded, with those that this release does not know
   friend bool operator==(const Body&, const Body&) = default;
 };
 

@@ -263,9 +263,9 @@ Links::Handle Links::find(std::uint64_t prefix) const noexcept {
 
 const NodeId& Links::id_of(Handle peer) const noexcept { return at(peer).id; }
 
-void Links::set_session(SessionKey session, bool is_numbered) {
+void Links::set_session(SessionKey session) {
   QUORUMOR_ASSERT(session.public_key() != session_key());  // the marks below are about to go
-  const KeyNumber number = is_numbered ? key_number() : 0;
+  const KeyNumber number = key_number();
   own_.clear();
   own_.push_back({std::move(session), number});
   for (Handle peer = 0; peer < links_.size(); ++peer) {

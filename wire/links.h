@@ -80,8 +80,8 @@ class Links {
   // Links that hold keys; at most active_max.
   std::size_t active() const noexcept { return active_; }
   // Replaces all of this node's session keys by one, under the newest number, and resets every pair. Requires: a key
-  // that this node never had before. `is_numbered` false: the number is 0 again.
-  void set_session(SessionKey session, bool is_numbered = true);
+  // that this node never had before.
+  void set_session(SessionKey session);
   // Adds a session key under the next number. Existing links keep the key before it until the peer uses the new one, or
   // until `switch_to_newest`. Beyond kOwnKeysMax the oldest key is wiped. Requires: as above.
   void renew(SessionKey session);

@@ -1,4 +1,4 @@
-// Short items that services attach to pings and acks, so that they need no datagram of their own (protocol 2).
+// Short items that services attach to pings and acks, so that they need no datagram of their own.
 //
 //   {tag u8 | size u8 | bytes} ...      tags ascending, each at most once
 //

@@ -31,10 +31,10 @@ struct Message {
     epochKeyRequest @14 :EpochKeyRequest;
     epochKey @15 :EpochKey;
     answer @18 :Answer;          # to the query with this sequence
-    service @20 :ServiceMessage; # protocol 2
-    largeAnswer @21 :LargeAnswer; # protocol 2
-    pingWithNotes @22 :Data;     # protocol 2 (notes.h)
-    ackWithNotes @23 :Data;      # protocol 2
+    service @20 :ServiceMessage;
+    largeAnswer @21 :LargeAnswer;
+    pingWithNotes @22 :Data;     # notes.h
+    ackWithNotes @23 :Data;
   }
   rumors @16 :List(Rumor);
   nextEvent @17 :UInt32;         # the low half of the sequence of the sender's next event; uses former padding
@@ -76,7 +76,7 @@ struct Answer {
   truncated @3 :Bool;  # the payload is only the beginning of the answer
 }
 
-# A field of Answer would make every answer longer, also in clusters of protocol 1.
+# A field of Answer would make every answer longer.
 struct LargeAnswer {
   answer @0 :Answer;  # truncated
   manifest @1 :Data;  # of the whole answer (manifest.h)

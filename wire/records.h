@@ -43,15 +43,14 @@ enum class RumorKind : std::uint8_t {  // wire values, in order of dependency ex
   proof = 8,
   event = 9,
   endorsement = 10,  // depends on nothing (place_in_datagram)
-  features = 11      // protocol 2; depends on endorsements alone
+  features = 11      // depends on endorsements alone
 };
 
 inline constexpr unsigned kRumorKinds = 11;
 // Never assigned. The simulator sends it, to keep the skipping of unknown kinds tested.
 inline constexpr RumorKind kReservedRumor{0xff};
 inline constexpr RumorKind kTermRumor{77};  // the record that names the root (crypto/identity/term.h)
-// Kinds of rumors and of messages that a service defines for itself. Their content is opaque to this layer, and only
-// members that speak protocol 2 are sent them.
+// Kinds of rumors and of messages that a service defines for itself. Their content is opaque to this layer.
 inline constexpr std::uint8_t kFirstServiceKind = 64, kLastServiceKind = 127;
 template <class Kind>
 constexpr bool is_service_kind(Kind kind) noexcept {

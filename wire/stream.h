@@ -27,7 +27,7 @@ enum class Refusal : std::uint8_t {  // wire values
 };
 
 struct Hello {
-  std::uint8_t version_min = limits::kVersionMin;
+  std::uint8_t version_min = limits::kVersion;
   std::uint8_t version_max = limits::kVersion;
   Bytes credential;  // content || signature
   Signature proof{};
@@ -35,7 +35,7 @@ struct Hello {
   bool wants_all = false;  // this client knows no member but itself: the server tells it every member at once
   // content || signature each, in an order in which each is signed by the root or one before it.
   boost::container::static_vector<Bytes, kEndorsedMax> endorsements{};
-  Features features = 0;  // as stated; see supported_features
+  Features features = 0;  // that the sender supports
   bool channels = false;  // channel frames follow the hellos (channel_frame.h); the server repeats the flag
   bool visit = false;     // the client only tests its network (visit.h); the server repeats the flag
   bool watch = false;     // the connection stays open and idle; the server repeats the flag

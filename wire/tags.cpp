@@ -2,7 +2,6 @@
 
 #include "base/codec.h"
 #include "base/utf8.h"
-#include "wire/event_names.h"
 
 #include <algorithm>
 
@@ -51,13 +50,6 @@ Tags decode_tags(Bytes metadata) {
     out.emplace_hint(out.end(), std::move(key), std::move(value));
   }
   return r.finish() ? out : Tags{};
-}
-
-ByteVector protocol_1_metadata(Bytes metadata) {
-  Tags tags = decode_tags(metadata);
-  if (std::erase_if(tags, [](const auto& tag) { return tag_needs_protocol_2(tag.first); }) == 0)
-    return to_vector(metadata);
-  return encode_tags(tags).value_or(ByteVector{});
 }
 
 }  // namespace quorumor

@@ -58,7 +58,7 @@ Packed pack_member(const std::string& name, const ListedMember& member) {
                       {"Tags", pack_texts(member.tags)},
                       {"Status", pack_text(member.status)}};
   for (const std::string layer : {"Protocol", "Delegate"}) {
-    fields.emplace_back(layer + "Min", pack_number(limits::kVersionMin));
+    fields.emplace_back(layer + "Min", pack_number(limits::kVersion));
     fields.emplace_back(layer + "Max", pack_number(member.protocol));
     fields.emplace_back(layer + "Cur", pack_number(member.protocol));
   }

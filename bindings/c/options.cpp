@@ -53,8 +53,6 @@ void set_option(NodeOptions& options, const std::string& name, const std::string
     options.invitation_timeout = std::chrono::duration_cast<std::chrono::milliseconds>(*timeout);
   } else if (name == "preset") {
     options.preset = static_cast<NodeOptions::Preset>(choice_from(name, value, {"lan", "wan", "local"}));
-  } else if (name == "protocol") {
-    options.protocol = 1 + static_cast<unsigned>(choice_from(name, value, {"1", "2", "3"}));
   } else if (name == "log_level") {
     options.log_level = static_cast<LogEntry::Level>(choice_from(name, value, {"debug", "info", "warning", "error"}));
   } else {

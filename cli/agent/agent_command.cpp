@@ -37,9 +37,7 @@ std::vector<GivenSetting> given_flags(const AgentFlags& o) {
   for (const auto& [key, texts_given] : lists) {
     if (!texts_given.empty()) out.push_back(given_by_flag("", key, {TomlValue::Kind::texts, {}, false, texts_given}));
   }
-  const std::pair<const char*, const std::string&> numbers[] = {{"beta", o.beta},
-                                                                {"epsilon", o.epsilon},
-                                                                {"protocol", o.protocol}};
+  const std::pair<const char*, const std::string&> numbers[] = {{"beta", o.beta}, {"epsilon", o.epsilon}};
   for (const auto& [key, text] : numbers) {
     if (!text.empty()) out.push_back(given_by_flag("bootstrap", key, {TomlValue::Kind::number, text, false, {}}));
   }
@@ -104,10 +102,6 @@ Result<EffectiveSettings, Problems> load_agent(const AgentFlags& o) {
         "--beta, --epsilon, --suite, --defense and --path-attacker apply to the whole cluster; give them with "
         "--bootstrap only"};
   }
-  if (!o.protocol.empty() && !o.bootstrap) {
-    return Problems{
-        "--protocol applies to a new cluster; give it with --bootstrap only. A joining node needs no option"};
-  }
   if ((o.views || o.voters) && !o.bootstrap) {
     return Problems{std::string(o.views ? "--views" : "--voters") +
                     " applies to a new cluster; give it with --bootstrap only. A joining node needs no option"};
@@ -160,8 +154,6 @@ void add_agent_flags(CLI::App* c, AgentFlags& o) {
   c->add_option("--path-attacker", o.path_attacker,
                 "With --bootstrap: on draws more observers, to resist liars aided by an on-path attacker (off)")
       ->check(CLI::IsMember({"on", "off"}));
-  c->add_option("--protocol", o.protocol, "With --bootstrap: 3; or 2 to admit release 0.3, or 1 for 0.2 too (3)")
-      ->check(not_empty);
   c->add_flag("--views", o.views, "With --bootstrap: agree on views, for `quorumor view`, `leader` and `owners`");
   c->add_flag("--voters", o.voters, "With --bootstrap --views: only members with the role `voter` vote");
   c->add_option("--passphrase-file", o.passphrase_file,

@@ -13,7 +13,7 @@ struct AgentFlags {
   bool bootstrap = false, views = false, voters = false;
   std::string preset, log, log_level, http, invitation, name, root;
   std::string serf_rpc, serf_rpc_auth_file;
-  std::string beta, epsilon, suite, defense, path_attacker, protocol;
+  std::string beta, epsilon, suite, defense, path_attacker;
   std::string passphrase_file, passphrase_credential;
 };
 

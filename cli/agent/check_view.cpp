@@ -144,6 +144,13 @@ void add_warnings(const api::Status& status, std::vector<CheckResult>& out) {
   }
 }
 
+CheckResult old_protocol_of(std::size_t members) {
+  return {"protocol", false,
+          counted(members, "member runs", "members run") +
+              " release 0.7 or earlier without protocol-3, and cannot work with this release; upgrade all members, or "
+              "run `quorumor authority enable protocol-3 --authority DIR --out FILE` and `quorumor apply FILE`"};
+}
+
 std::vector<Endpoint> parse_endpoints(const api::Texts& texts) {
   std::vector<Endpoint> out;
   for (const std::string& each : texts) {
@@ -168,6 +175,8 @@ std::vector<CheckResult> find_faults(const api::Received<api::Status>& status, c
                                disk_of(status, disk_free, limits.disk_free_mb),
                                clock_of(status),
                                kernel_of(status, limits.lost_percent)};
+  if (status.protocol && status.protocol->members_old_protocol > 0)
+    out.insert(out.begin(), old_protocol_of(status.protocol->members_old_protocol));
   for (const auto& [section, value] : sections_of(status)) out.push_back(section->check(*value));
   if (status.earliest_expiry) out.push_back(renewal_of(*status.earliest_expiry, limits.credential_days));
   add_warnings(status, out);

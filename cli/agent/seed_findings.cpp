@@ -8,14 +8,9 @@
 namespace quorumor {
 namespace {
 
-constexpr const char* kEnableProtocol2 =
-    "the cluster has not switched on protocol-2. Upgrade all members, then run `quorumor authority enable protocol-2 "
-    "--authority DIR --out FILE` and `quorumor apply FILE`";
-
 bool has_ticket(const SeedReport& report) {
   return report.stage == SeedReport::Stage::greeted && report.answer.kind == VisitAnswer::Kind::ticket;
 }
-bool has_detours(const SeedReport& report) { return has_all(report.answer.ticket.features, kProtocol2); }
 
 std::string host_text(const Endpoint& at) {
   const std::string whole = at.to_string();
@@ -65,15 +60,9 @@ CheckResult judge_stream(const SeedReport& report, const Subject& self) {
   return judge_answer(report, self);
 }
 
-// A fault of UDP, which the agent works around if the cluster allows it.
-CheckResult judge_detour(const SeedReport& report, std::string subject, const std::string& fault, const char* detour,
-                         const std::string& remedy) {
-  if (has_detours(report)) {
-    return CheckResult::warning(std::move(subject),
-                                fault + "; the agent will " + detour + ". To avoid that, " + remedy);
-  }
-  return {std::move(subject), false,
-          fault + "; " + remedy + ". The agent cannot work around this, because " + kEnableProtocol2};
+// A fault of UDP, which the agent works around.
+CheckResult judge_detour(std::string subject, const std::string& fault, const char* detour, const std::string& remedy) {
+  return CheckResult::warning(std::move(subject), fault + "; the agent will " + detour + ". To avoid that, " + remedy);
 }
 
 Endpoint seen_address(const SeedReport& report) { return report.observed.value_or(report.answer.ticket.observed); }
@@ -112,10 +101,10 @@ std::vector<CheckResult> judge_seed(const SeedReport& report, const Subject& sel
   }
   if (!has_ticket(report)) return out;
   if (!report.socket) {
-    out.push_back(judge_detour(report, "udp", "no UDP socket has the IP version of " + report.at.to_string(), "use TCP",
+    out.push_back(judge_detour("udp", "no UDP socket has the IP version of " + report.at.to_string(), "use TCP",
                                "add a --bind of that version"));
   } else if (!report.observed) {
-    out.push_back(judge_detour(report, "udp", seed + " does not answer UDP", "use TCP",
+    out.push_back(judge_detour("udp", seed + " does not answer UDP", "use TCP",
                                "open UDP in both directions between this machine and " + report.at.to_string()));
   } else {
     out.push_back({"udp", true, seed + " answers UDP"});
@@ -123,7 +112,7 @@ std::vector<CheckResult> judge_seed(const SeedReport& report, const Subject& sel
     const std::string full = "datagrams of " + std::to_string(limits::kDatagram) + " bytes ";
     out.push_back(report.largest_echo == limits::kDatagram
                       ? CheckResult{"mtu", true, full + "pass to " + seed + " and back"}
-                      : judge_detour(report, "mtu",
+                      : judge_detour("mtu",
                                      full + "are lost to or from " + seed + ", and those of " +
                                          std::to_string(report.largest_echo) + " pass",
                                      "split them", "raise the path's MTU to 1280 or let fragments through"));
@@ -152,11 +141,10 @@ std::optional<CheckResult> judge_advertise(std::span<const SeedReport> reports, 
   };
   const auto report = std::ranges::find_if(reports, has_ticket);
   if (advertised.empty() || report == reports.end() || std::ranges::any_of(reports, confirms)) return std::nullopt;
-  const char* const outcome = has_detours(*report) ? "use relays" : "report this node as failed";
   return CheckResult::warning("advertise", "this node advertises " + advertised.front().to_string() + ", but '" +
                                                report->answer.seed + "' sees it at " + seen_text(*report) +
-                                               "; members that cannot reach the advertised address will " + outcome +
-                                               ". If that address is wrong, correct or remove --advertise");
+                                               "; members that cannot reach the advertised address will use relays. If "
+                                               "that address is wrong, correct or remove --advertise");
 }
 
 std::optional<CheckResult> judge_nat(std::span<const SeedReport> reports, std::span<const Endpoint> advertised) {
@@ -171,11 +159,6 @@ std::optional<CheckResult> judge_nat(std::span<const SeedReport> reports, std::s
     return CheckResult{"nat", true,
                        "behind NAT: " + sees + ". The router must forward TCP and UDP from the advertised " +
                            forwarded->to_string() + ", which is not tested"};
-  }
-  if (!has_detours(*report)) {
-    return CheckResult{"nat", false,
-                       "behind NAT: " + sees + ", and " + kEnableProtocol2 +
-                           ". Or forward a port, and set --advertise"};
   }
   const char* const mapping =
       maps_each_destination(*report, reports) ? ". Each seed sees another address, so hole punching may fail" : "";

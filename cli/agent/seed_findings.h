@@ -1,7 +1,6 @@
 // What `doctor` concludes from its visits to the seeds. Pure, so that each finding can be tested.
 //
-// Blocked UDP, a small MTU and NAT fail the check only in a cluster without the feature protocol-2. With that feature
-// the agent works around them.
+// Blocked UDP, a small MTU and NAT do not fail the check, because the agent works around them.
 #pragma once
 
 #include "cli/agent/check_view.h"

@@ -281,11 +281,6 @@ Fallible<int> admit(const AdmitOptions& o) {
   const Credential& c = bundle.credential.credential;
   auto warnings = admission_warnings(c, now);
   if (c.has_role(kKeymasterRole) && !c.draws) warnings.push_back(keymaster_without_draws(c.name));
-  if (c.name.size() > kNameMax) {
-    warnings.push_back(
-        "a name of more than 64 characters can join only a cluster with protocol-2; `quorumor status` shows whether it "
-        "is on");
-  }
   for (const std::string& warning : warnings) warn(warning);
 
   json::object out;

@@ -65,7 +65,7 @@ Fallible<std::string> write_invitation(const AuthorityDirectory& authority, cons
                                        const InvitationRequest& request, const std::string& place);
 // An output's place as a word of a suggested command: FILE for standard output.
 std::string file_word(const std::string& place);
-// protocol-3 implies protocol-2.
+// The name of either bit of kBaseFeatures gives both.
 Fallible<Features> parse_features(const std::vector<std::string>& names);
 // True if `inner` is `outer`, or lies below it.
 bool is_within(const std::filesystem::path& inner, const std::filesystem::path& outer);

@@ -156,12 +156,11 @@ void add_authority_eras(CLI::App* group, Chosen& chosen) {
   add_carried_out(c, o->out, "Where to write the signed order")->required();
   add_from(c, o->from, "for a running node's era, its beta, who votes and, without NAME, its live members");
   c->add_option("--beta", o->beta, "The share of members that may lie (that of --from, otherwise 0.1)");
-  add_duration(c, "--lease", o->lease,
-               "The length of the leader's lease (that of --from, otherwise 5s). Any but 5s switches on protocol-3",
-               kLeaseMin, kLeaseMax);
-  auto* const voters = c->add_flag(
-      "--voters", o->voters,
-      "Only members with the role voter vote; needs protocol 3. Without --from, give it to keep named voters");
+  add_duration(c, "--lease", o->lease, "The length of the leader's lease (that of --from, otherwise 5s)", kLeaseMin,
+               kLeaseMax);
+  auto* const voters =
+      c->add_flag("--voters", o->voters,
+                  "Only members with the role voter vote. Without --from, give it to keep named voters");
   c->add_flag("--no-voters", o->no_voters,
               "All members vote, even if --from has named voters (the default without --from)")
       ->excludes(voters);

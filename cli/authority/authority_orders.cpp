@@ -130,7 +130,7 @@ Fallible<Features> parse_features(const std::vector<std::string>& names) {
     if (!feature)
       return misuse("there is no feature '" + name +
                     "'; this release has: " + comma_list(feature_names(kSupportedFeatures)));
-    out |= *feature == kProtocol3 ? initial_features(3) : *feature;
+    out |= has_all(kBaseFeatures, *feature) ? kBaseFeatures : *feature;
   }
   return out;
 }
@@ -167,12 +167,12 @@ void add_authority_orders(CLI::App* group, Chosen& chosen) {
   c = group->add_subcommand("enable", "Sign an order that switches on features for the whole cluster");
   o = std::make_shared<VerdictOptions>();
   c->add_option("FEATURE", o->features,
-                "The features to switch on: protocol-2; protocol-3, which includes protocol-2; post-quantum, which "
-                "needs OpenSSL 3.5 on every member; event-rate-200, event-rate-1000 or event-rate-2000. A rate needs "
-                "protocol-2, and allows all members together that many events a second. The highest rate counts")
+                "The features to switch on: post-quantum, which needs OpenSSL 3.5 on every member; event-rate-200, "
+                "event-rate-1000 or event-rate-2000. A rate allows all members together that many events a second. The "
+                "highest rate counts")
       ->required();
   add_places(c, *o);
-  c->footer("Example:\n  quorumor authority enable protocol-3 --authority ~/authority --out protocol-3.order");
+  c->footer("Example:\n  quorumor authority enable event-rate-200 --authority ~/authority --out rate.order");
   run_with(c, o, chosen, sign_enable);
 }
 

@@ -85,11 +85,9 @@ std::string disk_line(const api::Disk& disk) {
 }
 
 std::string protocol_line(const api::Protocol& protocol) {
-  const bool has_features = !protocol.features.empty();
-  const std::string out = text(protocol.min) + " to " + text(protocol.max) +
-                          "; features switched on: " + (has_features ? text(protocol.features) : "none");
-  if (protocol.members_protocol_1 == 0) return out;
-  return out + "; members that speak only 1: " + text(protocol.members_protocol_1);
+  api::Texts chosen = protocol.features;
+  for (const std::string& always_on : feature_names(kBaseFeatures)) std::erase(chosen, always_on);
+  return text(protocol.max) + "; features switched on: " + (chosen.empty() ? "none" : text(chosen));
 }
 
 std::string tls_line(const api::Tls& tls) {
@@ -137,9 +135,6 @@ std::vector<std::pair<const char*, std::string>> warnings_of(const api::Status& 
   }
   if (s.joined && s.keymasters_alive == 0U) out.emplace_back("warning", kNoKeymaster);
   if (s.rotation_problem) out.emplace_back("warning", text(s.rotation_problem));
-  if (s.joined && s.health_checks && s.protocol && std::ranges::count(s.protocol->features, "protocol-3") == 0) {
-    out.emplace_back("warning", kChecksNeedProtocol3);
-  }
   if (s.tls && s.tls->key_exchange == "post-quantum" && s.tls->classical_keys > 0) {
     out.emplace_back("warning",
                      "frames are not post-quantum yet, because an older cluster key is live; if this lasts, run "

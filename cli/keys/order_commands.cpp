@@ -180,10 +180,12 @@ Fallible<api::Texts> members_without(const OrderOptions& o, const api::Texts& fe
 
 Fallible<int> enable(const OrderOptions& o) {
   BOOST_OUTCOME_TRY(const auto record, read_order(o));
-  const std::vector<std::string> features = feature_names(std::get<FeatureOrder>(record.what).features);
-  BOOST_OUTCOME_TRY(auto too_old, members_without(o, features));  // first: the order makes all members sign new claims
+  const Features ordered = std::get<FeatureOrder>(record.what).features;
+  const std::vector<std::string> features = feature_names(ordered);
+  BOOST_OUTCOME_TRY(auto too_old, members_without(o, feature_names(ordered & ~kBaseFeatures)));
   BOOST_OUTCOME_TRY(const auto status, ask_status(o.dir));
-  const bool was_on = lists_all(status.protocol.value_or(api::Protocol{}).features, features);
+  const api::Protocol protocol = status.protocol.value_or(api::Protocol{});
+  const bool was_on = lists_all(protocol.features, features) && protocol.members_old_protocol == 0;
   BOOST_OUTCOME_TRYV(call_agent(o.dir, PublishFeatures{order_body_of(record), o.force}));
   json::object out;
   out["accepted"] = true;
@@ -192,7 +194,7 @@ Fallible<int> enable(const OrderOptions& o) {
   std::string said =
       was_on ? "Already on: " + text(features) + ".\n"
              : "Switched on " + text(features) + " here. This node passes the order on to the other members.\n";
-  const bool is_post_quantum = has_all(std::get<FeatureOrder>(record.what).features, kPostQuantum);
+  const bool is_post_quantum = has_all(ordered, kPostQuantum);
   if (!too_old.empty()) {
     const std::string target = is_post_quantum ? " to this release and OpenSSL 3.5 or later" : "";
     said += "These members cannot rejoin until they are upgraded" + target + ": " + text(too_old) + "\n";

@@ -30,7 +30,7 @@ std::string root_line(const Root& root) {
   return "The root is " + root.to_string() + " keys, with the fingerprint " + to_hex(root.fingerprint()) + ".\n";
 }
 
-// The agent itself refuses a second root, and a cluster without protocol-3.
+// The agent itself refuses a second root.
 Fallible<void> hand_in_root(const std::string& dir, const RootOrder& order, const std::string& signer) {
   BOOST_OUTCOME_TRY(const auto status, ask_status(dir));
   if (status.cluster != to_hex(order.authorities.cluster())) {
@@ -102,8 +102,7 @@ Fallible<int> sign_root_order(const RootNamingOptions& o) {
   BOOST_OUTCOME_TRYV(authority.name_root(root, key, hand_over));
   if (!o.dir.empty()) return report_root_spread(o, root);
   return print_answer_beside(o.out, o.json,
-                             root_line(root) + "From now on, this authority's bundles and orders need protocol-3.\n" +
-                                 "Wrote " + (o.out.is_standard() ? "the order" : o.out.place) +
+                             root_line(root) + "Wrote " + (o.out.is_standard() ? "the order" : o.out.place) +
                                  " (no secret); pass it to any running node:\n  quorumor apply " +
                                  file_word(o.out.place) + " --dir NODEDIR\n",
                              {{"root", to_hex(root.fingerprint())}, {"order", o.out.place}});
@@ -132,7 +131,7 @@ void add_authority_root(CLI::App* group, Chosen& chosen) {
   add_duration(c, "--timeout", o->timeout, "How long to wait until all members have the root (5s)", 1ms, 24h);
   add_key_passphrase(c, o->passphrase_file);
   c->footer(
-      "The cluster needs protocol-3. Only the root itself can name another root later.\n"
+      "Only the root itself can name another root later.\n"
       "Example:\n  quorumor authority root --threshold 2 alice.pub bob.pub carol.pub --authority ~/authority --dir "
       "/var/lib/quorumor");
   run_with(c, o, chosen, sign_root_order);

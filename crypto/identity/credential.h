@@ -73,10 +73,6 @@ struct SignedCredential {
 
 // True if the name, zone, roles and draws together fit kCredentialContentMax. Only a long name can exceed it.
 bool fits_credential(const Credential& credential) noexcept;
-// True if release f2065456 refuses this credential.
-inline bool needs_protocol_2(const Credential& credential) noexcept {
-  return credential.admitted || credential.name.size() > kNameMax;
-}
 
 // Requires: valid names that fit, not_before < not_after, at most kRolesMax roles, draws only with the role keymaster,
 // and not `admitted`.

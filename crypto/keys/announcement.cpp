@@ -52,7 +52,7 @@ bool read_revocations(Reader& r, Announcement& out) {
   return !r.failed();
 }
 
-// False if they are stated as 0: no features have one encoding, that of protocol 1.
+// False if they are stated as 0: an announcement without features omits the field, so it has only one encoding.
 bool read_features(Reader& r, Announcement& out) noexcept {
   if (r.left() == 0) return true;
   out.parameters.features = r.u32();

@@ -71,14 +71,6 @@ std::optional<Copied> copy_of(const Proof& proof) {
   return Copied{a.value().id, a.value().at.generation, credential.value().admitted.has_value()};
 }
 
-bool quotes_renewed_core(const Proof& proof) noexcept {
-  const auto is_renewed = [](Bytes record) {
-    const auto core = decode_core(content_of(record));
-    return core && core.value().key_number != 0;
-  };
-  return proof.kind == RumorKind::core && (is_renewed(proof.first) || is_renewed(proof.second));
-}
-
 const char* misdeed(const Proof& proof) noexcept {
   if (is_of_draw(proof)) return "an epoch whose observers it has chosen";
   if (proof.kind == RumorKind::announcement) return "two announcements under one number";

@@ -35,8 +35,6 @@ std::optional<Proof> prove(RumorKind kind, Bytes one, Bytes other, Bytes credent
 std::optional<Copied> copy_of(const Proof& proof);
 // The owner of the proof's credential, whatever the proof proves.
 std::optional<Conviction> accused_by(const Proof& proof);
-// True if the proof contains a core that only members of protocol 3 can read.
-bool quotes_renewed_core(const Proof& proof) noexcept;
 // What the signer of a conviction's proof has signed: "two claims at one coordinate".
 const char* misdeed(const Proof& proof) noexcept;
 // True if only hashing shows whether it convicts.

@@ -29,8 +29,8 @@ struct MemberInfo {
   // still be alive, suspect or unreachable.
   bool failed = false;
   unsigned protocol = 0;                // the highest protocol version that it speaks; 0: not known yet
-  std::string release{};                // empty until the cluster has switched on protocol-2
-  std::vector<std::string> features{};  // that it supports, such as "protocol-2"
+  std::string release{};                // empty: not known yet
+  std::vector<std::string> features{};  // that it supports, such as "post-quantum"
   // How this node sends to it: "direct", "punched" (through its NAT), "relayed", "tcp" or "none". Empty for this node.
   std::string path{};
   std::string relay{};  // the relay's name, if `path` is "relayed"

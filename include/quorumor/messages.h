@@ -47,8 +47,8 @@ struct QueryOptions {
   std::vector<std::string> names{};                              // only these members
   // Only members that have, for each key, a tag with one of these values.
   std::map<std::string, std::vector<std::string>> tags{};
-  bool large_answers = false;  // accept answers of up to 16 MiB instead of 900 bytes; needs protocol-2
-  std::string zone{};          // only members with this zone in their credential; needs protocol-2
+  bool large_answers = false;  // accept answers of up to 16 MiB instead of 900 bytes
+  std::string zone{};          // only members with this zone in their credential
 };
 
 struct Answer {

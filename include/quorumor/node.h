@@ -75,9 +75,8 @@ class Node {
   // know. Must not be called from a callback.
   virtual bool leave(std::chrono::milliseconds timeout = std::chrono::seconds{6}) = 0;
   // Sends an event to every member: a name as in docs/reference/input.md that does not begin with "quorumor.", a
-  // payload of at most 16 MiB, and for how long members may pass the event on (1 ms to 1 h). More than 512 bytes need
-  // protocol-2. Throws Error if this node cannot send the event. Called from a callback, it sends the event after the
-  // callback has returned.
+  // payload of at most 16 MiB, and for how long members may pass the event on (1 ms to 1 h). Throws Error if this
+  // node cannot send the event. Called from a callback, it sends the event after the callback has returned.
   virtual void broadcast(const std::string& name, const std::string& payload,
                          std::chrono::milliseconds ttl = std::chrono::seconds{60}) = 0;
   // Signs an event that no member can cause alone: every member gets it, once, when enough of the members that are
@@ -108,8 +107,6 @@ class Node {
   virtual void propose_shared(const std::string& name, const Payload& payload,
                               std::chrono::milliseconds ttl = std::chrono::seconds{60});
 
-  // Messages and member state need protocol-2.
-
   // Sends a message of at most 16 MiB to one member, given by its name or id, and waits for the acknowledgment. The
   // timeout (1 ms to 1 h) starts again whenever the transfer makes progress. Throws Error with the reason; after a
   // timeout, the member may still have the message. Must not be called from a callback.
@@ -136,8 +133,8 @@ class Node {
   // keeps its state until it is forgotten: check `members` before you use it.
   virtual std::vector<PublishedState> states(const std::string& prefix = {}) const;
 
-  // `broadcast` and `propose` for the members of one zone, which need not be this node's. They need protocol-2, and
-  // also throw Error if `zone` is empty.
+  // `broadcast` and `propose` for the members of one zone, which need not be this node's. They also throw Error if
+  // `zone` is empty.
   virtual void broadcast_to_zone(const std::string& zone, const std::string& name, const std::string& payload,
                                  std::chrono::milliseconds ttl = std::chrono::seconds{60});
   virtual void propose_to_zone(const std::string& zone, const std::string& name, const std::string& payload,
@@ -176,11 +173,11 @@ class Node {
   // reaches the caller. Concurrent calls take turns. Returns false once the node has ended and all callbacks have run.
   virtual bool dispatch(std::size_t most = 64);
 
-  // The leader's lease. It needs agreed views and protocol-3, and all threads of a program share it.
+  // The leader's lease. It needs agreed views, and all threads of a program share it.
 
   // Asks the voters for the lease or its renewal, and waits for one probe interval at most. Call it every 200 ms or so:
   // it sends nothing unless this node leads. A refusal does not shorten an earlier lease. Throws Error if this node
-  // has no view yet, protocol-3 is off, or no member matches. Must not be called from a callback.
+  // has no view yet, or no member matches. Must not be called from a callback.
   virtual LeaseInfo ask_lease(const AmongOptions& among = {});
   // True if a lease from `ask_lease` is not released and lasts longer than `margin`. It only reads the clock.
   virtual bool holds_lease(const AmongOptions& among = {}, std::chrono::milliseconds margin = {}) const;

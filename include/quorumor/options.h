@@ -46,10 +46,7 @@ struct NodeOptions {
   // Opens `directory`/agent.sock (mode 0600), as an agent does: then `quorumor members --dir DIRECTORY` and the other
   // commands work on this node. `quorumor leave` also ends the node, which reports `leave_done`, then `stopped`.
   bool admin_socket = false;
-  // With `bootstrap`: the protocol version that every member must speak. 2 also admits nodes of release 16136ea5,
-  // and 1 those of f2065456.
-  unsigned protocol = 3;
-  // With `bootstrap`: the members agree on a sequence of views (Node::view). Needs protocol 2.
+  // With `bootstrap`: the members agree on a sequence of views (Node::view).
   bool views = false;
   // Exchange network coordinates. Without them, Node::round_trip knows only this node's own measurements.
   bool coordinates = true;

@@ -357,7 +357,6 @@ void quorumor_options_destroy(quorumor_options* options);  // NULL is allowed
 //   bootstrap, views, voters                     true or false
 //   admin_socket, coordinates                    true or false
 //   preset                                       lan, wan or local
-//   protocol                                     1, 2 or 3
 //   log_level                                    debug, info, warning or error
 // Any other name is a timing or a limit of the protocol, as in an agent's configuration file: "probe_interval" and
 // "500ms". quorumor_start checks those.
@@ -483,7 +482,7 @@ quorumor_status quorumor_get_owners(quorumor_node* node, const void* key, size_t
                                     const char* role, const char* zone, const quorumor_view** owners);
 quorumor_status quorumor_get_quorum(quorumor_node* node, const quorumor_quorum** quorum);
 
-// --- The leader's lease, for the same `role` and `zone`. It needs agreed views and protocol-3. ---
+// --- The leader's lease, for the same `role` and `zone`. It needs agreed views. ---
 
 // Asks the voters for the lease or its renewal, and waits for one probe interval at most. A refusal is QUORUMOR_OK with
 // `held` false, and does not shorten an earlier lease. Call it every 200 ms or so: only a leader sends anything.

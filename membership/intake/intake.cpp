@@ -1,13 +1,11 @@
 #include "membership/intake/intake.h"
 
-#include "membership/parts/cluster_features.h"
 #include "membership/parts/twins.h"
 #include "membership/spread/overload.h"
 #include "membership/spread/purpose.h"
 #include "membership/spread/triage.h"
 #include "membership/state/local_health.h"
 #include "membership/state/signed_by.h"
-#include "membership/table/keymasters.h"
 #include "membership/table/precedence.h"
 #include "membership/table/renewal.h"
 #include "wire/admission_records.h"
@@ -135,7 +133,7 @@ IntakeResult Intake::credential(const Rumor& rumor) {
   if (held == s_.self && !offered.admitted) return restoring_ ? IntakeResult::known : renewal_.adopt(offered, rumor);
   if (offered.admitted && !restoring_ && meet_twin(rumor) == IntakeResult::forged) return IntakeResult::forged;
   if (offered.admitted && (held != nullptr || (!restoring_ && is_disputed(s_, offered)))) return IntakeResult::known;
-  if (!restoring_ && (is_too_new(s_, offered) || s_.verdicts.is_void(offered))) return IntakeResult::known;
+  if (!restoring_ && s_.verdicts.is_void(offered)) return IntakeResult::known;
   CredentialFit fit = CredentialFit::in_force;
   if (held != nullptr) {
     const bool pardons = is_revoked(*held) && !s_.verdicts.is_evicted(id, offered.identity, offered.serial);
@@ -187,24 +185,14 @@ IntakeResult Intake::meet_twin(const Rumor& rumor) {
   if (!first || first->credential.id != id || first->admitted == offered->admitted) return IntakeResult::known;
   const Member* const held = s_.table.find(id);
   const bool is_first_void = s_.verdicts.is_void(first->credential) && held != s_.self;
-  if (!is_first_void && has_all(cluster_features(s_), kProtocol3)) {
+  if (!is_first_void) {
     const auto repeat = encode_repeat(*first, *offered);
     const bool is_forged = repeat && judge({kRepeatRumor, *repeat, {}}) == IntakeResult::forged;
     return is_forged ? IntakeResult::forged : IntakeResult::known;
   }
   if (is_renewed) return IntakeResult::known;
-  // A keymaster that was restored from a backup may not know of a member that is gone. It may not know of protocol 3
-  // either, so it leaves its own conviction to the other members.
-  const Member* const keymaster = find_keymaster(s_.table, first->admitted.keymaster);
-  const bool convicts = held != nullptr && held->is_live() && keymaster != nullptr && keymaster != s_.self &&
-                        keymaster->state != MemberState::evicted;
-  if (!is_first_void && !convicts) return IntakeResult::known;
   const IntakeResult check = note_check(s_.counters, is_genuine(s_.authorities, *offered));
   if (check != IntakeResult::accepted) return check;
-  if (!is_first_void) {
-    s_.effects.post(TwoStories{RumorKind::credential, keymaster->id(), first->record, offered->record});
-    return IntakeResult::known;
-  }
   // A listed member leaves a floor, which goes when the valid credential is offered again.
   s_.verdicts.forget_admission(id);
   held != nullptr ? s_.effects.post(MemberForgotten{id}) : s_.floors.erase(id);
@@ -226,14 +214,13 @@ IntakeResult Intake::core(const Rumor& rumor, const NodeId* sender) {
   if (!restoring_ && offered.id != s_.id() && s_.verdicts.is_evicted(offered.id, offered.at.serial)) {
     return IntakeResult::refused;
   }
-  // Older members would refuse it. If this node only lacks the order, a sync brings both.
-  if (offered.key_number != 0 && !restoring_ && admits_protocol_2(s_)) return IntakeResult::known;
   Member* member = s_.table.find(offered.id);
   if (is_below_floor(offered, member)) return IntakeResult::known;
-  // A forgotten member may be too old for an order, and an introduction states no version: it must return by a stream.
+  // A forgotten member may lack an ordered feature, and an introduction states none: it must return by a stream.
   const bool is_own_word = sender != nullptr && *sender == offered.id;
-  const bool must_prove_version = is_own_word && s_.verdicts.features() != 0 && s_.floors.find(offered.id) != nullptr;
-  if (must_prove_version && !s_.floors.is_readmitted(offered.id)) return IntakeResult::known;
+  const bool must_prove_features =
+      is_own_word && !has_all(kBaseFeatures, s_.verdicts.features()) && s_.floors.find(offered.id) != nullptr;
+  if (must_prove_features && !s_.floors.is_readmitted(offered.id)) return IntakeResult::known;
   if (member == nullptr && admit_returned(offered)) member = s_.table.find(offered.id);
   if (member == nullptr) return orphan(RumorKind::credential, offered.id);
   if (is_departed_ && member->state != MemberState::unknown) return IntakeResult::known;
@@ -352,8 +339,6 @@ IntakeResult Intake::body(const Rumor& rumor) {
   }
   auto decoded = decode_body(rumor.record);
   if (!decoded || member == s_.self) return IntakeResult::refused;
-  // Members of protocol 1 would refuse fields. If this node only lacks the order, it asks for the body again later.
-  if (!decoded.value().fields.empty() && !has_all(cluster_features(s_), kProtocol2)) return IntakeResult::known;
   member->body = HeldBody(to_vector(rumor.record), std::move(decoded.value()));
   const bool update = is_news(*member) && member->state_since != s_.now && member->is_live();
   const auto& proven = s_.contacts[*member].proven;

@@ -21,7 +21,7 @@ class Intake {
   using Needs = quorumor::Needs<ReadsClock, ReadsCluster, ReadsAuthorities, ReadsSelf, ReadsAddresses, UsesTable,
                                 UsesContacts, UsesMuting, UsesFloors, UsesVerdicts, UsesQuotas, UsesQueue, UsesHealth,
                                 UsesPolicy, UsesCounters, ReadsJoined, ReadsLeaving, ReadsSilent, UsesSnapshot,
-                                UsesLinks, UsesOutputs, UsesEffects, UsesOldKey, ReadsRing, UsesServices>;
+                                UsesLinks, UsesOutputs, UsesEffects, UsesOldKey, UsesServices>;
 
   Intake(const Needs& needs, SelfClaim& self, OwnRenewal& renewal, Transitions& transitions, LateClaims& late)
       : s_(needs), self_(self), renewal_(renewal), transitions_(transitions), late_(late) {}
@@ -35,15 +35,14 @@ class Intake {
   const WantItem& missing() const noexcept { return missing_; }
   std::uint64_t coordinate() const noexcept { return coordinate_; }  // of the orphan, to ask for it again
 
-  // Handles a second admission under the id of an invited member: raises the alarm, or without protocol 3 has the
-  // keymaster convicted. If a closure has voided only the first admission, forgets that one. Takes no credential.
+  // Handles a second admission under the id of an invited member: raises the alarm. If a closure has voided only the
+  // first admission, forgets that one instead. Takes no credential.
   IntakeResult meet_twin(const Rumor& credential);
 
   // Takes this node's own signed accusation, and treats it like any other.
   void accuse(const Accusation& accusation, const ByteVector& record);
   // Handles a belief about this node that an authenticated frame or stream of `peer` states (way_back.h).
   WayBack::Answer on_belief(const Member& peer, const Belief& belief, bool acks = false);
-  void adapt_own_claim() { self_.adapt(); }
   void on_heard(Member& member) { transitions_.on_heard(member); }
   // This node's own probe of the member got no answer.
   void on_missed(Member& member);

@@ -10,8 +10,7 @@ enum class VerdictError : std::uint8_t {  // of revoke, force_leave and enable
   wrong_signature,                        // not by this cluster's authority
   own,                                    // the record is about this node, which could not spread it any more
   full,                                   // this node holds the maximum number of records
-  ending,                                 // this node is silenced or revoked
-  needs_protocol_2                        // a closure, while the cluster admits members of protocol 1
+  ending                                  // this node is silenced or revoked
 };
 enum class RenewError : std::uint8_t {
   malformed,

@@ -13,45 +13,30 @@ inline Features announced_features(const Announcement& announcement) noexcept {
   return announcement.parameters.features & kSupportedFeatures & ~kPostQuantumEpoch;
 }
 
-inline Features epoch_features(const Keyring& ring) noexcept {
-  const Keyring::Entry* const newest = ring.newest_with_key();
-  return newest != nullptr ? announced_features(newest->announcement.announcement) : 0;
+// The features that the term, the orders and the newest epoch state. In an old cluster they may lack kBaseFeatures.
+inline Features stored_features(const Needs<ReadsRing, ReadsVerdicts>& own) noexcept {
+  const Keyring::Entry* const newest = own.ring.newest_with_key();
+  return own.verdicts.features() | (newest != nullptr ? announced_features(newest->announcement.announcement) : 0);
 }
 
 inline Features cluster_features(const Needs<ReadsRing, ReadsVerdicts>& own) noexcept {
-  return own.verdicts.features() | epoch_features(own.ring);
+  return kBaseFeatures | stored_features(own);
 }
 
 // True if the member's signed body lacks a feature that is switched on. This node sends such a member no gossip, and
-// drops its frames. An upgraded member returns with a new claim. A member lists its features in the optional fields at
-// the end of its body, once it knows that protocol 2 is on. A body without these fields shows only the protocol
-// version.
+// drops its frames. An upgraded member returns with a new claim. A stored body may be older than its member's release,
+// so a body without fields does not count, and neither do missing kBaseFeatures.
 inline bool is_too_old(const Needs<ReadsRing, ReadsVerdicts>& own, const Member& member) noexcept {
-  if (!member.body) return false;
-  const bool states_features = member.body->fields_size != 0;
-  // `initial_features(3)` is the set of features that stand for the protocol versions up to 3.
-  return !has_all(member.body->features,
-                  cluster_features(own) & (states_features ? ~Features{0} : initial_features(3)));
+  return member.body && member.body->fields_size != 0 &&
+         !has_all(member.body->features | kBaseFeatures, stored_features(own));
 }
 
-// True while the cluster may have members of protocol 1. A node without a key does not know yet, and assumes not.
-inline bool admits_protocol_1(const Needs<ReadsRing, ReadsVerdicts>& own) noexcept {
-  return own.ring.newest_with_key() != nullptr && !has_all(cluster_features(own), kProtocol2);
-}
-
-// The same for members that lack protocol 3.
-inline bool admits_protocol_2(const Needs<ReadsRing, ReadsVerdicts>& own) noexcept {
-  return own.ring.newest_with_key() != nullptr && !has_all(cluster_features(own), kProtocol3);
-}
-
-// True if some members may refuse this credential. Then no member accepts it, so that all lists agree.
-inline bool is_too_new(const Needs<ReadsRing, ReadsVerdicts>& own, const Credential& credential) noexcept {
-  return needs_protocol_2(credential) && admits_protocol_1(own);
-}
-
-// True if the simulator has asked for reserved kinds, and a peer with these features skips them.
-inline bool may_send_reserved(const Needs<ReadsSoftware>& own, Features of_peer) noexcept {
-  return own.software.sends_reserved && has_all(of_peer, kProtocol2);
+// True if the member may be running a release that speaks an older protocol until `protocol-3` is switched on, and that
+// is off. The handshake does not show this, so `quorumor check` reports it.
+inline bool speaks_old_protocol(const Needs<ReadsRing, ReadsVerdicts>& own, const Member& member) noexcept {
+  const bool may_run = !member.lapsed && (member.is_live() || member.state == MemberState::unreachable);
+  return may_run && member.body && member.body->protocol_min() < limits::kVersion &&
+         own.ring.newest_with_key() != nullptr && !has_all(stored_features(own), kBaseFeatures);
 }
 
 }  // namespace quorumor

@@ -65,19 +65,18 @@ struct StreamEvent {
 
 // Why an event was not sent. Nothing has changed then.
 enum class BroadcastError : std::uint8_t {
-  bad_name,   // not an event name, or one that needs protocol 2 while that is off (wire/event_names.h)
+  bad_name,   // not an event name (wire/event_names.h)
   too_large,  // more than limits::kLargePayload, or for a query limits::kEventPayload
   bad_ttl,    // not within kEventTtlMin and kEventTtlMax
   no_ring,    // this node has no key to send with
   not_joined,
-  ending,            // leaving, or silenced by a clone alarm
-  no_quorum,         // too few members are alive for an event that needs a quorum
-  too_many,          // queries of this node are under way
-  too_fast,          // above the rate allowed for one origin: others would drop the event (events.h)
-  store_full,        // this node has as many live events as the others hold for it (event_store.h)
-  needs_protocol_2,  // more than limits::kEventPayload, and the cluster admits members that would refuse it
-  payloads_full,     // this node's live payloads use their share of payload_memory
-  bad_zone           // not a zone's name, or the cluster admits members that would ignore it
+  ending,         // leaving, or silenced by a clone alarm
+  no_quorum,      // too few members are alive for an event that needs a quorum
+  too_many,       // queries of this node are under way
+  too_fast,       // above the rate allowed for one origin: others would drop the event (events.h)
+  store_full,     // this node has as many live events as the others hold for it (event_store.h)
+  payloads_full,  // this node's live payloads use their share of payload_memory
+  bad_zone        // not a zone's name
 };
 const char* to_string(BroadcastError error) noexcept;  // one phrase for a person
 

@@ -26,8 +26,6 @@ inline const Reach& reach_of(const Member& member) noexcept {
   return member.body ? *member.body->reach : *Shared<Reach>();
 }
 inline bool has_relays(const Member& member) noexcept { return !reach_of(member).relays.empty(); }
-// True if the member's release knows no path messages.
-inline bool is_old(const Member& member) noexcept { return member.body && !has_all(member.body->features, kProtocol2); }
 // True if this node and the member reach each other by UDP at a claimed address.
 inline bool is_plainly_reached(const Needs<ReadsAddresses>& own, const Member& member) noexcept {
   const Reach& theirs = reach_of(member);

@@ -15,8 +15,7 @@ std::uint64_t reserve_rank(const Member& hidden, const Member& relay) noexcept {
 
 bool has_open_port(const Member& member) noexcept {
   const Reach& reach = reach_of(member);
-  return member.is_live() && member.body && !is_old(member) && !reach.is_hidden && !reach.lacks_udp &&
-         reach.relays.empty();
+  return member.is_live() && member.body && !reach.is_hidden && !reach.lacks_udp && reach.relays.empty();
 }
 
 }  // namespace

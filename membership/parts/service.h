@@ -167,8 +167,8 @@ class Service {
   virtual void on_rejected(const Endpoint& /*to*/) {}
   // An ack is about to be sent, and the service may set its own fields in it.
   virtual void fill_ack(Message&) const {}
-  // A ping or an ack is about to go to a proven address of a member that speaks protocol 2. The notes are dropped if
-  // they do not fit. The hook must not send. The receiver finds them in on_frame.
+  // A ping or an ack is about to go to a proven address of a member. The notes are dropped if they do not fit.
+  // The hook must not send. The receiver finds them in on_frame.
   virtual void fill_notes(const Member& /*to*/, MessageKind, Notes&) {}
   // True while this node must probe all members, and not only its partial view.
   virtual bool needs_all_members() const noexcept { return false; }

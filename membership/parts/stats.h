@@ -74,9 +74,9 @@ struct Stats {
   std::size_t revocations = 0, force_leaves = 0;   // held
   std::size_t proofs = 0;                          // held: members whose key has signed what no honest member signs
   std::vector<AddressConflict> address_conflicts;  // at most AddressConflicts::kMost
-  std::size_t foreign_chains = 0;      // chains of epochs that do not meet this node's (services/keys/foreign_chains.h)
-  Features features = 0;               // switched on in the cluster
-  std::size_t protocol_1_members = 0;  // Alive or Suspect, and of a release without protocol 2
+  std::size_t foreign_chains = 0;  // chains of epochs that do not meet this node's (services/keys/foreign_chains.h)
+  Features features = 0;           // switched on in the cluster
+  std::size_t old_protocol_members = 0;  // see speaks_old_protocol
   NetworkView network;
 };
 

@@ -84,7 +84,7 @@ void Exposure::draw_witnesses() {
     const auto fits = [&](const Member& m) {
       const Reach& reach = reach_of(m);
       const auto address = endpoint_of(s_, m);
-      if (&m == s_.self || m.state != MemberState::alive || reach.is_hidden || !address || is_old(m)) return false;
+      if (&m == s_.self || m.state != MemberState::alive || reach.is_hidden || !address) return false;
       if (entry_with(witnesses_, m.id()) != nullptr) return false;
       if (reach.lacks_udp || found_.lacks_udp) return choice == (reach.lacks_udp ? Choice::any : Choice::with_udp);
       // An address that only this node dials may be in a network that the others cannot reach.

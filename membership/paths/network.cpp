@@ -1,7 +1,6 @@
 #include "membership/paths/network.h"
 
 #include "membership/detect/probe_cycle.h"
-#include "membership/parts/cluster_features.h"
 
 #include <algorithm>
 
@@ -13,8 +12,6 @@ Network::Network(const Needs& needs, Reach& reach, SelfClaim& self, Sender& send
   s_.services.add(kDeclaration, *this);
   sender.set_keeper(*this);
 }
-
-bool Network::is_enabled() const noexcept { return has_all(cluster_features(s_), kProtocol2); }
 
 std::optional<Network::Inner> Network::on_path_message(const Member& sender, const Endpoint& from,
                                                        const path::Message& message) {
@@ -126,14 +123,13 @@ void Network::send_in_stream(const Member& to, Bytes datagram) {
 
 Reading Network::on_channel_message(const Member& peer, Bytes datagram) {
   const Connection* const connection = channels_.connection_to(peer.id());
-  if (!is_enabled() || connection == nullptr || tunnels.is_tunnelled(connection->id)) return Reading::taken;
+  if (connection == nullptr || tunnels.is_tunnelled(connection->id)) return Reading::taken;
   channels_.on_frames(peer.id());
   receive_(by_stream(peer.id()), datagram);
   return Reading::taken;
 }
 
 void Network::on_sent_to_hidden(const Member& to) {
-  if (!is_enabled()) return;
   finder_.on_traffic(to);
   if (has_relays(to) && kind_of_path(s_, to) != PathKind::none) puncher_.on_sent(to);
 }
@@ -144,7 +140,7 @@ void Network::on_frame(Member& sender, const std::optional<Endpoint>& from, cons
   if (message.kind == MessageKind::relayed) probe_relay_ = sender.id();
   if (from) carrier_.on_source(sender, *from);
   if (from && is_relayed(*from)) finder_.on_carried(sender, member_of(*from));
-  if (!from && is_enabled()) {
+  if (!from) {
     const bool is_only_answer = message.kind == MessageKind::ack && !s_.contacts[sender].answered_last_ping;
     if (is_only_answer || kind_of_path(s_, sender) == PathKind::none) finder_.on_doubt(sender, probe_relay_);
   }
@@ -159,7 +155,7 @@ void Network::on_stream_ended(const StreamEnded& ended) {
   if (peer == nullptr || !peer->body || !ended.endpoint.is_ip() || claims(*peer, ended.endpoint)) return;
   if (ended.purpose != StreamPurpose::join || !may_send_to(s_, ended.endpoint)) return;
   routes.on_dialled(*peer, ended.endpoint);
-  if (is_enabled()) finder_.on_doubt(*peer);
+  finder_.on_doubt(*peer);
 }
 
 void Network::on_effect(const Effect& effect) {

@@ -24,9 +24,6 @@
 //  * puncher.h does UDP hole punching, and path_finder.h searches for other addresses and detours.
 //  * tunnels.h runs connections in frames, with reliable_stream.h as their transport.
 //  * assembler.h reassembles datagrams that were split for a narrow network link.
-//
-// Nothing here runs before the cluster has switched on protocol 2, because older members know neither the messages nor
-// the field of the body.
 #pragma once
 
 #include "membership/paths/assembler.h"
@@ -54,9 +51,9 @@ class Network final : public Service, private PathKeeper {
   static constexpr Rate kDialBackRate{4, 1s, 32};
   static constexpr Duration kClaimInterval = 1s;  // members accept one claim a second
 
-  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, ReadsTable, UsesContacts, ReadsRing,
-                                ReadsVerdicts, ReadsJoined, ReadsLeaving, ReadsAblation, UsesSampler, UsesPublicRng,
-                                UsesPolicy, UsesCounters, UsesLinks, UsesOutputs, UsesServices>;
+  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, ReadsTable, UsesContacts,
+                                ReadsJoined, ReadsLeaving, ReadsAblation, UsesSampler, UsesPublicRng, UsesPolicy,
+                                UsesCounters, UsesLinks, UsesOutputs, UsesServices>;
 
   // A datagram that came inside path messages. It is valid until the next one is opened.
   struct Inner {
@@ -70,7 +67,6 @@ class Network final : public Service, private PathKeeper {
   // Where frames from streams go. Must be called before the first connection.
   void set_receiver(std::function<void(const Endpoint&, Bytes)> receive) { receive_ = std::move(receive); }
 
-  bool is_enabled() const noexcept;
   // Handles an authenticated path message. Returns the datagram in it, if that is complete and for this node.
   std::optional<Inner> on_path_message(const Member& sender, const Endpoint& from, const path::Message& message);
   // Sees each event of the driver's streams first. Returns true if Connections must not get it.
@@ -102,7 +98,7 @@ class Network final : public Service, private PathKeeper {
   void respond(const Member& asker, const Endpoint& from, const path::Challenge& challenge);
   void dial_back(const Member& requester, const path::DialBack& request);
   void forward_for(const Member& sender, const Endpoint& from, const path::Carry& carry);
-  bool is_active() const noexcept { return s_.joined && !s_.leaving && is_enabled(); }
+  bool is_active() const noexcept { return s_.joined && !s_.leaving; }
   bool is_claim_outdated() const;
   // Adopts the present findings and relays as this node's reach, and signs a new claim with it.
   void publish_reach();

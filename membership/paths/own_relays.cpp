@@ -36,7 +36,7 @@ OwnRelays::Entry* OwnRelays::find(const NodeId& id) noexcept {
 // A node that can be dialled gains nothing from a relay without UDP.
 bool OwnRelays::may_serve(const Member& member) const noexcept {
   const Reach& reach = reach_of(member);
-  return &member != s_.self && member.is_live() && !is_old(member) && !reach.is_hidden && reach.relays.empty() &&
+  return &member != s_.self && member.is_live() && !reach.is_hidden && reach.relays.empty() &&
          (!reach.lacks_udp || found_.is_hidden());
 }
 
@@ -258,9 +258,7 @@ void OwnRelays::on_held(const Member& relay, const path::Held& held) {
 }
 
 void OwnRelays::test(Entry& entry, const Member& relay) {
-  const auto fits = [&](const Member& m) {
-    return is_peer(s_, m) && m.state == MemberState::alive && &m != &relay && !is_old(m);
-  };
+  const auto fits = [&](const Member& m) { return is_peer(s_, m) && m.state == MemberState::alive && &m != &relay; };
   const Member* const helper = s_.sampler.draw_one(s_.table.all(), fits);
   const auto path = helper != nullptr ? path_to(s_, *helper) : std::nullopt;
   if (!path) return become_idle(entry, /*has_failed=*/false);

@@ -24,7 +24,7 @@ bool PathFinder::is_served_by_named_relay(const Member& member) const {
 
 // A node without UDP sends everything through its own relays, which search for it.
 void PathFinder::on_doubt(const Member& member, const std::optional<NodeId>& relay) {
-  if (s_.reach.lacks_udp || &member == s_.self || !member.is_live() || is_old(member)) return;
+  if (s_.reach.lacks_udp || &member == s_.self || !member.is_live()) return;
   if (const auto found = searches_.find(member.id()); found != searches_.end()) {
     if (!found->second.hint) found->second.hint = relay;
     return;
@@ -89,7 +89,7 @@ void PathFinder::try_relays(const Member& member, Search& search) {
     try_relay(member, search, member_of(*s_.contacts[member].proven));
   const auto fits = [&](const Member& m) {
     if (&m == s_.self || &m == &member || m.state != MemberState::alive || m.is_failed() || !m.body) return false;
-    if (is_old(m) || !is_plainly_reached(s_, m) || !has_direct_path(s_, m)) return false;
+    if (!is_plainly_reached(s_, m) || !has_direct_path(s_, m)) return false;
     return search.round >= kDirectRounds ||
            (shares_ip_version(m.body->endpoints, member) && std::ranges::count(search.asked, m.id()) == 0);
   };

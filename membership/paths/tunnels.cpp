@@ -1,6 +1,5 @@
 #include "membership/paths/tunnels.h"
 
-#include "membership/parts/cluster_features.h"
 #include "membership/parts/service.h"
 #include "membership/spread/overload.h"
 #include "membership/streams/channels.h"
@@ -32,7 +31,6 @@ Tunnels::Tunnel& Tunnels::add(StreamId id, const NodeId& peer, std::uint64_t num
 }
 
 void Tunnels::stand_by(StreamId id, const Endpoint& to) {
-  if (!has_all(cluster_features(s_), kProtocol2)) return;
   for (const Member* const m : s_.table.all()) {
     // Frames to a member without UDP may depend on this very connection.
     if (!m->is_live() || !s_.contacts[*m].proven || is_stream(*s_.contacts[*m].proven)) continue;

@@ -29,7 +29,7 @@ class Tunnels final : private Tunneller {
   static constexpr StreamId kFirstInbound = kInboundStream | StreamId{1} << 62;
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, ReadsTable, ReadsContacts,
-                                ReadsRing, ReadsVerdicts, UsesPublicRng, UsesCounters, UsesOutputs, ReadsServices>;
+                                UsesPublicRng, UsesCounters, UsesOutputs, ReadsServices>;
 
   Tunnels(const Needs& needs, Sender& sender, Connections& connections);
 

@@ -101,11 +101,7 @@ const Keyring::Entry* Sender::entry_for(const Member& to) const noexcept {
   return lowest != entries.end() ? &*lowest : nullptr;
 }
 
-bool Sender::spread(const RumorKey& key, const Rumor& rumor) {
-  if (!has_all(cluster_features(s_), kProtocol2)) return false;
-  s_.queue.push(key, rumor);
-  return true;
-}
+void Sender::spread(const RumorKey& key, const Rumor& rumor) { s_.queue.push(key, rumor); }
 
 void Sender::fill_header(Member& to, Message& message) {
   const Keyring::Entry* newest = s_.ring.newest_with_key();
@@ -162,8 +158,8 @@ bool Sender::add_rumors(Member& to, Message& message, std::size_t budget, const 
 }
 
 // Adds a reserved rumor if it fits `budget`, the room for all rumors, and gives mere gossip a reserved kind of message.
-void Sender::add_reserved(const Member& to, Message& message, std::size_t budget) const {
-  if (!to.body || !may_send_reserved(s_, to.body->features) || s_.counters.datagrams_out % kReservedEvery != 0) return;
+void Sender::add_reserved(Message& message, std::size_t budget) const {
+  if (!s_.software.sends_reserved || s_.counters.datagrams_out % kReservedEvery != 0) return;
   message.is_unknown = message.kind == MessageKind::want && message.wants.empty();
   const Rumor reserved{kReservedRumor, as_bytes("reserved"), {}};
   std::size_t size = kRumorListOverhead + rumor_size(reserved);
@@ -175,7 +171,6 @@ void Sender::add_reserved(const Member& to, Message& message, std::size_t budget
 // `most`: the size that the sealed message may have.
 void Sender::add_notes(const Member& to, Message& message, std::size_t most) const {
   if (message.kind != MessageKind::ping && message.kind != MessageKind::ack) return;
-  if (!to.body || !has_all(to.body->features & cluster_features(s_), kProtocol2)) return;
   s_.services.tell(&Service::fill_notes, to, message.kind, message.notes);
   if (limits::kShortOverhead + message_size(message) > most) message.notes.clear();
 }
@@ -223,7 +218,6 @@ bool Sender::send(Member& to, Message& message, const Options& options) {
   const Keyring::Entry* entry = options.under ? s_.ring.find_readable(*options.under) : entry_for(to);
   if (options.is_retry && may_be_wiped(s_.ring, entry)) entry = s_.ring.newest_with_key();
   if (to.state == MemberState::evicted && !options.even_evicted) return false;
-  if (is_service_kind(message.kind) && !(to.body && has_all(to.body->features, kProtocol2))) return false;
   if (s_.silent || !address || entry == nullptr || !s_.out.room()) return false;
   if (options.is_paced && pacer_.holds_back(to, message, options.priority)) return false;
   const bool is_valid = is_validated(s_, to, *address);
@@ -243,7 +237,7 @@ bool Sender::send(Member& to, Message& message, const Options& options) {
   const std::size_t bare = limits::kShortOverhead + message_size(message);
   const std::size_t with_introduction = most_to(to, *address, true);
   std::size_t used = 0;
-  // A member that is too old could not read the body of this node's new claim, and would lose this node's address.
+  // A member that lacks a feature may be unable to read this node's new claim, and would lose this node's address.
   const bool is_refused = is_too_old(s_, to);
   if (options.introduce && !is_refused && bare < with_introduction) {
     used = write_introduction(to, *entry, options.reply, space.first(with_introduction - bare));
@@ -255,7 +249,7 @@ bool Sender::send(Member& to, Message& message, const Options& options) {
   rumors.gossip = options.gossip && is_valid && !is_refused;
   rumors.with_own_core = options.with_own_core && !is_refused;
   if (!add_rumors(to, message, most - used - bare, rumors)) return false;
-  if (is_valid) add_reserved(to, message, most - used - bare);
+  if (is_valid) add_reserved(message, most - used - bare);
 
   const Bytes plain = encode(message);
   message.is_unknown = false;  // callers may fill the message again
@@ -277,7 +271,7 @@ bool Sender::send(const Member& to, const path::Message& message, const Endpoint
   const bool is_only_way = s_.contacts[to].last_frame == EntryName{} || std::holds_alternative<path::Hold>(message);
   if (is_only_way && may_be_wiped(s_.ring, entry) && s_.public_rng.below(2) == 0) entry = s_.ring.newest_with_key();
   if (s_.silent || entry == nullptr || to.state == MemberState::evicted || !s_.out.room()) return false;
-  if (&to == s_.self || is_old(to)) return false;
+  if (&to == s_.self) return false;
   const Links::Handle link = link_to(s_, to);
   const Bytes plain = path::encode(message, plain_);
   if (link == Links::kNone || plain.empty()) return false;

@@ -98,13 +98,13 @@ class Sender {
   // The longest datagram that `to` may be sent at this address now.
   std::size_t most_to(const Member& to, const Endpoint& address, bool introduces) const noexcept;
   // False if nothing could be sent: no address, no epoch key, no link, too long for its address, no room in this call,
-  // held back by the pacer, or a service's kind for a member of protocol 1.
+  // or held back by the pacer.
   bool send(Member& to, Message& message, const Options& options);
   // Sends a message about paths. An address that is not validated gets what `most_to` allows, or `allowance` bytes if
   // the caller has a reason of its own to trust it. Challenges and responses are never split: they test the MTU.
   bool send(const Member& to, const path::Message& message, const Endpoint& path, std::size_t allowance = 0);
-  // Queues a verified rumor of a service's kind for gossip. False while the cluster admits members of protocol 1.
-  bool spread(const RumorKey& key, const Rumor& rumor);
+  // Queues a verified rumor of a service's kind for gossip.
+  void spread(const RumorKey& key, const Rumor& rumor);
   // Sends only if there is at least one rumor to tell `to`. The carrier is an empty Want.
   bool gossip(Member& to);
   // Seals a message without rumors for `to`, to be carried by a relay. Empty if there is no key for `to`.
@@ -119,7 +119,7 @@ class Sender {
   void fill_header(Member& to, Message& message);
   bool add_rumors(Member& to, Message& message, std::size_t budget, const Options& options);
   void add_notes(const Member& to, Message& message, std::size_t most) const;
-  void add_reserved(const Member& to, Message& message, std::size_t budget) const;
+  void add_reserved(Message& message, std::size_t budget) const;
   bool is_narrow(const Member& to) const noexcept { return s_.reach.is_narrow || reach_of(to).is_narrow; }
   bool emit(const Member& to, const Endpoint& path, std::size_t size, bool may_split);
   bool emit_wrapped(const Member& to, const Endpoint& path, Bytes sealed);

@@ -1,9 +1,7 @@
 #include "membership/state/self_claim.h"
 
-#include "membership/parts/cluster_features.h"
 #include "membership/spread/rumor_queue.h"
 #include "membership/state/local_health.h"
-#include "wire/event_names.h"
 #include "wire/fields.h"
 
 #include <algorithm>
@@ -12,19 +10,14 @@
 namespace quorumor {
 
 void SelfClaim::begin() {
-  rebuild(Incarnation{s_.ring.newest_with_key() != nullptr ? 1U : 0U}, false);
+  rebuild(Incarnation{1}, false);
   s_.table.set_state(*s_.self, MemberState::alive, s_.now);
   s_.policy->on_state(s_.id(), MemberState::alive);
   announce();
 }
 
-void SelfClaim::adapt() {
-  if (s_.leaving || s_.silent || s_.ring.newest_with_key() == nullptr) return;
-  const bool has_fields = s_.self->body->fields_size != 0;
-  const bool is_first = s_.self->core->core.at.incarnation == Incarnation{0};
-  const bool lacks_root = s_.authorities.trusted_root() && has_all(cluster_features(s_), kProtocol3) &&
-                          s_.self->body->fields().root.empty();
-  if (is_first || lacks_root || has_fields != has_all(cluster_features(s_), kProtocol2)) advance();
+void SelfClaim::on_root() {
+  if (s_.authorities.trusted_root() && s_.self->body->fields().root.empty()) advance();
 }
 
 void SelfClaim::on_term() {
@@ -39,14 +32,9 @@ void SelfClaim::rebuild(Incarnation incarnation, bool leaving) {
   body.id = s_.id();
   body.endpoints = s_.advertise;
   body.metadata = s_.metadata;
-  if (has_all(cluster_features(s_), kProtocol2)) {
-    body.fields = encode_body_fields(s_.software.features(), s_.software.release, s_.reach, is_retired_);
-    const auto root = s_.authorities.trusted_root();
-    if (root && has_all(cluster_features(s_), kProtocol3)) append_root_field(body.fields, *root);
-    if (s_.software.sends_reserved) append_field(body.fields, kReservedField, {});
-  } else {
-    body.metadata = protocol_1_metadata(s_.metadata);
-  }
+  body.fields = encode_body_fields(s_.software.features(), s_.software.release, s_.reach, is_retired_);
+  if (const auto root = s_.authorities.trusted_root()) append_root_field(body.fields, *root);
+  if (s_.software.sends_reserved) append_field(body.fields, kReservedField, {});
   const ByteVector body_record = encode_body(body);
 
   Core core;

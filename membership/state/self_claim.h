@@ -11,20 +11,17 @@ namespace quorumor {
 
 class SelfClaim {
  public:
-  using Needs =
-      quorumor::Needs<ReadsClock, ReadsCluster, ReadsAuthorities, ReadsIdentity, UsesGeneration, UsesMetadata,
-                      ReadsSelf, ReadsAddresses, UsesPublicRng, UsesTable, UsesMuting, UsesQueue, UsesHealth,
-                      UsesPolicy, UsesCounters, ReadsNextEvent, ReadsJoined, ReadsLeaving, UsesSilent, UsesSnapshot,
-                      UsesLinks, UsesOutputs, ReadsRing, ReadsVerdicts, ReadsSoftware, UsesEffects>;
+  using Needs = quorumor::Needs<ReadsClock, ReadsCluster, ReadsAuthorities, ReadsIdentity, UsesGeneration, UsesMetadata,
+                                ReadsSelf, ReadsAddresses, UsesPublicRng, UsesTable, UsesMuting, UsesQueue, UsesHealth,
+                                UsesPolicy, UsesCounters, ReadsNextEvent, ReadsJoined, ReadsLeaving, UsesSilent,
+                                UsesSnapshot, UsesLinks, UsesOutputs, ReadsSoftware, UsesEffects>;
 
   explicit SelfClaim(const Needs& needs) : s_(needs) {}
 
   // The first claim of this boot. Ensures: self has a core and a body, and is Alive.
   void begin();
-  // Issues a new claim if the body does not suit the cluster's features. A node without a keyring does not know them
-  // yet: its claim has incarnation 0, and the keyring replaces it by the first real one.
-  void adapt();
-  void on_ring() { adapt(); }
+  // Issues a new claim if this node has a root, and its body states none.
+  void on_root();
   // Issues the same claim under the next incarnation, and queues it for gossip. At the end of the range the generation
   // rises instead: an incarnation never wraps, and a node that could not raise it could refute nothing any more.
   void advance(RumorQueue::Purpose purpose = RumorQueue::Purpose::news);
@@ -50,7 +47,7 @@ class SelfClaim {
   // True while a later generation is being written: until then this process signs nothing that only one process may.
   bool awaits_generation() const noexcept { return wanted_.has_value(); }
   void leave();
-  // States in the claims of this process that it gives up its vote. Requires: protocol 3 is on.
+  // States in the claims of this process that it gives up its vote.
   void retire() {
     is_retired_ = true;
     advance();

@@ -1,6 +1,5 @@
 #include "membership/state/session_renewal.h"
 
-#include "membership/parts/cluster_features.h"
 #include "membership/parts/service.h"
 
 #include <algorithm>
@@ -26,26 +25,12 @@ SessionRenewal::SessionRenewal(const Needs& needs, SelfClaim& self, const Transi
   if (const Keyring::Entry* const newest = s_.ring.newest_with_key()) made_under_ = newest->commitment();
 }
 
-// A node that has adopted a chain without protocol 3 must return to key number 0, because its new peers may not know
-// renewed keys.
-void SessionRenewal::on_ring() {
-  if (s_.links.key_number() != 0 && admits_protocol_2(s_)) {
-    switch_at_.reset();
-    wipes_.clear();
-    s_.links.set_session(SessionKey::generate(s_.secret_rng), /*is_numbered=*/false);
-    self_.advance();
-    // The key number is 0 again. That is no renewal, so the node moves on to a new generation.
-    self_.outlive(s_.generation);
-  }
-  plan();
-}
-
 // The first period is left to the rotation's own messages.
 void SessionRenewal::plan() {
   const Keyring::Entry* const newest = s_.ring.newest_with_key();
   if (newest == nullptr || renew_at_ || needs_entropy_) return;
   if (!made_under_) made_under_ = newest->commitment();
-  if (*made_under_ == newest->commitment() || !has_all(cluster_features(s_), kProtocol3)) return;
+  if (*made_under_ == newest->commitment()) return;
   const Instant earliest =
       std::max({s_.now + s_.config.probe_interval, switch_at_.value_or(s_.now), renewals_.ready_at(kRenewals)});
   const auto spread = static_cast<std::uint64_t>(kSpreadPerMember.count()) * std::max<std::size_t>(s_.live, 1);
@@ -56,7 +41,6 @@ void SessionRenewal::plan() {
 void SessionRenewal::renew(std::span<const std::byte, 32> entropy) {
   if (!std::exchange(needs_entropy_, false)) return;
   if (const Keyring::Entry* const newest = s_.ring.newest_with_key()) made_under_ = newest->commitment();
-  if (admits_protocol_2(s_)) return;
   // A core with a key number has only 32 bits for its incarnation.
   if (s_.leaving || s_.silent || s_.self->core->core.at.incarnation >= kRenewedIncarnationMax) return;
   s_.public_rng.reseed(entropy);
@@ -88,7 +72,7 @@ void SessionRenewal::on_timer() {
     s_.links.wipe_keys_below(wipes_.front().below);
     wipes_.erase(wipes_.begin());
   }
-  plan();  // the order for protocol 3 may come after the rotation
+  plan();
   if (renew_at_ && s_.now >= *renew_at_) {
     renew_at_.reset();
     needs_entropy_ = true;

@@ -1,4 +1,4 @@
-// Renews this node's session key after each rotation, with protocol 3 (docs/protocol/session-keys.md). Why: a key that
+// Renews this node's session key after each rotation (docs/protocol/session-keys.md). Why: a key that
 // lasts as long as its process opens all of that process's recorded traffic, before and after a theft.
 //
 //  * A renewal is due when the newest epoch key is another than when the session key was made. Epoch numbers do not
@@ -24,9 +24,9 @@ namespace quorumor {
 
 class SessionRenewal {
  public:
-  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsGeneration, ReadsSelf, ReadsRing, ReadsVerdicts,
-                                ReadsTable, UsesContacts, UsesLinks, UsesPublicRng, UsesSecretRng, ReadsLive,
-                                ReadsLeaving, ReadsSilent, UsesCounters, UsesEffects>;
+  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsGeneration, ReadsSelf, ReadsRing, ReadsTable,
+                                UsesContacts, UsesLinks, UsesPublicRng, UsesSecretRng, ReadsLive, ReadsLeaving,
+                                ReadsSilent, UsesCounters, UsesEffects>;
 
   SessionRenewal(const Needs& needs, SelfClaim& self, const Transitions& transitions);
 
@@ -34,7 +34,7 @@ class SessionRenewal {
   bool needs_entropy() const noexcept { return needs_entropy_; }
   // Does nothing unless needs_entropy().
   void renew(std::span<const std::byte, 32> entropy);
-  void on_ring();
+  void on_ring() { plan(); }
   void on_timer();
   std::optional<Instant> next_deadline() const;
 

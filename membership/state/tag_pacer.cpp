@@ -6,9 +6,9 @@ namespace quorumor {
 
 constexpr ServiceDeclaration TagPacer::kDeclaration{.name = "tags", .make = make_service<TagPacer>};
 
-// Only a node that has been a member starts with a keyring, and so with an incarnation above 0 (SelfClaim::begin).
+// Only a node that has been a member starts with a keyring.
 void TagPacer::on_start() {
-  if (s_.self->core->core.at.incarnation == Incarnation{0}) return;
+  if (s_.ring.newest_with_key() == nullptr) return;
   recent_.take(s_.now, kRecent, kRecent.burst() - kReserved);
   sustained_.take(s_.now, kSustained, kSustained.burst() - kOverdraft - kAfterRestart);
 }

@@ -51,7 +51,7 @@ class TagPacer final : public Service {
   void count_claims();
   void claim();
 
-  Needs<ReadsClock, ReadsSelf> s_;
+  Needs<ReadsClock, ReadsSelf, ReadsRing> s_;
   SelfClaim& self_;
   Coordinate counted_{};     // the last claim that the buckets include
   Gcra recent_, sustained_;  // for kRecent and kSustained

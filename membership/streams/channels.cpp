@@ -45,7 +45,6 @@ SendResult Channels::connect(const Member& to, Share share) {
   if (peers_.contains(to.id())) return SendResult::queued;
   const auto endpoint = dial_address_of(s_, to);
   if (!endpoint || !to.body) return SendResult::unreachable;
-  if (!has_all(to.body->features, kProtocol2)) return SendResult::unsupported;
   const bool may_dial = make_room(share, &to) && dials_.own(to).take(s_.now, kDials);
   // A connection that carries frames cannot run in them.
   const bool may_tunnel = share != Share::frames;
@@ -94,7 +93,6 @@ SendResult Channels::send(const Member& to, ChannelId channel, Bytes message) {
 CallRoute Channels::connect_for_calls(const Member& to, ChannelId channel) {
   const SendResult connected = connect(to, Share::dialled_calls);
   if (connected == SendResult::unreachable) return CallRoute::unreachable;
-  if (connected == SendResult::unsupported) return CallRoute::unsupported;
   if (connected != SendResult::queued) return CallRoute::pending;
   PeerChannels& channels = peers_.at(to.id());
   // A connection that is about to close would take the request with it.

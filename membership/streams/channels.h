@@ -35,7 +35,6 @@ enum class SendResult : std::uint8_t {
   queued,
   full,           // the channel's queue is full; on_channel_room or on_channel_closed follows
   too_large,      // more than kChannelMessageMax
-  unsupported,    // the member's release has no channels
   unreachable,    // the member is gone, is this node, or has no usable address
   no_connection,  // too many connections or recent dials; try again in a few seconds
 };
@@ -93,7 +92,7 @@ class Channels final : private ConnectionUser {
   void close(const NodeId& peer);
   // Closes the connection to this member at the next timer.
   void close_soon(const NodeId& peer);
-  // Reopens all present connections, a few at each check. Requires: protocol 3 is on.
+  // Reopens all present connections, a few at each check.
   void reopen_all();
 
   void on_timer();

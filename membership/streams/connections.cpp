@@ -280,7 +280,7 @@ void Connections::on_hello(Connection& connection, const Hello& hello) {
   charge_greeting(connection);
   connection.stage = Connection::Stage::open;
   connection.peer = std::move(peer);
-  connection.peer_features = supported_features(hello.version_max, hello.features);
+  connection.peer_features = hello.features;
   connection.reader.set_cap(limits::kStreamMessage);
   // A visitor does not become a member.
   if (connection.is_inbound() && hello.visit) return connection.user->on_open(connection, hello);
@@ -290,7 +290,7 @@ void Connections::on_hello(Connection& connection, const Hello& hello) {
   if (connection.is_inbound() && connection.endpoint.is_ip())
     intake_.on_connected_from(connection.peer.id, connection.endpoint);
   // The hello counts as hearing from the member.
-  if (has_features(connection)) intake_.on_stream_of(connection.peer.id);
+  intake_.on_stream_of(connection.peer.id);
   if (!connection.is_inbound() && connection.is_tcp)
     s_.effects.post(DialAnswered{connection.peer.id, connection.endpoint});
   connection.user->on_open(connection, hello);

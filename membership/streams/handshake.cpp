@@ -21,13 +21,6 @@ bool is_replaced(const Needs<ReadsTable, ReadsFloors>& state, const Credential& 
   return kept.empty() || decode_credential(content_of(kept)).value().identity != shown.identity;
 }
 
-// The features that a peer's hello must have. An order always binds. This node's epochs may be the wrong chain, so a
-// client still listens to a server that lacks their features: it may show the right one. The client sends nothing
-// after its hello unless the chain has changed (Connections::has_features).
-Features required_features(const Needs<ReadsRing, ReadsVerdicts>& state, bool listens) noexcept {
-  return listens ? state.verdicts.features() : cluster_features(state);
-}
-
 // The endorsements, and then the record whose signature may need them.
 StreamMessage show_record(const Authorities& authorities, const Rumor& record) {
   StreamMessage out;
@@ -41,13 +34,10 @@ StreamMessage show_record(const Authorities& authorities, const Rumor& record) {
 
 }  // namespace
 
-StreamMessage make_hello(const Needs<ReadsAuthorities, ReadsCluster, ReadsIdentity, ReadsSelf, ReadsRing, ReadsVerdicts,
-                                     ReadsSoftware>& state,
+StreamMessage make_hello(const Needs<ReadsAuthorities, ReadsCluster, ReadsIdentity, ReadsSelf, ReadsSoftware>& state,
                          bool server, const ByteArray<32>& exporter, bool probe) {
   StreamMessage out;
   out.kind = StreamKind::hello;
-  // By this, a server of protocol 1 can tell its operator why the session ends.
-  if (has_all(required_features(state, !server && !probe), kProtocol2)) out.hello.version_min = 2;
   out.hello.features = state.software.features();
   out.hello.probe = probe;
   out.hello.credential = state.self->credential->record;
@@ -74,9 +64,7 @@ std::optional<Refusal> credential_refusal(const Needs<ReadsClock, ReadsTable, Re
 Result<SignedCredential, Refusal> check_hello(const Needs<ReadsClock, ReadsAuthorities, ReadsCluster, ReadsSelf,
                                                           ReadsTable, ReadsFloors, ReadsVerdicts, ReadsRing>& state,
                                               const Hello& hello, bool from_server, const ByteArray<32>& exporter) {
-  const Features supported = supported_features(hello.version_max, hello.features);
-  if (hello.version_min > limits::kVersion ||
-      !has_all(supported, required_features(state, from_server && !hello.probe))) {
+  if (hello.version_min > limits::kVersion || !has_all(hello.features, cluster_features(state))) {
     return Refusal::unknown_version;
   }
   if (!is_signed_record(hello.credential)) return Refusal::malformed;
@@ -85,7 +73,6 @@ Result<SignedCredential, Refusal> check_hello(const Needs<ReadsClock, ReadsAutho
     return credential.error() == CredentialError::bad_signature ? Refusal::unknown_authority : Refusal::malformed;
   }
   const Credential& c = credential.value().credential;
-  if (is_too_new(state, c)) return Refusal::unknown_version;
   if (const auto refusal = credential_refusal(state, c)) return *refusal;
   // Our own id: a seed list that names this very node, or a clone. Neither is the other side's fault for good.
   if (c.id == state.id()) return Refusal::busy;
@@ -111,7 +98,6 @@ std::optional<StreamMessage> show_revocation(const Needs<ReadsAuthorities, Reads
 
 std::optional<Credential> expired_peer(const Needs<ReadsCluster>& state, const Hello& hello, bool from_server,
                                        const ByteArray<32>& exporter) {
-  if (!has_all(supported_features(hello.version_max, hello.features), kProtocol2)) return std::nullopt;
   Credential credential = decode_credential(content_of(hello.credential)).value();
   const auto proven = session_proof_content(from_server, exporter);
   if (!verify(credential.identity, SignDomain::session, state.cluster, proven, hello.proof)) return std::nullopt;

@@ -11,8 +11,7 @@
 namespace quorumor {
 
 // This side's signed hello. `probe`: the session is only a probe.
-StreamMessage make_hello(const Needs<ReadsAuthorities, ReadsCluster, ReadsIdentity, ReadsSelf, ReadsRing, ReadsVerdicts,
-                                     ReadsSoftware>& state,
+StreamMessage make_hello(const Needs<ReadsAuthorities, ReadsCluster, ReadsIdentity, ReadsSelf, ReadsSoftware>& state,
                          bool server, const ByteArray<32>& exporter, bool probe = false);
 // Cheapest first: version and features, credential signature, validity (with the stated tolerance), proof. Requires:
 // the hello came in a first frame that opened under this cluster's id, and the caller has taken the endorsements in it.
@@ -33,7 +32,7 @@ std::optional<StreamMessage> show_revocation(const Needs<ReadsAuthorities, Reads
 bool is_shown_revocation(const StreamMessage& message) noexcept;
 
 // The credential of a peer that check_hello has refused as expired. Empty unless the peer proves its key in this
-// session, and speaks protocol 2: an older release would refuse the message below.
+// session.
 std::optional<Credential> expired_peer(const Needs<ReadsCluster>& state, const Hello& hello, bool from_server,
                                        const ByteArray<32>& exporter);
 // The first frame, from either side, that gives an expired member its renewed credential instead of a hello. It has

@@ -56,7 +56,7 @@ void Visitor::on_first_frame(Bytes frame) {
 }
 
 Result<Credential, Refusal> Visitor::check_seed(const Hello& hello) const {
-  if (hello.version_min > limits::kVersion) return Refusal::unknown_version;
+  if (hello.version_min > limits::kVersion || !has_all(hello.features, kBaseFeatures)) return Refusal::unknown_version;
   if (!is_signed_record(hello.credential)) return Refusal::malformed;
   Authorities authorities = bundle_.authorities();
   for (const Bytes record : hello.endorsements) authorities.endorse(record);

@@ -67,14 +67,8 @@ HeldBody::HeldBody(ByteVector bytes, Body parsed)
       metadata_size(static_cast<std::uint16_t>(parsed.metadata.size())),
       fields_size(static_cast<std::uint16_t>(parsed.fields.size())) {
   endpoints.shrink_to_fit();
-  features = supported_features(parsed.protocol_max, fields().features);
+  features = fields().features;
   if (const Bytes stated = fields().reach; !stated.empty()) reach.own() = decode_reach(stated);
-}
-
-std::uint8_t HeldBody::protocol() const noexcept {
-  Reader in(record);
-  in.raw(1 + sizeof(NodeId) + 1);  // version, id, protocol min
-  return in.u8();
 }
 
 Core HeldCore::whole() const {

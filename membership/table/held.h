@@ -72,7 +72,9 @@ struct HeldBody {
   BodyFields fields() const noexcept {
     return decode_body_fields(Bytes(record).last(fields_size)).value_or(BodyFields{});
   }
-  std::uint8_t protocol() const noexcept;  // the highest version that the member speaks
+  // The lowest and the highest version that the member speaks. They follow the layout's version and the id.
+  std::uint8_t protocol_min() const noexcept { return std::to_integer<std::uint8_t>(record[1 + sizeof(NodeId)]); }
+  std::uint8_t protocol() const noexcept { return std::to_integer<std::uint8_t>(record[2 + sizeof(NodeId)]); }
 };
 
 }  // namespace quorumor

@@ -122,7 +122,8 @@ std::string metrics_text(const StatusView& view, std::span<const Gauge> of_servi
   out.single("members_lapsed", "Members that no longer count for the quorum: long gone, or never heard.",
              view.stats.lapsed);
   out.single("members_failed", "Members that are dead, or do not answer this node's probes.", view.stats.failed);
-  out.single("members_old_protocol", "Live members that do not speak protocol 2.", view.stats.protocol_1_members);
+  out.single("members_old_protocol", "Members of release 0.7 or earlier, while protocol-3 is off.",
+             view.stats.old_protocol_members);
   out.single("keymasters_alive", "Keymasters that are alive and not failed, this node included.",
              view.stats.keymasters);
   out.single("floors", "Tombstones of forgotten members.", view.stats.floors);

@@ -3,7 +3,6 @@
 #include "membership/state/forget_member.h"
 #include "node/api/address.h"
 #include "node/api/node_context.h"
-#include "wire/event_names.h"
 
 namespace quorumor {
 
@@ -43,13 +42,7 @@ Fallible<void> EditTags::validate() const {
 void EditTags::serve(const NodeContext& c, const Respond& respond) const {
   TagChanges changes;
   for (const std::string& key : delete_.value_or(Texts{})) changes[key] = std::nullopt;
-  for (const auto& [key, value] : set.value_or(TextMap{})) {
-    if (is_tag_key(key) && tag_needs_protocol_2(key) && !has_all(c.core.stats().features, kProtocol2)) {
-      return respond(fail(ErrorCode::unsupported,
-                          "tag " + key + ": a key with ':' needs protocol-2; rename it, or " + kEnableProtocol2));
-    }
-    changes[key] = value;
-  }
+  for (const auto& [key, value] : set.value_or(TextMap{})) changes[key] = value;
   c.runtime.change_tags(changes, [respond](const Fallible<void>& result) { respond(answer_of(result)); });
 }
 

@@ -339,7 +339,7 @@ std::span<const Output> NodeCore::resume(Instant now, WallTime wall, const ByteA
   i.state.secret_rng = Drbg(entropy, "secret");
   i.state.links.set_session(SessionKey::generate(i.state.secret_rng));
   i.self.advance();  // others need the new key, whatever the disk does
-  if (has_all(cluster_features(i.state), kProtocol3)) i.channels.reopen_all();
+  i.channels.reopen_all();
   i.self.outlive(i.state.generation);
   return i.end();
 }
@@ -377,6 +377,7 @@ void NodeCore::Impl::begin_first_epoch(const ClusterParameters& parameters, std:
   a.epoch = Epoch{1};
   a.commitment = key.commitment(state.ring.cluster());
   a.parameters = state.services.get<ProtectionWatch>().raise_first_epoch(parameters);
+  a.parameters.features |= kBaseFeatures;
   // Whoever begins with a shorter interval than the usual floor has chosen a lower one.
   a.parameters.interval_floor_s = std::min(parameters.interval_floor_s, parameters.min_interval_s);
   a.signed_at = state.wall_now();
@@ -458,7 +459,7 @@ Stats NodeCore::stats() const {
     out.failed += m->is_failed() ? 1 : 0;
     out.failed_alive += m->is_failed() && m->state == MemberState::alive && !m->lapsed && m->met ? 1 : 0;
     out.failed_live += m->is_failed() && m->counts() ? 1 : 0;
-    out.protocol_1_members += m->is_live() && m->body && !has_all(m->body->features, kProtocol2) ? 1 : 0;
+    out.old_protocol_members += speaks_old_protocol(s, *m) ? 1 : 0;
     out.keymasters += m->counts() && !m->is_failed() && m->credential->credential.is_keymaster ? 1 : 0;
   }
   out.hindrance = impl_->transitions.hindrance();

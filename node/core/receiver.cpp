@@ -61,7 +61,6 @@ bool Receiver::receive(const Endpoint& from, Bytes datagram, unsigned depth, con
 bool Receiver::on_path_frame(const FrameIntake::Opened& frame, const Endpoint& from, unsigned depth) {
   const Member& member = *frame.sender;
   if (member.state == MemberState::evicted) return ++s_.counters.frames_of_evicted, drop(DropReason::unexpected), false;
-  if (!network_.is_enabled()) return drop(DropReason::unexpected), false;
   const auto message = path::decode(frame.plain);
   if (!message && message.error() == path::Error::unknown_kind) return ++s_.counters.unknown_messages, false;
   if (!message) return drop(DropReason::malformed), false;

@@ -57,16 +57,9 @@ RuntimeOptions to_runtime_options(const NodeOptions& options) {
   out.allow = to_allow_rules(options.allow);
   require(apply_addresses(options, out));
   out.bootstrap = options.bootstrap;
-  if (options.protocol < limits::kVersionMin || options.protocol > limits::kVersion) {
-    throw UsageError("NodeOptions::protocol is " + std::to_string(options.protocol) + "; set it to 1, 2 or 3");
-  }
-  if (options.views && options.protocol < 2) throw UsageError("NodeOptions::views needs NodeOptions::protocol 2");
-  if (options.voters && (!options.views || options.protocol < 3)) {
-    throw UsageError("NodeOptions::voters needs NodeOptions::views and NodeOptions::protocol 3");
-  }
+  if (options.voters && !options.views) throw UsageError("NodeOptions::voters needs NodeOptions::views");
   // These features matter only if this node bootstraps the cluster.
-  out.parameters.features =
-      initial_features(options.protocol) | (options.views ? kViews : 0) | (options.voters ? kVoters : 0);
+  out.parameters.features = (options.views ? kViews : 0) | (options.voters ? kVoters : 0);
   ForeignPools accepted = to_foreign_pools(options.accepted_pools);
   PoolNames names;
   for (const ForeignPool& pool : accepted) names.accepted.emplace(pool.name, pool.cluster);

@@ -80,9 +80,6 @@ std::string waiting_reason(const Applicant& applicant, const InvitationToken& to
       return "the name '" + name + "' is in use; it is free once that member has failed or left, unless it has a role";
     case Outcome::no_keymaster: return "no keymaster alive that has uses of this invitation left; start one";
     case Outcome::no_answer: return "the keymaster did not answer";
-    case Outcome::needs_protocol_2:
-      return "invitations need the feature protocol-2; switch it on with `quorumor authority enable protocol-2 "
-             "--authority DIR --out FILE`";
     case Outcome::not_signed:
       return signature_refusal_reason(token.authorities().term().number, applicant.members_term());
     case Outcome::busy: return "it is busy, or has not joined yet";

@@ -204,21 +204,17 @@ class TermPlanner {
 
   // After a leak neither default is safe: the thief may have switched a feature on, and post-quantum must not vanish.
   Fallible<Features> plan_features() {
-    const Features required = initial_features(3);
     if (const Features unknown = node_.features & ~kSupportedFeatures; unknown != 0) {
       warnings_.push_back("the order drops features that this release lacks: " + comma_list(feature_names(unknown)));
     }
-    if (!has_all(node_.features, required)) {
-      warnings_.emplace_back("the order switches on protocol-3; upgrade all members before you carry it out");
-    }
     const Features held = node_.features & kSupportedFeatures & ~kViewFeatures;
-    const Features doubtful = held & ~required & ~term().features;
+    const Features doubtful = held & ~kBaseFeatures & ~term().features;
     if (!wishes_.features && !wishes_.is_planned && doubtful != 0) {
       return fail("the thief may have switched on " + comma_list(feature_names(doubtful)) +
                   "; give --feature NAME for each feature that you want, or only --feature protocol-3" +
-                  feature_options(held & ~required & ~doubtful));
+                  feature_options(held & ~kBaseFeatures & ~doubtful));
     }
-    const Features chosen = (wishes_.features.value_or(held) & ~kViewFeatures) | required;
+    const Features chosen = (wishes_.features.value_or(held) & ~kViewFeatures) | kBaseFeatures;
     if (const Features lost = held & ~chosen; lost != 0) {
       warnings_.push_back("the order switches off " + comma_list(feature_names(lost)) +
                           "; if that is not intended, add" + feature_options(lost));

@@ -9,7 +9,7 @@
 //   @issued    a credential whose node this node has never seen
 //   @repeat    a repeat (wire/admission_records.h)
 //   @self      this node's own credential
-//   @current   the same, and this node is in a cluster whose keymasters announce their admissions
+//   @current   the same, and this node has joined, so it knows the keymasters' latest admissions
 //   @book      this keymaster's admission book
 //   @holder    the credential of a member that answers, and holds a name that other members have too
 //   @namesake  the credential of any other member with such a name

@@ -1,7 +1,6 @@
 #include "services/admission/admission_verdicts.h"
 
 #include "defense/proof/equivocation.h"
-#include "membership/parts/cluster_features.h"
 #include "membership/parts/twins.h"
 #include "membership/spread/rumor_queue.h"
 #include "membership/state/signed_by.h"
@@ -21,12 +20,6 @@ RumorKey closure_key(const Rumor& closure) noexcept {
   RumorKey key = announcement_key(hash("quorumor closure", {closure.content()}));
   key.kind = kClosureRumor;
   return key;
-}
-
-// True only if the cluster is known to lack protocol 3. A node without a cluster key does not know the features yet,
-// and a sync brings the verdicts before the keys.
-bool lacks_protocol_3(const Needs<ReadsRing, ReadsVerdicts>& own) noexcept {
-  return own.ring.newest_with_key() != nullptr && !has_all(cluster_features(own), kProtocol3);
 }
 
 std::string repeat_alarm(const Repeat& repeat, const Member* keymaster) {
@@ -50,15 +43,6 @@ AdmissionVerdicts::AdmissionVerdicts(const ServiceHost& host)
   revocations_.extend(*this);
 }
 
-// Drops all latest admissions once the cluster turns out to lack protocol 3. A liar may have sent some before this node
-// had a key, and older releases cannot read a file that has one.
-void AdmissionVerdicts::on_ring() {
-  if (!lacks_protocol_3(s_)) return;
-  const std::size_t before = s_.verdicts.size();
-  s_.verdicts.expire_latest(WallTime::max());
-  if (s_.verdicts.size() != before) revocations_.note_change();
-}
-
 IntakeResult AdmissionVerdicts::take(const Rumor& rumor) {
   if (rumor.kind == kRepeatRumor) return take_repeat(rumor);
   if (rumor.kind == kLatestAdmissionRumor) return take_latest_admission(rumor);
@@ -69,7 +53,6 @@ std::optional<Result<RumorKey, VerdictError>> AdmissionVerdicts::key_of_order(By
   if (!is_signed_record(record)) return std::nullopt;
   const auto decoded = decode_closure(content_of(record));
   if (!decoded) return std::nullopt;
-  if (admits_protocol_1(s_)) return VerdictError::needs_protocol_2;
   // A node does not publish the closure that evicts it.
   if (decoded.value().voids(s_.self->credential->whole().admitted.value_or(Admitted{}))) return VerdictError::own;
   return closure_key({kClosureRumor, record, {}});
@@ -95,17 +78,11 @@ std::optional<IntakeResult> AdmissionVerdicts::screen(const Proof& proof) const 
   return is_against_twin(proof) ? std::optional(IntakeResult::refused) : std::nullopt;
 }
 
-// True if records that need this feature must be refused. Records from the disk never are, because they may be restored
-// before the order that has switched their feature on.
-bool AdmissionVerdicts::cluster_lacks(Features feature) const noexcept {
-  return !revocations_.is_restoring() && (feature == kProtocol2 ? admits_protocol_1(s_) : lacks_protocol_3(s_));
-}
-
 // Here and below, a `judge` function says whether the record is new and has room. `admit` then verifies it with the
 // given function, or otherwise as an order of the authority.
 IntakeResult AdmissionVerdicts::take_closure(const Rumor& rumor) {
   const auto decoded = decode_closure(rumor.content());
-  if (!decoded || cluster_lacks(kProtocol2)) return IntakeResult::refused;
+  if (!decoded) return IntakeResult::refused;
   const IntakeResult result = revocations_.admit(s_.verdicts.judge(decoded.value()), rumor);
   if (result != IntakeResult::accepted) return result;
   s_.verdicts.add(decoded.value(), to_vector(rumor.record));
@@ -121,7 +98,7 @@ IntakeResult AdmissionVerdicts::take_closure(const Rumor& rumor) {
 
 IntakeResult AdmissionVerdicts::take_repeat(const Rumor& rumor) {
   const auto decoded = decode_repeat(rumor.record);
-  if (!decoded || cluster_lacks(kProtocol3)) return IntakeResult::refused;
+  if (!decoded) return IntakeResult::refused;
   const Admitted& admitted = decoded->front().admitted;
   const bool was_open = s_.verdicts.repeat_under(grant_of(decoded->front().record)).empty() &&
                         s_.verdicts.closure_over(admitted.invitation, admitted.number).record.empty();
@@ -152,7 +129,7 @@ IntakeResult AdmissionVerdicts::take_repeat(const Rumor& rumor) {
 
 IntakeResult AdmissionVerdicts::take_latest_admission(const Rumor& rumor) {
   const auto decoded = decode_admission_record(rumor.record);
-  if (!decoded || cluster_lacks(kProtocol3)) return IntakeResult::refused;
+  if (!decoded) return IntakeResult::refused;
   const WallTime expired = s_.wall_now() - kClockTolerance;
   const Verdicts::Fit fit = s_.verdicts.judge_latest(decoded->admitted);
   if (fit == Verdicts::Fit::known || decoded->credential.not_after < expired) return IntakeResult::known;
@@ -170,16 +147,15 @@ IntakeResult AdmissionVerdicts::take_latest_admission(const Rumor& rumor) {
   return IntakeResult::accepted;
 }
 
-// True if the proof accuses a keymaster of a repeated number, and must be ignored. With protocol 3 that only raises an
-// alarm, although any member can make such a proof from a repeat. Such a proof has the kind `credential`.
-//  * A proof against a revoked keymaster is taken. Members may hold it from before protocol 3, and digests must agree.
-//  * A node that has not joined may not know of protocol 3 yet, so it ignores the proof. A later sync brings a valid
-//    one again. That would not happen if the proof evicts the node itself, so it takes such a proof.
+// True if the proof accuses a keymaster of a repeated number, and must be ignored. Such a proof has the kind
+// `credential`. Any member can make one from a repeat, which only raises an alarm.
+//
+// A proof against a revoked keymaster is taken. Members may have stored it under an earlier release, and digests must
+// agree.
 bool AdmissionVerdicts::is_replaced_by_alarm(const Proof& proof) const {
   if (proof.kind != RumorKind::credential) return false;
   const auto accused = accused_by(proof);
-  if (!accused || s_.verdicts.revoked_through(accused->id) >= accused->serial) return false;
-  return has_all(cluster_features(s_), kProtocol3) || (accused->id != s_.id() && !(s_.joined && lacks_protocol_3(s_)));
+  return accused && s_.verdicts.revoked_through(accused->id) < accused->serial;
 }
 
 // A *twin* is a second key that a keymaster has signed for an invited member's id. What the twin signs proves nothing

@@ -6,8 +6,6 @@
 //    closes that grant. It replaces the proof that would evict the keymaster, because a restore from a backup can cause
 //    it too.
 //  * A latest admission tells every member how many numbers a keymaster has issued under a grant.
-//
-// Closures need protocol 2, and the other two need protocol 3.
 #pragma once
 
 #include "services/revocation/revocations.h"
@@ -28,11 +26,9 @@ class AdmissionVerdicts final : public Service, private FurtherVerdicts {
 
   IntakeResult take(const Rumor& rumor) override;
   IntakeResult on_rumor(RumorOffer& offer) override { return take(offer.rumor); }
-  void on_start() override { on_ring(); }
-  void on_ring() override;
 
  private:
-  using Needs = quorumor::Needs<ReadsClock, ReadsAuthorities, ReadsSelf, ReadsRing, UsesTable, UsesVerdicts, UsesQueue,
+  using Needs = quorumor::Needs<ReadsClock, ReadsAuthorities, ReadsSelf, UsesTable, UsesVerdicts, UsesQueue,
                                 UsesCounters, ReadsJoined, UsesOutputs>;
 
   // For a closure that an operator publishes: its key in the gossip queue, or why this node cannot publish it. Empty
@@ -45,7 +41,6 @@ class AdmissionVerdicts final : public Service, private FurtherVerdicts {
   IntakeResult take_closure(const Rumor& rumor);
   IntakeResult take_repeat(const Rumor& rumor);
   IntakeResult take_latest_admission(const Rumor& rumor);
-  bool cluster_lacks(Features feature) const noexcept;
   bool is_replaced_by_alarm(const Proof& proof) const;
   bool is_against_twin(const Proof& proof) const;
 

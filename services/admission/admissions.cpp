@@ -1,6 +1,5 @@
 #include "services/admission/admissions.h"
 
-#include "membership/parts/cluster_features.h"
 #include "membership/parts/names.h"
 #include "membership/parts/twins.h"
 #include "membership/spread/sender.h"
@@ -33,7 +32,6 @@ std::string_view refusal_reason(const Application& application, Outcome outcome)
                  : "it does not allow that name";
     case Outcome::name_taken: return "that name is in use";
     case Outcome::no_keymaster: return "the keymaster of this share is not alive";
-    case Outcome::needs_protocol_2: return "this cluster lacks the feature protocol-2";
     case Outcome::not_signed: return "it is of another term, or its signatures are wrong";
     case Outcome::admitted:
     case Outcome::no_answer:
@@ -101,9 +99,9 @@ void Admissions::notify_if_refused(const Application& application, Outcome outco
          "did not admit " + application.name + " with the invitation " + invitation + ": " + reason);
 }
 
-// Announces the admissions from before protocol 3 was switched on, or from before a crash.
+// Announces the admissions that an earlier process may not have announced.
 void Admissions::on_call_end() {
-  if (announces_ || !s_.self->credential->credential.is_keymaster || !has_all(cluster_features(s_), kProtocol3)) return;
+  if (announces_ || !s_.self->credential->credential.is_keymaster) return;
   announces_ = true;
   for (const AccountLine& line : account()) {
     if (line.is_admission()) announce(line.record);
@@ -229,8 +227,7 @@ std::optional<Instant> Admissions::next_deadline() const {
 // Each admitted id appears once, with the credential that this node holds for it. Evicted members are left out.
 Account Admissions::account() const {
   using Mark = AccountLine::Mark;
-  const bool is_current = s_.joined && has_all(cluster_features(s_), kProtocol3);
-  Account out{{is_current ? Mark::current : Mark::self, s_.self->credential->record}};
+  Account out{{s_.joined ? Mark::current : Mark::self, s_.self->credential->record}};
   std::set<NodeId> listed;
   const auto add = [&](Mark mark, Bytes record) {
     auto admission = decode_admission_record(record);

@@ -17,8 +17,8 @@
 //  * admission_verdicts.h applies closures, repeats and latest admissions at every member.
 //  * account.h, open_invitations.h, shared_keys.h and operations.h report to the operator.
 //
-// With protocol 3 a keymaster announces its latest admission under each grant. It issues numbers in order, so every
-// member then knows how many there are.
+// A keymaster announces its latest admission under each grant. It issues numbers in order, so every member then
+// knows how many there are.
 //
 // Each invitation has its own rate limit, which is charged after the signatures are checked. So an old token, which
 // anybody may read, cannot delay the holders of another one. An attacker can still use up the limit on TLS handshakes.
@@ -131,7 +131,7 @@ class Admissions final : public Service, private ConnectionUser {
   Issued& issued_;
   AdmissionVerdicts& verdicts_;
   RateLimiter refusals_{kRefusalNotices};
-  bool announces_ = false;               // this node is a keymaster, and the cluster has protocol 3
+  bool announces_ = false;               // this node is a keymaster
   std::map<StreamId, Waiting> waiting_;  // at most streams_max
   std::map<std::pair<PublicKey, PublicKey>, GrantUse>
       grants_;                           // by invitation and keymaster; at most kTrackedGrantsMax

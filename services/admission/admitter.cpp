@@ -1,6 +1,5 @@
 #include "services/admission/admitter.h"
 
-#include "membership/parts/cluster_features.h"
 #include "wire/admission_records.h"
 
 #include <algorithm>
@@ -19,7 +18,6 @@ std::optional<Decision> Admitter::early_decision(const Application& application,
   // This node does not wait for its own join forever, because its seeds may be the very nodes that wait for admission.
   const bool has_waited = s_.now >= admits_from_ && s_.ring.newest_with_key() != nullptr;
   if (!s_.joined && !has_waited) return Decision{Outcome::busy, digest};
-  if (admits_protocol_1(s_)) return Decision{Outcome::needs_protocol_2, digest};
   return std::nullopt;
 }
 

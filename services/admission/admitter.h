@@ -1,7 +1,7 @@
 // A keymaster's decision on an application (admissions.h defines the terms).
 //
 // The number of an admission is on disk before the admission is sent. A second admission under one number would close
-// this keymaster's share, or without protocol 3 get it evicted.
+// this keymaster's share.
 #pragma once
 
 #include "membership/parts/durable_file.h"

@@ -42,7 +42,8 @@ std::optional<Decision> decode_decision(Bytes bytes) {
   const auto outcome = static_cast<Outcome>(r.u8());
   const Digest application = r.array<32>();
   const Bytes record = r.bytes16();
-  if (r.failed() || outcome > Outcome::busy || record.size() > kDecisionRecordMax ||
+  const bool is_assigned = outcome <= Outcome::no_answer || outcome == Outcome::not_signed || outcome == Outcome::busy;
+  if (r.failed() || !is_assigned || record.size() > kDecisionRecordMax ||
       bytes.size() != decision_size(record.size())) {
     return std::nullopt;
   }

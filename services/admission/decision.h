@@ -27,9 +27,9 @@ enum class Outcome : std::uint8_t {  // wire values
   name_taken,
   no_keymaster,  // the grant's keymaster is not alive
   no_answer,     // from that keymaster, which may have admitted the node
-  needs_protocol_2,
-  not_signed,  // by this cluster's authority and the invitation's key; the record is the member's term record, or empty
-  busy         // a temporary condition; the applicant tries again
+  // By this cluster's authority and the invitation's key. The record is the member's term record, or empty.
+  not_signed = 9,  // 8 is no longer assigned
+  busy             // a temporary condition; the applicant tries again
 };
 
 struct Decision {

@@ -38,8 +38,6 @@ class Broadcast : public Service {
     bool is_pushed = true;         // false: neighbours get only its id, because the origin tells them itself
   };
 
-  // False while the cluster admits members of protocol 1. Then `spread` does nothing.
-  virtual bool is_on() const noexcept = 0;
   // Passes on a rumor that this node has verified and accepted for the first time. At the other members, the service
   // that owns its kind gets it in on_rumor. Delivery is likely, not certain: the owner needs its own anti-entropy.
   virtual void spread(const Rumor& rumor, const Source& source) = 0;

@@ -1,7 +1,6 @@
 #include "services/broadcast/tree.h"
 
 #include "base/backoff.h"
-#include "membership/parts/cluster_features.h"
 
 #include <algorithm>
 
@@ -33,11 +32,9 @@ Tree::Tree(const ServiceHost& host)
       crossings_(host, zones_, neighbours_),
       prune_choice_(host.config.probe_interval) {}
 
-bool Tree::is_on() const noexcept { return has_all(cluster_features(s_), kProtocol2); }
-
 void Tree::spread(const Rumor& rumor, const Source& source) {
   const RumorId id = rumor_id(rumor);
-  if (!is_on() || recent_.find(id) != nullptr) return;
+  if (recent_.find(id) != nullptr) return;
   neighbours_.refresh();
   const bool is_own = source.from == nullptr;
   if (is_own) crossings_.refresh(recent_.end());
@@ -129,7 +126,7 @@ void Tree::fill_notes(const Member& to, MessageKind kind, Notes& notes) {
 
 // Treats the ids in a ping like an announcement.
 void Tree::on_frame(Member& sender, const std::optional<Endpoint>& /*from*/, const Message& message) {
-  if (message.kind != MessageKind::ping || message.notes.empty() || !is_on()) return;
+  if (message.kind != MessageKind::ping || message.notes.empty()) return;
   Reader note(message.notes.find(NoteTag::tree_ids));
   TreeMessage missing{TreeMessage::Kind::ids};
   while (note.left() >= sizeof(RumorId) && missing.ids.size() < kPingIdsMax) {
@@ -148,7 +145,6 @@ Neighbour* Tree::link_of(Member& sender) {
 MessageResult Tree::on_message(Member& sender, const Endpoint& from, const Message& message) {
   const auto decoded = decode_tree_message(message.payload);
   if (!decoded) return MessageResult::unexpected;
-  if (!is_on()) return MessageResult::taken;  // the sender has heard first that protocol 2 is on
   switch (decoded->kind) {
     case TreeMessage::Kind::push: on_push(sender, message); break;
     case TreeMessage::Kind::ids: on_ids(sender, *decoded); break;

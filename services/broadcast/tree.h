@@ -44,12 +44,11 @@ class Tree final : public Broadcast {
   static constexpr std::size_t kPingsPerId = 12;            // pings that leave a zone with one id, on average
   static constexpr Duration kPingIdAgeMax = RecentRumors::kKept / 2;  // a receiver must still remember what it has
 
-  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, ReadsRing, UsesTable, ReadsContacts,
-                                ReadsVerdicts, UsesQuotas, ReadsAblation, ReadsSilent, UsesOutputs>;
+  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, UsesTable, ReadsContacts,
+                                UsesQuotas, ReadsAblation, ReadsSilent, UsesOutputs>;
 
   explicit Tree(const ServiceHost& host);
 
-  bool is_on() const noexcept override;
   void spread(const Rumor& rumor, const Source& source) override;
   void withdraw(const NodeId& origin, RumorKind kind) override { recent_.withdraw(origin, kind); }
   boost::container::static_vector<Member*, kChosenMax> chosen() override;

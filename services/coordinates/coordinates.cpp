@@ -132,8 +132,7 @@ void Coordinates::remember(const Member& member, const KnownPosition& known) {
 bool Coordinates::is_stale(const Member& member) const noexcept {
   if (&member == s_.self || !member.is_live() || !member.body) return false;
   const std::size_t fresh_periods = std::clamp<std::size_t>(s_.live, kFreshPeriodsMin, kFreshPeriodsMax);
-  // Members of protocol 1 have no position to ask for.
-  return has_all(member.body->features, kProtocol2) && current_period() - positions_[member].stated_in > fresh_periods;
+  return current_period() - positions_[member].stated_in > fresh_periods;
 }
 
 const Member* Coordinates::next_stale() noexcept {

@@ -346,9 +346,7 @@ void Crashes::on_own_refusal(Inquiry& inquiry, Member& member, AddressField refu
 // member without a hint in about 3 % of the clusters.
 void Crashes::hint_others(const Member& subject) {
   if (!own_hints_.take(s_.now, kOwnCrashHintsRate)) return;
-  const auto fits = [&](const Member& m) {
-    return &m != &subject && is_peer(s_, m) && !m.is_failed() && m.body && has_all(m.body->features, kProtocol3);
-  };
+  const auto fits = [&](const Member& m) { return &m != &subject && is_peer(s_, m) && !m.is_failed(); };
   Member* next = nullptr;
   for (Member* const m : s_.table.all()) {
     if (fits(*m) && (next == nullptr || idle_connections_.comes_before(m->id(), next->id()))) next = m;

@@ -34,10 +34,9 @@ void IdleConnections::close_if(const Predicate& predicate) {
 
 // --- choosing ---
 
-// The member needs protocol 3, because an older release would take the hello for the start of a sync.
 bool IdleConnections::can_be_watched(const Member& member) const {
   return &member != s_.self && member.counts() && !member.is_failed() && member.core && member.body &&
-         has_all(member.body->features, kProtocol3) && is_plainly_reached(s_, member) && endpoint_of(s_, member);
+         is_plainly_reached(s_, member) && endpoint_of(s_, member);
 }
 
 bool IdleConnections::comes_before(const NodeId& a, const NodeId& b) const {

@@ -30,8 +30,7 @@ Failure to_failure(BroadcastError error) {
                   Wording(text, "this node has not joined a cluster yet; call wait_joined first"));
     case BroadcastError::bad_name:
     case BroadcastError::too_large:
-    case BroadcastError::bad_ttl:
-    case BroadcastError::needs_protocol_2: return fail(ErrorCode::invalid, text);
+    case BroadcastError::bad_ttl: return fail(ErrorCode::invalid, text);
     case BroadcastError::ending: return fail(ErrorCode::closed, text);
     case BroadcastError::no_quorum: return fail(ErrorCode::unavailable, text);
     case BroadcastError::too_many:

@@ -1,9 +1,7 @@
 #include "services/events/events.h"
 
 #include "base/duration_text.h"
-#include "membership/parts/cluster_features.h"
 #include "membership/parts/names.h"
-#include "membership/spread/purpose.h"
 #include "membership/state/signed_by.h"
 #include "services/clocks/clock_watch.h"
 #include "services/events/budgets.h"
@@ -36,15 +34,11 @@ const char* to_string(BroadcastError error) noexcept {
       return "this node's share of the event store is full (4096 live events at the default event rate); wait until "
              "some have expired, "
              "and use shorter TTLs";
-    case BroadcastError::needs_protocol_2:
-      return "an event's payload is at most 512 bytes until `quorumor authority enable protocol-2` has run";
     case BroadcastError::payloads_full:
       return "with this one, this node's live payloads would exceed half of payload_memory; wait until some have "
              "expired, use shorter TTLs, or "
              "raise the setting";
-    case BroadcastError::bad_zone:
-      return "a zone's name is 1 to 64 characters of a-z, 0-9, '.', '_' and '-', and selecting a zone needs `quorumor "
-             "authority enable protocol-2`";
+    case BroadcastError::bad_zone: return "a zone's name is 1 to 64 characters of a-z, 0-9, '.', '_' and '-'";
     case BroadcastError::no_quorum: return "too few members are alive to agree on anything";
   }
   return "?";
@@ -71,9 +65,6 @@ std::optional<BroadcastError> Events::check(std::string_view name, std::size_t p
   if (s_.ring.newest_with_key() == nullptr) return BroadcastError::no_ring;
   if (!s_.joined) return BroadcastError::not_joined;
   if (s_.leaving || s_.silent) return BroadcastError::ending;
-  if (event_needs_protocol_2(name) && !has_all(cluster_features(s_), kProtocol2)) return BroadcastError::bad_name;
-  if (is_large && !has_all(cluster_features(s_), kProtocol2)) return BroadcastError::needs_protocol_2;
-  if (!zone.empty() && !has_all(cluster_features(s_), kProtocol2)) return BroadcastError::bad_zone;
   const bool is_zoned = !zone.empty() && policy != EventPolicy::question;
   const bool has_manifest = is_zoned ? payload > ZonedEvent{zone, name}.room() : is_large;
   if (has_manifest && !payloads_.has_room(payload)) return BroadcastError::payloads_full;
@@ -195,10 +186,7 @@ void Events::on_restart(const Member& member) {
   if (s_.quotas.floods_by_choice(s_.now, member)) withdraw(member.id());
 }
 
-void Events::withdraw(const NodeId& origin) {
-  s_.queue.erase_about(origin, RumorKind::event);
-  tree_.withdraw(origin, RumorKind::event);
-}
+void Events::withdraw(const NodeId& origin) { tree_.withdraw(origin, RumorKind::event); }
 
 void Events::on_term(const Succession& succession) {
   for (const NodeId& origin : store.keep_members(succession)) withdraw(origin);
@@ -254,9 +242,6 @@ IntakeResult Events::on_rumor(RumorOffer& offer) {
   if (event.is_large && !decode_manifest(rumor.payload)) return IntakeResult::refused;
 
   if (has_left(s_)) return IntakeResult::known;  // this node could not hand it over
-  // Members of protocol 1 would refuse it, and blame this node for forwarding it. A sync brings it after the switch.
-  const bool is_new_kind = event.is_large || event_needs_protocol_2(event.name);
-  if (is_new_kind && !has_all(cluster_features(s_), kProtocol2)) return IntakeResult::known;
   // The forwarder may not know of the eviction yet.
   if (s_.verdicts.is_evicted(event.origin, event.serial)) return IntakeResult::known;
   Member* const origin = s_.table.find(event.origin);
@@ -475,22 +460,16 @@ void Events::on_payload_lost(const EventKey& key) {
                "payload, and payload_memory must have room for it");
 }
 
-// If the asker of a query tells everybody itself, gossip only serves the members that it does not reach, and must not
-// hurry. Otherwise each member would send the question to eight others while the answers are on their way.
+// If the asker of a query tells everybody itself, the tree only serves the members that it does not reach, and
+// passes on only the question's id.
 void Events::pass_on(const EventHeader& event, const Member& origin, const Rumor& rumor, const NodeId* from) {
   const bool is_told = event.policy == EventPolicy::question && s_.live <= kDirectMost;
-  if (tree_.is_on()) {
-    // The others have what a sync brings before the join.
-    if (s_.joined || s_.rejoins) tree_.spread(rumor, {event.origin, event.at, from, !is_told});
-    // A flooder's events are left to anti-entropy. The tree keeps their ids, so that it does not request them.
-    // A single refusal is not enough, because an honest member can have one.
-    const bool is_harmful = s_.quotas.is_flooded(s_.now) || s_.quotas.is_nearly_used(s_.now, origin, budget_);
-    if (is_harmful && s_.quotas.floods_by_choice(s_.now, origin)) withdraw(event.origin);
-    return;
-  }
-  const auto purpose = is_told && &origin != s_.self ? RumorQueue::Purpose::excess : purpose_of(s_, origin, budget_);
-  const auto left = event.at + event.ttl + kSkew - s_.wall_now();
-  s_.queue.push(key_of(event), rumor, purpose, s_.now + std::clamp<Duration>(left, Duration::zero(), kToldFor));
+  // The others have what a sync brings before the join.
+  if (s_.joined || s_.rejoins) tree_.spread(rumor, {event.origin, event.at, from, !is_told});
+  // A flooder's events are left to anti-entropy. The tree keeps their ids, so that it does not request them.
+  // A single refusal is not enough, because an honest member can have one.
+  const bool is_harmful = s_.quotas.is_flooded(s_.now) || s_.quotas.is_nearly_used(s_.now, origin, budget_);
+  if (is_harmful && s_.quotas.floods_by_choice(s_.now, origin)) withdraw(event.origin);
 }
 
 bool Events::needs_all_members() const noexcept {

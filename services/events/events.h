@@ -19,12 +19,10 @@
 // * Fresh events, sent within the last kSkew: budgets::events. The origin's own node allows less (budgets::own_events).
 //   An origin that itself brings fresh events above this limit floods. This node then stops passing on its events,
 //   holds only the newest EventGaps::kDoubted, and grants it no backlog.
-// * Gossip: budgets::events again, for fresh and old events together. Beyond it an event is delivered and held, but
+// * Relaying: budgets::events again, for fresh and old events together. Beyond it an event is delivered and held, but
 //   not passed on.
 //
-// Events travel along the broadcast tree. While the cluster admits members of protocol 1, they travel by gossip
-// instead. An event stays in the gossip queue for kToldFor at most. Otherwise a node that was alone would send
-// thousands of datagrams to the first member that comes.
+// Events travel along the broadcast tree (services/broadcast).
 #pragma once
 
 #include "membership/parts/service.h"
@@ -45,17 +43,15 @@ class Events final : public Service {
   static const ServiceDeclaration kDeclaration;
   static constexpr std::chrono::milliseconds kSkew = EventStore::kSkew;
   static constexpr std::uint64_t kReissueAfter = 256;  // own events, until the own core is re-issued
-  static constexpr Duration kToldFor = 60s;
-  static constexpr std::size_t kDirectMost = 128;  // members that an asker tells itself (queries.h)
-  static constexpr Duration kWarnAgain = 10s;      // between two signature checks of events from the future
-  static constexpr Duration kStepGrace = 30s;      // for events in flight when the wall clock is set back
-  static constexpr Rate kLossNotices{1, 10s, 4};   // liars can cause any number of losses
+  static constexpr std::size_t kDirectMost = 128;      // members that an asker tells itself (queries.h)
+  static constexpr Duration kWarnAgain = 10s;          // between two signature checks of events from the future
+  static constexpr Duration kStepGrace = 30s;          // for events in flight when the wall clock is set back
+  static constexpr Rate kLossNotices{1, 10s, 4};       // liars can cause any number of losses
 
-  using Needs =
-      quorumor::Needs<ReadsClock, ReadsCluster, ReadsAuthorities, ReadsIdentity, ReadsGeneration, ReadsSelf, ReadsRing,
-                      UsesTable, ReadsFloors, ReadsVerdicts, UsesQueue, UsesCounters, UsesNextEvent, ReadsJoined,
-                      ReadsRejoins, ReadsLeaving, ReadsSilent, ReadsLive, UsesSnapshot, UsesOutputs, UsesEffects,
-                      UsesOldKey, UsesQuotas, UsesPolicy, ReadsServices>;
+  using Needs = quorumor::Needs<ReadsClock, ReadsCluster, ReadsAuthorities, ReadsIdentity, ReadsGeneration, ReadsSelf,
+                                ReadsRing, UsesTable, ReadsFloors, ReadsVerdicts, UsesCounters, UsesNextEvent,
+                                ReadsJoined, ReadsRejoins, ReadsLeaving, ReadsSilent, ReadsLive, UsesSnapshot,
+                                UsesOutputs, UsesEffects, UsesOldKey, UsesQuotas, UsesPolicy, ReadsServices>;
 
   explicit Events(const ServiceHost& host);
 

@@ -52,17 +52,10 @@ Fallible<void> check_zone_exists(const RouteContext& context, const std::string&
       (known.empty() ? "no credential names a zone, see `quorumor authority admit --help`" : "use one of " + known));
 }
 
-Failure event_failure(const Services& services, BroadcastError error, std::string_view name, std::size_t payload) {
+Failure event_failure(const Services& services, BroadcastError error, std::size_t payload) {
   if (error == BroadcastError::too_fast) return fail(ErrorCode::busy, services.get<Events>().refuse_too_fast());
-  if (error == BroadcastError::bad_name && is_event_name(name)) {
-    return fail(ErrorCode::unsupported, "'" + std::string(name) +
-                                            "': a name with capitals or ':' needs protocol-2; rename it, or " +
-                                            kEnableProtocol2);
-  }
   Failure out = to_failure(error);
-  if (error == BroadcastError::too_large || error == BroadcastError::needs_protocol_2) {
-    out.message += "; this one has " + std::to_string(payload);
-  }
+  if (error == BroadcastError::too_large) out.message += "; this one has " + std::to_string(payload);
   return out;
 }
 
@@ -151,8 +144,7 @@ Fallible<void> SendUserEvent::validate() {
 Fallible<void> SendUserEvent::check(const Services& services) const {
   const BroadcastEvent command = to_command(*this);
   BOOST_OUTCOME_TRYV(check_own_event(services.get<Events>().gate.rules, name, command.policy));
-  if (const auto error = command.check(services))
-    return event_failure(services, *error, name, bytes_of(payload).size());
+  if (const auto error = command.check(services)) return event_failure(services, *error, bytes_of(payload).size());
   return success();
 }
 
@@ -232,8 +224,7 @@ Fallible<void> SendQuery::begin(const Services& services, Ticket ticket) const {
   asked.ticket = ticket;
   const auto error = AskQuery{asked}.apply(services);
   if (!error) return success();
-  if (*error != BroadcastError::too_large)
-    return event_failure(services, *error, question.name, question.payload.size());
+  if (*error != BroadcastError::too_large) return event_failure(services, *error, question.payload.size());
   return misuse("the payload, the names and the tags' values of a query have " + std::to_string(limits::kEventPayload) +
                 " bytes together at most");
 }

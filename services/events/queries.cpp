@@ -1,7 +1,6 @@
 #include "services/events/queries.h"
 
 #include "base/utf8.h"
-#include "membership/parts/cluster_features.h"
 #include "membership/parts/names.h"
 #include "membership/parts/paths.h"
 #include "services/events/budgets.h"
@@ -295,7 +294,7 @@ void Queries::answer(const Delivery& query, AnswerStatus status, Bytes payload) 
   const auto left = std::clamp<Duration>(query.sent_at + query.ttl - s_.wall_now(), 0s, query.ttl);
   sending_.push_back({query.id, query.generation, query.sequence, status, to_vector(payload), s_.now + left, s_.now,
                       s_.now, is_truncated});
-  if (!whole.empty() && left > 0s && has_all(cluster_features(s_), kProtocol2)) {
+  if (!whole.empty() && left > 0s) {
     sending_.back().manifest = payloads_.publish(make_payload(whole), {query.id, query.id, s_.now + left});
   }
   if (!send(sending_.back())) sending_.pop_back();

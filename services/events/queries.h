@@ -17,8 +17,8 @@
 // * A long answer goes only to an address that the asker is proven to have: whoever claims another's address gets no
 //   member to flood it. To any other address `working` goes instead, a few times only (budgets::kKnocks), whatever is
 //   asked; the asker's receipt leads to the proof (node/core/receiver.cpp).
-// * An answer of more than limits::kAnswer bytes is cut. In a cluster of protocol 2 it also has a manifest, and the
-//   asker may fetch the whole (services/payloads). If that fails in the query's time, the asker reports the cut answer.
+// * An answer of more than limits::kAnswer bytes is cut. It also has a manifest, and the asker may fetch the whole
+//   (services/payloads). If that fails in the query's time, the asker reports the cut answer.
 // * An answer names only the query's sequence, which a restarted asker uses again. So members hold their answers back
 //   once the asker has a new generation. If it is still the same process, as after a suspend, it sends reminders to
 //   the members that have not answered. A reminder is a receipt that carries the question.

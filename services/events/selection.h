@@ -1,7 +1,7 @@
 // Who is asked by a query, and how a query's event says so: its payload begins with the selection, and the rest is what
 // the application asks. So everything about a query is under its event's signature, and costs no layout of its own.
 //
-//   options u8 (1: members without a handler answer too; 2: a zone follows, protocol 2) | [zone str8] | names u8
+//   options u8 (1: members without a handler answer too; 2: a zone follows) | [zone str8] | names u8
 //   | {name str8} ... | tags u8 | {key str8 | values u8 | {value bytes16} ...} ... | payload
 //
 // A member is asked if it is in the zone, its name is listed, and it has one of the values of each tag key. Each

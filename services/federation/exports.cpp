@@ -1,6 +1,5 @@
 // The part of `Federation` that serves a gateway (forwarder.h). It collects this pool's events as exports, and sends
 // other pools' exports and the gateway's bulletins in this pool.
-#include "membership/parts/cluster_features.h"
 #include "services/federation/federation.h"
 
 #include <algorithm>
@@ -196,7 +195,6 @@ void Federation::export_event(Envelope envelope, const Payload& large) {
 }
 
 std::optional<BroadcastError> Federation::check(std::size_t size, std::chrono::milliseconds ttl) const {
-  if (admits_protocol_1(s_)) return BroadcastError::needs_protocol_2;
   return events_.check(kCarrierName, size, ttl);
 }
 

@@ -165,14 +165,11 @@ void Forwarder::drain(Side& to, Federation& pool, WallTime now) {
             (knows_term(to, item)
                  ? "; check that it has joined, and its event rate and payload_memory there"
                  : ", because it could not send the root's order first; give it the order with `quorumor "
-                   "apply FILE`, and check that it has joined that pool with protocol-2"));
+                   "apply FILE`, and check that it has joined that pool"));
     } else if (!knows_term(to, item)) {
       ++refused;
       continue;
     } else if (const auto error = pool.carry(item)) {
-      if (error == BroadcastError::needs_protocol_2) {
-        note_("forwarding into the pool " + to.name + " needs protocol-2; " + kEnableProtocol2);
-      }
       ++refused;
       if (error == BroadcastError::payloads_full && may_overtake(to, queue, now)) {
         skipped.size = size_of(item);

@@ -1,6 +1,5 @@
 #include "services/lease/leases.h"
 
-#include "membership/parts/cluster_features.h"
 #include "membership/spread/sender.h"
 #include "services/access/access.h"
 #include "services/views/views.h"
@@ -169,12 +168,6 @@ Fallible<api::Lease> Leases::status(const Among& among) const {
     return fail(ErrorCode::unavailable, "this node has no view yet; if that lasts, see `quorumor status`");
   if (!view_ || views_.is_orphaned()) {
     return fail(views_.is_on() ? ErrorCode::unavailable : ErrorCode::unsupported, views_.trouble());
-  }
-  if (!has_all(cluster_features(s_), kProtocol3)) {
-    return fail(
-        ErrorCode::unsupported,
-        "the lease needs protocol-3; switch it on with `quorumor authority enable protocol-3 --authority DIR --out "
-        "FILE`");
   }
   const ViewMember* const leader = leader_of(*view_, among);
   if (leader == nullptr) {

@@ -29,7 +29,7 @@ struct AskLease {
       .text =
           "Asks the voters for the leader's lease. If `held` is true, the caller holds it for `lease_ms`, counted from "
           "before the request on a clock that includes suspended time. Otherwise `reason` says why not. Takes `role`, "
-          "`zone` and `holder`, a random name for the release. Answers 409 without views or `protocol-3`.",
+          "`zone` and `holder`, a random name for the release. Answers 409 without views.",
       .wait = OperationInfo::Wait::members};
 
   Fallible<void> validate() const;

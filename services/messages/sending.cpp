@@ -1,6 +1,5 @@
 // The sending side of direct messages. messages.h has the rules.
 #include "base/backoff.h"
-#include "membership/parts/cluster_features.h"
 #include "membership/parts/names.h"
 #include "membership/parts/paths.h"
 #include "services/events/commands.h"
@@ -83,12 +82,8 @@ Fallible<Member*> Messages::find_receiver(const std::string& name) {
   }
   Member* const found = s_.table.find(meant->id());
   if (found == s_.self) return found;
-  if (admits_protocol_1(s_))
-    return fail(ErrorCode::unsupported, std::string("messages need protocol-2; ") + kEnableProtocol2);
   if (has_ended(*found))
     return fail(ErrorCode::unavailable, name + " is not running as a member; see `quorumor why " + name + "`");
-  if (is_old(*found))
-    return fail(ErrorCode::unsupported, name + " speaks only protocol 1, which has no messages; upgrade it");
   return found;
 }
 

@@ -86,7 +86,7 @@ std::optional<Instant> RenewalCourier::next_deadline() const {
 // --- gossip ---
 
 bool RenewalCourier::needs_feed(const Member& member, const RenewalStore::Entry& entry) const {
-  return member.newest_serial() < entry.serial && (member.is_live() || is_old(member));
+  return member.newest_serial() < entry.serial && member.is_live();
 }
 
 void RenewalCourier::on_news_of(const NodeId& id) {
@@ -123,7 +123,7 @@ void RenewalCourier::plan_round() {
   for (const bool wants_gone : {false, true}) {
     const auto fits = [&](const Member& m) {
       const bool is_gone = m.state == MemberState::dead || m.state == MemberState::left;
-      if (is_gone != wants_gone || &m == s_.self || !has_expired(m) || is_heard(m) || is_old(m)) return false;
+      if (is_gone != wants_gone || &m == s_.self || !has_expired(m) || is_heard(m)) return false;
       const auto address = dial_address_of(s_, m);
       return address && address->is_ip() && !is_revoked(m) && renewals_.store().find(m.id()) != nullptr;
     };

@@ -2,7 +2,7 @@
 //
 //  * Gossip. This node *feeds* the renewals of live members into its member table, in the order of their ids, and pings
 //    take them to their owners. kFeedRate limits this, because each renewal causes a new claim that all members must
-//    hear. Members of protocol 1 have no other way, so their renewals are fed whatever their state.
+//    hear.
 //  * Fetch. An expired client that proves its key gets its renewal instead of the server's hello (handshake.h).
 //  * Delivery. At its start and after new renewals, this node plans a *round*: it dials up to kRoundSizeMax expired
 //    members that it does not hear, sends each its renewal and then syncs with it. This is needed because a node that

@@ -104,9 +104,9 @@ std::optional<Instant> Renewals::next_deadline() const {
 
 // --- summaries ---
 
-// Members of protocol 1 do not know these messages, and expired members cannot open a channel.
+// Expired members cannot open a channel.
 bool Renewals::takes_part(const Member& member) const {
-  return !is_old(member) && s_.wall_now() <= member.credential->credential.not_after + kClockTolerance;
+  return s_.wall_now() <= member.credential->credential.not_after + kClockTolerance;
 }
 
 void Renewals::send_summary(Member& to) {

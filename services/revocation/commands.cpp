@@ -21,7 +21,6 @@ Failure to_failure(VerdictError error) {
   const std::string text = to_string(error);
   switch (error) {
     case VerdictError::ending: return fail(ErrorCode::closed, text);
-    case VerdictError::needs_protocol_2: return fail(ErrorCode::unsupported, text);
     case VerdictError::malformed:
     case VerdictError::wrong_signature:
     case VerdictError::own:

@@ -32,8 +32,6 @@ Fallible<void> check_members_support(const RouteContext& context, Bytes order) {
   const Stats stats = context.stats();
   const Features added = decoded.value().features & ~stats.features;
   if (added == 0) return success();
-  // Until protocol 2 is on, publishing also refuses any feature other than a protocol version.
-  if (stats.joined && !is_protocol(added) && !has_all(stats.features, kProtocol2)) return success();
   if (!stats.joined)
     return fail(ErrorCode::not_joined,
                 "this node has not joined, so it cannot check the members' versions; use another node");
@@ -42,9 +40,9 @@ Fallible<void> check_members_support(const RouteContext& context, Bytes order) {
   context.for_each_member([&](const MemberView& member) {
     const bool has_claim = member.at != Coordinate{};
     if (!has_claim || !may_be_running(member.state) || has_all(member.features, added)) return;
-    std::string version = member.protocol == 0 ? "version unknown" : "protocol " + std::to_string(member.protocol);
+    std::string version = member.release.empty() ? "version unknown" : "release " + std::string(member.release);
     // This member's release is new enough, so only its TLS library can lack the post-quantum key exchange.
-    if (member.protocol >= limits::kVersion && (added & ~member.features) == kPostQuantum) version = "its OpenSSL";
+    if (has_all(member.features, kBaseFeatures) && (added & ~member.features) == kPostQuantum) version = "its OpenSSL";
     too_old.push_back(std::string(member.name) + " (" + version + ")");
   });
   if (too_old.empty()) return success();

@@ -1,13 +1,11 @@
 #include "services/revocation/revocations.h"
 
 #include "defense/proof/equivocation.h"
-#include "membership/parts/cluster_features.h"
 #include "membership/spread/rumor_queue.h"
 #include "membership/state/signed_by.h"
 #include "membership/table/renewal.h"
 #include "services/revocation/eviction.h"
 #include "services/revocation/operations.h"
-#include "wire/event_names.h"
 #include "wire/verdict_kinds.h"
 
 namespace quorumor {
@@ -16,16 +14,6 @@ namespace {
 
 constexpr RumorKind kVerdictRumors[] = {RumorKind::revocation, RumorKind::force_leave, RumorKind::proof,
                                         RumorKind::endorsement, RumorKind::features};
-
-// Members of protocol 1 would refuse such a proof, and blame this node for forwarding it.
-bool quotes_new_event(const Proof& proof) {
-  const auto is_new = [](Bytes record) {
-    if (!is_signed_record(record)) return false;
-    const auto event = decode_event(content_of(record));
-    return event && (event.value().is_large || event_needs_protocol_2(event.value().name));
-  };
-  return proof.kind == RumorKind::event && (is_new(proof.first) || is_new(proof.second));
-}
 
 }  // namespace
 
@@ -182,7 +170,6 @@ IntakeResult Revocations::feature_order(const Rumor& rumor) {
   s_.counters.unknown_fields += skipped_fields(decoded.value()).value_or(0);
   spread(key_of(decoded.value()), rumor);
   s_.effects.post(FeatureOrdered{});
-  self_.adapt();
   return result;
 }
 
@@ -192,8 +179,6 @@ IntakeResult Revocations::proof(const Rumor& rumor) {
   const auto decoded = decode_proof(rumor.record);
   if (!decoded) return IntakeResult::refused;
   if (const auto early = further_->screen(decoded.value())) return *early;
-  if (admits_protocol_1(s_) && quotes_new_event(decoded.value())) return IntakeResult::known;
-  if (admits_protocol_2(s_) && quotes_renewed_core(decoded.value())) return IntakeResult::known;
   const bool is_hashed = is_of_draw(decoded.value());
   const auto conviction = is_hashed ? accused_by(decoded.value()) : conviction_of(decoded.value());
   if (!conviction) return copy(decoded.value(), rumor);
@@ -308,8 +293,6 @@ Result<RumorKey, VerdictError> Revocations::key_of_order(RumorKind kind, Bytes r
   if (kind == RumorKind::features) {
     const auto decoded = decode_feature_order(content);
     if (!decoded || !has_all(s_.software.features(), decoded.value().features)) return VerdictError::malformed;
-    // Members state further features only once protocol 2 is on. Until then such an order would cut all of them off.
-    if (!is_protocol(decoded.value().features) && admits_protocol_1(s_)) return VerdictError::needs_protocol_2;
     return key_of(decoded.value());
   }
   if (kind == RumorKind::revocation) {
@@ -415,9 +398,6 @@ const char* to_string(VerdictError error) noexcept {
     case VerdictError::own: return "it is about this very node; give it to another member's agent";
     case VerdictError::full:
       return "this node holds as many as it ever will; a new term (`quorumor root --help`) or cluster begins afresh";
-    case VerdictError::needs_protocol_2:
-      return "this order needs the feature protocol-2; switch that on by an order of its own, then publish this order "
-             "again";
     case VerdictError::ending: return "this node is silenced; give it to another member's agent";
   }
   return "?";

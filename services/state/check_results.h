@@ -21,10 +21,6 @@ constexpr bool is_check_name(std::string_view name) noexcept {
   return is_valid_name(name, /*slash_allowed=*/false, kCheckNameMax);
 }
 
-inline constexpr const char* kChecksNeedProtocol3 =
-    "health checks are not published, because they need protocol-3; upgrade all members, then switch it on with "
-    "`quorumor authority enable protocol-3`";
-
 // Null if there are no results. Requires: at most kChecksMax results, with valid names.
 Payload encode_check_results(const CheckResults& results);
 // Empty if the bytes are malformed or exceed a limit.

@@ -34,10 +34,9 @@ std::uint64_t DepartedStates::hash_of_departed_members() const noexcept {
 
 void DepartedStates::on_digest(const Member& sender, std::uint64_t theirs) {
   candidates_.erase(sender.id());
-  const bool sends_digest = sender.body && has_all(sender.body->features, kProtocol3);
-  if (sends_digest && theirs == 0) return;  // the sender holds nothing to ask for
+  if (theirs == 0) return;  // the sender holds nothing to ask for
   const std::uint64_t own = digest();
-  if (sends_digest && theirs == own) return;
+  if (theirs == own) return;
   const std::uint64_t members_hash = hash_of_departed_members();
   ByteArray<16> digests{};
   store_le(digests.data(), own);

@@ -11,7 +11,6 @@
 //    answer is not enough, because the member's rate limit may have emptied it.
 //  * A state may be of a later process or credential than the claim that this node holds. Syncs omit departed members,
 //    so the node asks for that claim at the end of the answer. The new claim counts as a new difference.
-//  * A release without protocol 3 sends no digest, and counts as differing.
 //
 // An attacker can still: use up the burst, with a new digest in each summary, and let each of its turns time out.
 // Bound: a member is one candidate, and causes one pass over the member table for each summary that is read.

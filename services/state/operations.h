@@ -44,8 +44,8 @@ struct ReadStates {
   Result read(const Services& services) const;
 };
 
-// Replaces the results of this node's health checks. They are published as soon as the rate limit allows, and not
-// before the cluster has protocol-3. It is a usage error if a name is wrong, or there are too many results.
+// Replaces the results of this node's health checks. They are published as soon as the rate limit allows. It is a
+// usage error if a name is wrong, or there are too many results.
 struct SetChecks {
   CheckResults results{};
   using Result = NoResult;

@@ -1,6 +1,5 @@
 #include "services/state/own_state.h"
 
-#include "membership/parts/cluster_features.h"
 #include "membership/state/self_claim.h"
 
 namespace quorumor {
@@ -36,10 +35,6 @@ Fallible<StateImage> OwnState::plan(std::span<const StateChange> changes) const 
   if (next.size() > allowed) return too_large(next.size());
   if (next.keys() > kStateKeysMax) return misuse("a member's state has at most 1024 keys; delete some first");
   if (s_.leaving || s_.silent) return fail(ErrorCode::closed, "this node is about to end");
-  if (admits_protocol_1(s_)) {
-    return fail(ErrorCode::unsupported,
-                "member state needs protocol-2; switch it on with `quorumor authority enable protocol-2`");
-  }
   return next;
 }
 
@@ -80,20 +75,15 @@ void OwnState::set_checks(const CheckResults& results) {
   if (!s_.leaving) checks_ = encode_check_results(results);
 }
 
-Payload OwnState::checks_to_publish() const noexcept {
-  return checks_ && has_all(cluster_features(s_), kProtocol3) ? checks_ : nullptr;
-}
-
 OwnState::Due OwnState::due() const noexcept {
-  const Payload checks = checks_to_publish();
   // While this process writes a higher generation to disk, it must sign no further head under the present one.
-  if ((!has_state_ && !checks) || !s_.joined || s_.silent || claim_.awaits_generation()) return Due::nothing;
+  if ((!has_state_ && !checks_) || !s_.joined || s_.silent || claim_.awaits_generation()) return Due::nothing;
   const StateStore::Held* const held = store_.find(s_.id());
   const bool is_current = held != nullptr && held->image.last() == image_.last() &&
                           held->head.generation == s_.generation &&
                           held->head.serial == s_.self->credential->credential.serial;
-  if (!is_current) return has_all(cluster_features(s_), kProtocol2) ? Due::state : Due::nothing;
-  return equal(bytes_of(held->image.checks()), bytes_of(checks)) ? Due::nothing : Due::checks;
+  if (!is_current) return Due::state;
+  return equal(bytes_of(held->image.checks()), bytes_of(checks_)) ? Due::nothing : Due::checks;
 }
 
 std::optional<Instant> OwnState::next_deadline() const {
@@ -116,7 +106,7 @@ bool OwnState::sign_if_due() {
 
 void OwnState::sign_head() {
   has_state_ = true;
-  StateImage image = image_.with_checks(checks_to_publish());
+  StateImage image = image_.with_checks(checks_);
   const StateStore::Held* const held = store_.find(s_.id());
   StateHead head;
   head.owner = s_.id();

@@ -7,8 +7,7 @@
 //  * Above the rate limit, changes wait and share the next head. A leaving node signs at once.
 //  * A new generation or serial needs a new head, even if no key has changed.
 //  * The results of health checks are never stored: they end with the process, and a full disk cannot hold them back.
-//    Every head has the newest results. Heads for results alone have a lower rate limit. Results wait for protocol-3,
-//    because older releases refuse their entry.
+//    Every head has the newest results. Heads for results alone have a lower rate limit.
 #pragma once
 
 #include "services/state/state_store.h"
@@ -54,7 +53,6 @@ class OwnState {
   enum class Due : std::uint8_t { nothing, checks, state };
 
   Due due() const noexcept;
-  Payload checks_to_publish() const noexcept;
   void write(StateImage image);
   void sign_head();
   // The argument is a Crowd. These rates use only its member count, and ignore its probe interval.

@@ -1,6 +1,5 @@
 #include "services/state/state_store.h"
 
-#include "membership/parts/cluster_features.h"
 #include "membership/state/signed_by.h"
 #include "services/state/state_change.h"
 
@@ -93,8 +92,6 @@ StateStore::Applied StateStore::apply(const SignedHead& offered, Bytes delta, st
       ++counters_["state_mismatches"];
       return Applied::mismatch;
     }
-    // Older members refuse results. The owner may only have heard of the feature first, so this is no mismatch.
-    if (image->checks() && !has_all(cluster_features(s_), kProtocol3)) return Applied::lacks_delta;
     next.image = std::move(*image);
     next.start = *start;
     ++counters_["state_heads_applied"];

@@ -35,9 +35,7 @@ std::optional<std::vector<ByteVector>> records_of(const api::Texts& chain) {
   return records;
 }
 
-boost::json::value term_section(const Services& services) {
-  return services.get<Terms>().status().is_on ? api::to_json(GetTerm{}.read(services)) : nullptr;
-}
+boost::json::value term_section(const Services& services) { return api::to_json(GetTerm{}.read(services)); }
 
 CheckResult check_term(const boost::json::value& section) {
   const auto term = api::from_json<api::TermStatus>(section);

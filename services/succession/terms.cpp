@@ -1,6 +1,5 @@
 #include "services/succession/terms.h"
 
-#include "membership/parts/cluster_features.h"
 #include "membership/spread/sender.h"
 #include "membership/state/renewal_file.h"
 #include "membership/state/signed_by.h"
@@ -102,12 +101,6 @@ Fallible<void> Terms::name_root(std::span<const ByteVector> chain) {
     return fail("under a shared secret every member could sign this order; set root = \"" +
                 to_hex(named->root.fingerprint()) + "\" in each node's configuration instead");
   }
-  if (!has_all(cluster_features(s_), kProtocol3)) {
-    return fail(
-        ErrorCode::unsupported,
-        "a root needs protocol-3; switch it on with `quorumor authority enable protocol-3 --authority DIR --out "
-        "FILE`");
-  }
   auto& revocations = s_.services.get<Revocations>();
   // `endorse` verifies and takes the records, including the one that names the root. It returns an error, or nothing.
   if (revocations.endorse(chain) || s_.authorities.term().root != named->root) {
@@ -121,7 +114,6 @@ Fallible<void> Terms::name_root(std::span<const ByteVector> chain) {
 IntakeResult Terms::on_rumor(RumorOffer& offer) {
   if (!is_term_record(offer.rumor.record)) return IntakeResult::refused;
   if (!s_.authorities.term().root.empty() || !takes_named_root()) return IntakeResult::known;
-  if (!has_all(cluster_features(s_), kProtocol3)) return IntakeResult::known;
   const auto named = decode_term_record(offer.rumor.record);
   const auto& pinned = s_.authorities.pinned_root();
   if (!named || (pinned && *pinned != named->root.fingerprint())) return IntakeResult::refused;
@@ -154,7 +146,6 @@ void Terms::on_frame(Member& sender, const std::optional<Endpoint>& /*from*/, co
   // In a later term every member has the root from its credential's file.
   const bool can_send = s_.authorities.term().number == 1 && !s_.authorities.pinned_root();
   if (stated != StatedRoot::none || !can_send || s_.now < send_at_[sender]) return;
-  if (!has_all(cluster_features(s_), kProtocol3)) return;
   send_at_.own(sender) = s_.now + kRootSendPause;
   // A `want` that asks for nothing only carries the records.
   Message& told = sender_.blank(MessageKind::want);
@@ -172,7 +163,7 @@ void Terms::on_call_end() {
   claimed_root_ = s_.authorities.trusted_root();
   s_.event(kTermNotice, *s_.self,
            "the authority has named a root of " + root.to_string() + " keys: " + to_hex(root.fingerprint()));
-  self_claim_.adapt();  // signs a new claim if the present one states no root
+  self_claim_.on_root();
 }
 
 // --- orders ---
@@ -365,7 +356,6 @@ Terms::Status Terms::status() const {
         "no member has shown that the root of this node's setting has signed its term; give this node the term's order "
         "with `quorumor apply FILE`";
   }
-  out.is_on = !out.trouble.empty() || s_.authorities.trusted_root() || has_all(cluster_features(s_), kProtocol3);
   for (const Member* const member : s_.table.all()) {
     if (member == s_.self || member->state == MemberState::left || member->state == MemberState::evicted) continue;
     const std::string_view name = member->credential->credential.name;

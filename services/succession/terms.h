@@ -89,7 +89,6 @@ class Terms final : public Service {
     // The names of the members that state no root, that state another one, and that have not entered this term.
     std::vector<std::string> lacking{}, other_root{}, awaited{};
     std::string trouble{};  // one line for the operator; empty if all is well
-    bool is_on = false;     // the cluster can have a root
     bool lacks_pinned_signature = false;
   };
   Status status() const;

@@ -1,6 +1,5 @@
 #include "services/sync/own_part.h"
 
-#include "membership/parts/cluster_features.h"
 #include "services/events/budgets.h"
 #include "services/events/gateway_names.h"
 #include "services/keys/epoch_rules.h"
@@ -46,10 +45,6 @@ StreamMessage make_ring(const RingGiving& state, bool is_hybrid, std::vector<Byt
     const Keyring::Entry* const newest = state.ring.newest_with_key();
     if (newest != nullptr && it->epoch() < newest->epoch()) chosen.push_back(&*it);
   }
-  // An epoch of a chain that this node has left may state features, which members of protocol 1 cannot decode.
-  std::erase_if(chosen, [held = epoch_features(state.ring)](const Keyring::Entry* entry) {
-    return !has_all(held, announced_features(entry->announcement.announcement));
-  });
   std::sort(chosen.begin(), chosen.end(), [](const auto* a, const auto* b) { return a->stands_before(*b); });
   bool may_know = true;
   for (const Keyring::Entry* entry : chosen) {
@@ -146,9 +141,9 @@ std::uint64_t Comparison::quorum_digest(const Member& subject) const {
 
 // Both members' claims are told in any case, so the trees leave them out: a claim is often new since the last sync, and
 // its owner may not know its own past.
-void OwnPart::begin(Features peer_features, bool tells_all, bool is_hybrid, ByteVector& out) {
+void OwnPart::begin(bool tells_all, bool is_hybrid, ByteVector& out) {
   is_hybrid_ = is_hybrid;
-  if (may_send_reserved(s_, peer_features)) append_reserved(out);
+  if (s_.software.sends_reserved) append_reserved(out);
   append_belief(s_, peer_, out);
   const auto& all = s_.table.all();
   if (tells_all) {

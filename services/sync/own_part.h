@@ -42,7 +42,7 @@ class OwnPart {
 
   // Appends what precedes the first chunk. `tells_all`: the peer knows no member but itself. `is_hybrid`: the stream
   // may carry the keys of post-quantum epochs.
-  void begin(Features peer_features, bool tells_all, bool is_hybrid, ByteVector& out);
+  void begin(bool tells_all, bool is_hybrid, ByteVector& out);
   // Appends the next chunk. If it is the last of this turn, returns the message that it ends with: `done` or `over`.
   std::optional<StreamKind> append_chunk(ByteVector& out);
   // The next turn tells the members that have become alive since then.

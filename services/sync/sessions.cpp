@@ -366,14 +366,13 @@ void Sessions::proceed(Session& session) {
   if (session.connection.is_draining) return;
   if (session.turn == Turn::closing) return succeed(session);
   if (session.turn != Turn::telling) return;
-  // A feature may have been switched on since the peer's hello, and a client accepts some hellos only to listen.
+  // A feature may have been switched on since the peer's hello.
   if (!connections_.has_features(session.connection)) return refuse(session, Refusal::unknown_version);
   send_next_chunk(session);
 }
 
 void Sessions::append_witness_records(Session& session) {
   Connection& connection = session.connection;
-  if (!has_all(connection.peer_features, kProtocol2)) return;  // it would refuse an unknown kind
   Witnesses& witnesses = s_.services.get<Witnesses>();
   if (connection.is_inbound()) return witnesses.append_testimonies(session.peer(), connection.out);
   if (session.unwitnessed) witnesses.append_request(*session.unwitnessed, connection.out);
@@ -382,11 +381,10 @@ void Sessions::append_witness_records(Session& session) {
 void Sessions::send_next_chunk(Session& session) {
   Connection& connection = session.connection;
   if (!session.part) {
-    intake_.adapt_own_claim();  // the keyring may have come in this very call
     session.part.emplace(s_, intake_, event_store_, events_sent_, session.comparison, session.peer());
     session.listed_at = s_.now;
-    session.part->begin(connection.peer_features, session.tells_all && connection.is_inbound(),
-                        connection.tls == Connection::Tls::hybrid, connection.out);
+    session.part->begin(session.tells_all && connection.is_inbound(), connection.tls == Connection::Tls::hybrid,
+                        connection.out);
     append_witness_records(session);
     if (connection.is_inbound() && !session.tells_all) differences(session).begin();
   }

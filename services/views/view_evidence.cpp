@@ -1,7 +1,6 @@
 #include "services/views/view_evidence.h"
 
 #include "base/backoff.h"
-#include "membership/parts/cluster_features.h"
 #include "membership/parts/names.h"
 #include "membership/spread/overload.h"
 #include "membership/state/transitions.h"
@@ -319,10 +318,9 @@ std::optional<RemovalReason> ViewEvidence::failure_of(const Record& record, cons
   const bool is_proposing = standard == EvidenceStandard::to_propose;
   const int silent = is_proposing ? kSilentToPropose : kSilentToAccept;
   if (view_->voting == Voting::named && record.has_missed_last(silent)) return RemovalReason::silent;
-  // These removals need no check. Voters without protocol 3 would refuse them.
-  // A displaced member that is gone or has failed is left to the checks below.
+  // These removals need no check. A displaced member that is gone or has failed is left to the checks below.
   const bool is_gone = crashes_.has_crashed(member) || (is_displaced(member) && may_answer(member));
-  if (is_gone && has_all(cluster_features(s_), kProtocol3)) return RemovalReason::silent;
+  if (is_gone) return RemovalReason::silent;
   if (record.has_missed_last(2)) {
     const bool is_dead = member.state == MemberState::dead || is_superseded(s_, member);
     if (is_dead || (!is_proposing && transitions_.judge(member).condemned)) return RemovalReason::silent;
@@ -360,11 +358,8 @@ std::optional<RemovalReason> ViewEvidence::reason_to_remove(const NodeId& id, Ev
   return s_.floors.find(id) != nullptr ? std::optional(RemovalReason::silent) : std::nullopt;
 }
 
-// True if a restart of the member ends its quarantine: only the first time. Voters without protocol 3 would refuse
-// that.
-bool ViewEvidence::has_second_chance(const Record& record) const {
-  return record.removals == 1 && has_all(cluster_features(s_), kProtocol3);
-}
+// True if a restart of the member ends its quarantine: only the first time.
+bool ViewEvidence::has_second_chance(const Record& record) const { return record.removals == 1; }
 
 bool ViewEvidence::is_self_quarantined() const {
   const Record& record = record_of(s_.id());

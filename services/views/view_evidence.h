@@ -7,16 +7,16 @@
 //  * if k observers accused it lately, at any incarnations, and half of this voter's last ten checks got no answer;
 //  * if no claim of it has reached this voter for half of kRecentPeriods, although a quorum was in reach. Nobody can
 //    accuse such a member, which an order may have named. With named voters, five periods suffice;
-//  * with protocol-3, if it has failed early at this voter (services/crashes/crashes.h);
+//  * if it has failed early at this voter (services/crashes/crashes.h);
 //  * if another member has its name now (membership/parts/names.h);
 //  * with named voters, if this voter's checks of it got no answer for five periods. Its observers may have vanished
 //    with it. While any member is in doubt, the voter also checks the members that would lead next.
 // A check is a ping of this service. Where everybody votes, a voter sends one a period to each member that k observers
 // accused lately, so fewer liars cause none. After a removal without a signed departure, the member is in *quarantine*:
-// it stays out until it has answered without trouble for `view_quarantine`, doubled for each earlier removal. With
-// protocol-3, a new process of the member is exempt after the first removal, and so is, once an hour, a process that
-// had failed early. No member stays out while it answers, and one of its scopes (a role, its zone, or both) would have
-// no leader otherwise.
+// it stays out until it has answered without trouble for `view_quarantine`, doubled for each earlier removal.
+// A new process of the member is exempt after the first removal, and so is, once an hour, a process that had failed
+// early. No member stays out while it answers, and one of its scopes (a role, its zone, or both) would have no leader
+// otherwise.
 //
 // A voter needs more evidence to propose a change than to accept it, so honest proposals pass although voters differ.
 //

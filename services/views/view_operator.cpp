@@ -1,7 +1,6 @@
 // What operators ask of the service of agreed views, and what it tells them. views.h defines the terms.
 #include "base/text.h"
 #include "crypto/identity/evidence_chain.h"
-#include "membership/parts/cluster_features.h"
 #include "membership/state/self_claim.h"
 #include "services/views/view_objects.h"
 #include "services/views/view_reasons.h"
@@ -201,18 +200,6 @@ Fallible<void> Views::take_order(Bytes encoded) {
     return fail(ErrorCode::closed, "this node is about to end; give the order to another member");
   if (!s_.joined)
     return fail(ErrorCode::not_joined, "this node has not joined a cluster yet; give the order to a member");
-  if (!has_all(cluster_features(s_), kProtocol2)) {
-    return fail(
-        ErrorCode::unsupported,
-        "agreed views need protocol-2; switch it on with `quorumor authority enable protocol-2 --authority DIR --out "
-        "FILE`");
-  }
-  if (order->view->needs_protocol_3() && !has_all(cluster_features(s_), kProtocol3)) {
-    return fail(ErrorCode::unsupported,
-                std::string(order->view->voting == Voting::named ? "named voters need"
-                                                                 : "this length of the lease needs") +
-                    " protocol-3; pass the whole order to `quorumor apply FILE --dir NODEDIR`");
-  }
   has_news_ = true;
   const std::uint32_t era = order->view->number.era;
   if (!view() || view()->number.era < era) {

@@ -143,8 +143,7 @@ void Views::begin_first_era_if_founder() {
   if (first.signer != s_.id() || first.generation != s_.generation) return;
   const Voting voting = has_all(first.parameters.features, kVoters) ? Voting::named : Voting::everybody;
   const auto periods = std::chrono::ceil<std::chrono::milliseconds>(kLeasePeriods * s_.config.probe_interval);
-  const auto lease =
-      has_all(first.parameters.features, kProtocol3) ? std::clamp(periods, kLeaseDefault, kLeaseMax) : kLeaseDefault;
+  const auto lease = std::clamp(periods, kLeaseDefault, kLeaseMax);
   ViewPtr founded = first_view(/*era=*/1, first.parameters.beta_ppm, epoch->seed,
                                {ViewMember::of(s_.self->credential->whole())}, voting, lease);
   if (!founded) return;

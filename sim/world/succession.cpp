@@ -105,8 +105,8 @@ SuccessionPtr sign_succession(const World& world, const RootKeys& keys, const Si
                               const TermPlan& plan) {
   SuccessionOrder order{.is_planned = plan.is_planned, .at = world.wall_of(0), .parameters = world.parameters()};
   order.term.root = plan.changes_root ? next_root_keys(world).root : keys.root;
-  order.parameters.features |= initial_features(limits::kVersion);
-  order.term.features = plan.features | initial_features(limits::kVersion);
+  order.parameters.features |= kBaseFeatures;
+  order.term.features = plan.features | kBaseFeatures;
   if (!plan.view.empty()) order.term.features |= plan.voting == Voting::named ? kViews | kVoters : kViews;
   order.parameters.interval_floor_s = std::min(order.parameters.interval_floor_s, order.parameters.min_interval_s);
   std::vector<ByteVector> credentials;

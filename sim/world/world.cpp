@@ -123,10 +123,7 @@ void World::start(Index index, bool bootstrap) {
     if (m->state != MemberState::unknown && m->id() != node.core->id()) views_.set(index, m->id(), m->state);
   }
   carry_out(index, node.core->start(now_of(index)));
-  if (!bootstrap || !fresh) return;
-  ClusterParameters first = parameters_;
-  first.features |= initial_features(limits::kVersion);
-  carry_out(index, node.core->bootstrap(now_of(index), first));
+  if (bootstrap && fresh) carry_out(index, node.core->bootstrap(now_of(index), parameters_));
 }
 
 Ending World::ending_of(Index index) const { return nodes_[index]->ending; }

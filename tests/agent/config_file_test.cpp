@@ -224,8 +224,7 @@ TEST_CASE("what a file says is what is in effect") {
   CHECK(s.config.probe_timeout == Config::wan().probe_timeout);
   CHECK_FALSE(s.config.stream_probe);
   CHECK(s.config.gossip_bandwidth == 1'000'000);
-  CHECK(s.parameters ==
-        ClusterParameters{Suite::aes256_gcm, false, 100'000, 6, 120, 60, false, initial_features(limits::kVersion)});
+  CHECK(s.parameters == ClusterParameters{Suite::aes256_gcm, false, 100'000, 6, 120, 60, false});
   CHECK(e.origins.find("probe_interval")->second == "f:8");
   CHECK(e.origins.find("probe_timeout")->second == "preset wan");
   CHECK(e.origins.find("bootstrap.beta")->second == "f:11");

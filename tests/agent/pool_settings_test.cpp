@@ -123,7 +123,7 @@ TEST_CASE("pools: each mistake gives one line") {
       {kAcceptDc2 + "liars = '1'", "accept.liars: takes a whole number from 0 to 10000, without quotes"},
       {kAcceptDc2 + "liars = 1\n" + kAcceptDc2 + "liars = 1", "repeats the name 'dc2'"},
       {"[[accept]]\nname = 'a'\nlabel = 'b'\nliars = 0\nauthority = 'abcd'", "64 hexadecimal digits"},
-      {"[bootstrap]\nvoters = true", "f:2: bootstrap.voters: needs views = true and protocol = 3"},
+      {"[bootstrap]\nvoters = true", "f:2: bootstrap.voters: needs views = true"},
   };
   for (const auto& one : cases) {
     CAPTURE(one.first);

@@ -180,6 +180,15 @@ TEST_CASE("check: faults stand first, and an answer without any field is all fau
   CHECK_FALSE(is_all_well(find_faults({}, {}, std::nullopt, {})));
 }
 
+TEST_CASE("check: members of an older protocol fail with the step") {
+  Told told;
+  told.status["protocol"] = json::parse(R"({"min": 3, "max": 3, "members_old_protocol": 0})");
+  CHECK(told.faults().empty());
+  told.status["protocol"].as_object()["members_old_protocol"] = 2;
+  CHECK(told.faults() == "protocol ");
+  CHECK(told.findings().front().text.find("quorumor authority enable protocol-3") != std::string::npos);
+}
+
 TEST_CASE("check: views that have stopped fail with their reason") {
   Told told;
   told.status["views"] = json::parse(R"({"view": "1.4", "leader": "n1", "member": true, "in_touch": true, "voters": 3,

@@ -17,9 +17,7 @@ SeedReport healthy_report() {
   out.name = "seed.example:7947";
   out.at = address_of("192.0.2.1:7947");
   out.stage = SeedReport::Stage::greeted;
-  out.answer = {VisitAnswer::Kind::ticket,
-                "p1",
-                {{}, initial_features(limits::kVersion), address_of("192.0.2.9:51000")}};
+  out.answer = {VisitAnswer::Kind::ticket, "p1", {{}, kBaseFeatures, address_of("192.0.2.9:51000")}};
   out.socket = address_of("0.0.0.0:7947");
   out.observed = address_of("192.0.2.9:7947");
   out.largest_echo = limits::kDatagram;

@@ -132,7 +132,6 @@ TEST_CASE("another session key is a copy unless its number rises with the coordi
     if (!proof) continue;
     CHECK(copy_of(*proof));
     CHECK_FALSE(conviction_of(*proof));
-    CHECK(quotes_renewed_core(*proof));
   }
 }
 

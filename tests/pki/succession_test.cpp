@@ -20,7 +20,7 @@ struct RootedCluster : AuthorityFixture {
   SuccessionPtr order;
 
   RootedCluster() {
-    node.features = initial_features(limits::kVersion);
+    node.features = kBaseFeatures;
     node.parameters.emplace();
     for (const std::string name : {"k1", "n2", "n3"}) {
       Admission admission = ask(name);
@@ -213,7 +213,7 @@ TEST_CASE("succession: a planned first view keeps the ranks, the voters and f, a
   CHECK(plan.view->tolerated == c.node.view->tolerated);
   CHECK(plan.view->beta_ppm == 200'000);
   CHECK(plan.view->lease == 9s);
-  CHECK(plan.order.term.features == (initial_features(limits::kVersion) | kViews | kEventRate200));
+  CHECK(plan.order.term.features == (kBaseFeatures | kViews | kEventRate200));
   CHECK(plan.order.parameters.epsilon_exponent == 9);
 
   TermPlan sly = plan;
@@ -342,12 +342,11 @@ TEST_CASE("succession: after a leak the node's root, features, parameters and vi
   c.node.view = first_view(1024, 0, {}, {ViewMember::of(c.entry("n3"))});
   c.node.features |= kViews | kPostQuantum | 1U << 30;
   check_message(message_of(c.plan()), {"switched on post-quantum;", "--feature"});
-  c.wishes.features = initial_features(limits::kVersion);
+  c.wishes.features = kBaseFeatures;
   const TermPlan plan = c.plan().value();
   CHECK(plan.before.first.root == c.root);
   CHECK(plan.order.term.root == c.root);
-  CHECK(plan.order.parameters ==
-        ClusterParameters{.interval_floor_s = 5, .features = initial_features(limits::kVersion)});
+  CHECK(plan.order.parameters == ClusterParameters{.interval_floor_s = 5, .features = kBaseFeatures});
   CHECK_FALSE(plan.view);
   CHECK(warning_with(plan, "resets the epoch parameters") != "");
   c.wishes.first_view = {"n2", "k1"};
@@ -394,7 +393,7 @@ TEST_CASE("succession: the advice after a leak keeps the root's features, and ea
   c.node.features |= kPostQuantum | kEventRate1000;
   c.wishes.features.reset();
   check_message(message_of(c.plan()), {"on event-rate-1000;", "--feature post-quantum"});
-  c.wishes.features = initial_features(limits::kVersion);
+  c.wishes.features = kBaseFeatures;
   CHECK(warning_with(c.plan().value(), "--feature post-quantum").starts_with("the order switches off"));
 }
 

@@ -64,8 +64,7 @@ inline SuccessionPtr order_of(const RootKeys& signers, const SuccessionHead& bef
     const SignedCredential issued = issue_credential(authority, before.cluster(), member);
     credentials.push_back(join_record(issued.content, issued.signature));
   }
-  SuccessionOrder order{.term = {.features = initial_features(limits::kVersion),
-                                 .root = next.root.value_or(signers.root)},
+  SuccessionOrder order{.term = {.features = kBaseFeatures, .root = next.root.value_or(signers.root)},
                         .is_planned = next.is_planned};
   ByteVector view;
   if (next.view) {

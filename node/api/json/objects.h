@@ -38,7 +38,8 @@ QUORUMOR_JSON_OBJECT(Observers, (Count, n), (Count, m), (Count, k), (Count, tole
 QUORUMOR_JSON_OBJECT(Traffic, (U64, datagrams_in), (U64, datagrams_out), (U64, bytes_in), (U64, bytes_out),
                      (Keyed<U64>, dropped));
 QUORUMOR_JSON_OBJECT(Driver, (U64, datagrams_lost), (U64, datagrams_unsent), (Count, streams_open));
-QUORUMOR_JSON_OBJECT(Protocol, (Count, min), (Count, max), (Texts, features), (Count, members_protocol_1));
+// `members_old_protocol` counts the members of 0.7 or earlier, while the cluster has not switched on `protocol-3`.
+QUORUMOR_JSON_OBJECT(Protocol, (Count, min), (Count, max), (Texts, features), (Count, members_old_protocol));
 // `key_exchange` is "classical", "hybrid" if this node prefers that, or "post-quantum" if the cluster requires it.
 // `classical_keys` counts the live epochs that are not post-quantum ones.
 QUORUMOR_JSON_OBJECT(Tls, (Text, key_exchange), (Text, openssl), (Count, classical_keys));

@@ -138,7 +138,7 @@ std::string status_json(const StatusView& view) {
       // A Received<T> is written from its JSON source, so its struct stays empty.
       .counters = {{}, counters_json(stats.counters)},
       .protocol =
-          api::Protocol{limits::kVersionMin, limits::kVersion, feature_names(stats.features), stats.protocol_1_members},
+          api::Protocol{limits::kVersion, limits::kVersion, feature_names(stats.features), stats.old_protocol_members},
       .driver = {{}, counters_json(view.driver, api::to_object(api::Driver{.streams_open = view.open_streams}))},
       .disk = {.failing = view.disk.failing},
       .handlers = counters_json(view.handlers),

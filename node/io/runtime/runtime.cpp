@@ -19,7 +19,6 @@
 #include "services/joining/commands.h"
 #include "services/renewal/commands.h"
 #include "services/revocation/commands.h"
-#include "wire/event_names.h"
 
 #include <boost/asio/post.hpp>
 
@@ -162,10 +161,6 @@ Fallible<void> Runtime::start_core(const RuntimeOptions& options, Boot& booted) 
   for (const HostPort& name : booted.named_seeds) resolver_->add(name);
   for (const std::string& line : booted.notes) note(line);
   if (const std::string problem = tags_.problem(); !problem.empty()) tell_error(problem);
-  for (const auto& tag : tags_.in_force()) {
-    if (!tag_needs_protocol_2(tag.first) || has_all(core_->stats().features, kProtocol2)) continue;
-    note("tag " + tag.first + " is announced only in a cluster with protocol-2, because its key has a ':'");
-  }
   features_told_ = core_->verdicts().features() & process_features(has_hybrid_tls());
   watch_for_features();
   if (core_->asks_for_term()) {

@@ -45,8 +45,7 @@ std::optional<ClusterParameters> read_parameters(Reader& in) {
 
 std::optional<SuccessionOrder> read_order(Reader& in, const Root& signers) {
   auto term = read_term(in);
-  // Every later term has at least the features of protocol 3.
-  if (!term || !has_all(term->features, initial_features(/*protocol=*/3))) return std::nullopt;
+  if (!term || !has_all(term->features, kBaseFeatures)) return std::nullopt;
   SuccessionOrder order{.term = std::move(*term), .previous = in.array<32>()};
   const std::uint8_t planned = in.u8();
   const std::int64_t at = in.i64();

@@ -32,13 +32,13 @@ namespace quorumor {
 inline constexpr std::size_t kViewMembersMax = 16'384;
 inline constexpr std::size_t kDrawnVotersMin = 100;  // up to this many candidates all vote; no draw yields fewer
 inline constexpr std::uint32_t kEraMax = 1U << 20;   // keeps fencing tokens below 2^53, so exact in JSON
-// The length of the leader's lease (services/lease). Any but the default needs protocol 3.
+// The length of the leader's lease (services/lease).
 inline constexpr std::chrono::milliseconds kLeaseDefault = 5s, kLeaseMin = 1s, kLeaseMax = 10min;
 
 // Who votes. It is the same in all views of an era.
 enum class Voting : std::uint8_t {  // wire values
   everybody = 1,
-  named = 2  // the members with kVoterRole; needs protocol 3
+  named = 2  // the members with kVoterRole
 };
 
 struct ViewNumber {
@@ -92,7 +92,6 @@ struct AgreedView {
 
   std::size_t quorum() const noexcept { return (voters.size() + tolerated) / 2 + 1; }
   std::size_t candidates() const noexcept;
-  bool needs_protocol_3() const noexcept { return voting == Voting::named || lease != kLeaseDefault; }
   const ViewMember* find(const NodeId& id) const noexcept;
   const ViewVoter* find_retained(const NodeId& id) const noexcept;
   bool lists(const NodeId& id) const noexcept { return find(id) != nullptr || find_retained(id) != nullptr; }

@@ -29,7 +29,7 @@ Crowd::Crowd(SigningKey authority, const ClusterId& cluster_id, std::uint16_t po
   const DrawChain chain(keymaster.identity, kChainLinks);
   first.link = chain.link(keymaster.member->credential->whole().draws, first.signed_at).value_or(Digest{});
   first.commitment = key.commitment(cluster);
-  first.parameters.features = initial_features(limits::kVersion);
+  first.parameters.features = kBaseFeatures;
   first.census = static_cast<std::uint32_t>(size);
   ring.bootstrap(sign_announcement(keymaster.identity, cluster, std::move(first)), std::move(key),
                  keymaster.member->credential->record);

@@ -35,7 +35,6 @@ bool Session::on_hello(Bytes frame) {
   if (crowd_.agent == nullptr) return false;
 
   StreamMessage own = stream_message(StreamKind::hello);
-  own.hello.version_min = 2;
   own.hello.features = kSupportedFeatures;
   own.hello.probe = theirs.hello.probe;
   own.hello.channels = is_lasting_ = theirs.hello.channels;

@@ -175,7 +175,7 @@ class Page(unittest.TestCase):
         answers["lease"] = {**lease, "in_use": [{"role": "cron", "zone": "east", "leader": "n2"}]}
         self.browser.wait_for("#view", "n2 leads role cron in zone east")
         self.browser.wait_for("#summary", "The first credential expires on")
-        answers["lease"] = 409  # a cluster without protocol-3
+        answers["lease"] = 409  # the agent has no lease to report
         wait(lambda: "Lease" not in self.browser.text("#view"), 20)
         self.assertEqual(self.browser.text("#connection"), "Live")
 

@@ -68,9 +68,8 @@ class Manual(unittest.TestCase):
         about = json.loads(run(PROGRAM, "version", "--json").stdout)
         self.assertEqual(first, f"quorumor {about['version']}\n")
         self.assertEqual(dict(line.strip().split(": ") for line in rest),
-                         {"commit": about["commit"], "protocol": f"{about['protocol_min']} to {about['protocol_max']}",
-                          **about["libraries"]})
-        self.assertTrue(1 == about["protocol_min"] <= about["protocol_max"])
+                         {"commit": about["commit"], "protocol": "3", **about["libraries"]})
+        self.assertEqual((about["protocol_min"], about["protocol_max"]), (3, 3))
         for library in ("openssl", "libsodium", "c-ares", "capnproto", "boost"):
             self.assertRegex(about["libraries"][library], r"^\d+\.\d+\.\d+$")
         if (ROOT / ".git").exists():

@@ -92,7 +92,7 @@ class Typed(Offline):
 
 
 class Running(unittest.TestCase):
-    def test_names_that_need_protocol_2(self):
+    def test_names_with_capitals_and_colons(self):
         place = Place(cli_offline.PROGRAM)
         self.addCleanup(place.close)
         place.authority()
@@ -103,16 +103,12 @@ class Running(unittest.TestCase):
                        '[[handler]]\non = "user"\n'
                        f'shell = "echo $SERF_USER_EVENT $SERF_TAG_K8S_ZONE >> {place.path("ran")}"\n'
                        '[[handler]]\non = "query:App:Echo"\nshell = "cat"\n')
-        place.start("a", bootstrap=True, more=["--protocol", "1", "--config", place.path("c.toml")])
+        place.start("a", bootstrap=True, more=["--config", place.path("c.toml")])
         wait(lambda: place.ask("a", "status"), 10)
         place.start("b", join=["a"])
         wait(lambda: place.all_alive(["a", "b"]), 20)
         at_b = ["--dir", place.path("b")]
-        self.assertEqual(list(place.states("b")["a"]["tags"]), ["city"])
-        for words in (["event", "App:Go"], ["query", "Echo"], ["tags", "--set", "a:b=c"]):
-            self.assertIn("needs protocol-2", place.call(*words, *at_b).stderr)
-
-        order = place.run("authority", "enable", "protocol-2", "--authority", place.path("authority"), "--out", "-")
+        order = place.run("authority", "enable", "event-rate-200", "--authority", place.path("authority"), "--out", "-")
         subprocess.run([place.program, "apply", "-", *at_b], input=as_mail(order), text=True, capture_output=True,
                        check=True)
         wait(lambda: "k8s:zone" in place.states("b")["a"]["tags"], 20)

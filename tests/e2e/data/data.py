@@ -213,11 +213,6 @@ class Failures(unittest.TestCase):
         self.assertIn(b"not sent, because 12 others wait", refused.stderr)
         self.assertEqual(sorted(send.result().returncode for send in sends), [0] * 12 + [1])
 
-    def test_a_cluster_of_protocol_1(self):
-        self.cluster().launch("n1", more=["--protocol", "1"])
-        self.fails(2, "protocol-2", "event", "e", "x" * 513)
-        self.fails(1, "protocol-2", "state", "set", "k", "v")
-
     def test_a_transfer_resumes_after_each_broken_connection(self):
         network = BreakingProxy()
         self.addCleanup(network.close)

@@ -91,7 +91,7 @@ def init(uri, out="auth"):
     return ["authority", "init", "--label", "l", "--out", out, "--key", uri]
 
 
-ENABLE = ["authority", "enable", "protocol-2", "--authority", "auth", "--out", "order"]
+ENABLE = ["authority", "enable", "event-rate-200", "--authority", "auth", "--out", "order"]
 
 
 class Commands(Tokens):

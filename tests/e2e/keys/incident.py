@@ -52,7 +52,7 @@ class AuthorityLog(Case):
         invitation = json.loads(self.call("authority invite --introduce 127.0.0.1:1 --out @i --json" + by).stdout)["id"]
         self.call("root keygen --key @alice")
         for line in ("admit --renew n2 --role ops --out @b", "renew n2 --remove-role ops --out @r",
-                     f"close {invitation} --keep-none --out @o", "enable protocol-3 --out @o",
+                     f"close {invitation} --keep-none --out @o", "enable event-rate-200 --out @o",
                      "force-leave n2 --generation 7 --out @o", "start-views k1 --out @o", "endorse --out @standby",
                      "root --threshold 1 @alice.pub --out @o", "revoke n2 --reason lost --out @o",
                      "backup --out @backup"):
@@ -260,8 +260,8 @@ class LaterFormats(Case):
     def test_each_reader_asks_for_an_upgrade(self):
         p = self.p
         p.node("k1", roles=["keymaster"])
-        for line in ("admit --renew k1 --out @bundle", "renew --all --out @renewals", "enable protocol-3 --out @order",
-                     "backup --out @backup", "invite --introduce 127.0.0.1:1 --out @invitation"):
+        for line in ("admit --renew k1 --out @bundle", "renew --all --out @renewals", "backup --out @backup",
+                     "enable event-rate-200 --out @order", "invite --introduce 127.0.0.1:1 --out @invitation"):
             self.call(f"authority {line} --authority @authority")
         self.start(["k1"])
         self.call("apply @order --dir @k1")

@@ -55,8 +55,7 @@ def check_reflection(program, seconds):
         stranger = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
         stranger.bind(STRANGER)
         real = (HOST, free_port(HOST))
-        # With protocol 2, n1 would give up UDP, because nothing that it answers arrives.
-        place.start("n2", bootstrap=True, more=("--protocol", "1"))
+        place.start("n2", bootstrap=True)
         wait(lambda: (place.ask("n2", "status") or {}).get("joined"), 20)
         for name in ("n3", "n4"):
             place.start(name, join=("n2",))

@@ -50,17 +50,10 @@ class Doctor(internet.ClusterTest):
         for seed in ("a1", "a2"):
             self.assertEqual(sorted(self.cluster.states(seed)), ["a1", "a2"])
 
-    def test_nat_without_protocol_2_fails_until_the_feature_is_on(self):
-        with open(self.cluster.path("agent.toml"), "a", encoding="ascii") as settings:
-            settings.write("protocol = 1\n")
+    def test_nat_does_not_fail_the_check(self):
         self.cluster.launch("b1")
         self.network.add_router("b-router", internet.BY_PORT)
         self.network.add_behind("b-router", "b2")
-        self.check(self.doctor("b2", ["b1"]), 1, nat="^FAILED: .*quorumor authority enable protocol-2")
-        order = self.cluster.path("order")
-        self.cluster.run("authority", "enable", "protocol-2", "--authority", self.cluster.path("authority"),
-                         "--out", order)
-        self.cluster.run("apply", order, "--dir", self.cluster.path("b1"))
         self.check(self.doctor("b2", ["b1"]), 0, nat="^ok: behind NAT")
 
     def test_refusals_and_missing_secrets_are_named(self):

@@ -68,20 +68,16 @@ class Roaming(ClusterTest):
         send(b"c", "7s")
 
     def test_all_members_prove_a_new_address_before_their_probe_cycle_gets_there(self):
-        for protocol in (1, 2):
-            with self.subTest(protocol=protocol):
-                cluster = Cluster(self.program, self.network)
-                self.addCleanup(cluster.close)
-                *others, moved = [f"e{protocol}-{number}" for number in range(8)]
-                cluster.launch(others[0], "--protocol", str(protocol))
-                for name in (*others[1:], moved):
-                    cluster.launch(name)
-                cluster.settle()
-                self.network.move(moved)
-                agents.wait(lambda: all(cluster.states(name)[moved]["endpoints"] == [self.network.address(moved)]
-                                        for name in others), 15)
-                agents.wait(lambda: all(cluster.states(name)[moved]["path"] == "direct" for name in others), 1.5)
-                cluster.close()
+        cluster = Cluster(self.program, self.network)
+        self.addCleanup(cluster.close)
+        *others, moved = [f"e{number}" for number in range(8)]
+        for name in (*others, moved):
+            cluster.launch(name)
+        cluster.settle()
+        self.network.move(moved)
+        agents.wait(lambda: all(cluster.states(name)[moved]["endpoints"] == [self.network.address(moved)]
+                                for name in others), 15)
+        agents.wait(lambda: all(cluster.states(name)[moved]["path"] == "direct" for name in others), 1.5)
 
     def test_an_interface_gets_new_sockets(self):
         self.launch("b1", "b2", "--bind", "eth0")

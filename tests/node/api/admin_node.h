@@ -23,7 +23,6 @@ struct AdminNode {
     options.config = Config::local();
     options.bootstrap = seed == nullptr;
     options.parameters.min_interval_s = 1;
-    options.parameters.features = initial_features(limits::kVersion);
     if (seed != nullptr) options.join = {seed->address()};
     const auto on_event = [this](const Report& event, WallTime at) {
       static_cast<void>(admin->on_event(event, at));

@@ -32,14 +32,15 @@ struct Recorder final : Service {
     std::string text;
     using Result = NoResult;
     Fallible<Result> run(const Services& services) const {
-      if (!services.get<Recorder>().hold(join_record(as_bytes(text), {}))) return fail("the record was refused");
+      services.get<Recorder>().hold(join_record(as_bytes(text), {}));
       return NoResult{};
     }
   };
 
   IntakeResult on_rumor(RumorOffer& offer) override {
     if (equal(record, offer.rumor.record)) return IntakeResult::known;
-    return hold(offer.rumor.record) ? IntakeResult::accepted : IntakeResult::refused;
+    hold(offer.rumor.record);
+    return IntakeResult::accepted;
   }
   MessageResult on_message(Member& /*sender*/, const Endpoint& /*from*/, const Message& message) override {
     payloads.emplace_back(as_text(message.payload));
@@ -57,11 +58,10 @@ struct Recorder final : Service {
   }
   std::optional<Instant> next_deadline() const override { return alarm; }
 
-  bool hold(Bytes offered) {
-    if (!sender.spread({kRumors[0], {}, {}}, {kRumors[0], offered, {}})) return false;
+  void hold(Bytes offered) {
+    sender.spread({kRumors[0], {}, {}}, {kRumors[0], offered, {}});
     record = to_vector(offered);
     s.out.push(Persist{slot, true, record});
-    return true;
   }
 
   Needs<ReadsClock, ReadsRing, UsesOutputs> s;

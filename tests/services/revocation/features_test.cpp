@@ -98,6 +98,7 @@ TEST_CASE("a new cluster starts with its features, and a rotation keeps them") {
   for (World::Index i = 0; i < world.size(); ++i) {
     CHECK(world.peek(i).stats().epoch == Epoch{2});
     CHECK(has_feature(world, i));
+    CHECK(has_all(stored_features(CoreAccess::impl(world.peek(i)).state), kBaseFeatures));
   }
 }
 
@@ -170,15 +171,58 @@ TEST_CASE("a member is too old for a feature only if its body states that it lac
     World world(12);
     world.set_parameters({.features = kFeature});
     form_cluster(world, 3);
-    // A node that changes its tags before it has a keyring signs such a body without fields.
+    // A node of release 0.7 signs bodies without fields until it has a keyring.
     Member& held = *CoreAccess::impl(world.core(0)).state.table.find(world.id(2));
     Body body = decode_body(held.body->record).value();
-    body.fields =
-        has_fields ? encode_body_fields(initial_features(limits::kVersion), "earlier", {}, false) : ByteVector{};
+    body.fields = has_fields ? encode_body_fields(kBaseFeatures, "earlier", {}, false) : ByteVector{};
     held.body = HeldBody(encode_body(body), body);
-    REQUIRE(held.core->core.at.incarnation != Incarnation{0});
     CHECK(is_too_old(CoreAccess::impl(world.peek(0)).state, held) == has_fields);
   }
+}
+
+TEST_CASE("the stored body of an older release does not cut its member off") {
+  World world(13);
+  form_cluster(world, 3);
+  Member& held = *CoreAccess::impl(world.core(0)).state.table.find(world.id(2));
+  for (const ByteVector& fields : {ByteVector{}, encode_body_fields(kViews | 1U, "0.1.0")}) {
+    Body body = decode_body(held.body->record).value();
+    body.protocol_min = body.protocol_max = 1;
+    body.fields = fields;
+    held.body = HeldBody(encode_body(body), body);
+    CHECK_FALSE(is_too_old(CoreAccess::impl(world.peek(0)).state, held));
+  }
+}
+
+TEST_CASE("members of an older release are counted while they may run, and protocol-3 is not stored") {
+  World world(14);
+  form_cluster(world, 4);
+  NodeParts& state = CoreAccess::impl(world.core(0)).state;
+  const auto counted = [&] { return world.peek(0).stats().old_protocol_members; };
+  Features& of_epoch =
+      const_cast<Keyring::Entry&>(*state.ring.newest_with_key()).announcement.announcement.parameters.features;
+  change_body(world, 3, [](Body& body) { body.protocol_min = 1; });
+  CHECK(counted() == 0);
+  of_epoch = 0;
+  CHECK(counted() == 1);
+  CHECK(has_all(world.peek(0).stats().features, kBaseFeatures));
+
+  SUBCASE("until the order") { REQUIRE_FALSE(enable(world, 0, signed_order(world, kBaseFeatures))); }
+  SUBCASE("until the upgrade") {
+    change_body(world, 3, [](Body& body) { body.protocol_min = limits::kVersion; });
+  }
+  SUBCASE("until the member is dead") {
+    world.crash(3);
+    REQUIRE(world.run_until([&] { return world.all_see(MemberState::dead, 3); }, 120s));
+  }
+  CHECK(counted() == 0);
+}
+
+TEST_CASE("a hello of an older protocol is refused") {
+  test::StreamLab lab(4);
+  lab.features = kSupportedFeatures & ~*parse_feature("protocol-3");
+  lab.accept();
+  lab.greet();
+  CHECK(lab.refusal == Refusal::unknown_version);
 }
 
 TEST_CASE("a body keeps its unknown fields") {
@@ -264,23 +308,6 @@ TEST_CASE("an unsupported feature in an epoch makes no node refuse another") {
   world.run_for(20s);
   CHECK(world.all_alive());
   CHECK(has_feature(world, 1));
-}
-
-TEST_CASE("a client listens to a server that lacks a feature of its epochs, and tells it nothing") {
-  test::StreamLab lab(4);
-  lab.features &= ~kFeature;
-  auto& newest = const_cast<Keyring::Entry&>(*lab.impl.state.ring.newest_with_key());
-  newest.announcement.announcement.parameters.features |= kFeature;
-  lab.accept();
-  lab.greet();
-  CHECK(lab.refusal == Refusal::unknown_version);
-
-  lab.dial(Sessions::Purpose::sync);
-  lab.greet();
-  REQUIRE_FALSE(lab.closed);
-  lab.say(StreamKind::done);
-  CHECK(lab.closed);
-  CHECK(lab.told == std::vector{StreamKind::hello});
 }
 
 TEST_CASE("a first epoch with features gives way to a chain without them, unless another member uses it") {

@@ -69,7 +69,7 @@ Fixture::Fixture(const FixtureSetup& setup)
   a.epoch = Epoch{1};
   a.commitment = key.commitment(cluster_);
   a.parameters = setup.parameters;
-  a.parameters.features |= initial_features(limits::kVersion);
+  a.parameters.features |= kBaseFeatures;
   a.signed_at = wall_from_seconds(kStart);
   ring_.bootstrap(sign_announcement(self.identity, cluster_, a), std::move(key));
 
