@@ -14,7 +14,7 @@ struct VerdictKind {
   const char* name;
   RumorKind kind;
   std::optional<SignDomain> domain = {};  // of the authority's signature; empty: the record is checked in another way
-  std::uint8_t urgency = 8;               // in a full gossip queue (RumorQueue::urgency); 0: as that of an event
+  std::uint8_t urgency = 8;               // in a full gossip queue (RumorQueue::urgency); 0 gives way first
   const char* noun = nullptr;             // only for an order, which an operator publishes
 };
 

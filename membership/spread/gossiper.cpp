@@ -59,7 +59,6 @@ Duration Gossiper::interval() const noexcept {
   const Duration congestion = overload.congestion_patience();
   if (is_behind && !overload.is_on() && !overload.is_crowded() && congestion == Duration::zero())
     return s_.config.gossip_interval_min;
-  if (s_.queue.has_event_below(kSoon)) return std::max(s_.config.gossip_interval / 4, s_.config.gossip_interval_min);
   if (s_.queue.has(RumorQueue::Class::orders)) return s_.config.gossip_interval;
   const bool is_hurried =
       is_flooded ? s_.queue.news_bytes() > 0 : s_.queue.hurried_bytes() > 0 || is_backlog(s_.queue.bytes());

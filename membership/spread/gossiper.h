@@ -3,8 +3,6 @@
 //
 // * A tick every gossip_interval. With a backlog, which is more than one tick can send once, every gossip_interval_min:
 //   otherwise a queue that a mass join filled would take minutes, and all members' views would lag by them.
-// * While an event was sent fewer than kSoon times, four ticks an interval: an application waits for it, and each hop
-//   would wait for half an interval. How often an event is sent in all stays the same.
 // * While all that is queued is news of origins that have used most of their budgets (Purpose::excess), a tick every
 //   probe interval; with a backlog of it, every gossip_interval. Why: members that say as much as they may would
 //   otherwise make everybody send fifteen datagrams a second without end. After a quiet time, news that hurries is sent
@@ -13,12 +11,12 @@
 //   backlog of kFloodBacklog ticks. Why: flooders that accuse everybody cause several refutations a second, and a
 //   refutation has several seconds before any window ends. The news of other members keeps its pace.
 // * An overloaded node never hurries for a backlog, and waits its patience between ticks (overload.h). Pings and acks
-//   still carry rumors, and orders and new events keep their pace.
+//   still carry rumors, and orders keep their pace.
 // * Never more than gossip_bandwidth over any second, backlog or not; a tick that this limit cuts short continues
 //   later.
 // * If a tick sent nothing (all queued rumors are about the only peer, or no endpoint is proven), the next comes after
 //   a probe interval, or after a new rumor.
-// * Ended events leave the queue. If there was no receiver for kPatience (this node is alone, or every tick sends
+// * Ended rumors leave the queue. If there was no receiver for kPatience (this node is alone, or every tick sends
 //   nothing), the queue keeps no more than kKeptAlone. Why: a node that is alone for days would otherwise keep
 //   thousands of rumors and send them all to the first member that joins, which gets the current state by its sync.
 #pragma once
@@ -32,8 +30,6 @@ class Gossiper {
  public:
   static constexpr std::size_t kPeersMost = 16;  // the maximum of gossip_fanout
   static constexpr std::size_t kKeptAlone = 64;
-  // If each member sends an event to six others soon, 1 member in 400 gets it by none of them (e^-6), and later.
-  static constexpr unsigned kSoon = 6;
   static constexpr Duration kPatience = 60s;
   static constexpr std::size_t kFloodBacklog = 6;
 

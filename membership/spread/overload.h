@@ -8,7 +8,7 @@
 //    least kLagsMin, and at most kPatienceMax periods. Another member on the same overloaded host gets the CPU about
 //    once in each lag. The number of such turns that it needs, as for a join, grows with the cluster.
 //  * Work that can wait is paced by the patience: first pings, gossip and anti-entropy syncs.
-//  * Acks, votes, lease rounds and the gossip of orders and new events never wait.
+//  * Acks, votes, lease rounds and the gossip of orders never wait.
 //
 // A node is *crowded* if its patience is a period or more, or during a mass start if it has stalled in the last kMemory
 // periods or is younger than kUnmeasured periods. A single stall counts for kPause periods. A mass start is a series of

@@ -20,13 +20,6 @@ RumorKey key_of(const Revocation& revocation, const Digest& digest) noexcept {
   return key;
 }
 
-RumorKey key_of(const EventHeader& event) noexcept {
-  RumorKey key{RumorKind::event, event.origin, {}};
-  store_le(key.tag.data(), event.generation.value);
-  store_le(key.tag.data() + 8, event.sequence.value);
-  return key;
-}
-
 RumorKey announcement_key(const Digest& announcement) noexcept {
   RumorKey key{RumorKind::announcement, {}, {}};
   std::copy_n(announcement.begin(), key.tag.size(), key.tag.begin());

@@ -6,7 +6,6 @@
 //   accusation of several (a batch)       one per record, about no one subject: it is queued once, and one
 //                                         subject's refutation does not silence it about the other 23
 //   revocation                            one per record: announcements name each by its digest
-//   event                                 one per coordinate of its origin
 //   announcement                          one per record, about no subject
 //   feature order                         one per set of features, about no subject
 //   endorsement                           one per key, about no subject
@@ -29,7 +28,6 @@ struct RumorKey {
 // `record` is content || signature. Two batches of one accuser differ in their records, and so in their tags: 16 bytes
 // of a digest, which nobody can make equal to another's.
 RumorKey key_of(const Accusation& accusation, Bytes record) noexcept;
-RumorKey key_of(const EventHeader& event) noexcept;
 RumorKey key_of(const Revocation& revocation, const Digest& digest) noexcept;  // revocation_digest
 RumorKey announcement_key(const Digest& announcement) noexcept;
 RumorKey key_of(const Endorsement& endorsement) noexcept;

@@ -33,17 +33,15 @@ RumorQueue::Class RumorQueue::class_of(RumorKind kind, Purpose purpose) noexcept
     case RumorKind::core: return purpose == Purpose::refutation ? Class::accusations : Class::claims;
     case RumorKind::credential:
     case RumorKind::body: return Class::claims;
-    case RumorKind::event: return Class::events;
-    default: return urgency(kind, purpose) > 0 ? Class::orders : Class::events;
+    default: return urgency(kind, purpose) > 0 ? Class::orders : Class::services;
   }
 }
 
 // What only one party can say, and says once, gives way last. Next what decides states, the defense before the charge;
-// claims and credentials can be asked for again (Want), bodies are asked for most; events are an application's, and
-// would otherwise let one chatty application starve the membership.
+// claims and credentials can be asked for again (Want), bodies are asked for most. The other rumors of services give
+// way first, so that a service cannot starve the membership.
 std::size_t RumorQueue::urgency(RumorKind kind, Purpose purpose) noexcept {
   switch (kind) {
-    case RumorKind::event: return 0;
     case RumorKind::body: return 1;
     case RumorKind::credential: return 2;
     case RumorKind::core: return purpose == Purpose::refutation ? 5 : 3;
@@ -69,17 +67,6 @@ bool RumorQueue::ToldBefore::operator()(const Rank& a, const Rank& b) const noex
   if (a.excess != b.excess) return b.excess;
   if (a.size != b.size) return a.size > b.size;
   return a.age > b.age;
-}
-
-bool RumorQueue::has_event_below(unsigned times) const noexcept {
-  const ClassOrder& events = by_class_[static_cast<std::size_t>(Class::events)];  // the least transmitted first
-  for (unsigned sent = 0; sent < times; ++sent) {
-    const auto at = events.lower_bound(Rank{sent, kLongestKind, kNewest}, ToldBefore{});
-    if (at == events.end() || at->rank.transmits >= times) return false;
-    if (!at->rank.excess) return true;
-    sent = at->rank.transmits;  // all that were sent as often are excess
-  }
-  return false;
 }
 
 // The room is taken once, so that `take` never allocates.
@@ -148,7 +135,7 @@ bool RumorQueue::drop_least(std::size_t most_urgent) {
 
 void RumorQueue::push(const Key& key, const Rumor& rumor, Purpose purpose, Instant until) {
   QUORUMOR_ASSERT(key.kind == rumor.kind);
-  QUORUMOR_ASSERT(until == kEndless || key.kind == RumorKind::event || key.kind == RumorKind::accusation);
+  QUORUMOR_ASSERT(until == kEndless || key.kind == RumorKind::accusation);
   QUORUMOR_ASSERT(purpose != Purpose::refutation || key.kind == RumorKind::core);
   QUORUMOR_ASSERT(purpose != Purpose::again || key.kind == RumorKind::core || key.kind == RumorKind::accusation);
   spent_.clear();
@@ -205,15 +192,13 @@ void RumorQueue::forget_ended(Instant now) {
   if (now < next_end_) return;
   spent_.clear();
   next_end_ = kEndless;
-  for (const RumorKind kind : {RumorKind::event, RumorKind::accusation}) {
-    const UrgencyOrder& items = by_urgency_[urgency(kind)];
-    for (auto at = items.begin(); at != items.end();) {
-      const Item& item = *at++;
-      if (item.until <= now) {
-        unlink(items_.find(item.key));
-      } else {
-        next_end_ = std::min(next_end_, item.until);
-      }
+  const UrgencyOrder& accusations = by_urgency_[urgency(RumorKind::accusation)];
+  for (auto at = accusations.begin(); at != accusations.end();) {
+    const Item& item = *at++;
+    if (item.until <= now) {
+      unlink(items_.find(item.key));
+    } else {
+      next_end_ = std::min(next_end_, item.until);
     }
   }
 }
@@ -237,7 +222,6 @@ void RumorQueue::forget_told_enough(unsigned limit) {
 
 // Moves the item behind all that were told as often.
 void RumorQueue::count_transmit(Item& item, unsigned limit) {
-  if (item.purpose == Purpose::excess && item.key.kind == RumorKind::event) limit = (limit + 1) / 2;
   const unsigned times = item.heard > 0 ? 2 : 1;
   if (item.rank.transmits + times >= limit) {
     spent_.push_back(unlink(items_.find(item.key)));

@@ -2,9 +2,9 @@
 // replaces the older one, and its count begins at zero. Each is sent at most `limit` times and then dropped.
 //
 // Classes, most urgent first: orders (proofs, endorsements, revocations, force-leaves, announcements); accusations, and
-// the cores that refute them; claims (credential, core, body); events. Each class with queued rumors is owed a quarter
-// of every budget; what a class does not need goes to the others, most urgent first. So a flood in one class cannot
-// starve another: membership rumors cannot block an application's events, nor events the proof against their origin.
+// the cores that refute them; claims (credential, core, body); the other rumors of services. Each class with queued
+// rumors is owed a quarter of every budget; what a class does not need goes to the others, most urgent first. So a
+// flood in one class cannot starve another.
 //
 // If a class cannot spend its share because its next rumor is longer, it keeps the share as credit (deficit round
 // robin: Shreedhar and Varghese 1995), at most kCreditMax. The class with the most credit goes first, with the whole
@@ -19,10 +19,10 @@
 //
 // Bound: kQueuedMax rumors. When full, the class that holds most gives one up: of its least urgent kind the one that
 // would be sent last. So each class keeps a quarter of the places. A new rumor of that class which is less urgent than
-// all of it is itself dropped. Orders are never dropped while anything else is left, so that a flood of events cannot
+// all of it is itself dropped. Orders are never dropped while anything else is left, so that a flood of rumors cannot
 // displace the proof against its origin.
 //
-// Rumors without a receiver do not accumulate either. An event leaves when its own time is over (`until`, by
+// Rumors without a receiver do not accumulate either. An accusation leaves when its time is over (`until`, by
 // forget_ended), and a node without peers keeps the few rumors that it would drop last (keep_at_most): a new peer gets
 // the rest by a sync, which is bounded and current.
 //
@@ -50,15 +50,14 @@ class RumorQueue {
   static constexpr Instant kEndless = Instant::max();
   static constexpr std::size_t kCreditMax = 2 * limits::kDatagram;  // bytes: two of the longest rumors
 
-  enum class Class : std::uint8_t { orders, accusations, claims, events };  // most urgent first
+  enum class Class : std::uint8_t { orders, accusations, claims, services };  // most urgent first
   static constexpr std::size_t kClasses = 4;
 
   // A core that refutes a suspicion, of this node or another, is in the same class as the accusations. `excess` is
-  // what a flooder says (purpose.h): it hurries nobody (gossiper.h), and an event is sent half as often, because
-  // members ask for the events that they miss. `again`: a claim that only raises the incarnation of a member which
-  // this node holds for Alive. Such a claim begins as if half of its transmissions were over, so it goes out half as
-  // often, and after the first half of what is new. Why: on a bad network members refute so often that such claims
-  // would fill their whole class. A node in triage (triage.h) also forwards accusations with this purpose.
+  // what a flooder says (purpose.h): it hurries nobody (gossiper.h). `again`: a claim that only raises the incarnation
+  // of a member which this node holds for Alive. Such a claim begins as if half of its transmissions were over, so it
+  // goes out half as often, and after the first half of what is new. Why: on a bad network members refute so often that
+  // such claims would fill their whole class. A node in triage (triage.h) also forwards accusations with this purpose.
   enum class Purpose : std::uint8_t { news, refutation, excess, again };
 
   RumorQueue();
@@ -66,17 +65,17 @@ class RumorQueue {
   RumorQueue& operator=(const RumorQueue&) = delete;
 
   // Copies the rumor's bytes. Requires: key.kind == rumor.kind; only a core has purpose refutation; only a core or an
-  // accusation has purpose again; only an event or an accusation has `until`; the rumor is not a view into this queue.
+  // accusation has purpose again; only an accusation has `until`; the rumor is not a view into this queue.
   void push(const Key& key, const Rumor& rumor, Purpose purpose = Purpose::news, Instant until = kEndless);
   // Another member has sent this very rumor: the next transmission of it counts twice, so that each member sends less
   // of what others spread as well (Demers et al. 1987, feedback). At least half of all transmissions are this node's
   // own, whatever others send. A refutation is always sent in full: whoever misses it may hold a member for dead. For
-  // claims and accusations, because digests and questions bring what gossip misses of them; events are asked for late.
+  // claims and accusations, because digests and questions bring what gossip misses of them.
   void hear(const Key& key, Bytes record) noexcept;
   void erase(const Key& key);
   void erase_about(const NodeId& about);
   void erase_about(const NodeId& about, RumorKind kind);  // accusations of a subject that has a newer core
-  // Drops rumors that ended before `now`. Cost: O(events + accusations), but only when something may have ended.
+  // Drops rumors that ended before `now`. Cost: O(accusations), but only when something may have ended.
   void forget_ended(Instant now);
   // Drops the least urgent rumors until no more than `most` are left.
   void keep_at_most(std::size_t most);
@@ -95,8 +94,6 @@ class RumorQueue {
   std::size_t news_bytes() const noexcept { return news_bytes_; }                // only Purpose::news
   std::uint64_t pushes() const noexcept { return next_age_; }  // grows with each push that was not dropped
   bool has(Class of) const noexcept { return !by_class_[static_cast<std::size_t>(of)].empty(); }
-  // True if an event was sent fewer than `times` times. Events in excess do not count.
-  bool has_event_below(unsigned times) const noexcept;
 
   static Class class_of(RumorKind kind, Purpose purpose = Purpose::news) noexcept;
   // Rumors with the least urgency are dropped first. Revocations, endorsements and proofs are the greatest, and equal.

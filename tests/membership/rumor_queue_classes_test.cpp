@@ -46,7 +46,7 @@ TEST_CASE("rumor queue: every kind has its class") {
   CHECK(RumorQueue::class_of(RumorKind::core) == Class::claims);
   CHECK(RumorQueue::class_of(RumorKind::credential) == Class::claims);
   CHECK(RumorQueue::class_of(RumorKind::body) == Class::claims);
-  CHECK(RumorQueue::class_of(RumorKind::event) == Class::events);
+  CHECK(RumorQueue::class_of(RumorKind{kLastServiceKind}) == Class::services);
 }
 
 TEST_CASE("rumor queue: no class starves under a flood of any other, not even its longest rumor") {

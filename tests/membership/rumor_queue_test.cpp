@@ -45,49 +45,32 @@ TEST_CASE("rumor queue: what does not fit gives way to what does, and keeps its 
   CHECK(take(queue) == Told{1, 2, 3});
 }
 
-TEST_CASE("rumor queue: an event leaves when its time is over, and nothing else does") {
+TEST_CASE("rumor queue: an accusation leaves when its time is over, and nothing else does") {
   RumorQueue queue;
-  const auto event = [&](std::uint64_t n, Duration until) {
-    queue.push(key_of(n, RumorKind::event), {RumorKind::event, record_of(n, 100), {}}, RumorQueue::Purpose::news,
-               Instant{until});
+  const auto accuse = [&](std::uint64_t n, Duration until) {
+    queue.push(key_of(n, RumorKind::accusation), {RumorKind::accusation, record_of(n, 100), {}},
+               RumorQueue::Purpose::news, Instant{until});
   };
   push(queue, 1);
-  event(2, 10s);
-  event(3, 20s);
-  push(queue, 4, 100, RumorKind::event);  // endless
+  accuse(2, 10s);
+  accuse(3, 20s);
+  push(queue, 4, 100, RumorKind::accusation);  // endless
   queue.forget_ended(Instant{9s});
   CHECK(queue.size() == 4);
   queue.forget_ended(Instant{10s});
   CHECK(queue.size() == 3);
-  event(3, 40s);  // said again: the newer counts
+  accuse(3, 40s);  // said again: the newer counts
   queue.forget_ended(Instant{30s});
   CHECK(queue.size() == 3);
   queue.forget_ended(Instant{1000h});
   CHECK(take(queue) == Told{1, 4});
 }
 
-TEST_CASE("rumor queue: whether an event was sent fewer times than that") {
+TEST_CASE("rumor queue: an origin's excess hurries nobody") {
   RumorQueue queue;
-  push(queue, 1);
-  CHECK_FALSE(queue.has_event_below(1));  // it is no event
-  push(queue, 2, 100, RumorKind::event);
-  CHECK(queue.has_event_below(1));
-  take(queue);
-  CHECK_FALSE(queue.has_event_below(1));
-  CHECK(queue.has_event_below(2));
-}
-
-TEST_CASE("rumor queue: an origin's excess hurries nobody, and its events are sent half as often") {
-  RumorQueue queue;
-  const auto excess = [&](std::uint64_t n, RumorKind kind) {
-    queue.push(key_of(n, kind), {kind, record_of(n, 100), {}}, RumorQueue::Purpose::excess);
-  };
-  excess(1, RumorKind::event);
-  excess(2, RumorKind::core);
+  queue.push(key_of(1), {RumorKind::core, record_of(1, 100), {}}, RumorQueue::Purpose::excess);
   CHECK(queue.hurried_bytes() == 0);
-  CHECK_FALSE(queue.has_event_below(1));
-  push(queue, 3, 100, RumorKind::event);
-  CHECK(queue.has_event_below(1));  // although the other is there too
+  push(queue, 2, 100);
   CHECK(queue.hurried_bytes() == size_of(100));
   std::map<std::uint64_t, int> sent;
   for (int i = 0; i < 20; ++i) {
@@ -95,7 +78,7 @@ TEST_CASE("rumor queue: an origin's excess hurries nobody, and its events are se
     queue.take(limits::kPlain, 7, kNobody, out);
     for (const std::uint64_t n : told(out)) ++sent[n];
   }
-  CHECK(sent == std::map<std::uint64_t, int>{{1, 4}, {2, 7}, {3, 7}});
+  CHECK(sent == std::map<std::uint64_t, int>{{1, 7}, {2, 7}});
   CHECK(queue.bytes() == 0);
   CHECK(queue.hurried_bytes() == 0);
 }
@@ -142,10 +125,6 @@ TEST_CASE("rumor queue: of rumors that were sent as often, news goes before exce
   }
   push(queue, 9, 100, RumorKind::event);
   CHECK(take(queue, 100 + size_of(100)) == Told{9});
-  CHECK_FALSE(queue.has_event_below(1));
-  CHECK(queue.has_event_below(2));
-  take(queue);
-  CHECK(queue.has_event_below(3));
 }
 
 TEST_CASE("rumor queue: what is kept at most is what would give way last") {
@@ -374,21 +353,6 @@ TEST_CASE("rumor queue: batches of one accuser are told apart, and survive the r
   queue.erase_about(id_of(1));
   CHECK(queue.size() == 3);
   CHECK(take(queue) == Told{105, 101, 100});
-}
-
-TEST_CASE("rumor queue: events differ by origin, generation and sequence") {
-  EventHeader e;
-  e.origin = id_of(1);
-  const RumorKey first = key_of(e);
-  CHECK(first.about == e.origin);
-  e.sequence = Sequence{1};
-  const RumorKey second = key_of(e);
-  e.sequence = Sequence{0};
-  e.generation = Generation{1};
-  const RumorKey third = key_of(e);
-  CHECK_FALSE(first == second);
-  CHECK_FALSE(first == third);
-  CHECK_FALSE(second == third);
 }
 
 }  // namespace

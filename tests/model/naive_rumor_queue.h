@@ -74,11 +74,7 @@ class NaiveRumorQueue {
       if (item.in_hand && item.heard > 0) --item.heard;
       item.in_hand = false;
     }
-    std::erase_if(items_, [&](const Item& item) {
-      const bool is_halved = item.is_excess() && item.key.kind == RumorKind::event;
-      const bool was_told = std::any_of(out.begin(), out.end(), [&](const Item& i) { return i.pushed == item.pushed; });
-      return item.told >= limit || (was_told && is_halved && item.told >= (limit + 1) / 2);
-    });
+    std::erase_if(items_, [&](const Item& item) { return item.told >= limit; });
     return used_;
   }
   std::size_t size() const { return items_.size(); }

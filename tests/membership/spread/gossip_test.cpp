@@ -113,14 +113,13 @@ TEST_CASE("what nobody can be told does not keep the tick going") {
   CHECK(*gossiper.next_deadline() <= world.now() + kTick);
 }
 
-TEST_CASE("an event is sent to six members soon, and to more at the tick's interval") {
+TEST_CASE("a rumor is sent at the tick's interval") {
   sim::World world(203);
-  form(world, 18, Config::lan());  // each sends an event eight times
+  form(world, 18, Config::lan());  // each sends a rumor eight times
   push_news(world, 1);
   const auto sent = drain(world, 20s);
   REQUIRE(sent.size() == 3);
-  CHECK(sent[1].at - sent[0].at >= kTick / 4);
-  CHECK(sent[1].at - sent[0].at < kTick / 2);
+  CHECK(sent[1].at - sent[0].at >= kTick);
   CHECK(sent[2].at - sent[1].at >= kTick);
 }
 
@@ -176,7 +175,7 @@ TEST_CASE("a backlog shortens the tick to its least, and no further; when it is 
     least += sent[i].at - sent[i - 1].at == config.gossip_interval_min ? 1 : 0;
   }
   CHECK(least > sent.size() * 9 / 10);
-  CHECK(sent.back().at - sent[sent.size() - 2].at >= kTick / 4);  // that of new events
+  CHECK(sent.back().at - sent[sent.size() - 2].at >= kTick);
 }
 
 TEST_CASE("a backlog drains as fast as the bandwidth allows, and over no second faster") {
