@@ -29,10 +29,7 @@ Payload LargeEvents::await(const Delivery& delivery, const Manifest& manifest) {
   const EventKey key{delivery.id, {delivery.generation, delivery.sequence}};
   const EventStore::Held* const held = store_.find(key);
   if (held == nullptr) return nullptr;
-  // Older releases do not fetch the payload of a zone's event. This flag makes a stalled download ask the origin.
-  const bool is_for_own_zone = !delivery.zone.empty() && delivery.zone == s_.self->credential->credential.zone;
-  if (Payload payload = payloads_.fetch(manifest, {key.origin, /*peer=*/std::nullopt, held->until, is_for_own_zone}))
-    return payload;
+  if (Payload payload = payloads_.fetch(manifest, {key.origin, /*peer=*/std::nullopt, held->until})) return payload;
   if (waiting_.empty()) recheck_at_ = s_.now + kRecheckEvery;
   waiting_.emplace(manifest.root, key);
   return nullptr;

@@ -35,8 +35,6 @@ class Payloads : public Service {
     // Only this member gets the payload from this node, or gives it. Without one, all members exchange it.
     std::optional<NodeId> peer{};
     Instant until{};
-    // For `fetch`: older releases do not fetch this payload, so a stalled download always asks the owner.
-    bool asks_owner = false;
   };
   // Called when a fetched payload is complete, never from within a function of this interface. It may call them.
   using Listener = std::function<void(const Manifest& manifest, const Payload& payload)>;

@@ -72,7 +72,6 @@ Payload PayloadSwarm::fetch(const Manifest& manifest, const Lease& lease) {
     memory_.want(s_.now, key, lease.owner, lease.until, /*has_source=*/key.is_private());
   }
   apply_memory_changes();
-  if (Holding* const wanted = lease.asks_owner ? holding_of(key) : nullptr) wanted->asks_owner = true;
   return payload;
 }
 
@@ -343,7 +342,7 @@ const Member& PayloadSwarm::owner_or_self(const PayloadKey& key) const {
 // dialling.
 void PayloadSwarm::widen_search(const PayloadKey& key, Holding& holding) {
   const Member& owner = owner_or_self(key);
-  const bool may_cross = (holding.crossing_timeouts > 0 || holding.asks_owner) && !holding.may_cross.empty();
+  const bool may_cross = holding.crossing_timeouts > 0 && !holding.may_cross.empty();
   const auto may_ask = [&](const Member& m) { return &m != s_.self && (may_cross || zones_.is_near(m)); };
   for (const NodeId& id : {owner.id(), suppliers_[owner]}) {
     const Member* const holder = peers_.contains(id) ? s_.table.find(id) : nullptr;
@@ -353,7 +352,7 @@ void PayloadSwarm::widen_search(const PayloadKey& key, Holding& holding) {
   const auto fits = [&](const Member& m) { return is_peer(s_, m) && may_ask(m); };
   if (const Member* const member = s_.sampler.draw_one(s_.table.all(), fits)) invite(key, holding, *member);
   // The chance shrinks as the cluster grows, so that stalled members do not all dial the owner.
-  const bool calls_owner = holding.asks_owner || s_.public_rng.below(s_.live + 1) <= kOwnerCallers;
+  const bool calls_owner = s_.public_rng.below(s_.live + 1) <= kOwnerCallers;
   if (calls_owner && may_ask(owner)) invite(key, holding, owner);
   if (!may_cross || zones_.is_near(owner)) return;
   zone_sources_.erase(zones_.of(owner));  // that source may be the cause of the stall, so draw another

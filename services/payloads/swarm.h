@@ -157,7 +157,6 @@ class PayloadSwarm final : public Payloads {
     Instant retry_at{};                  // when more members are invited, unless a chunk arrives first
     Instant refill_at{};                 // when the allowances are next refilled
     bool is_own = false;                 // this node has published it
-    bool asks_owner = false;             // see Lease
     LeaveConfirmations confirmations{};  // see handover.cpp
     ChunkSet may_cross{};                // may be requested from other zones
     std::size_t crossing_timeouts = 0;   // the longest time without progress, in crossing timeouts
