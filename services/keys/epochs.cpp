@@ -321,19 +321,9 @@ void Epochs::step_retirement() {
   if (!pending->newer_key || pending->acked < pending->needed) return;
   if (!s_.ring.retire_through(pending->through)) return;
   ++s_.counters.epochs_retired;
-  tell_retirement_again();
   const Member* signer = s_.table.find(pending->signer);
   s_.event(Event::Kind::epoch_retired, signer != nullptr ? *signer : *s_.self,
            "through epoch " + std::to_string(pending->through.value));
-}
-
-// Releases up to 0.6 do not ask for a retirement that gossip has missed (missed_retirements.h). So each member repeats
-// it a few times, for as long as the retired key is readable.
-void Epochs::tell_retirement_again() {
-  tell_at_ = s_.now + 3 * transitions_.window_min();
-  if (!s_.ring.retirement()) return;
-  const auto& held = s_.ring.retirement()->announcement;
-  s_.queue.push(announcement_key(held.digest()), {RumorKind::announcement, held.record(), {}});
 }
 
 void Epochs::plan_wipes() {
@@ -428,7 +418,6 @@ void Epochs::on_timer() {
   retry([this](const Held& h) { return h.retry_at <= s_.now; });
   warn_of_future();
   if (s_.joined && s_.now >= judge_at_) step_retirement();
-  if (!wipes_.empty() && s_.now >= tell_at_) tell_retirement_again();
   for (std::size_t i = 0; i < wipes_.size();) {
     if (s_.now < wipes_[i].at) {
       ++i;
@@ -446,7 +435,7 @@ std::optional<Instant> Epochs::next_deadline() const {
     if (!next || at < *next) next = at;
   };
   for (const Held& h : held_) consider(std::min(h.retry_at, h.until));
-  for (const Wipe& w : wipes_) consider(std::min(w.at, tell_at_));
+  for (const Wipe& w : wipes_) consider(w.at);
   const auto& held = s_.ring.retirement();
   if (s_.joined && held && s_.ring.retired_floor() < held->through()) consider(judge_at_);
   return next;

@@ -121,7 +121,6 @@ class Epochs {
   IntakeResult hold(const HeldCredential& signer, const Rumor& rumor, Announcement announcement);
   void retry(const std::function<bool(const Held&)>& is_due);
   void step_retirement();
-  void tell_retirement_again();
   void plan_wipes();
   void tell_of_newest();
 
@@ -131,7 +130,6 @@ class Epochs {
   WantItem missing_;
   std::vector<Held> held_;
   std::vector<Wipe> wipes_;
-  Instant tell_at_;
   Instant judge_at_;     // when a held retirement is checked again
   Epoch told_restored_;  // the greatest number that two processes of one signer have begun, as an event has reported
   Epoch told_;           // the newest epoch that an event has reported
