@@ -60,12 +60,6 @@ void ClockWatch::fill_notes(const Member& to, MessageKind kind, Notes& notes) {
   notes.add(kClockNote, note.finish());
 }
 
-void ClockWatch::add_question(Notes& notes) const {
-  ByteArray<8> note{};
-  Writer(note).i64(unix_millis(s_.wall_now()));
-  notes.add(kClockNote, note);
-}
-
 void ClockWatch::on_frame(Member& sender, const std::optional<Endpoint>& /*from*/, const Message& message) {
   question_.reset();
   Reader note(message.notes.find(kClockNote));

@@ -53,8 +53,6 @@ class ClockWatch final : public Service {
   std::optional<std::string> problem_of_others() const;
   // The member has stated this time just now, and it differs from this node's by more than kSkewMax.
   void on_skewed(const Member& member, WallTime stated);
-  // Adds a question to the notes of a ping, unless they have one.
-  void add_question(Notes& notes) const;
 
   void fill_notes(const Member& to, MessageKind kind, Notes& notes) override;
   void on_frame(Member& sender, const std::optional<Endpoint>& from, const Message& message) override;

@@ -1,7 +1,6 @@
 #include "services/offenders/offenders.h"
 
 #include "membership/detect/probes.h"
-#include "services/clocks/clock_watch.h"
 #include "services/offenders/offender_report.h"
 
 #include <algorithm>
@@ -50,7 +49,6 @@ void Offenders::on_flooder_frame(const Member& sender, const Message* message) {
   if (message == nullptr) return;
 
   const MessageKind kind = message->kind;
-  if (kind == MessageKind::ack && !message->notes.find(kClockNote).empty()) account.is_paced = true;
   // A want without items only carries rumors, and a relay message without a sequence carries an answer.
   const bool is_want = kind == MessageKind::want && !message->wants.empty();
   const bool is_relay = kind == MessageKind::relay && message->sequence != Sequence{};
@@ -70,7 +68,7 @@ void Offenders::charge(const Member& sender, Limit limit) {
 
 void Offenders::on_excess(const Member& sender, Limit limit) {
   Account& account = accounts_.own(sender);
-  if (!account.has_answered || (limit >= Limit::hints && !account.is_paced)) {
+  if (!account.has_answered) {
     account.needs_probe = true;
     return;
   }
@@ -104,16 +102,6 @@ void Offenders::on_answer(const Member& member) {
     paid_until = account.has_answered ? std::max(paid_until, s_.now) : s_.now;
   account.has_answered = true;
   account.needs_probe = false;
-}
-
-// The new process may run an earlier release.
-void Offenders::on_restart(const Member& member) {
-  if (has_account(member)) accounts_.own(member).is_paced = false;
-}
-
-void Offenders::fill_notes(const Member& to, MessageKind kind, Notes& notes) {
-  if (kind == MessageKind::ping && has_account(to) && accounts_[to].needs_probe)
-    s_.services.get<ClockWatch>().add_question(notes);
 }
 
 std::vector<Offenders::Offender> Offenders::list() const {

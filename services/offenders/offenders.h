@@ -7,7 +7,6 @@
 //  * It counts the member's own frames, if they arrive without a relay, and in the order in which they were sealed.
 //  * Each of its token buckets has a rate that no honest member reaches, whatever others ask of it. For hints, relay
 //    requests and wants, that is the budget in the smallest cluster, which senders keep (membership/spread/pacer.h).
-//    Releases before 0.6 do not, so these three apply only to a process that sends clock notes, which came with 0.6.
 //  * Nothing is held against the member until it has answered a probe. All later frames were sealed after that probe
 //    began. From then on a bucket saves tokens without limit, and only the next answer reduces them to one burst. So no
 //    delay, and no pause of this node, can make the frames of a long time look like a flood.
@@ -55,8 +54,6 @@ class Offenders final : public Service {
   void on_frame(Member& sender, const std::optional<Endpoint>& from, const Message& message) override;
   void on_probe_acked(const Member& member, Epoch /*under*/) override { on_answer(member); }
   void on_effect(const Effect& effect) override;
-  void on_restart(const Member& member) override;
-  void fill_notes(const Member& to, MessageKind kind, Notes& notes) override;
 
  private:
   enum class Limit : std::uint8_t { frames, requests, hints, relays, wants };  // from `hints` on, senders pace
@@ -72,8 +69,7 @@ class Offenders final : public Service {
     Series current, reported;
     Gcra probes;
     bool has_answered = false;
-    bool is_paced = false;
-    bool needs_probe = false;  // an excess did not count, for lack of an answer or of a clock note
+    bool needs_probe = false;  // an excess did not count, for lack of an answer
   };
 
   bool has_account(const Member& member) const noexcept { return s_.now < accounts_[member].open_until; }
