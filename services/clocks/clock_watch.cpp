@@ -51,9 +51,8 @@ void ClockWatch::fill_notes(const Member& to, MessageKind kind, Notes& notes) {
     note.i64(unix_millis(question_->stated));
   } else {
     std::erase_if(readings_, [this](const ClockReading& reading) { return !is_skewed(reading); });
-    const bool is_starting = answers_ < kFirstAnswers && questions_ < kFirstQuestionsMax;
+    const bool is_starting = answers_ < kFirstAnswers;
     if (!is_starting && readings_.empty() && ask_back_ != to.id() && s_.now < next_question_at_) return;
-    if (is_starting) ++questions_;
     next_question_at_ = s_.now + kAskInterval;
   }
   note.i64(unix_millis(s_.wall_now()));

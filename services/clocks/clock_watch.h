@@ -40,7 +40,6 @@ class ClockWatch final : public Service {
   static constexpr Duration kRoundTripMax = 5s;
   static constexpr Duration kSkewLifetime = 10min;
   static constexpr unsigned kFirstAnswers = 3;
-  static constexpr unsigned kFirstQuestionsMax = 16;  // members of earlier releases never answer
   static constexpr std::size_t kSkewedMax = 8;
   static constexpr std::size_t kVotesMax = 8;
   static constexpr Rate kNoticeRate{1, 20min, 3};
@@ -57,7 +56,7 @@ class ClockWatch final : public Service {
   void fill_notes(const Member& to, MessageKind kind, Notes& notes) override;
   void on_frame(Member& sender, const std::optional<Endpoint>& from, const Message& message) override;
   void on_restart(const Member& member) override { drop_reading(member); }
-  void on_gap() override { questions_ = answers_ = 0; }  // this node's clock may have been set
+  void on_gap() override { answers_ = 0; }  // this node's clock may have been set
 
  private:
   // The member's clock showed `stated` at `taken_at`. This stays true when this node's wall clock is set.
@@ -89,7 +88,7 @@ class ClockWatch final : public Service {
   boost::container::static_vector<ClockVote, kVotesMax> votes_;  // one for each member; oldest first
   std::optional<OpenQuestion> question_;                         // in the frame that is being answered
   std::optional<NodeId> ask_back_;                               // its question had a wrong time
-  unsigned questions_ = 0, answers_ = 0;  // since the start or a step of the clock, up to their limits
+  unsigned answers_ = 0;  // since the start or a step of the clock, up to kFirstAnswers
   Instant next_question_at_;
   Gcra notice_limiter_;
 };
