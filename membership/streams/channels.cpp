@@ -13,8 +13,8 @@ bool may_have_channels(const Member& member) noexcept {
          member.state != MemberState::evicted;
 }
 
-// `continues`: the connection is a reopened one, and keeps its queues. `for_calls`: it was dialled to make a call. The
-// fields `channels` and `calls` state what this node supports.
+// `continues`: the connection is a reopened one, and keeps its queues. `for_calls`: it was dialled to make a call. A
+// caller of release 0.7 sends nothing unless `calls` is set.
 Hello hello_for_channels(bool continues, bool for_calls = false) {
   Hello wishes;
   wishes.channels = true;
@@ -28,10 +28,10 @@ Hello hello_for_channels(bool continues, bool for_calls = false) {
 
 // False if the peer has restarted since the connection opened. A new generation alone does not show that: a process
 // also takes one after a jump of its clock, and a restarted peer can connect before its claim arrives. `serve` then
-// reopens the connection, which every release with calls supports.
+// reopens the connection.
 bool Channels::PeerChannels::leads_to_process_of(const Member& peer) const {
   const Generation newest = peer.core->core.at.generation;
-  return newest == generation || (has_calls.value_or(false) && began_at(newest) < opened_at_wall);
+  return newest == generation || (has_opened && began_at(newest) < opened_at_wall);
 }
 
 Channels::Channels(const Needs& needs, Connections& connections) : s_(needs), connections_(connections) {
@@ -62,7 +62,7 @@ void Channels::dial_back(const Member& requester, bool for_calls) {
 
 bool Channels::is_dialling_back(const NodeId& peer, Duration age_max) const {
   const auto found = peers_.find(peer);
-  if (found == peers_.end() || found->second.has_calls) return false;
+  if (found == peers_.end() || found->second.has_opened) return false;
   const PeerChannels& channels = found->second;
   const bool is_requested = channels.share == Share::accepted || channels.share == Share::accepted_calls;
   return is_requested && !channels.connection->is_inbound() && s_.now < channels.connection->began + age_max;
@@ -97,12 +97,11 @@ CallRoute Channels::connect_for_calls(const Member& to, ChannelId channel) {
   PeerChannels& channels = peers_.at(to.id());
   // A connection that is about to close would take the request with it.
   const bool is_long_idle = s_.now > std::max(channels.connection->moved_at, channels.kept_until) + kIdleForCallsMax;
-  if (!channels.has_calls || is_long_idle || !channels.leads_to_process_of(to)) {
+  if (!channels.has_opened || is_long_idle || !channels.leads_to_process_of(to)) {
     channels.multiplexer.await_room(channel);
-    if (channels.has_calls) close_soon(to.id());
+    if (channels.has_opened) close_soon(to.id());
     return CallRoute::pending;
   }
-  if (!*channels.has_calls) return CallRoute::unsupported;
   keep_for_calls(to.id());
   return CallRoute::ready;
 }
@@ -295,13 +294,13 @@ void Channels::on_open(Connection& connection, const Hello& hello) {
   const bool loses_messages = is_redial && !hello.continues;
   if (loses_messages) channels = PeerChannels{&connection, channels.share};
   if (is_redial) connection.deadline = s_.now + kIdle;
-  open(channels, *peer, hello);
+  open(channels, *peer);
   if (loses_messages) report_closed(found->first);
   serve(found->first, channels);
 }
 
-void Channels::open(PeerChannels& channels, const Member& peer, const Hello& hello) {
-  channels.has_calls = hello.calls;
+void Channels::open(PeerChannels& channels, const Member& peer) {
+  channels.has_opened = true;
   channels.generation = peer.core->core.at.generation;
   channels.opened_at = s_.now;
   channels.opened_at_wall = s_.wall_now();
@@ -336,7 +335,7 @@ void Channels::accept(Connection& connection, const Member& member, const Hello&
   const bool loses_messages = was_open && !continues;
   if (previous != nullptr) connections_.close(*previous);
   if (loses_messages) channels = PeerChannels{&connection, channels.share};
-  open(channels, member, hello);
+  open(channels, member);
   connections_.append_hello(connection, hello_for_channels(continues));
   flush(channels);
   if (loses_messages) report_closed(peer);

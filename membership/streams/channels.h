@@ -40,10 +40,9 @@ enum class SendResult : std::uint8_t {
 };
 
 enum class CallRoute : std::uint8_t {
-  ready,        // the connection is open, and the member's hello states that it supports calls
-  pending,      // on_channel_room or on_channel_closed follows a dial; without room for a dial, ask again later
-  unsupported,  // the member's release has no calls
-  unreachable   // as SendResult::unreachable
+  ready,       // the connection is open
+  pending,     // on_channel_room or on_channel_closed follows a dial; without room for a dial, ask again later
+  unreachable  // as SendResult::unreachable
 };
 
 class Channels final : private ConnectionUser {
@@ -121,12 +120,12 @@ class Channels final : private ConnectionUser {
     std::bitset<256> paused{};  // by channel
     Reopening reopening = Reopening::none;
     bool has_peer_ended = false;
-    bool is_resumed = false;          // the next timer serves this peer
-    Instant reopen_by{};              // from `ending` on: the connection is closed then
-    std::optional<bool> has_calls{};  // by the peer's hello; empty until the first connection opens
-    Instant kept_until{};             // see keep_for_calls
-    Connection* previous = nullptr;   // while `redialled`: the ended connection, until it closes
-    bool is_displaced = false;        // the next timer closes the connection
+    bool is_resumed = false;         // the next timer serves this peer
+    Instant reopen_by{};             // from `ending` on: the connection is closed then
+    bool has_opened = false;         // the first connection has opened
+    Instant kept_until{};            // see keep_for_calls
+    Connection* previous = nullptr;  // while `redialled`: the ended connection, until it closes
+    bool is_displaced = false;       // the next timer closes the connection
 
     bool leads_to_process_of(const Member& peer) const;
   };
@@ -152,7 +151,7 @@ class Channels final : private ConnectionUser {
   void begin_ending(PeerChannels& channels) const;
   void on_reopening_frame(PeerChannels& channels, ChannelFrame::Type type) const;
   void redial(const Member& peer, PeerChannels& channels);
-  void open(PeerChannels& channels, const Member& peer, const Hello& hello);
+  void open(PeerChannels& channels, const Member& peer);
   PeerMap::iterator find_by_connection(const Connection& connection);
   const Member* entitled_peer(const NodeId& id, PeerChannels& channels) const;
   void serve(const NodeId& id, PeerChannels& channels);

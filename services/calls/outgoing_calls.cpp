@@ -118,8 +118,6 @@ void OutgoingCalls::write(const NodeId& to) {
       callee.small.write(channels, *member, s_.now);
       return callee.large.write(channels, *member, s_.now);
     case CallRoute::pending: return;
-    case CallRoute::unsupported:
-      return give_up_on(to, ErrorCode::unsupported, "its release has no calls; upgrade it, or use a query");
     case CallRoute::unreachable:
       return give_up_on(to, ErrorCode::unavailable,
                         "it is not running, or has no usable address; see `quorumor why NAME`");
