@@ -1,7 +1,5 @@
 #include "services/federation/forwarder.h"
 
-#include "wire/event_names.h"
-
 #include <algorithm>
 #include <limits>
 
@@ -218,9 +216,6 @@ Bulletin Forwarder::bulletin_for(std::size_t to) {
   for (auto& [signer, report] : reports) {
     if (out.reports.size() < Bulletin::kReportsMax) out.reports.push_back(std::move(report));
   }
-  // Reports of pools beyond term 1 go last. Release 0.3 cannot verify them, and ignores the rest of the bulletin.
-  std::stable_partition(out.reports.begin(), out.reports.end(),
-                        [this](const Envelope& report) { return term_of(report.pool) == 1; });
   return out;
 }
 
