@@ -27,7 +27,6 @@ CheckResult judge_answer(const SeedReport& report, const Subject& self) {
   const std::string seed = seed_text(report);
   switch (answer.kind) {
     case VisitAnswer::Kind::ticket:
-    case VisitAnswer::Kind::no_visits:
       return {"seed", true, seed + " is '" + answer.seed + "', and accepts this node over TCP"};
     case VisitAnswer::Kind::refused: {
       if (answer.refusal == Refusal::busy) return {"seed", false, seed + " is busy; try again in ten seconds"};
@@ -89,10 +88,6 @@ bool maps_each_destination(const SeedReport& first, std::span<const SeedReport> 
 std::vector<CheckResult> judge_seed(const SeedReport& report, const Subject& self) {
   std::vector<CheckResult> out{judge_stream(report, self)};
   const std::string seed = "'" + report.answer.seed + "'";
-  if (report.answer.kind == VisitAnswer::Kind::no_visits) {
-    out.push_back(CheckResult::warning("udp", "cannot test UDP, NAT or the MTU against " + seed +
-                                                  ", whose release is too old; upgrade that member"));
-  }
   if (report.loses_large_segments) {
     out.push_back(CheckResult::warning(
         "mtu", "large TCP segments to " + seed_text(report) +

@@ -14,7 +14,6 @@ ByteVector Visitor::on_connected(const ByteArray<32>& exporter) {
   message.kind = StreamKind::hello;
   Hello& hello = message.hello;
   hello.visit = true;
-  hello.probe = true;  // otherwise a seed that ignores `visit` would send its keyring
   hello.features = kSupportedFeatures;
   hello.credential = credential;
   for (const ByteVector& record : bundle_.endorsements) {
@@ -52,7 +51,6 @@ void Visitor::on_first_frame(Bytes frame) {
   if (!seed) return refuse(VisitAnswer::Kind::seed_refused, seed.error());
   is_open_ = true;
   answer_.seed = seed.value().name;
-  if (!message.hello.visit) answer_.kind = VisitAnswer::Kind::no_visits;
 }
 
 Result<Credential, Refusal> Visitor::check_seed(const Hello& hello) const {

@@ -18,7 +18,6 @@ struct VisitAnswer {
   enum class Kind : std::uint8_t {
     none,          // the stream has not brought an answer
     ticket,        // `ticket` is valid
-    no_visits,     // the seed accepts this node, but its release does not serve visits
     refused,       // by the seed, because of `refusal`, which is unauthenticated
     seed_refused,  // by this node, because of `refusal`
   };

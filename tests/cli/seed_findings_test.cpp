@@ -57,10 +57,8 @@ TEST_CASE("blocked UDP and a small MTU are warnings") {
 
 TEST_CASE("nothing is claimed about UDP or NAT without a ticket") {
   SeedReport report = healthy_report();
-  report.answer.kind = VisitAnswer::Kind::no_visits;
-  CHECK(verdicts_of(report) == "seed+ udp? ");
-  CHECK(nat_line({report}).empty());
   report.answer.kind = VisitAnswer::Kind::refused;
+  CHECK(nat_line({report}).empty());
   report.answer.refusal = Refusal::not_yet_valid;
   CHECK(verdicts_of(report) == "seed! ");
   CHECK(judge_seed(report, {}).front().text.ends_with("check the clocks of both machines"));

@@ -133,7 +133,7 @@ TEST_CASE("a visitor authenticates the seed") {
     append_first_frame(message, lab.f.cluster(), true, VisitLab::kExporter, bytes);
     return bytes;
   };
-  CHECK(lab.read(sealed()).kind == VisitAnswer::Kind::no_visits);  // as release f2065456 answers
+  CHECK(lab.read(sealed()).kind == VisitAnswer::Kind::none);  // the ticket is still to come
   message.hello.credential = lab.f.person(3).credential_record;
   CHECK(refusal(lab.read(sealed())) == Refusal::bad_proof);
   ByteVector forged = lab.f.person(0).credential_record;
