@@ -37,7 +37,6 @@ struct ChannelFrame {
     credit = 2,
     end = 3,
     reopen = 4,
-    // Releases up to 0.6 skip these three.
     want_window = 5,  // the channel's sender asks for a larger window
     widen = 6,        // the receiver's answer; 0 bytes are a refusal
     narrow = 7        // the sender gives such bytes back

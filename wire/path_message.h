@@ -85,13 +85,13 @@ struct Segment {
   std::uint64_t tunnel = 0;
   Type type = Type::ack;
   bool is_from_client = false;
-  std::uint32_t number = 0;  // of `data` and `end`; in an `ack`, the sender's receive window (0 up to release 0.6)
+  std::uint32_t number = 0;  // of `data` and `end`; in an `ack`, the sender's receive window
   std::uint32_t next = 0;    // the sender has all segments before this one
   std::uint32_t later = 0;   // bit i: it also has segment `next` + i
   Bytes bytes;               // of `data`; in an `ack`, nothing or the bits of `later` from 32 on
 };
 
-// Asks a hidden member to open the pair's connection by TCP. It names no address. Releases up to 0.6 skip it.
+// Asks a hidden member to open the pair's connection by TCP. It names no address.
 struct DialBack {
   bool is_for_calls = false;
 };

@@ -55,7 +55,6 @@ path::Segment ReliableStream::acknowledgement() const noexcept {
   return segment;
 }
 
-// Releases up to 0.6 refuse the further bits, but never send so far ahead.
 bool ReliableStream::needs_further_ack() const noexcept {
   return !arrived_.empty() && arrived_.rbegin()->first - next_to_read_ >= kFirstWindow;
 }

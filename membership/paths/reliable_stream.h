@@ -25,7 +25,7 @@ namespace quorumor {
 
 class ReliableStream {
  public:
-  // In segments. The first applies until the peer states a larger one, which releases up to 0.6 never do.
+  // In segments. The first applies until the peer states a larger one.
   static constexpr std::uint32_t kFirstWindow = 32, kWindowMax = kFirstWindow + 8 * path::kFurtherAckSize;
   static constexpr Duration kTimeoutMin = 100ms;
   static constexpr Duration kTimeoutMax = 2s;  // unless the round trip needs more

@@ -42,7 +42,7 @@ void Tunnels::stand_by(StreamId id, const Endpoint& to) {
   }
 }
 
-// The tunnel's first segment waits a moment, so that it does not overtake the request. Release 0.6 answers only that.
+// The tunnel's first segment waits a moment, so that it does not overtake the request.
 void Tunnels::ask_to_dial_back(const Member& hidden, bool for_calls) {
   const auto path = s_.reach.is_hidden || !s_.reach.relays.empty() ? std::nullopt : path_to(s_, hidden);
   if (!path || is_stream(*path) || !is_validated(s_, hidden, *path)) return;

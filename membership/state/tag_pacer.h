@@ -25,7 +25,7 @@ class TagPacer final : public Service {
  public:
   static const ServiceDeclaration kDeclaration;
   // The strictest short-term limit on claims. A receiver lowers the burst of budgets::kRefutations to this while it is
-  // flooded, or takes this node for a flooder. Older releases always apply it.
+  // flooded, or takes this node for a flooder.
   static constexpr Rate kRecent{1, 1s, budgets::kRefutationsInFlood};
   // The part of kRecent that is left to claims that cannot wait.
   static constexpr std::uint32_t kReserved = 2;

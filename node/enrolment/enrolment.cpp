@@ -65,7 +65,8 @@ std::string waiting_reason(const Applicant& applicant, const InvitationToken& to
   if (const auto refusal = applicant.refusal()) {
     // The first frame is sealed with the cluster's id, so another cluster cannot open it.
     if (*refusal == Refusal::could_not_open) return "it belongs to another cluster than the invitation";
-    if (*refusal == Refusal::malformed) return "its release does not know invitations; upgrade it";
+    if (*refusal == Refusal::malformed)
+      return "it did not understand the application; check that the address is a quorumor agent's";
     return "it is busy";
   }
   switch (applicant.outcome().value_or(Outcome::admitted)) {

@@ -156,13 +156,6 @@ class TermPlanner {
                           "; a node that refuses the order needs root = \"" + to_hex(head.first.root.fingerprint()) +
                           "\" in its configuration");
     }
-    if (named_root == head.first.root && !verify(head.first.authority, SignDomain::term, head.cluster(),
-                                                 encode_term(head.first), head.first_signature)) {
-      warnings_.push_back(
-          "a standby has named the root; if a member has been off since then, and it or its peers run release 0.5 or "
-          "older, it needs root = \"" +
-          to_hex(named_root.fingerprint()) + "\" in its configuration");
-    }
     if (node_.succession && node_.succession->head().first.root == head.first.root) return has_pending_order();
     return head;
   }

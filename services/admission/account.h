@@ -2,7 +2,7 @@
 // authority reads it (`--from`) to learn whom the keymasters have admitted. admissions.h defines the other terms.
 //
 // The first line is "quorumor-admissions-1". Each further line is `[NAME] [@MARK] HEX`, with a signed record or a file
-// as the last word. Release 0.3 reads only that word, and skips those that are not credentials.
+// as the last word.
 //
 //   no mark    the credential of a listed or forgotten member
 //   @answers   the same, and the member answers this node

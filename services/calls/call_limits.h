@@ -22,7 +22,7 @@ inline constexpr std::size_t kCallReserveStep = 4;
 inline constexpr std::size_t kCallProbesMax = 64;  // that a node forwards between two sweeps
 // Cancellations of requests that are still unread, for each channel of a caller. Further ones are ignored.
 inline constexpr std::size_t kEarlyCancellationsMax = kCallsToMemberMax;
-// After its last answer, a leaving node waits so long for callers to confirm. Those of release 0.6 never do.
+// After its last answer, a leaving node waits so long for callers to confirm.
 inline constexpr Duration kCallDrainWait = 1s;
 inline constexpr Duration kAbandonedCallHold = 1s;  // see ExpireCalls
 inline constexpr Duration kCallOwnerCheck = 25ms;   // see CallMember::owner

@@ -6,7 +6,7 @@
 //   signal    5 to 8 | id u64 | size u32
 //
 // A request or an answer carries the first kCallPieceMax bytes of its payload, and pieces carry the rest. A piece
-// without data abandons the payload. Signals have a channel of their own, which release 0.6 skips.
+// without data abandons the payload. Signals have a channel of their own.
 #pragma once
 
 #include "services/calls/operations.h"

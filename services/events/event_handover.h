@@ -2,7 +2,7 @@
 // gone. Their first datagrams may be lost, or still wait for a link's pace, and the node may never return.
 //
 // The node syncs with the newest heir, and the end of that sync is the confirmation (leave_confirmations.h). A sync
-// transfers all events that the peer lacks, and every release has it.
+// transfers all events that the peer lacks.
 // If a peer brings its events by a sync during the leave, it may be leaving too. Those are handed over again.
 #pragma once
 

@@ -40,7 +40,7 @@ void FailureDigest::fill_notes(const Member& /*to*/, MessageKind kind, Notes& no
   if (failed_sum_ != 0) notes.add(kFailuresNote, note_of(failed_sum_));
 }
 
-// An ack without the note does not count down: its sender may run an older release, or have missed the same gossip.
+// An ack without the note does not count down: its sender may have missed the same gossip.
 void FailureDigest::on_awaited_frame(const Member& sender, const Message& message) {
   const Bytes theirs = message.kind == MessageKind::ack ? message.notes.find(kFailuresNote) : Bytes{};
   if (theirs.empty()) return;

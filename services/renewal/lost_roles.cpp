@@ -106,7 +106,7 @@ CheckResult check_lost_roles(const boost::json::value& section) {
   std::string text =
       "members still use roles that a renewal has removed: " + lost_roles_line(section) + "; if this lasts, " + cure;
   if (std::ranges::any_of(lost.members, &api::DemotedMember::awaits_view)) {
-    text += "; the agreed view lists such a role until a quorum removes it, which voters of 0.5 or older cannot do";
+    text += "; the agreed view lists such a role until a quorum removes it";
   }
   return {"roles", /*is_well=*/false, text};
 }

@@ -53,7 +53,7 @@ class DepartedStates {
   using DifferenceHash = std::uint64_t;
   static constexpr DifferenceHash kNoDifference = 0;
   struct Candidate {
-    std::uint64_t digest = 0;  // 0 from a release that sends none
+    std::uint64_t digest = 0;
     DifferenceHash difference = kNoDifference;
   };
   struct Peer {

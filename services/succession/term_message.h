@@ -31,7 +31,7 @@ struct TermFrame {
     body = 3,                       // its next part
     denied = 4,                     // the receiver may not have the body
     done = 5,                       // the sender needs nothing more
-    want_endorsements = 6,          // release 0.5 closes the connection in reply
+    want_endorsements = 6,          // the sender asks for the next type
     endorsements = 7                // the list of root_endorsements.h; may be empty
   };
   Type type = Type::done;

@@ -18,8 +18,8 @@ struct Comparison {
   // By this value two sides compare their live events. The key is the session's, so nobody can sign two events that
   // have the same digest.
   std::uint64_t event_digest(Bytes record) const { return siphash(tree_key, record); }
-  // Accusations are compared in the same list as events, where older releases ignore them. The first digest says "I
-  // hold this accusation of the subject", and the second "I hold a death quorum against its present claim".
+  // Accusations are compared in the same list as events. The first digest says "I hold this accusation of the subject",
+  // and the second "I hold a death quorum against its present claim".
   std::uint64_t accusation_digest(const Member& subject, const Witness& witness) const;
   std::uint64_t quorum_digest(const Member& subject) const;
 

@@ -155,8 +155,7 @@ void TlsStream::send(Bytes bytes) {
   asio::post(stream_.get_executor(), [self = shared_from_this()] { self->finish(); });
 }
 
-// The request also makes the peer replace its key, which releases up to 0.6 never do by themselves. A side that only
-// receives still sends credits, and so comes here.
+// The request also makes the peer replace its key. A side that only receives still sends credits, and so comes here.
 void TlsStream::update_keys_if_due() {
   if (records_ < times_.records_per_key || SSL_key_update(stream_.native_handle(), SSL_KEY_UPDATE_REQUESTED) != 1)
     return;
