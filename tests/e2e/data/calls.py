@@ -116,7 +116,7 @@ def check_successes_hide_no_failure(c):
     for _ in range(12):
         c.ok("n2", "call", "n1", "broken", "ok")
     assert outcome(c, "n2", "n1", "broken") == ("failed", "failed")
-    wait(lambda: "no disk" in c.log("n1"), PATIENCE)
+    wait(lambda: "exit code 3" in c.log("n1"), PATIENCE)
 
 
 def main():
