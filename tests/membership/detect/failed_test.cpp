@@ -154,13 +154,16 @@ TEST_CASE("gate: where TCP closes after the join, equal digests stand in for the
   sim::World world(8);
   test::form_cluster(world, 6);
   const Index late = world.add(test::spec("late", {0}));
+  for (Index i = 1; i < late; ++i) world.network().set_listening(i, false);
   world.start(late);
-  // Later dials hang. A refused one would go on through a tunnel.
+  // A tunnel would take over from TCP, so its hello is lost: that is longer than any probe.
   std::vector<Output> kept;
-  world.add_meddler(late, [&kept](NodeCore& core, std::span<const Output> outputs) -> std::span<const Output> {
-    if (CoreAccess::impl(core).state.synced_with.empty()) return outputs;
+  world.add_meddler(late, [&kept](NodeCore&, std::span<const Output> outputs) -> std::span<const Output> {
     kept.assign(outputs.begin(), outputs.end());
-    std::erase_if(kept, [](const Output& output) { return std::holds_alternative<StreamRequest>(output); });
+    std::erase_if(kept, [](const Output& output) {
+      const auto* const sent = std::get_if<Transmit>(&output);
+      return sent != nullptr && sent->datagram.front() != kLongType && sent->datagram.size() > 300;
+    });
     return kept;
   });
   REQUIRE(world.run_until([&] { return world.all_alive(); }, 10s));
