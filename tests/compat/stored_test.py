@@ -8,7 +8,7 @@ import shutil
 import sys
 import unittest
 
-from release import HERE, PATIENCE, Cluster, wait
+from release import CONFIG, HERE, PATIENCE, Cluster, wait
 
 RELEASE, PROGRAM = sys.argv[1:3]
 STORED = HERE / RELEASE / "stored"
@@ -18,6 +18,23 @@ RIGHTS = HERE / RELEASE / "stored_rights"
 NAMES = HERE / RELEASE / "stored_names"
 HISTORY = HERE / RELEASE / "stored_history"
 IS_FIRST = RELEASE == "ca616dc"
+LARGE_EVENTS = """[[handler]]
+on = "user:large"
+shell = 'cat > "$QUORUMOR_DIR.large"'
+"""
+
+
+def check_invitation_and_large_event(c, names):
+    """Neither was possible with protocol 1. The keymaster n1 and the others of `names` must be running."""
+    c.by("authority", "invite", "--keymaster", "n1", "--introduce", c.address("n1"), "--out", c.path("late.invitation"))
+    c.up("n10", more=["--invitation", c.path("late.invitation"), "--name", "n10"])
+    names = [*names, "n10"]
+    c.formed(names)
+    for name in names:
+        c.write(f"{name}.large", "")
+    c.write("payload", "".join(map(str, range(50_000))))
+    c.at("n1", "event", "large", "--file", c.path("payload"))
+    wait(lambda: all(c.read(f"{name}.large") == c.read("payload") for name in names), PATIENCE)
 
 
 class Stored(unittest.TestCase):
@@ -43,6 +60,7 @@ class Stored(unittest.TestCase):
 
     def test_the_cluster_forms_again_rotates_and_grows(self):
         c = self.c
+        c.write("agent.toml", CONFIG + LARGE_EVENTS)
         names = ["n4", "n3", "n1"]
         for name in names:
             c.up(name)  # no --join: the member lists have the addresses
@@ -75,6 +93,7 @@ class Stored(unittest.TestCase):
             wait(lambda: len({c.ask(n, "keys")["epochs"][-1]["commitment"] for n in names}) == 1, PATIENCE)
         c.rotate("n1")
         wait(lambda: all(c.epochs(n) == [6] for n in names), PATIENCE)
+        check_invitation_and_large_event(c, names)
 
         # The order verifies, but n4 has restarted since.
         self.assertIn("is for generation", self.refusal("apply", c.path("n4.left"), "--dir", c.path("n3")))
@@ -119,6 +138,39 @@ class Stored(unittest.TestCase):
     def test_a_certificate_verifies(self):
         key = json.loads(self.c.at("n3", "node", "show", "--json"))["authority"]
         self.c.run("verify", self.c.path("n5.certificate"), "--authority", key)
+
+
+@unittest.skipUnless((HERE / RELEASE / "stored_level1").exists(), "this release has no fixtures of each protocol level")
+class Levels(unittest.TestCase):
+    """make_levels_fixtures.py describes these clusters."""
+
+    def check_goes_on(self, folder, names):
+        c = Cluster(PROGRAM, RELEASE)
+        self.addCleanup(c.close)
+        c.load(HERE / RELEASE / folder)
+        c.write("agent.toml", CONFIG + LARGE_EVENTS)
+        for name in names:
+            c.up(name)
+        c.formed(names)
+        c.rotate("n1")
+        wait(lambda: all(c.epochs(name) == [3] for name in names), PATIENCE)
+        check_invitation_and_large_event(c, names)
+        self.assertEqual(list(pathlib.Path(c.root).rglob("*.damaged")), [])
+        return c
+
+    def test_protocol_1(self):
+        self.check_goes_on("stored_level1", ["n1", "n2", "n3"])
+
+    def test_protocol_2(self):
+        self.check_goes_on("stored_level2", ["n1", "n2", "n3"])
+
+    def test_protocol_2_by_an_order(self):
+        self.check_goes_on("stored_switched", ["n1", "n2", "n3"])
+
+    def test_a_convicted_keymaster_stays_evicted(self):
+        names = ["n1", "n3", "n4"]
+        c = self.check_goes_on("stored_convicted", names)
+        self.assertEqual([c.states(name)["n2"]["state"] for name in names], ["evicted"] * len(names))
 
 
 @unittest.skipUnless(PROTOCOL2.exists(), "this release has no protocol 2")
