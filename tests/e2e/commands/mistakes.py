@@ -220,18 +220,18 @@ class Live(unittest.TestCase):
         before = serial()
         p.run("apply", *self.at("n3"), p.path("new"))
         wait(lambda: serial() != before, 10)
-        self.fails(1, "has no effect", "apply", p.path("old"), *self.at("n1"))
+        self.fails(1, "has no effect", "apply", "--json", p.path("old"), *self.at("n1"))
 
         generation = int(p.states("n1")["n3"]["generation"])
         for wrong in (generation + 1, 7):
             p.run("authority", "force-leave", "n3", "--generation", str(wrong), *self.authority, "--out", p.path("left"))
-            self.fails(1, f"--generation {generation}", "apply", p.path("left"), *self.at("n1"))
+            self.fails(1, f"--generation {generation}", "apply", "--json", p.path("left"), *self.at("n1"))
         self.assertEqual(p.ask("n1", "status")["force_leaves"], 0)
 
         p.run("authority", "admit", *self.authority, "--renew", "n2", "--not-after", "1000000000", "--force", "--out", p.path("b"))
         with open(os.path.join(p.path("n2"), "credential"), "rb") as credential:
             good = credential.read()
-            self.fails(1, "it has expired", "apply", *self.at("n2"), p.path("b"))
+            self.fails(1, "it has expired", "apply", "--json", *self.at("n2"), p.path("b"))
         with open(os.path.join(p.path("n2"), "credential"), "rb") as credential:
             self.assertEqual(credential.read(), good)  # its next start goes on with what it uses
 
