@@ -61,17 +61,18 @@ def check_reflection(program, seconds):
             place.start(name, join=("n2",))
         agent = [program, "agent", "--dir", place.path("n1"), "--bind", "%s:%d" % real, "--advertise",
                  "%s:%d" % front.getsockname(), "--join", place.address("n2"), "--preset", "lan"]
-        with open(place.path("n1") + ".log", "w", encoding="utf-8") as log:
-            n1 = subprocess.Popen(agent, stderr=log, stdout=log)
-        try:
-            passed = []
-            began = time.monotonic()
-            while time.monotonic() - began < seconds:
-                passed += reflect(front, stranger, real, 5)
+        passed = []
+        began = time.monotonic()
+        # n1 soon turns to relays, because nothing that it answers arrives. Each new process tries its address again.
+        while len(passed) <= 20 and time.monotonic() - began < seconds:
+            with open(place.path("n1") + ".log", "a", encoding="utf-8") as log:
+                n1 = subprocess.Popen(agent, stderr=log, stdout=log)
+            try:
                 place.run("event", "--dir", place.path("n2"), "x", "y" * 200)  # something to ask for, and to tell
-        finally:
-            n1.kill()
-            n1.wait()
+                passed += reflect(front, stranger, real, 3)
+            finally:
+                n1.kill()
+                n1.wait()
         sent, got = sum(p[0] for p in passed), sum(p[1] for p in passed)
         most = max((answer / size for size, answer in passed), default=0)
         print(f"passed on {len(passed)} datagrams, {sent} bytes; the stranger was sent {got} bytes: "
@@ -135,4 +136,4 @@ if __name__ == "__main__":
     end_well_on_signals()
     check_addresses(sys.argv[1])
     check_memory(sys.argv[1])
-    check_reflection(sys.argv[1], float(sys.argv[2]) if len(sys.argv) > 2 else 30)
+    check_reflection(sys.argv[1], float(sys.argv[2]) if len(sys.argv) > 2 else 240)

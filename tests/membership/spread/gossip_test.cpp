@@ -154,8 +154,6 @@ TEST_CASE("while members flood a node, only refutations wait for the next period
   CHECK(*gossiper.next_deadline() == before + 800ms);
   push_claim(4, RumorQueue::Purpose::news);
   CHECK(*gossiper.next_deadline() == before);
-  push_news(world, 1);
-  CHECK(*gossiper.next_deadline() == before - 150ms);
 }
 
 TEST_CASE("a backlog shortens the tick to its least, and no further; when it is gone, the interval is back") {

@@ -186,7 +186,8 @@ TEST_CASE("the stored body of an older release does not cut its member off") {
   Member& held = *CoreAccess::impl(world.core(0)).state.table.find(world.id(2));
   for (const ByteVector& fields : {ByteVector{}, encode_body_fields(kViews | 1U, "0.1.0")}) {
     Body body = decode_body(held.body->record).value();
-    body.protocol_min = body.protocol_max = 1;
+    body.protocol_min = 1;
+    body.protocol_max = fields.empty() ? 1 : 2;
     body.fields = fields;
     held.body = HeldBody(encode_body(body), body);
     CHECK_FALSE(is_too_old(CoreAccess::impl(world.peek(0)).state, held));
