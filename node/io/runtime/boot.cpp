@@ -211,7 +211,7 @@ Fallible<Boot> boot_from(const StateDirectory& directory, const ValidatedConfig&
   // A stream of its own: the generation's random bits are public, and nothing else may follow from them.
   Drbg rng{out.core.entropy, "generation"};
   BOOST_OUTCOME_TRY(out.core.generation, directory.next_generation(wall, rng));
-  BOOST_OUTCOME_TRY(const bool is_copy, directory.has_copied_votes());
+  BOOST_OUTCOME_TRY(const bool is_copy, directory.has_copied_votes(out.core.cluster));
   out.core.service_options.emplace_back(CopiedVotes{is_copy});
   return out;
 }

@@ -287,9 +287,9 @@ Fallible<void> StateDirectory::store_service_file(const StoredFile& declared, By
   return success();
 }
 
-Fallible<bool> StateDirectory::has_copied_votes() const {
+Fallible<bool> StateDirectory::has_copied_votes(const ClusterId& cluster) const {
   if (!is_dry_run_) {
-    BOOST_OUTCOME_TRYV(ensure_votes_stamp(path_));
+    BOOST_OUTCOME_TRYV(ensure_votes_stamp(path_, encode_vote_file(cluster, {})));
   }
   return are_votes_copied(path_);
 }

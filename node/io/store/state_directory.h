@@ -87,7 +87,7 @@ class StateDirectory {
   Fallible<ByteVector> service_file(const ClusterId& cluster, const StoredFile& declared) const;
   Fallible<void> store_service_file(const StoredFile& declared, Bytes content) const;
   // See votes_stamp.h. Also stamps a directory that has no stamp, except in a dry run.
-  Fallible<bool> has_copied_votes() const;
+  Fallible<bool> has_copied_votes(const ClusterId& cluster) const;
   // max(persisted + 1, wall clock ms) << 16 | 16 random bits, persisted before it is returned. `persisted` is
   // the stored value's upper 48 bits.
   Fallible<Generation> next_generation(WallTime wall, Rng& rng) const;

@@ -32,11 +32,12 @@ Fallible<Digest> mark_of(const std::filesystem::path& path, Bytes content) {
   return hash("quorumor votes stamp", {place, content});
 }
 
-// The mark of the present files; empty if they are a copy.
+// The mark of the present files; empty if they are a copy, or if `votes` is missing.
 Fallible<std::optional<Digest>> original_mark(const std::filesystem::path& directory) {
   const std::filesystem::path file = directory / kVoteFileName;
   BOOST_OUTCOME_TRY(const auto votes, read_file(file, kVoteFileBytesMax, Privacy::secret));
-  BOOST_OUTCOME_TRY(const Digest mark, votes ? mark_of(file, *votes) : mark_of(directory, {}));
+  if (!votes) return std::optional<Digest>();
+  BOOST_OUTCOME_TRY(const Digest mark, mark_of(file, *votes));
   BOOST_OUTCOME_TRY(const auto stamp, read_file(directory / kVoteStampName, kStampReadMax, Privacy::secret));
   if (!stamp) return std::optional(mark);
   Reader in(*stamp);
@@ -55,12 +56,16 @@ Fallible<void> write_stamp(const std::filesystem::path& directory, const Digest&
 }  // namespace
 
 Fallible<bool> are_votes_copied(const std::filesystem::path& directory) {
+  if (!may_exist(directory / kVoteStampName)) return false;
   BOOST_OUTCOME_TRY(const auto mark, original_mark(directory));
   return !mark.has_value();
 }
 
-Fallible<void> ensure_votes_stamp(const std::filesystem::path& directory) {
+Fallible<void> ensure_votes_stamp(const std::filesystem::path& directory, Bytes no_votes) {
   if (may_exist(directory / kVoteStampName)) return success();
+  if (!may_exist(directory / kVoteFileName)) {
+    BOOST_OUTCOME_TRYV(write_file_atomically(directory / kVoteFileName, no_votes, Privacy::secret));
+  }
   BOOST_OUTCOME_TRY(const auto mark, original_mark(directory));
   return mark ? write_stamp(directory, *mark, *mark) : success();
 }

@@ -3,9 +3,9 @@
 //
 //   mark 32 | mark 32
 //
-// A *mark* is a hash of the inode number, the birth time and the content of `votes`. While there is no such file, the
-// directory stands in for it. The stamp is written just before `votes` is replaced, with the marks of the old and the
-// new file, so a crash between the two writes does no harm.
+// A *mark* is a hash of the inode number, the birth time and the content of `votes`. A node has that file from its
+// first start, so that every backup has one. The stamp is written just before `votes` is replaced, with the marks of
+// the old and the new file, so a crash between the two writes does no harm.
 //
 //  * A copy has another inode or birth time. So has a restore over the existing file, because each write of `votes`
 //    makes a new inode. A restore of the very file that is in place has lost nothing, and is not noticed.
@@ -22,8 +22,8 @@
 namespace quorumor {
 
 Fallible<bool> are_votes_copied(const std::filesystem::path& directory);
-// Stamps the present files as original, unless they have a stamp.
-Fallible<void> ensure_votes_stamp(const std::filesystem::path& directory);
+// Stamps the present files as original, unless they have a stamp. If `votes` is missing, it gets `no_votes`.
+Fallible<void> ensure_votes_stamp(const std::filesystem::path& directory, Bytes no_votes);
 // Replaces `votes`. The new file counts as original.
 Fallible<void> write_stamped_votes(const std::filesystem::path& directory, Bytes content);
 

@@ -14,12 +14,12 @@ struct StampedFolder {
 
   StampedFolder() {
     fs::create_directory(node);
-    REQUIRE(ensure_votes_stamp(node));
+    REQUIRE(ensure_votes_stamp(node, {}));
   }
   void vote(std::string_view content) const { REQUIRE(write_stamped_votes(node, as_bytes(content))); }
   // As at a start.
   static bool is_copy(const fs::path& folder) {
-    REQUIRE(ensure_votes_stamp(folder));
+    REQUIRE(ensure_votes_stamp(folder, {}));
     return are_votes_copied(folder).value();
   }
 };
@@ -44,6 +44,15 @@ TEST_CASE_FIXTURE(StampedFolder, "votes stamp: a restore over the existing files
   SUBCASE("of both files") { spill(node / "votes.stamp", slurp(backup / "votes.stamp")); }
   SUBCASE("of the votes alone") {}
   spill(node / "votes", slurp(backup / "votes"));
+  CHECK(is_copy(node));
+}
+
+TEST_CASE_FIXTURE(StampedFolder, "votes stamp: a backup from before the first vote is noticed in the same directory") {
+  fs::copy(node, backup);
+  vote("one");
+  // Moved away, so that a file system without birth times cannot reuse the inodes.
+  for (const char* const name : {"votes", "votes.stamp"}) fs::rename(node / name, root / name);
+  fs::copy(backup, node);
   CHECK(is_copy(node));
 }
 
