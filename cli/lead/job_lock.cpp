@@ -28,9 +28,9 @@ Descriptor open_job_locks(const std::filesystem::path& file) {
   return created;
 }
 
-off_t offset_of_job(const std::vector<std::string>& job) {
-  std::string words;
-  for (const std::string& word : job) words.append(word).push_back('\0');
+off_t offset_of_job(const std::filesystem::path& folder, const std::vector<std::string>& job) {
+  std::string words = (folder / std::filesystem::path(job.front()).filename()).string() + '\0';
+  for (auto word = job.begin() + 1; word != job.end(); ++word) words.append(*word).push_back('\0');
   return static_cast<off_t>(hash_u64("quorumor job", {as_bytes(words)}) % std::numeric_limits<off_t>::max());
 }
 
@@ -44,12 +44,15 @@ Fallible<Descriptor> try_lock_job(const std::filesystem::path& directory, const 
   };
   const Descriptor file = open_job_locks(path);
   if (!file.is_open()) return failure(errno);
-  struct flock range {};
-  range.l_type = F_WRLCK;
-  range.l_whence = SEEK_SET;
-  range.l_start = offset_of_job(job);
-  range.l_len = 1;
-  if (::fcntl(file.get(), F_OFD_SETLK, &range) != 0) {
+  const std::filesystem::path folder = std::filesystem::path(job.front()).parent_path();
+  std::error_code ignored;
+  for (const std::filesystem::path& spelling : {folder, std::filesystem::weakly_canonical(folder, ignored)}) {
+    struct flock range {};
+    range.l_type = F_WRLCK;
+    range.l_whence = SEEK_SET;
+    range.l_start = offset_of_job(spelling, job);
+    range.l_len = 1;
+    if (::fcntl(file.get(), F_OFD_SETLK, &range) == 0) continue;
     if (errno == EAGAIN || errno == EACCES) return Descriptor();
     return failure(errno);
   }

@@ -4,6 +4,9 @@
 // A job is a program with its arguments. Its lock is one byte of the file `jobs.lock` in the node's directory, at an
 // offset that is a hash of the job, so the file stays empty. The lock belongs to the open file, which the job's
 // processes inherit. So it lasts until the last of them has ended, whatever happens to `lead` or to the agent.
+//
+// The program's folder counts as it is written, and also with its links resolved. So /bin/job and /usr/bin/job are one
+// job, and so is current/job before and after the link `current` has moved.
 #pragma once
 
 #include "base/failure.h"

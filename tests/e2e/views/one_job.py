@@ -14,6 +14,7 @@ import signal
 import struct
 import subprocess
 import sys
+import tempfile
 import time
 import unittest
 from collections import namedtuple
@@ -227,7 +228,9 @@ class Commands(Case):
         job = ["sh", "-c", "echo $$ >> pids; exec sleep 600"]
         first = self.lead("n1", job)
         wait(lambda: self.lines_of("pids"), SECONDS)
-        for options, program in (([], "sh"), (["--role", "keymaster"], shutil.which("sh"))):
+        link = Path(self.enterContext(tempfile.TemporaryDirectory()), "bin")
+        link.symlink_to(os.path.dirname(shutil.which("sh")))
+        for options, program in (([], "sh"), (["--role", "keymaster"], shutil.which("sh")), ([], str(link / "sh"))):
             done = self.finish(program, *job[1:], options=["--no-wait", *options])
             self.assertEqual(done.returncode, 75)
             self.assertIn("already runs on this node", done.stderr)
