@@ -43,7 +43,10 @@ std::string events_without_payloads(const std::vector<boost::json::value>& event
   for (boost::json::value event : events) {
     if (!event.is_object()) continue;
     for (auto& field : event.get_object()) {
-      if (boost::json::object* const part = field.value().if_object()) part->erase("payload");
+      boost::json::object* const part = field.value().if_object();
+      if (part == nullptr) continue;
+      part->erase("payload");
+      part->erase("root");  // a large payload's digest
     }
     out += boost::json::serialize(event) + "\n";
   }
@@ -51,7 +54,7 @@ std::string events_without_payloads(const std::vector<boost::json::value>& event
 }
 
 std::string log_without_output(const std::vector<boost::json::value>& log) {
-  const std::regex digest("; sha256 [0-9a-f]{64}");
+  const std::regex digest("(; sha256|, root) [0-9a-f]{64}");
   std::string out;
   for (const boost::json::value& entry : log) {
     auto line = api::from_json<api::LogLine>(entry);
