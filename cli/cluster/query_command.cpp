@@ -152,7 +152,9 @@ Fallible<int> query(const QueryFlags& o) {
     if (end.asked && !o.zone) warn_of_lost_sites(o.dir);
     if (end.asked == 0U) return fail_to_select(o);
     if (end.asked && is_refused_by_all(o.dir, counts)) {
-      return fail("[[allow]] rules refused the query, and no handler answered; ask from a member that the rules allow");
+      return fail(
+          "[[allow]] rules refused the query, and no handler answered; ask from a member that has the role ops, or "
+          "that the rules allow");
     }
     if (end.asked && counts.from_handler > 0 && counts.succeeded == 0) {
       return fail("every handler has failed; the members' logs have the exit codes");

@@ -14,7 +14,7 @@ CallNews news_of_call_answer(const std::string& member, CallEnding ending, Paylo
     case CallEnding::failed: return {ending, payload, ErrorCode::failed, "the handler of " + member + " has failed"};
     case CallEnding::refused:
       return {ending, nullptr, ErrorCode::refused,
-              "a rule of " + member + " refuses this call; on that member, see `quorumor access --dir NODEDIR`"};
+              member + " refuses this call; this node needs the role ops, or an [[allow]] rule there that admits it"};
     case CallEnding::no_handler:
       return {ending, nullptr, ErrorCode::not_found, member + " has no handler for calls of this name and size"};
     case CallEnding::not_sent:

@@ -229,7 +229,9 @@ void Messages::report(const Caller& caller, Ending result) {
   std::string why = " has stopped or restarted before it acknowledged the message, and may or may not have got it";
   if (result == Ending::refused) {
     code = ErrorCode::refused;
-    why = " refuses this message; see its [[allow]] rules and [events] settings";
+    why =
+        " refuses this message; this node needs the role ops, or [[allow]] rules and [events] settings there that "
+        "admit it";
   }
   if (result == Ending::sender_reset) {
     why =
