@@ -506,7 +506,7 @@ class Commands(cli_offline.Offline):
         self.ok(*PROPOSE, "--planned", "--dry-run")
         self.assertFalse((self.at / "next").exists() or (self.at / "order").exists())
         digest = self.json(*PROPOSE, "--planned")["digest"]
-        self.fails(1, "0 of the 1", "apply", "order", "--dir", "n1")
+        self.fails(1, "0 of the 1", "apply", "--json", "order", "--dir", "n1")
         self.fails(1, "not a root key", "root", "sign", "order", "--key", "auth/key")
 
         sign = ["root", "sign", "order", "--key", "alice", "--out", "signed"]
