@@ -51,6 +51,7 @@ struct Issue {
   std::vector<std::string> namesakes{};    // ids that the order revokes too
   WallTime narrowed_until{};               // see Ledger::narrowed_until
   std::string closed{};                    // lines about the order's closures
+  json::array kept{};                      // see KeptAdmissions
 };
 
 Fallible<WallTime> expiry(const AdmitOptions& o, WallTime now) {
@@ -146,11 +147,8 @@ Fallible<Finish> hand_over_both(const AdmitOptions& o, const std::optional<State
 }
 
 // Returns the invitations in which the present holder of the name has an open share.
-Fallible<std::vector<std::string>> learn_before_replacing(const AdmitOptions& o, const AuthorityDirectory& authority) {
-  std::vector<Credential> members;
-  if (!o.from.empty()) {
-    BOOST_OUTCOME_TRY(members, learn_before_revoking(authority, o.name, o.from, o.closing));
-  }
+Fallible<std::vector<std::string>> check_replaced(const AdmitOptions& o, const AuthorityDirectory& authority,
+                                                  std::span<const Credential> members) {
   BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
   for (const Credential& one : members) {
     if (ledger.find_newest(one.id) != nullptr || ledger.is_revoked(one)) continue;
@@ -181,7 +179,11 @@ Fallible<Issue> issue(const AdmitOptions& o, const AuthorityDirectory& authority
     return Issue{std::move(bundle), std::nullopt, {}, {}, narrowed_until};
   }
   const auto hand_over = [&](const Reissued& both) { return hand_over_both(o, node, both); };
-  BOOST_OUTCOME_TRY(auto invitations, learn_before_replacing(o, authority));
+  MembersToRevoke found;
+  if (!o.from.empty()) {
+    BOOST_OUTCOME_TRY(found, learn_before_revoking(authority, o.name, o.from, o.closing));
+  }
+  BOOST_OUTCOME_TRY(auto invitations, check_replaced(o, authority, found.members));
   Closing closing = o.closing;
   closing.is_informed = !o.from.empty();
   BOOST_OUTCOME_TRY(const auto before, authority.ledger());
@@ -192,8 +194,12 @@ Fallible<Issue> issue(const AdmitOptions& o, const AuthorityDirectory& authority
   if (const LedgerEntry* const old = before.find_id(out.order->id())) revoked.push_back(*old);
   BOOST_OUTCOME_TRY(const auto after, authority.ledger());
   warn_of_what_remains(after, revoked);
-  for (const AuthorityRecord& order : both.namesakes) out.closed += closures_text(order);
-  out.closed += closures_text(*out.order);
+  std::vector<AuthorityRecord> orders = std::move(both.namesakes);
+  orders.push_back(*out.order);
+  for (const AuthorityRecord& order : orders) out.closed += closures_text(order);
+  BOOST_OUTCOME_TRY(auto kept, report_kept(authority, orders, found.running));
+  out.closed += kept.text;
+  out.kept = std::move(kept.all);
   return out;
 }
 
@@ -300,6 +306,7 @@ Fallible<int> admit(const AdmitOptions& o) {
                        {"namesakes", to_array(admitted.namesakes)},
                        {"order", o.replace},
                        {"invitations", to_array(admitted.invitations)}};
+  if (admitted.order) out["kept"] = admitted.kept;
   out["warnings"] = to_array(warnings);
 
   std::string text = "Admitted '" + c.name + "' to " + bundle.label + " as " + to_hex(c.id) + "\n  serial " +

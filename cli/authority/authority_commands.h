@@ -9,6 +9,8 @@
 #include <boost/json/object.hpp>
 
 #include <memory>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -51,11 +53,17 @@ Fallible<void> check_output_place(const std::string& path, std::string_view magi
 Fallible<std::vector<std::string>> warn_of_unknown(const AuthorityDirectory& authority);
 // Warns if the word is a name that an invitation may have given to a member that the ledger lacks.
 void warn_of_heir(const Ledger& ledger, const std::string& member);
+// The ids that the node of --from lists as running. Has no value without --from.
+using RunningMembers = std::optional<std::set<NodeId>>;
+struct MembersToRevoke {
+  std::vector<Credential> members;  // see members_to_revoke
+  RunningMembers running{};
+};
 // Learns from `from`, if given, which id an invited member's name has now, and the admissions that the revocation's
-// closures are to keep. Returns members_to_revoke.
-Fallible<std::vector<Credential>> learn_before_revoking(const AuthorityDirectory& authority, const std::string& member,
-                                                        const std::string& from, const Closing& closing,
-                                                        bool even_revoked = false);
+// closures are to keep.
+Fallible<MembersToRevoke> learn_before_revoking(const AuthorityDirectory& authority, const std::string& member,
+                                                const std::string& from, const Closing& closing,
+                                                bool even_revoked = false);
 // Adds --keep-invitation and --void-unknown. Returns the first.
 CLI::Option* add_closing(CLI::App* command, Closing& into);
 // Adds --close-invitation, which states the default.

@@ -6,6 +6,7 @@
 #include "cli/common/path_option.h"
 #include "cli/common/table.h"
 #include "cli/common/value_options.h"
+#include "crypto/identity/record.h"
 #include "node/io/store/host_port.h"
 #include "pki/files/system_rng.h"
 #include "pki/member_names.h"
@@ -96,6 +97,25 @@ const char* state_of(const LedgerInvitation& invitation, WallTime now) {
   return now > invitation.expires ? "expired" : "open";
 }
 
+std::vector<Closure> closures_at(const NodeEvidence& node) {
+  std::vector<Closure> out;
+  for (const ByteVector& record : node.closures) {
+    if (!is_signed_record(record)) continue;
+    if (auto closure = decode_closure(content_of(record))) out.push_back(std::move(closure).value());
+  }
+  return out;
+}
+
+// The ledger records a closure when it is signed. Only a node can show that `apply` has published it.
+bool is_closing(const LedgerInvitation& invitation, const std::vector<Closure>& published, WallTime now) {
+  const auto may_admit = [&](const LedgerInvitation::Range& range) {
+    const auto last = static_cast<std::uint16_t>(range.end - 1);
+    const auto ends_share = [&](const Closure& closure) { return closure.covers(invitation.key, last); };
+    return invitation.next_number(range) < range.end && std::ranges::none_of(published, ends_share);
+  };
+  return invitation.is_closed() && now <= invitation.expires && std::ranges::any_of(invitation.ranges, may_admit);
+}
+
 // An authority that has learnt the invitation from a node lacks the shares that have admitted nobody.
 bool may_have_unknown_shares(const Ledger& ledger, const LedgerInvitation& invitation) {
   const auto is_keymaster = [](const LedgerEntry& entry) { return entry.has_role(kKeymasterRole); };
@@ -114,8 +134,11 @@ boost::json::array invited_names(const Ledger& ledger, const LedgerInvitation& i
 Fallible<int> list_invitations(const CloseOptions& o) {
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
   Learned learned;
+  std::vector<Closure> published;
   if (!o.from.empty()) {
-    BOOST_OUTCOME_TRY(learned, learn_from(authority, o.from));
+    BOOST_OUTCOME_TRY(auto node, read_evidence(authority.cluster(), o.from));
+    published = closures_at(node);
+    BOOST_OUTCOME_TRY(learned, learn_from(authority, o.from, std::move(node), {}));
   } else {
     warn_of_leak(authority);
   }
@@ -125,6 +148,7 @@ Fallible<int> list_invitations(const CloseOptions& o) {
   std::vector<Row> rows;
   boost::json::array list;
   std::string doubts;
+  bool has_closing = false;
   for (LedgerInvitation& one : ledger.invitations()) {
     for (const Credential& member : learned.excluded) {  // these count in USED, but are not stored
       if (member.admitted && member.admitted->invitation == one.key) one.admitted[member.admitted->number];
@@ -135,8 +159,10 @@ Fallible<int> list_invitations(const CloseOptions& o) {
                 " may be open at other keymasters if this ledger is from an earlier backup; if so, close it, unless "
                 "you have done that since.\n";
     }
+    const bool closing = is_closing(one, published, wall_now());
+    has_closing = has_closing || closing;
     rows.push_back({one.id(), one.pattern, one.zone.empty() ? "-" : one.zone, std::to_string(one.used()),
-                    std::to_string(one.uses()), to_text(one.expires), state});
+                    std::to_string(one.uses()), to_text(one.expires), closing ? "closing" : state});
     list.emplace_back(boost::json::object{{"id", one.id()},
                                           {"name", one.pattern},
                                           {"zone", one.zone},
@@ -144,9 +170,14 @@ Fallible<int> list_invitations(const CloseOptions& o) {
                                           {"uses", one.uses()},
                                           {"expires", to_text(one.expires)},
                                           {"state", state},
+                                          {"closing", closing},
                                           {"members", invited_names(ledger, one)}});
   }
   std::string text = render_table({"ID", "NAME", "ZONE", "USED", "USES", "EXPIRES", "STATE"}, rows) + doubts;
+  if (has_closing) {
+    text += "closing: the closure is signed, but the invitation admits nodes until `quorumor apply` publishes it. ";
+    text += o.from.empty() ? "Add --from EXPORT to check.\n" : input_name(o.from) + " does not have it.\n";
+  }
   if (o.from.empty() && !rows.empty()) text += "USED may be out of date; add --from EXPORT.\n";
   boost::json::object out;
   out["invitations"] = std::move(list);
@@ -255,10 +286,10 @@ void add_close_invitation(CLI::App* command, CLI::Option* keep) {
   command->add_flag("--close-invitation", "Close the member's invitation too, which is the default")->excludes(keep);
 }
 
-Fallible<std::vector<Credential>> learn_before_revoking(const AuthorityDirectory& authority, const std::string& member,
-                                                        const std::string& from, const Closing& closing,
-                                                        bool even_revoked) {
+Fallible<MembersToRevoke> learn_before_revoking(const AuthorityDirectory& authority, const std::string& member,
+                                                const std::string& from, const Closing& closing, bool even_revoked) {
   Learned learned;
+  std::set<NodeId> running;
   if (!from.empty()) {
     BOOST_OUTCOME_TRY(const auto before, authority.ledger());
     const auto typed = array_from_hex<sizeof(NodeId)>(member);
@@ -268,7 +299,11 @@ Fallible<std::vector<Credential>> learn_before_revoking(const AuthorityDirectory
         (may_be_invited && !closing.keeps_invitation) || (known != nullptr && known->has_role(kKeymasterRole));
     // Any admission that the node lacks may have this name. An invited member cannot use a name that has a role.
     const bool may_have_namesakes = !typed && (known == nullptr || known->roles.empty());
-    BOOST_OUTCOME_TRY(learned, learn_from(authority, from, {closes, !closes && !may_have_namesakes}));
+    BOOST_OUTCOME_TRY(auto node, read_evidence(authority.cluster(), from));
+    for (const auto& [id, presence] : node.presence) {
+      if (presence.listing == NodeEvidence::Presence::Listing::running) running.insert(id);
+    }
+    BOOST_OUTCOME_TRY(learned, learn_from(authority, from, std::move(node), {closes, !closes && !may_have_namesakes}));
     if (may_have_namesakes) {
       BOOST_OUTCOME_TRYV(warn_of_unknown(authority));
     }
@@ -277,7 +312,7 @@ Fallible<std::vector<Credential>> learn_before_revoking(const AuthorityDirectory
   }
   BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
   BOOST_OUTCOME_TRY(auto members, members_to_revoke(ledger, member, learned.excluded, even_revoked));
-  if (!from.empty()) return members;
+  if (!from.empty()) return MembersToRevoke{std::move(members), std::move(running)};
   const auto invited = ledger.invited();
   for (const Credential& one : members) {
     if (one.name == member && invited.contains(one.id)) {
@@ -286,7 +321,7 @@ Fallible<std::vector<Credential>> learn_before_revoking(const AuthorityDirectory
     }
   }
   warn_of_heir(ledger, member);
-  return members;
+  return MembersToRevoke{std::move(members)};
 }
 
 void warn_of_heir(const Ledger& ledger, const std::string& member) {

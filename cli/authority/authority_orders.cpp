@@ -31,7 +31,8 @@ Fallible<int> sign_revoke(const VerdictOptions& o) {
                   " printable ASCII characters: every node keeps and shows it");
   BOOST_OUTCOME_TRYV(check_order_place(o.out.place));
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
-  BOOST_OUTCOME_TRY(const auto members, learn_before_revoking(authority, o.member, o.from, o.closing, o.anew));
+  BOOST_OUTCOME_TRY(const auto found, learn_before_revoking(authority, o.member, o.from, o.closing, o.anew));
+  const std::vector<Credential>& members = found.members;
   BOOST_OUTCOME_TRY(const auto key, key_of(authority, o.passphrase_file));
   RevocationRequest request{ids_of_members(members), o.reason, {}, o.closing};
   request.closing.is_informed = !o.from.empty();
@@ -52,13 +53,15 @@ Fallible<int> sign_revoke(const VerdictOptions& o) {
   out["reason"] = revocation.reason;
   out["order"] = o.out.place;
   BOOST_OUTCOME_TRY(const std::string several, report_revoked(authority, members, out));
+  BOOST_OUTCOME_TRY(const auto kept, report_kept(authority, orders, found.running));
+  out["kept"] = kept.all;
   std::string said;
   for (const AuthorityRecord& order : orders) {
     said += "Revoked " + revoked_member_text(members, order.id()) + ", serials up to " +
             std::to_string(std::get<Revocation>(order.what).serial.value) + ".\n" + closures_text(order);
   }
   return print_answer_beside(o.out, o.json,
-                             said + several + "Wrote " + (o.out.is_standard() ? "the order" : o.out.place) +
+                             said + kept.text + several + "Wrote " + (o.out.is_standard() ? "the order" : o.out.place) +
                                  " (no secret); pass it to any running node of the cluster:\n"
                                  "  quorumor apply " +
                                  file_word(o.out.place) +

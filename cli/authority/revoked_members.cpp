@@ -4,16 +4,23 @@
 #include "cli/authority/authority_commands.h"
 #include "cli/common/answer.h"
 #include "cli/common/suggestions.h"
+#include "cli/common/table.h"
 #include "cli/keys/order_commands.h"
+#include "crypto/identity/record.h"
 #include "pki/member_names.h"
 #include "pki/times.h"
 
 #include <boost/json/value.hpp>
 
 #include <algorithm>
+#include <functional>
+#include <map>
 
 namespace quorumor {
 namespace {
+
+constexpr std::size_t kKeptRunningRowsMax = 10;
+constexpr std::size_t kKeptAbsentRowsMax = 40;
 
 // A new node trusts the grants in its invitation, and hears of the revocation only from an honest member.
 void warn_of_usable_grants(const Ledger& ledger, const Credential& revoked) {
@@ -34,6 +41,56 @@ void warn_of_spared_numbers(const Ledger& ledger, const Credential& revoked) {
   if (spared.empty() || !ledger.owns_grants(revoked)) return;
   warn("the order does not evict " + describe_unknown(ledger, spared) +
        "; to settle them, repeat this command with --from an export of an older member, or add --void-unknown");
+}
+
+struct KeptAdmission {
+  NodeId id{};
+  std::string name;            // empty if the ledger lacks it
+  std::optional<WallTime> at;  // empty for an unknown admission, whose number the closures leave open
+};
+
+// `closures`: all of this invitation.
+void add_kept(const Ledger& ledger, const LedgerInvitation& invitation, const std::vector<Closure>& closures,
+              std::vector<KeptAdmission>& out) {
+  const WallTime now = wall_now();
+  for (const LedgerInvitation::Range& range : invitation.ranges) {
+    const auto closes_share = [&range](const Closure& one) {
+      return one.end == kInvitationUsesMax || (one.first < range.end && range.first < one.end);
+    };
+    if (std::ranges::none_of(closures, closes_share)) continue;
+    const std::uint16_t next = invitation.next_number(range);
+    for (std::uint16_t number = range.first; number < next; ++number) {
+      const auto& [listed, use] = *invitation.admitted.lower_bound(number);  // not older than this number
+      const bool is_known = listed == number && !use.is_unknown();
+      const Admitted admitted{invitation.key, {}, number, is_known ? use.digest : AdmissionDigest{}};
+      if (std::ranges::any_of(closures, [&admitted](const Closure& one) { return one.voids(admitted); })) continue;
+      const NodeId id = invited_id(invitation.key, number);
+      const Credential* const entry = ledger.find_newest(id);
+      const bool is_revoked = entry != nullptr ? ledger.is_revoked(*entry) : ledger.find_revocation(id) != nullptr;
+      const WallTime not_after = entry != nullptr ? entry->not_after : use.at + invitation.lifetime;
+      if (is_revoked || not_after + kClockTolerance < now) continue;
+      out.push_back({id, entry != nullptr ? entry->name : "", is_known ? std::optional(use.at) : std::nullopt});
+    }
+  }
+}
+
+// Newest first, but unknown admissions before all others.
+std::vector<KeptAdmission> find_kept(const Ledger& ledger, std::span<const AuthorityRecord> orders) {
+  std::map<PublicKey, std::vector<Closure>> closures;  // by invitation
+  for (const AuthorityRecord& order : orders) {
+    for (const ByteVector& record : order.closures) {
+      const Closure closure = decode_closure(content_of(record)).value();
+      closures[closure.invitation].push_back(closure);
+    }
+  }
+  std::vector<KeptAdmission> out;
+  for (const LedgerInvitation& invitation : ledger.invitations()) {
+    if (closures.contains(invitation.key)) add_kept(ledger, invitation, closures.at(invitation.key), out);
+  }
+  std::ranges::reverse(out);  // within one second, the higher number is newer
+  std::ranges::stable_sort(out, std::greater<>(),
+                           [](const KeptAdmission& one) { return one.at.value_or(WallTime::max()); });
+  return out;
 }
 
 }  // namespace
@@ -85,6 +142,36 @@ Fallible<std::string> report_revoked(const AuthorityDirectory& authority, std::s
          ".\nTo revoke only one member, give its id in place of the name. To undo the revocation of one:\n"
          "  quorumor authority admit --renew ID --pardon --authority " +
          shell_word(authority.path()) + authority_passphrase_option() + " --out FILE\n";
+}
+
+Fallible<KeptAdmissions> report_kept(const AuthorityDirectory& authority, std::span<const AuthorityRecord> orders,
+                                     const RunningMembers& running) {
+  BOOST_OUTCOME_TRY(const Ledger ledger, authority.ledger());
+  KeptAdmissions out;
+  std::vector<Row> rows;
+  std::size_t present = 0, absent = 0;
+  for (const KeptAdmission& one : find_kept(ledger, orders)) {
+    const bool runs = running && running->contains(one.id);
+    boost::json::object fields{{"id", to_hex(one.id)}, {"name", nullptr}, {"admitted", nullptr}, {"running", nullptr}};
+    if (!one.name.empty()) fields["name"] = one.name;
+    if (one.at) fields["admitted"] = to_text(*one.at);
+    if (running) fields["running"] = runs;
+    out.all.emplace_back(std::move(fields));
+    if (runs ? ++present > kKeptRunningRowsMax : ++absent > kKeptAbsentRowsMax) continue;
+    const char* const state = runs ? "running" : "NOT RUNNING";
+    rows.push_back({one.name.empty() ? "-" : one.name, to_hex(one.id), one.at ? to_text(*one.at) : "unknown",
+                    running ? state : "unknown"});
+  }
+  if (rows.empty()) return out;
+  out.text = "These invited members stay valid, newest first. Revoke any that are not yours:\n" +
+             render_table({"NAME", "ID", "ADMITTED", "STATE"}, rows);
+  if (rows.size() < out.all.size()) {
+    const std::size_t hidden = absent - std::min(absent, kKeptAbsentRowsMax);
+    out.text += "Not shown: " + std::to_string(out.all.size() - rows.size()) + " more" +
+                (running ? ", of which " + std::to_string(hidden) + " are not running" : "") +
+                ". To list all, repeat this command with --json.\n";
+  }
+  return out;
 }
 
 std::string revoked_member_text(std::span<const Credential> members, const NodeId& id) {

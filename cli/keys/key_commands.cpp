@@ -151,7 +151,7 @@ Fallible<int> adopt(const KeyOptions& o) {
 }
 
 // All that an eviction needs but the authority's word. Asked before anything is decided.
-Fallible<std::vector<Credential>> check_eviction(const KeyOptions& o, const AuthorityDirectory& authority) {
+Fallible<MembersToRevoke> check_eviction(const KeyOptions& o, const AuthorityDirectory& authority) {
   BOOST_OUTCOME_TRY(const auto agent, ask_status(o.dir));
   if (agent.cluster != to_hex(authority.cluster())) {
     return fail(o.authority + " is not the authority of the cluster of the agent in " + o.dir +
@@ -171,12 +171,15 @@ Fallible<std::vector<Credential>> check_eviction(const KeyOptions& o, const Auth
   const auto is_namesake = [holder](const api::Member& m) { return holder != nullptr && m.id != to_hex(holder->id); };
   const bool must_learn = !ledger.invitations().empty() || std::ranges::any_of(listed, is_namesake) ||
                           (admissions && std::ranges::any_of(admissions.value(), &AccountLine::is_admission));
-  if (!must_learn) {
+  MembersToRevoke found;
+  if (must_learn) {
+    BOOST_OUTCOME_TRY(found, learn_before_revoking(authority, o.member, o.dir, o.closing));
+  } else {
     const auto node = read_evidence(authority.cluster(), o.dir);
     warn_of_leak(authority, node ? &node.value() : nullptr);
+    BOOST_OUTCOME_TRY(found.members, members_to_revoke(ledger, o.member));
   }
-  BOOST_OUTCOME_TRY(auto members, must_learn ? learn_before_revoking(authority, o.member, o.dir, o.closing)
-                                             : members_to_revoke(ledger, o.member));
+  const std::vector<Credential>& members = found.members;
   const auto is_covered = [&members](const std::string& id) {
     return std::ranges::any_of(members, [&id](const Credential& one) { return to_hex(one.id) == id; });
   };
@@ -191,7 +194,7 @@ Fallible<std::vector<Credential>> check_eviction(const KeyOptions& o, const Auth
     return fail("the cluster has a member " + o.member + " with the id " + member.id +
                 ", which this authority cannot account for; evict that id first");
   }
-  return members;
+  return found;
 }
 
 // True unless the agent shows the member as still in: an answer may be lost, or an order be in force on a full disk.
@@ -203,7 +206,8 @@ bool may_be_revoked(const std::string& dir, const NodeId& id) {
 // Order matters: the new key must not be given to the evicted: the revocation is first and the announcement names it.
 Fallible<int> evict(const KeyOptions& o) {
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
-  BOOST_OUTCOME_TRY(const auto members, check_eviction(o, authority));
+  BOOST_OUTCOME_TRY(const auto found, check_eviction(o, authority));
+  const std::vector<Credential>& members = found.members;
   RevocationRequest request{ids_of_members(members), o.reason, {}, o.closing};
   if (!o.force) {
     BOOST_OUTCOME_TRYV(check_voters_remain(o.dir, request.ids, VoteEnding::at_once));
@@ -228,6 +232,8 @@ Fallible<int> evict(const KeyOptions& o) {
   BOOST_OUTCOME_TRY(const auto revoked, authority.revoke_all(request, key, wall_now(), tell));
   json::object reported;
   BOOST_OUTCOME_TRY(const std::string several, report_revoked(authority, members, reported));
+  BOOST_OUTCOME_TRY(const auto kept, report_kept(authority, revoked, found.running));
+  reported["kept"] = kept.all;
   std::string said;
   for (const AuthorityRecord& one : revoked) {
     said += revoked_member_text(members, one.id()) + " is revoked" +
@@ -244,7 +250,7 @@ Fallible<int> evict(const KeyOptions& o) {
                 " is still a member and has no new key: its credential is newer than this machine's clock; set the "
                 "clock, then run the same command again");
   }
-  if (!o.json) print_now(said + closed.value().text + several);
+  if (!o.json) print_now(said + closed.value().text + kept.text + several);
 
   RotationOrder order = order_of(o);
   order.patient = true;

@@ -75,6 +75,15 @@ class Invitations(unittest.TestCase):
         self.refused("web-50", 1, "used up")
         self.assertEqual((self.listed()["used"], self.listed()["state"]), (50, "used up"))
 
+        # A long list of kept members is shortened. The copy leaves the ledger as it is for the closure below.
+        shutil.copytree(self.p.path("authority"), self.p.path("copy"))
+        revoke = ["authority", "revoke", "web-0", "--reason", "stolen", "--authority", self.p.path("copy"),
+                  "--from", self.p.path("k1"), "--out", self.p.path("unused")]
+        said = self.p.run(*revoke)
+        shown = len(re.findall(r"(?m)^web-\d+ ", said))
+        self.assertRegex(said, f"Not shown: {49 - shown} more.* --json")
+        self.assertEqual(len(json.loads(self.p.run(*revoke, "--json"))["kept"]), 49)
+
         # Fifty admissions need two closures.
         self.authority("close", invitation, "--from", self.p.path("k1"), "--out", self.order)
         published = json.loads(self.p.run("apply", self.order, "--json", "--dir", self.p.path("k2")))
@@ -98,7 +107,7 @@ class Invitations(unittest.TestCase):
         p.run("authority", "revoke", "k1", "--authority", p.path("restored"), "--from", p.path("k1"),
               "--reason", "stolen", "--out", self.order)
         self.assertRegex(p.run("authority", "invitations", "--authority", p.path("restored")),
-                         r"closed\n.* may be open at other keymasters")
+                         r"clos(ed|ing)\n.* may be open at other keymasters")
 
     def test_refusals(self):
         self.invite(2, "--expires", "1s")

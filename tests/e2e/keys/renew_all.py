@@ -95,7 +95,8 @@ class RemovedRole(Case):
         p.run(*(paths.get(word, word) for word in line.split("`")[1].split()[1:]))
         p.run("apply", paths["FILE"], "--dir", p.path("n1"))
         self.assertNotIn("lost_roles", p.ask("n1", "status"))
-        self.assertIn("closed", p.run("authority", "invitations", "--authority", paths["DIR"]))
+        listing = ["authority", "invitations", "--authority", paths["DIR"], "--from", p.path("n1")]
+        wait(lambda: " closed\n" in p.run(*listing), 20)
 
 
 class Expired(Case):
@@ -168,6 +169,43 @@ class Commands(Case):
         p.start("n2", join=["n1"])
         wait(lambda: p.all_alive(["n1", "n2"]), 10)
         self.assertEqual(p.ask("n2", "status")["earliest_expiry"]["member"], "n1")
+
+    def stored(self, file):
+        return json.loads(self.p.run("apply", file, "--dir", self.p.path("n1"), "--json"))["credentials"]
+
+    def next_second(self):
+        began = int(time.time())
+        wait(lambda: int(time.time()) > began, 10)
+
+    def test_a_renewal_that_a_member_would_ignore_fails(self):
+        p = self.p
+        p.authority()
+        for name in ("n1", "n2", "n3"):
+            p.node(name)
+        p.run("authority", "endorse", "--authority", p.path("authority"), "--out", p.path("standby"))
+        p.run("authority", "renew", "n1", "n2", "--days", "30", "--authority", p.path("standby"),
+              "--out", p.path("short"))
+        self.assertEqual(self.stored(p.path("short")), 2)
+        self.next_second()
+        self.issue("--all", "--days", "700")
+        for count in (1, 0):
+            self.refused(1, f"stored {count} renewed", "apply", self.file, "--dir", p.path("n1"))
+        self.refused(1, "not renewed: n1, n2; ", "apply", self.file, "--dir", p.path("n1"))
+        self.refused(1, "--from EXPORT", "apply", self.file, "--dir", p.path("n1"))
+        self.issue("n1", "n2", "--days", "700", "--from", p.path("n1"))
+        self.assertEqual(self.stored(self.file), 2)
+
+    def test_a_repeated_or_older_file_succeeds_and_stores_nothing(self):
+        p = self.p
+        p.authority()
+        p.node("n1")
+        p.node("n2")
+        self.issue("--all")
+        older = str(pathlib.Path(self.file).rename(p.path("older")))
+        self.assertEqual([self.stored(older), self.stored(older)], [2, 0])
+        for days in ("30", "700"):
+            self.issue("--all", "--days", days)
+            self.assertEqual([self.stored(self.file), self.stored(older)], [2, 0])
 
     def test_decode_lists_the_credentials(self):
         self.p.authority()

@@ -393,6 +393,35 @@ class Revocation(Case):
         self.run_words("apply order --dir k1")
         self.stays_out("web-1", "web-2")
 
+    def test_each_command_lists_the_members_that_stay(self):
+        self.invite("hidden")
+        self.stop("hidden")
+        wait(lambda: self.state("hidden") not in ("alive", "suspect"), PATIENCE)
+        table = r"STATE\nhidden +\w+ +\d\S+ +NOT RUNNING\nweb-2 +" + self.ids["web-2"] + r" +\d\S+ +running\n(?!web)"
+        self.assertRegex(self.sign("revoke web-1 --reason stolen --out order").stdout, table)
+        kept = json.loads(self.sign("revoke web-1 --reason stolen --out order --json").stdout)["kept"]
+        self.assertEqual([(one["name"], one["running"]) for one in kept], [("hidden", False), ("web-2", True)])
+        self.run_words("node init --dir spare")
+        self.assertRegex(self.sign("admit --name web-1 --replace order --dir spare").stdout, table)
+        # The rotation has to wait for the minimum interval, so the command is not awaited.
+        evict = f"evict {self.ids['web-1']} --reason stolen --authority ca --dir k1"
+        with open("said", "wb") as said, subprocess.Popen([PROGRAM, *evict.split()], stdout=said) as command:
+            try:
+                wait(lambda: re.search(table, read("said").decode()), PATIENCE)
+            finally:
+                command.kill()
+
+    def test_a_withheld_closure_is_not_listed_as_closed(self):
+        self.sign("revoke web-1 --reason stolen --out order")
+        self.invite("late")
+        self.refused("stays open", "apply order --dir k1")
+        self.assertIn(" closing\n", self.run_words("authority invitations --authority ca"))
+        self.assertIn(" closing\n", self.sign("invitations").stdout)
+        self.assertEqual([self.invitation()[field] for field in ("state", "closing")], ["closed", True])
+        self.run_words("apply order --force --dir k1")
+        wait(lambda: " closed\n" in self.sign("invitations").stdout, PATIENCE)
+        self.assertFalse(self.invitation()["closing"])
+
     def test_the_invitation_can_be_kept(self):
         self.sign("revoke web-1 --reason retired --keep-invitation --out order")
         self.run_words("apply order --dir k1")
