@@ -565,7 +565,7 @@ TEST_CASE("lost roles: voters refuse a leader that ignores its renewal, and a ne
   const api::Lease last = lab.ask(RoleLab::kAdmin, lab.ops);
   REQUIRE(last.held);
   for (const RoleLab::Index voter : {0U, 1U}) sim::hand_out(lab.world, voter, lab.without_roles(RoleLab::kAdmin));
-  CHECK(lab.check_says(0, "voters of 0.5"));
+  CHECK(lab.check_says(0, "the agreed view lists such a role"));
   const api::Lease refused = lab.ask(RoleLab::kAdmin, lab.ops);
   CHECK(refused.leads);
   CHECK_FALSE(refused.held);
@@ -582,7 +582,7 @@ TEST_CASE("lost roles: voters refuse a leader that ignores its renewal, and a ne
   CHECK(lab.world.peek(RoleLab::kAdmin).stats().serial == Serial{1});
   CHECK_FALSE(lab.check(1).is_well);
   CHECK(lab.check_says(1, "admin (ops)"));
-  CHECK_FALSE(lab.check_says(1, "voters of 0.5"));
+  CHECK_FALSE(lab.check_says(1, "the agreed view lists such a role"));
 }
 
 TEST_CASE("lost roles: an honest leader stops before the view changes") {
