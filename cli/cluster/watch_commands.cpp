@@ -154,7 +154,7 @@ Fallible<int> claimed_rtt(const ReachOptions& o) {
     }
     const auto said = api::from_json<api::QueryAnswer>(line);
     const std::string status = said.status, answer = text(said.payload);
-    if (status == "received") return fail(o.name + " runs a release that does not answer this question");
+    if (status == "received") return fail(o.name + " does not answer this question");
     if (status == "failed") return fail(o.name + " cannot tell: " + printable(answer));
     if (status != "answered") continue;
     const std::int64_t us = parse_unsigned<std::uint32_t>(answer).value_or(0);

@@ -45,7 +45,7 @@ void ProbeCycle::begin_period() {
   const auto behind = s_.now - period_at_;
   period_at_ =
       behind > s_.config.probe_interval ? s_.now + s_.config.probe_interval : period_at_ + s_.config.probe_interval;
-  // A member that gossip missed learns of this node's events from its frames alone: as long as any are live, all
+  // A member that the tree missed learns of this node's events from its frames alone: as long as any are live, all
   // members are contacted.
   const auto needs_all = [](const Services::Entry& entry) { return entry.service->needs_all_members(); };
   s_.sampler.on_period(std::ranges::any_of(s_.services.all(), needs_all));

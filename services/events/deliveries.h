@@ -1,6 +1,6 @@
-// The record of the events that this node has delivered to its application. It prevents a second delivery when gossip,
-// a sync or a replay brings an event again. The record is independent of the member table, so it survives the origin's
-// restart and `forget`. It is stored in the snapshot, so it survives this node's restart.
+// The record of the events that this node has delivered to its application. It prevents a second delivery when the
+// tree, a sync or a replay brings an event again. The record is independent of the member table, so it survives the
+// origin's restart and `forget`. It is stored in the snapshot, so it survives this node's restart.
 //
 // Each origin has ascending ranges of positions (generation, sequence). Without gaps, one range covers a generation.
 //

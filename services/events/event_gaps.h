@@ -8,7 +8,7 @@
 //   EventsTaken::noticed, and EventsTaken::shown for what signed events show. Both begin at the sequence that the
 //   origin's first core named; a sync brings earlier events. Before this node has joined, nothing counts as missing,
 //   because a sync follows.
-// * Gossip comes first: a gap is asked for by a Want only after kGrace gossip intervals. The first Want goes to the
+// * The tree comes first: a gap is asked for by a Want only after kGrace gossip intervals. The first Want goes to the
 //   origin if it was heard since the gap was noticed or just before, else to a random member; further ones alternate
 //   between the two, kTries in all, at growing intervals. After that nobody has the event any more, or its time is
 //   over.

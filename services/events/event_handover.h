@@ -22,7 +22,7 @@ class EventHandover {
   EventHandover(const Needs& needs, EventCounters counters, const EventStore& store)
       : s_(needs), counters_(counters), store_(store) {}
 
-  // `summary` is 0 if the peer's version sends none.
+  // `summary` is 0 if the ack has none.
   void on_ack(std::uint8_t summary);
   void on_added(const EventHeader& event);
   void on_stream_ended(const StreamEnded& ended);

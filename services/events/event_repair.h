@@ -1,6 +1,6 @@
-// Anti-entropy for events: starts a sync when this node's live events differ from those of other members. Gossip ends,
-// and gaps show only while the origin runs (event_gaps.h). A comparison also finds what this node missed in a
-// partition, what a rate limit deferred, and events whose origin has restarted or is gone.
+// Anti-entropy for events: starts a sync when this node's live events differ from those of other members. The tree
+// offers an event only briefly, and gaps show only while the origin runs (event_gaps.h). A comparison also finds what
+// this node missed in a partition, what a rate limit deferred, and events whose origin has restarted or is gone.
 //
 // Rules:
 // * Every ack carries a summary of its sender's store (EventStore::summary). Only acks to this node's own probes count,
@@ -26,7 +26,7 @@ class EventRepair {
 
   EventRepair(const Needs& needs, const EventStore& store) : s_(needs), store_(store) {}
 
-  // `peer` has answered a probe of this node. `summary` is 0 if its version sends none.
+  // `peer` has answered a probe of this node. `summary` is 0 if the ack has none.
   void on_ack(const Member& peer, std::uint8_t summary) {
     if (summary == 0 || !s_.joined) return;
     if (store_.matches(summary)) {

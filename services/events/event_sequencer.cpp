@@ -121,7 +121,7 @@ EventsTaken* EventSequencer::progress_of(const EventKey& key) {
   return is_present ? &origin->own_events() : nullptr;
 }
 
-// A node that has missed nothing gets fresh events by gossip, so a routine sync does not delay them.
+// A node that has missed nothing gets fresh events from the tree, so a routine sync does not delay them.
 bool EventSequencer::expects_orders(WallTime sent_at) const {
   const SyncProgress& syncs = s_.services.get<SyncProgress>();
   const bool is_behind = syncs.is_catching_up() || sent_at + kPatience < s_.wall_now();

@@ -69,7 +69,7 @@ TEST_CASE("quorum event: statements from both sides of a step back of the clock 
   for (std::size_t i = 0; i < 12; i += 2) lab.world.set_wall_offset_now(i, -10min);
   lab.world.run_for(1s);
   for (std::size_t i = 0; i < 12; i += 2) REQUIRE_FALSE(lab.sign(i, "deploy"));
-  // The other members do not forward these statements, so the signers have to ask each other for them.
+  // The step makes each signer take a new generation and catch up. Its events wait for both (event_sequencer.h).
   REQUIRE(lab.world.run_until([&] { return lab.told("deploy") > 0; }, 20s));
   for (std::size_t i = 1; i < 12; i += 2) REQUIRE_FALSE(lab.sign(i, "deploy"));
   lab.world.run_for(10s);
