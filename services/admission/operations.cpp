@@ -11,13 +11,6 @@
 namespace quorumor {
 namespace {
 
-// The subcommand does not offer the unused field as an argument.
-ServiceRoute admissions_route() {
-  ServiceRoute route = route_of<ListAdmissions>();
-  route.fields.clear();
-  return route;
-}
-
 constexpr std::size_t kInvitationsInStatusMax = 32, kInvitationsInLineMax = 3;
 
 QUORUMOR_JSON_OBJECT(ShownInvitation, (api::Text, id), (api::Text, pattern), (api::Text, zone), (api::Count, uses),
@@ -79,12 +72,11 @@ std::vector<Gauge> invitation_gauges(const Services& services) {
 Fallible<ListAdmissions::Result> ListAdmissions::run(const Services& services) const {
   const Admissions& admissions = services.get<Admissions>();
   if (admissions.is_silent()) return fail(ErrorCode::closed, "this node is leaving, or its credential no longer holds");
-  if (!argument.empty()) return misuse("admissions takes no argument");
   return Result{encode_account(admissions.account())};
 }
 
 const ServiceInterface& admission_interface() {
-  static const ServiceInterface offered{.routes = {admissions_route()},
+  static const ServiceInterface offered{.routes = {route_of<ListAdmissions>()},
                                         .notices = {{.kind = kAdmissionAlarm,
                                                      .name = "admission_alarm",
                                                      .text = "A keymaster has admitted two nodes under one number."},

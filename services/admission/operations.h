@@ -13,7 +13,6 @@ inline constexpr Event::Kind kAdmissionNotice{37}, kAdmissionRefusedNotice{38};
 
 // The credentials that keymasters have signed, as text (account.h).
 struct ListAdmissions {
-  QUORUMOR_FIELDS(ListAdmissions, (api::Text, argument));  // always empty; older clients send it
   QUORUMOR_JSON_OBJECT(Result, (api::Text, answer));
   static constexpr OperationInfo kInfo{
       .method = "POST",
