@@ -283,7 +283,9 @@ CLI::Option* add_closing(CLI::App* command, Closing& into) {
 }
 
 void add_close_invitation(CLI::App* command, CLI::Option* keep) {
-  command->add_flag("--close-invitation", "Close the member's invitation too, which is the default")->excludes(keep);
+  command->add_flag("--close-invitation")
+      ->description("Close the member's invitation too, which is the default")
+      ->excludes(keep);
 }
 
 Fallible<MembersToRevoke> learn_before_revoking(const AuthorityDirectory& authority, const std::string& member,
