@@ -1,4 +1,4 @@
-// Least attained service: decides which holder gives way when a shared resource is full (docs/protocol/sharing.md).
+// Least attained service: decides which holder gives way when a shared resource is full (docs/protocol/overload.md).
 //
 // A *place* is one unit of the resource, such as a connection. Its *holder* is a member, or a source address before
 // authentication. A *turn* is the time for which a place is safe from an asker that has used nothing. A holder's *use*

@@ -25,7 +25,7 @@ struct Strong {
 
 using Epoch = Strong<struct EpochTag>;              // numbers cluster keys; the first is 1, 0 means none
 using Serial = Strong<struct SerialTag>;            // of a credential; the highest wins
-using Generation = Strong<struct GenerationTag>;    // of a boot; see PROTOCOL section 2
+using Generation = Strong<struct GenerationTag>;    // of a boot; see docs/protocol/identity.md
 using Incarnation = Strong<struct IncarnationTag>;  // of a claim within a generation
 using Sequence = Strong<struct SequenceTag>;        // of an event or a probe within a generation
 

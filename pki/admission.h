@@ -1,7 +1,7 @@
 // The authority's decision when it admits a node: a pure function of its ledger, the request, the time and a random
 // source, so that every rule can be tested without files.
 //
-// Rules (PROTOCOL section 2):
+// Rules (docs/protocol/identity.md):
 //  * The authority chooses the NodeId at random, so nobody can search for an id close to a victim's. No two ids in a
 //    ledger share their first 8 bytes, which are the part that a datagram's header carries.
 //  * Each name belongs to one key, and a known key gets no further name. Admitting the same pair again is a renewal:

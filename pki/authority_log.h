@@ -1,5 +1,5 @@
-// The authority's log: everything that it has signed, and what it has learnt from nodes (docs/protocol/ledger.md). It
-// is for people, and for leak_check.h.
+// The authority's log: everything that it has signed, and what it has learnt from nodes (docs/protocol/authority.md).
+// It is for people, and for leak_check.h.
 //
 // JSON lines, in the order of writing. Every line has these texts, which are all that releases up to 0.6 write or need:
 //   {"at":time,"did":word,"name":..,"id":hex,"serial":"u64","until":time,"reason":..}

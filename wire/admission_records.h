@@ -1,4 +1,4 @@
-// Two rumors about the admissions that keymasters have signed (docs/protocol/invitations.md). Both consist of
+// Two rumors about the admissions that keymasters have signed (docs/protocol/identity.md). Both consist of
 // credentials, so every member can check them.
 //
 //   Latest admission   the credential with the highest number under its grant

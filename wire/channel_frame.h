@@ -1,4 +1,4 @@
-// The frames of a connection with channels (docs/protocol/channels.md). StreamReader cuts them from the stream.
+// The frames of a connection with channels (docs/protocol/wire.md). StreamReader cuts them from the stream.
 //
 //   length u32 | type u8 | channel u8 | reserved u16 | value u32 | payload | zeros up to a multiple of 8
 //

@@ -1,4 +1,4 @@
-// What a member says of itself: a claim = core + body (PROTOCOL section 2). The core is small, signed and
+// What a member says of itself: a claim = core + body (docs/protocol/identity.md). The core is small, signed and
 // cached; the body is checked by the core's digest of it. A claim's identity is the digest of its core's
 // content: the same core under another valid signature is a duplicate, not a conflict.
 //

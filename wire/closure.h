@@ -1,4 +1,4 @@
-// The authority's order that ends a part of an invitation (docs/protocol/invitations.md). Of the admissions numbered
+// The authority's order that ends a part of an invitation (docs/protocol/identity.md). Of the admissions numbered
 // from `first` to before `end`, only the listed ones stay valid. Closures add up: one is enough to void an admission.
 //
 //   version u8 = 2 | invitation key 32 | first u16 | end u16 | time i64 ms | count u8 | admission digest 16 ...

@@ -1,4 +1,4 @@
-// Features that all members of a cluster must support (docs/protocol/versions.md). Each member states the features that
+// Features that all members of a cluster must support (docs/protocol/wire.md). Each member states the features that
 // it supports. A cluster has a feature switched on if its first epoch says so, or by an order of the authority; nothing
 // that members state switches one on or keeps it off. A node refuses peers that lack a feature which is switched on.
 #pragma once
@@ -23,7 +23,7 @@ inline constexpr Features kEventRate200 = 1U << 1, kEventRate1000 = 1U << 2, kEv
 inline constexpr Features kViews = 1U << 4;
 // The views that began with the bootstrap have named voters. For later eras, the authority's order says so.
 inline constexpr Features kVoters = 1U << 6;
-// Every TLS stream has a hybrid key exchange (docs/protocol/post-quantum.md).
+// Every TLS stream has a hybrid key exchange (docs/protocol/keys.md).
 inline constexpr Features kPostQuantum = 1U << 7;
 // The features of this release. A process may lack some of them: see process_features.
 inline constexpr Features kSupportedFeatures =

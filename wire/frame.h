@@ -1,4 +1,4 @@
-// The two frames on the wire, as pure functions over bytes: layout, masks, associated data (PROTOCOL section 3).
+// The two frames on the wire, as pure functions over bytes: layout, masks, associated data (docs/protocol/wire.md).
 //
 // Short (all steady traffic):
 //   0 type 0x51 | 1 epoch tag 4 | 5 masked header 16 | 21 ciphertext | AEAD tag 16
@@ -55,7 +55,7 @@ struct ShortHeader {
   std::uint64_t counter = 0;
 };
 
-// The parts of ShortHeader::counter. Key numbers are modulo kKeyNumbers (docs/protocol/session-keys.md).
+// The parts of ShortHeader::counter. Key numbers are modulo kKeyNumbers (docs/protocol/keys.md).
 struct FrameCounter {
   static constexpr std::uint32_t kKeyNumbers = 4;
 

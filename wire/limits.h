@@ -13,7 +13,7 @@ namespace quorumor::limits {
 
 // --- protocol ------------------------------------------------------------------------------------------------
 
-// The protocol version (docs/protocol/versions.md). Hellos and bodies state it as both ends of a range.
+// The protocol version (docs/protocol/wire.md). Hellos and bodies state it as both ends of a range.
 inline constexpr std::uint8_t kVersion = 3;
 
 // One datagram, bytes. IPv6's minimum MTU of 1280 less its headers, with room for tunnels.

@@ -12,7 +12,7 @@
 //  * The X25519 secret is computed once per peer and pair of session keys, and kept until either goes: forged frames,
 //    which may name any link, cost one exchange per pair, never one per frame. For members without a link the last
 //    secrets are kept (strangers.h).
-//  * A renewed session key (docs/protocol/session-keys.md) replaces its predecessor gradually. This node holds its own
+//  * A renewed session key (docs/protocol/keys.md) replaces its predecessor gradually. This node holds its own
 //    former keys until they are wiped, and one former key of each peer. A frame names the two keys that seal it.
 //    Counters and windows belong to the two processes, so they continue across renewals.
 //  * The tables hash ids under a secret. Where identities are free, an attacker could otherwise choose ids that
@@ -65,7 +65,7 @@ class Links {
   // Adds a peer, or gives a known one a new session key (its keys, windows and marks are
   // reset: nothing sealed for the old key opens under the new one). The same key again changes nothing. Returns kNone
   // if the table is full, the id is this node's own, or its prefix belongs to another id. A peer must not return to an
-  // earlier session key: the caller's order of cores (PROTOCOL section 2) ensures that.
+  // earlier session key: the caller's order of cores (docs/protocol/identity.md) ensures that.
   Handle put(const NodeId& id, const SessionPublicKey& session_key, KeyNumber number = 0);
   // The peer's process has renewed its session key. Frames under the key before still open.
   // Unless `number` is higher than the link's, this is the same as `put`.

@@ -1,4 +1,4 @@
-// Names a payload that is too large for a datagram (docs/protocol/payloads.md).
+// Names a payload that is too large for a datagram (docs/protocol/events.md).
 //
 //   size u32 | root 32
 #pragma once

@@ -46,7 +46,7 @@ enum class AnswerStatus : std::uint8_t {
   failed = 4     // a handler has failed; what it said
 };
 
-enum class MemberState : std::uint8_t {  // wire values, ascending precedence (PROTOCOL section 5)
+enum class MemberState : std::uint8_t {  // wire values, ascending precedence (docs/protocol/detection.md)
   unknown = 0,
   alive = 1,
   suspect = 2,

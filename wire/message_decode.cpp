@@ -20,7 +20,7 @@ bool read_hint(schema::Hint::Reader from, Message& to) {
 }
 
 bool read_wants(capnp::List<schema::Want>::Reader from, Message& to) {
-  if (from.size() > limits::kWants) return false;  // none: a carrier of rumors (docs/adr/0005)
+  if (from.size() > limits::kWants) return false;  // none: a carrier of rumors
   for (const schema::Want::Reader want : from) {
     WantItem item;
     item.kind = static_cast<RumorKind>(want.getKind());

@@ -1,4 +1,4 @@
-// The formats in which renewed credentials travel in bulk (docs/protocol/renewal.md). Integers are little-endian.
+// The formats in which renewed credentials travel in bulk (docs/protocol/identity.md). Integers are little-endian.
 //
 //   file    = "QRENW1" | ClusterId 32 | endorsement count u8 | {record bytes16} ...
 //             | credential count u32 | {record bytes16} ... | checksum 32

@@ -1,4 +1,4 @@
-// The format of TLS streams (PROTOCOL section 7): messages after a u32 little-endian length, with a hard cap that is
+// The format of TLS streams (docs/protocol/wire.md): messages after a u32 little-endian length, with a hard cap that is
 // checked before anything is allocated: 4 KiB until the peer has authenticated, 64 KiB after.
 // A length of 1 is a refusal: one byte with the reason, the last one before the stream closes. Anybody can send a
 // refusal, so it only causes a log line and an attempt elsewhere. The first frame of each side is sealed

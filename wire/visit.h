@@ -1,5 +1,5 @@
 // The formats of a visit, in which `quorumor doctor` tests the network between a node and a seed
-// (docs/protocol/visits.md). Integers are little-endian.
+// (docs/protocol/paths.md). Integers are little-endian.
 //
 //   address = family u8 (0, 4 or 6) | 16 bytes, zero after an IPv4 address | port u16
 //   ticket  = token 16 | the cluster's features u32 | address | zero u8         one stream frame of 40 bytes

@@ -1,4 +1,4 @@
-// Tests one seed for `doctor`, with the agent's own resolver, TLS streams and UDP sockets (docs/protocol/visits.md).
+// Tests one seed for `doctor`, with the agent's own resolver, TLS streams and UDP sockets (docs/protocol/paths.md).
 #pragma once
 
 #include "cli/agent/seed_findings.h"

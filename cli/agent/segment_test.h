@@ -1,4 +1,4 @@
-// Tests whether TCP segments of the full size reach a seed, for `doctor` (docs/protocol/visits.md).
+// Tests whether TCP segments of the full size reach a seed, for `doctor` (docs/protocol/paths.md).
 #pragma once
 
 #include "base/endpoint.h"

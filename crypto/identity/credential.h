@@ -90,7 +90,7 @@ Result<SignedCredential, CredentialError> verify_credential(const PublicKey& aut
 Result<SignedCredential, CredentialError> verify_credential(const Authorities& authorities, Bytes content,
                                                             const Signature& signature);
 // Checks the signature alone, of a content that is already decoded: for the credentials of all members, whose keys the
-// authority has checked (docs/adr/0069-identity-keys-are-validated-once-by-the-authority.md). Of an invited member it
+// authority has checked (docs/adr/admission.md). Of an invited member it
 // checks the key too.
 Result<SignedCredential, CredentialError> verify_credential(const Authorities& authorities, Credential decoded,
                                                             Bytes content, const Signature& signature);

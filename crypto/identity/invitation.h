@@ -1,4 +1,4 @@
-// The signed records by which a node is admitted while the authority is offline (docs/protocol/invitations.md). An
+// The signed records by which a node is admitted while the authority is offline (docs/protocol/identity.md). An
 // admission takes two keys: the invitation's, which the new node holds, and a keymaster's.
 //
 //   Grant        version u8 = 1 | invitation key 32 | keymaster key 32 | expires i64 s | lifetime u32 s | first u16

@@ -1,5 +1,5 @@
 // A term is the time in which one authority rules a cluster. Term 1 belongs to the authority that founded the cluster.
-// Only the root can begin a later term (docs/protocol/succession.md).
+// Only the root can begin a later term (docs/protocol/authority.md).
 //
 // Term:  version u8 = 1 | number u32 | authority key 32 | features u32 | M u8 | N u8 | root key 32 ... (ascending)
 //

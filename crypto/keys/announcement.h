@@ -21,8 +21,8 @@
 // name (defense/proof/equivocation.h). Two announcements contradict each other if they have one signer, generation,
 // kind and epoch number, and different contents: no process signs both (services/keys/own_announcements.h).
 //
-// Version 1 is from release ca616dc. It is read and verified, never signed (docs/adr/0101). The signature covers the
-// whole content:
+// Version 1 is from release ca616dc. It is read and verified, never signed (docs/protocol/storage.md). The signature
+// covers the whole content:
 //   version u8 = 1 | kind u8 | signer id 16 | signer serial u64 | epoch u64 | predecessor 32 | commitment 32 | suite u8
 //   | defense u8 | beta ppm u32 | epsilon exponent u8 | min interval s u32 | signed time i64 ms | revocation count u8
 //   | revocation digest 32 ...
@@ -57,7 +57,7 @@ inline constexpr std::uint32_t kBetaMaxOnPath = 200'000;      // with an attacke
 inline constexpr std::uint32_t kIntervalFloorLeast = 1;       // s
 inline constexpr std::uint32_t kIntervalMost = 24 * 60 * 60;  // s
 
-// In an epoch's features, this bit marks the key and switches nothing on (docs/protocol/post-quantum.md).
+// In an epoch's features, this bit marks the key and switches nothing on (docs/protocol/keys.md).
 inline constexpr std::uint32_t kPostQuantumEpoch = 1U << 7;
 
 enum class AnnouncementKind : std::uint8_t { begin = 1, retire = 2 };  // wire values

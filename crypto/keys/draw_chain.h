@@ -1,5 +1,5 @@
 // The draw: what decides which members observe which, in one epoch. Nobody can foresee the draw of a keymaster, and the
-// keymaster cannot choose it (PROTOCOL section 6, docs/adr/0040).
+// keymaster cannot choose it (docs/protocol/quorum.md, docs/adr/observers.md).
 //
 //  * Each keymaster has a secret chain of hashes, derived from its identity key: link n is the hash of link n + 1. The
 //    hash of the first link is the tip. The authority signs the tip and the first number into the keymaster's

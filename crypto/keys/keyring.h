@@ -1,7 +1,7 @@
 // The ring: the epochs that this node knows. It holds a persisted retired floor; above the floor, the kLiveEpochsMax
 // greatest (epoch, commitment) pairs whose key is held; and at most kKeylessMax entries without a key.
 //
-// Rules (PROTOCOL section 3):
+// Rules (docs/protocol/keys.md):
 //  * Merging is by union: floors by maximum, entries by (epoch, commitment). Retired epochs stay retired.
 //  * Chain: an entry must extend one that is held or remembered (epoch + 1, its predecessor's digest), or be the first
 //    in an empty ring; or a giver has hidden it: it is live, and its successor is held. `bridge` takes an entry beyond

@@ -1,5 +1,5 @@
 // An epoch's *protection*: the four parameters that decide how many liars its quorums withstand. Keymasters choose
-// them, so every node has a *minimum* protection of its own (docs/protocol/protection.md).
+// them, so every node has a *minimum* protection of its own (docs/protocol/quorum.md).
 #pragma once
 
 #include "crypto/keys/announcement.h"

@@ -10,7 +10,7 @@
 namespace quorumor {
 
 using SessionPublicKey = ByteArray<32>;
-// Counts the renewals of a process's session key (docs/protocol/session-keys.md).
+// Counts the renewals of a process's session key (docs/protocol/keys.md).
 using KeyNumber = std::uint32_t;
 
 class SessionKey {

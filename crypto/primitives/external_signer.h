@@ -2,7 +2,7 @@
 // external; a node's identity never is.
 //
 // A device can fail or be removed between two signatures. SigningKey::sign then throws SigningError, so that no
-// caller can continue without a valid signature (docs/adr/0150). Callers make all signatures before they write a file.
+// caller can continue without a valid signature. Callers make all signatures before they write a file.
 #pragma once
 
 #include "base/failure.h"

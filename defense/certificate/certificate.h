@@ -2,7 +2,7 @@
 // the signed records themselves, what the node adds on its own word, and the node's signature over all of it, so that
 // the word is accountable. check.h checks it; `quorumor audit --out` writes it, `quorumor verify` reads it. Not secret.
 //
-// File, little-endian (base/codec.h); a record is content || signature, as members exchange it (PROTOCOL section 3):
+// File, little-endian (base/codec.h); a record is content || signature, as members exchange it:
 //   "QCERT1" | cluster 32 | verdict u8 | time i64 ms | subject's credential bytes16 | its core bytes16 (may be empty)
 //   | endorsement count u8 | {record bytes16} ... | evidence | maker's credential bytes16 | signature 64
 // Evidence of a death:

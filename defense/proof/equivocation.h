@@ -1,5 +1,5 @@
-// Proofs of what an honest member does not sign (PROTOCOL section 6): two contents that contradict each other, or one
-// announcement whose observers its signer has chosen. A proof
+// Proofs of what an honest member does not sign (docs/protocol/quorum.md): two contents that contradict each other, or
+// one announcement whose observers its signer has chosen. A proof
 // contains the credential that binds the signing key, so anybody who knows the authority's key can check the proof,
 // years later and without the cluster. The proof convicts the key, not the credential: another credential for the same
 // key is no pardon, one for another key is.

@@ -1,6 +1,6 @@
 // Computes how many observers watch one subject (m) and how many of them must accuse it (k), so that liars, a fraction
-// beta of all members, can neither have an honest member declared dead nor keep a crashed one alive (PROTOCOL section
-// 6).
+// beta of all members, can neither have an honest member declared dead nor keep a crashed one alive
+// (docs/protocol/quorum.md).
 //
 // Observers are drawn by a hash that no member can influence, so the number of liars among them has a hypergeometric
 // distribution. (m, k) is the smallest pair, first by m and then by k, for which over all n members of an epoch
@@ -11,8 +11,8 @@
 //
 // That is for liars that were corrupted independently of the draw. If an attacker on the path helps them, it can cut
 // off honest observers, so that readers hold them for unreachable and skip them, at most 2m of them: then 3m + 3
-// members are drawn. `DrawnBy::path_attacker` is the pair that also holds against that; it is larger (PROTOCOL section
-// 6 has both).
+// members are drawn. `DrawnBy::path_attacker` is the pair that also holds against that; it is larger
+// (docs/protocol/quorum.md has both).
 //
 // All nodes must find the same pair, so integers decide near epsilon, where a double could differ between machines.
 // The pair holds for every n up to the next power of two (from half of that), so that views that differ by a few

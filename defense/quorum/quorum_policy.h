@@ -1,5 +1,5 @@
 // The quorum: only a subject's observers can make it suspect, and it is dead only after k of them have accused it under
-// one epoch's seed (PROTOCOL sections 5 and 6). So liars need k members among the m + 3 that a hash drew for this one
+// one epoch's seed (docs/protocol/quorum.md). So liars need k members among the m + 3 that a hash drew for this one
 // subject.
 //
 // Which accusers count: under each live epoch's seed the population is ranked for the subject (observers.h). From the
@@ -7,7 +7,7 @@
 // count.
 //  * A skipped member's accusation does not count while it is skipped, because a successor has its place. Otherwise
 //    observers could lie, fall silent, and have both their own and their successors' accusations counted: 3m + 3 draws,
-//    where (m, k) was computed for m + 3. The successors probe the subject themselves (section 5).
+//    where (m, k) was computed for m + 3. The successors probe the subject themselves.
 //  * After 2m skipped members, nobody further down counts; if fewer than k count by then, the subject has no quorum. k
 //    is never lowered, because an attacker that cuts observers off would gain by that.
 //  * Members outside the population (unknown, left, evicted, lapsed) have no rank, nor has the subject. Members that

@@ -1,5 +1,5 @@
 // Decides which inbound connections get a TLS handshake. Why: a handshake costs this node 0.7 ms and 70 KB, and costs a
-// stranger one SYN, so strangers get a bounded share (PROTOCOL section 7).
+// stranger one SYN, so strangers get a bounded share (docs/protocol/overload.md).
 //
 // node/io/tls/handshake_budget.h limits handshakes per second; this file limits simultaneous streams.
 // A stream is *unproven* from accept until its peer has authenticated: a credential of this cluster, and the proof that

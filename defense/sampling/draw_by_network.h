@@ -5,7 +5,7 @@
 //
 // This is a Basalt view (basalt.h) that is made for one draw: the list is complete, so the winner of a new seed is
 // known at once, and nothing is gained by keeping slots. See
-// docs/adr/0054-sybil-defense-shared-secret-clusters-sample-by-network.md.
+// docs/adr/eclipse-and-sybil.md.
 //
 // The price: a member that is alone in its network is chosen as often as a whole network elsewhere.
 //

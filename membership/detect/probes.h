@@ -17,7 +17,7 @@
 //
 // A member may have several addresses and relays. A probe pings each other path once: with the second ping if the last
 // answer did not come directly, else when the relays have had their time; a last probe at its start. An answer proves
-// that address, and this node uses it from then on.
+// that address, and this node uses it from then on. Earlier pings would let one lost datagram change the pair's path.
 //
 // A relay brings an answer back or sends a nack: early if it does not try, and then another is asked at once; at 80 %
 // of the probe timeout if no answer came (relayer.h). Either shows that the relay, and the path to it, works.

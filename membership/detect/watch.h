@@ -1,4 +1,4 @@
-// Acts on the results of probes: hints, verifications, accusations, last probes (PROTOCOL section 5).
+// Acts on the results of probes: hints, verifications, accusations, last probes (docs/protocol/detection.md).
 //
 //  * A prober whose probe fails accuses the subject if it is an observer of the subject. As soon as relays have not
 //    brought an answer either, it hints the observers, so that they probe while it still waits. A hint is no evidence;

@@ -9,7 +9,7 @@
 // of the census, and more than can lie. Records do not count here, because liars can show the genuine records of
 // members that this node will never reach. Once is enough: so a cluster that loses most of its members can still
 // declare them dead. Below kLeast members no liar is tolerated, so nothing is asked. See
-// docs/adr/0050-eclipse-detection-through-a-signed-census.md.
+// docs/adr/eclipse-and-sybil.md.
 //
 // What remains: in a cluster that has just grown, the census is too small until the next rotation (is_outgrown). An
 // attacker on the path can let a node hear enough members once, and cut it off afterwards. A keymaster that lies can

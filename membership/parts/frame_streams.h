@@ -1,4 +1,4 @@
-// The budgets of connections that carry calls, or frames for members without UDP (docs/protocol/channels.md).
+// The budgets of connections that carry calls, or frames for members without UDP (docs/protocol/wire.md).
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// Which credential a node takes when a keymaster has signed two for one invited id (docs/protocol/invitations.md).
+// Which credential a node takes when a keymaster has signed two for one invited id (docs/protocol/identity.md).
 #pragma once
 
 #include "crypto/identity/record.h"

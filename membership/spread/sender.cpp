@@ -70,12 +70,12 @@ Message& Sender::blank(MessageKind kind, Sequence sequence) {
   return blank_;
 }
 
-// The greatest that the peer holds as far as this node knows (PROTOCOL section 3): what it has stated, or used, or what
-// is older than what it has stated (a guess: of two chains that have not met, the greater number on one is no proof of
-// the lesser on the other); failing that the epoch of its last frame, also if that has retired here since; else the
-// lowest held, which whoever was away is most likely to hold too. Two go before: the retired epoch of a frame that is
-// being answered, and after a ping that got no answer what the peer itself spoke under last. If the peer's keys are
-// unknown, none is chosen that it has probably dropped.
+// The greatest that the peer holds as far as this node knows (docs/protocol/wire.md): what it has stated, or used, or
+// what is older than what it has stated (a guess: of two chains that have not met, the greater number on one is no
+// proof of the lesser on the other); failing that the epoch of its last frame, also if that has retired here since;
+// else the lowest held, which whoever was away is most likely to hold too. Two go before: the retired epoch of a frame
+// that is being answered, and after a ping that got no answer what the peer itself spoke under last. If the peer's keys
+// are unknown, none is chosen that it has probably dropped.
 const Keyring::Entry* Sender::entry_for(const Member& to) const noexcept {
   if (answered_.first == &to && s_.ring.find(answered_.second.epoch, answered_.second.commitment) == nullptr) {
     if (const Keyring::Entry* retired = s_.ring.find_readable(answered_.second)) return retired;

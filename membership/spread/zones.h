@@ -1,4 +1,4 @@
-// Decides which members are near, and when traffic leaves the zone (docs/protocol/zones.md). Links between zones are
+// Decides which members are near, and when traffic leaves the zone (docs/protocol/sites.md). Links between zones are
 // slow and billed.
 //
 // * A member's zone is the one that an authority has signed. Nothing that a member says or measures changes it.

@@ -11,7 +11,7 @@
 
 namespace quorumor {
 
-// The reader's own last probe of a suspect (PROTOCOL section 5): without a failed one no member is declared dead.
+// The reader's own last probe of a suspect (docs/protocol/detection.md). It must fail before any death.
 enum class LastProbe : std::uint8_t {
   none,  // not due yet, or not needed yet: too few accusers
   due,   // asked for; waits for a free place among the probes

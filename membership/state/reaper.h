@@ -1,5 +1,5 @@
 // Decides when members that are gone are omitted from the digest that members compare, and when this node forgets them
-// (PROTOCOL section 5, "Forgetting"). Why: where machines are replaced by new identities, the list of those that were
+// (docs/protocol/detection.md). Why: where machines are replaced by new identities, the list of those that were
 // would grow until the table is full, every newcomer would have to be told of them, and every restart would read them.
 //
 //  * Omitted: who has left or is evicted, at once; who has been Dead, or Unreachable and unheard, for `rank_after`.

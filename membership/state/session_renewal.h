@@ -1,4 +1,4 @@
-// Renews this node's session key after each rotation (docs/protocol/session-keys.md). Why: a key that
+// Renews this node's session key after each rotation (docs/protocol/keys.md). Why: a key that
 // lasts as long as its process opens all of that process's recorded traffic, before and after a theft.
 //
 //  * A renewal is due when the newest epoch key is another than when the session key was made. Epoch numbers do not

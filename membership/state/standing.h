@@ -1,4 +1,4 @@
-// Decides which members rank as observers and which count at this node (PROTOCOL section 6, "Who counts"). Why: where
+// Decides which members rank as observers and which count at this node (docs/protocol/quorum.md). Why: where
 // machines crash and are replaced by new identities, ranks full of dead members would leave no observer to accuse, and
 // records of dead members would raise n at every newcomer. And no attacker must gain by cutting observers off.
 //

@@ -1,8 +1,8 @@
-// Lets a node correct a wrong belief about itself, always (PROTOCOL section 5). If an authenticated frame believes this
-// node to be Suspect, Unreachable or Dead, this node can respond even if it does not hold the reasons: the accusations
-// may have lapsed with their epoch, name a serial or a generation that this node does not take, or come from accusers
-// that it cannot judge. Only a newer incarnation of the subject ends a death, so a node that could not raise its
-// incarnation would stay dead for ever.
+// Lets a node correct a wrong belief about itself, always (docs/protocol/detection.md). If an authenticated frame
+// believes this node to be Suspect, Unreachable or Dead, this node can respond even if it does not hold the reasons:
+// the accusations may have lapsed with their epoch, name a serial or a generation that this node does not take, or come
+// from accusers that it cannot judge. Only a newer incarnation of the subject ends a death, so a node that could not
+// raise its incarnation would stay dead for ever.
 //
 //   1. A belief about an older coordinate is answered with the current core.
 //   2. If the belief is about the current coordinate, this node refutes the accusations that it holds (self_claim.h).

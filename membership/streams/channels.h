@@ -1,4 +1,4 @@
-// Lasting, full-duplex connections to members, with one channel for each service (docs/protocol/channels.md).
+// Lasting, full-duplex connections to members, with one channel for each service (docs/protocol/wire.md).
 //
 //     switch (s_.services.channels().send(member, kChannel, bytes)) { ... }
 //

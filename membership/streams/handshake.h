@@ -1,4 +1,4 @@
-// Authenticates the peer of a stream: pure functions over hellos (PROTOCOL section 7). TLS provides secrecy and an
+// Authenticates the peer of a stream: pure functions over hellos (docs/protocol/wire.md). TLS provides secrecy and an
 // exporter. The peer proves its identity inside TLS, by a signature over the exporter under a credential of our
 // authority, or of a standby that it endorsed. A machine in the middle has two TLS sessions with two exporters, so it
 // cannot authenticate to either side. Each side's first frame is sealed (wire/first_frame.h): only nodes that know the

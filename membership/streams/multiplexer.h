@@ -1,4 +1,4 @@
-// Shares one connection between channels (docs/protocol/channels.md). Each channel carries messages in order.
+// Shares one connection between channels (docs/protocol/wire.md). Each channel carries messages in order.
 //
 //  * Flow control: a sender has at most channel_window bytes unacknowledged on a channel. The receiver returns credit
 //    for the messages that its service has taken. So a stalled reader blocks only its own channel, and the connection

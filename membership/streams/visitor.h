@@ -1,4 +1,4 @@
-// The client's side of a visit's TLS stream (docs/protocol/visits.md). It needs only a credential and its key, no core.
+// The client's side of a visit's TLS stream (docs/protocol/paths.md). It needs only a credential and its key, no core.
 // It authenticates the seed as a join does, but knows no revocations.
 //
 // In a visit, `quorumor doctor` tests its network against a seed without joining. The seed answers with a *ticket*,

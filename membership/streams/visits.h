@@ -1,4 +1,4 @@
-// Serves visits, in which `quorumor doctor` tests its network against this node (docs/protocol/visits.md). An
+// Serves visits, in which `quorumor doctor` tests its network against this node (docs/protocol/paths.md). An
 // authenticated visitor gets a token, and this node echoes the datagrams that carry it.
 //
 // A visitor does not become a member: this class holds all that the node knows about it. A reply is as large as its

@@ -24,7 +24,7 @@ struct QuorumView {
   std::size_t threshold = 1;  // k: how many of them must agree that it is dead
   std::size_t tolerated = 0;  // B: how many liars among the members it tolerates
   bool quorum = true;         // false: too few observers are left; no member can be declared dead
-  std::size_t basis = 1;      // n: what m and k are computed for (PROTOCOL section 6)
+  std::size_t basis = 1;      // n: what m and k are computed for (docs/protocol/quorum.md)
   // What m and k are computed from; empty without the defense.
   std::optional<Protection> protection{};
 };

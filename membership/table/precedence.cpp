@@ -1,4 +1,4 @@
-// PROTOCOL section 5, read from the top of the order to its bottom: the first rule that applies decides.
+// docs/protocol/detection.md, read from the top of the order to its bottom: the first rule that applies decides.
 #include "membership/table/precedence.h"
 
 namespace quorumor {

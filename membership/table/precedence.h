@@ -1,5 +1,5 @@
-// The order of precedence, in pure functions that a reviewer can compare with PROTOCOL section 5. Nothing here has
-// state.
+// The order of precedence, in pure functions that a reviewer can compare with docs/protocol/detection.md. Nothing here
+// has state.
 #pragma once
 
 #include "wire/message.h"

@@ -84,7 +84,7 @@ std::string array_of(const LineRing& lines) {
 // --- probes ---
 
 // Makes a route of an HTTP probe, such as an orchestrator's. Its clients are not authenticated, so a probe gets the
-// node as const, and no parameter (docs/adr/0124).
+// node as const, and no parameter (docs/adr/transport.md).
 template <class Probe>
 struct Probed {
   static constexpr OperationInfo kInfo = Probe::kInfo;

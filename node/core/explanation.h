@@ -1,6 +1,6 @@
 // Explains why a member is in its state at this node: who accuses it and which accusations count, the state of its
-// window, the result of this node's own probe, and what is still missing for a death. State is local (PROTOCOL section
-// 5), so an operator must be able to ask each node for its own reasons.
+// window, the result of this node's own probe, and what is still missing for a death. State is local
+// (docs/protocol/detection.md), so an operator must be able to ask each node for its own reasons.
 //
 // This is only a report: it decides nothing, and reads the inputs that transitions.h decides by. It holds values, not
 // views, so it outlives the call. Times are ages, counted back from `at`, because the core has no calendar. Bounds are

@@ -3,7 +3,7 @@
 //
 // Changes are found by comparing: of each member there is a hash of what was last written. So nothing that changes a
 // member has to report it, and no report can be missing. Cost: one look at each member, at most once in ten seconds,
-// and only after a change; docs/guide/benchmarks.md has the times.
+// and only after a change.
 #pragma once
 
 #include "membership/table/member_log.h"

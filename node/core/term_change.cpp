@@ -1,4 +1,4 @@
-// How a node moves to the term of a new authority (docs/protocol/succession.md).
+// How a node moves to the term of a new authority (docs/protocol/authority.md).
 //
 // The rule is that nothing which an earlier term signed counts. So this file keeps what the order lists, and drops the
 // rest: it has no list of things that a thief may have done. The exception is the bans of a planned order.

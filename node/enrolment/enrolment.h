@@ -1,5 +1,5 @@
 // Gets a credential for an agent or an embedded node that starts with only an invitation
-// (docs/protocol/invitations.md). The node applies to members until it is admitted or is refused for good. This runs on
+// (docs/protocol/identity.md). The node applies to members until it is admitted or is refused for good. This runs on
 // the caller's loop and never blocks it. application_stream.h carries one attempt.
 //
 // It applies to the invitation's introducers and to the `join` addresses in turn, one at a time. It reads the

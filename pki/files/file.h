@@ -81,7 +81,7 @@ Fallible<void> check_private_directory(const std::filesystem::path& path);
 // Undoes Kubernetes's fsGroup, which opens a whole volume to one of this process's groups at each mount, and marks its
 // directories as setgid. Changes only a directory with that mark which is empty or holds this user's file `marker`, so
 // that a mistyped path cannot close a shared folder. Returns true if `path` is the root of such a volume: it belongs to
-// root and stays open to the group, and the caller accepts it without check_private_directory (docs/adr/0125).
+// root and stays open to the group, and the caller accepts it without check_private_directory (docs/adr/build.md).
 bool reclaim_volume(const std::filesystem::path& path, const char* marker);
 // Adds the suffix to the file's name (replacing an older file of that name), so that nothing is lost.
 void set_aside(const std::filesystem::path& path, const char* suffix = ".damaged");

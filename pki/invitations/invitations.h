@@ -1,4 +1,4 @@
-// The authority's decisions on invitations: pure functions of its ledger (docs/protocol/invitations.md).
+// The authority's decisions on invitations: pure functions of its ledger (docs/protocol/identity.md).
 #pragma once
 
 #include "pki/ledger.h"

@@ -1,5 +1,5 @@
 // What a succession is proposed from: a node's directory, the operator's wishes, and the former authority if it
-// survives (docs/protocol/proposals.md).
+// survives (docs/protocol/authority.md).
 #pragma once
 
 #include "pki/invitations/learning.h"

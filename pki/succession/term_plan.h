@@ -1,4 +1,4 @@
-// Decides what the root's order for a new term says: a pure function (docs/protocol/proposals.md).
+// Decides what the root's order for a new term says: a pure function (docs/protocol/authority.md).
 //
 // A planned succession changes nothing but the authority. After a leak, the order takes no root, feature, parameter or
 // view from the node unless the operator names it. The exception is the interval floor, which no rotation can change.

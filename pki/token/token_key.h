@@ -1,4 +1,4 @@
-// An Ed25519 key in a PKCS#11 token (docs/protocol/hardware-keys.md). These functions open p11-kit when they are first
+// An Ed25519 key in a PKCS#11 token (docs/protocol/authority.md). These functions open p11-kit when they are first
 // called; no program links it.
 //
 // The URI must match one token and one private key. The PIN is `pin`, otherwise the content of the URI's pin-source. It

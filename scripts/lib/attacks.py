@@ -228,7 +228,7 @@ def against(name, scenario, data):
     """What is meant to stop it; a mixture names the attacks that it is made of."""
     used = list(dict.fromkeys(a["behaviour"] for a in scenario["adversary"]))
     if not used:  # its scenario has the action `leak`
-        return "Defense: the root's [succession](../protocol/succession.md)."
+        return "Defense: the root's [succession](../protocol/authority.md#succession)."
     if used == [name] and name in data["behaviours"]:
         return f"Defense: {data['behaviours'][name]['against']}."
     alone = {b: f"[{b}](#{b})" if os.path.exists(os.path.join(SCENARIOS, b + ".toml")) else

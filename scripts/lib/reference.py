@@ -241,9 +241,9 @@ def http_api(node: Path) -> str:
         "[metrics](metrics.md) of the same name. [Concepts](../guide/concepts.md) explains the terms.",
         table(["Route", "Fields"], [[f"`{path}`", fields(shape)] for path, shape in shapes.items()]),
         "The status has these further fields while there is something to report: "
-        "[`invitations`](../protocol/invitations.md), [`lost_roles`](../protocol/renewal.md), "
-        "[`member_clock_warning`](../protocol/probes.md), [`newer_chain`](../protocol/rotation.md), "
-        "[`offenders`](../protocol/budgets.md), [`revoked_key`](../protocol/rotation.md#automatic-rotation) "
+        "[`invitations`](../protocol/identity.md#invitations), [`lost_roles`](../protocol/identity.md#renewal), "
+        "[`member_clock_warning`](../protocol/detection.md), [`newer_chain`](../protocol/keys.md), "
+        "[`offenders`](../protocol/overload.md#rate-limits), [`revoked_key`](../protocol/keys.md#automatic-rotation) "
         "and [`views`](../protocol/views.md).",
         "## Notices",
         "These are the values of `event` in `/v1/events`. `quorumor events`, [handlers](../guide/events.md) and the "
@@ -304,53 +304,10 @@ def scenarios(programs: Path) -> str:
     return page("Scenario keys", "`quorumor-sim keys` and `quorumor-sim list`", parts)
 
 
-# --- design decisions ---
-
-# The sections of the ADR index. Add a new ADR's number to one of them.
-SUBJECTS = {
-    "Failure detection": [11, 12, 19, 21, 28, 60, 73, 76, 78, 98, 144],
-    "Observers and the death quorum": [8, 9, 10, 18, 31, 40, 41, 42, 70, 75, 95, 99, 172],
-    "Identity, admission and the authority": [17, 20, 38, 43, 69, 96, 97, 120, 121, 122, 123, 126, 131, 146, 147, 150],
-    "Encryption and key rotation": [3, 13, 15, 23, 24, 29, 51, 59, 63, 115, 148, 149],
-    "Joins, syncs and eclipse": [25, 27, 44, 45, 50, 65, 68, 77, 80, 114],
-    "Gossip and peer selection": [5, 53, 54, 57, 64, 66, 71, 72, 74, 116, 127],
-    "Rate limits": [26, 37, 55],
-    "Networks and sites": [30, 81, 110, 117, 118, 119, 129],
-    "Events, handlers and application data": [16, 39, 47, 48, 49, 56, 62, 90, 91, 93, 100, 141, 142, 152, 160],
-    "Agreed views and the lease": [130, 140, 145],
-    "Formats, storage and versions": [2, 6, 7, 32, 52, 101, 103, 104],
-    "Structure of the code": [4, 33, 34, 35, 108, 109, 112, 151],
-    "Libraries and packages": [36, 106, 107, 124, 125, 143, 171, 173],
-    "Simulation and fuzzing": [14, 46, 67, 79],
-}
-
-
-def decision_file(number: int, title: str) -> str:
-    words = re.findall("[a-z0-9]+", re.sub(r"'|(?<=\d),", "", title.lower()))
-    return f"{number:04}-{'-'.join(words)}.md"
-
-
-def decisions() -> str:
-    rows = {}
-    for path in (ROOT / "docs/adr").glob("[0-9]*.md"):
-        number, _, title = path.read_text().partition("\n")[0].removeprefix("# ").partition(". ")
-        if path.name != (name := decision_file(int(number), title)):
-            sys.exit(f"reference.py: rename {path.name} to {name}, after its title")
-        rows[int(number)] = [f"[{number}]({name})", title]
-    listed = [number for numbers in SUBJECTS.values() for number in numbers]
-    if wrong := sorted(n for n in {*rows, *listed} if n not in rows or listed.count(n) != 1):
-        sys.exit(f"reference.py: the ADRs {wrong} each need a file, and one entry in SUBJECTS")
-    parts = ["Each architecture decision record (ADR) gives the reason for one decision. The "
-             "[protocol](../protocol/README.md) describes the current behavior."]
-    for subject, numbers in SUBJECTS.items():
-        parts += [f"## {subject}", table(["ADR", "Decision"], [rows[number] for number in numbers])]
-    return page("Design decisions", "the titles in docs/adr", parts)
-
-
 def pages(programs: Path) -> dict[str, str]:
     with agent(programs / "quorumor") as node:
         live = {"docs/reference/http-api.md": http_api(node), "docs/reference/metrics.md": metrics(node)}
-    return {**live, "docs/reference/commands.md": commands(programs), "docs/adr/README.md": decisions(),
+    return {**live, "docs/reference/commands.md": commands(programs),
             "docs/reference/configuration.md": configuration(programs),
             "docs/reference/scenarios.md": scenarios(programs)}
 

@@ -1,4 +1,4 @@
-// The access service decides which members may make this node's applications act (docs/protocol/rights.md). Start
+// The access service decides which members may make this node's applications act (docs/protocol/events.md). Start
 // reading this folder here.
 //
 // It holds the node's [[allow]] rules, says who a member is to them, and reports refusals. The services that give data

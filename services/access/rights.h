@@ -1,4 +1,4 @@
-// Decides what a member's signature is worth now (docs/protocol/rights.md).
+// Decides what a member's signature is worth now (docs/protocol/events.md).
 //
 // * A right needs the credential that signed, and every newer one that this node holds. So a member cannot keep a role
 //   by ignoring its renewal, and its data gains nothing from a later promotion.

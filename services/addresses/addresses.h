@@ -1,7 +1,7 @@
 // The address service records the address at which each member has answered this node. `quorumor render`, which fills
 // templates with the member list, prints only these, because a member can claim the address of any machine. This header
 // and addresses.cpp are the whole service. It has no messages of its own, and uses the pings of
-// docs/protocol/probes.md. A *try* is one round of pings, and perhaps dials, to a member's addresses.
+// docs/protocol/detection.md. A *try* is one round of pings, and perhaps dials, to a member's addresses.
 //
 //  * An answer is an ack that repeats the sequence of a ping to that address (return_path.h), or a TLS session that
 //    this node has dialled. The source of a datagram or of an inbound connection shows nothing: a router may share it.

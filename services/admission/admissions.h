@@ -1,4 +1,4 @@
-// Admits new nodes while the authority is offline (docs/protocol/invitations.md). Start reading this folder here. Any
+// Admits new nodes while the authority is offline (docs/protocol/identity.md). Start reading this folder here. Any
 // member takes an application on a TLS stream, checks it, and forwards it to the keymaster that its grant names. That
 // keymaster decides.
 //

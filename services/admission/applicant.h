@@ -1,4 +1,4 @@
-// A new node's side of an admission (docs/protocol/invitations.md). It needs no core: the driver opens one TLS stream
+// A new node's side of an admission (docs/protocol/identity.md). It needs no core: the driver opens one TLS stream
 // for each attempt, and passes the bytes.
 //
 // An application names one grant, so a member that replays it to other keymasters spends no further numbers. The node

@@ -1,4 +1,4 @@
-// The answer to an application (docs/protocol/invitations.md).
+// The answer to an application (docs/protocol/identity.md).
 //
 //   outcome u8 | application digest 32 | record bytes16 | zero padding to at least 65 bytes
 //

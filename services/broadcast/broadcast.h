@@ -1,5 +1,5 @@
 // The broadcast service: spreads other services' rumors along a tree (Plumtree).
-// Start reading this folder here; docs/protocol/tree.md has the protocol.
+// Start reading this folder here; docs/protocol/gossip.md has the protocol.
 //
 // Terms:
 //   origin     the member that has signed a rumor

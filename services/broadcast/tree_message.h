@@ -1,4 +1,4 @@
-// The payload of the broadcast tree's messages (docs/protocol/tree.md).
+// The payload of the broadcast tree's messages (docs/protocol/gossip.md).
 //
 //   kind u8 | id u64 ...
 //

@@ -1,4 +1,4 @@
-// The messages on the channels of calls (docs/protocol/calls.md).
+// The messages on the channels of calls (docs/protocol/data.md).
 //
 //   request   1 | id u64 | size u32 | timeout_ms u32 | gap_us u32 | name length u8 | name | data
 //   answer    2 | id u64 | size u32 | ending u8 | data

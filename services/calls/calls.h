@@ -1,4 +1,4 @@
-// The call service: one member asks another on their connection, and gets one answer (docs/protocol/calls.md). Start
+// The call service: one member asks another on their connection, and gets one answer (docs/protocol/data.md). Start
 // reading this folder here.
 //
 // A call runs at most once. A request or an answer is *small* if it fits in one message, and otherwise *large*. Each of

@@ -1,4 +1,4 @@
-// The operations of calls, their result, and their delivery at the receiver (docs/protocol/calls.md).
+// The operations of calls, their result, and their delivery at the receiver (docs/protocol/data.md).
 #pragma once
 
 #include "services/operations/fields.h"

@@ -1,5 +1,5 @@
 // Compares this node's wall clock with those of other members, and warns for as long as they differ
-// (docs/protocol/probes.md, "Clocks"). Events between two such members are dropped, and nothing else would show why.
+// (docs/protocol/detection.md, "Clocks"). Events between two such members are dropped, and nothing else would show why.
 // This is the file to start with. own_clock.h covers a clock that is too wrong to join with.
 //
 // A *question* is a note (an optional field) in a ping, with the sender's time. The *answer* in the ack repeats that

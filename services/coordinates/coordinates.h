@@ -1,4 +1,4 @@
-// Network coordinates: estimates of the round trip between any two members (docs/protocol/coordinates.md). No other
+// Network coordinates: estimates of the round trip between any two members (docs/protocol/sites.md). No other
 // part of the protocol reads them. This service sends no datagram, sets no timer and draws no random number.
 //
 // A *position* is a member's network coordinate, and that member is its *owner*. A position has *settled* once it rests

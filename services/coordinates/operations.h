@@ -1,4 +1,4 @@
-// Round trips between members, as one node sees them (docs/protocol/coordinates.md). No operation sends anything, and
+// Round trips between members, as one node sees them (docs/protocol/sites.md). No operation sends anything, and
 // each member in a request may be this node.
 #pragma once
 

@@ -1,4 +1,4 @@
-// The message by which a node tells another that a member's address has refused it (docs/protocol/crashes.md).
+// The message by which a node tells another that a member's address has refused it (docs/protocol/detection.md).
 //
 //     id 16 | generation u64
 #pragma once

@@ -1,5 +1,5 @@
 // Early failure: marks a member as failed within about a probe timeout if its process has ended on a machine that still
-// runs (docs/protocol/crashes.md). The kernel of that machine closes the connections, and refuses datagrams and dials.
+// runs (docs/protocol/detection.md). The kernel of that machine closes connections and refuses datagrams and dials.
 //
 // A *refusal* is an ICMP "port unreachable" or a refused TCP dial from the member's own address. A *hint* tells other
 // members of a refusal. A *process* is one run of a member's agent, identified by its generation.

@@ -1,4 +1,4 @@
-// Events that no single member can cause (PROTOCOL section 10). Each signer states the same name and payload in an
+// Events that no single member can cause (docs/protocol/events.md). Each signer states the same name and payload in an
 // event of its own. The application gets the event once, when k of the drawn members have signed. The policy draws and
 // counts the signers as it does the observers of a member. The draw is the same for all such events of an epoch, so
 // nobody can choose a name for which liars are drawn. B liars can neither cause an event nor prevent it.

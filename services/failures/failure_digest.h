@@ -1,5 +1,5 @@
-// Anti-entropy for failures (docs/protocol/probes.md, "Missed gossip"). The member digest covers only claims, and the
-// probe cycle takes up to two periods for each member. Without this service, a node that missed the gossip about a
+// Anti-entropy for failures (docs/protocol/detection.md, "Missed gossip"). The member digest covers only claims, and
+// the probe cycle takes up to two periods for each member. Without this service, a node that missed the gossip about a
 // crash would list the member as alive until the others omit it.
 //
 // A *note* is a small tagged field that a service adds to a message. A member is *condemned* if it has a death quorum

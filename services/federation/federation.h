@@ -1,4 +1,4 @@
-// Federation forwards events and queries between clusters (docs/protocol/federation.md). Start reading this folder
+// Federation forwards events and queries between clusters (docs/protocol/sites.md). Start reading this folder
 // here.
 //
 // Terms:

@@ -1,4 +1,4 @@
-// Another cluster whose events and queries gateways may forward into this one (docs/protocol/federation.md).
+// Another cluster whose events and queries gateways may forward into this one (docs/protocol/sites.md).
 #pragma once
 
 #include "crypto/primitives/sign.h"

@@ -1,4 +1,4 @@
-// Takes in announcements of epochs that begin or retire (PROTOCOL section 3). A keymaster decides when; this machine
+// Takes in announcements of epochs that begin or retire (docs/protocol/keys.md). A keymaster decides when; this machine
 // enforces the rules, so a keymaster that lies, hurries or forks costs this node only counters:
 //
 //  * Checks run cheapest first: would the announcement change anything; does it extend the chain that is held (no

@@ -1,4 +1,4 @@
-// Exchanges epoch keys between members, in pair-sealed frames (PROTOCOL section 3): a member that lacks a key asks a
+// Exchanges epoch keys between members, in pair-sealed frames (docs/protocol/keys.md): a member that lacks a key asks a
 // member that states that it holds the key; a holder gives it to members that are still entitled. Keys are never
 // pushed: each member that an announcement reaches asks for the key.
 //
@@ -11,7 +11,7 @@
 //   only if this node knows every revocation that the chain up to that epoch names. Why: otherwise this node could give
 //   the key to a revoked member. Limit for each member: Channel::keys.
 // * The key of a post-quantum epoch is sealed only under another such epoch. Members that share none sync instead,
-//   over hybrid TLS (docs/protocol/post-quantum.md). Either may be unable to dial the other, so both try.
+//   over hybrid TLS (docs/protocol/keys.md). Either may be unable to dial the other, so both try.
 // * Telling: a member that got the newest epoch's key says so to the keymaster that began the epoch, by one datagram
 //   (each frame states the newest epoch). The keymaster's operator waits for that, and other members are asked only
 //   later (holder_poll.h).

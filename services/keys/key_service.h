@@ -1,4 +1,4 @@
-// The key service replaces the cluster's key while the cluster runs (docs/protocol/rotation.md). Start reading this
+// The key service replaces the cluster's key while the cluster runs (docs/protocol/keys.md). Start reading this
 // folder here.
 //
 // `KeyService` connects key rotation to the messages, rumors and hooks of the membership protocol. The core constructs

@@ -1,4 +1,4 @@
-// The leader's lease: the right to act alone as the leader for some seconds (docs/protocol/lease.md). In one era, no
+// The leader's lease: the right to act alone as the leader for some seconds (docs/protocol/views.md). In one era, no
 // two honest members hold the lease of one scope at once. services/views/views.h defines view, era, voter and f.
 //
 // Terms:

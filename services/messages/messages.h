@@ -1,4 +1,4 @@
-// Acknowledged messages from one member's application to another's (docs/protocol/payloads.md).
+// Acknowledged messages from one member's application to another's (docs/protocol/data.md).
 //
 // Terms:
 //   letter    any datagram of this service: a message, a knock or a receipt

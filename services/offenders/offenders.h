@@ -1,4 +1,4 @@
-// Finds *offenders*: members that keep sending this node more than its rate limits allow (docs/protocol/budgets.md,
+// Finds *offenders*: members that keep sending this node more than its rate limits allow (docs/protocol/overload.md,
 // "Offenders"). They are only reported. The operator may evict one, so no member must be able to get another named.
 //
 // A refusal by the rate limits does not show that. Liars can make an honest member ping too often, they can forward its

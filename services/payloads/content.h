@@ -1,4 +1,4 @@
-// The bytes of one payload with their Merkle tree, whole or in part (docs/protocol/payloads.md).
+// The bytes of one payload with their Merkle tree, whole or in part (docs/protocol/events.md).
 //
 //   leaf = hash("quorumor chunk", chunk)          missing leaves up to a power of two are 32 zero bytes
 //   node = hash("quorumor chunk pair", left, right)

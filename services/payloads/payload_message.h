@@ -1,4 +1,4 @@
-// The messages of the payload channel (docs/protocol/payloads.md). Each has exactly one encoding.
+// The messages of the payload channel (docs/protocol/events.md). Each has exactly one encoding.
 //
 //   type u8 | size u32 | root 32 | ...
 //   1 have      asks u8 (0 or 1) | bitmap, one bit for each chunk

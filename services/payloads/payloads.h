@@ -1,5 +1,5 @@
 // The payload service: holds large payloads, and fetches them from other members in verified chunks. Events, messages
-// and answers carry only a manifest. Start reading this folder here; docs/protocol/payloads.md has the protocol.
+// and answers carry only a manifest. Start reading this folder here; docs/protocol/events.md has the protocol.
 //
 // Vocabulary:
 //  * A *manifest* is a payload's size and its *root*, the hash against which each *chunk* is verified.

@@ -1,4 +1,4 @@
-// Moves large payloads between members in verified chunks (docs/protocol/payloads.md). Receivers pull, so each chunk
+// Moves large payloads between members in verified chunks (docs/protocol/events.md). Receivers pull, so each chunk
 // arrives about once, and a silent member delays one chunk and not a subtree.
 //
 // Terms, in addition to those of payloads.h:

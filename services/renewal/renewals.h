@@ -1,6 +1,6 @@
 // Copies the authority's renewed credentials (*renewals*) to every member, and keeps them on disk. Every member needs
 // all of them, because a member that is off during a renewal may return through any member, long after all have
-// forgotten it (docs/protocol/renewal.md).
+// forgotten it (docs/protocol/identity.md).
 //
 // Start reading this folder here. renewal_store.h holds the renewals in hashed buckets, courier.h brings each to the
 // member that it is for, lost_roles.h reports members that ignore theirs, and commands.h is the driver's interface.

@@ -1,4 +1,4 @@
-// The results of one member's health checks, and their encoding (docs/protocol/state.md).
+// The results of one member's health checks, and their encoding (docs/protocol/data.md).
 #pragma once
 
 #include "base/names.h"

@@ -1,4 +1,4 @@
-// Member state: keys and values that only their member writes, copied to all members (docs/protocol/state.md).
+// Member state: keys and values that only their member writes, copied to all members (docs/protocol/data.md).
 //
 // Terms:
 //   owner    the member that writes a state

@@ -1,5 +1,5 @@
 // An *image* is one version of a member's keys and values. A *delta* has the entries that have changed since an earlier
-// version, its *start*. The *root* is the hash of an image, which the owner signs (docs/protocol/state.md).
+// version, its *start*. The *root* is the hash of an image, which the owner signs (docs/protocol/data.md).
 //
 // Each entry has the version that last changed it, and a deleted key stays as a tombstone. So any holder of an image
 // can produce the delta for any older version, back to `floor`. The root commits to all of it. Pure; entries are shared

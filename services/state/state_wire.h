@@ -1,5 +1,5 @@
 // The formats of member state: the signed head, the summary for anti-entropy, and the messages of the stream channel.
-// member_state.h defines the terms, and docs/protocol/state.md has the layouts. Decoders check sizes and ranges, but no
+// member_state.h defines the terms, and docs/protocol/data.md has the layouts. Decoders check sizes and ranges, but no
 // signature.
 #pragma once
 

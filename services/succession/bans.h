@@ -1,6 +1,6 @@
 // A *ban* keeps out a key that a planned order lists, although a former term had revoked, convicted or voided it.
 // Signing an order takes days. A member that is evicted in that time is still on the list, and could return by applying
-// the order itself (docs/protocol/succession.md). terms.h defines the terms.
+// the order itself (docs/protocol/authority.md). terms.h defines the terms.
 //
 // * Bans are decided from this node's verdicts and written before the new credential, because the new term drops the
 //   verdicts.

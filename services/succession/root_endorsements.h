@@ -1,4 +1,4 @@
-// Keeps the endorsements of term 1 in later terms, if a standby has named the first root (docs/protocol/succession.md).
+// Keeps the endorsements of term 1 in later terms, if a standby has named the first root (docs/protocol/authority.md).
 // A *standby* is a second key of the authority, and an *endorsement* is the record that authorizes it.
 //
 // A member that has been off since then has neither the root nor the standby's endorsement, and an order has no room

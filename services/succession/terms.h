@@ -1,5 +1,5 @@
 // Succession replaces the authority of a running cluster, as planned or after its key has leaked
-// (docs/protocol/succession.md). Start reading this folder here. `Terms` holds this node's root, and the order that
+// (docs/protocol/authority.md). Start reading this folder here. `Terms` holds this node's root, and the order that
 // began its term.
 //
 // Vocabulary:

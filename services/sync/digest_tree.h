@@ -9,7 +9,7 @@
 // * The key comes from the TLS session, so nobody can choose records whose digests collide or cancel in it.
 // * The tree exists only while a session compares it, as a sorted list with running sums: every branch's digest is a
 //   difference of two sums. Why: between sessions only the root is needed, for pings, and the table keeps that in O(1)
-//   per change, without memory for branches (docs/adr/0044-syncs-compare-a-digest-tree-built-on-demand.md).
+//   per change, without memory for branches (docs/adr/anti-entropy.md).
 //
 // Cost: building n log n (1 ms for 10,000 members), 16 bytes a member; a digest log n. Not thread-safe.
 #pragma once

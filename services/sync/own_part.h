@@ -1,6 +1,6 @@
-// Builds this side's part of a session, one chunk at a time (docs/protocol/sync.md, "Turns"). The order is revocations,
-// ring, members, differences, accusations, events. So the peer knows the revoked members before it gets the ring's
-// keys, and each accuser before its accusations. README.md defines the terms.
+// Builds this side's part of a session, one chunk at a time (docs/protocol/gossip.md, "Syncs"). The order is
+// revocations, ring, members, differences, accusations, events. So the peer knows the revoked members before it gets
+// the ring's keys, and each accuser before its accusations. README.md defines the terms.
 #pragma once
 
 #include "base/gcra.h"

@@ -1,5 +1,5 @@
-// Exchanges rings over streams, between members that have authenticated each other (PROTOCOL section 7). So a member
-// that missed any number of rotations, or lost its ring, returns with its credential alone, without an operator.
+// Exchanges rings over streams, between members that have authenticated each other (docs/protocol/gossip.md). So a
+// member that missed any number of rotations, or lost its ring, returns with its credential alone, without an operator.
 #pragma once
 
 #include "services/sync/foreign_exchange.h"

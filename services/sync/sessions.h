@@ -1,4 +1,4 @@
-// Joins, syncs and probes on authenticated connections (PROTOCOL section 7). After the hellos come the server's
+// Joins, syncs and probes on authenticated connections (docs/protocol/gossip.md). After the hellos come the server's
 // revocations, ring, both members' claims as it holds them, and its tree of members; then the same from the client, and
 // in turns only what differs (reconciliation.h). So the client knows its own past (the floors that others hold for it)
 // before it sends its own claim. A client that knows no member but itself is told all at once. Either side may lack a

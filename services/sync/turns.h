@@ -1,4 +1,4 @@
-// Defines which side of a session may send what after the hellos (PROTOCOL section 7), as a table in turns.cpp. A
+// Defines which side of a session may send what after the hellos (docs/protocol/gossip.md), as a table in turns.cpp. A
 // message that the table does not list is out of turn and ends the session, in one place (Sessions::on_frame).
 //
 //   a sync: client                server         a probe: client                server

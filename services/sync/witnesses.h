@@ -1,4 +1,4 @@
-// Reaches the witnesses of an epoch that a node cannot dial (docs/protocol/rotation.md, "Witnesses behind NAT").
+// Reaches the witnesses of an epoch that a node cannot dial (docs/protocol/keys.md, "Witnesses behind NAT").
 //
 // A node that has missed many rotations needs three *witnesses*: members that hold the new key
 // (services/keys/grafts.h). It shares no key with them, so it can dial only those with an open port. The others answer

@@ -1,4 +1,4 @@
-// How long each leader of one scope must wait for the lease (docs/protocol/lease.md, "Waiting"), computed only from the
+// How long each leader of one scope must wait for the lease (docs/protocol/views.md, "Waiting"), computed only from the
 // views that its process has held. The *full wait* is the lease's length plus 20 %, on the leader's own clock.
 //
 //  * A leader owes the full wait from the moment at which it learnt that it leads.

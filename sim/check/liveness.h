@@ -12,8 +12,8 @@
 //
 // A member that waits to join by seeds that are all gone gets other seeds when the world heals (run/setting.cpp).
 //
-// The limit (PROTOCOL section 5) is a sum of steps that may have to happen one after another. n machines, P the probe
-// period, T its timeout, W the shortest suspicion window, all by the scenario's settings:
+// The limit (docs/protocol/detection.md) is a sum of steps that may have to happen one after another. n machines, P the
+// probe period, T its timeout, W the shortest suspicion window, all by the scenario's settings:
 //   detection      12 P + 16 T   a turn in a shuffled cycle, a probe scaled by local health, observers' own probes
 //   windows        9 W           one at full length, and three shortest ones: two deferrals, one repeated probe
 //   dissemination  10 log2(n + 1) gossip intervals, once for accusations and once for cores

@@ -87,7 +87,7 @@ class QueriesAnswered final : public Checker {
     return std::nullopt;
   }
 
-  // An asker fetches 16 large answers at once, and the next 2 s later (docs/protocol/payloads.md).
+  // An asker fetches 16 large answers at once, and the next 2 s later (docs/protocol/events.md).
   static bool lacks_time(const Stage& stage, const Asked& asked) {
     constexpr std::int64_t kAtOnce = 16;
     const auto whole = std::ranges::count_if(asked.is_whole, [](const auto& entry) { return entry.second; });

@@ -1,5 +1,5 @@
 // An epoch is given up only by who can do without it: a member that obeys a retirement holds a newer key, and has heard
-// enough distinct members speak under one: half of those that it holds for alive, 32 at most (PROTOCOL section 3).
+// enough distinct members speak under one: half of those that it holds for alive, 32 at most (docs/protocol/keys.md).
 // Heard is any frame that it accepted, which is more than the acks to its own probes that the protocol counts, so this
 // never accuses who obeyed rightly. Of a frame that an attacker on the path passed on, its sealer is heard. Frames
 // inside relays' frames, parts and streams cannot be seen from outside: where those occur, the reader's own note of

@@ -1,4 +1,4 @@
-// The promises of a succession (docs/protocol/succession.md). `liveness` checks that every listed member enters the new
+// The promises of a succession (docs/protocol/authority.md). `liveness` checks that every listed member enters the new
 // term.
 #include "services/succession/terms.h"
 #include "membership/parts/cluster_features.h"

@@ -1,5 +1,5 @@
 // The results of a run: plain values, which the JSON, the page, `expect` and the figures of
-// docs/protocol/experiments.md all read. Names and units of figures are only in figures.h.
+// docs/reference/results.md all read. Names and units of figures are only in figures.h.
 #pragma once
 
 #include "sim/check/checker.h"

@@ -1,7 +1,7 @@
 // Draws a whole scenario from a seed: cluster, network, faults and adversaries, all within the bounds for which safety
 // is promised (docs/guide/security.md), then the healing and the liveness check. Settings that are not drawn have their
-// defaults. A new draw changes what seeds mean, so figures in docs/protocol/experiments.md name the version that they
-// were made with.
+// defaults.
+// A new draw changes what seeds mean.
 #pragma once
 
 #include "sim/scenario/scenario.h"

@@ -1,4 +1,4 @@
-// A thief of the authority's key (docs/protocol/succession.md, "What a thief can still do").
+// A thief of the authority's key (docs/protocol/authority.md, "What a thief can still do").
 //
 // It has the key of the term in which it is made, and the machines that it admits with that key. These run honest
 // cores, so they join, hold the cluster keys, and keep dialing after an order of the root. The thief sends its records

@@ -11,7 +11,7 @@
 
 namespace quorumor::sim {
 
-// The lease assumes that no clock is faster or slower than this (docs/protocol/lease.md).
+// The lease assumes that no clock is faster or slower than this (docs/protocol/views.md).
 inline constexpr std::uint32_t kDriftPpmMax = 90'000;
 
 class ProcessClock {

@@ -1,5 +1,5 @@
 // What the operator of a world does with a root: name it, sign its orders, and give them to a node
-// (docs/protocol/succession.md).
+// (docs/protocol/authority.md).
 #pragma once
 
 #include "services/succession/order/succession.h"

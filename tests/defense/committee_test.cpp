@@ -61,7 +61,7 @@ TEST_CASE("committee: what every subset counted one by one says, for few members
   }
 }
 
-// PROTOCOL section 6.
+// docs/protocol/quorum.md.
 TEST_CASE("committee: the protocol's table, beta 0.1 and epsilon 10^-4") {
   struct {
     std::size_t n, m, k;

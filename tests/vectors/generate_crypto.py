@@ -5,7 +5,7 @@
     generate_crypto.py --check   compares them with what it would write, and fails on a difference
 
 Only the standard library is used, and none of the project's code. The layouts below follow the comments of the
-headers in crypto/. A difference that is wanted needs an ADR and a new version number in the format.
+headers in crypto/. A difference that is wanted needs a decision and a new version number in the format.
 """
 import hashlib
 import pathlib

@@ -5,7 +5,7 @@
     generate_first_frame.py --check   compares it with what it would write, and fails on a difference
 
 Only the standard library is used, and none of the project's code. The layout follows the comment of
-wire/first_frame.h; the hello inside is `stream_hello` of messages.txt. A difference that is wanted needs an ADR.
+wire/first_frame.h; the hello inside is `stream_hello` of messages.txt. A difference that is wanted needs a decision.
 """
 import hashlib
 import pathlib

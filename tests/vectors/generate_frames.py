@@ -5,7 +5,7 @@
     generate_frames.py --check   compares it with what it would write, and fails on a difference
 
 Only the standard library is used, and none of the project's code. The layout follows the comment of wire/frame.h,
-the derivations those of crypto/. A difference that is wanted needs an ADR and a new frame type.
+the derivations those of crypto/. A difference that is wanted needs a decision and a new frame type.
 """
 import hashlib
 import pathlib

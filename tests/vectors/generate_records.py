@@ -5,7 +5,7 @@ implementation.
     generate_records.py           writes the file
     generate_records.py --check   compares it with what it would write, and fails on a difference
 
-Only the standard library is used, and none of the project's code. A difference that is wanted needs an ADR and a
+Only the standard library is used, and none of the project's code. A difference that is wanted needs a decision and a
 new version number in the format.
 """
 import hashlib

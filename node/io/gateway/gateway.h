@@ -1,5 +1,5 @@
 // Connects the pools of one agent: forwards events, queries, answers, bulletins and revocations between them
-// (docs/protocol/federation.md). It hears of events from the cores, so the agent's event sinks need not call it.
+// (docs/protocol/sites.md). It hears of events from the cores, so the agent's event sinks need not call it.
 #pragma once
 
 #include "node/io/runtime/runtime.h"

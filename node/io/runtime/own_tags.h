@@ -1,5 +1,5 @@
-// This node's own tags: those of its configuration, under the changes that commands have made while it ran. The changes
-// are kept in NODEDIR/tags, so neither a restart nor a new configuration undoes them.
+// This node's own tags: those of its configuration, under the changes that commands have made. NODEDIR/tags keeps only
+// the changes, so a restart or a reload does not undo them, and later edits of the configuration still take effect.
 //
 //   NODEDIR/tags   text; a line for each change: "set KEY VALUE" or "delete KEY"
 #pragma once

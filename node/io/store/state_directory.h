@@ -1,4 +1,4 @@
-// A node's directory (PROTOCOL section 9): mode 0700, files 0600; looser modes are refused.
+// A node's directory (docs/protocol/storage.md): mode 0700, files 0600; looser modes are refused.
 //   identity     "QIDEN1" | Ed25519 seed 32 | BLAKE2b-256 checksum; secret; damaged is a clear error
 //   credential   the bundle that the authority issued (crypto/identity/authority.h)
 //   ring         Keyring::serialize; secret; damaged is a clear error

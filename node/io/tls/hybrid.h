@@ -1,4 +1,4 @@
-// Whether the OpenSSL that this process has loaded offers the hybrid key exchange (docs/protocol/post-quantum.md). The
+// Whether the OpenSSL that this process has loaded offers the hybrid key exchange (docs/protocol/keys.md). The
 // answer may differ from the OpenSSL that the program was built with.
 #pragma once
 

@@ -1,5 +1,5 @@
 // Forward secrecy for TLS: a thief of this process's memory must not find secrets in OpenSSL's state that decrypt
-// recorded streams (docs/protocol/session-keys.md).
+// recorded streams (docs/protocol/keys.md).
 #pragma once
 
 namespace quorumor {

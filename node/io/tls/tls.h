@@ -1,4 +1,4 @@
-// TLS 1.3 as PROTOCOL section 7 requires: no tickets, no resumption, no early data, no compression, ALPN "quorumor/1",
+// TLS 1.3 (docs/protocol/wire.md): no tickets, no resumption, no early data, no compression, ALPN "quorumor/1",
 // and an ephemeral self-signed certificate without identity (generated at every start). The core authenticates the peer
 // inside the tunnel, over the exporter. The key exchange is hybrid if both sides have that (hybrid.h).
 #pragma once

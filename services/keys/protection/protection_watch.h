@@ -1,4 +1,4 @@
-// Keeps a keymaster from changing the cluster's parameters unnoticed (docs/protocol/protection.md). Start reading this
+// Keeps a keymaster from changing the cluster's parameters unnoticed (docs/protocol/quorum.md). Start reading this
 // folder here.
 //
 // The core keeps a ParameterHistory (history.h) in step with the ring, because its policies depend on it. This service

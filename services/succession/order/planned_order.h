@@ -1,7 +1,7 @@
 // The rules that keep a planned order from undoing recent changes, such as an eviction or a new member. They are pure
 // functions, for the commands and the simulator. ../terms.h defines the terms.
 //
-// The order restores the cluster as it was at the proposal, and signing it takes days (docs/protocol/proposals.md).
+// The order restores the cluster as it was at the proposal, and signing it takes days (docs/protocol/authority.md).
 #pragma once
 
 #include "services/succession/order/succession.h"

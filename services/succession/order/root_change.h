@@ -1,4 +1,4 @@
-// A change of the root, which takes two orders in one head (docs/protocol/succession.md).
+// A change of the root, which takes two orders in one head (docs/protocol/authority.md).
 //
 // A node that pins a root obeys only a chain in which that root has signed. So the former root signs an interim order,
 // which only names the new root, and the new root signs the order that begins the term.

@@ -1,5 +1,5 @@
 // The *head* of a succession: the root's orders from term 2 to the newest one. This file also decides whether a node
-// must obey them (docs/protocol/succession.md). ../terms.h defines the terms.
+// must obey them (docs/protocol/authority.md). ../terms.h defines the terms.
 //
 //   head   label str8 | record of term 1 bytes16
 //          | count u8 | {order | count u8 | {key index u8 | signature 64} ...} ...

@@ -1,4 +1,4 @@
-// A player's side of one stream that the agent has dialled: a join, a sync or a probe (docs/protocol/sync.md). A
+// A player's side of one stream that the agent has dialled: a join, a sync or a probe (docs/protocol/gossip.md). A
 // connection for channels is accepted, and its frames are ignored.
 #pragma once
 

@@ -1,4 +1,4 @@
-"""Real agents with agreed views, for agreed_views.py and view_figures.py."""
+"""Real agents with agreed views."""
 import json
 
 import networks

@@ -258,10 +258,6 @@ def recipes():
             and any(b.kind == "run" for b in blocks(p))]
 
 
-def is_decision(page):
-    return re.match(r"docs/adr/\d", page) is not None
-
-
 def prose(page):
     return re.sub(r"^```.*?^```", "", read(page), flags=re.M | re.S)
 
@@ -304,13 +300,12 @@ class Documents(unittest.TestCase):
 
     def test_every_page_with_commands_is_run(self):
         covered = ALONE + AT_FIVE + recipes() + NOT_RUN + [RUNBOOK, "docs/guide/serf.md", "model/README.md"]
-        self.assertEqual([p for p in pages() if p not in covered and not is_decision(p)
-                          and any(b.kind == "run" for b in blocks(p))], [])
+        self.assertEqual([p for p in pages() if p not in covered and any(b.kind == "run" for b in blocks(p))], [])
 
     def test_configuration_examples_are_valid(self):
         root = self.directory().root
         examples = [(p, b) for p in pages() for b in blocks(p) if b.language == "toml"
-                    and p not in ("docs/development/simulator.md", "sim/README.md") and not is_decision(p)]
+                    and p not in ("docs/development/simulator.md", "sim/README.md")]
         self.assertGreater(len(examples), 5)
         added = os.path.join(root, "agent.d")
         os.mkdir(added, 0o755)
@@ -341,7 +336,7 @@ class Documents(unittest.TestCase):
 
     def test_commands_exist(self):
         known, wrong, checked = Help(), [], 0
-        for page in itertools.filterfalse(is_decision, pages()):
+        for page in pages():
             for line, command in commands(page):
                 if command.startswith('"'):  # a string, such as a signature's domain
                     continue
@@ -373,7 +368,7 @@ class Documents(unittest.TestCase):
         files = self.files()
         files |= {os.path.basename(f) for f in files}
         folders = {f.split("/")[0] for f in files if "/" in f}
-        named = [(page, path) for page in itertools.filterfalse(is_decision, pages())
+        named = [(page, path) for page in pages()
                  for path in re.findall(r"`((?:[\w.-]+/)*[\w.-]+\.(?:h|cpp|py|capnp)|(?:[\w.-]+/)+[\w.-]+\.(?:txt|toml|md))`",
                                         read(page))
                  if "/" not in path or path.split("/")[0] in folders]
@@ -396,8 +391,7 @@ class Documents(unittest.TestCase):
         self.assertEqual([p for p in pages() if p.startswith("docs/") and p not in listed], [], "no index links to these")
 
     def test_pages_that_the_sources_cite_exist(self):
-        """In comments, help texts and messages: paths under docs/, ADR numbers, and sections of the protocol."""
-        sections = set(re.findall(r"^\| (\d+) \|", read("docs/protocol/README.md"), re.M))
+        """In comments, help texts and messages: paths under docs/."""
         broken, cited = [], 0
         for name in sorted(self.files()):
             if re.match(r"fuzz/corpus/|tests/compat/\w+/", name) or name.endswith(".patch"):
@@ -405,10 +399,8 @@ class Documents(unittest.TestCase):
             with open(os.path.join(ROOT, name), encoding="utf-8", errors="replace") as file:
                 text = file.read()
             paths = re.findall(r"(?<![\w/])docs/[\w/-]+\.(?:md|json|yml|svg)", text)
-            paths += [f"docs/adr/{int(n):04}-*" for n in re.findall(r"(?:docs/adr/|\bADR )(\d+)", text)]
             cited += len(paths)
             broken += [f"{name}: {p}" for p in paths if "NAME" not in p and not glob.glob(p, root_dir=ROOT)]
-            broken += [f"{name}: section {n}" for n in re.findall(r"PROTOCOL sections? (\d+)", text) if n not in sections]
         self.assertGreater(cited, 100)
         self.assertEqual(broken, [])
 

@@ -51,7 +51,7 @@ SETTLE = 8
 
 
 def death_bounds(preset: str) -> tuple[float, float]:
-    """The least and the most seconds from kill -9 to a death among five members (docs/protocol/probes.md, states.md).
+    """The least and the most seconds from kill -9 to a death among five members (docs/protocol/detection.md).
 
     No death comes before the shortest suspicion timeout. The latest one takes these steps, in periods:
         7    until a survivor probes the victim: first in one shuffled round of four members, and last in the next

@@ -186,7 +186,7 @@ def run_script(clusters):
 
 
 def without_known_differences(name, events):
-    """Removes from Serf's events for one name those that docs/protocol/serf-rpc.md lists as different."""
+    """Removes from Serf's events for one name those that docs/reference/serf-rpc.md lists as different."""
     kept = []
     for before, now in zip([("",)] + events, events):
         if (before[0], now[0]) == ("member-failed", "member-leave"):

@@ -3,7 +3,7 @@
 
     serf_replies.py PATH_TO_QUORUMOR
 
-A conversation that differs must quote its entry in docs/protocol/serf-rpc.md. Exit code 77: Serf is not installed.
+A conversation that differs must quote its entry in docs/reference/serf-rpc.md. Exit code 77: Serf is not installed.
 """
 import os
 import pathlib
@@ -187,7 +187,7 @@ SAME = {
     "filter with an impossible name": event({"Name": "e", "Payload": "v"}, "user:two words,user:e"),
     "rising LTime": event_times,
 }
-# By the words of the entry in docs/protocol/serf-rpc.md.
+# By the words of the entry in docs/reference/serf-rpc.md.
 DIFFERENT = {
     "A wrong or missing key ends the connection": lambda c: c.handshake().call("auth", ["barley"]).call("auth", [KEY]),
     "A field of the wrong type": one("event", {"Name": 7}),
@@ -254,7 +254,7 @@ class Replies(unittest.TestCase):
                 self.assertEqual(theirs, ours)
 
     def test_listed_differences(self):
-        page = (ROOT / "docs/protocol/serf-rpc.md").read_text(encoding="utf-8")
+        page = (ROOT / "docs/reference/serf-rpc.md").read_text(encoding="utf-8")
         for words, converse in DIFFERENT.items():
             with self.subTest(words):
                 self.assertNotEqual(*self.heard(converse))

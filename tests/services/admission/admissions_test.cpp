@@ -1,4 +1,4 @@
-// Invitations, and attacks on each of their six rules (docs/protocol/invitations.md) by a thief with a token and by a
+// Invitations, and attacks on each of their six rules (docs/protocol/identity.md) by a thief with a token and by a
 // keymaster that lies.
 #include "defense/proof/equivocation.h"
 #include "invitation_lab.h"

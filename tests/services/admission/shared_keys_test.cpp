@@ -1,4 +1,4 @@
-// One key belongs to one member (docs/protocol/invitations.md).
+// One key belongs to one member (docs/protocol/identity.md).
 #include "services/admission/shared_keys.h"
 
 #include "invitation_lab.h"

@@ -1,4 +1,4 @@
-// The feature post-quantum in the core (docs/protocol/post-quantum.md). tests/e2e/keys/post_quantum.py tests real TLS.
+// The feature post-quantum in the core (docs/protocol/keys.md). tests/e2e/keys/post_quantum.py tests real TLS.
 #include "services/joining/commands.h"
 #include "services/keys/keymaster/commands.h"
 #include "services/revocation/commands.h"

@@ -1,4 +1,4 @@
-// Renewal of session keys in whole clusters (docs/protocol/session-keys.md): what a recorder learns from a theft, and
+// Renewal of session keys in whole clusters (docs/protocol/keys.md): what a recorder learns from a theft, and
 // that members notice nothing.
 #include "sim/world/process.h"
 #include "support/labs/rotation_lab.h"

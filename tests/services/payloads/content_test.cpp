@@ -37,7 +37,7 @@ TEST_CASE("a chunk fails with other bytes, another proof, another index or anoth
 }
 
 TEST_CASE("the root of a payload is fixed") {
-  // Computed with Python's hashlib from the formulas in docs/protocol/payloads.md.
+  // Computed with Python's hashlib from the formulas in docs/protocol/events.md.
   CHECK(to_hex(PayloadContent(make_payload(std::string(40'000, 'a'))).manifest().root) ==
         "63848e8eb7689e01a17af5eb0f3f011b62d77842252ccb05e1d2f3d6002b64fa");
 }

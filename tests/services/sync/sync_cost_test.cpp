@@ -1,5 +1,4 @@
-// What a sync costs between two members of a cluster of 1,000, in bytes of both directions and in changes of turn. The
-// bounds are those of docs/guide/benchmarks.md, "Syncs".
+// What a sync costs between two members of a cluster of 1,000, in bytes of both directions and in changes of turn.
 #include "services/sync/sync_lab.h"
 #include "wire/first_frame.h"
 

@@ -1,4 +1,4 @@
-// Links while session keys are renewed (docs/protocol/session-keys.md).
+// Links while session keys are renewed (docs/protocol/keys.md).
 #include <doctest/doctest.h>
 
 #include "wire/frames/fixture.h"
