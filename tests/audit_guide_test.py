@@ -55,7 +55,7 @@ class AuditGuide(unittest.TestCase):
                 self.assertTrue((ROOT / path).exists() and f'"{name}|' in read("fuzz/CMakeLists.txt"))
 
     def test_attacks_exist(self):
-        for name, anchor in self.links(r"([^\]]+)", r"\.\./reference/attacks\.md#([\w-]+)"):
+        for name, anchor in self.links(r"([^\]]+)", r"\.\./\.\./sim/scenarios/attacks/([\w-]+)\.toml"):
             with self.subTest(name):
                 self.assertEqual(tomllib.loads(read(f"sim/scenarios/attacks/{anchor}.toml"))["name"], name)
 

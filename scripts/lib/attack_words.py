@@ -133,7 +133,8 @@ Each cell shows SWIM + Lifeguard → quorumor, or a single value if both are equ
   nobody was suspected.
 * **Datagrams/s** (`messages_sent`): datagrams sent per member. An idle member sends 2.
 
-In the detailed tables, "tested" is the bound that the test `sim_scenarios` enforces.
+Each attack links to its scenario, which describes it, and has the bounds that the test `sim_scenarios` enforces.
+`quorumor-sim list --behaviours` names the defense against each behaviour.
 """
 
 PLOT = """

@@ -6,8 +6,8 @@
   attacks.py describe SIM  updates the descriptions of the behaviours from SIM, then draws. No runs
   attacks.py check SIM     says what is missing or stale in the page; SIM is quorumor-sim. No runs
 
-No sentence of the page is written twice: what an attack does is its scenario's description, and what stands against a
-behaviour is told by `quorumor-sim list --behaviours`.
+The page has one row for each attack. What it does is in its scenario's description, and what stands against a behaviour
+is told by `quorumor-sim list --behaviours`.
 """
 import glob
 import json
@@ -130,13 +130,6 @@ def cell(figure, value):
     return show(value) + (" s" if name.endswith("_s") else "")
 
 
-def limit(figure, bound):
-    """A bound of [expect], in the unit of the column beside it."""
-    if cell(figure, 0).endswith("%"):
-        bound = re.sub(r"\d+(?:\.\d+)?", lambda n: f"{100 * float(n.group()):g}", bound) + " %"
-    return f"`{bound}`"
-
-
 def figure_of(arms, arm, figure):
     figures = arms.get(arm, {}).get("figures", {})
     # Whoever has just joined is not held for alive by all either, and nobody doubts it.
@@ -173,6 +166,10 @@ def label(figure):
     return LABELS.get(figure.split(".")[0]) or figure.replace("_", " ")
 
 
+def link(name):
+    return f"[{name}](../../sim/scenarios/attacks/{name}.toml)"
+
+
 def families(known):
     """[(title, sentence, [names of attacks])]; an attack belongs where its first behaviour does."""
     first = {name: next((a["behaviour"] for a in s["adversary"]), None) for name, s in known.items()}
@@ -184,13 +181,13 @@ def families(known):
 
 def overview(known, data):
     lines = ["| attack | declared dead | in doubt | datagrams/s | other effect |", "|---|---|---|---|---|"]
-    for title, _, names in families(known):
-        lines.append(f"| **{title}** | | | | |")
+    for title, about, names in families(known):
+        lines.append(f"| **{title}.** {' '.join(about.split())} | | | | |")
         for name in names:
             arms, after, bold = data["attacks"].get(name, {}), aim(known[name]), reached(name, known[name], data)
             cells = [both(arms, f, bold) for f in ALWAYS]
             cells.append(f"{label(after)}: {both(arms, after, bold)}" if after else "")
-            lines.append(f"| [{name}](#{name}) | " + " | ".join(cells) + " |")
+            lines.append(f"| {link(name)} | " + " | ".join(cells) + " |")
     return "\n".join(lines)
 
 
@@ -200,41 +197,13 @@ def promises(arms):
             if arms.get(arm, {}).get("broken")]
 
 
-def verdict(arms):
+def verdicts(known, data):
     """What must not be overlooked: broken promises, and figures that are missing."""
-    if not arms:
-        return "\n**Not measured yet**: run `scripts/figures attacks`.\n"
-    return "".join(f"\n**Not as promised** ({title}): {what}.\n" for title, what in promises(arms))
-
-
-def section(name, scenario, data):
-    arms = data["attacks"].get(name, {})
-    bounds = {f: (ours, plain) for f, ours, plain in tests(scenario)}
-    rows = ["| | SWIM + Lifeguard | quorumor | tested |", "|---|---|---|---|"]
-    for figure in dict.fromkeys([*ALWAYS, *bounds]):
-        test = ", ".join(arm + limit(figure, bound)
-                         for arm, bound in zip(("", "without the defense "), bounds.get(figure, ())) if bound)
-        values = [cell(figure, figure_of(arms, a, figure)) for a in (PLAIN, OURS)]
-        rows.append(f"| {label(figure)} | {values[0]} | {values[1]} | {test} |")
-    runs, lasts = arms.get(OURS, {}).get("runs", 0), re.sub(r"(?<=\d)(?=[a-z])", " ", scenario["duration"])
-    how = (f"`quorumor-sim run attacks/{name}`: {scenario['cluster']['nodes']} members, "
-           f"{runs} run{'s' * (runs != 1)} of "
-           f"{lasts} ([scenario](../../sim/scenarios/attacks/{name}.toml)).")
-    return "\n".join([f"### {name}\n", wrapped(scenario["description"]), verdict(arms), *rows, "",
-                      wrapped(against(name, scenario, data)), "", how, ""])
-
-
-def against(name, scenario, data):
-    """What is meant to stop it; a mixture names the attacks that it is made of."""
-    used = list(dict.fromkeys(a["behaviour"] for a in scenario["adversary"]))
-    if not used:  # its scenario has the action `leak`
-        return "Defense: the root's [succession](../protocol/authority.md#succession)."
-    if used == [name] and name in data["behaviours"]:
-        return f"Defense: {data['behaviours'][name]['against']}."
-    alone = {b: f"[{b}](#{b})" if os.path.exists(os.path.join(SCENARIOS, b + ".toml")) else
-             "`{}` ({what}; defense: {against})".format(b, **data["behaviours"].get(b, {"what": "", "against": ""}))
-             for b in used}
-    return f"Combines: {', '.join(alone.values())}."
+    lines = [f"* {link(name)} is not measured yet: run `scripts/figures attacks`.\n"
+             for name in known if not data["attacks"].get(name)]
+    lines += [f"* {link(name)} breaks a promise with {title}: {what}.\n"
+              for name in known for title, what in promises(data["attacks"].get(name, {}))]
+    return "".join(["\n", *lines]) if lines else ""
 
 
 def succeed(known, data):
@@ -243,12 +212,12 @@ def succeed(known, data):
         harms = [f"{label(f)}: {cell(f, figure_of(data['attacks'].get(name, {}), OURS, f))}"
                  for f in reached(name, scenario, data)]
         if harms:
-            lines.append(f"* [{name}](#{name}): {', '.join(harms)}.")
+            lines.append(f"* {link(name)}: {', '.join(harms)}.")
     return "\n".join(lines)
 
 
 def links(names):
-    return ", ".join(f"[{n}](#{n})" for n in names) or "none"
+    return ", ".join(f"`{n}`" for n in names) or "none"
 
 
 def sums(known, data):
@@ -280,9 +249,7 @@ def page(data):
     known = scenarios()
     numbers = sums(known, data)
     findings = "\n".join(wrapped(f"* {finding}".format(**numbers), "  ") for finding in FINDINGS)
-    parts = [OPENING.format(findings=findings, **numbers), overview(known, data), PLOT]
-    for title, about, names in families(known):
-        parts += [f"## {title}\n\n{about}\n"] + [section(n, known[n], data) for n in names]
+    parts = [OPENING.format(findings=findings, **numbers), overview(known, data) + verdicts(known, data), PLOT]
     return "\n".join(parts + [NOT_STOPPED.format(succeed=succeed(known, data))])
 
 
