@@ -24,7 +24,8 @@ std::optional<std::size_t> least_unstorable_size(const Protection& protection) {
 
 Protection protection_in_force(const Protection& stated, const Protection& minimum, std::size_t members) {
   const Protection mixture = stricter_of(stated, minimum);
-  if (mixture.is_valid() && can_store_quorum(mixture, members)) return mixture;
+  // `stated` can be invalid itself, as the strictest fields of several epochs. The minimum must not weaken that.
+  if ((mixture.is_valid() || !stated.is_valid()) && can_store_quorum(mixture, members)) return mixture;
   return minimum.defense ? minimum : stated;  // a fallback must not switch the defense off
 }
 

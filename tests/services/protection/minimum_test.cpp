@@ -16,6 +16,7 @@ TEST_CASE("minimum: the stricter value of each field, unless that is invalid or 
   CHECK(protection_in_force({false, 200'000, 2, false}, usual, 10) == Protection{true, 200'000, 4, false});
   CHECK(protection_in_force(third, on_path, 10) == on_path);
   CHECK(protection_in_force(on_path, third, 10) == third);
+  CHECK(protection_in_force(stricter_of(on_path, third), usual, 10) == stricter_of(on_path, third));
   CHECK(protection_in_force(extreme, usual, 2048) == extreme);
   CHECK(protection_in_force(extreme, usual, 2049) == usual);
   CHECK(protection_in_force(extreme, kWeakestProtection, 2049) == extreme);
