@@ -136,11 +136,16 @@ class Cache {
     while (!keys.empty() && number == latest_hand_over_) {
       const std::string key = keys.back();
       const quorumor::OwnersInfo owners = node_->owners(key, kReplicas);
+      const bool is_owner = std::ranges::any_of(owners.members, &quorumor::ViewMemberInfo::self);
+      // The planted bug hands over only the keys that this node loses. After a crash, no running node loses any.
+      if (has_planted_bug_ && is_owner) {
+        keys.pop_back();
+        continue;
+      }
       const Outcome copied = co_await exchange(owners, key, entries_.at(key));
       if (number != latest_hand_over_ || owners.token != node_->owners(key).token) continue;
-      // The planted bug is content with a majority. The owner that lacks the key is often the last to learn the view.
-      if (has_planted_bug_ ? 2 * copied.answers > owners.members.size() : copied.is_complete) {
-        if (std::ranges::none_of(owners.members, &quorumor::ViewMemberInfo::self)) entries_.erase(key);
+      if (copied.is_complete) {
+        if (!is_owner) entries_.erase(key);
         keys.pop_back();
       } else {
         const auto pause = std::chrono::milliseconds(200 + quorumor::random_bits(node_.get_executor()) % 200);
