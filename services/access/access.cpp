@@ -222,7 +222,9 @@ bool Access::admits_to_handlers(AllowKind kind, const Delivery& data) {
 std::vector<std::string> Access::untrusted_senders() const {
   std::vector<std::string> out;
   for (const Untrusted& one : untrusted_) {
-    const bool is_settled = rules_.find(one.what.kind, one.what.name) || is_trusted_now(one.id);
+    const Member* const sender = s_.table.find(one.id);
+    const bool is_evicted = sender != nullptr && sender->state == MemberState::evicted;
+    const bool is_settled = is_evicted || rules_.find(one.what.kind, one.what.name) || is_trusted_now(one.id);
     if (!is_settled && s_.now < one.at + kUntrustedKept) out.push_back(one.text);
   }
   return out;

@@ -137,6 +137,9 @@ class Defaults(Case):
             self.assertEqual("warning" in said, name == "server", said)
             self.expect_runs(*(f"{what}/{name}" for what in ("e", "q", "m", "c", "kset")))
 
+        self.order("revoke", "till", "--reason", "stolen")
+        wait(lambda: "name:till" not in self.at("server", "check", code=None), PATIENCE)
+
     def test_reports_show_who_can_run_a_handler(self):
         self.form(["user:e", "checks"], {"op": ["ops"], "till": []})
         for name, signers in (("", 0), ("till", 0), ("op", 1), ("k1", 1), ("server", 1)):
