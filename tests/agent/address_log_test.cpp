@@ -14,7 +14,13 @@ Endpoint log_address(const char* text) { return Endpoint::parse(text).value(); }
 struct AddressLogLab {
   boost::asio::io_context loop;
   std::vector<Endpoint> claimed{log_address("10.0.0.5:7947")};
-  MemberView member{.name = "web", .state = MemberState::alive, .endpoints = &claimed};
+  MemberView member = [this] {
+    MemberView out{};
+    out.name = "web";
+    out.state = MemberState::alive;
+    out.endpoints = &claimed;
+    return out;
+  }();
   std::string lines;
   AddressLog log{loop, [this](const AddressLog::Visit& visit) { visit(member); },
                  [this](std::string_view /*member*/, const std::string& line, bool is_initial) {

@@ -139,7 +139,8 @@ class StolenKeymaster(unittest.TestCase):
                 metrics, report = self.metrics(name), self.protection(name)
                 self.assertEqual([metrics[gauge] for gauge in GAUGES], [has_defaults, not has_defaults, 0])
                 self.assertEqual((report["stated"]["defense"], report["stated"]["beta"]), (False, "0.05"))
-                self.assertEqual(report["in_force"], self.before[name]["in_force"] if has_defaults else report["stated"])
+                in_force = self.before[name]["in_force"] if has_defaults else report["stated"]
+                self.assertEqual(report["in_force"], in_force)
 
     def expect_as_before(self):
         for name in HONEST:

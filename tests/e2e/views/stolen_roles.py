@@ -64,6 +64,7 @@ class Voter(Case):
         # The thief has k2. A voter repeats its stored votes only while a change is due, here the removal of n4.
         c.kill("k2", "k3", "n4")
         Path(c.path("k2/votes")).write_bytes(votes_in_last_round(c.ask("k1", "status")["cluster"], view))
+        Path(c.path("k2/votes.stamp")).unlink()
         c.launch("k2", ["k1"])
         wait(lambda: "last round" in self.views_check("k1"), 40, "k1 to report the last round")
         self.assertRegex(self.views_check("k1"), "^FAILED.*start-views")
@@ -123,7 +124,7 @@ class Keymaster(Case):
 
     def test_start_views_warns_of_a_beta_that_a_keymaster_has_lowered(self) -> None:
         c = self.c
-        Path(c.path("fast.toml")).write_text('minimum.beta = 0\nbootstrap.epoch_interval_min = "1s"\n', encoding="utf-8")
+        Path(c.path("fast.toml")).write_text('minimum.beta = 0\nbootstrap.epoch_interval_min = "1s"\n', "utf-8")
         c.add("k1", more=["--config", c.path("fast.toml")])
         signing = ("start-views", "--from", c.path("k1"), "--out")
         self.assertNotIn("fewer liars", self.authority(*signing, c.path("usual")))

@@ -65,8 +65,11 @@ TEST_CASE("triage: without a quorum, all lost members fail after about one dial 
     CHECK(lab.member(i).is_failed() == is_lost);
     if (!is_lost) CHECK(!lab.has_accused(i));
   }
-  // Syncs and the idle connection dial too.
-  CHECK(lab.dials.size() <= 2 * (TriageLab::kMembers - TriageLab::kSurvivors) + 1);
+  std::size_t dials = 0;  // syncs and the idle connection dial too
+  for (std::size_t i = TriageLab::kSurvivors; i < TriageLab::kMembers; ++i) {
+    dials += static_cast<std::size_t>(std::ranges::count(lab.dials, lab.f.person(i).endpoint, &StreamRequest::to));
+  }
+  CHECK(dials < 2 * (TriageLab::kMembers - TriageLab::kSurvivors));
   lab.lag_for(30 + Triage::kHold);
   CHECK(!lab.triage().is_on());
 }

@@ -70,7 +70,8 @@ TEST_CASE("quorum event: statements from both sides of a step back of the clock 
   lab.world.run_for(1s);
   for (std::size_t i = 0; i < 12; i += 2) REQUIRE_FALSE(lab.sign(i, "deploy"));
   // The step makes each signer take a new generation and catch up. Its events wait for both (event_sequencer.h).
-  REQUIRE(lab.world.run_until([&] { return lab.told("deploy") > 0; }, 20s));
+  // The other half must sign within 5 s of the step, or its statements are too far ahead to count.
+  REQUIRE(lab.world.run_until([&] { return lab.told("deploy") > 0; }, 3900ms));
   for (std::size_t i = 1; i < 12; i += 2) REQUIRE_FALSE(lab.sign(i, "deploy"));
   lab.world.run_for(10s);
   CHECK(lab.told("deploy") == 12);
