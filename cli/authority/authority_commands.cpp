@@ -60,7 +60,7 @@ std::string next_steps(const AuthorityOptions& o) {
          "  quorumor authority admit --authority " +
          dir + authority_passphrase_option() +
          " --name NAME --role keymaster --dir NODEDIR\n"
-         "Do the same for each other node. Give --role keymaster to only a few, such as three.\n";
+         "Do the same for each other node. Give --role keymaster to only a few, such as four.\n";
 }
 
 Fallible<int> init(const AuthorityOptions& o) {
