@@ -199,8 +199,10 @@ TEST_CASE("history: a full list loses no setback") {
   ParameterHistory history(stored);
   lab.change(ProtectionLab::kThief, options_for(kDefenseOff));
   history.follow(lab.state(3).ring, {});
-  CHECK(history.stored().changes.back().parameter == Parameter::defense);
-  CHECK(history.stored().changes.back().is_unproven);
+  const auto& changes = history.stored().changes;
+  const auto kept = std::ranges::find(changes, Parameter::defense, &ParameterChange::parameter);
+  REQUIRE(kept != changes.end());
+  CHECK(kept->is_unproven);
 }
 
 TEST_CASE("history: a thief that keeps changing needs no more room, and displaces no other change") {

@@ -20,6 +20,7 @@ ByteVector fields_from(std::string_view hex) { return from_hex(hex).value(); }
 Body extended_body() {
   Body body;
   body.id = test::filled<16>(0x10);
+  body.protocol_min = 1;
   body.protocol_max = 2;
   body.endpoints = {Endpoint::v4(192, 0, 2, 7, 7947)};
   body.metadata = to_vector(as_bytes("role=web"));
