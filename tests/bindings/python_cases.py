@@ -97,9 +97,10 @@ class Blocking(unittest.TestCase):
         self.node.broadcast("here", zone="east")
         event = next_of(self.node, quorumor.Event, member="py")
         self.assertEqual((event.name, event.zone), ("here", "east"))
-        self.node.propose("agreed", "v3")  # one signature is a quorum among three members
+        self.node.propose("agreed", "v3")
+        at("n1", "event", "--quorum", "agreed", "v3")
         event = next_of(self.node, quorumor.Event, name="agreed")
-        self.assertEqual((event.payload, event.signers), (b"v3", ["py"]))
+        self.assertEqual((event.payload, event.signers), (b"v3", ["n1", "py"]))
 
     def test_messages(self):
         self.node.send("n1", "job", b"\0")

@@ -79,9 +79,10 @@ TEST_CASE("on_payload gets events of every size, and on_event only those that it
   const Arrival other = all.next();
   CHECK(other.event.member == "n2");
   CHECK(*other.payload == *sample(513));
+  pair.a->propose_shared("agreed", sample(70'000));
   pair.b->propose_shared("agreed", sample(70'000));
   const Arrival agreed = all.next();
-  CHECK(agreed.event.signers == std::vector<std::string>{"n2"});
+  CHECK(agreed.event.signers == std::vector<std::string>{"n1", "n2"});
   CHECK(*agreed.payload == *sample(70'000));
 
   pair.b->broadcast("small", *sample(512));

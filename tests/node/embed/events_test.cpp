@@ -73,14 +73,15 @@ TEST_CASE("a program believes some events only of a quorum, and never hears othe
   CHECK_THROWS_AS(a->broadcast("deploy", "v1"), Error);  // nobody configured as this node would hear it
   b->broadcast("debug.x", "");
   b->broadcast("deploy", "v1");
-  b->propose("deploy", "v2");  // of two members one is a quorum
+  b->propose("deploy", "v2");
+  a->propose("deploy", "v2");
   b->broadcast("hello", "");
   std::unique_lock lock{mutex};
   REQUIRE(changed.wait_for(lock, test::kPatience, [&] { return heard.size() == 2; }));
   for (const UserEvent& event : heard) {
     const bool is_deploy = event.name == "deploy";
     CHECK(event.payload == (is_deploy ? "v2" : ""));
-    CHECK(event.signers == (is_deploy ? std::vector<std::string>{"n2"} : std::vector<std::string>{}));
+    CHECK(event.signers == (is_deploy ? std::vector<std::string>{"n1", "n2"} : std::vector<std::string>{}));
   }
   lock.unlock();
   options.refused_events = {"Not A Name"};
