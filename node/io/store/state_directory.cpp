@@ -132,6 +132,9 @@ Fallible<void> StateDirectory::install_bundle(const Bundle& bundle) const {
                   bundle.label +
                   "'; a node in another cluster needs another directory (`quorumor node init --dir NEWDIR`)");
     }
+    // A failed first start has left these, without any vote, for the former cluster.
+    std::error_code ignored;
+    for (const std::string_view name : {kVoteStampName, kVoteFileName}) fs::remove(path_ / name, ignored);
   } else if (const auto term = old ? old.value().authorities().term() : Term{}; old && !is_of_term(bundle, term)) {
     // A bundle states its term on its own authority's word, so it must not replace the root.
     const std::string advice = bundle.authorities().term().number > term.number

@@ -177,7 +177,9 @@ TEST_CASE("install: another cluster only while this node has been in none") {
   StateDirectoryNode n;
   REQUIRE(n.directory.install_bundle(n.bundle(5)).has_value());
   const Bundle other = make_bundle(n.authority, make_credential(n.key, 1), "other");
+  REQUIRE(n.directory.has_copied_votes(n.cluster).has_value());  // as a first start does
   REQUIRE(n.directory.install_bundle(other).has_value());
+  CHECK_FALSE(fs::exists(n.file("votes")));
   REQUIRE(n.directory.install_bundle(n.bundle(5)).has_value());
   for (const char* trace : {"ring", "members"}) {
     spill(n.file(trace), "x");
