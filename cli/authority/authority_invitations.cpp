@@ -97,10 +97,12 @@ const char* state_of(const LedgerInvitation& invitation, WallTime now) {
   return now > invitation.expires ? "expired" : "open";
 }
 
-std::vector<Closure> closures_at(const NodeEvidence& node) {
+std::vector<Closure> closures_at(const NodeEvidence& node, const Authorities& signers) {
   std::vector<Closure> out;
   for (const ByteVector& record : node.closures) {
-    if (!is_signed_record(record)) continue;
+    if (!is_signed_record(record) || !signers.verify(SignDomain::closure, content_of(record), signature_of(record))) {
+      continue;
+    }
     if (auto closure = decode_closure(content_of(record))) out.push_back(std::move(closure).value());
   }
   return out;
@@ -137,7 +139,7 @@ Fallible<int> list_invitations(const CloseOptions& o) {
   std::vector<Closure> published;
   if (!o.from.empty()) {
     BOOST_OUTCOME_TRY(auto node, read_evidence(authority.cluster(), o.from));
-    published = closures_at(node);
+    published = closures_at(node, authority.authorities());
     BOOST_OUTCOME_TRY(learned, learn_from(authority, o.from, std::move(node), {}));
   } else {
     warn_of_leak(authority);
@@ -175,7 +177,9 @@ Fallible<int> list_invitations(const CloseOptions& o) {
   }
   std::string text = render_table({"ID", "NAME", "ZONE", "USED", "USES", "EXPIRES", "STATE"}, rows) + doubts;
   if (has_closing) {
-    text += "closing: the closure is signed, but the invitation admits nodes until `quorumor apply` publishes it. ";
+    text +=
+        "closing: the closure is signed, but the invitation admits nodes until `quorumor apply FILE --dir NODEDIR` "
+        "publishes it. ";
     text += o.from.empty() ? "Add --from EXPORT to check.\n" : input_name(o.from) + " does not have it.\n";
   }
   if (o.from.empty() && !rows.empty()) text += "USED may be out of date; add --from EXPORT.\n";

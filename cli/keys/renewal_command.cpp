@@ -165,10 +165,10 @@ Fallible<int> renew_members(const StateDirectory& directory, Bytes content, cons
   const char* const next = client         ? "Each member gets its own now, or when it returns.\n"
                            : is_held(dir) ? "The program that embeds this node spreads them at its next Node::renew.\n"
                                           : "No agent runs there now; it spreads them when it starts.\n";
-  const std::string known = compared.known == 0
-                                ? ""
-                                : "The node already had the same or a newer one for " + std::to_string(compared.known) +
-                                      (compared.known == 1 ? " member. " : " members. ");
+  const std::string known =
+      compared.known == 0 ? ""
+                          : "The node already had the same one, or one with a higher serial, for " +
+                                std::to_string(compared.known) + (compared.known == 1 ? " member. " : " members. ");
   return print_answer(as_json, "Stored " + stored + ". " + known + next, out);
 }
 
