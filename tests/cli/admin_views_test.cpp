@@ -212,13 +212,13 @@ TEST_CASE("the status says plainly how many liars are tolerated") {
     const char* line;
   };
   static constexpr Case kCases[] = {
-      {{18, 10, 12, true, 128}, "the death quorum is 10 of 18, which tolerates 12 lying members\n"},
+      {{18, 10, 12, true, 128}, "the death quorum is 10 of 18, which tolerates 12 lying members; chance"},
       {{3, 2, 1, true, 4},
        "2 of 3, which tolerates 1 lying member; chance in a year that they hold some member's quorum: none\n"},
       {{2, 1, 0, true, 3}, "the death quorum is 1 of 2, which is not safe against a lying member\n"},
       {{3, 2, 0, true, 4}, "the death quorum is 2 of 3, which is not safe against a lying member\n"},
       {{0, 1, 0, true, 1}, "observers   none: this node is alone\n"},
-      {{18, 10, 12, false, 128}, "lying members; no death quorum now: too few members are alive\n"},
+      {{18, 10, 12, false, 128}, "; no death quorum now: too few members are alive\n"},
   };
   for (const Case& c : kCases) {
     CAPTURE(c.line);

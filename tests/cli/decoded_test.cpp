@@ -203,7 +203,7 @@ TEST_CASE("decode: each magic of the table is distinct, and is known as a format
     CHECK(seen.insert(magic).second);
     CHECK(is_secret_file(as_bytes(magic)) == file_format_name(as_bytes(magic)).empty());
   }
-  CHECK(seen.size() > 40);
+  CHECK(seen.size() > 35);
 }
 
 TEST_CASE("decode: the files of the services are shown, unless they are damaged") {

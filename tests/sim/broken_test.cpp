@@ -462,14 +462,15 @@ TEST_CASE("events-once: a restarted member never gets an event, because the othe
 }
 
 TEST_CASE("agreed-by-k: a node that computes its quorum for too few members") {
-  Watched w(17, 8);
+  Watched w(17, 20);
   w.run(20s);
   NodeParts& state = inside(w, 2).state;
   state.policy = std::make_unique<QuorumPolicy>(state.id(), 0);
   state.policy->on_ring(state.ring);
   for (const std::size_t i : {2U, 3U}) state.policy->on_state(w.world.id(i), MemberState::alive);
   REQUIRE(state.policy->quorum().threshold == 1);
-  REQUIRE_FALSE(w.world.broadcast(2, "alone", "", 60s, true));
+  for (const std::size_t i : {2U, 3U}) REQUIRE_FALSE(w.world.broadcast(i, "too-few", "", 60s, true));
+  w.run(1s);
   REQUIRE(w.count("agreed-by-k") == 1);
   CHECK(first(w, "agreed-by-k").what.find("too few signers") != std::string::npos);
 }
