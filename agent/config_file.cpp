@@ -129,8 +129,10 @@ void set_tag(const GivenSetting& given, Tags& out, Problems& problems) {
   if (e.value.kind != Kind::text) {
     const bool is_minimum = e.key == kMinimumTable && e.value.kind == Kind::table;
     const std::string advice = is_minimum ? kMinimumPlace : tag_as_setting(e, false);
-    problems.push_back(where + "tags." + e.key + ": takes text; " +
-                       (advice.empty() ? "put the value in quotes" : advice));
+    const char* const quoting = e.value.kind == Kind::table
+                                    ? "put the key in quotes if it has dots, as in \"app.version\" = \"1\""
+                                    : "put the value in quotes";
+    problems.push_back(where + "tags." + e.key + ": takes text; " + (advice.empty() ? quoting : advice));
   } else if (const auto checked = check_tag(e.key, e.value.text); !checked) {
     problems.push_back(where + checked.error().message);
   } else {

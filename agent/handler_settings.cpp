@@ -24,6 +24,7 @@ std::optional<std::string> read_timeout(const TomlValue& value, Duration& out) {
 
 // No shell splits a command, so a line with arguments would fail only at the first event.
 std::optional<std::string> program_problem(const std::string& program) {
+  if (const std::string problem = unexpanded_path_problem(program); !problem.empty()) return problem;
   if (program.find_first_of(" \t\r\n") == std::string::npos || ::access(program.c_str(), F_OK) == 0)
     return std::nullopt;
   return "there is no program " + toml_quote(program) +

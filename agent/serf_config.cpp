@@ -5,6 +5,7 @@
 #include "base/names.h"
 #include "base/text.h"
 #include "base/typed_text.h"
+#include "base/utf8.h"
 #include "node/api/address.h"
 #include "node/io/store/host_port.h"
 #include "pki/files/file.h"
@@ -103,7 +104,7 @@ const char* merge_serf_value(SerfValues& out, const std::string& key, const boos
 
 Fallible<void> merge_serf_file(SerfValues& out, const SerfFile& file) {
   const std::optional<std::string> text = saved_text(file.text);
-  if (!text) return misuse(file.name + " is not valid UTF-16; save it as UTF-8");
+  if (!text || valid_utf8(*text) != *text) return misuse(file.name + " has an unknown encoding; save it as UTF-8");
   boost::json::parse_options options;
   options.allow_trailing_commas = true;  // not allow_comments: Boost 1.81 loses its place after a stray slash
   boost::json::parser parser({}, options);
@@ -226,12 +227,20 @@ class SerfConversion {
 
   void add_addresses() {
     std::string bind = text("bind");
-    if (bind.starts_with(':')) bind.insert(0, "0.0.0.0");
+    const bool is_dual_stack = bind.starts_with("[::]");  // Go also accepts IPv4 there
+    if (is_dual_stack) bind.erase(0, 4);
+    if (is_dual_stack || bind.starts_with(':')) bind.insert(0, "0.0.0.0");
     const std::string interface = text("interface");
     const bool is_any = bind.empty() || bind.starts_with("0.0.0.0");
+    const std::string port = bind.substr(std::min(bind.find(':'), bind.size()));
     if (!interface.empty() && !is_any) leave_out("interface", "bind names an address");
-    if (!interface.empty() && is_any) bind = interface + bind.substr(std::min(bind.find(':'), bind.size()));
-    set(interface.empty() || !is_any ? "bind" : "interface", "bind", moved("bind", bind));
+    if (!interface.empty() && is_any) {
+      set("interface", "bind", moved("bind", interface + port));
+    } else if (is_dual_stack) {
+      add("bind", &Draft::settings, "bind = " + toml_array({moved("bind", bind), moved("bind", "[::]" + port)}) + "\n");
+    } else {
+      set("bind", "bind", moved("bind", bind));
+    }
     set("advertise", "advertise", moved("advertise", text("advertise")));
     for (const auto& [key, seed] : given_.seeds) {
       const std::string address = with_port_of_bind(seed.substr(seed.find('/') + 1));

@@ -372,6 +372,8 @@ Problem Setting::set_word(AgentSettings& out, const TomlValue& value) const {
     if (not_a_word(text, words)) return not_a_word(value.text, words);
   } else if (value.text.empty() && !may_be_empty(table_, key_)) {
     return "is empty";
+  } else if (const std::string problem = unexpanded_path_problem(text); !problem.empty() && takes() == "a path") {
+    return quoted(text) + " " + problem;
   }
   out.*std::get<std::string AgentSettings::*>(member_) = std::move(text);
   return std::nullopt;

@@ -1,6 +1,9 @@
 #include "base/typed_text.h"
 
-#include <algorithm>
+#include <boost/locale/utf.hpp>
+
+#include <cstring>
+#include <iterator>
 #include <limits>
 
 namespace quorumor {
@@ -10,51 +13,29 @@ namespace {
 constexpr std::string_view kBlanks[] = {" ",  "\t",       "\r",           "\n",           "\v",
                                         "\f", "\xc2\xa0", "\xe2\x80\xaf", "\xe2\x80\x8b", kByteOrderMark};
 
-enum class ByteOrder : std::uint8_t { none, little, big };
+constexpr std::string_view kLittleEndianMark = "\xff\xfe", kBigEndianMark = "\xfe\xff";
 
-char32_t unit_at(std::string_view bytes, std::size_t at, ByteOrder order) noexcept {
-  const char32_t first = static_cast<unsigned char>(bytes[at]), second = static_cast<unsigned char>(bytes[at + 1]);
-  return order == ByteOrder::little ? first | (second << 8U) : (first << 8U) | second;
-}
-
-ByteOrder utf16_order(std::string_view bytes) noexcept {
-  constexpr std::size_t kSampleBytes = 16;
-  if (bytes.starts_with("\xff\xfe")) return ByteOrder::little;
-  if (bytes.starts_with("\xfe\xff")) return ByteOrder::big;
-  if (bytes.size() < kSampleBytes) return ByteOrder::none;
-  for (const ByteOrder order : {ByteOrder::little, ByteOrder::big}) {
-    bool is_ascii = true;
-    for (std::size_t at = 0; at < kSampleBytes; at += 2) {
-      const char32_t unit = unit_at(bytes, at, order);
-      is_ascii = is_ascii && unit >= '\t' && unit < 0x7f;
-    }
-    if (is_ascii) return order;
+std::optional<std::string> from_utf16(std::string_view bytes) {
+  namespace utf = boost::locale::utf;
+  const std::size_t high = bytes.starts_with(kLittleEndianMark) ? 1 : 0;
+  std::u16string units(bytes.size() / 2 - 1, u'\0');
+  for (std::size_t i = 0; i < units.size(); ++i) {
+    const std::string_view pair = bytes.substr(2 * i + 2, 2);
+    units[i] = static_cast<char16_t>(static_cast<unsigned char>(pair[high]) << 8U |
+                                     static_cast<unsigned char>(pair[1 - high]));
   }
-  return ByteOrder::none;
-}
-
-void append_utf8(std::string& out, char32_t c) {
-  constexpr char32_t kLeads[] = {0, 0xc0, 0xe0, 0xf0};
-  const unsigned more = c < 0x80 ? 0 : c < 0x800 ? 1 : c < 0x10000 ? 2 : 3;
-  out += static_cast<char>(kLeads[more] | (c >> (6 * more)));
-  for (unsigned i = more; i > 0; --i) out += static_cast<char>(0x80U | ((c >> (6 * (i - 1))) & 0x3fU));
-}
-
-// Calls `take` for each character; false if the bytes are malformed.
-template <class Take>
-bool read_utf16(std::string_view bytes, ByteOrder order, Take take) {
-  if (bytes.size() % 2 != 0) return false;
-  for (std::size_t at = 0; at < bytes.size(); at += 2) {
-    char32_t c = unit_at(bytes, at, order);
-    if ((c & 0xf800U) == 0xd800) {
-      at += 2;
-      const char32_t low = at < bytes.size() ? unit_at(bytes, at, order) : 0;
-      if (c >= 0xdc00 || (low & 0xfc00U) != 0xdc00) return false;
-      c = 0x10000 + ((c & 0x3ffU) << 10U) + (low & 0x3ffU);
-    }
-    if (at != 0 || c != 0xfeff) take(c);
+  std::string out;
+  out.reserve(3 * units.size());
+  bool is_valid = bytes.size() % 2 == 0;
+  for (auto at = units.cbegin(); is_valid && at != units.cend();) {
+    const utf::code_point code = utf::utf_traits<char16_t>::decode(at, units.cend());
+    is_valid = code != 0 && utf::is_valid_codepoint(code);
+    if (is_valid) utf::utf_traits<char>::encode(code, std::back_inserter(out));
   }
-  return true;
+  ::explicit_bzero(units.data(), units.size() * sizeof(char16_t));
+  if (is_valid) return out;
+  ::explicit_bzero(out.data(), out.size());
+  return std::nullopt;
 }
 
 }  // namespace
@@ -114,18 +95,20 @@ std::optional<bool> parse_switch(std::string_view text) {
   return std::nullopt;
 }
 
-bool is_utf16(std::string_view bytes) noexcept { return utf16_order(bytes) != ByteOrder::none; }
+std::string unexpanded_path_problem(std::string_view path) {
+  if (!path.starts_with('~') && !path.starts_with('$')) return {};
+  return std::string("begins with '") + path.front() + "', which only a shell expands; write the full path";
+}
+
+bool is_utf16(std::string_view bytes) noexcept {
+  return bytes.starts_with(kLittleEndianMark) || bytes.starts_with(kBigEndianMark);
+}
 
 std::optional<std::string> saved_text(std::string_view bytes) {
-  const ByteOrder order = utf16_order(bytes);
-  if (order == ByteOrder::none) {
-    return std::string(bytes.substr(bytes.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0));
-  }
-  if (!read_utf16(bytes, order, [](char32_t) {})) return std::nullopt;
-  std::string out;
-  out.reserve(bytes.size() / 2 * 3);
-  read_utf16(bytes, order, [&out](char32_t c) { append_utf8(out, c); });
-  return out;
+  if (is_utf16(bytes)) return from_utf16(bytes);
+  if (bytes.find('\0') != std::string_view::npos) return std::nullopt;
+  while (bytes.starts_with(kByteOrderMark)) bytes.remove_prefix(kByteOrderMark.size());
+  return std::string(bytes);
 }
 
 }  // namespace quorumor

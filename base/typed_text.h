@@ -24,11 +24,14 @@ std::optional<std::uint64_t> parse_whole_number(std::string_view text) noexcept;
 // true, yes, on or 1; false, no, off or 0; in any case.
 std::optional<bool> parse_switch(std::string_view text);
 
-// True if the bytes begin with UTF-16's byte order mark, or with ASCII characters in UTF-16. Windows PowerShell's `>`
-// and Notepad's "Unicode" write such files.
+// What is wrong with a path that begins with '~' or '$', to follow its name in a message. Empty for other paths.
+std::string unexpanded_path_problem(std::string_view path);
+
+// True if the bytes begin with UTF-16's byte order mark. Windows PowerShell's `>` and Notepad's "Unicode" write it.
 bool is_utf16(std::string_view bytes) noexcept;
-// The content of a text file as UTF-8, without a byte order mark. Returns nullopt for malformed UTF-16; other bytes are
-// not checked. The result never reallocates, so a caller can wipe the only copy of a secret.
+// The content of a text file as UTF-8, without a byte order mark. Text is UTF-8 unless its mark says UTF-16. Returns
+// nullopt for malformed UTF-16 and for a zero byte, which UTF-16 without a mark has. The caller's parser checks the
+// UTF-8. The result never reallocates, so a caller can wipe the only copy of a secret.
 std::optional<std::string> saved_text(std::string_view bytes);
 
 }  // namespace quorumor

@@ -12,6 +12,12 @@
 
 namespace quorumor {
 
+struct Utf8Character {
+  char32_t code = 0;
+  std::size_t length = 0;  // in bytes; 0 if the text is empty or malformed
+};
+Utf8Character first_utf8(std::string_view text) noexcept;
+
 // Well-formed UTF-8 without control characters other than tab and newline.
 bool is_printable_utf8(std::string_view text) noexcept;
 

@@ -2,6 +2,7 @@
 
 #include "base/suggest.h"
 #include "crypto/identity/request.h"
+#include "pki/files/carried.h"
 #include "pki/files/later_format.h"
 #include "pki/pasted_request.h"
 #include "pki/times.h"
@@ -87,8 +88,12 @@ Fallible<void> take_request(const std::string& token, Admission& admission) {
   if (const auto later = later_format("the request token", as_bytes(token))) return *later;
   switch (request.error()) {
     case RequestError::not_a_token:
-      return misuse("--request takes the token that `quorumor node init` printed; it begins with qreq2-");
-    case RequestError::damaged: return fail("the request token is damaged or incomplete; copy the whole line again");
+      return explain_paste(
+          misuse("--request takes the token that `quorumor node init` printed; copy the line that begins with qreq2-"),
+          as_bytes(token), "the request token");
+    case RequestError::damaged:
+      return explain_paste(fail("the request token is damaged or incomplete; copy the whole line again"),
+                           as_bytes(token), "the request token");
     case RequestError::bad_key:
     case RequestError::bad_signature: break;
   }

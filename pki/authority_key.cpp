@@ -3,6 +3,7 @@
 #include "base/magics.h"
 #include "base/typed_text.h"
 #include "crypto/identity/passphrase.h"
+#include "pki/files/hidden_characters.h"
 #include "pki/files/later_format.h"
 #include "pki/files/seed_file.h"
 #include "pki/token/token_key.h"
@@ -133,8 +134,9 @@ Fallible<SigningKey> open_key(Bytes stored, KeyRole role, const Passphrase& pass
     return fail("not enough memory to open " + file.string() + "; free some and try again");
   }
   if (!opened && opened.error() == PassphraseError::wrong_passphrase) {
-    return fail("the passphrase does not open " + file.string() +
-                "; give the right one (a damaged file looks the same: then restore from a backup)");
+    return fail("the passphrase does not open " + file.string() + "; " +
+                passphrase_advice(hidden_characters(passphrase->view()),
+                                  "give the right one (a damaged file looks the same: then restore from a backup)"));
   }
   if (!opened) return damaged_key(role, file);
   const WipedBytes plain(std::move(opened).value());

@@ -49,7 +49,7 @@ Fallible<AuthKey> AuthKey::read(const std::string& path) {
   const AuthKey out(is_line && key.size() <= kLongest ? key : "");
   sodium_memzero(text.data(), text.size());
   if (out.is_required()) return out;
-  return misuse("serf_rpc_auth_file: " + path + " must hold the key as one line of 1 to 1024 bytes");
+  return misuse("serf_rpc_auth_file: " + path + " must hold the key as one line of 1 to 1024 bytes, in UTF-8");
 }
 
 bool AuthKey::matches(std::string_view given) const noexcept {

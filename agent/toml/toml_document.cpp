@@ -53,9 +53,7 @@ std::size_t offset_of(std::string_view line, unsigned column) {
 
 // A number as the text has it: value<double>() would have rounded it already.
 std::string number_text(std::string_view text, const toml::source_region& where) {
-  std::string_view line = line_of(text, where.begin.line);
-  constexpr std::string_view kMark = "\xef\xbb\xbf";
-  if (where.begin.line == 1 && line.substr(0, kMark.size()) == kMark) line.remove_prefix(kMark.size());
+  const std::string_view line = line_of(text, where.begin.line);
   const std::size_t from = offset_of(line, where.begin.column);
   std::string out(line.substr(from, offset_of(line, where.end.column) - from));
   std::erase(out, '_');
@@ -196,7 +194,8 @@ std::optional<TomlProblem> find_too_many_dots(std::string_view text) {
 
 Result<std::vector<TomlEntry>, TomlProblem> parse_toml(std::string_view text, std::string_view nested) {
   const auto decoded = saved_text(text);
-  if (!decoded) return TomlProblem{1, 1, "the file is damaged UTF-16; save it as UTF-8"};
+  if (!decoded)
+    return TomlProblem{1, 1, "the file is neither UTF-8 nor UTF-16 with a byte order mark; save it as UTF-8"};
   text = *decoded;
   if (const auto problem = find_too_many_dots(text)) return *problem;
   const toml::parse_result parsed = toml::parse(text);

@@ -2,6 +2,7 @@
 // script, and must not mean the current directory.
 #pragma once
 
+#include "base/typed_text.h"
 #include "cli/common/cli11.h"
 
 #include <string>
@@ -9,8 +10,10 @@
 namespace quorumor {
 
 inline CLI::Option* add_path(CLI::App* command, const std::string& name, std::string& into, const std::string& help) {
-  const auto not_empty = [](const std::string& path) { return path.empty() ? std::string("is empty") : std::string(); };
-  return command->add_option(name, into, help)->check(not_empty);
+  const auto problem = [](const std::string& path) {
+    return path.empty() ? "is empty" : unexpanded_path_problem(path);
+  };
+  return command->add_option(name, into, help)->check(problem);
 }
 
 inline constexpr const char* kDirectoryVariable = "QUORUMOR_DIR";

@@ -25,21 +25,14 @@ bool is_utf8_locale() {
   return false;
 }
 
-struct Character {
-  char32_t code = 0;
-  std::size_t bytes = 0;  // 0: it must not be shown
-};
-
 // Line separators and the controls of writing direction are hidden too: they could make a row read as another.
-Character first_character(std::string_view text) noexcept {
-  const auto lead = static_cast<unsigned char>(text.front());
-  const std::size_t bytes = lead < 0x80 ? 1 : lead < 0xe0 ? 2 : lead < 0xf0 ? 3 : 4;
-  if (lead < 0x20 || !is_printable_utf8(text.substr(0, bytes))) return {};
-  char32_t c = bytes == 1 ? lead : lead & (0x7fU >> bytes);
-  for (const char next : text.substr(1, bytes - 1)) c = (c << 6U) | (static_cast<unsigned char>(next) & 0x3fU);
+Utf8Character first_character(std::string_view text) noexcept {
+  const Utf8Character first = first_utf8(text);
+  const char32_t c = first.code;
+  if (c < 0x20 || !is_printable_utf8(text.substr(0, first.length))) return {};
   const bool reorders =
       c == 0x61c || c == 0x200e || c == 0x200f || (c >= 0x2028 && c <= 0x202e) || (c >= 0x2066 && c <= 0x2069);
-  return reorders ? Character{} : Character{c, bytes};
+  return reorders ? Utf8Character{} : first;
 }
 
 // A terminal's columns for a result of printable(). Without the C.UTF-8 locale, each character counts as one.
@@ -48,10 +41,10 @@ std::size_t columns_of(std::string_view text) {
   const locale_t before = ::uselocale(utf8);
   std::size_t out = 0;
   while (!text.empty()) {
-    const Character c = first_character(text);
+    const Utf8Character c = first_character(text);
     const int width = ::wcwidth(static_cast<wchar_t>(c.code));
     out += width < 0 ? 1 : static_cast<std::size_t>(width);
-    text.remove_prefix(std::max<std::size_t>(c.bytes, 1));
+    text.remove_prefix(std::max<std::size_t>(c.length, 1));
   }
   ::uselocale(before);
   return out;
@@ -72,7 +65,7 @@ void append_row(std::string& out, const Row& row, const std::vector<std::size_t>
 std::string printable(std::string text) {
   const bool shows_utf8 = is_utf8_locale();
   for (std::size_t at = 0; at < text.size();) {
-    const std::size_t bytes = first_character(std::string_view(text).substr(at)).bytes;
+    const std::size_t bytes = first_character(std::string_view(text).substr(at)).length;
     if (bytes == 1 || (bytes > 1 && shows_utf8)) {
       at += bytes;
     } else {

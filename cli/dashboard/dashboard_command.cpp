@@ -25,7 +25,8 @@ Fallible<std::string> read_dashboard_token(const std::string& file) {
   const bool is_printable = std::all_of(token.begin(), token.end(), [](char c) { return c > ' ' && c < 0x7f; });
   if (is_printable && token.size() >= kShortest && token.size() <= kLongest) return std::string(token);
   return fail("the token in " + input_name(file) +
-              " must be one line of 16 to 256 ASCII characters without spaces; make one with `openssl rand -hex 16`");
+              " must be one line of 16 to 256 ASCII characters without spaces, saved as UTF-8; "
+              "make one with `openssl rand -hex 16`");
 }
 
 Fallible<int> serve_dashboard(const DashboardOptions& o) {

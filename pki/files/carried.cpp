@@ -19,6 +19,7 @@ namespace quorumor {
 namespace {
 
 constexpr std::string_view kBlockBegin = "BEGINQUORUMOR", kBlockEnd = "-ENDQUORUMOR";  // after pasted_characters
+constexpr std::string_view kUnmarkedBegin{"-\0B\0E\0G\0I\0N", 11};
 constexpr std::size_t kBlockColumns = 64;
 constexpr std::size_t kCarriedChecksumBytes = 4, kTokenLengthBytes = 4;
 constexpr std::size_t kSurroundingsMax = 64 * 1024;  // bytes of a mail or a chat around the record
@@ -104,13 +105,6 @@ Fallible<ByteVector> block_at(std::string_view rest, const std::string& name) {
   return to_vector(record->view());
 }
 
-// U+2010 to U+2015: word processors and chats turn "--" into one of them.
-bool starts_with_dash(std::string_view text) noexcept {
-  if (text.starts_with('-')) return true;
-  const std::string_view three = text.substr(0, 3);
-  return three >= "\xe2\x80\x90" && three <= "\xe2\x80\x95";
-}
-
 }  // namespace
 
 std::string input_name(const std::string& place) { return place == kStandardStream ? "standard input" : place; }
@@ -135,12 +129,8 @@ Fallible<void> write_standard_output(Bytes content) {
 WipedBytes pasted_characters(Bytes content) {
   std::string text = saved_text(as_text(content)).value_or(std::string());
   std::size_t kept = 0;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    const std::string_view rest = std::string_view(text).substr(at);
-    const char c = rest.front();
-    if (rest.starts_with("\\n") || rest.starts_with("\\r")) {  // a line break in a JSON string
-      ++at;
-    } else if (starts_with_dash(rest)) {
+  for (const char c : text) {
+    if (c == '-') {
       if (kept == 0 || text[kept - 1] != '-') text[kept++] = '-';
     } else if ((c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '+' || c == '/') {
       text[kept++] = c;
@@ -149,6 +139,19 @@ WipedBytes pasted_characters(Bytes content) {
   WipedBytes out(to_vector(as_bytes(text).first(kept)));
   sodium_memzero(text.data(), text.size());
   return out;
+}
+
+Failure explain_paste(Failure failure, Bytes content, const std::string& name) {
+  std::optional<std::string> text = saved_text(as_text(content));
+  if (!text) return fail(name + " has an unknown encoding; save it as UTF-8");
+  const auto has = [&text](std::string_view piece) { return text->find(piece) != std::string::npos; };
+  constexpr std::string_view kDashes[] = {"\u2010", "\u2011", "\u2012", "\u2013", "\u2014", "\u2015"};
+  if (std::ranges::any_of(kDashes, has))
+    failure.message += ", as plain text: it has typographic dashes";
+  else if (has("\\n"))
+    failure.message += ", without its JSON escapes: `jq -r` removes them";
+  sodium_memzero(text->data(), text->size());
+  return failure;
 }
 
 std::string to_text_block(std::string_view kind, Bytes record) {
@@ -162,8 +165,7 @@ std::string to_text_block(std::string_view kind, Bytes record) {
 Fallible<std::vector<ByteVector>> all_carried(Bytes content, const std::string& name, StrayEnd stray) {
   // A binary record may hold text that looks like a block, such as a revocation's reason.
   const bool is_wide = is_utf16(as_text(content));
-  const bool is_text = is_wide || as_text(content).find('\0') == std::string_view::npos;
-  const WipedBytes pasted = pasted_characters(is_text ? content : Bytes{});
+  const WipedBytes pasted = pasted_characters(content);
   const std::string_view text = as_text(pasted.view());
   std::vector<ByteVector> found;
   std::set<Digest> seen;
@@ -174,14 +176,18 @@ Fallible<std::vector<ByteVector>> all_carried(Bytes content, const std::string& 
       return fail(name + " is incomplete: the BEGIN line is missing; copy all lines again");
     }
     if (is_last) break;
-    BOOST_OUTCOME_TRY(ByteVector record, block_at(rest.substr(begin + kBlockBegin.size()), name));
-    if (seen.insert(hash("quorumor carried", {record})).second) found.push_back(std::move(record));
+    auto record = block_at(rest.substr(begin + kBlockBegin.size()), name);
+    if (!record) return explain_paste(record.error(), content, name);
+    if (seen.insert(hash("quorumor carried", {record.value()})).second) found.push_back(std::move(record).value());
     rest.remove_prefix(rest.find(kBlockEnd, begin) + kBlockEnd.size());
   }
   if (found.empty() && is_wide) {
     return fail(
         name +
         " was converted to UTF-16, which destroys a binary file; copy it unchanged, or have it written with --text");
+  }
+  if (found.empty() && as_text(content).find(kUnmarkedBegin) != std::string_view::npos) {
+    return fail(name + " is UTF-16 without a byte order mark; save it as UTF-8");
   }
   if (found.empty()) found.push_back(to_vector(content));
   return found;
@@ -229,12 +235,13 @@ Fallible<WipedBytes> from_token_line(std::string_view prefix, Bytes content, std
   std::size_t at = text.find(mark);
   if (at == std::string_view::npos) {
     return later_format(name, pasted.view())
-        .value_or(fail(name + " holds no token; expected a line that begins with " + mark));
+        .value_or(explain_paste(fail(name + " holds no token; copy the line that begins with " + mark), content, name));
   }
   for (int tries = 0; at != std::string_view::npos && tries < kTokenTriesMax; at = text.find(mark, at + 1), ++tries) {
     if (auto record = token_at(text.substr(at + mark.size()), limit)) return std::move(*record);
   }
-  return fail("the token in " + name + " is damaged or incomplete; copy the whole line again");
+  return explain_paste(fail("the token in " + name + " is damaged or incomplete; copy the whole line again"), content,
+                       name);
 }
 
 Fallible<WipedBytes> read_token_line(std::string_view prefix, const std::string& place, std::size_t limit,

@@ -62,5 +62,7 @@ Fallible<WipedBytes> read_token_line(std::string_view prefix, const std::string&
 
 // The letters, digits, '+', '/' and dashes of a pasted text, in UTF-8 or UTF-16. Each run of dashes becomes one '-'.
 WipedBytes pasted_characters(Bytes content);
+// Adds the likely cause to a failure to read a pasted text. Requires: the message ends with the advice to copy it.
+Failure explain_paste(Failure failure, Bytes content, const std::string& name);
 
 }  // namespace quorumor

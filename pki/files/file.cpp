@@ -1,5 +1,6 @@
 #include "pki/files/file.h"
 
+#include "base/typed_text.h"
 #include "pki/files/system_rng.h"
 
 #include <fcntl.h>
@@ -339,6 +340,9 @@ bool holds_identity(const fs::path& folder) {
 
 Fallible<void> make_private_directory(const fs::path& path) {
   if (path.empty()) return fail("cannot make a directory without a name");
+  if (const std::string problem = unexpanded_path_problem(path.native()); !problem.empty()) {
+    return misuse(path.string() + " " + problem);
+  }
   std::vector<fs::path> missing;
   fs::path at = path.has_filename() ? path : path.parent_path();  // "dir/" names dir
   while (!at.empty() && !may_exist(at)) {

@@ -64,7 +64,8 @@ Fallible<Passphrase> read_passphrase(const PassphraseSource& source) {
   const std::size_t end = std::min(text.find('\n'), text.size());
   if (!trim(text.substr(end)).empty()) {
     return fail("the passphrase in " + where +
-                (is_utf16(text) ? " is saved as UTF-16; save it as UTF-8" : " must be a single line, the first"));
+                (text.find('\0') != std::string_view::npos ? " is saved as UTF-16; save it as UTF-8"
+                                                           : " must be a single line, the first"));
   }
   const Bytes line = without_line_break(as_bytes(text.substr(0, end)));
   if (line.empty()) return fail("the passphrase in " + where + " is empty");

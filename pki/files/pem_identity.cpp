@@ -1,5 +1,7 @@
 #include "pki/files/pem_identity.h"
 
+#include "pki/files/hidden_characters.h"
+
 #include <openssl/bio.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
@@ -52,7 +54,10 @@ Fallible<SigningKey> parse_pem_identity(std::string_view text, const std::string
   const std::unique_ptr<EVP_PKEY, FreeKey> key(bio ? PEM_read_bio_PrivateKey(bio.get(), nullptr, give_passphrase, given)
                                                    : nullptr);
   ERR_clear_error();
-  if (!key && encrypted) return fail("the passphrase does not open " + file + ", or the file is damaged");
+  if (!key && encrypted) {
+    return fail("the passphrase does not open " + file + "; " +
+                passphrase_advice(hidden_characters(passphrase->view()), "give the right one, or an undamaged file"));
+  }
   if (!key) {
     return fail(file + " holds no private key in PEM (PKCS#8); `openssl genpkey -algorithm ed25519` makes one");
   }

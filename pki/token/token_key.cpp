@@ -3,6 +3,7 @@
 #if __has_include(<p11-kit/p11-kit.h>)
 
 #include "crypto/primitives/external_signer.h"
+#include "pki/files/hidden_characters.h"
 #include "pki/token/token_uri.h"
 
 #include <dlfcn.h>
@@ -364,7 +365,9 @@ class Session {
     }
     const CK_RV result = slot_.module->C_Login(handle_, user, pin.empty() ? nullptr : input_of(pin), pin.size());
     if (result == CKR_PIN_INCORRECT || result == CKR_PIN_INVALID || result == CKR_PIN_LEN_RANGE) {
-      return fail("the PIN does not open " + name_ + "; give the right one (a few wrong PINs can lock a token)");
+      return fail("the PIN does not open " + name_ + "; " +
+                  passphrase_advice(hidden_characters(pin), "give the right one") +
+                  " (a few wrong PINs can lock a token)");
     }
     return check(result == CKR_USER_ALREADY_LOGGED_IN ? CKR_OK : result, "log in to");
   }

@@ -133,7 +133,7 @@ class MatrixRows {
 Result<LatencyMatrix, std::string> LatencyMatrix::parse(std::string_view bytes, const std::string& name) {
   if (bytes.size() > kFileMax) return name + ": longer than 96 MiB; give a matrix of fewer hosts";
   const std::optional<std::string> text = saved_text(bytes);
-  if (!text) return name + ": damaged UTF-16; save the file as UTF-8";
+  if (!text) return name + ": neither UTF-8 nor UTF-16 with a byte order mark; save the file as UTF-8";
   MatrixRows read;
   std::string_view rest = *text;
   for (std::size_t line = 1; !rest.empty(); ++line) {

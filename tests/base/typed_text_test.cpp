@@ -31,8 +31,8 @@ TEST_CASE("saved text is read as UTF-8 or UTF-16") {
   CHECK(saved_text("\xef\xbb\xbfx") == "x");
   CHECK(saved_text("\xff\xfex\0\xfc\0\xac\x20\x3d\xd8\x00\xde"sv) == "x\xc3\xbc\xe2\x82\xac\xf0\x9f\x98\x80");
   CHECK(saved_text("\xfe\xff\0x\0\xfc"sv) == "x\xc3\xbc");
-  CHECK(saved_text("p\0r\0e\0s\0e\0t\0 \0=\0"sv) == "preset =");
-  CHECK(saved_text("\0p\0r\0e\0s\0e\0t\0 \0="sv) == "preset =");
+  CHECK(!saved_text("p\0r\0e\0s\0e\0t\0 \0=\0"sv).has_value());
+  CHECK(!saved_text("\0p\0r\0e\0s\0e\0t\0 \0="sv).has_value());
   for (const auto bad : {"\xff\xfex"sv, "\xff\xfe\x3d\xd8"sv, "\xff\xfe\x00\xde\x00\xde"sv, "\xff\xfe\x3d\xd8x\0"sv}) {
     CHECK(!saved_text(bad).has_value());
   }

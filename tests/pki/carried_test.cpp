@@ -32,18 +32,15 @@ std::string as_utf16(const std::string& text) {
 
 // What editors, terminals and mail programs make of a text.
 std::vector<std::string> pasted_forms(const std::string& text) {
-  std::string wrapped = "> ", dashes;
+  std::string wrapped = "> ";
   for (std::size_t at = 0; at < text.size(); at += 13) wrapped += text.substr(at, 13) + "=\r\n> > ";
-  for (const char c : text) dashes += c == '-' ? std::string("\xe2\x80\x94") : std::string(1, c);
   return {text,
           "\xef\xbb\xbf" + with_breaks_as(text, "\r\n"),
           with_breaks_as(text, " "),
           with_breaks_as(text, "\n\n\t\xc2\xa0"),
-          "{\"a\": \"" + with_breaks_as(text, "\\n") + "\"}",
           "Hi Ann - as promised:\n```\n" + text + "\n```\nBob\n-- \nsent from my phone",
           text + "\nOn Monday you wrote:\n> " + with_breaks_as(text, "\n> "),
           wrapped,
-          dashes,
           as_utf16(text)};
 }
 
@@ -97,6 +94,12 @@ TEST_CASE("each refusal of a carried record names its cause") {
   check_message(refusal(to_text_block("BUNDLE", carried_sample(101))), {"too large"});
   check_message(refusal(std::string(101, '\0')), {"too large"});
   check_message(refusal(as_utf16("QBNDL1")), {"UTF-16", "--text"});
+  check_message(refusal(as_utf16(block).substr(2)), {"UTF-16", "save it as UTF-8"});
+  check_message(refusal(with_breaks_as(block, "\\n")), {"damaged", "JSON escapes"});
+  std::string dashes;
+  for (const char c : block) dashes += c == '-' ? "\u2014" : std::string(1, c);
+  check_message(refusal(dashes), {"typographic dashes"});
+  check_message(message_of(from_token_line("qt1", as_bytes("qt1\u2013AwAAAGFiYymsavs"), 100, "F")), {"typographic"});
   check_message(message_of(from_token_line("qt1", as_bytes(block), 100, "F")), {"no token", "qt1-"});
   CHECK(!from_token_line("qt1", as_bytes(to_token_line("qt1", carried_sample(101))), 100, "F").has_value());
 }

@@ -6,6 +6,7 @@
 #include "crypto/primitives/container.h"
 #include "node/io/store/old_formats/first_ring.h"
 #include "node/io/store/old_formats/migration.h"
+#include "pki/files/hidden_characters.h"
 #include "pki/files/later_format.h"
 #include "pki/files/sealed_file.h"
 #include "pki/files/seed_file.h"
@@ -41,8 +42,9 @@ Failure needs_passphrase(const fs::path& file) {
                       "NodeOptions::passphrase_file"));
 }
 
-Failure wrong_passphrase(const fs::path& file) {
-  return fail("the passphrase does not open " + file.string() + "; give the right one (nothing was changed)");
+Failure wrong_passphrase(const fs::path& file, const char* hidden = nullptr) {
+  return fail("the passphrase does not open " + file.string() + "; " + passphrase_advice(hidden, "give the right one") +
+              " (nothing was changed)");
 }
 
 // The cluster that a serialised ring says it is of; nothing if the ring is damaged.
@@ -132,6 +134,8 @@ Fallible<void> SecretFiles::unlock(const Passphrase& passphrase) {
   BOOST_OUTCOME_TRY(key_, key_of(sealed->box, passphrase->view(), damaged_identity(identity_path())));
   const auto opened = identity();
   if (!opened) key_.reset();
+  const char* const hidden = hidden_characters(passphrase->view());
+  if (!opened && hidden != nullptr) return wrong_passphrase(identity_path(), hidden);
   if (!opened) return opened.error();
   return success();
 }

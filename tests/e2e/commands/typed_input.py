@@ -65,6 +65,25 @@ class Typed(Offline):
         (self.at / "s").write_text(SECRET + "\r\n", encoding="utf-16")
         self.fails(1, "UTF-16", "node", "init", "--dir", "d", "--passphrase-file", "s")
 
+    def test_a_passphrase_that_was_saved_again(self):
+        self.secret("p", SECRET + "\n")
+        self.ok("authority", "init", "--label", "t", "--out", "auth", "--passphrase-file", "p")
+        self.ok("node", "init", "--dir", "n", "--passphrase-file", "p")
+        for text, encoding, cause in ((SECRET, "utf-8-sig", "byte order mark"), (SECRET, "utf-16", "UTF-16"),
+                                      (SECRET, "utf-16-le", "UTF-16"), (SECRET + " \n", "utf-8", "white space")):
+            (self.at / "p").write_text(text, encoding=encoding)
+            self.fails(1, cause, "authority", "enable", "views", "--authority", "auth", "--passphrase-file", "p",
+                       "--out", "order")
+            self.fails(1, cause, "node", "unseal", "--dir", "n", "--passphrase-file", "p")
+
+    def test_a_path_that_no_shell_has_expanded(self):
+        for path in ("~/node", "$HOME/node"):
+            self.fails(2, "only a shell expands", "node", "init", f"--dir={path}")
+            for text in (f'dir = "{path}"', f'[[handler]]\non = "user"\ncommand = "{path}"'):
+                (self.at / "c.toml").write_text(text)
+                self.fails(2, "only a shell expands", "config", "check", "c.toml")
+        self.assertEqual(os.listdir(self.at), ["c.toml"])
+
     def test_configuration(self):
         file = self.at / "c.toml"
         file.write_text('log_level = "WARN"\r\nsync_interval = "1m30s"\r\n'
@@ -77,6 +96,10 @@ class Typed(Offline):
         self.fails(2, 'shell = "/bin/echo hi"', "config", "check", file)
         file.write_text("preset = \u201clan\u201d\n", encoding="utf-8")
         self.fails(2, "curly quotes", "config", "check", file)
+        file.write_text('preset = "lan"\n', encoding="utf-16-le")
+        self.fails(2, "save it as UTF-8", "config", "check", file)
+        file.write_text('[tags]\napp.version = "1"\n')
+        self.fails(2, "key in quotes", "config", "check", file)
 
     def test_scenarios(self):
         def run(text):

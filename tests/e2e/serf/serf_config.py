@@ -66,6 +66,10 @@ class FromSerf(unittest.TestCase):
             self.assertEqual(self.convert(self.write("serf.json", {"bind": bind, "retry_join": seeds}))[0]["join"], [
                 "a.example.org:5000", "192.0.2.2:5000", "[2001:db8::1]:5000", "192.0.2.3:6000", "192.0.2.4:7947"])
 
+    def test_the_wildcard_of_ipv6_includes_ipv4(self):
+        self.assertEqual(self.convert(self.write("serf.json", {"bind": "[::]:7946"}))[0]["bind"],
+                         ["0.0.0.0:7947", "[::]:7947"])
+
     def test_values_that_the_agent_refuses_are_listed(self):
         given = {"tags": {"a b": "1", "ok": "1"}, "rpc_addr": "0.0.0.0:7373", "reconnect_timeout": "1s",
                  "event_handlers": ["never=x.sh"], "discover": "web", "x\ny": 1}
