@@ -1,4 +1,4 @@
-"""The Compose file and the Helm chart, by the commands of docs/guide/containers.md and of the chart's notes.
+"""The Compose file and the Helm chart, by the commands of docs/guide/install.md and of the chart's notes.
 
 scripts/container-test builds the image, configures podman, and runs this in PID, network and mount namespaces.
 """
@@ -18,7 +18,7 @@ sys.path[:0] = [str(SOURCE / "tests/e2e" / folder) for folder in ("helpers", "pa
 from chart import CHART, ODD_VALUES  # noqa: E402
 from kube import Cluster, answers, logs, run, spawn, stop  # noqa: E402
 
-MANUAL = (SOURCE / "docs/guide/containers.md").read_text()
+MANUAL = (SOURCE / "docs/guide/install.md").read_text()
 IMAGE = "localhost/under-test"
 PROGRAMS = pathlib.Path.home() / "bin"
 

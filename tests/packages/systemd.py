@@ -167,16 +167,17 @@ class Fleet:
         """The three recipes with their servers, also after a restart of the agent and of the machine."""
         web, backend = self.web, self.durable[2]
         backend.write("/etc/nginx/conf.d/test.conf", "server { listen 8080; return 200 'served\\n'; }\n")
-        backend.configure(settings_of(self.page.durable) + block("recipes/load-balancer", "toml", "health_check"))
+        check = block("guide/health", "toml", "health_check").split("\n\n")[0] + "\n"
+        backend.configure(settings_of(self.page.durable) + check)
         backend.run("systemctl enable --now nginx; systemctl reload quorumor")
         web.configure(settings_of(self.page.invited) + block("guide/health", "toml", "read_only_dir"))
         web.run("systemctl restart quorumor; systemctl enable --now nginx")
-        for recipe in ("load-balancer", "dns", "prometheus"):
-            web.run(block(f"recipes/{recipe}", "sh", "systemctl enable"))
+        for unit in ("backends", "member-names", "member-targets"):
+            web.run(block("guide/health", "sh", f"systemctl enable --now {unit}"))
         until(web, "test -e /var/lib/backends/web.conf")
-        web.write("/etc/nginx/conf.d/test.conf", block("recipes/load-balancer", "nginx", "include"))
-        web.write("/etc/dnsmasq.conf", block("recipes/dns", "ini", "hostsdir"))
-        job = block("recipes/prometheus", "yaml", "job_name")
+        web.write("/etc/nginx/conf.d/test.conf", block("guide/health", "nginx", "include"))
+        web.write("/etc/dnsmasq.conf", block("guide/health", "ini", "hostsdir"))
+        job = block("guide/health", "yaml", "job_name")
         web.write("/etc/prometheus/prometheus.yml", "scrape_configs:\n" + job)
         web.run("systemctl reload nginx; systemctl enable --now dnsmasq prometheus")
         self.is_served()
@@ -204,7 +205,7 @@ class Fleet:
         """The job runs on one machine, and moves when that machine's agent restarts, or when it crashes."""
         for machine in self.members():
             machine.write("/usr/local/bin/report", "#!/bin/sh\nexec flock /run/lock/report sleep infinity\n")
-            machine.write("/etc/systemd/system/report.service", block("recipes/one-job", "ini", "quorumor lead"))
+            machine.write("/etc/systemd/system/report.service", block("guide/leader", "ini", "quorumor lead"))
             machine.run("chmod 755 /usr/local/bin/report; sudo systemctl enable --now report")
         first = self.job_runs(None)
         first.run("systemctl restart quorumor")

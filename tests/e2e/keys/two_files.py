@@ -547,7 +547,7 @@ class Renewal(Case):
 
     def test_the_units_of_the_recipe(self):
         service, timer = (b.text.replace("ExecStart=quorumor", f"ExecStart={PROGRAM}")
-                          for b in blocks("docs/recipes/renewal.md") if b.language == "ini")
+                          for b in blocks("docs/guide/members.md") if b.language == "ini")
         self.invite("web-1")
         for command in re.findall(r"^ExecStart=\S+ (.*)$", service, re.M):
             self.run_words(command.replace("/var/lib/quorumor-authority", "ca").replace("/var/lib/quorumor", "k1")

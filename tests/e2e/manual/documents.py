@@ -41,8 +41,8 @@ def guides(*names):
 
 RUNBOOK = "docs/guide/recovery.md"
 ALONE = ["README.md", *guides("getting-started", "sites", "leader", "incident"), "docs/reference/agent.md",
-         "docs/development/simulator.md", "sim/README.md", "docs/recipes/one-job.md"]
-AT_FIVE = [*guides("access", "members", "keys", "protection", "data", "events", "monitoring", "troubleshooting",
+         "docs/development/simulator.md", "sim/README.md"]
+AT_FIVE = [*guides("access", "deploy", "members", "keys", "data", "events", "monitoring", "troubleshooting",
                    "health", "upgrade"), "docs/reference/templates.md", "docs/reference/http-api.md"]
 # These build fuzzers or run long simulations, which have tests of their own.
 NOT_RUN = ["docs/development/fuzzing.md", "fuzz/README.md", "docs/reference/attacks.md"]
@@ -295,6 +295,8 @@ class Documents(unittest.TestCase):
         for page, place in places.items():
             with self.subTest(page):
                 wait(lambda: place.states("n1")["n5"]["state"] == "dead", 30)
+                if page in guides("keys"):  # it needs the deployment's root
+                    run_page(self, *guides("deploy"), place.root)
                 run_page(self, page, place.root)
             place.close()
 

@@ -19,7 +19,7 @@ from agents import Place, end_well_on_signals, wait
 from documents import command_lines, guides, read, same, words_without_shell, write_passphrase
 
 PROGRAM = ""
-PAGES = guides("recovery", "keys", "rotation-problems")
+PAGES = guides("recovery", "keys", "troubleshooting", "deploy")
 
 
 def shown_blocks(section):

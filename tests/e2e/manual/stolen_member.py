@@ -26,11 +26,12 @@ TIED = "setpriv --pdeathsig KILL"
 
 
 def recipe(page, language, word):
-    return next(b.text for b in blocks(f"docs/recipes/{page}.md") if b.language == language and word in b.text)
+    return next(b.text for b in blocks(f"docs/{page}.md") if b.language == language and word in b.text)
 
 
-def service(page, language):
-    return re.search(r"^ExecStart=(.*)$", recipe(page, language, "ExecStart="), re.M).group(1)
+def service(page, word):
+    unit = next(b.text for b in blocks(f"docs/{page}.md") if "ExecStart=" in b.text and word in b.text)
+    return re.search(r"^ExecStart=(.*)$", unit, re.M).group(1)
 
 
 def admitting_all(text):
@@ -47,13 +48,13 @@ class Fleet:
         *self.durable, self.backend, self.balancer, self.runner, self.offline = machines
         self.k1, self.k2 = self.durable[:2]
         self.page = Page(self.offline)
-        self.handlers = recipe("deploy", "toml", "handler") + "\n" + recipe("shared-file", "toml", "handler").replace(
-            "name:n1", "name:k1")
-        self.check = recipe("load-balancer", "toml", "health_check")
+        self.handlers = (recipe("recipes/deploy", "toml", "handler") + "\n" +
+                         recipe("recipes/shared-file", "toml", "handler").replace("name:n1", "name:k1"))
+        self.check = recipe("guide/health", "toml", "health_check").split("\n\n")[0] + "\n"
 
     def configure_balancer(self, edit=lambda text: text):
         self.balancer.configure('read_only_dir = "/run/quorumor"\n' + edit(self.page.invited.text))
-        self.balancer.write("/etc/quorumor/agent.d/backends.toml", edit(recipe("load-balancer", "toml", "allow")))
+        self.balancer.write("/etc/quorumor/agent.d/backends.toml", edit(recipe("guide/health", "toml", "allow")))
         self.balancer.write("/etc/quorumor/agent.d/handlers.toml", edit(self.handlers))
         self.balancer.run("chmod 644 /etc/quorumor/agent.d/*")
         self.balancer.run("kill $AGENT; wait $AGENT; systemctl enable --now quorumor; AGENT=$!")
@@ -71,12 +72,12 @@ class Fleet:
         self.backend.configure(self.page.invited.text + self.check)
         self.backend.run("kill -HUP $!")
         serve(self.backend, "server { listen 8080; return 200 'web-1'; }")
-        for page in ("load-balancer", "dns", "prometheus"):
+        for template in ("nginx", "hosts", "prometheus"):
             command = re.sub(r"--exec '.*'", "--exec 'test ! -e nginx.pid || kill -HUP $(cat nginx.pid)'",
-                             service(page, "sh"))
+                             service("guide/health", f"render {template}"))
             self.balancer.run(f"{TIED} {command} >> render.log 2>&1 &")
         wait(lambda: self.balancer.succeeds(f"grep :8080 {FILES[0]}"), PATIENCE)
-        serve(self.balancer, recipe("load-balancer", "nginx", "include"))
+        serve(self.balancer, recipe("guide/health", "nginx", "include"))
         wait(lambda: self.served() == {"web-1"}, PATIENCE)
         for machine in self.durable:
             self.start_job(machine)
@@ -84,7 +85,8 @@ class Fleet:
 
     @staticmethod
     def start_job(machine, edit=lambda text: text):
-        command = service("one-job", "ini").replace("/usr/local/bin/report", "sh -c 'touch led; exec sleep 600'")
+        command = service("guide/leader", "quorumor lead")
+        command = command.replace("/usr/local/bin/report", "sh -c 'touch led; exec sleep 600'")
         machine.run(f"{TIED} {edit(command)} >> job.log 2>&1 &")
 
     def served(self):

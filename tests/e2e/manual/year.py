@@ -74,7 +74,7 @@ class Year:
         return self.k2.run(command)
 
     def start_job(self, machine):
-        command = service("one-job", "ini").replace("/usr/local/bin/report", "sh ../job")
+        command = service("guide/leader", "quorumor lead").replace("/usr/local/bin/report", "sh ../job")
         machine.run(f"AGENT=$!; {TIED} {command} >> job.log 2>&1 &")
 
     def runs(self):
@@ -140,7 +140,7 @@ class Year:
         self.page.join_invited(self.stolen)
         for machine in self.durable:
             self.start_job(machine)
-        *prepare, publish = manual("keys", "Name a root")
+        *prepare, publish = manual("deploy", "Name a root")
         self.offline.run("\n".join(prepare))
         self.settle()
         self.apply(f"{publish} --timeout {PATIENCE}s")
