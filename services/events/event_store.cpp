@@ -51,6 +51,24 @@ const EventStore::Held* EventStore::find(const EventKey& key) const noexcept {
   return found != of->events.end() && !found->second.has_ended(s_.now) ? &found->second : nullptr;
 }
 
+EventRange EventStore::range_of(const EventKey& key) const noexcept {
+  EventRange range{key.at, key.at};
+  const Origin* const of = origin(key.origin);
+  if (of == nullptr) return range;
+  const auto found = of->events.find(key.at);
+  if (found != of->events.end()) range.last.sequence.value += found->second.count - 1U;
+  return range;
+}
+
+std::optional<EventKey> EventStore::covering(const EventKey& key) const noexcept {
+  const Origin* const of = origin(key.origin);
+  if (of == nullptr) return std::nullopt;
+  const auto after = of->events.upper_bound(key.at);
+  if (after == of->events.begin()) return std::nullopt;
+  const EventKey first{key.origin, std::prev(after)->first};
+  return find(first) != nullptr && key.at <= range_of(first).last ? std::optional(first) : std::nullopt;
+}
+
 std::string EventStore::origin_name(const NodeId& id) const {
   if (const Member* const member = s_.table.find(id)) return reported_name(*member);
   const std::string_view name = origins_.at(id).credential->credential.name;

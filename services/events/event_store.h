@@ -59,6 +59,7 @@ class EventStore {
     std::uint64_t hash = 0;  // of the signed content
     EventPolicy policy = EventPolicy::origin_signed;
     Turn turn = Turn::none;
+    std::uint16_t count = 1;  // of the consecutive sequence numbers that the record covers; above 1 only for a pack
 
     bool has_ended(Instant now) const noexcept { return until < now && turn != Turn::waiting; }
 
@@ -87,6 +88,10 @@ class EventStore {
   const std::map<NodeId, Origin>& all() const noexcept { return origins_; }
   // Pointers are valid until the next non-const call.
   const Held* find(const EventKey& key) const noexcept;
+  // The positions that the record with this key covers. Only the key's own if no such record is held.
+  EventRange range_of(const EventKey& key) const noexcept;
+  // The key of the held record that covers this position.
+  std::optional<EventKey> covering(const EventKey& key) const noexcept;
   // The origin's name for the application: its id if another member holds the name. Requires: the origin is held.
   std::string origin_name(const NodeId& id) const;
   // The origin's credential that covers the event's serial, as a signed record. It may be a renewal that is not in
