@@ -24,6 +24,7 @@ inline constexpr std::string_view kMemberChangeMagic = "QMEMS+";
 inline constexpr std::string_view kSnapshotMagic = "QSNAP4";
 inline constexpr std::string_view kSnapshotMagicWithAbsences = "QSNAP5";
 inline constexpr std::string_view kVerdictMagic = "QVERD1";
+inline constexpr std::string_view kGrowingVerdictMagic = "QVERD2";
 inline constexpr std::string_view kAddressesMagic = "QADDR1";
 inline constexpr std::string_view kAdmissionBookMagic = "QADMS1";
 inline constexpr std::string_view kIssuedMagic = "QISSU1";

@@ -194,6 +194,8 @@ struct Delivery : ReportHeader {
   // The pool of the origin, and the member that has forwarded it. Both are empty for this pool.
   std::string origin_pool{}, gateway{};
   std::variant<std::monostate, Signatures, StateChangeList, CheckResults> detail{};
+  // Not 0 if the core waits for the application to take this event or message (services/events/inbox.h).
+  std::uint64_t inbox_number = 0;
 
   // Requires: the detail has this type.
   template <class Detail>
