@@ -78,7 +78,7 @@ void CosignedEvents::take(Delivery event) {
     deliveries_.add(statement.origin, statement.at);
   }
   quorum_.note_delivered(content, ends);
-  gate_.deliver(std::move(event));
+  gate_.deliver(std::move(event), {std::move(statements), EventSnapshot::Agreed{content, ends}});
 }
 
 void CosignedEvents::report_wait(const Delivery& event, std::size_t found, std::size_t rule) const {

@@ -94,6 +94,12 @@ void Deliveries::forget(const NodeId& origin) {
   if (const auto found = origins_.find(origin); found != origins_.end()) erase(found);
 }
 
+void Deliveries::touch(const NodeId& origin) {
+  if (!origins_.contains(origin)) return;
+  unwritten_.insert(origin);
+  s_.snapshot_dirty = true;
+}
+
 void Deliveries::on_timer() {
   if (s_.now < prune_at_) return;
   prune_at_ = s_.now + kPruneEvery;

@@ -49,6 +49,7 @@ class Deliveries {
   void restore(const EventSnapshot::Delivered& entry);
   // Adds all records, or only those that have changed since note_written.
   void save(EventSnapshot& out, bool all) const;
+  void touch(const NodeId& origin);  // the origin's record must be written again
   void note_written() noexcept { unwritten_.clear(); }
   bool is_unwritten() const noexcept { return !unwritten_.empty(); }
 

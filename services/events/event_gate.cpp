@@ -4,7 +4,7 @@
 
 namespace quorumor {
 
-bool EventGate::deliver(Delivery event) {
+bool EventGate::deliver(Delivery event, DeliveryRecord record) {
   if (!event.zone.empty() && event.zone != s_.self->credential->credential.zone) return false;
   // This removes the senders whose signatures are void, and is false if too few remain.
   if (!access.judge_senders(event)) return false;
@@ -17,7 +17,13 @@ bool EventGate::deliver(Delivery event) {
     return false;
   }
   const bool is_admitted = access.admits_to_handlers(allow_kind_of(event), event);
-  s_.out.push(std::move(event));
+  if (event.kind == Delivery::Kind::user_event) {
+    inbox.add_event(std::move(event), std::move(record));
+  } else if (event.kind == Delivery::Kind::query) {
+    s_.out.push(std::move(event));
+  } else {
+    inbox.offer_message(std::move(event));
+  }
   return is_admitted;
 }
 

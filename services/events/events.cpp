@@ -155,9 +155,10 @@ constexpr ServiceDeclaration Events::kDeclaration{.name = "events",
                                                   .interface = events_interface};
 
 Events::Events(const ServiceHost& host)
-    : gate(host, host.services.get<Access>()),
+    : gate(host, host.services.get<Access>(), inbox),
       store(host, gate.access),
       deliveries(host),
+      inbox(host, host.option<InboxOptions>(), gate.access, store, deliveries, host.services.get<Payloads>()),
       gaps(host, EventCounters(host.own_counters), host.sender, store, deliveries),
       large(host, host.services.get<Payloads>(), store, [this](const EventKey& key) { on_payload(key); }),
       quorum(host, EventCounters(host.own_counters), host.transitions, store, deliveries, gate, large),
@@ -174,6 +175,7 @@ Events::Events(const ServiceHost& host)
   store.on_drop([this](const EventKey& key, const EventStore::Held& held) {
     quorum.on_drop(key, held);
     order.on_drop(key);
+    inbox.on_drop(key);
   });
 }
 
@@ -218,6 +220,7 @@ void Events::on_leave_step(LeaveStep step) {
 void Events::on_timer() {
   store.on_timer();
   deliveries.on_timer();
+  inbox.on_timer();
   gaps.on_timer();
   large.on_timer();
   quorum.on_timer();
@@ -227,6 +230,7 @@ void Events::on_timer() {
 std::optional<Instant> Events::next_deadline() const {
   if (has_restored_own_ && s_.joined) return s_.now;
   std::optional<Instant> earliest = gaps.next_deadline();
+  keep_earlier(earliest, inbox.next_deadline());
   keep_earlier(earliest, large.next_deadline());
   keep_earlier(earliest, quorum.next_deadline());
   keep_earlier(earliest, order.next_deadline());
@@ -552,6 +556,7 @@ EventSnapshot Events::save(bool all) const {
   EventSnapshot out;
   deliveries.save(out, all);
   quorum.save(out, all);
+  inbox.correct(out);
   const EventStore::Origin* const own = store.origin(s_.id());
   if (own == nullptr) return out;
   for (auto at = all ? own->events.begin() : own->events.upper_bound(own_written_); at != own->events.end(); ++at) {
@@ -566,6 +571,7 @@ EventSnapshot Events::save(bool all) const {
 void Events::note_written() {
   deliveries.note_written();
   quorum.note_written();
+  inbox.note_written();
   own_written_ = own_newest_ = {s_.generation, Sequence{s_.next_event.value - 1}};
 }
 

@@ -106,6 +106,7 @@ class Events final : public Service {
   EventGate gate;
   EventStore store;
   Deliveries deliveries;
+  Inbox inbox;
   EventGaps gaps;
   LargeEvents large;
   QuorumEvents quorum;

@@ -231,7 +231,7 @@ void QuorumEvents::judge(const Digest& content) {
   out.is_repeat = !is_first && refused_.at(content);
   if (!is_own_name(out.topic) && gate_.access.is_kept_from_handlers(AllowKind::user, out)) {
     refused_[content] = true;
-    if (!out.is_repeat) gate_.deliver(std::move(out));
+    if (!out.is_repeat) gate_.deliver(std::move(out), {.positions = std::move(statements)});
     return;
   }
   refused_.erase(content);
@@ -242,7 +242,7 @@ void QuorumEvents::judge(const Digest& content) {
     deliveries_.add(key.origin, key.at);
     open_.erase({content, key});
   }
-  gate_.deliver(std::move(out));
+  gate_.deliver(std::move(out), {std::move(statements), EventSnapshot::Agreed{content, ends}});
   ++counters_["events_delivered"];
 }
 

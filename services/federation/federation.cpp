@@ -146,11 +146,12 @@ void Federation::on_carrier(const Delivery& carrier) {
   const auto lacks_credential = [](const auto& statement) { return statement.signer.serial != statement.event.serial; };
   const bool may_improve = !is_query && std::ranges::any_of(opened.value().statements, lacks_credential);
   if (may_improve && !events_.gate.access.admits(event)) return;
-  record_delivery(envelope->pool, opened.value());
+  DeliveryRecord record = record_delivery(envelope->pool, opened.value());
+  record.positions.push_back({carrier.id, {carrier.generation, carrier.sequence}});
   ++counters_["forwarded_delivered"];
   // `open_query` removes the selection of members from the payload, and returns false if this node is not selected.
   if (is_query && (!open_query(event, *s_.self) || !event.zone.empty())) return;
-  events_.gate.deliver(std::move(event));
+  events_.gate.deliver(std::move(event), std::move(record));
 }
 
 // False if the event was delivered before. Gateways may bring different statements of one quorum event, so a delivered
@@ -166,14 +167,20 @@ bool Federation::is_undelivered(PoolTag pool, const ForwardedEvent& forwarded) c
   return news >= (is_quorum ? pools_.find(pool)->given.signers_needed() : 1);
 }
 
-void Federation::record_delivery(PoolTag pool, const ForwardedEvent& forwarded) {
+DeliveryRecord Federation::record_delivery(PoolTag pool, const ForwardedEvent& forwarded) {
+  DeliveryRecord record;
   WallTime ends;
   for (const auto& statement : forwarded.statements) {
-    events_.deliveries.add(delivery_id(pool, statement.signer), key_in_store(statement.event).at);
+    const EventKey key{delivery_id(pool, statement.signer), key_in_store(statement.event).at};
+    events_.deliveries.add(key.origin, key.at);
+    record.positions.push_back(key);
     ends = std::max(ends, statement.event.at + statement.event.ttl);
   }
-  if (forwarded.header().policy == EventPolicy::corroborated)
-    events_.quorum.note_delivered(quorum_content_digest(pool, forwarded.header()), ends);
+  if (forwarded.header().policy == EventPolicy::corroborated) {
+    record.agreed = {quorum_content_digest(pool, forwarded.header()), ends};
+    events_.quorum.note_delivered(record.agreed->content, ends);
+  }
+  return record;
 }
 
 SiteReport Federation::count_members() const {

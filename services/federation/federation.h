@@ -166,7 +166,7 @@ class Federation final : public Service, private Forwarding, private ForeignOrde
   void on_reserved_event(const Delivery& event) override;
   void on_carrier(const Delivery& carrier);
   bool is_undelivered(PoolTag pool, const ForwardedEvent& forwarded) const;
-  void record_delivery(PoolTag pool, const ForwardedEvent& forwarded);
+  DeliveryRecord record_delivery(PoolTag pool, const ForwardedEvent& forwarded);
   Instant instant_of(WallTime time) const noexcept { return s_.now + (time - s_.wall_now()); }
 
   // authority_news.cpp

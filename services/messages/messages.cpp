@@ -32,6 +32,9 @@ Messages::Messages(const ServiceHost& host)
       payloads_(host.services.get<Payloads>()),
       gate_(host.services.get<Events>().gate) {
   payloads_.listen([this](const Manifest& manifest, const Payload& payload) { on_payload(manifest, payload); });
+  gate_.inbox.on_message_end = [this](const NodeId& sender, EventPosition id, Inbox::Outcome outcome) {
+    on_taken(sender, {id.generation, id.sequence.value}, outcome);
+  };
 }
 
 void LimitMessages::apply(const Services& services) const { services.get<Messages>().limit(has_room); }
@@ -53,10 +56,10 @@ MessageResult Messages::on_message(Member& sender, const Endpoint& from, const M
   // block the slots after the owner's restart. This also drops an honest letter that overtakes the new claim.
   if (!sender.core || letter->id.generation != sender.core->core.at.generation) return MessageResult::taken;
   Letter receipt{Letter::Type::receipt, letter->id, letter->slot};
-  const bool was_fetching = is_fetching(sender, *letter);
-  if (letter->type != Letter::Type::knock) receipt.status = receive(sender, *letter);
-  // The letter that starts a fetch gets its receipt when the fetch ends.
-  if (!was_fetching && is_fetching(sender, *letter)) return MessageResult::taken;
+  const bool was_in_progress = is_in_progress(sender, *letter);
+  if (letter->type != Letter::Type::knock) receipt.status = receive(sender, from, *letter);
+  // The letter that starts a fetch or an offer gets its receipt when the message has a result.
+  if (!was_in_progress && is_in_progress(sender, *letter)) return MessageResult::taken;
   if (letter->type == Letter::Type::large) {
     receipt.chunks = static_cast<std::uint16_t>(payloads_.fetched(letter->manifest, sender.id()));
   }
@@ -64,21 +67,22 @@ MessageResult Messages::on_message(Member& sender, const Endpoint& from, const M
   return MessageResult::taken;
 }
 
-bool Messages::is_fetching(const Member& from, const Letter& letter) const {
+bool Messages::is_in_progress(const Member& from, const Letter& letter) const {
+  if (untaken_.contains({from.id(), letter.id})) return true;
   const auto fetch = fetches_.find({from.id(), letter.slot});
   return fetch != fetches_.end() && fetch->second.id == letter.id;
 }
 
 // Delivers the message, or fetches its payload, unless its slot has a result already. Returns the status for the
 // receipt.
-Letter::Status Messages::receive(const Member& from, const Letter& letter) {
+Letter::Status Messages::receive(const Member& from, const Endpoint& address, const Letter& letter) {
   if (letter.receiver != s_.generation) return Letter::Status::restarted;
   std::vector<Slot>& slots = slots_.own(from);
   if (slots.size() <= letter.slot) slots.resize(letter.slot + 1U);
   Slot& slot = slots[letter.slot];
   if (letter.id < slot.id) return Letter::Status::pending;  // a delayed copy: its sender no longer waits
   if (letter.id > slot.id) slot = {letter.id};
-  if (slot.status != Letter::Status::pending) return slot.status;
+  if (slot.status != Letter::Status::pending || untaken_.contains({from.id(), letter.id})) return slot.status;
 
   const std::pair key(from.id(), letter.slot);
   const auto earlier = fetches_.extract(key);
@@ -97,7 +101,8 @@ Letter::Status Messages::receive(const Member& from, const Letter& letter) {
       return Letter::Status::pending;
     }
   }
-  slot.status = deliver(from, std::move(sender), letter.id, letter.name, payload, letter.manifest);
+  slot.status =
+      deliver(from, std::move(sender), letter.id, letter.name, payload, letter.manifest, {letter.slot, address});
   return slot.status;
 }
 
@@ -108,10 +113,10 @@ bool Messages::would_accept(const Member& from, std::string_view name) const {
          !gate_.access.clearance_of(from).refusing(AllowKind::message, name);
 }
 
-// Hands the message to the application. `payload` is null for a large message that was not fetched because its name is
+// Offers the message to the application. `payload` is null for a large message that was not fetched because its name is
 // refused.
 Letter::Status Messages::deliver(const Member& from, Signatory sender, const LetterId& id, std::string_view name,
-                                 const Payload& payload, const Manifest& manifest) {
+                                 const Payload& payload, const Manifest& manifest, const Untaken& reply) {
   // An answer for another pool goes to the federation service instead of the application.
   if (name == kForwardedAnswerName && gate_.forwarding != nullptr && payload) {
     gate_.forwarding->on_answer_message(payload);
@@ -136,16 +141,41 @@ Letter::Status Messages::deliver(const Member& from, Signatory sender, const Let
   // A message that will be refused need not wait for room.
   if (has_room_ && !has_room_(event, delivered_in_call_ + 1) && would_accept(from, name))
     return Letter::Status::pending;
+  if (!gate_.inbox.has_room(event) && would_accept(from, name)) return Letter::Status::pending;
   // The payload is complete, so this only extends its lease.
   if (event.large && &from != s_.self)
     payloads_.fetch(manifest, {/*owner=*/from.id(), /*peer=*/from.id(), s_.now + kKeptFor});
   if (!gate_.deliver(std::move(event))) return Letter::Status::refused;
-  ++counters_["direct_messages_delivered"];
   ++delivered_in_call_;
+  if (gate_.inbox.awaits_take()) {
+    untaken_[{from.id(), id}] = reply;
+    return Letter::Status::pending;
+  }
+  ++counters_["direct_messages_delivered"];
   return Letter::Status::delivered;
 }
 
-// A fetch is complete: delivers and acknowledges each message that has waited for this payload.
+void Messages::on_taken(const NodeId& sender, const LetterId& id, Inbox::Outcome outcome) {
+  const auto entry = untaken_.extract({sender, id});
+  if (!entry) return;  // no handler may run for it, so it was refused at once
+  const bool is_taken = outcome == Inbox::Outcome::taken;
+  if (is_taken) ++counters_["direct_messages_delivered"];
+  if (sender == s_.id()) {
+    if (const auto own = open_.find(id); own != open_.end())
+      finish(own, is_taken ? Ending::delivered : Ending::refused);
+    return;
+  }
+  const Untaken& reply = entry.mapped();
+  Member* const from = s_.table.find(sender);
+  if (from == nullptr || from->state == MemberState::evicted || slots_[*from].size() <= reply.slot) return;
+  Slot& slot = slots_.own(*from)[reply.slot];
+  if (slot.id != id) return;  // the sender has given up, and uses the slot for a later message
+  Letter receipt{Letter::Type::receipt, id, reply.slot};
+  receipt.status = slot.status = is_taken ? Letter::Status::delivered : Letter::Status::refused;
+  send_letter(*from, encode_letter(receipt), reply.from ? Sender::bare(*reply.from) : Sender::bare());
+}
+
+// A fetch is complete: offers each message that has waited for this payload.
 void Messages::on_payload(const Manifest& manifest, const Payload& payload) {
   std::erase_if(fetches_, [&](const auto& entry) {
     const auto& [sender_id, slot] = entry.first;
@@ -156,9 +186,9 @@ void Messages::on_payload(const Manifest& manifest, const Payload& payload) {
     Member* const from = s_.table.find(sender_id);
     if (from == nullptr || from->state == MemberState::evicted || slots_[*from].size() <= slot) return true;
     Letter receipt{Letter::Type::receipt, fetch.id, slot};
-    receipt.status = deliver(*from, fetch.sender, fetch.id, fetch.name, payload, manifest);
+    receipt.status = deliver(*from, fetch.sender, fetch.id, fetch.name, payload, manifest, {.slot = slot});
     slots_.own(*from)[slot] = {fetch.id, receipt.status};
-    send_letter(*from, encode_letter(receipt), Sender::bare());
+    if (!untaken_.contains({sender_id, fetch.id})) send_letter(*from, encode_letter(receipt), Sender::bare());
     return true;
   });
 }

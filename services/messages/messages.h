@@ -24,7 +24,8 @@
 //  * A message names the receiver's generation. A restarted receiver has lost its slots, so it does not deliver it.
 //  * A message also names the sender's generation, and is not repeated in a later one: it could be delivered twice.
 //  * An address that is not validated gets only short datagrams, at kKnockRate. A receipt starts its validation.
-//  * A message for which the receiver's application has no room stays pending (commands.h).
+//  * A message stays pending until the receiver's application has taken it (services/events/inbox.h). The letter that
+//    causes the offer gets its receipt then.
 //  * The receiver's rules for event names apply. A message has one signer, so a name that needs a quorum is refused.
 //
 // An attacker can still: send messages within its budget; acknowledge a message that it drops; and keep a large
@@ -91,6 +92,7 @@ class Messages final : public Service {
     delivered,      // the member's application has it
     refused,        // by the member's rules for names
     timed_out,      // no receipt came in time; the member may have it
+    not_taken,      // the same, but the member has answered that the whole message is pending
     receiver_gone,  // restarted, left, dead, evicted or forgotten; the member may have the message
     sender_reset    // this node has begun a new generation or term; the member may have the message
   };
@@ -109,6 +111,7 @@ class Messages final : public Service {
     Backoff backoff{};
     Instant expires_at{}, send_at{};
     std::optional<Instant> knocked_at{};        // when the last unanswered knock was sent
+    bool is_pending = false;                    // the receiver has said so, and has the whole payload
     std::size_t chunks_fetched = 0;             // according to the receipts
     std::optional<Instant> unanswered_since{};  // the first letter after the last receipt
   };
@@ -132,9 +135,16 @@ class Messages final : public Service {
     Signatory sender{};  // the sender's rights when the letter first arrived
   };
 
+  // A message to this node that the application has been offered, and has not taken yet.
+  struct Untaken {
+    std::uint8_t slot = 0;
+    std::optional<Endpoint> from{};  // of its letter; empty if the end of a fetch has caused the offer
+  };
+
   // sending.cpp
   Fallible<Member*> find_receiver(const std::string& name);
   Fallible<void> send_to_self(const DirectMessage& message, const Caller& caller);
+  Fallible<void> check_open_limit() const;
   Fallible<void> open_message(Member& to, const DirectMessage& message, std::optional<Caller> caller);
   std::optional<Ending> advance(const LetterId& id, OpenMessage& message);
   void transmit(Member& to, const LetterId& id, OpenMessage& message);
@@ -145,11 +155,12 @@ class Messages final : public Service {
 
   // messages.cpp
   bool send_letter(Member& to, Bytes letter, const Sender::Options& options);
-  bool is_fetching(const Member& from, const Letter& letter) const;
-  Letter::Status receive(const Member& from, const Letter& letter);
+  bool is_in_progress(const Member& from, const Letter& letter) const;
+  Letter::Status receive(const Member& from, const Endpoint& address, const Letter& letter);
   bool would_accept(const Member& from, std::string_view name) const;
   Letter::Status deliver(const Member& from, Signatory sender, const LetterId& id, std::string_view name,
-                         const Payload& payload, const Manifest& manifest);
+                         const Payload& payload, const Manifest& manifest, const Untaken& reply);
+  void on_taken(const NodeId& sender, const LetterId& id, Inbox::Outcome outcome);
   void on_payload(const Manifest& manifest, const Payload& payload);
 
   Needs s_;
@@ -164,6 +175,7 @@ class Messages final : public Service {
   PerMember<Outbox> outboxes_{s_.table};
   PerMember<std::vector<Slot>> slots_{s_.table};              // of senders; up to the highest slot that each has used
   std::map<std::pair<NodeId, std::uint8_t>, Fetch> fetches_;  // by sender and slot
+  std::map<std::pair<NodeId, LetterId>, Untaken> untaken_;    // the inbox limits their number
   std::optional<Instant> wake_at_;
 };
 

@@ -44,8 +44,9 @@ Fallible<void> Messages::send(const DirectMessage& message, Ticket ticket) {
   return to == s_.self ? send_to_self(message, caller) : open_message(*to, message, caller);
 }
 
-// Delivers at once, without a letter or a slot.
+// Offers the message at once, without a letter or a slot. It is open until the application takes it.
 Fallible<void> Messages::send_to_self(const DirectMessage& message, const Caller& caller) {
+  BOOST_OUTCOME_TRYV(check_open_limit());
   const Member& self = *s_.self;
   Manifest manifest;
   if (bytes_of(message.payload).size() > limits::kEventPayload) {
@@ -54,14 +55,28 @@ Fallible<void> Messages::send_to_self(const DirectMessage& message, const Caller
     const auto kept = payloads_.publish(message.payload, {/*owner=*/s_.id(), /*peer=*/s_.id(), s_.now + kKeptFor});
     manifest = kept ? *kept : PayloadContent(message.payload).manifest();
   }
-  const auto status = deliver(self, gate_.access.rights.signatory_of(self), {s_.generation, next_number_++},
-                              message.name, message.payload, manifest);
-  if (status == Letter::Status::pending) {
+  const LetterId id{s_.generation, next_number_++};
+  const auto status =
+      deliver(self, gate_.access.rights.signatory_of(self), id, message.name, message.payload, manifest, {});
+  const bool is_offered = untaken_.contains({s_.id(), id});
+  if (status == Letter::Status::pending && !is_offered) {
     return fail(ErrorCode::busy, "this node's own queue of messages is full; wait until some have been handled");
   }
   ++counters_["direct_messages_sent"];
-  report(caller, status == Letter::Status::delivered ? Ending::delivered : Ending::refused);
+  if (is_offered) {
+    const Instant expires_at = s_.now + message.timeout();
+    open_.emplace(id, OpenMessage{.caller = caller, .to = s_.id(), .expires_at = expires_at, .send_at = expires_at});
+    keep_earlier(wake_at_, expires_at);
+  } else {
+    report(caller, status == Letter::Status::delivered ? Ending::delivered : Ending::refused);
+  }
   return success();
+}
+
+Fallible<void> Messages::check_open_limit() const {
+  if (open_.size() < kOpenMax) return success();
+  return fail(ErrorCode::busy,
+              std::to_string(kOpenMax) + " messages of this node are open; wait until some have ended");
 }
 
 bool Messages::send_forwarded_answer(const NodeId& to, const Payload& payload, std::chrono::milliseconds timeout) {
@@ -92,10 +107,7 @@ Fallible<void> Messages::open_message(Member& to, const DirectMessage& message, 
     return fail(ErrorCode::busy,
                 std::to_string(kSlots) + " messages to " + message.member + " are open; wait until some have ended");
   }
-  if (open_.size() == kOpenMax) {
-    return fail(ErrorCode::busy,
-                std::to_string(kOpenMax) + " messages of this node are open; wait until some have ended");
-  }
+  BOOST_OUTCOME_TRYV(check_open_limit());
   OpenMessage open{std::move(caller), to.id(), to.core->core.at.generation};
   Letter letter{.receiver = open.generation, .name = message.name};
   if (bytes_of(message.payload).size() <= limits::kEventPayload) {
@@ -125,12 +137,13 @@ Fallible<void> Messages::open_message(Member& to, const DirectMessage& message, 
 // Does what is due, and plans the next call. Returns the result if the message has ended.
 std::optional<Messages::Ending> Messages::advance(const LetterId& id, OpenMessage& message) {
   if (s_.now >= std::min(message.send_at, message.expires_at)) {
+    if (message.to == s_.id()) return Ending::not_taken;
     Member* const to = s_.table.find(message.to);
     if (to == nullptr || has_ended(*to) || to->core->core.at.generation != message.generation) {
       return Ending::receiver_gone;
     }
     if (message.letter.empty()) return Ending::sender_reset;
-    if (s_.now >= message.expires_at) return Ending::timed_out;
+    if (s_.now >= message.expires_at) return message.is_pending ? Ending::not_taken : Ending::timed_out;
     if (id.generation == s_.generation) {
       transmit(*to, id, message);
     } else {  // the receiver would drop a repetition, but it may still fetch and acknowledge
@@ -190,6 +203,9 @@ void Messages::on_receipt(const Member& from, const Letter& receipt) {
     case Letter::Status::restarted: finish(found, Ending::receiver_gone); return;
     case Letter::Status::pending: break;
   }
+  if (!message.knocked_at) {
+    message.is_pending = !message.manifest || receipt.chunks == chunk_count(message.manifest->size);
+  }
   if (const auto knocked_at = std::exchange(message.knocked_at, std::nullopt)) {
     // The knock has measured one round trip, and validating the address takes another. The letter is repeated after
     // twice that time, with a margin for very short round trips.
@@ -242,6 +258,12 @@ void Messages::report(const Caller& caller, Ending result) {
     code = ErrorCode::timed_out;
     why = " has not acknowledged the message in time, and may or may not have it; check with `quorumor why " +
           caller.member + " --dir NODEDIR`, or allow more time";
+  }
+  if (result == Ending::not_taken) {
+    code = ErrorCode::timed_out;
+    why =
+        " has not acknowledged the message in time, and may or may not handle it; its program is not receiving, or its "
+        "queue or disk is full; check that member, or allow more time";
   }
   s_.out.push(OperationNews{.ticket = caller.ticket, .failure = fail(code, caller.member + why)});
 }

@@ -56,6 +56,20 @@ Fallible<void> Driver::start(const AnyOperation& operation, Ticket ticket) {
   return success();
 }
 
+void Driver::confirm(std::vector<std::uint64_t>& list, std::uint64_t number) {
+  if (number == 0 || closed_) return;
+  if (confirmed_.empty()) post([this] { call(std::exchange(confirmed_, {})); });
+  list.push_back(number);
+}
+
+// Inside a sink the core must not be called, so the senders of taken messages get no receipts.
+void Driver::confirm_last() {
+  if (confirmed_.empty()) return;
+  TakeDeliveries last = std::exchange(confirmed_, {});
+  last.is_last = true;
+  in_sink_ ? last.record_events(core().services()) : call(last);
+}
+
 void Driver::tell_caller(const OperationNews& news) {
   const auto found = pending_.find(news.ticket);
   if (found == pending_.end()) return;

@@ -14,6 +14,7 @@
 #include "base/function_ref.h"
 #include "node/core/core.h"
 #include "node/io/driver_counters.h"
+#include "services/events/inbox_commands.h"
 #include "wire/tags.h"
 
 #include <functional>
@@ -37,6 +38,11 @@ class Driver {
   Fallible<void> begin(AnyOperation operation, Sink sink = {});
   // The same for an operation that can fail only because this node has closed, which needs no reaction.
   void begin_if_open(AnyOperation operation) { static_cast<void>(begin(std::move(operation))); }
+
+  // Confirm an offered event or message by its Delivery::inbox_number (services/events/inbox.h), and ignore 0. A sink
+  // may call them. The core gets all confirmations of one turn of the loop in one call.
+  void take(std::uint64_t number) { confirm(confirmed_.taken, number); }
+  void refuse(std::uint64_t number) { confirm(confirmed_.refused, number); }  // its sender has lost the right
 
   // Carries out a command (services/operations/operation.h). If a write fails, the message begins with `without_disk`,
   // which says what holds then. Do not call from a sink.
@@ -97,6 +103,8 @@ class Driver {
     return error;
   }
   void tell_caller(const OperationNews& news);
+  // Gives the core the waiting confirmations before an orderly end. A sink may run and close this node meanwhile.
+  void confirm_last();
   void mark_closed();
 
   bool in_sink_ = false;  // a sink may be running, so the core must not be called
@@ -110,11 +118,13 @@ class Driver {
     OperationInfo info{};
   };
   static Failure disk_failure(std::string_view without_disk, const std::string& reason);
+  void confirm(std::vector<std::uint64_t>& list, std::uint64_t number);
   Fallible<void> start(const AnyOperation& operation, Ticket ticket);
   void tell_after_write(const Pending& pending, const OperationNews& news, const Fallible<void>& written);
 
   std::map<Ticket, Pending> pending_;  // each service limits the number of its open operations
   Ticket next_ticket_ = kNoTicket + 1;
+  TakeDeliveries confirmed_;  // since the last call of the core with them
 };
 
 }  // namespace quorumor

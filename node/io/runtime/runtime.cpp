@@ -472,6 +472,7 @@ std::size_t Runtime::open_streams() const { return streams_->open(); }
 // --- the end ---
 
 void Runtime::close() {
+  if (!closed_) confirm_last();
   if (closed_) return;
   mark_closed();
   timer_.cancel();

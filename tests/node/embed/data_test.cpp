@@ -14,7 +14,7 @@ using test::Embedded;
 namespace {
 
 template <class T>
-class Inbox {
+class ArrivalQueue {
  public:
   void add(T item) {
     const std::lock_guard lock{mutex_};
@@ -39,7 +39,7 @@ struct Arrival {
   UserEvent event;
   Payload payload;
 };
-auto into(Inbox<Arrival>& inbox) {
+auto into(ArrivalQueue<Arrival>& inbox) {
   return [&inbox](const UserEvent& event, const Payload& payload) { inbox.add({event, payload}); };
 }
 
@@ -67,8 +67,8 @@ Payload sample(std::size_t size) {
 }  // namespace
 
 TEST_CASE("on_payload gets events of every size, and on_event only those that it was promised") {
-  Inbox<Arrival> all;
-  Inbox<UserEvent> small;
+  ArrivalQueue<Arrival> all;
+  ArrivalQueue<UserEvent> small;
   NodePair pair({.on_payload = into(all)}, {.on_event = [&small](const UserEvent& event) { small.add(event); }});
   const Payload large = sample(100'000);
   pair.a->broadcast_shared("own", large);
@@ -98,8 +98,8 @@ TEST_CASE("on_payload gets events of every size, and on_event only those that it
 }
 
 TEST_CASE("a message reaches one member, and its sender learns the result") {
-  Inbox<Arrival> messages;
-  Inbox<std::optional<std::string>> results;
+  ArrivalQueue<Arrival> messages;
+  ArrivalQueue<std::optional<std::string>> results;
   const SendDone done = [&results](const auto& failure) { results.add(failure); };
   NodePair pair({}, {.on_message = into(messages)});
   for (const std::size_t size : {0U, 5U, 100'000U}) {
@@ -131,8 +131,8 @@ TEST_CASE("a message reaches one member, and its sender learns the result") {
 }
 
 TEST_CASE("a callback can send a message but cannot wait, and closing a node ends a wait") {
-  Inbox<Arrival> echoes;
-  Inbox<bool> blocked;
+  ArrivalQueue<Arrival> echoes;
+  ArrivalQueue<bool> blocked;
   std::promise<void> release;
   std::atomic<Node*> server = nullptr;
   const auto serve = [&](const UserEvent& message, const Payload& payload) {
@@ -158,7 +158,7 @@ TEST_CASE("a callback can send a message but cannot wait, and closing a node end
 }
 
 TEST_CASE("a Reply answers later and from another thread, once, and outlives its node") {
-  Inbox<Reply> replies;
+  ArrivalQueue<Reply> replies;
   NodePair pair({}, {.on_question = [&replies](const UserEvent& query, const Reply& reply) {
                   if (query.name == "now") return reply.answer(query.payload);
                   if (query.name == "throw") throw std::out_of_range("no answer");
@@ -197,7 +197,7 @@ TEST_CASE("a Reply answers later and from another thread, once, and outlives its
 }
 
 TEST_CASE("member state is set, watched, read and deleted") {
-  Inbox<StateUpdate> updates;
+  ArrivalQueue<StateUpdate> updates;
   NodePair pair({}, {.on_state = [&updates](const StateUpdate& update) { updates.add(update); }});
   const StateChanges first{{"load", "1"}, {"service/db", ""}, {"service/dbx", *sample(3000)}};
   pair.a->change_state(first);
@@ -256,7 +256,7 @@ TEST_CASE("no callback runs inside a SendDone, or inside the first on_state afte
   std::promise<Node*> started;
   const std::shared_future<Node*> self = started.get_future();
   bool is_inside = false;
-  Inbox<bool> nested;
+  ArrivalQueue<bool> nested;
   const auto broadcast = [&](const auto& /*news*/) {
     is_inside = true;
     self.get()->broadcast("inner", "");
