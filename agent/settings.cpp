@@ -49,7 +49,7 @@ constexpr Setting kAgentSettings[] = {
      "given. By default the node listens on all addresses."},
     {"", "advertise", &AgentSettings::advertise,
      "HOST[:PORT] at which other nodes reach this node. By default the addresses of bind; for a wildcard, the address "
-     "that the routing table picks for the first numeric seed, or for the default route. Set it behind a forwarded "
+     "that the routing table picks for the seeds, or for the default route. Set it behind a forwarded "
      "port."},
     {"", "join", &AgentSettings::join,
      "HOST[:PORT] of members to join by; one address or an array. Name several: the node never stops trying them, so "
@@ -373,7 +373,7 @@ Problem Setting::set_word(AgentSettings& out, const TomlValue& value) const {
   } else if (value.text.empty() && !may_be_empty(table_, key_)) {
     return "is empty";
   } else if (const std::string problem = unexpanded_path_problem(text); !problem.empty() && takes() == "a path") {
-    return quoted(text) + " " + problem;
+    return quoted(value.text) + " " + problem;
   }
   out.*std::get<std::string AgentSettings::*>(member_) = std::move(text);
   return std::nullopt;
