@@ -36,6 +36,8 @@ inline constexpr std::string_view kStateMagic = "QSTAT1";
 inline constexpr std::string_view kViewLogMagic = "QVLOG1";
 inline constexpr std::string_view kOrphanedLogMagic = "QVLOST";
 inline constexpr std::string_view kVoteFileMagic = "QVOTE1";
+inline constexpr std::string_view kOutboxMagic = "QSENT1";
+inline constexpr std::string_view kOutboxChangeMagic = "QSENT+";
 inline constexpr std::string_view kPendingMagic = "QPEND1";
 
 // Files that operators carry between machines

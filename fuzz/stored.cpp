@@ -4,6 +4,7 @@
 #include "fuzz/conversation/conversation.h"
 #include "input.h"
 #include "services/addresses/addresses.h"
+#include "services/events/outbox_file.h"
 #include "services/keys/keymaster/isolation.h"
 #include "services/keys/protection/history_file.h"
 #include "services/revocation/verdict_file.h"
@@ -34,6 +35,8 @@ constexpr StoredFormat kStoredFormats[] = {
     {"isolation", "quorumor isolation",
      [](const sim::World& world, Bytes file) { return Isolation::decode(world.cluster(), file).has_value(); }},
     {"issued", "quorumor issued"},
+    {"outbox", "quorumor outbox",
+     [](const sim::World& world, Bytes file) { return decode_outbox(world.cluster(), file).has_value(); }},
     {"parameters", "quorumor parameters",
      [](const sim::World& world, Bytes file) {
        const auto history = decode_history(world.cluster(), file);

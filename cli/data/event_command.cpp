@@ -203,6 +203,7 @@ void add_event_command(CLI::App& app, Chosen& chosen) {
       ->check(duration_between(1ms, 1h));
   c->add_flag("--no-wait", o->no_wait, "Do not wait for the upload");
   c->footer(
+      "The command returns when the event is on this node's disk.\n"
       "Members fetch a payload of more than 512 bytes in chunks. The command waits until they hold all of it,\n"
       "unless this node is alone or --quorum is given.\n"
       "Members see it with `quorumor events`. Put '--' before a payload that begins with '-':\n"

@@ -24,6 +24,7 @@
 #include "services/admission/admission_book.h"
 #include "services/admission/issued.h"
 #include "services/admission/token/invitation_token.h"
+#include "services/events/outbox_file.h"
 #include "services/federation/trusted_pools.h"
 #include "services/keys/keymaster/isolation.h"
 #include "services/keys/protection/history_file.h"
@@ -296,6 +297,17 @@ std::optional<json::object> decoded_isolation(Bytes bytes) {
   return out;
 }
 
+// Payloads are private, so only the numbers are shown.
+std::optional<json::object> decoded_outbox(Bytes bytes) {
+  const auto outbox = decode_outbox(cluster_named_in(bytes), bytes);
+  if (!outbox) return std::nullopt;
+  json::object out = cluster_file_fields("outbox", bytes);
+  out["sent"] = outbox->sent.size();
+  out["waiting"] = outbox->unsent.size();
+  out["torn_bytes"] = outbox->lost;
+  return out;
+}
+
 std::optional<json::object> decoded_parameters(Bytes bytes) {
   const auto history = decode_history(cluster_named_in(bytes), bytes);
   if (!history) return std::nullopt;
@@ -387,6 +399,7 @@ const FileFormat* format_of(Bytes file) noexcept {
       {any_version(kBansMagic), "a file of bans", decoded_bans},
       {any_version(kForeignRevocationsMagic), "a file of other pools' revocations", decoded_foreign_revocations},
       {any_version(kPendingMagic), "a file of pending handler runs", decoded_pending},
+      {any_version(kOutboxMagic), "a node's own events", decoded_outbox},
       {any_version(kExportMagic), "an export", decoded_export},
   };
   for (const FileFormat& format : kFormats) {

@@ -2,6 +2,7 @@
 #include "fuzz/conversation/conversation.h"
 #include "seeds.h"
 #include "services/addresses/addresses.h"
+#include "services/events/outbox_file.h"
 #include "services/failures/failure_digest.h"
 #include "services/federation/trusted_pools.h"
 #include "services/keys/keymaster/isolation.h"
@@ -41,10 +42,14 @@ FilesByName rare_files() {
   pools.accept({&far_pool_of_scenes(), 1});
   QUORUMOR_ASSERT(pools.take_revocations({.pool = pool_tag(far.cluster()), .records = {{{}, revocation}}}));
   const ParameterChange lowered{Parameter::beta, kBetaMax, 0, Epoch{1}, liar.id, liar.serial, liar.name};
+  OutboxPiece outbox;
+  outbox.add_unsent({"deploy", "", make_payload(std::string("v2")), 60s, EventPolicy::origin_signed, kThen, 2});
+  outbox.add_departure(1);
   return {{"addresses", Addresses::encode(cluster, {{liar.id, world.endpoint(kLiar)}})},
           {"bans", Bans::encode(cluster, {&ban, 1})},
           {"foreign-revocations", pools.file()},
           {"isolation", Isolation::encode(cluster, Epoch{1})},
+          {"outbox", outbox.encode(cluster, /*is_whole=*/true)},
           {"parameters", encode_history(cluster, {.term = cluster, .epoch = Epoch{1}, .changes = {lowered}})},
           {"root-endorsements", sign_endorsement(world.authority(), cluster, {standby_key().public_key(), kThen})}};
 }

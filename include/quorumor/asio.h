@@ -107,7 +107,8 @@ class BasicAsioNode {
 
   Executor get_executor() const noexcept { return executor_; }
 
-  // For the methods that do not wait for the network, such as `members`, `owners` and `broadcast`.
+  // For the methods that do not wait for the network, such as `members` and `owners`. `broadcast` waits for
+  // one disk flush.
   Node& node() const noexcept { return *node_; }
   Node* operator->() const noexcept { return node_; }
 

@@ -75,8 +75,9 @@ class Node {
   // know. Must not be called from a callback.
   virtual bool leave(std::chrono::milliseconds timeout = std::chrono::seconds{6}) = 0;
   // Sends an event to every member: a name as in docs/reference/input.md that does not begin with "quorumor.", a
-  // payload of at most 16 MiB, and for how long members may pass the event on (1 ms to 1 h). Throws Error if this
-  // node cannot send the event. Called from a callback, it sends the event after the callback has returned.
+  // payload of at most 16 MiB, and for how long members may pass the event on (1 ms to 1 h). Returns when the
+  // event is on this node's disk; concurrent calls share a flush. Throws Error if this node cannot send or store the
+  // event. Called from a callback, it does not wait, and sends the event after the callback has returned.
   virtual void broadcast(const std::string& name, const std::string& payload,
                          std::chrono::milliseconds ttl = std::chrono::seconds{60}) = 0;
   // Signs an event that no member can cause alone: every member gets it, once, when enough of the members that are

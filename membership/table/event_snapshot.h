@@ -1,5 +1,5 @@
 // The part of a snapshot (snapshot.h) that is about events: which events this node has delivered, so that a restart
-// repeats none, and its own live events, so that a restart loses none.
+// repeats none. Up to release 0.7 it also held the node's own live events, which are now in the file `outbox`.
 //
 // Layout: origin count u32 | {origin 16 | range count u32 | {first generation u64 | first sequence u64 | last
 // generation u64 | last sequence u64} ...} ... | own event count u32 | {record bytes16 | payload bytes16} ... |

@@ -3,7 +3,7 @@
 // that were gone it says since when, so that a restart neither takes them for candidates nor begins their time anew. Of
 // those that were forgotten it holds the floors (floors.h).
 //
-// Also stored: the record of delivered events and this node's own live events (membership/table/event_snapshot.h);
+// Also stored: the record of delivered events (membership/table/event_snapshot.h);
 // the live peak: the most members held live at once, from which quorums are computed; the heard
 // peak: the most that this node has ever heard itself (membership/parts/census.h); and the anchors: the members to dial
 // first (services/joining/anchors.h).

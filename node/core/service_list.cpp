@@ -15,6 +15,7 @@
 #include "services/coordinates/coordinates.h"
 #include "services/crashes/crash_hints.h"
 #include "services/crashes/crashes.h"
+#include "services/events/outbox.h"
 #include "services/events/queries.h"
 #include "services/events/restarts.h"
 #include "services/events/sync_progress.h"
@@ -77,6 +78,7 @@ std::span<const ServiceDeclaration* const> declared_services() noexcept {
       &ProtectionWatch::kDeclaration,
       &Witnesses::kDeclaration,
       &Offenders::kDeclaration,
+      &Outbox::kDeclaration,
   };
   return kServices;
 }

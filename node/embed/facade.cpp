@@ -79,11 +79,11 @@ class Facade final : public Node {
   }
 
   void broadcast_shared(const std::string& name, const Payload& payload, std::chrono::milliseconds ttl) override {
-    submit(SendUserEvent{.name = name, .ttl_ms = ttl, .payload = payload});
+    submit_and_store(SendUserEvent{.name = name, .ttl_ms = ttl, .payload = payload});
   }
 
   void propose_shared(const std::string& name, const Payload& payload, std::chrono::milliseconds ttl) override {
-    submit(SendUserEvent{.name = name, .ttl_ms = ttl, .quorum = true, .payload = payload});
+    submit_and_store(SendUserEvent{.name = name, .ttl_ms = ttl, .quorum = true, .payload = payload});
   }
 
   void broadcast_to_zone(const std::string& zone, const std::string& name, const std::string& payload,
@@ -136,17 +136,7 @@ class Facade final : public Node {
     return begin(call_task({member, name, payload, timeout}), std::move(done));
   }
 
-  void change_state(const StateChanges& changes) override {
-    const ChangeState change{to_changes(changes)};
-    if (host_->is_in_callback()) return submit(change);
-    const auto host = host_;
-    try {
-      await(disk_task(change));
-    } catch (const CircularWait&) {
-      // The change goes on without this caller, which can still learn whether it is invalid.
-      host->run([&] { require(AnyOperation(change).check(host->driver().core().services())); });
-    }
-  }
+  void change_state(const StateChanges& changes) override { submit_and_store(ChangeState{to_changes(changes)}); }
 
   Cancellation begin_change_state(const StateChanges& changes, OnDone<> done) override {
     return begin(disk_task(ChangeState{to_changes(changes)}), std::move(done));
@@ -414,6 +404,18 @@ class Facade final : public Node {
     require(ask([&] { return driver_.begin(std::move(operation)); }));
   }
 
+  // The same, and waits until the operation is on disk. A callback cannot wait.
+  void submit_and_store(const AnyOperation& operation) const {
+    if (host_->is_in_callback()) return submit(operation);
+    const auto host = host_;
+    try {
+      await(disk_task(operation));
+    } catch (const CircularWait&) {
+      // The operation goes on without this caller, which can still learn whether it is invalid.
+      host->run([&] { require(operation.check(host->driver().core().services())); });
+    }
+  }
+
   template <class Get>
   std::invoke_result_t<Get> ask(const Get& get) const {
     std::optional<std::invoke_result_t<Get>> out;
@@ -425,7 +427,7 @@ class Facade final : public Node {
   void send_to_zone(const std::string& zone, const std::string& name, const std::string& payload,
                     std::chrono::milliseconds ttl, EventPolicy policy) const {
     if (zone.empty()) throw UsageError("the zone is empty; to reach all members, send without a zone");
-    submit(
+    submit_and_store(
         SendUserEvent{name, ttl, /*quorum=*/policy == EventPolicy::corroborated, zone, share(payload, "an event's")});
   }
 

@@ -24,7 +24,8 @@ constexpr std::string_view kNewestMagics[] = {kIdentityMagic,       kSealedIdent
                                               kRenewalsMagic,       kRootOrderMagic,
                                               kSuccessionMagic,     kEraOrderMagic,
                                               kViewOrderMagic,      kViewChainMagic,
-                                              kCertificateMagic,    kExportMagic};
+                                              kCertificateMagic,    kExportMagic,
+                                              kOutboxMagic};
 
 // A text format's name is its stem and a version number, followed by `end`.
 struct NewestTextFormat {

@@ -141,6 +141,17 @@ std::optional<std::string> ClockWatch::problem_of_others() const {
   return is_with_majority() ? describe_skewed() : std::nullopt;
 }
 
+// A member takes an event from kSkewMax before its time until kSkewMax after its TTL.
+std::optional<std::string> ClockWatch::why_refused(std::chrono::milliseconds ttl) const {
+  const auto refuses = [this, ttl](const ClockReading& reading) {
+    return is_skewed(reading) && (offset_of(reading) < -kSkewMax || offset_of(reading) > ttl + kSkewMax);
+  };
+  const auto count = static_cast<std::size_t>(std::ranges::count_if(readings_, refuses));
+  if (count == 0 || 2 * count <= std::min<std::size_t>(s_.live - 1, kSkewedMax) || is_with_majority())
+    return std::nullopt;
+  return describe(*std::ranges::find_if(readings_, refuses));
+}
+
 std::optional<std::string> ClockWatch::problem() const {
   if (auto doubt = doubt_of_own_clock(s_)) return doubt;
   if (auto skew = describe_skewed(); skew && !is_with_majority()) return skew;

@@ -16,7 +16,8 @@
 //  * If most of the last kVotesMax members to answer agree with this node, the fault is with the skewed members, and
 //    `quorumor check` only warns here. Otherwise one wrong clock would fail the check on every member.
 //
-// A reading changes no clock and no decision. A liar can only cause a warning that names the liar.
+// A reading changes no clock. A liar can only cause a warning that names the liar. Liars that are most of this node's
+// peers can also make it refuse to send events, which they could as well drop.
 #pragma once
 
 #include "base/gcra.h"
@@ -50,6 +51,8 @@ class ClockWatch final : public Service {
   std::optional<std::string> problem() const;
   // The same for the clocks of other members, if most members agree with this machine.
   std::optional<std::string> problem_of_others() const;
+  // For an application: the difference of clocks by which most members would refuse an event with this TTL, if any.
+  std::optional<std::string> why_refused(std::chrono::milliseconds ttl) const;
   // The member has stated this time just now, and it differs from this node's by more than kSkewMax.
   void on_skewed(const Member& member, WallTime stated);
 
@@ -83,7 +86,7 @@ class ClockWatch final : public Service {
   bool is_skewed(const ClockReading& reading) const;
   std::string describe(const ClockReading& reading) const;
 
-  Needs<ReadsClock, ReadsSelf, ReadsRing, ReadsTable, UsesOutputs> s_;
+  Needs<ReadsClock, ReadsSelf, ReadsRing, ReadsTable, ReadsLive, UsesOutputs> s_;
   std::vector<ClockReading> readings_;                           // of skewed members; oldest first
   boost::container::static_vector<ClockVote, kVotesMax> votes_;  // one for each member; oldest first
   std::optional<OpenQuestion> question_;                         // in the frame that is being answered

@@ -7,6 +7,7 @@
 #include "services/events/budgets.h"
 #include "services/events/forwarding.h"
 #include "services/events/operations.h"
+#include "services/events/outbox.h"
 #include "services/events/zoned_event.h"
 #include "wire/event_names.h"
 
@@ -75,13 +76,14 @@ std::optional<BroadcastError> Events::check(std::string_view name, std::size_t p
 }
 
 void Events::broadcast(std::string_view name, Bytes payload, std::chrono::milliseconds ttl, EventPolicy policy) {
-  if (payload.size() > limits::kEventPayload) return broadcast_payload(name, make_payload(payload), ttl, policy);
+  if (payload.size() > limits::kEventPayload) return void(broadcast_payload(name, make_payload(payload), ttl, policy));
   QUORUMOR_ASSERT(!check(name, payload.size(), ttl, policy));
   send(name, payload, false, ttl, policy);
 }
 
-void Events::broadcast_payload(std::string_view name, const Payload& payload, std::chrono::milliseconds ttl,
-                               EventPolicy policy, std::string_view zone) {
+std::optional<Manifest> Events::broadcast_payload(std::string_view name, const Payload& payload,
+                                                  std::chrono::milliseconds ttl, EventPolicy policy,
+                                                  std::string_view zone) {
   const Bytes bytes = bytes_of(payload);
   QUORUMOR_ASSERT(!check(name, bytes.size(), ttl, policy, zone));
   const auto publish = [&] {
@@ -90,10 +92,16 @@ void Events::broadcast_payload(std::string_view name, const Payload& payload, st
   if (!zone.empty()) {
     ZonedEvent zoned{zone, name, bytes};
     if (bytes.size() > zoned.room()) zoned.manifest = publish();
-    return send(kZonedName, encode_zoned_event(zoned), false, ttl, policy);
+    send(kZonedName, encode_zoned_event(zoned), false, ttl, policy);
+    return zoned.manifest;
   }
-  if (bytes.size() <= limits::kEventPayload) return send(name, bytes, false, ttl, policy);
-  send(name, encode_manifest(publish()), true, ttl, policy);
+  if (bytes.size() <= limits::kEventPayload) {
+    send(name, bytes, false, ttl, policy);
+    return std::nullopt;
+  }
+  const Manifest manifest = publish();
+  send(name, encode_manifest(manifest), true, ttl, policy);
+  return manifest;
 }
 
 void Events::send(std::string_view name, Bytes payload, bool is_large, std::chrono::milliseconds ttl,
@@ -119,10 +127,7 @@ void Events::send(std::string_view name, Bytes payload, bool is_large, std::chro
   const Rumor rumor{RumorKind::event, record, payload};
   store.add(*store.open(s_.self->credential), event, rumor);
   handover_.on_added(event);
-  if (policy != EventPolicy::question) {
-    own_newest_ = key_in_store(event).at;
-    s_.snapshot_dirty = true;
-  }
+  if (policy != EventPolicy::question) on_signed(rumor);
   deliver(event, s_.self);
   pass_on(event, *s_.self, rumor, nullptr);
   if (s_.next_event.value - s_.self->core->core.next_event.value >= kReissueAfter) self_.advance();
@@ -498,6 +503,7 @@ void Events::restore(const Snapshot& snapshot) {
   } else {
     restore_windows(snapshot.windows);
   }
+  s_.services.get<Outbox>().restore();
   for (Member* const member : s_.table.all()) {
     if (!member->core) continue;
     const Sequence next = deliveries.next(member->id(), member->core->core.at.generation);
@@ -505,22 +511,25 @@ void Events::restore(const Snapshot& snapshot) {
   }
 }
 
-void Events::restore_own(const EventSnapshot::Own& own) {
+const EventStore::Held* Events::restore_own(const EventSnapshot::Own& own) {
   const Rumor rumor{RumorKind::event, own.record, own.payload};
   const auto decoded = decode_event(rumor.content());
-  if (!decoded) return;
+  if (!decoded) return nullptr;
   const EventHeader& event = decoded.value();
   const EventKey key = key_in_store(event);
-  if (event.origin != s_.id() || event.generation >= s_.generation || !in_time(event)) return;
-  if (store.find(key) != nullptr || !store.has_room(event.origin)) return;
-  if (own.payload.size() != event.payload_size || event_payload_digest(own.payload) != event.payload_digest) return;
-  if (event.is_large && !decode_manifest(own.payload)) return;
+  if (event.origin != s_.id() || event.generation >= s_.generation || !in_time(event)) return nullptr;
+  if (const EventStore::Held* const held = store.find(key)) return held;
+  if (!store.has_room(event.origin)) return nullptr;
+  if (own.payload.size() != event.payload_size || event_payload_digest(own.payload) != event.payload_digest)
+    return nullptr;
+  if (event.is_large && !decode_manifest(own.payload)) return nullptr;
   const PublicKey& signer = s_.self->credential->credential.identity;
-  if (!verify(signer, SignDomain::event, s_.cluster, rumor.content(), rumor.signature())) return;
+  if (!verify(signer, SignDomain::event, s_.cluster, rumor.content(), rumor.signature())) return nullptr;
   store.add(*store.open(s_.self->credential), event, rumor);
   handover_.on_added(event);
   has_restored_own_ = true;
   if (!is_delivered(event)) quorum.take(key);
+  return store.find(key);
 }
 
 // Fetches the payloads of the events that earlier processes sent. Those events also count against this process's rate,
@@ -557,14 +566,6 @@ EventSnapshot Events::save(bool all) const {
   deliveries.save(out, all);
   quorum.save(out, all);
   inbox.correct(out);
-  const EventStore::Origin* const own = store.origin(s_.id());
-  if (own == nullptr) return out;
-  for (auto at = all ? own->events.begin() : own->events.upper_bound(own_written_); at != own->events.end(); ++at) {
-    if (at->second.policy != EventPolicy::question) out.own.push_back({at->second.record, at->second.payload});
-  }
-  // At a raised event rate, the file keeps only the newest.
-  const std::size_t older = out.own.size() - std::min(out.own.size(), EventStore::kOfOrigin);
-  out.own.erase(out.own.begin(), out.own.begin() + static_cast<std::ptrdiff_t>(older));
   return out;
 }
 
@@ -572,7 +573,6 @@ void Events::note_written() {
   deliveries.note_written();
   quorum.note_written();
   inbox.note_written();
-  own_written_ = own_newest_ = {s_.generation, Sequence{s_.next_event.value - 1}};
 }
 
 }  // namespace quorumor

@@ -66,8 +66,12 @@ class Events final : public Service {
   void broadcast(std::string_view name, Bytes payload, std::chrono::milliseconds ttl,
                  EventPolicy policy = EventPolicy::origin_signed);
   // The same without a copy of a large payload. With `zone`, only the members of that zone deliver the event.
-  void broadcast_payload(std::string_view name, const Payload& payload, std::chrono::milliseconds ttl,
-                         EventPolicy policy, std::string_view zone = {});
+  // Returns the manifest, if the payload travels under one.
+  std::optional<Manifest> broadcast_payload(std::string_view name, const Payload& payload,
+                                            std::chrono::milliseconds ttl, EventPolicy policy,
+                                            std::string_view zone = {});
+  // Gets each event of this node before it is sent, except queries. The outbox sets it (outbox.h).
+  std::function<void(const Rumor& event)> on_signed;
 
   IntakeResult on_rumor(RumorOffer& offer) override;
   void on_want(const WantItem& item, FunctionRef<void(const Rumor&)> add) override;
@@ -98,10 +102,12 @@ class Events final : public Service {
 
   // Call once at the start, after the snapshot's members are restored.
   void restore(const Snapshot& snapshot);
+  // Holds an event of an earlier process again. Returns nullptr if it has ended or is invalid.
+  const EventStore::Held* restore_own(const EventSnapshot::Own& own);
   // Everything that a restart needs, or only what has changed since note_written.
   EventSnapshot save(bool all) const;
   void note_written();
-  bool is_unwritten() const noexcept { return deliveries.is_unwritten() || own_written_ < own_newest_; }
+  bool is_unwritten() const noexcept { return deliveries.is_unwritten(); }
 
   EventGate gate;
   EventStore store;
@@ -137,7 +143,6 @@ class Events final : public Service {
   void apply(const EventHeader& event, const Signer& signer, Member* origin, const RumorOffer& offer);
   void pass_on(const EventHeader& event, const Member& origin, const Rumor& rumor, const NodeId* from);
   void deliver(const EventHeader& event, Member* origin);
-  void restore_own(const EventSnapshot::Own& own);
   void restore_windows(const std::vector<SnapshotWindow>& windows);
 
   Needs s_;
@@ -154,7 +159,6 @@ class Events final : public Service {
   bool has_restored_own_ = false;  // until resume_own
   Gcra own_;                       // this node's own events
   EventDemand demand_;
-  EventPosition own_newest_, own_written_;
   Instant warn_at_;
   WallTime highest_reading_;  // of the wall clock; counts until `reading_expires_at_`
   Instant reading_expires_at_;

@@ -4,13 +4,15 @@
 #include "base/names.h"
 #include "base/typed_text.h"
 #include "membership/parts/stats.h"
+#include "services/clocks/clock_watch.h"
 #include "services/events/commands.h"
-#include "services/events/events.h"
+#include "services/events/outbox.h"
 #include "services/operations/route_of.h"
 #include "services/payloads/payloads.h"
 #include "wire/event_names.h"
 
 #include <algorithm>
+#include <memory>
 #include <set>
 
 namespace quorumor {
@@ -29,14 +31,11 @@ Fallible<ByteVector> read_message(const Body& body, std::string& name) {
 
 bool is_ttl(std::chrono::milliseconds time) { return time >= kEventTtlMin && time <= kEventTtlMax; }
 
-// The core holds equal payloads once, so it may hold an earlier copy of this one.
-std::optional<Manifest> manifest_of(const Payloads& payloads, const Payload& payload) {
-  if (payload->size() <= limits::kEventPayload) return std::nullopt;
-  for (const PayloadView& view : payloads.views()) {
-    const Payload held = view.manifest.size == payload->size() ? payloads.find(view.manifest.root) : nullptr;
-    if (held && (held == payload || *held == *payload)) return view.manifest;
-  }
-  return std::nullopt;
+// Otherwise the event would pass for sent, and no member would take it.
+Fallible<void> check_own_clock(const Services& services, std::chrono::milliseconds ttl) {
+  const auto reason = services.get<ClockWatch>().why_refused(ttl);
+  if (!reason) return success();
+  return fail(ErrorCode::unavailable, "the other members would refuse this, because " + *reason);
 }
 
 // A mistyped zone would otherwise pass for a delivered event.
@@ -108,6 +107,36 @@ api::WaitingEvent waiting_event_json(const CosignedEvents::Waiting& waiting) {
   return out;
 }
 
+// The answer to an event has two parts, which come in either order: the result of the write, and what this node's
+// rules say about the event.
+class EventAnswer {
+ public:
+  explicit EventAnswer(Respond respond) : respond_(std::move(respond)) {}
+
+  void on_written(const OperationNews& news) {
+    written_ = news;
+    respond_if_complete();
+  }
+  void on_judged(api::EventSent remarks) {
+    remarks_ = std::move(remarks);
+    respond_if_complete();
+  }
+
+ private:
+  void respond_if_complete() {
+    if (!written_ || !remarks_) return;
+    const auto sent = written_->as<api::EventSent>();
+    if (!sent) return respond_(sent.error());
+    remarks_->size = sent.value().size;
+    remarks_->root = sent.value().root;
+    respond_(answer_of(*remarks_));
+  }
+
+  Respond respond_;
+  std::optional<OperationNews> written_;
+  std::optional<api::EventSent> remarks_;
+};
+
 const char* status_word(AnswerStatus status) noexcept {
   switch (status) {
     case AnswerStatus::received: return "received";
@@ -145,29 +174,30 @@ Fallible<void> SendUserEvent::check(const Services& services) const {
   const BroadcastEvent command = to_command(*this);
   BOOST_OUTCOME_TRYV(check_own_event(services.get<Events>().gate.rules, name, command.policy));
   if (const auto error = command.check(services)) return event_failure(services, *error, bytes_of(payload).size());
+  return check_own_clock(services, command.ttl);
+}
+
+Fallible<void> SendUserEvent::begin(const Services& services, Ticket ticket) const {
+  BOOST_OUTCOME_TRYV(check(services));
+  const BroadcastEvent command = to_command(*this);
+  services.get<Outbox>().add({name, std::string(command.zone), payload, command.ttl, command.policy}, ticket);
   return success();
 }
 
-Fallible<NoResult> SendUserEvent::run(const Services& services) const {
-  BOOST_OUTCOME_TRYV(check(services));
-  return apply_command(to_command(*this), services);
-}
-
-Fallible<api::EventSent> SendUserEvent::serve(const RouteContext& context) const {
-  BOOST_OUTCOME_TRYV(check_zone_exists(context, zone.value_or("")));
+void SendUserEvent::serve(const RouteContext& context, const Respond& respond) const {
+  if (const auto known = check_zone_exists(context, zone.value_or("")); !known) return respond(known.error());
   const Events& events = context.services().get<Events>();
   const auto refusal = own_event_refusal(events.gate, name);
   const bool needs_signers = !refusal && !quorum && events.cosigned.signers_needed(name) > 1;
   const auto waited = needs_signers ? events.cosigned.waiting() : std::vector<CosignedEvents::Waiting>();
-  // This sends the event: the core calls `run`.
-  BOOST_OUTCOME_TRYV(context.begin(*this, {}));
-  const auto manifest = manifest_of(context.services().get<Payloads>(), payload);
-  api::EventSent out = manifest ? api::EventSent{/*accepted=*/true, manifest->size, to_hex(manifest->root)}
-                                : api::EventSent{/*accepted=*/true};
-  if (refusal) out.refused_by = *refusal;
-  if (events.gate.access.is_own_untrusted(AllowKind::user, name)) out.untrusted = true;
-  if (needs_signers) out.signers = count_signers(context.services(), *this, waited);
-  return out;
+  const auto answer = std::make_shared<EventAnswer>(respond);
+  const auto begun = context.begin(*this, [answer](const OperationNews& news) { answer->on_written(news); });
+  if (!begun) return respond(begun.error());
+  api::EventSent remarks{/*accepted=*/true};
+  if (refusal) remarks.refused_by = *refusal;
+  if (events.gate.access.is_own_untrusted(AllowKind::user, name)) remarks.untrusted = true;
+  if (needs_signers) remarks.signers = count_signers(context.services(), *this, waited);
+  answer->on_judged(std::move(remarks));
 }
 
 Fallible<void> SendJsonEvent::validate() {
@@ -220,6 +250,7 @@ Fallible<void> SendQuery::validate() {
 
 Fallible<void> SendQuery::begin(const Services& services, Ticket ticket) const {
   BOOST_OUTCOME_TRYV(check_own_event(services.get<Events>().gate.rules, question.name, EventPolicy::question));
+  BOOST_OUTCOME_TRYV(check_own_clock(services, question.timeout));
   Question asked = question;
   asked.ticket = ticket;
   const auto error = AskQuery{asked}.apply(services);

@@ -39,11 +39,11 @@ Fallible<std::string> parse_zone(std::string_view text);
 inline constexpr std::chrono::milliseconds kEventTtlDefault{60'000};
 
 // Sends an event to every member's application, as BroadcastEvent does, unless its name is reserved or needs a quorum.
-// The code `invalid` means that no node could send it.
+// The result comes when the event is on disk (outbox.h). The code `invalid` means that no node could send it.
 struct SendUserEvent {
   QUORUMOR_FIELDS(SendUserEvent, (api::Text, name), (api::Omittable<std::chrono::milliseconds>, ttl_ms), (bool, quorum),
                   (api::Omittable<api::Text>, zone), (Payload, payload));
-  using Result = NoResult;
+  using Result = api::EventSent;
   static constexpr OperationInfo kInfo{
       .method = "POST",
       .path = "/v1/event/raw",
@@ -53,13 +53,15 @@ struct SendUserEvent {
           "`zone`.",
       .status = 202,
       .not_found_status = 409,
-      .if_closed = "this node is about to end"};
+      .wait = OperationInfo::Wait::disk,
+      .if_closed = "this node is about to end",
+      .if_ended = "this node has ended before the event was on disk, so the event may be lost"};
 
   Fallible<void> validate();
   Fallible<void> check(const Services& services) const;
-  Fallible<Result> run(const Services& services) const;
+  Fallible<void> begin(const Services& services, Ticket ticket) const;
   std::string if_dropped() const { return "event " + name + " was not sent"; }
-  Fallible<api::EventSent> serve(const RouteContext& context) const;
+  void serve(const RouteContext& context, const Respond& respond) const;
 };
 
 // The same with the payload in a JSON body.
@@ -77,12 +79,13 @@ struct SendJsonEvent {
           R"(than 512 bytes, the answer has its `size` and `root`. With `zone`, only the members of that zone get )"
           R"(the event. If this node's own rules refuse the event, the answer has `refused_by`. If they need several )"
           R"(signers, it has `signers`, with `found`, `needed` and `repeated`. If no rule covers the event, and )"
-          R"(this node is not trusted, it has `untrusted`.)",
+          R"(this node is not trusted, it has `untrusted`. The answer comes when the event is on this node's disk.)",
       .status = 202,
-      .not_found_status = 409};
+      .not_found_status = 409,
+      .wait = OperationInfo::Wait::disk};
 
   Fallible<void> validate();
-  Fallible<api::EventSent> serve(const RouteContext& context) const { return event.serve(context); }
+  void serve(const RouteContext& context, const Respond& respond) const { event.serve(context, respond); }
 };
 
 struct ListWaitingEvents {

@@ -1,7 +1,6 @@
 #include "sim/disk/disk.h"
 
-#include "membership/table/member_log.h"
-#include "node/core/services.h"
+#include "node/core/appended_files.h"
 
 namespace quorumor::sim {
 
@@ -16,7 +15,7 @@ void Disk::set_fault(Fault fault) {
 bool Disk::write(What what, Bytes bytes, bool waited_for) {
   if (fault_ == Fault::fail) return false;
   File& file = files_[static_cast<std::size_t>(what)];
-  if (!is_member_change(bytes)) file.now.clear();
+  if (!is_appended(what, bytes)) file.now.clear();
   file.now.insert(file.now.end(), bytes.begin(), bytes.end());
   if (waited_for || fault_ != Fault::lose) file.durable = file.now;
   file.is_copy = false;
@@ -25,7 +24,7 @@ bool Disk::write(What what, Bytes bytes, bool waited_for) {
 }
 
 void Disk::tear(What what, Bytes bytes) {
-  if (!is_member_change(bytes)) {
+  if (!is_appended(what, bytes)) {
     ++torn_;
     return;
   }

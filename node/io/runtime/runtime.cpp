@@ -15,7 +15,7 @@
 #include "pki/files/system_rng.h"
 #include "quorumor/version.h"
 #include "services/crashes/crashes.h"
-#include "services/events/events.h"
+#include "services/events/outbox.h"
 #include "services/joining/commands.h"
 #include "services/renewal/commands.h"
 #include "services/revocation/commands.h"
@@ -484,6 +484,8 @@ void Runtime::close() {
   if (persister_) {
     persister_->close();
     if (core_ && started_) {
+      if (const auto outbox = core_->services().get<Outbox>().unwritten())
+        static_cast<void>(persister_->write_now(slot_of(*Outbox::kDeclaration.file), *outbox));
       const ByteVector members = encode_members(cluster_, core_->snapshot());
       static_cast<void>(persister_->write_now(Persist::What::members, members));  // it tells by itself
     }

@@ -10,6 +10,7 @@
 #include "node/io/store/old_formats/migration.h"
 #include "node/io/store/votes_stamp.h"
 #include "pki/files/later_format.h"
+#include "services/events/outbox_file.h"
 #include "services/views/vote_file.h"
 
 #include <algorithm>
@@ -282,6 +283,7 @@ Fallible<ByteVector> StateDirectory::service_file(const ClusterId& cluster, cons
 Fallible<void> StateDirectory::store_service_file(const StoredFile& declared, Bytes content) const {
   if (declared.name == kVoteFileName) return write_stamped_votes(path_, content);
   const fs::path file = path_ / declared.name;
+  if (declared.name == kOutboxFileName && is_outbox_change(content)) return append_to_file(file, content);
   if (!content.empty()) return write_file_atomically(file, content, Privacy::secret);
   // To a service, no file and an empty one are the same. A removal also works on a full disk.
   std::error_code error;

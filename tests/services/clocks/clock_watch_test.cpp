@@ -1,6 +1,7 @@
 // A wrong clock is named on both sides without any event, and the warning ends with its cause.
 #include "services/clocks/clock_watch.h"
 
+#include "services/events/operations.h"
 #include "support/labs/support.h"
 
 using namespace quorumor;
@@ -80,4 +81,22 @@ TEST_CASE("clocks: a delayed or malformed answer causes no warning, and an extre
   CHECK_FALSE(answer({now, INT64_MAX}).empty());
   CHECK_FALSE(answer({now, INT64_MIN}).empty());
   CHECK(answer({now, now}).empty());
+}
+
+TEST_CASE("clocks: a node does not send an event that its clock makes the others refuse") {
+  sim::World world(4);
+  form_with_notes(world, 4);
+  const auto may_send = [&](std::size_t node, std::chrono::milliseconds ttl) {
+    return SendUserEvent{.name = "deploy", .ttl_ms = ttl}.check(world.peek(node).services()).has_value();
+  };
+  world.set_wall_offset_now(3, -2min);
+  REQUIRE(world.run_until([&] { return !may_send(3, 60s); }, 20s));
+  CHECK(may_send(3, 10min));
+  world.run_for(20s);
+  CHECK(may_send(0, 60s));  // one member with a wrong clock, or one liar, stops no other
+
+  world.set_wall_offset_now(3, 20s);
+  CHECK(world.run_until([&] { return !may_send(3, 10min); }, 20s));
+  world.set_wall_offset_now(3, 0s);
+  CHECK(may_send(3, 60s));
 }
