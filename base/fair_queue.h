@@ -83,12 +83,6 @@ class FairQueue {
     request_count_ -= out.size();
     return out;
   }
-  // Makes these requests ordered items at the places of their arrival, so that no later item passes them.
-  template <class IsChosen>
-  void order_requests_if(const IsChosen& is_chosen) {
-    ordered_.splice(ordered_.end(), extract_requests_if(is_chosen));
-    ordered_.sort(is_earlier);
-  }
   Entries extract_all() {
     return extract_if([](const Item& /*item*/) { return true; });
   }

@@ -52,7 +52,7 @@ quorumor_unit_test(node_embed_asio node/embed/asio_test.cpp node/embed/io_object
 quorumor_unit_test(node_embed_exit node/embed/exit_test.cpp)
 quorumor_unit_test(node_embed_tasks node/embed/guest_test.cpp node/embed/tasks_test.cpp)
 quorumor_unit_test(node_embed_busy_caller node/embed/busy_caller_test.cpp LABELS slow)
-quorumor_unit_test(node_embed_data node/embed/data_test.cpp)
+quorumor_unit_test(node_embed_data node/embed/data_test.cpp node/embed/untaken_test.cpp)
 quorumor_unit_test(node_embed_polled bindings/polled_test.cpp)
 quorumor_unit_test(agent agent/*.cpp)
 foreach(folder handlers health serf)

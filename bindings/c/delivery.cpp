@@ -17,6 +17,9 @@ namespace quorumor::c {
 namespace {
 
 thread_local const quorumor_item* taken_item = nullptr;  // from a callback to quorumor_next on the same thread
+thread_local std::uint64_t unconfirmed_number = 0;       // from quorumor_next_unconfirmed to that callback
+
+enum class Confirmation : std::uint8_t { at_once, later };
 
 }  // namespace
 
@@ -62,6 +65,7 @@ auto delivering_payload(const std::shared_ptr<Delivery>& to, std::uint32_t kind)
   return [to, kind](const UserEvent& event, const Payload& payload) {
     to->deliver(kind, [&](Arena& arena, quorumor_item& item) {
       item.event = &arena.keep(to_c(arena, arena.keep(event), *arena.keep(payload)));
+      arena.inbox_number = std::exchange(unconfirmed_number, 0);
     });
   };
 }
@@ -113,12 +117,14 @@ int descriptor_of(const quorumor_node& handle) {
   return handle.node->descriptor();
 }
 
-quorumor_status take_next(quorumor_node& handle, int timeout_ms, const quorumor_item*& item) {
+quorumor_status take_next(quorumor_node& handle, int timeout_ms, Confirmation confirmation,
+                          const quorumor_item*& item) {
   using Clock = std::chrono::steady_clock;
   const auto deadline = Clock::now() + std::chrono::milliseconds(timeout_ms);
   pollfd watched{descriptor_of(handle), POLLIN, 0};
   for (;;) {
-    const bool has_more = handle.node->dispatch(1);
+    const bool has_more = confirmation == Confirmation::later ? dispatch_untaken(*handle.node, unconfirmed_number)
+                                                              : handle.node->dispatch(1);
     item = std::exchange(taken_item, nullptr);
     if (item != nullptr) return QUORUMOR_OK;
     if (!has_more) {
@@ -176,8 +182,22 @@ quorumor_status quorumor_descriptor(quorumor_node* node, int* descriptor) {
 
 quorumor_status quorumor_next(quorumor_node* node, int timeout_ms, const quorumor_item** item) {
   if (item != nullptr) *item = nullptr;
-  return with_node(node,
-                   [&](quorumor::Node& /*node*/) { return take_next(*node, timeout_ms, required(item, "item")); });
+  return with_node(node, [&](quorumor::Node& /*node*/) {
+    return take_next(*node, timeout_ms, Confirmation::at_once, required(item, "item"));
+  });
+}
+
+quorumor_status quorumor_next_unconfirmed(quorumor_node* node, int timeout_ms, const quorumor_item** item) {
+  if (item != nullptr) *item = nullptr;
+  return with_node(node, [&](quorumor::Node& /*node*/) {
+    return take_next(*node, timeout_ms, Confirmation::later, required(item, "item"));
+  });
+}
+
+quorumor_status quorumor_confirm(quorumor_node* node, const quorumor_item* item) {
+  return with_node(node, [&](quorumor::Node& target) {
+    if (const std::uint64_t number = arena_of(&required(item, "item")).inbox_number) take_item(target, number);
+  });
 }
 
 quorumor_status quorumor_reply(const quorumor_item* query, const void* payload, size_t size, bool failed) {

@@ -15,8 +15,9 @@ namespace quorumor::c {
 
 struct alignas(std::max_align_t) Arena {
   std::vector<std::shared_ptr<const void>> kept{};
-  std::optional<Reply> reply{};  // of a query or a call
-  pid_t process = 0;             // that may use `reply`
+  std::optional<Reply> reply{};    // of a query or a call
+  std::uint64_t inbox_number = 0;  // of an event or a message from quorumor_next_unconfirmed
+  pid_t process = 0;               // that may use `reply`
 
   template <class T>
   const T& keep(T value) {

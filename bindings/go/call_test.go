@@ -118,21 +118,21 @@ func TestUnreadCallsAreNotSentAfterALeave(t *testing.T) {
 	first.Decline()
 }
 
-func TestCloseKeepsAcknowledgedMessages(t *testing.T) {
+func TestOnlyReadMessagesAreAcknowledged(t *testing.T) {
 	server, caller := pair(t)
-	for _, name := range []string{"a", "b", "c", "d"} {
-		equal(t, caller.Send("n1", name, nil, patience), nil)
+	var results []chan error
+	for _, name := range []string{"a", "b", "c"} {
+		result := make(chan error, 1)
+		results = append(results, result)
+		go func(name string) { result <- caller.Send("n1", name, nil, time.Hour) }(name)
+		eventually(t, func() bool { return must(server.Stats())["deliveries_untaken"] == uint64(len(results)) })
 	}
-	names := next(t, server, func(*Message) bool { return true }).Name
-	earlier := server.Items()
-	server.Close()
-	equal(t, <-earlier, nil) // no goroutine waits for a reader
-	for item := range server.Items() {
-		if message, ok := item.(*Message); ok {
-			names += message.Name
-		}
-	}
-	equal(t, names, "abcd")
+	equal(t, next(t, server, func(*Message) bool { return true }).Name, "a")
+	equal(t, <-results[0], nil)
+	server.Close() // "b" waits at the channel, and "c" in the library
+	equal(t, <-server.Items(), nil)
+	equal(t, errors.Is(<-results[1], ErrFailed), true)
+	equal(t, errors.Is(<-results[2], ErrFailed), true)
 }
 
 func TestRolesAndRoundTrips(t *testing.T) {
@@ -148,6 +148,4 @@ func TestIgnoredMessagesAreNotQueued(t *testing.T) {
 	defer node.Close()
 	equal(t, node.WaitJoined(0), nil)
 	equal(t, node.Send("n1", "job", nil, patience), nil)
-	node.Close()
-	equal(t, len(node.Items()), 0)
 }

@@ -24,8 +24,8 @@ type Node struct {
 	handle     *C.quorumor_node
 	outcomes   *outcomes
 	briefCalls chan struct{} // a semaphore
-	unread     chan Item     // the messages that were left at Close
-	drained    chan struct{} // closed once `unread` is set, and receive no longer uses the handle
+	offering   sync.Mutex    // held from an item's offer until its confirmation, which must precede the close
+	drained    chan struct{} // closed once receive no longer uses the handle
 	items      chan Item
 	closing    chan struct{}
 	once       sync.Once
@@ -76,48 +76,50 @@ func StartContext(ctx context.Context, options Options) (*Node, error) {
 }
 
 // Items returns the channel of everything that the node delivers. It is closed when the node has ended. Unread items
-// wait in a bounded queue: see Overflow. After Close, Items returns a new channel with the unread messages.
-func (n *Node) Items() <-chan Item {
-	select {
-	case <-n.drained:
-		return n.unread
-	default:
-		return n.items
-	}
-}
+// wait in a bounded queue: see Overflow. A message is acknowledged, and an event is recorded as delivered, only when
+// you read it.
+func (n *Node) Items() <-chan Item { return n.items }
 
-// receive moves items from the C library's queue to the channel. From Close on, it only saves the messages, because
-// their senders have an acknowledgment.
+// receive moves items from the C library's queue to the channel.
 func (n *Node) receive() {
-	var unread []Item
 	for {
 		var raw *C.quorumor_item
-		status := C.quorumor_next(n.handle, -1, &raw)
+		status := C.quorumor_next_unconfirmed(n.handle, -1, &raw)
 		if status == C.QUORUMOR_TIMEOUT {
 			continue // a signal
 		}
 		if status != C.QUORUMOR_OK {
 			break
 		}
-		item := takeItem(raw)
-		isDelivered := len(unread) == 0 && n.offer(item) // nothing overtakes a saved message
-		if _, isMessage := item.(*Message); isMessage && !isDelivered {
-			unread = append(unread, item)
-		}
+		n.pass(raw)
 	}
-	n.unread = make(chan Item, len(unread))
-	for _, message := range unread {
-		n.unread <- message
-	}
-	close(n.unread)
-	close(n.drained)
 	close(n.items)
+	close(n.drained)
+}
+
+// pass offers an item to the program, and confirms it if the program has read it.
+func (n *Node) pass(raw *C.quorumor_item) {
+	n.offering.Lock()
+	defer n.offering.Unlock()
+	if raw.kind == C.QUORUMOR_QUERY || raw.kind == C.QUORUMOR_CALL {
+		n.offer(toRequest(raw))
+		return
+	}
+	defer C.quorumor_free(unsafe.Pointer(raw))
+	if n.offer(toItem(raw)) {
+		C.quorumor_confirm(n.handle, raw)
+	}
 }
 
 // The item that is offered has left the library's queue, so this package checks whether a call is still wanted.
 const withdrawalCheck = 10 * time.Millisecond
 
 func (n *Node) offer(item Item) (isTaken bool) {
+	select {
+	case <-n.closing:
+		return false
+	default:
+	}
 	select {
 	case n.items <- item:
 		return true
@@ -144,12 +146,15 @@ func (n *Node) offer(item Item) (isTaken bool) {
 	}
 }
 
-// Close stops the node, ends waiting calls and discards unread items, except messages: see Items. Without Leave, the
-// other members see a failure. It always returns nil.
+// Close stops the node, ends waiting calls and discards unread items. The sender of an unread message gets an error,
+// and an unread event comes again after a restart if it still lives. Without Leave, the other members see a failure.
+// It always returns nil.
 func (n *Node) Close() error {
 	n.once.Do(func() {
 		close(n.closing)
+		n.offering.Lock()
 		C.quorumor_close(n.handle)
+		n.offering.Unlock()
 		<-n.outcomes.ended
 		<-n.drained
 		n.mutex.Lock()
@@ -316,8 +321,8 @@ func (n *Node) Propose(name string, payload []byte, options EventOptions) error 
 	})
 }
 
-// Send sends at most 16 MiB to one member, given by its name or id, and waits for the acknowledgment. The default
-// timeout is 10 seconds.
+// Send sends at most 16 MiB to one member, given by its name or id, and waits until its program has read the message.
+// The default timeout is 10 seconds.
 func (n *Node) Send(member, name string, payload []byte, timeout time.Duration) error {
 	return n.SendContext(context.Background(), member, name, payload, timeout)
 }

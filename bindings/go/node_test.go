@@ -146,8 +146,10 @@ func checkData(t *testing.T, node *Node) {
 
 	equal(t, CodeOf(node.Send("nobody", "job", nil, 0)), CodeNotFound)
 	equal(t, node.Send("n1", "job", nil, 0), nil)
-	equal(t, node.Send("go", "job", []byte("input"), 0), nil)
+	sent := make(chan error)
+	go func() { sent <- node.Send("go", "job", []byte("input"), patience) }()
 	equal(t, next(t, node, func(m *Message) bool { return m.Member == "go" }).Payload, []byte("input"))
+	equal(t, <-sent, nil)
 
 	eventually(t, func() bool { return len(must(node.States("service/"))) == 1 })
 	equal(t, must(node.States("service/"))[0].Values, map[string][]byte{"service/db": []byte("5432")})

@@ -40,7 +40,7 @@ type Options struct {
 	TestCluster string // in place of Directory: this process's nodes with the same text form a throw-away cluster
 
 	Calls bool // receive *Call items; otherwise calls of at most 512 bytes count as queries
-	// Acknowledge and discard messages. Set this if you never read Items, or senders wait once the queue is full.
+	// Acknowledge and discard messages. Set this if you never read Items, or their senders time out.
 	IgnoreMessages bool
 }
 

@@ -119,7 +119,7 @@ type LogEntry struct {
 }
 
 // Overflow says that the program has received too slowly, and that items were dropped here. Read the members, the
-// states and the view again.
+// states and the view again. Events, messages and calls are never dropped here.
 type Overflow struct{ Dropped uint64 }
 
 // Answer is one member's reply to a query.
@@ -339,21 +339,22 @@ func toTerm(t *C.quorumor_term) Term {
 	return Term{Number: int(t.number), Authority: C.GoString(t.authority), Root: C.GoString(t.root)}
 }
 
-// takeItem converts and frees an item. A query or a call keeps its item until the reply, or until the garbage collector
-// finds it unused.
-func takeItem(item *C.quorumor_item) Item {
-	if item.kind == C.QUORUMOR_QUERY || item.kind == C.QUORUMOR_CALL {
-		query := Query{Event: toEvent(item.event), IsCall: bool(item.event.is_call), item: &ownedItem{pointer: item}}
-		if query.IsCall {
-			query.Deadline = time.UnixMilli(int64(item.event.deadline_ms))
-		}
-		runtime.SetFinalizer(query.item, (*ownedItem).free)
-		if item.kind == C.QUORUMOR_CALL {
-			return &Call{query}
-		}
-		return &query
+// toRequest converts a query or a call. The result keeps its item until the reply, or until the garbage collector finds
+// it unused.
+func toRequest(item *C.quorumor_item) Item {
+	query := Query{Event: toEvent(item.event), IsCall: bool(item.event.is_call), item: &ownedItem{pointer: item}}
+	if query.IsCall {
+		query.Deadline = time.UnixMilli(int64(item.event.deadline_ms))
 	}
-	defer C.quorumor_free(unsafe.Pointer(item))
+	runtime.SetFinalizer(query.item, (*ownedItem).free)
+	if item.kind == C.QUORUMOR_CALL {
+		return &Call{query}
+	}
+	return &query
+}
+
+// toItem copies any other item.
+func toItem(item *C.quorumor_item) Item {
 	switch item.kind {
 	case C.QUORUMOR_NOTICE:
 		n := item.notice

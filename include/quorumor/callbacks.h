@@ -20,16 +20,16 @@ namespace quorumor {
 struct Callbacks {
   std::function<void(const Notice&)> on_notice{};
   // Events of one member arrive in the order in which it sent them. A missing event holds back later ones for a few
-  // seconds at most. If it arrives after them, its sequence shows that. An event of more than 512 bytes is withheld,
-  // and on_notice gets a `note`: use on_payload for those.
+  // seconds at most. If it arrives after them, its sequence shows that. The payload is a copy of up to 16 MiB.
+  // An event whose callback has not started when the node ends comes again after a restart, if it still lives.
   std::function<void(const UserEvent&)> on_event{};
   // A member asks (`Node::query`, `quorumor query`). The result is the answer, limited as for a Reply. An empty
   // optional says that this node does not answer queries of this name. Any member can ask anything.
   std::function<std::optional<std::string>(const UserEvent&)> on_query{};
-  // Replaces on_event, and gets events of every size. The Payload is never null.
+  // Replaces on_event, and does not copy the payload. The Payload is never null.
   std::function<void(const UserEvent&, const Payload&)> on_payload{};
   // A message to this node alone (`Node::send`, `quorumor send`), delivered once. The Payload is never null. The node
-  // acknowledges messages also if this callback is not set.
+  // acknowledges a message when this callback starts, or at once if it is not set.
   std::function<void(const UserEvent&, const Payload&)> on_message{};
   // A member's state has changed, or has arrived for the first time. Versions may be skipped, but never go back. When a
   // member is forgotten or evicted, all its keys are deleted.
@@ -42,9 +42,8 @@ struct Callbacks {
   // The node's log, from NodeOptions::log_level up. Each kind is limited to 10 lines in 10 seconds.
   std::function<void(const LogEntry&)> on_log{};
   // Only with NodeOptions::polled. The queue holds 65,536 calls and 64 MiB of payloads for each callback, and this many
-  // further calls were dropped at this point. Read `members`, `states` and `view` again. Dropped events are lost,
-  // and dropped queries fail. Messages and calls are never dropped: their senders wait. Without this callback,
-  // on_notice gets an `error`.
+  // further calls were dropped at this point. Read `members`, `states` and `view` again. Dropped queries fail.
+  // Events, messages and calls are never dropped here. Without this callback, on_notice gets an `error`.
   std::function<void(std::uint64_t dropped)> on_overflow{};
   // A member calls this node (Node::call), with a Payload of any size, which is never null. Without this callback,
   // on_question or on_query gets the calls of at most 512 bytes. A call counts against its caller's limits until the

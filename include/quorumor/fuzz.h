@@ -12,7 +12,7 @@
 //
 // It needs this header and <quorumor/node.h> alone: no library, no cluster, no socket.
 //
-// The handler gets what a node could give it, and nothing else: names that can be sent, payloads of at most 512 bytes,
+// The handler gets what a node could give it, and nothing else: names that can be sent, payloads of at most 16 MiB,
 // the events of each member in order, none twice. An input is one payload; kNextEvent begins another event, and the
 // fuzzer joins inputs with it, so that state which builds up over several events is reached too. Each payload comes
 // under every name. What the handler keeps between calls, it also keeps between inputs: to begin each input afresh,
@@ -35,7 +35,7 @@ extern "C" [[gnu::weak]] void __asan_poison_memory_region(void const volatile* a
 namespace quorumor::fuzz {
 
 inline constexpr std::string_view kNextEvent = "\n--next event--\n";
-inline constexpr std::size_t kPayloadMax = 512;  // bytes, as for Node::broadcast
+inline constexpr std::size_t kPayloadMax = 512;  // bytes; the default of Setup::payload_max
 inline constexpr std::size_t kEventsMax = 64;    // of one input
 
 // Makes AddressSanitizer report each read behind the text's closing NUL, which std::string allows its users to read. A
@@ -57,7 +57,7 @@ void deliver(std::string_view input, std::initializer_list<const char*> names, H
       UserEvent event;
       event.sent = std::chrono::system_clock::time_point(std::chrono::seconds(1'700'000'000 + n));
       event.name = name;
-      event.payload = std::string(input.substr(0, std::min(end, kPayloadMax)));
+      event.payload = std::string(input.substr(0, std::min<std::size_t>(end, 16 << 20)));
       guard_end(event.payload);
       event.member = kMembers[n % 3];
       event.id = std::string(31, '0') + kMembers[n % 3][1];

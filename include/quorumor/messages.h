@@ -23,7 +23,7 @@ using Payload = std::shared_ptr<const std::string>;
 struct UserEvent {
   std::chrono::system_clock::time_point sent;  // by the sender's clock
   std::string name;
-  std::string payload;           // bytes, at most 512; always empty in callbacks that also get a Payload
+  std::string payload;           // bytes; always empty in callbacks that also get a Payload
   std::string member;            // the sender's name
   std::string id;                // the sender's id
   std::uint64_t generation = 0;  // the sender's generation

@@ -12,7 +12,7 @@
 // Thread rules. A Node owns one thread for its protocol. Every method may be called from any thread and, unless stated
 // otherwise, from a callback. Callbacks run on the node's thread, one at a time: keep them short and do not block.
 // They run in order, except that waiting calls and queries take turns by sender, and other callbacks may pass them.
-// The same holds for the messages of a polled node, once 16 callbacks wait.
+// The same holds for messages, once 16 callbacks wait.
 // Queries from another thread wait for the node's thread: never call a query while holding a lock that a callback
 // takes. `close` (and the destructor) returns after the last callback has returned; called from a callback, it only
 // starts the shutdown. After `close`, queries return the last known values.
@@ -20,6 +20,9 @@
 // With NodeOptions::polled, callbacks run in Node::dispatch instead, on the thread that calls it. They may then block,
 // and may call the methods that other callbacks must not call. `dispatch` still runs the waiting callbacks after
 // `close`. The destructor drops them, and waits for one that is running on another thread.
+//
+// A message is acknowledged, and an event is recorded as delivered, only when its callback starts. `close` drops those
+// that still wait: a message's sender gets an error, and an event comes again after a restart if it still lives.
 //
 // A callback may also use, close or destroy another node. If callbacks would then wait for each other, one of them
 // proceeds as if it were a callback of the node that it has called. No callback starts after the destructor.
@@ -108,7 +111,7 @@ class Node {
   virtual void propose_shared(const std::string& name, const Payload& payload,
                               std::chrono::milliseconds ttl = std::chrono::seconds{60});
 
-  // Sends a message of at most 16 MiB to one member, given by its name or id, and waits for the acknowledgment. The
+  // Sends a message of at most 16 MiB to one member, given by its name or id, and waits until its program takes it. The
   // timeout (1 ms to 1 h) starts again whenever the transfer makes progress. Throws Error with the reason; after a
   // timeout, the member may still have the message. Must not be called from a callback.
   virtual void send(const std::string& member, const std::string& name, const std::string& payload,

@@ -319,7 +319,7 @@ enum quorumor_kind {
   QUORUMOR_VIEW = 32,
   QUORUMOR_LOG = 64,
   // The queue holds 65,536 items and 64 MiB of each kind, and further items were dropped here. Read the members, the
-  // states and the view again. You always get this kind. Messages and calls are never dropped: their senders wait.
+  // states and the view again. You always get this kind. Events, messages and calls are never dropped here.
   QUORUMOR_OVERFLOW = 128,
   // Answer it with quorumor_reply. Without this kind, calls of at most 512 bytes arrive as QUORUMOR_QUERY.
   QUORUMOR_CALL = 256,
@@ -408,13 +408,20 @@ void quorumor_close(quorumor_node* node);
 // Closes and frees the node. The handler is not called afterwards. NULL is allowed.
 void quorumor_destroy(quorumor_node* node);
 
-// --- Receive. The first two are for nodes without a handler. ---
+// --- Receive. The first four are for nodes without a handler. ---
 
 // For poll, select or level-triggered epoll: readable when quorumor_next has work. Do not read or close it.
 quorumor_status quorumor_descriptor(quorumor_node* node, int* descriptor);
 // Takes the next item, and waits for `timeout_ms` at most; a negative value means for ever. QUORUMOR_TIMEOUT: no item
 // came in time, or a signal has ended the wait. QUORUMOR_CLOSED: the node has ended, and the queue is empty.
+// Only now is a message acknowledged, or an event recorded as delivered. A close removes both from the queue: the
+// message's sender gets an error, and the event comes again after a restart if it still lives.
 quorumor_status quorumor_next(quorumor_node* node, int timeout_ms, const quorumor_item** item);
+// As quorumor_next, but an event or a message counts as taken only at quorumor_confirm. Use it if you queue items
+// again, or want to finish the work first. Confirm each one before you free it and before the close, with the node that
+// gave it: unconfirmed items use up their sender's share of the queue. For other items, quorumor_confirm does nothing.
+quorumor_status quorumor_next_unconfirmed(quorumor_node* node, int timeout_ms, const quorumor_item** item);
+quorumor_status quorumor_confirm(quorumor_node* node, const quorumor_item* item);
 // Answers a query or a call, at any time before the asker's timeout. Only the first reply counts. A NULL payload
 // declines the query, unless `failed` is set. If you free the item without a reply, the asker gets a failure.
 quorumor_status quorumor_reply(const quorumor_item* query, const void* payload, size_t size, bool failed);
@@ -446,7 +453,7 @@ quorumor_status quorumor_broadcast(quorumor_node* node, const char* name, const 
 // The same, but members get the event only when a quorum has proposed the same name and payload.
 quorumor_status quorumor_propose(quorumor_node* node, const char* name, const void* payload, size_t size,
                                  uint32_t ttl_ms, const char* zone);
-// Sends at most 16 MiB to one member, given by its name or id, and waits for the acknowledgment.
+// Sends at most 16 MiB to one member, given by its name or id, and waits until its program has taken the message.
 quorumor_status quorumor_send(quorumor_node* node, const char* member, const char* name, const void* payload,
                               size_t size, uint32_t timeout_ms);
 // The same without waiting. A failure becomes a notice of the kind `note`.

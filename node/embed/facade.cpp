@@ -205,7 +205,9 @@ class Facade final : public Node {
 
   std::map<std::string, std::uint64_t> stats() const override {
     return ask([this] {
-      return to_map(driver_.core().stats(), driver_.counters(), driver_.open_streams(), host_->callback_failures_);
+      auto out = to_map(driver_.core().stats(), driver_.counters(), driver_.open_streams(), host_->callback_failures_);
+      out["deliveries_untaken"] = driver_.core().read(CountUntaken{});
+      return out;
     });
   }
 
@@ -315,6 +317,9 @@ class Facade final : public Node {
       return held && held->dispatch(most);
     };
   }
+
+  bool dispatch_untaken(std::uint64_t& number) const { return mailbox()->dispatch(1, &number); }
+  void take_item(std::uint64_t number) const { mailbox()->take(number); }
 
   void report_results_directly() const noexcept { host_->results_skip_mailbox_ = true; }
 
@@ -457,6 +462,12 @@ class Facade final : public Node {
 std::unique_ptr<Node> make_node(std::shared_ptr<Host> host) { return std::make_unique<Facade>(std::move(host)); }
 
 void report_results_directly(Node& node) { dynamic_cast<Facade&>(node).report_results_directly(); }
+
+bool dispatch_untaken(Node& node, std::uint64_t& number) {
+  return dynamic_cast<Facade&>(node).dispatch_untaken(number);
+}
+
+void take_item(Node& node, std::uint64_t number) { dynamic_cast<Facade&>(node).take_item(number); }
 
 void expire_ignored_calls(Node& node) { dynamic_cast<Facade&>(node).expire_ignored_calls(); }
 

@@ -16,5 +16,9 @@ std::unique_ptr<Node> make_node(std::shared_ptr<Host> host);
 void report_results_directly(Node& node);
 // See ExpireCalls in services/calls/served_call.h. Requires: make_node has made the node.
 void expire_ignored_calls(Node& node);
+// Node::dispatch for one callback, for a language that queues items once more. An event or a message stays untaken
+// until `take_item` gets the number, which is set before the callback runs. Requires: make_node has made the node.
+bool dispatch_untaken(Node& node, std::uint64_t& number);
+void take_item(Node& node, std::uint64_t number);
 
 }  // namespace quorumor

@@ -12,7 +12,6 @@
 #include "services/access/access.h"
 #include "services/calls/operations.h"
 #include "services/events/operations.h"
-#include "services/messages/commands.h"
 #include "services/messages/operations.h"
 #include "services/state/state_change.h"
 #include "services/views/view_notices.h"
@@ -127,7 +126,7 @@ class Host::OpenCall {
 void Host::adopt(const NodeOptions& options, Callbacks callbacks) {
   if (callbacks.on_ready && !options.polled) throw UsageError("Callbacks::on_ready needs NodeOptions::polled");
   if (options.polled) {
-    mailbox_ = std::make_shared<Mailbox>(std::move(callbacks));
+    mailbox_ = std::make_shared<Mailbox>(std::move(callbacks), [this] { driver().post([this] { collect_taken(); }); });
     callbacks_ = mailbox_->queueing();
   } else {
     callbacks_ = std::move(callbacks);
@@ -138,14 +137,6 @@ void Host::adopt(const NodeOptions& options, Callbacks callbacks) {
 // The core may outlive a simulated host.
 void Host::connect() {
   driver().post([this] {
-    // The core asks this before it acknowledges a message. `count` messages with this payload need room. After a no,
-    // the sender tries again.
-    driver().call(LimitMessages{[weak = weak_from_this()](const Delivery& message, std::size_t count) {
-      const auto host = weak.lock();
-      if (!host || host->is_silent_) return false;
-      if (host->mailbox_) return host->mailbox_->has_room_for_message(message.id, count * message.data().size());
-      return !host->backlog_ || host->backlog_->has_room_for_message(message.id);
-    }});
     driver().call(WatchCalls{[weak = weak_from_this()](WatchCalls::Change change) {
       const auto host = weak.lock();
       if (!host) return;
@@ -161,12 +152,23 @@ void Host::connect() {
   });
 }
 
+void Host::stop_taking() {
+  if (!mailbox_) return;
+  mailbox_->drop_untaken();
+  collect_taken();
+}
+
+void Host::collect_taken() {
+  if (!mailbox_) return;
+  for (const std::uint64_t number : mailbox_->collect_taken()) driver().take(number);
+}
+
 void Host::finish() {
   std::unique_lock lock{tasks_mutex_};
   if (std::exchange(has_finished_, true)) return;
   const auto open = std::exchange(tasks_, {});
   lock.unlock();
-  // Senders have an acknowledgment for the messages that wait, and events are stored as delivered.
+  stop_taking();
   flush_backlog();
   for (const auto& [number, task] : open) task->abort(NodeEnded());
   if (mailbox_) mailbox_->end();
@@ -263,9 +265,12 @@ void Host::plan_review() {
 
 void Host::review_mailbox() {
   is_review_due_ = false;
-  const std::size_t dropped = mailbox_ ? mailbox_->review(driver().core().services()) : 0;
-  if (dropped == 0) return;
-  say("note", std::to_string(dropped) + " waiting callbacks are dropped, because their senders have lost the right");
+  if (!mailbox_) return;
+  const std::vector<std::uint64_t> dropped = mailbox_->review(driver().core().services());
+  if (dropped.empty()) return;
+  for (const std::uint64_t number : dropped) driver().refuse(number);
+  say("note",
+      std::to_string(dropped.size()) + " waiting callbacks are dropped, because their senders have lost the right");
 }
 
 void Host::tell_log(const LogEntry& entry) {
@@ -294,7 +299,6 @@ void Host::tell(const Report& report, WallTime at) {
   // `left` reports the end of this node's own leave.
   if (report->kind == Event::Kind::left) {
     leave_ = report.notice().reason == "acknowledged" ? Leave::acknowledged : Leave::unacknowledged;
-    if (mailbox_) mailbox_->order_messages();
   }
   if (must_queue(report)) {
     backlog_->push({report, at, source_of(report)});
@@ -328,6 +332,7 @@ std::shared_ptr<QueuedData> Host::source_of(const Report& report) {
 
 bool Host::must_queue(const Report& report) {
   if (!backlog_) return false;
+  if (report->kind == kMessageNotice) return !backlog_->empty() || turn_time_ >= kTurnTimeMax;
   if (!is_request(report->kind)) return backlog_->has_ordered() || (report.is_delivery() && turn_time_ >= kTurnTimeMax);
   if (!backlog_->empty() || turn_time_ >= kTurnTime) return true;
   return report->kind == kCallNotice && driver().core().read(ReadServedCall{report.delivery().sequence})->must_wait();
@@ -342,6 +347,8 @@ bool Host::tell_next_waiting() {
   };
   if (!report.is_delivery()) {
     tell_notice(report.notice(), at);
+  } else if (report.delivery().inbox_number != 0 && driver().is_closed()) {
+    return true;  // its take could not be recorded, so the network keeps it
   } else if (!source) {
     tell_delivery(report, at, source);
   } else if (source->is_withdrawn() || (source->served && driver().is_closed())) {
@@ -350,6 +357,7 @@ bool Host::tell_next_waiting() {
     tell_delivery(reviewed_delivery(report.delivery(), *source), at, source);
   } else {
     skip_call(CallEnding::refused);
+    driver().refuse(report.delivery().inbox_number);
     if (report->kind == Delivery::Kind::query)
       driver().begin_if_open(SendAnswer{report.delivery(), AnswerStatus::failed});
     note_seldom("dropped", "waiting callbacks are dropped, because their senders have lost the right");
@@ -358,7 +366,6 @@ bool Host::tell_next_waiting() {
 }
 
 void Host::flush_backlog() {
-  if (mailbox_) mailbox_->order_messages();
   while (backlog_ && backlog_->has_ordered() && !is_silent_) tell_next_waiting();
 }
 
@@ -398,13 +405,8 @@ void Host::on_calls_changed() {
 void Host::tell_delivery(const Report& report, WallTime at, const std::shared_ptr<QueuedData>& source) {
   const Delivery& event = report.delivery();
   if (event.kind == kCallNotice) return tell_call(event, source);
-  if (event.kind == Delivery::Kind::user_event) return tell_event(event);
+  if (event.kind == Delivery::Kind::user_event || event.kind == kMessageNotice) return tell_item(event);
   if (event.kind == Delivery::Kind::query) return callbacks_.on_question ? tell_question(event) : tell_query(event);
-  if (event.kind == kMessageNotice) {
-    if (callbacks_.on_message)
-      invoke("on_message", [&] { callbacks_.on_message(to_header(event), to_payload(event)); });
-    return;
-  }
   if (event.kind == kStateNotice) {
     if (callbacks_.on_state) invoke("on_state", [&] { callbacks_.on_state(to_state_update(event)); });
     return;
@@ -426,16 +428,18 @@ void Host::tell_notice(const Event& event, WallTime at) {
   notice(out);
 }
 
-// Released programs rely on the limit of on_event, so a large event must never reach it.
-void Host::tell_event(const Delivery& event) {
-  if (callbacks_.on_payload) {
-    invoke("on_payload", [&] { callbacks_.on_payload(to_header(event), to_payload(event)); });
-  } else if (callbacks_.on_event && !event.large) {
-    invoke("on_event", [&] { callbacks_.on_event(to_user_event(event)); });
-  } else if (callbacks_.on_event) {
-    note_seldom("withheld", "event " + event.topic + " of " + event.name + " has " +
-                                std::to_string(event.large->size()) +
-                                " bytes and is withheld from on_event; set Callbacks::on_payload to get large events");
+// The take precedes the callback, which may close the node. An item that no callback wants is taken too, so that it
+// holds up nobody. A mailbox reports its own takes.
+void Host::tell_item(const Delivery& item) {
+  if (is_silent_) return;
+  const bool is_message = item.kind == kMessageNotice;
+  const auto& with_payload = is_message ? callbacks_.on_message : callbacks_.on_payload;
+  const bool is_wanted = with_payload || (!is_message && callbacks_.on_event);
+  if (!is_wanted || !mailbox_) driver().take(item.inbox_number);
+  if (with_payload) {
+    invoke(is_message ? "on_message" : "on_payload", [&] { with_payload(to_header(item), to_payload(item)); });
+  } else if (is_wanted) {
+    invoke("on_event", [&] { callbacks_.on_event(to_user_event(item)); });
   }
 }
 

@@ -52,10 +52,11 @@ class Host : public std::enable_shared_from_this<Host> {
   virtual bool is_in_forked_child() const { return false; }
   virtual void log(const Notice& /*about_process*/) {}
 
-  // A subclass calls these three in this order.
+  // A subclass calls these four in this order.
   void adopt(const NodeOptions& options, Callbacks callbacks);  // before the first event
   void connect();                                               // once the driver exists
-  void finish();  // once the driver is closed: ends the open operations and the mailbox; idempotent
+  void stop_taking();  // before the driver closes in order: gives it the program's last takes; idempotent
+  void finish();       // once the driver is closed: ends the open operations and the mailbox; idempotent
   // No callback starts after this. Waits for a polled callback that runs on another thread.
   void silence();
   void mute();  // the node itself calls the program no more, but `dispatch` still works; never waits
@@ -65,7 +66,7 @@ class Host : public std::enable_shared_from_this<Host> {
   void tell_log(const LogEntry& entry);
   // A notice about this process: `note`, `error` or `stopped`.
   void say(const char* kind, const std::string& line);
-  // Runs the callbacks of all waiting events, messages and notices. A polled program gets them before anything later.
+  // Runs the waiting callbacks that keep their order. After the driver's close, events and messages are left out.
   void flush_backlog();
   void note_seldom(const std::string& topic, const std::string& line);  // once in five minutes for each topic
   void check_process() const;                                           // throws Error in a child of fork()
@@ -90,12 +91,13 @@ class Host : public std::enable_shared_from_this<Host> {
   void on_calls_changed();
   void tell_notice(const Event& event, WallTime at);
   void tell_delivery(const Report& report, WallTime at, const std::shared_ptr<QueuedData>& source);
-  void tell_event(const Delivery& event);
+  void tell_item(const Delivery& item);
   void tell_query(const Delivery& query);
   void tell_question(const Delivery& query);
   void tell_call(const Delivery& call, std::shared_ptr<QueuedData> source);
   void tell_result(Work done);  // runs the `done` of an operation as a callback
   void tell_held_results();
+  void collect_taken();
   void plan_review();
   void review_mailbox();
 

@@ -53,8 +53,10 @@ UserEvent as_reviewed(const UserEvent& event, const Delivery& source) {
 
 }  // namespace
 
-Mailbox::Mailbox(Callbacks program)
-    : program_(std::move(program)), descriptor_(program_.on_ready ? -1 : ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
+Mailbox::Mailbox(Callbacks program, std::function<void()> on_taken)
+    : program_(std::move(program)),
+      on_taken_(std::move(on_taken)),
+      descriptor_(program_.on_ready ? -1 : ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
   if (!program_.on_ready && descriptor_ < 0) throw std::system_error(errno, std::generic_category(), "eventfd");
   if (program_.on_question || !program_.on_query) return;
   // The node's thread cannot wait for the result of on_query.
@@ -99,29 +101,26 @@ void Mailbox::push_result(std::function<void()> done) {
   push({Lane::result, /*bytes=*/0, [run = std::move(done)](const QueuedData* /*source*/) { run(); }});
 }
 
-bool Mailbox::has_room_for_message(const NodeId& sender, std::size_t bytes) {
-  const std::lock_guard lock{mutex_};
-  return has_room(Lane::message, bytes) || (bytes <= limits::kEventPayload && !calls_.has_requests_of(sender));
-}
-
 // Requires: `mutex_` is held.
 bool Mailbox::has_room(Lane lane, std::size_t bytes) const {
   const Load& load = loads_[static_cast<std::size_t>(lane)];
   return load.calls < kCallsMax && load.bytes + bytes <= kBytesMax;
 }
 
-std::size_t Mailbox::review(const Services& services) {
+std::vector<std::uint64_t> Mailbox::review(const Services& services) {
   Queue::Entries dropped;  // outlives the lock, because a dropped query answers its asker
   std::unique_lock lock{mutex_};
   dropped = calls_.extract_if([&](const Call& call) { return call.source && !call.source->review(services); });
+  std::vector<std::uint64_t> numbers;
   for (const auto& entry : dropped) {
     entry.item.source->is_dropped = true;
+    numbers.push_back(inbox_number_of(entry.item));
     unload(entry.item);
   }
   update_descriptor();
   lock.unlock();
   if (!dropped.empty()) wake();  // a dropped call may have held back a query
-  return dropped.size();
+  return numbers;
 }
 
 // Requires: `mutex_` is held, and the result outlives the lock, because a skipped call answers its caller.
@@ -141,9 +140,19 @@ void Mailbox::drop_withdrawn() {
   update_descriptor();
 }
 
-void Mailbox::order_messages() {
+std::vector<std::uint64_t> Mailbox::collect_taken() {
   const std::lock_guard lock{mutex_};
-  calls_.order_requests_if([](const Call& call) { return call.lane == Lane::message; });
+  return std::exchange(taken_, {});
+}
+
+void Mailbox::drop_untaken() {
+  std::unique_lock lock{mutex_};
+  if (std::exchange(drops_untaken_, true)) return;
+  const Queue::Entries dropped = calls_.extract_if([](const Call& call) { return inbox_number_of(call) != 0; });
+  for (const auto& entry : dropped) unload(entry.item);
+  update_descriptor();
+  lock.unlock();
+  if (!dropped.empty()) wake();
 }
 
 void Mailbox::wake() {
@@ -166,8 +175,10 @@ void Mailbox::push(Call call) {
   std::unique_lock lock{mutex_};
   if (is_discarded_) return;
   if (call.lane != Lane::result) call.source = std::exchange(source_, nullptr);
+  if (drops_untaken_ && inbox_number_of(call) != 0) return;
   Load& load = loads_[static_cast<std::size_t>(call.lane)];
-  const bool must_keep = call.lane == Lane::result || call.lane == Lane::message || call.lane == Lane::member_call;
+  const bool must_keep = call.lane == Lane::result || call.lane == Lane::event || call.lane == Lane::message ||
+                         call.lane == Lane::member_call;
   if (must_keep || has_room(call.lane, call.bytes)) {
     ++load.calls;
     load.bytes += call.bytes;
@@ -186,12 +197,33 @@ void Mailbox::push(Call call) {
   if (calls_.can_pop(may_start)) announce(std::move(lock));
 }
 
-std::optional<Mailbox::Call> Mailbox::pop() {
-  const std::lock_guard lock{mutex_};
+// The take happens under the same lock, so that a node that ends either records an item or drops it.
+std::optional<Mailbox::Call> Mailbox::pop(std::uint64_t* untaken) {
+  std::unique_lock lock{mutex_};
   std::optional<Call> out = calls_.pop(may_start);
   if (out) unload(*out);
   update_descriptor();
+  const std::uint64_t number = out ? inbox_number_of(*out) : 0;
+  if (untaken != nullptr) {
+    *untaken = number;
+  } else {
+    note_taken(number, std::move(lock));
+  }
   return out;
+}
+
+std::uint64_t Mailbox::inbox_number_of(const Call& call) noexcept {
+  return call.source ? call.source->event.inbox_number : 0;
+}
+
+void Mailbox::take(std::uint64_t number) { note_taken(number, std::unique_lock{mutex_}); }
+
+void Mailbox::note_taken(std::uint64_t number, std::unique_lock<std::mutex> lock) {
+  if (number == 0 || drops_untaken_) return;
+  taken_.push_back(number);
+  if (taken_.size() > 1 || !on_taken_) return;
+  lock.unlock();
+  on_taken_();
 }
 
 // The connections have closed, so no caller waits any more.
@@ -213,13 +245,13 @@ void Mailbox::discard() {
   if (!dispatching_.is_mine() && dispatching_.take(WaitStake::end)) dispatching_.release();
 }
 
-bool Mailbox::dispatch(std::size_t most) {
+bool Mailbox::dispatch(std::size_t most, std::uint64_t* untaken) {
   const bool is_nested = dispatching_.is_mine();
   if (!is_nested && !dispatching_.take(WaitStake::nothing)) return true;
   const auto release = [](Turn* turn) { turn->release(); };
   const std::unique_ptr<Turn, decltype(release)> until_return(is_nested ? nullptr : &dispatching_, release);
   try {
-    run_calls(most);
+    run_calls(most, untaken);
   } catch (...) {
     end_dispatch(/*has_thrown=*/true);
     throw;
@@ -227,9 +259,9 @@ bool Mailbox::dispatch(std::size_t most) {
   return end_dispatch(/*has_thrown=*/false);
 }
 
-void Mailbox::run_calls(std::size_t most) {
+void Mailbox::run_calls(std::size_t most, std::uint64_t* untaken) {
   for (; most > 0; --most) {
-    const std::optional<Call> call = pop();
+    const std::optional<Call> call = pop(untaken);
     if (!call) break;
     if (call->source && call->source->is_withdrawn()) {
       call->source->is_skipped = true;

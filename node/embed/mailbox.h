@@ -4,8 +4,11 @@
 // own limits: a member that floods this node with events cannot displace the notice of a failure. The program learns of
 // a gap at the place where it is, so that it applies no older call after it has read the node's state again.
 //
-// Three lanes never drop, because their sources are limited: the node acknowledges a message only if there is room,
-// the service limits each member's open calls (Node::call), and the program itself begins the operations with results.
+// Four lanes never drop, because their sources are limited: the inbox limits untaken events and messages
+// (services/events/inbox.h), the service limits each member's open calls (Node::call), and the program itself begins
+// the operations with results.
+//
+// An event or a message is taken when its callback starts. The node's thread collects their numbers in batches.
 //
 // Members' calls, queries and messages take turns by their sender (base/fair_queue.h). A member's call does not run
 // while its caller's answers fill their share of memory, and not at all once it is withdrawn
@@ -24,6 +27,7 @@
 #include <array>
 #include <memory>
 #include <mutex>
+#include <vector>
 
 namespace quorumor {
 
@@ -36,7 +40,9 @@ class Mailbox {
   static constexpr std::size_t kCallsMax = 65'536;  // four notices for each member of the largest cluster
   static constexpr std::size_t kBytesMax = std::size_t{64} << 20;  // four of the largest payloads
 
-  explicit Mailbox(Callbacks program);  // throws std::system_error if the process has no free descriptor
+  // `on_taken` runs on any thread when `collect_taken` has a new batch. Throws std::system_error if the process has no
+  // free descriptor.
+  explicit Mailbox(Callbacks program, std::function<void()> on_taken = {});
   ~Mailbox();
   Mailbox(const Mailbox&) = delete;
   Mailbox& operator=(const Mailbox&) = delete;
@@ -44,22 +50,24 @@ class Mailbox {
   // Callbacks that queue a call of the program's callbacks. They must not outlive this object.
   Callbacks queueing();
   void push_result(std::function<void()> done);
-  // A sender that has no request waiting always has room for a small message, so that others cannot lock it out.
-  bool has_room_for_message(const NodeId& sender, std::size_t bytes);
   // The data from which the next call is made; null if it is not a member's.
   void set_source(std::shared_ptr<QueuedData> source) noexcept { source_ = std::move(source); }
-  // Drops the calls whose senders have lost the right to them, and returns their number.
-  std::size_t review(const Services& services);
+  // Drops the calls whose senders have lost the right to them, and returns the Delivery::inbox_number of each.
+  std::vector<std::uint64_t> review(const Services& services);
   void drop_withdrawn();
-  // No later call passes the messages that wait now. A program may stop dispatching at the news of its node's end.
-  void order_messages();
+  std::vector<std::uint64_t> collect_taken();
+  // Drops the waiting events and messages, and all later ones. The node is ending, and could not record their take.
+  void drop_untaken();
   void wake();     // members' calls that had to wait may now run
   void end();      // no further call will be queued
   void discard();  // the same, and drops the waiting calls, and waits for one that runs on another thread
   void mute() noexcept { is_muted_ = true; }  // on_ready runs no more
 
   int descriptor() const noexcept { return descriptor_; }  // -1 with Callbacks::on_ready
-  bool dispatch(std::size_t most);                         // as Node::dispatch
+  // As Node::dispatch. With `untaken`, an event or a message does not count as taken. Its number is stored there before
+  // its callback runs, for a later `take`. Other callbacks store 0.
+  bool dispatch(std::size_t most, std::uint64_t* untaken = nullptr);
+  void take(std::uint64_t number);
 
  private:
   enum class Lane : std::uint8_t { notice, log, event, message, query, member_call, state, view, result, gap };
@@ -78,18 +86,21 @@ class Mailbox {
   template <class... Arguments>
   std::function<void(Arguments...)> queueing(Lane lane, const std::function<void(Arguments...)>& callback);
   void push(Call call);
-  std::optional<Call> pop();
+  std::optional<Call> pop(std::uint64_t* untaken);
+  void note_taken(std::uint64_t number, std::unique_lock<std::mutex> lock);
+  static std::uint64_t inbox_number_of(const Call& call) noexcept;
   static bool may_start(const Call& call);
   Queue::Entries skip_calls(FunctionRef<bool(const QueuedData&)> is_skipped);
   void unload(const Call& call);
   void tell_gap(std::uint64_t dropped) const;
   bool has_room(Lane lane, std::size_t bytes) const;
-  void run_calls(std::size_t most);
+  void run_calls(std::size_t most, std::uint64_t* untaken);
   bool end_dispatch(bool has_thrown);
   void announce(std::unique_lock<std::mutex> lock);
   void update_descriptor();
 
   Callbacks program_;
+  std::function<void()> on_taken_;
   int descriptor_;
   Turn dispatching_;
   std::atomic<bool> is_muted_ = false;
@@ -98,6 +109,8 @@ class Mailbox {
   std::mutex mutex_;  // guards the members below
   Queue calls_;
   std::array<Load, static_cast<std::size_t>(Lane::gap) + 1> loads_{};
+  std::vector<std::uint64_t> taken_;  // since collect_taken; the inbox limits their number
+  bool drops_untaken_ = false;
   bool has_ended_ = false;
   bool is_discarded_ = false;
   bool is_readable_ = false;

@@ -9,12 +9,10 @@ namespace quorumor {
 
 class ReportBacklog {
  public:
-  // Beyond these limits, the host runs callbacks at once, because a node that is not polled drops nothing. Calls do not
-  // count: their service limits them.
-  static constexpr std::size_t kReportsMax = 16'384;  // a node that returns gets its whole backlog of events at once
+  // Beyond these limits, the host runs callbacks at once, because a node that is not polled drops nothing. Calls,
+  // events and messages do not count: their services limit them.
+  static constexpr std::size_t kReportsMax = 16'384;
   static constexpr std::size_t kBytesMax = std::size_t{64} << 20;
-  // While so many messages of a sender wait, the node acknowledges no further one from that sender.
-  static constexpr std::size_t kMessagesOfSenderMax = 16;
 
   struct Waiting {
     Report report;
@@ -29,7 +27,6 @@ class ReportBacklog {
   bool empty() const noexcept { return queue_.empty(); }
   bool has_ordered() const noexcept { return !queue_.ordered().empty(); }
   bool is_overfull() const noexcept { return reports_ > kReportsMax || bytes_ > kBytesMax; }
-  bool has_room_for_message(const NodeId& sender) const;
 
  private:
   FairQueue<NodeId, Waiting> queue_;

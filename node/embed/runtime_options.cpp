@@ -8,6 +8,7 @@
 #include "node/embed/node_settings.h"
 #include "services/access/own_pool.h"
 #include "services/coordinates/coordinates.h"
+#include "services/events/inbox_commands.h"
 #include "services/federation/foreign_pool.h"
 #include "services/succession/order/root_text.h"
 #include "services/succession/terms.h"
@@ -16,6 +17,9 @@
 
 namespace quorumor {
 namespace {
+
+// A program has no queue on disk. So its window is large: an event in it survives a pause that outlasts its TTL.
+constexpr std::size_t kUntakenOfSenderMax = 16'384;
 
 // `subject` begins the message for a wrong text.
 std::optional<Digest> to_root(const std::string& text, const std::string& subject) {
@@ -67,6 +71,7 @@ RuntimeOptions to_runtime_options(const NodeOptions& options) {
   out.service_options.emplace_back(std::move(accepted));
   out.service_options.emplace_back(std::move(names));
   out.service_options.emplace_back(PinnedRoot{to_root(options.root, "NodeOptions::root")});
+  out.service_options.emplace_back(InboxOptions{.awaits_take = true, .items_of_sender_max = kUntakenOfSenderMax});
   out.tags = options.tags;
   switch (options.preset) {
     case NodeOptions::Preset::lan: out.config = Config::lan(); break;

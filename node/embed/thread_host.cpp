@@ -242,6 +242,7 @@ bool ThreadHost::stop_loop(Duration limit) {
 
 void ThreadHost::end() {
   if (admin_) admin_->stop_accepting();
+  stop_taking();
   runtime_->close();
   if (!admin_) return loop_.stop();
   admin_->finish([this] { loop_.stop(); });
@@ -254,6 +255,7 @@ void ThreadHost::run_loop() {
   } catch (const std::exception& e) {  // out of memory; handlers throw nothing else
     say("stopped", e.what());
   }
+  stop_taking();
   runtime_->close();
   admin_.reset();
   test_member_.reset();

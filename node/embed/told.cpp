@@ -101,7 +101,7 @@ UserEvent to_header(const Delivery& event) {
 
 UserEvent to_user_event(const Delivery& event) {
   UserEvent out = to_header(event);
-  out.payload = std::string(as_text(event.payload));  // no spare capacity, so a sanitizer sees a read past its end
+  out.payload = std::string(as_text(event.data()));  // no spare capacity, so a sanitizer sees a read past its end
   return out;
 }
 

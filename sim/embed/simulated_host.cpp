@@ -85,6 +85,13 @@ bool SimulatedHost::guard(const char* /*callback*/, const Work& work) {
   }
 }
 
+void SimulatedHost::close() {
+  if (closed_) return;
+  stop_taking();
+  confirm_last();
+  stop(Ending::process);
+}
+
 void SimulatedHost::crash(Ending ending) {
   silence();
   stop(ending);

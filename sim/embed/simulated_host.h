@@ -32,7 +32,7 @@ class SimulatedHost final : public Host, public Driver {
   void wait(Latch& latch, Duration limit) override;
   void after(Duration delay, Work work) override { thread_->after(delay, while_open(std::move(work))); }
   bool guard(const char* callback, const Work& work) override;
-  void close() override { stop(Ending::process); }
+  void close() override;
   Duration boot_time() const override;
   void log(const Notice& about_process) override;
 

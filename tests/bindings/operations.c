@@ -84,6 +84,22 @@ static void check_errors(quorumor_node* caller, quorumor_node* server) {
   quorumor_free(outcome);
 }
 
+static void check_confirm(quorumor_node* caller, quorumor_node* server) {
+  const quorumor_item* item = NULL;
+  const quorumor_outcome* outcome = NULL;
+  uint64_t operation = 0;
+  OK(quorumor_begin_send(caller, "n1", "job", NULL, 0, kHourMs, NULL, NULL, &operation));
+  OK(quorumor_next_unconfirmed(server, kPatienceMs, &item));
+  CHECK(item->kind == QUORUMOR_MESSAGE);
+  FAILS(quorumor_next_outcome(caller, operation, 300, &outcome), QUORUMOR_TIMEOUT, "no outcome");
+  FAILS(quorumor_confirm(server, NULL), QUORUMOR_INVALID, "'item'");
+  for (int i = 0; i < 2; ++i) OK(quorumor_confirm(server, item));
+  quorumor_free(item);
+  OK(quorumor_next_outcome(caller, operation, kPatienceMs, &outcome));
+  CHECK(outcome->status == QUORUMOR_OK);
+  quorumor_free(outcome);
+}
+
 static void check_close(quorumor_node* caller) {
   const quorumor_outcome* outcome = NULL;
   uint64_t query = 0;
@@ -112,11 +128,12 @@ static void check_unread_notices(quorumor_node* caller) {
 quorumor_node* open_at_exit;
 
 int main(void) {
-  quorumor_node* server = open_at_exit = start_node(QUORUMOR_CALL | QUORUMOR_QUERY);
+  quorumor_node* server = open_at_exit = start_node(QUORUMOR_CALL | QUORUMOR_QUERY | QUORUMOR_MESSAGE);
   quorumor_node* caller = start_node(QUORUMOR_NOTICE);
   check_done(caller, server);
   check_queue_and_cancel(caller, server);
   check_errors(caller, server);
+  check_confirm(caller, server);
   check_close(caller);
   check_unread_notices(caller);
   quorumor_destroy(caller);

@@ -58,20 +58,20 @@ TEST_CASE("a mailbox is readable exactly while calls wait, and after its end") {
   CHECK_FALSE(mailbox.dispatch(5));
 }
 
-TEST_CASE("a flood of payloads displaces no notice, and each gap is reported in its place") {
+TEST_CASE("a flood of state displaces no notice, and each gap is reported in its place") {
   std::string order;
   Mailbox mailbox({.on_notice = [&](const Notice&) { order += "n"; },
-                   .on_payload = [&](const UserEvent&, const Payload&) { order += "p"; },
+                   .on_state = [&](const StateUpdate&) { order += "s"; },
                    .on_overflow = [&](std::uint64_t dropped) { order += std::to_string(dropped); }});
   const Callbacks node = mailbox.queueing();
-  const Payload half = std::make_shared<const std::string>(Mailbox::kBytesMax / 2, 'x');
-  for (int i = 0; i < 5; ++i) node.on_payload({}, half);
+  const StateUpdate large{"n1", "", {{"key", std::string(Mailbox::kBytesMax * 2 / 5, 'x')}}};
+  for (int i = 0; i < 5; ++i) node.on_state(large);
   node.on_notice({});
-  node.on_payload({}, half);
+  node.on_state(large);
   mailbox.dispatch(100);
-  node.on_payload({}, half);
+  node.on_state(large);
   mailbox.dispatch(100);
-  CHECK(order == "pp3n1p");
+  CHECK(order == "ss3n1s");
 }
 
 TEST_CASE("without on_overflow, a gap is an error notice") {

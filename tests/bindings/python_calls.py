@@ -11,6 +11,7 @@ import tempfile
 import threading
 import time
 import unittest
+from concurrent import futures
 from pathlib import Path
 from unittest import mock
 
@@ -124,7 +125,7 @@ class Blocking(Case):
         self.assertRaisesRegex(quorumor.Error, "nobody", node.round_trip, "nobody")
 
     def test_ctrl_c_ends_waits(self):
-        self.start(queries=True)
+        self.start(queries=True, ignore_messages=True)
         node = self.start()
         self.addCleanup(signal.signal, signal.SIGALRM, signal.signal(signal.SIGALRM, signal.default_int_handler))
         for wait in (lambda: node.call("n1", "slow", timeout=60), lambda: node.query("slow", timeout=60),
@@ -136,13 +137,22 @@ class Blocking(Case):
             self.assertLess(time.monotonic() - begun, 30)
         node.send("n1", "still-works")
 
-    def test_neither_a_close_nor_ctrl_c_loses_a_message(self):
+    def test_only_receive_acknowledges_a_message(self):
         receiver, sender = self.start(), self.start()
-        sender.send("n1", "job", "input")
-        receiver.close()
-        with mock.patch("quorumor._values.Message", side_effect=KeyboardInterrupt):
-            self.assertRaises(KeyboardInterrupt, list, receiver)
-        self.assertEqual(next_of(receiver, quorumor.Message).payload, b"input")
+        with futures.ThreadPoolExecutor() as pool:
+            sends = []
+            for name in ("first", "second"):
+                sends.append(pool.submit(sender.send, "n1", name, timeout=HOUR))
+                eventually(lambda: receiver.stats()["deliveries_untaken"] == len(sends))
+            with mock.patch("quorumor._values.Message", side_effect=KeyboardInterrupt):
+                self.assertRaises(KeyboardInterrupt, list, receiver)
+            receiver.members()  # a turn of the node's thread, in which a take would arrive
+            self.assertEqual(receiver.stats()["deliveries_untaken"], 2)
+            self.assertEqual(next_of(receiver, quorumor.Message).name, "first")
+            sends[0].result(60)
+            receiver.close()
+            self.assertNotIn(quorumor.Message, map(type, receiver))
+            self.assertIsInstance(sends[1].exception(60), quorumor.Error)
 
     def test_ignored_messages_are_not_queued(self):
         node = self.start(ignore_messages=True)
@@ -206,7 +216,7 @@ class Asynchronous(Case):
                 await last
             self.assertEqual((raised.exception.status, raised.exception.code), ("may_have_run", "closed"))
 
-        server = self.start(calls=True)
+        server = self.start(calls=True, ignore_messages=True)
         self.run_with_node(test)
 
 

@@ -13,6 +13,7 @@ import sys
 import threading
 import time
 import unittest
+from concurrent import futures
 from pathlib import Path
 
 import quorumor
@@ -104,8 +105,10 @@ class Blocking(unittest.TestCase):
 
     def test_messages(self):
         self.node.send("n1", "job", b"\0")
-        at("n1", "send", "py", "job", "input")
-        self.assertEqual(next_of(self.node, quorumor.Message, member="n1").payload, b"input")
+        with futures.ThreadPoolExecutor() as pool:
+            sent = pool.submit(at, "n1", "send", "py", "job", "input")
+            self.assertEqual(next_of(self.node, quorumor.Message, member="n1").payload, b"input")
+            self.assertIn("Delivered", sent.result())
 
     def test_queries(self):
         result = self.node.query("hello", "you", tags={"role": ["web", "db"]})

@@ -102,8 +102,8 @@ _TYPES = {"p": c_void_p, "s": c_char_p, "z": c_size_t, "u": c_uint32, "q": c_uin
 _WITH_STATUS = {
     "options_create": "p", "options_set": "pss", "options_set_tag": "pss", "options_accept_pool": "psssz",
     "options_set_pool_root": "pss", "options_allow": "pssz", "options_receive": "pu", "scope_begin": "p", "start": "pp",
-    "options_expire_calls": "p",
-    "join": "ps", "descriptor": "pp", "next": "pip", "reply": "pszb", "set_tags": "ppz", "set_allow": "ppz",
+    "options_expire_calls": "p", "next_unconfirmed": "pip", "confirm": "pp",
+    "join": "ps", "descriptor": "pp", "reply": "pszb", "set_tags": "ppz", "set_allow": "ppz",
     "broadcast": "psszus", "propose": "psszus", "release_lease": "pss",
     "get_members": "pp", "get_endpoints": "pp", "get_stats": "pp", "get_round_trip": "pssp", "get_nearest": "psp",
     "get_states": "psp", "get_view": "pp", "get_leader": "pssp", "get_owners": "pszzssp", "get_quorum": "pp",

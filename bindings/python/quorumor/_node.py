@@ -78,7 +78,10 @@ class Node:
                 del item  # an unanswered query fails once nothing refers to it
 
     def receive(self, timeout: float | None = None) -> Item | None:
-        """Returns the next item, or None at the timeout. Raises ClosedError after the last item of a closed node."""
+        """Returns the next item, or None at the timeout. Raises ClosedError after the last item of a closed node.
+
+        Only this acknowledges a message, or records an event as delivered.
+        """
         deadline = time.monotonic() + (math.inf if timeout is None else timeout)
         while True:
             try:
@@ -90,7 +93,9 @@ class Node:
                 if is_new and not self._take_item(result, deadline):
                     return None
                 if result.pointer.contents.kind != lib.LOG:
-                    return values.to_item(result)
+                    item = values.to_item(result)
+                    check(c.quorumor_confirm(self._handle, result.pointer))
+                    return item
             except BaseException:
                 if is_new and result.pointer:  # only once, so that a lasting error blocks no later item
                     self._interrupted.insert(0, result)
@@ -167,7 +172,7 @@ class Node:
         check(c.quorumor_propose(self._handle, encode(name), data, len(data), milliseconds(ttl), encode_optional(zone)))
 
     def send(self, member: str, name: str, payload: bytes | str = b"", *, timeout: float = 10) -> None:
-        """Sends at most 16 MiB to one member, given by its name or id, and waits for the acknowledgment."""
+        """Sends at most 16 MiB to one member, given by its name or id, and waits until its program has received it."""
         operations.send(member, name, payload, timeout).run(self._handle)
 
     def call(self, member: str, name: str, payload: bytes | str = b"", *, timeout: float = 10) -> bytes:
@@ -248,7 +253,7 @@ class Node:
     def _take_item(self, result: values.Result, deadline: float) -> bool:
         while True:
             wait = milliseconds(min(max(deadline - time.monotonic(), 0), 1))  # signal handlers run only between calls
-            status = c.quorumor_next(self._handle, wait, ctypes.byref(result.pointer))
+            status = c.quorumor_next_unconfirmed(self._handle, wait, ctypes.byref(result.pointer))
             if status != lib.TIMEOUT:
                 check(status)
                 return True

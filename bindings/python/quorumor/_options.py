@@ -64,7 +64,7 @@ class Options:
     allow: Sequence[Allow] = ()  # the first whose `on` matches decides
     test_cluster: str = ""  # in place of `directory`: this process's nodes with the same text form a throw-away cluster
     calls: bool = False  # receive Call items; otherwise calls of at most 512 bytes count as queries
-    ignore_messages: bool = False  # acknowledge and discard messages; otherwise their senders wait for a full queue
+    ignore_messages: bool = False  # acknowledge and discard messages; otherwise their senders wait for `receive`
 
 
 def c_rule(rule: Allow) -> tuple[bytes, bytes, int]:

@@ -204,7 +204,10 @@ class Term:
 
 @dataclass(frozen=True)
 class Overflow:
-    """The program has received too slowly, and items were dropped here. Read members, states and the view again."""
+    """The program has received too slowly, and items were dropped here. Read members, states and the view again.
+
+    Events, messages and calls are never dropped here.
+    """
     dropped: int
 
 

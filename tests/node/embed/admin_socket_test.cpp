@@ -69,9 +69,9 @@ TEST_CASE("a revocation removes a member's data from the queue of a polled node"
   for (Node* const node : {a.get(), b.get()}) {
     node->broadcast("deploy", "v1");
     node->change_state({{"key", "value"}});
-    node->send("n1", "drain", "now");
+    node->send_async("n1", "drain", nullptr, [](const auto& /*failure*/) {});
   }
-  REQUIRE(test::holds_soon([&] { return a->state("n2", "key") && a->stats().at("events_delivered") == 2; }));
+  REQUIRE(test::holds_soon([&] { return a->state("n2", "key") && a->stats().at("deliveries_untaken") == 4; }));
 
   const Bundle bundle = StateDirectory::open(e.folder.path() / "n2").value().bundle().value().value();
   Revocation revocation;

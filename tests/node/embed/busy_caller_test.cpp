@@ -1,8 +1,6 @@
 // One caller with many calls, against the callbacks of a node that is polled and of one that is not.
 #include "base/payload.h"
-#include "node/embed/report_backlog.h"
 #include "node/embed/test_nodes.h"
-#include "services/messages/operations.h"
 
 #include <atomic>
 
@@ -132,26 +130,28 @@ TEST_CASE("a call that waits for dispatch does not start once nobody waits for i
   }
 }
 
-TEST_CASE("messages that wait for a slow callback keep their order, and a close loses none") {
+TEST_CASE("messages that wait for a slow callback keep their order, and a close acknowledges only those that ran") {
   constexpr int kMessages = 8;
-  std::promise<void> never;
-  std::vector<std::string> names;
+  std::promise<void> never, second_has_run;
+  std::vector<std::string> names, acknowledged;
   const auto receive = [&, is_over = never.get_future().share()](const UserEvent& message, const Payload&) {
     work_for(60ms, is_over);
     names.push_back(message.name);
+    if (names.size() == 2) second_has_run.set_value();
   };
   const auto node = start_joined("backlog", {.on_message = receive});
-  std::vector<std::string> sent;
-  LaterResult<> has_begun;
   // The operations of one callback reach the core in one pass of the loop.
-  node->begin_wait_joined(1h, [&, done = has_begun.done()](const Expected<void>& joined) {
-    for (int i = 0; i < kMessages; ++i) node->begin_send("n1", sent.emplace_back(std::to_string(i)), nullptr, 1h, {});
-    done(joined);
+  node->begin_wait_joined(1h, [&](const Expected<void>& /*joined*/) {
+    for (int i = 0; i < kMessages; ++i) {
+      node->begin_send("n1", std::to_string(i), nullptr, 1h, [&acknowledged, i](const Expected<void>& sent) {
+        if (sent) acknowledged.push_back(std::to_string(i));
+      });
+    }
   });
-  has_begun.get();
-  REQUIRE(holds_soon([&] { return node->stats().at("direct_messages_delivered") == kMessages; }));
+  second_has_run.get_future().wait();
   node->close();
-  CHECK(names == sent);
+  for (std::size_t i = 0; i < names.size(); ++i) CHECK(names[i] == std::to_string(i));
+  CHECK(acknowledged == names);
 }
 
 TEST_CASE("senders of messages take turns in a polled node that has fallen behind") {
@@ -160,39 +160,13 @@ TEST_CASE("senders of messages take turns in a polled node that has fallen behin
       start_joined("mail", {.on_message = [&](const UserEvent& message, const Payload&) { order += message.name; }},
                    true);
   const auto busy = start_joined("mail");
-  for (int i = 0; i < 40; ++i) busy->send("n1", "b", "", 1h);
-  server->send("n1", "q", "", 1h);
+  for (int i = 0; i < 40; ++i) busy->begin_send("n1", "b", nullptr, 1h, {});
+  REQUIRE(has_untaken(*server, 40));
+  server->begin_send("n1", "q", nullptr, 1h, {});
+  REQUIRE(has_untaken(*server, 41));
   server->dispatch();
   CHECK(order.size() == 41);
   CHECK(order.find('q') < 20);
-}
-
-TEST_CASE("the end of a polled node does not pass the messages that take turns") {
-  std::size_t messages = 0, messages_before_end = 0;
-  const auto node = start_joined("last", {.on_message = [&](const UserEvent&, const Payload&) { ++messages; }}, true);
-  for (int i = 0; i < 40; ++i) node->send("n1", "m", "", 1h);
-  const auto on_end = [&](const auto& /*result*/) { messages_before_end = messages; };
-  SUBCASE("a leave") {
-    node->begin_leave(1h, on_end);
-    node->leave(1h);
-  }
-  SUBCASE("a close") {
-    node->begin_close(on_end);
-    node->close();
-  }
-  REQUIRE(holds_soon([&] { return node->dispatch(), messages_before_end > 0; }));
-  CHECK(messages_before_end == 40);
-}
-
-TEST_CASE("a backlog limits the messages of each sender") {
-  ReportBacklog backlog;
-  Delivery message;
-  message.kind = kMessageNotice;
-  for (std::size_t i = 0; i < ReportBacklog::kMessagesOfSenderMax; ++i) backlog.push({message});
-  CHECK_FALSE(backlog.has_room_for_message(message.id));
-  CHECK(backlog.has_room_for_message(NodeId{std::byte{1}}));
-  backlog.pop();
-  CHECK(backlog.has_room_for_message(message.id));
 }
 
 }  // namespace quorumor::test

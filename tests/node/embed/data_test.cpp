@@ -66,14 +66,14 @@ Payload sample(std::size_t size) {
 
 }  // namespace
 
-TEST_CASE("on_payload gets events of every size, and on_event only those that it was promised") {
+TEST_CASE("on_payload and on_event get events of every size") {
   ArrivalQueue<Arrival> all;
-  ArrivalQueue<UserEvent> small;
-  NodePair pair({.on_payload = into(all)}, {.on_event = [&small](const UserEvent& event) { small.add(event); }});
+  ArrivalQueue<UserEvent> copies;
+  NodePair pair({.on_payload = into(all)}, {.on_event = [&copies](const UserEvent& event) { copies.add(event); }});
   const Payload large = sample(100'000);
   pair.a->broadcast_shared("own", large);
   CHECK(all.next().payload == large);  // the same string
-  REQUIRE(pair.e.log_b.wait_for("note"));
+  CHECK(copies.next().payload == *large);
 
   pair.b->broadcast("other", *sample(513));
   const Arrival other = all.next();
@@ -89,12 +89,9 @@ TEST_CASE("on_payload gets events of every size, and on_event only those that it
   const Arrival last = all.next();
   CHECK(last.event.payload.empty());
   CHECK(*last.payload == *sample(512));
-  CHECK(small.next().name == "small");
+  CHECK(copies.next().payload == *sample(513));
   pair.b->broadcast_shared("empty", nullptr);
   CHECK(all.next().payload->empty());
-  const std::vector<Notice> notes = pair.e.log_b.of("note");
-  REQUIRE(notes.size() == 1);
-  test::check_message(notes[0].reason, {"event own of n1", "100000 bytes", "on_payload"});
 }
 
 TEST_CASE("a message reaches one member, and its sender learns the result") {

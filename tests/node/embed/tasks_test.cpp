@@ -93,29 +93,6 @@ TEST_CASE("the non-blocking methods return while the node's thread is busy, and 
   CHECK(rotated.get().error().code() == ErrorCode::busy);
 }
 
-TEST_CASE("a full queue keeps a message pending until the program has made room") {
-  std::size_t received = 0;
-  const auto receiver =
-      start_joined("full", {.on_message = [&](const UserEvent&, const Payload&) { ++received; }}, true);
-  const auto sender = start_joined("full");
-  // A backlog, because a sender without one always has room for a small message.
-  for (int i = 0; i < 17; ++i) sender->send("n1", "first", "");
-  const std::string quarter(limits::kLargePayload, 'x');
-  for (int i = 0; i < 4; ++i) receiver->send("n1", "filler", quarter);
-  CHECK_THROWS_WITH(receiver->send("n1", "own", "x"), doctest::Contains("is full"));
-  LaterResult<> small, large;
-  sender->begin_send("n1", "small", make_payload(std::string("x")), 1h, small.done());
-  sender->begin_send("n1", "large", make_payload(std::string(2000, 'x')), 1h, large.done());
-  CHECK_THROWS_WITH(sender->send("n1", "impatient", "x", 300ms), doctest::Contains("has not acknowledged"));
-  CHECK(receiver->stats().at("direct_messages_delivered") == 21);
-  receiver->dispatch();
-  CHECK(small.get().has_value());
-  CHECK(large.get().has_value());
-  receiver->close();
-  receiver->dispatch();
-  CHECK(received == receiver->stats().at("direct_messages_delivered"));
-}
-
 TEST_CASE("new rules refuse a call that waits for dispatch") {
   const auto node =
       start_joined("review",

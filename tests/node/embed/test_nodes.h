@@ -21,6 +21,11 @@ inline std::unique_ptr<Node> start_joined(const std::string& cluster, Callbacks 
   return node;
 }
 
+// True once this many events and messages wait for the node's program.
+inline bool has_untaken(const Node& node, std::uint64_t count) {
+  return holds_soon([&] { return node.stats().at("deliveries_untaken") == count; });
+}
+
 // The result of one operation. A second result throws in the callback.
 template <class T = void>
 class LaterResult {
