@@ -175,6 +175,7 @@ Fallible<void> DevCluster::start(std::size_t index, const Launch& launch) {
   std::vector<std::string> words = {"--dir",      node.directory.string(), "--bind", "127.0.0.1:0", "--preset",
                                     launch.preset};
   if (!launch.seed.empty()) words.insert(words.end(), {"--join", launch.seed});
+  if (!launch.config.empty()) words.insert(words.end(), {"--config", launch.config});
   if (!node.site.empty()) {
     BOOST_OUTCOME_TRY(words, site_words(node, launch));
   }

@@ -41,7 +41,7 @@ class DevCluster {
 
   const std::vector<Node>& nodes() const noexcept { return nodes_; }
   struct Launch {
-    std::string preset{};
+    std::string preset{}, config{};
     bool views = false;
     std::string seed{}, wan_seed{};  // empty: the node bootstraps that pool
   };

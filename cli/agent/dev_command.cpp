@@ -30,7 +30,7 @@ constexpr int kFirstTries = 200;  // 10 s for the first agent to listen
 struct DevOptions {
   int nodes = 3;
   int sites = 0;
-  std::string dir;
+  std::string dir, config;
   std::string preset = "local";
   bool views = false;
   bool dashboard = false;
@@ -219,7 +219,7 @@ Fallible<int> watch(DevCluster& cluster, const Interrupt& interrupt, dashboard::
 
 // The first agent of each pool bootstraps it, and is the seed of the others. False: interrupted.
 Fallible<bool> start_agents(DevCluster& cluster, const DevOptions& o, const Interrupt& interrupt) {
-  DevCluster::Launch launch{o.preset, o.views};
+  DevCluster::Launch launch{o.preset, o.config, o.views};
   for (std::size_t i = 0; i < cluster.nodes().size(); ++i) {
     const DevCluster::Node& node = cluster.nodes()[i];
     if (i > 0 && node.site != cluster.nodes()[i - 1].site) launch.seed.clear();
@@ -272,6 +272,9 @@ void add_dev_command(CLI::App& app, Chosen& chosen) {
                 "Run this many sites, 1 to 8: a pool for each, and a WAN pool of two gateways a site")
       ->check(CLI::Range(1, kDevSitesMax));
   add_path(c, "--dir", o->dir, "Directory for the cluster's files (default: a temporary one)");
+  add_path(c, "--config", o->config, "A configuration file for every agent, such as one with handlers")
+      ->check(CLI::ExistingFile)
+      ->excludes("--sites");
   c->add_option("--preset", o->preset, "Timing: lan, wan or local")
       ->capture_default_str()
       ->check(CLI::IsMember({"lan", "wan", "local"}));

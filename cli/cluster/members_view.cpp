@@ -43,14 +43,9 @@ std::string tls_text(const api::Member& m) {
 }
 
 Row row_of(const api::Member& m, bool in_detail, ExtraColumns extra) {
-  Row out{text(m.name) + (m.self ? "*" : ""),
-          text(m.state),
-          text(m.endpoints),
-          text(m.zone),
-          text(m.roles),
-          text(m.generation),
-          text(m.incarnation),
-          format_age(m.since_ms)};
+  Row out{text(m.name) + (m.self ? "*" : ""), text(m.state), text(m.endpoints), text(m.zone), text(m.roles)};
+  if (in_detail) out.insert(out.end(), {text(m.generation), text(m.incarnation)});
+  out.push_back(format_age(m.since_ms));
   if (in_detail)
     out.insert(out.end(),
                {text(m.id), text(m.protocol), text(m.release), tls_text(m), path_text(m), tags_line(m.tags)});
@@ -60,7 +55,9 @@ Row row_of(const api::Member& m, bool in_detail, ExtraColumns extra) {
 }
 
 Row header(bool in_detail, ExtraColumns extra) {
-  Row out{"NAME", "STATE", "ADDRESS", "ZONE", "ROLE", "GENERATION", "INCARNATION", "SINCE"};
+  Row out{"NAME", "STATE", "ADDRESS", "ZONE", "ROLE"};
+  if (in_detail) out.insert(out.end(), {"GENERATION", "INCARNATION"});
+  out.emplace_back("SINCE");
   if (in_detail) out.insert(out.end(), {"ID", "PROTOCOL", "RELEASE", "TLS", "PATH", "TAGS"});  // tags may have spaces
   if (extra.flags) out.emplace_back("FLAGS");
   if (extra.checks) out.emplace_back("CHECKS");

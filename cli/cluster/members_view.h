@@ -28,8 +28,7 @@ Fallible<std::regex> parse_regex(const std::string& text, const std::string& opt
 void warn_of_wildcard(const std::string& text, const std::string& option);
 api::Members filter_members(api::Members members, const MemberFilter& filter);
 
-// NAME STATE ADDRESS ZONE ROLE GENERATION INCARNATION SINCE, this node marked with '*'; in detail, the id and the tags
-// too.
+// NAME STATE ADDRESS ZONE ROLE SINCE, this node marked with '*'. In detail, also the counters, the id and the tags.
 std::string members_text(const api::Members& members, bool in_detail = false);
 
 // The members in the order of `distances`, with the columns RTT and SOURCE after the name. A member that is not among

@@ -25,9 +25,9 @@ TEST_CASE("the table of members") {
   const auto members = read_answer<api::Members>(kMembers);
   REQUIRE(members);
   CHECK(members_text(members.value()) ==
-        "NAME  STATE  ADDRESS      ZONE  ROLE       GENERATION            INCARNATION  SINCE\n"
-        "n1*   alive  127.0.0.1:1  z1    keymaster  5                     0            1m01s\n"
-        "db-2  dead   -            -     -          18446744073709551615  7            0s\n");
+        "NAME  STATE  ADDRESS      ZONE  ROLE       SINCE\n"
+        "n1*   alive  127.0.0.1:1  z1    keymaster  1m01s\n"
+        "db-2  dead   -            -     -          0s\n");
   CHECK(members_text(members.value(), true) ==
         "NAME  STATE  ADDRESS      ZONE  ROLE       GENERATION            INCARNATION  SINCE  ID  "
         "PROTOCOL  RELEASE  TLS  PATH        TAGS\n"
@@ -102,9 +102,9 @@ TEST_CASE("what is missing or of another type does not crash a command") {
       read_answer<api::Members>(R"([{}, 3, {"name": 5, "endpoints": "x", "since_ms": "y", "self": 1}])");
   REQUIRE(members);
   CHECK(members_text(members.value()) ==
-        "NAME  STATE  ADDRESS  ZONE  ROLE  GENERATION  INCARNATION  SINCE\n"
-        "-     -      -        -     -     -           -            0s\n"
-        "5     -      -        -     -     -           -            0s\n");
+        "NAME  STATE  ADDRESS  ZONE  ROLE  SINCE\n"
+        "-     -      -        -     -     0s\n"
+        "5     -      -        -     -     0s\n");
   CHECK(!status_text({}).empty());
   CHECK(!read_answer<api::Members>("{}"));
   CHECK(!read_answer<api::Members>("["));

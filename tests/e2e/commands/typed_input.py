@@ -72,8 +72,8 @@ class Typed(Offline):
         for text, encoding, cause in ((SECRET, "utf-8-sig", "byte order mark"), (SECRET, "utf-16", "UTF-16"),
                                       (SECRET, "utf-16-le", "UTF-16"), (SECRET + " \n", "utf-8", "white space")):
             (self.at / "p").write_text(text, encoding=encoding)
-            self.fails(1, cause, "authority", "enable", "views", "--authority", "auth", "--passphrase-file", "p",
-                       "--out", "order")
+            self.fails(1, cause, "authority", "enable", "post-quantum", "--authority", "auth",
+                       "--passphrase-file", "p", "--out", "order")
             self.fails(1, cause, "node", "unseal", "--dir", "n", "--passphrase-file", "p")
 
     def test_a_path_that_no_shell_has_expanded(self):
