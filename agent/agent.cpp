@@ -31,9 +31,9 @@ namespace {
 namespace asio = boost::asio;
 using Error = boost::system::error_code;
 
-// Beside streams: UDP and TCP sockets, admin connections, files being written, the resolver's, the C library's, and
+// Beside streams and admin connections: UDP and TCP sockets, files being written, the resolver's, the C library's, and
 // three for each handler's program.
-constexpr std::size_t kDescriptorsBeside = 64 + 3 * Handler::kMost;
+constexpr std::size_t kDescriptorsBeside = 44 + 3 * Handler::kMost;
 constexpr Duration kHandlerPatience = 5s;  // for the programs of the last events
 constexpr std::chrono::milliseconds kHandlerLook{20};
 constexpr Duration kStatusEvery = 10s;    // for the service manager
@@ -265,7 +265,7 @@ Fallible<void> Agent::start() {
   std::size_t further_streams = 0;
   for (const AgentSettings& settings : nodes_of(options_.settings)) {
     further_streams += further_streams_max(settings.config.streams_max);
-    descriptors += settings.config.streams_max + kDescriptorsBeside;
+    descriptors += settings.config.streams_max + HttpLimits{}.sockets_max() + kDescriptorsBeside;
     if (!settings.serf_rpc.empty()) descriptors += serf::kConnectionsMax + 2;
     if (!settings.read_only_dir.empty()) descriptors += ReadOnlySocket::kDescriptorsMax;
     add_node(settings);

@@ -13,7 +13,6 @@
 #include <cstring>
 #include <string>
 #include <string_view>
-#include <vector>
 
 namespace quorumor {
 namespace {
@@ -24,9 +23,6 @@ constexpr std::string_view kReadOnlyPaths[] = {"/v1/members",   "/v1/status",   
                                                "/v1/state/get", "/v1/view",      "/v1/leader", "/v1/owners",
                                                "/v1/lease",     "/v1/metrics",   "/metrics",   "/healthz",
                                                "/readyz",       "/v1/addresses"};
-constexpr HttpLimits kReadOnlyLimits{.body = 1024, .raw_body = 1024};
-
-constexpr std::size_t kReadOnlyWatchersMax = kReadOnlyLimits.connections / 2;
 
 // The output of a health check may hold a secret, such as a connection string.
 void hide_check_reasons(std::string& status_text) {
@@ -51,19 +47,11 @@ class ReadOnlyHandler {
     }
     AdminAnswer answer = ask_(request);
     if (path == "/v1/status") hide_check_reasons(answer.body);
-    if (!answer.queue || answer.queue->is_over()) return answer;
-    // A stream without an end keeps its connection, so watchers get only some of them.
-    std::erase_if(watchers_, [](const auto& watcher) { return watcher.expired(); });
-    if (watchers_.size() >= kReadOnlyWatchersMax) {
-      return admin_error(503, "the read-only socket has too many watchers; stop one of them");
-    }
-    watchers_.emplace_back(answer.queue);
     return answer;
   }
 
  private:
   AdminHandler ask_;
-  std::vector<std::weak_ptr<LineQueue>> watchers_;
 };
 
 Failure read_only_failure(const std::filesystem::path& directory, const std::string& problem) {
@@ -115,8 +103,7 @@ Fallible<ReadOnlySocket> ReadOnlySocket::open(boost::asio::io_context& loop, con
   BOOST_OUTCOME_TRY(const auto socket, admin_socket_path(directory));
   const Failure busy = read_only_failure(directory, "another agent or pool uses it; stop that, or give another one");
   BOOST_OUTCOME_TRY(FileLock lock, FileLock::acquire(directory / "lock", busy.message));
-  BOOST_OUTCOME_TRY(auto server,
-                    AdminServer::start(loop, socket, ReadOnlyHandler(std::move(handler)), kReadOnlyLimits));
+  BOOST_OUTCOME_TRY(auto server, AdminServer::start(loop, socket, ReadOnlyHandler(std::move(handler)), kLimits));
   BOOST_OUTCOME_TRYV(open_to_group(socket, group));
   return ReadOnlySocket(std::move(lock), std::move(server));
 }

@@ -19,7 +19,8 @@ namespace quorumor {
 
 class ReadOnlySocket {
  public:
-  static constexpr std::size_t kDescriptorsMax = HttpLimits{}.connections + HttpLimits{}.refused + 2;
+  static constexpr HttpLimits kLimits{.body = 1024, .raw_body = 1024, .followers = 16};
+  static constexpr std::size_t kDescriptorsMax = kLimits.connections + kLimits.followers + kLimits.refused + 2;
 
   // Makes the directory if it is missing. `handler` gets only the requests for listed routes.
   static Fallible<ReadOnlySocket> open(boost::asio::io_context& loop, const std::filesystem::path& directory,

@@ -93,6 +93,7 @@ Failure AdminClient::broken() const {
 
 Fallible<void> AdminClient::send_request(std::string_view method, const std::string& target, std::string_view body) {
   std::string out = std::string(method) + " " + target + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n";
+  if (is_urgent_) out += "Priority: u=0\r\n";
   if (method == "POST") out += "Content-Length: " + std::to_string(body.size()) + "\r\n";
   BOOST_OUTCOME_TRYV(send_all(out + "\r\n"));
   return send_all(body);

@@ -35,6 +35,8 @@ class AdminClient {
   void set_patience(std::chrono::seconds patience) const noexcept;
   // From now on, waits for an answer for as long as the agent reacts to other requests.
   void wait_while_alive() noexcept { waits_while_alive_ = true; }
+  // The agent serves the request even if it has its maximum of followers. Only for a stream that ends soon.
+  void set_urgent() noexcept { is_urgent_ = true; }
 
  private:
   AdminClient(int fd, std::string directory) : socket_(fd), directory_(std::move(directory)) {}
@@ -51,6 +53,7 @@ class AdminClient {
   HttpResponseReader response_;
   bool done_ = false;
   bool waits_while_alive_ = false;
+  bool is_urgent_ = false;
 };
 
 // One request on its own connection.

@@ -43,6 +43,7 @@ Fallible<bool> stop_if_waiting(const std::string& dir) {
   BOOST_OUTCOME_TRY(const auto status, ask_any_status(dir));
   if (!waiting_status(status)) return false;
   BOOST_OUTCOME_TRY(auto client, AdminClient::connect(dir));
+  client.set_urgent();
   BOOST_OUTCOME_TRYV(client.follow(request_of(api::FollowLog{})));
   BOOST_OUTCOME_TRYV(call_agent(dir, api::LeaveCluster{}));
   for (;;) {

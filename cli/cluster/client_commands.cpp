@@ -110,6 +110,7 @@ Fallible<LeaveEnd> leave_node(const std::filesystem::path& dir, const ClientOpti
     if (!is_retired) warn("no view has taken this node's vote, so the views may stop until it returns");
   }
   BOOST_OUTCOME_TRY(auto client, AdminClient::connect(dir));
+  client.set_urgent();
   BOOST_OUTCOME_TRYV(client.follow(request_of(api::FollowEvents{})));
   BOOST_OUTCOME_TRYV(call_agent(dir, api::LeaveCluster{}));
   for (LeaveEnd out = LeaveEnd::not_told;;) {

@@ -3,6 +3,8 @@
 #include "node/api/member_lookup.h"
 #include "node/api/node_context.h"
 #include "node/core/services.h"
+#include "services/events/operations.h"
+#include "services/lease/operations.h"
 
 #include <algorithm>
 
@@ -111,9 +113,13 @@ bool takes_raw_body(std::string_view method, std::string_view target) {
   return route != nullptr && route->takes_bytes;
 }
 
-bool sends_message(std::string_view method, std::string_view target) {
+HttpLane lane_of(std::string_view method, std::string_view target) {
   const ServiceRoute* const route = find_route(method, target);
-  return route != nullptr && route->info.wait == OperationInfo::Wait::members;
+  // A leader's job stops if its lease is not renewed, and that request ends within one probe period.
+  if (route == nullptr || route->info.path == AskLease::kInfo.path) return HttpLane::brief;
+  if (route->info.path == SendQuery::kInfo.path) return HttpLane::follower;
+  if (route->info.wait == OperationInfo::Wait::members) return HttpLane::message;
+  return route->info.wait == OperationInfo::Wait::disk ? HttpLane::disk : HttpLane::brief;
 }
 
 Result<AdminAction, AdminAnswer> parse_admin_request(const AdminRequest& request) {

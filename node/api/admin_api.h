@@ -49,8 +49,16 @@ struct AdminRequest {
 
 // True for the routes whose body is a payload and not JSON. The transport asks before it reads the body.
 bool takes_raw_body(std::string_view method, std::string_view target);
-// True for the route that sends a message. The transport limits those requests before any has an effect.
-bool sends_message(std::string_view method, std::string_view target);
+
+// What occupies a connection. Each lane has its own limit, so requests that last long cannot lock out the others.
+enum class HttpLane : std::uint8_t {
+  brief,     // a request that is being read or answered, or an idle connection
+  follower,  // a stream of lines
+  message,   // a message or a call that waits for a member
+  disk       // a change that waits for its write
+};
+// The transport asks before the request has any effect. A GET is `brief` until its answer turns out to be a stream.
+HttpLane lane_of(std::string_view method, std::string_view target);
 
 // A command with its parsed parameters. The error is the answer to a bad request: 400, 404 or 405.
 using AdminAction = std::function<AdminAnswer(RuntimeAdmin& admin)>;

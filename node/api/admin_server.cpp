@@ -66,7 +66,7 @@ HttpOptions admin_socket_options(const HttpLimits& limits) {
   return {.limits = limits,
           .keeps_alive = true,
           .is_raw = takes_raw_body,
-          .is_message = sends_message,
+          .lane_of = lane_of,
           .when_full = admin_error(503, "too many connections to the admin socket")};
 }
 

@@ -68,6 +68,16 @@ std::string render_header(const AdminAnswer& answer, std::string_view headers, b
   return out + "\r\n";
 }
 
+AdminAnswer lane_is_full(HttpLane lane, std::size_t limit) {
+  const std::string count = std::to_string(limit);
+  if (lane == HttpLane::follower)
+    return admin_error(503, count + " commands already follow or query this agent; stop one of them");
+  if (lane == HttpLane::disk)
+    return admin_error(503, "nothing was changed, because " + count + " other changes wait for the disk; try again");
+  return admin_error(503, "the message or call was not sent, because " + count +
+                              " others wait for a member; send fewer at once");
+}
+
 }  // namespace
 
 // State that sessions share with their server. It outlives both, whichever is destroyed first.
@@ -76,13 +86,15 @@ struct HttpServer::Shared {
       : options(std::move(its_options)), handler(std::move(its_handler)), finish_timer(loop) {}
 
   void each_session(void (Session::*call)());
+  std::size_t count(HttpLane lane) const;
+  bool close_idle_one();
   void displace_one();
   void check_finished();
 
   HttpOptions options;
   HttpHandler handler;
   std::shared_ptr<Listener<asio::ip::tcp>> listener;
-  std::vector<std::shared_ptr<Session>> sessions;  // oldest first; at most connections + refused
+  std::vector<std::shared_ptr<Session>> sessions;  // oldest first; at most HttpLimits::sockets_max
   asio::steady_timer finish_timer;
   std::function<void()> on_finished;
 };
@@ -97,6 +109,8 @@ class HttpServer::Session : public std::enable_shared_from_this<Session> {
   void close();          // closes now
   const asio::ip::address& from() const noexcept { return from_; }
   bool is_refused() const noexcept { return refused_; }
+  HttpLane lane() const noexcept { return lane_; }
+  bool is_idle() const;  // it has had an answer, and no further request has begun
 
  private:
   using Request = http::request_parser<http::string_body>;
@@ -105,7 +119,7 @@ class HttpServer::Session : public std::enable_shared_from_this<Session> {
   void arm(std::chrono::milliseconds time);
   void read_request();
   void on_header(Error error, std::size_t size);
-  bool has_room_for_message() const;
+  bool enter(HttpLane lane);
   void read_body();
   void on_request(Error error);
   bool keeps_alive() const;
@@ -135,8 +149,9 @@ class HttpServer::Session : public std::enable_shared_from_this<Session> {
   bool refused_;
   bool closed_ = false;
   bool finishing_ = false;
-  bool deferred_ = false;    // the request waits for its answer
-  bool is_message_ = false;  // the request counts toward HttpLimits::messages
+  bool deferred_ = false;  // the request waits for its answer
+  bool has_answered_ = false, is_draining_ = false;
+  HttpLane lane_ = HttpLane::brief;
   bool watches_for_hang_up_ = false;
 
   boost::beast::flat_buffer buffer_;  // bounded by the header limit, or by the size of one read of a raw body
@@ -209,14 +224,7 @@ void HttpServer::Session::on_header(Error error, std::size_t size) {
   if (refused_) return respond(*options_.when_full, false);
   if (!options_.reads_body) return on_request({});
   const std::string_view method = view_of(parser_->get().method_string()), target = view_of(parser_->get().target());
-  if (options_.is_message != nullptr && options_.is_message(method, target)) {
-    if (!has_room_for_message()) {
-      const std::string text = "the message or call was not sent, because " + std::to_string(limits_.messages) +
-                               " others wait for a member; send fewer at once";
-      return respond(admin_error(503, text), false);
-    }
-    is_message_ = true;
-  }
+  if (options_.lane_of != nullptr && !enter(options_.lane_of(method, target))) return;
   is_raw_ = options_.is_raw != nullptr && options_.is_raw(method, target);
   const std::size_t most = is_raw_ ? limits_.raw_body : limits_.body;
   const std::uint64_t length = parser_->content_length().value_or(0);
@@ -233,9 +241,23 @@ void HttpServer::Session::on_header(Error error, std::size_t size) {
   });
 }
 
-bool HttpServer::Session::has_room_for_message() const {
-  const auto is_message = [](const auto& session) { return session->is_message_; };
-  return std::cmp_less(std::count_if(shared_->sessions.begin(), shared_->sessions.end(), is_message), limits_.messages);
+// False if the lane is full. The client has been told then.
+bool HttpServer::Session::enter(HttpLane lane) {
+  if (lane == HttpLane::brief || parser_->get()["Priority"] == "u=0") return true;
+  const std::size_t limit = lane == HttpLane::follower  ? limits_.followers
+                            : lane == HttpLane::message ? limits_.messages
+                                                    : limits_.writes;
+  if (shared_->count(lane) >= limit) {
+    respond(lane_is_full(lane, limit), false);
+    return false;
+  }
+  lane_ = lane;
+  return true;
+}
+
+bool HttpServer::Session::is_idle() const {
+  Error ignored;
+  return is_draining_ || (has_answered_ && !parser_->got_some() && socket_.available(ignored) == 0);
 }
 
 void HttpServer::Session::read_body() {
@@ -266,7 +288,11 @@ void HttpServer::Session::on_request(Error error) {
   if (answer.is_deferred) return defer(answer.ends_by_itself);
   if (!answer.follow && !answer.queue) return respond(answer, keeps_alive());
   if (request.version() < 11) return respond(admin_error(400, "events are streamed in HTTP/1.1 only"), false);
+  // A complete list is served even if the followers' lane is full, and then has a deadline as other answers do.
+  const bool is_brief = answer.queue && answer.queue->is_over() && shared_->count(HttpLane::follower) >= limits_.followers;
+  if (lane_ == HttpLane::brief && !is_brief && !enter(HttpLane::follower)) return;
   follow(answer);
+  if (lane_ == HttpLane::brief && is_brief) arm(limits_.idle);
 }
 
 bool HttpServer::Session::keeps_alive() const {
@@ -318,7 +344,6 @@ void HttpServer::Session::refuse(Error error) {
 }
 
 void HttpServer::Session::respond(const AdminAnswer& answer, bool keep_alive) {
-  is_message_ = false;
   out_ = render_header(answer, options_.headers, keep_alive);
   if (!is_head_ && !answer.raw) out_.append(answer.body).append("\n");
   repair_utf8(out_);
@@ -338,10 +363,13 @@ void HttpServer::Session::on_responded(bool keep_alive) {
   writing_ = false;
   std::string().swap(out_);  // a members list of ten thousand must not stay with an idle connection
   raw_out_.reset();
-  if (finishing_) return close();
+  const bool has_waited = std::exchange(lane_, HttpLane::brief) != HttpLane::brief;
+  has_answered_ = true;
+  if (finishing_ || (has_waited && shared_->count(HttpLane::brief) > limits_.connections)) return close();
   if (keep_alive) return read_request();
   Error ignored;
   socket_.shutdown(Socket::shutdown_send, ignored);
+  is_draining_ = true;
   arm(kDrainTime);
   drain();
 }
@@ -444,6 +472,20 @@ void HttpServer::Shared::each_session(void (Session::*call)()) {
   for (const auto& session : copy) ((*session).*call)();
 }
 
+std::size_t HttpServer::Shared::count(HttpLane lane) const {
+  const auto is_in_lane = [lane](const auto& session) { return !session->is_refused() && session->lane() == lane; };
+  return static_cast<std::size_t>(std::ranges::count_if(sessions, is_in_lane));
+}
+
+// HTTP lets a server close a connection between two requests.
+bool HttpServer::Shared::close_idle_one() {
+  const auto is_idle = [](const auto& session) { return !session->is_refused() && session->is_idle(); };
+  const auto idle = std::ranges::find_if(sessions, is_idle);
+  if (idle == sessions.end()) return false;
+  (*idle)->close();
+  return true;
+}
+
 void HttpServer::Shared::displace_one() {
   std::map<asio::ip::address, std::size_t> held;
   for (const auto& session : sessions) ++held[session->from()];
@@ -483,10 +525,10 @@ void HttpServer::serve(Socket socket, const asio::ip::address& from) {
   const HttpOptions& options = shared_->options;
   const auto is_refused = [](const auto& session) { return session->is_refused(); };
   const auto refused = static_cast<std::size_t>(std::count_if(sessions.begin(), sessions.end(), is_refused));
-  const bool is_full = sessions.size() - refused >= options.limits.connections;
-  const bool refuses = is_full && options.when_full;
+  const bool is_full = shared_->count(HttpLane::brief) >= options.limits.connections;
+  const bool refuses = is_full && options.when_full && !shared_->close_idle_one();
   if (refuses && refused >= options.limits.refused) return;  // closes the socket
-  if (is_full && !refuses) shared_->displace_one();
+  if (is_full && !options.when_full) shared_->displace_one();
   sessions.push_back(std::make_shared<Session>(std::move(socket), from, shared_, refuses));
   sessions.back()->begin();
 }

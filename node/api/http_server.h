@@ -5,6 +5,10 @@
 // limited, and writes are asynchronous. An answer to HEAD has no body. A stream is chunked, one JSON line per change,
 // and stays open. A reader that falls behind its LineRing is disconnected with a last line {"error": "..."} that says
 // where to continue.
+//
+// A connection moves to another lane (admin_api.h) while its request waits or streams, and gets a 503 if that lane is
+// full. A request with the header `Priority: u=0` (RFC 9218) stays in the lane `brief`, as `quorumor leave` must.
+// stream.
 #pragma once
 
 #include "node/api/admin_api.h"
@@ -28,8 +32,10 @@ struct HttpLimits {
   std::size_t body = 64 * 1024;
   std::size_t raw_body = limits::kLargePayload;  // of the routes whose body is a payload (HttpOptions::is_raw)
   std::size_t header = 8 * 1024;
-  std::size_t connections = 16;
-  std::size_t messages = 12;               // of `connections`, for HttpOptions::is_message: one may wait for an hour
+  std::size_t connections = 16;            // in HttpLane::brief
+  std::size_t followers = 32;              // in HttpLane::follower
+  std::size_t messages = 12;               // in HttpLane::message; each may hold a raw body
+  std::size_t writes = 16;                 // in HttpLane::disk
   std::size_t refused = 4;                 // further connections that get HttpOptions::when_full; the rest are closed
   std::chrono::milliseconds idle{10'000};  // to receive a request, to send an answer, to wait for the next
   std::chrono::milliseconds disk{60'000};  // for a request that waits for the disk; then it gets a 503
@@ -37,20 +43,20 @@ struct HttpLimits {
   std::optional<std::chrono::milliseconds> answer{};
   std::size_t batch = 16 * 1024;    // of a stream, handed to the socket at once
   std::size_t drain = 1024 * 1024;  // unread input that is dropped after the last answer
+
+  constexpr std::size_t sockets_max() const noexcept { return connections + followers + messages + writes + refused; }
 };
 
 struct HttpOptions {
-  using RouteTest = bool (*)(std::string_view method, std::string_view target);
-
   HttpLimits limits{};
   bool keeps_alive = false;    // false: one request for each connection
   bool reads_body = true;      // false: the handler is called after the header
   std::string_view headers{};  // added to each answer that is not a stream; each line ends in CRLF
-  // Which routes take a payload as their body, and which wait for another member, as a message or a call does.
-  RouteTest is_raw = nullptr;
-  RouteTest is_message = nullptr;
-  // The answer to a connection above the limit. If there is none, that connection replaces the oldest one of the
-  // address that holds the most, so slow clients cannot lock out others.
+  // Which routes take a payload as their body, and which lane each uses.
+  bool (*is_raw)(std::string_view method, std::string_view target) = nullptr;
+  HttpLane (*lane_of)(std::string_view method, std::string_view target) = nullptr;
+  // The answer to a connection above the limit, unless an idle one can be closed. If there is none, that connection
+  // replaces the oldest one of the address that holds the most, so slow clients cannot lock out others.
   std::optional<AdminAnswer> when_full{};
   // The default for both is a 400 with the parser's reason.
   std::optional<AdminAnswer> when_header_too_large{};

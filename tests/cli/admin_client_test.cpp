@@ -101,6 +101,7 @@ TEST_CASE("a sender goes on waiting if the agent refuses or closes further conne
     REQUIRE(client);
     client.value().set_patience(std::chrono::seconds{1});
     client.value().wait_while_alive();
+    client.value().set_urgent();  // so it keeps the only connection
     const auto receipt = std::make_shared<boost::asio::steady_timer>(served.loop, std::chrono::milliseconds{1500});
     receipt->async_wait([&served, receipt](boost::system::error_code) {
       for (const auto& answer : served.handler.waiting) answer({200, "{}"});

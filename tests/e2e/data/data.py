@@ -12,6 +12,7 @@ import pty
 import random
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 import unittest
@@ -212,6 +213,19 @@ class Failures(unittest.TestCase):
             c.agents["n2"].send_signal(signal.SIGCONT)
         self.assertIn(b"not sent, because 12 others wait", refused.stderr)
         self.assertEqual(sorted(send.result().returncode for send in sends), [0] * 12 + [1])
+
+    def test_followers_do_not_stop_a_leave(self):
+        c = self.cluster().form(1)
+        status = b""
+        while b"503" not in status:
+            follower = socket.socket(socket.AF_UNIX)
+            self.addCleanup(follower.close)
+            follower.connect(os.path.join(c.path("n1"), "agent.sock"))
+            follower.sendall(b"GET /v1/events HTTP/1.1\r\n\r\n")
+            status = follower.recv(12)
+        self.fails(1, "32 commands already follow", "events")
+        c.ok("n1", "status")
+        c.ok("n1", "leave")
 
     def test_a_transfer_resumes_after_each_broken_connection(self):
         network = BreakingProxy()

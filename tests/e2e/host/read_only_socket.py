@@ -84,8 +84,8 @@ class ReadOnlySocket(RenderTest):
     def test_watchers_leave_connections_free(self):
         self.start()
         watch = [self.program, "state", "watch", "--json", "--dir", self.shared]
-        watchers = [self.spawn(f"w{i}", *watch) for i in range(8)]
-        wait(lambda: all("current" in self.read(f"w{i}.log") for i in range(8)), 60)
+        watchers = [self.spawn(f"w{i}", *watch) for i in range(16)]
+        wait(lambda: all("current" in self.read(f"w{i}.log") for i in range(16)), 60)
         self.assertEqual(self.status_of("GET", "/v1/state?watch=true"), 503)
         self.place.run("state", "list", "--dir", self.shared)
         self.stop(watchers[0])

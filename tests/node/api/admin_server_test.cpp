@@ -155,7 +155,7 @@ TEST_CASE("sixteen connections are served, a few more are told, the rest closed;
   std::vector<std::unique_ptr<Client>> open;
   for (int i = 0; i < 16; ++i) {
     open.push_back(std::make_unique<Client>(world));
-    CHECK(open.back()->ask(get("/v1/status")).status() == 200);
+    REQUIRE(world.turn_until([&] { return world.server->connections() == open.size(); }));
   }
   Client refused(world);
   CHECK(refused.ask(get("/v1/status")).status() == 503);
@@ -175,6 +175,17 @@ TEST_CASE("sixteen connections are served, a few more are told, the rest closed;
   Client again(world);
   CHECK(again.ask(get("/v1/status")).status() == 200);
   CHECK(open[0]->ask(get("/v1/status")).status() == 200);
+}
+
+TEST_CASE("a connection between two requests gives way to a new one") {
+  World world({.connections = 2});
+  Client busy(world), idle(world);
+  CHECK(busy.ask(get("/v1/status")).status() == 200);
+  CHECK(idle.ask(get("/v1/status")).status() == 200);
+  busy.send("GET /v1/sta");
+  CHECK(Client(world).ask(get("/v1/status")).status() == 200);
+  CHECK(idle.wait_closed());
+  CHECK(busy.ask("tus HTTP/1.1\r\n\r\n").status() == 200);
 }
 
 TEST_CASE("who is idle, or sends a request for ever, is closed") {

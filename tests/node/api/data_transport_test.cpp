@@ -76,7 +76,6 @@ TEST_CASE("a sender that closes only its sending side gets the answer, unless it
 }
 
 TEST_CASE("waiting messages leave connections for other requests") {
-  static_assert(HttpLimits{}.messages < HttpLimits{}.connections);
   World world({.messages = 1});
   const std::string message = post("/v1/send?member=n2&name=m", "x");
   Client first(world), second(world), third(world);
@@ -92,6 +91,41 @@ TEST_CASE("waiting messages leave connections for other requests") {
   CHECK(first.answer().status() == 200);
   third.send(message);
   CHECK(world.turn_until([&] { return world.handler.waiting.size() == 2; }));
+}
+
+TEST_CASE("followers and waiting commands leave the socket to the lease, the status and the leave") {
+  const HttpLimits limits;
+  World world;
+  world.handler.is_disk_slow = true;
+  std::vector<std::unique_ptr<Client>> held;
+  const auto fill = [&](std::size_t count, const std::string& request, const char* refusal) {
+    for (std::size_t i = 0; i < count; ++i) {
+      const std::size_t before = world.handler.waiting.size();
+      Client& client = *held.emplace_back(std::make_unique<Client>(world));
+      client.send(request);
+      REQUIRE(world.turn_until(
+          [&] { return client.receive(), !client.received.empty() || world.handler.waiting.size() > before; }));
+      REQUIRE(!client.received.starts_with("HTTP/1.1 503"));
+    }
+    Client surplus(world);
+    CHECK(surplus.ask(request).status() == 503);
+    CHECK(surplus.received.find(refusal) != std::string::npos);
+  };
+  fill(limits.followers, get("/v1/events"), "32 commands already follow");
+  fill(limits.messages, post("/v1/send?member=n2&name=m", "x"), "12 others wait for a member");
+  fill(limits.writes, post("/v1/tags", R"({"set":{"a":"b"}})"), "nothing was changed");
+  CHECK(Client(world).ask(post("/v1/query", R"({"name":"q"})")).status() == 503);
+  const std::size_t waiting = world.handler.waiting.size();
+  REQUIRE(waiting == limits.messages + limits.writes);
+
+  Client lease(world), leave(world);
+  lease.send(post("/v1/lease/acquire", "{}"));
+  REQUIRE(world.turn_until([&] { return lease.receive(), lease.closed || world.handler.waiting.size() > waiting; }));
+  CHECK(!lease.closed);
+  CHECK(Client(world).ask(get("/v1/status")).status() == 200);
+  leave.send("GET /v1/events HTTP/1.1\r\nPriority: u=0\r\n\r\n");
+  REQUIRE(leave.wait_for("\r\n\r\n"));
+  CHECK(leave.received.starts_with("HTTP/1.1 200"));
 }
 
 TEST_CASE("a watcher gets the current keys, and then the changes that it has selected") {
