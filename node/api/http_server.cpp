@@ -9,14 +9,15 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/write.hpp>
+#include <boost/beast/core/buffers_to_string.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
+#include <boost/beast/http/chunk_encode.hpp>
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/read.hpp>
 #include <boost/beast/http/string_body.hpp>
 
 #include <algorithm>
 #include <array>
-#include <cstdio>
 #include <limits>
 #include <map>
 #include <utility>
@@ -33,39 +34,31 @@ namespace http = boost::beast::http;
 constexpr std::chrono::milliseconds kDrainTime{1000};
 constexpr std::chrono::milliseconds kFinishTime{1000};
 constexpr std::size_t kRawRead = 64 * 1024;  // bytes of a raw body in one read
-constexpr std::string_view kLastChunk = "0\r\n\r\n";
-constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
-
-const char* phrase(unsigned status) noexcept {
-  switch (status) {
-    case 200: return "OK";
-    case 202: return "Accepted";
-    case 400: return "Bad Request";
-    case 401: return "Unauthorized";
-    case 403: return "Forbidden";
-    case 404: return "Not Found";
-    case 405: return "Method Not Allowed";
-    case 409: return "Conflict";
-    case 413: return "Content Too Large";
-    case 431: return "Request Header Fields Too Large";
-    case 502: return "Bad Gateway";
-    case 503: return "Service Unavailable";
-    default: return "Error";
-  }
-}
 
 std::string_view view_of(boost::beast::string_view text) noexcept { return {text.data(), text.size()}; }
 
-std::string render_header(const AdminAnswer& answer, std::string_view headers, bool keep_alive) {
-  const std::size_t length = answer.raw ? answer.raw->size() : answer.body.size() + 1;
-  std::string out = "HTTP/1.1 " + std::to_string(answer.status) + ' ' + phrase(answer.status) +
-                    "\r\nContent-Type: " + std::string(answer.content_type) +
-                    "\r\nContent-Length: " + std::to_string(length) + "\r\n";
-  if (!answer.allow.empty()) out.append("Allow: ").append(answer.allow).append("\r\n");
-  if (answer.status == 401) out += "WWW-Authenticate: Bearer\r\n";
-  out += headers;
-  if (!keep_alive) out += "Connection: close\r\n";
-  return out + "\r\n";
+std::string header_text(const http::fields& fields, unsigned status) {
+  constexpr unsigned kVersion = 11;
+  return boost::beast::buffers_to_string(http::fields::writer(fields, kVersion, status).get());
+}
+
+std::string answer_header(const AdminAnswer& answer, std::span<const HttpField> common, bool keep_alive) {
+  http::fields fields;
+  fields.set(http::field::content_type, answer.content_type);
+  fields.set(http::field::content_length, std::to_string(answer.raw ? answer.raw->size() : answer.body.size() + 1));
+  if (!answer.allow.empty()) fields.set(http::field::allow, answer.allow);
+  if (answer.status == 401) fields.set(http::field::www_authenticate, "Bearer");
+  for (const auto& [name, value] : common) fields.set(name, value);
+  if (!keep_alive) fields.set(http::field::connection, "close");
+  return header_text(fields, answer.status);
+}
+
+std::string stream_header(std::string_view content_type) {
+  http::fields fields;
+  fields.set(http::field::content_type, content_type);
+  fields.set(http::field::transfer_encoding, "chunked");
+  fields.set(http::field::cache_control, "no-store");
+  return header_text(fields, 200);
 }
 
 AdminAnswer lane_is_full(HttpLane lane, std::size_t limit) {
@@ -138,7 +131,7 @@ class HttpServer::Session : public std::enable_shared_from_this<Session> {
   void pump_queue();
   void write_out();
   void on_written(Error error);
-  void append_chunk(std::string_view text, std::string_view end = "\n");
+  void append_chunk(std::string_view text);
 
   Socket socket_;
   asio::ip::address from_;
@@ -235,7 +228,8 @@ void HttpServer::Session::on_header(Error error, std::size_t size) {
     buffer_.reserve(kRawRead);
   }
   if (parser_->get()[http::field::expect] != "100-continue") return read_body();
-  asio::async_write(socket_, asio::buffer(kContinue), [self = shared_from_this()](Error failed, std::size_t) {
+  out_ = header_text({}, 100);
+  asio::async_write(socket_, asio::buffer(out_), [self = shared_from_this()](Error failed, std::size_t) {
     if (failed) return self->close();
     self->read_body();
   });
@@ -246,7 +240,7 @@ bool HttpServer::Session::enter(HttpLane lane) {
   if (lane == HttpLane::brief || parser_->get()["Priority"] == "u=0") return true;
   const std::size_t limit = lane == HttpLane::follower  ? limits_.followers
                             : lane == HttpLane::message ? limits_.messages
-                                                    : limits_.writes;
+                                                        : limits_.writes;
   if (shared_->count(lane) >= limit) {
     respond(lane_is_full(lane, limit), false);
     return false;
@@ -289,7 +283,8 @@ void HttpServer::Session::on_request(Error error) {
   if (!answer.follow && !answer.queue) return respond(answer, keeps_alive());
   if (request.version() < 11) return respond(admin_error(400, "events are streamed in HTTP/1.1 only"), false);
   // A complete list is served even if the followers' lane is full, and then has a deadline as other answers do.
-  const bool is_brief = answer.queue && answer.queue->is_over() && shared_->count(HttpLane::follower) >= limits_.followers;
+  const bool is_brief =
+      answer.queue && answer.queue->is_over() && shared_->count(HttpLane::follower) >= limits_.followers;
   if (lane_ == HttpLane::brief && !is_brief && !enter(HttpLane::follower)) return;
   follow(answer);
   if (lane_ == HttpLane::brief && is_brief) arm(limits_.idle);
@@ -344,7 +339,7 @@ void HttpServer::Session::refuse(Error error) {
 }
 
 void HttpServer::Session::respond(const AdminAnswer& answer, bool keep_alive) {
-  out_ = render_header(answer, options_.headers, keep_alive);
+  out_ = answer_header(answer, options_.headers, keep_alive);
   if (!is_head_ && !answer.raw) out_.append(answer.body).append("\n");
   repair_utf8(out_);
   raw_out_ = is_head_ ? nullptr : answer.raw;
@@ -391,8 +386,7 @@ void HttpServer::Session::follow(const AdminAnswer& answer) {
   queue_ = answer.queue;
   deadline_.cancel();  // an open stream may be silent for as long as nothing happens
   out_ =
-      "HTTP/1.1 200 OK\r\nContent-Type: application/x-ndjson\r\nTransfer-Encoding: chunked\r\n"
-      "Cache-Control: no-store\r\n\r\n";
+      stream_header(answer.content_type == AdminAnswer{}.content_type ? "application/x-ndjson" : answer.content_type);
   watch();
   write_out();
 }
@@ -406,10 +400,8 @@ void HttpServer::Session::watch() {
   });
 }
 
-void HttpServer::Session::append_chunk(std::string_view text, std::string_view end) {
-  char size[24];
-  std::snprintf(size, sizeof size, "%zx\r\n", text.size() + end.size());
-  out_.append(size).append(text).append(end).append("\r\n");
+void HttpServer::Session::append_chunk(std::string_view text) {
+  out_ += boost::beast::buffers_to_string(http::make_chunk(asio::buffer(text)));
 }
 
 void HttpServer::Session::on_ring_grown() {
@@ -422,12 +414,12 @@ void HttpServer::Session::on_ring_grown() {
 
 void HttpServer::Session::pump() {
   queue_ ? pump_queue() : pump_ring();
-  if (last_) out_ += kLastChunk;
+  if (last_) out_ += boost::beast::buffers_to_string(http::make_chunk_last());
   if (!out_.empty()) write_out();
 }
 
 void HttpServer::Session::pump_queue() {
-  if (!queue_->is_empty()) append_chunk(queue_->take(limits_.batch), {});
+  if (!queue_->is_empty()) append_chunk(queue_->take(limits_.batch));
   last_ = (finishing_ || queue_->is_over()) && queue_->is_empty();
 }
 
@@ -436,10 +428,11 @@ void HttpServer::Session::pump_ring() {
   if (next_ < lines.oldest()) {
     const std::string newest = std::to_string(lines.oldest() - 1);
     append_chunk(error_json("this reader was too slow: events " + std::to_string(next_) + " to " + newest +
-                            " are lost to it; go on with ?since=" + newest));
+                            " are lost to it; go on with ?since=" + newest) +
+                 '\n');
     last_ = true;
   } else {
-    while (next_ <= lines.newest() && out_.size() < limits_.batch) append_chunk(lines.line(next_++));
+    while (next_ <= lines.newest() && out_.size() < limits_.batch) append_chunk(lines.line(next_++) + '\n');
     last_ = finishing_ && next_ > lines.newest();
   }
 }

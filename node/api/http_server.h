@@ -1,5 +1,5 @@
 // The HTTP/1.1 server of the admin socket, the port of --http and the dashboard. HttpOptions holds what differs between
-// them. Only http_server.cpp compiles Beast's request parser.
+// them. Only http_server.cpp compiles Beast, which parses the requests and frames the answers.
 //
 // The server may share the protocol's thread, so a client must never block it: requests, connections and time are
 // limited, and writes are asynchronous. An answer to HEAD has no body. A stream is chunked, one JSON line per change,
@@ -22,6 +22,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -47,11 +48,15 @@ struct HttpLimits {
   constexpr std::size_t sockets_max() const noexcept { return connections + followers + messages + writes + refused; }
 };
 
+struct HttpField {
+  std::string_view name, value;
+};
+
 struct HttpOptions {
   HttpLimits limits{};
-  bool keeps_alive = false;    // false: one request for each connection
-  bool reads_body = true;      // false: the handler is called after the header
-  std::string_view headers{};  // added to each answer that is not a stream; each line ends in CRLF
+  bool keeps_alive = false;              // false: one request for each connection
+  bool reads_body = true;                // false: the handler is called after the header
+  std::span<const HttpField> headers{};  // added to each answer that is not a stream
   // Which routes take a payload as their body, and which lane each uses.
   bool (*is_raw)(std::string_view method, std::string_view target) = nullptr;
   HttpLane (*lane_of)(std::string_view method, std::string_view target) = nullptr;
