@@ -27,11 +27,9 @@ SOURCE = Path(__file__).resolve().parents[2]
 MIB = 1 << 20
 CIPHER = "TLS_AES_256_GCM_SHA384"  # quorumor's first choice
 OPENSSL_CONFIG = f"openssl_conf=init\n[init]\nssl_conf=ssl\n[ssl]\nsystem_default=tls\n[tls]\nCiphersuites={CIPHER}\n"
-RAISED_LIMITS = ["call_rate=10000000", "call_slots=4096"]
-DEFAULT_CALL_RATE = 20_000
 SLOW_REQUEST_BYTES = 1  # selects the handler of 1 ms in tests/bench/calls/load.h
 PATIENCE = 60  # seconds
-SYSTEMS = GRPC, DEFAULT, RAISED, MEMBERLIST = "gRPC", "quorumor", "raised limits", "memberlist"
+SYSTEMS = GRPC, QUORUMOR, MEMBERLIST = "gRPC", "quorumor", "memberlist"
 
 
 class Route(NamedTuple):
@@ -67,9 +65,9 @@ class Row(NamedTuple):
 
 
 ROWS = {
-    "single": Row(100, 1, [Figure("single calls of 100 bytes, median, us", lambda run: run.median_us, "at most 1"),
-                           Figure("single calls of 100 bytes, p99, us", lambda run: run.p99_us, "at most 1")]),
-    "many": Row(100, 64, [Figure("calls of 100 bytes, 64 open, 1/s", lambda run: run.calls_a_second, "at least 1.5")]),
+    "single": Row(100, 1, [Figure("single calls of 100 bytes, median, us", lambda run: run.median_us, "at most 0.8"),
+                           Figure("single calls of 100 bytes, p99, us", lambda run: run.p99_us, "at most 0.8")]),
+    "many": Row(100, 64, [Figure("calls of 100 bytes, 64 open, 1/s", lambda run: run.calls_a_second, "at least 3")]),
     "mixed": Row(100, 1, [Figure("small calls beside 16 MiB transfers, p99, us", lambda run: run.p99_us, "at most 1")],
                  transfer_bytes=16 * MIB),
     "quiet": Row(SLOW_REQUEST_BYTES, 1,
@@ -173,8 +171,7 @@ class Pairs:
         self.ports = itertools.count(7000)
 
     def start_all(self) -> dict[str, Program]:
-        return {GRPC: self.start_grpc(), DEFAULT: self.start_quorumor("default", []),
-                RAISED: self.start_quorumor("raised", RAISED_LIMITS),
+        return {GRPC: self.start_grpc(), QUORUMOR: self.start_quorumor(),
                 MEMBERLIST: self.start_members("memberlist-calls")}
 
     def start_grpc(self) -> Program:
@@ -200,15 +197,15 @@ class Pairs:
             probe.recv(1)  # the server has finished the handshake
         return started
 
-    def start_quorumor(self, label: str, settings: list[str]) -> Program:
-        place = self.folder / label
+    def start_quorumor(self) -> Program:
+        place = self.folder / "nodes"
         place.mkdir()
-        output_of(self.quorumor, "authority", "init", "--label", label, "--out", place / "authority")
+        output_of(self.quorumor, "authority", "init", "--label", "calls", "--out", place / "authority")
         for side in ("server", "client", "busy"):
             output_of(self.quorumor, "node", "init", "--dir", place / side)
             output_of(self.quorumor, "authority", "admit", "--authority", place / "authority", "--name", side,
                       "--role", "keymaster", "--dir", place / side)
-        return self.start_members("quorumor-calls", place, *settings, has_busy=True)
+        return self.start_members("quorumor-calls", place, has_busy=True)
 
     def start_members(self, program: str, *more: str | Path, has_busy: bool = False) -> Program:
         own, other = self.route
@@ -225,26 +222,15 @@ class Pairs:
         return started
 
 
-def sustained_run(system: str, client: Program, row: Row, seconds: float) -> Run:
-    """A run above call_rate has used that limit's burst. It is repeated with a warm-up that uses the burst up."""
-    warm_up = 0.2 if row.route == LOOPBACK else 1  # TCP starts slowly after a pause
-    while warm_up < PATIENCE:
-        run = client.run(row, warm_up, seconds)
-        if system != DEFAULT or run.calls_a_second <= 1.02 * DEFAULT_CALL_RATE:
-            return run
-        warm_up *= 2
-    raise OSError(f"quorumor keeps taking more than {DEFAULT_CALL_RATE} calls a second; update DEFAULT_CALL_RATE")
-
-
 def measure(clients: dict[str, Program], row: Row, count: int, seconds: float) -> None:
     clients = {system: client for system, client in clients.items() if client.busy or not row.busy_calls}
-    rounds = [{system: sustained_run(system, client, row, seconds) for system, client in clients.items()}
-              for _ in range(count)]
+    warm_up = 0.2 if row.route == LOOPBACK else 1  # TCP starts slowly after a pause
+    rounds = [{system: client.run(row, warm_up, seconds) for system, client in clients.items()} for _ in range(count)]
     for figure in row.figures:
         medians = {system: statistics.median(figure.of(runs[system]) for runs in rounds) for system in clients}
         cells = {system: f"{median:.{int(median < 100)}f}" for system, median in medians.items()}
         print_cells(figure.title, *(cells.get(system, "-") for system in SYSTEMS),
-                    *(f"{medians[ours] / medians[GRPC]:.2f}" for ours in (DEFAULT, RAISED)), figure.goal)
+                    f"{medians[QUORUMOR] / medians[GRPC]:.2f}", figure.goal)
 
 
 def print_cells(*cells: str) -> None:
@@ -268,8 +254,8 @@ def compare(options: argparse.Namespace) -> None:
     grpc, memberlist = (output_of("dpkg-query", "-W", "-f", "${Version}", package)
                         for package in ("libgrpc++-dev", "golang-github-hashicorp-memberlist-dev"))
     print(f"\ngRPC {grpc} and memberlist {memberlist}, with AES-256-GCM; medians of {options.runs} alternating runs of "
-          f"{options.seconds:g} s\nraised limits: {' '.join(RAISED_LIMITS)}\n")
-    titles = ["calls", *SYSTEMS, "ratio to gRPC", "ratio, raised", "goal"]
+          f"{options.seconds:g} s\n")
+    titles = ["calls", *SYSTEMS, "ratio to gRPC", "goal"]
     print_cells(*titles)
     print_cells(*["---"] * len(titles))
     chosen = [row for name, row in ROWS.items() if name in (options.row or ROWS)]

@@ -12,7 +12,9 @@ inline constexpr std::size_t kCallsToMemberMax = 2048;  // so that a member that
 inline constexpr std::size_t kRunningCallsMax = 16'384;
 static_assert(kOpenCallsMax < kRunningCallsMax, "handlers that wait for calls of their own must not fill the node");
 
-inline constexpr Rate kRefusedCallRate{100, 1s, 320};     // for each caller; the same as the budget of messages
+inline constexpr Rate kRefusedCallRate{100, 1s, 320};  // for each caller; the same as the budget of messages
+// Of requests that have expired or are cancelled when they are read. They take no slot, so nothing else slows them.
+inline constexpr Rate kExpiredCallRate{20'000, 1s, kCallsToMemberMax};
 inline constexpr Rate kStrayMessageRate{1000, 1s, 1000};  // for each connection (stray_messages.h)
 // The deadline for progress, while a payload arrives or answers wait to be read.
 inline constexpr Duration kCallStallMax = 30s;
@@ -32,9 +34,9 @@ inline constexpr ConfigKey kCallSlotsSetting{
     "How many calls of one member may be with this node's handlers at once. Further calls wait. Lower it if each call "
     "needs much memory."};
 inline constexpr ConfigKey kCallRateSetting{
-    "call_rate", 20'000, 1, 10'000'000,
-    "Calls per second that this node takes from one member. Further calls wait. Lower it to limit the work that one "
-    "member can cause."};
+    "call_rate", 10'000'000, 1, 10'000'000,
+    "Calls per second that this node takes from one member. Further calls wait. The default is never reached, and "
+    "callers take turns. Lower it to limit the work that one member can cause."};
 
 inline constexpr ServiceCounter kCallCounters[] = {
     {"calls_made", "Calls that this node's application has made."},

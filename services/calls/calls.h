@@ -5,8 +5,8 @@
 // these four kinds has its own channel. So small calls arrive in order, a large transfer does not hold them up, and a
 // node that has stopped reading requests still reads answers.
 //
-// An attacker can still: use its own slots, rate and share of memory for ever; hold that memory by sending just
-// fast enough not to lag (call_memory.h); and answer a call with anything, including a false outcome.
+// An attacker can still: use its own slots and share of memory for ever, and so all idle CPU time; hold that memory by
+// sending just fast enough not to lag (call_memory.h); and answer a call with anything, including a false outcome.
 //
 // Files:
 //  * operations.h has what applications use, and call_limits.h the limits, settings and counters.

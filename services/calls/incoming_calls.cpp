@@ -73,6 +73,11 @@ bool IncomingCalls::has_room(const Caller& caller, std::size_t size) const noexc
 
 std::size_t IncomingCalls::room_for_requests() const noexcept { return memory_max_ / 2 - requests_.used; }
 
+Instant IncomingCalls::rates_allow_at(const Caller& caller) const noexcept {
+  return std::max({caller.calls.ready_at(rate_), caller.refusals.ready_at(kRefusedCallRate),
+                   caller.expiries.ready_at(kExpiredCallRate)});
+}
+
 // The handlers may wait for the caller itself, or each for another member that in turn waits for the caller.
 bool IncomingCalls::may_wait_in_cycle(const NodeId& id, const Caller& caller) const {
   return caller.running > 0 &&
@@ -116,8 +121,7 @@ void IncomingCalls::on_probe(const NodeId& from, CallId probe) {
 // True if the request may be read now. Otherwise `resume_waiting` has it offered again.
 bool IncomingCalls::take_turn(const NodeId& id, Caller& caller, std::size_t size) {
   const bool is_large = needs_pieces(size);
-  if (!has_room(caller, size) || !caller.calls.allows(s_.now, rate_) ||
-      !caller.refusals.allows(s_.now, kRefusedCallRate)) {
+  if (!has_room(caller, size) || s_.now < rates_allow_at(caller)) {
     if (is_large) memory_queue_.leave(id);
     paused_.emplace(id, is_large);
     return false;
@@ -141,8 +145,7 @@ void IncomingCalls::resume_waiting() {
     const auto& size = (is_large ? caller.large_requests : caller.small_requests).waiting_size;
     if (!size) return true;
     if (!has_room(caller, *size)) return false;
-    const Instant ready_at =
-        std::max(caller.calls.ready_at(rate_), caller.refusals.ready_at(kRefusedCallRate)) + kCallRateTick;
+    const Instant ready_at = rates_allow_at(caller) + kCallRateTick;
     if (s_.now < ready_at) {
       keep_earlier(resume_at_, ready_at);
       return false;
@@ -248,6 +251,7 @@ bool IncomingCalls::admit(Caller& caller, const Request& request, Delivery& deli
   }
   if (s_.now < request.deadline && !s_.leaving) return true;
   if (!s_.leaving) ++counters_["calls_expired"];
+  caller.expiries.take(s_.now, kExpiredCallRate);
   reply(caller, request, CallEnding::not_sent);
   return false;
 }
@@ -355,7 +359,7 @@ void IncomingCalls::signal(const NodeId& to, const CallMessage& message) {
   send_call_signal(s_.services.channels(), s_.table.find(to), message);
 }
 
-// The rate of calls limits the cancellations of running calls. All other signals count as stray messages.
+// A running call can be cancelled only once. All other signals count as stray messages.
 Reading IncomingCalls::on_signal(const NodeId& from, const CallMessage& message) {
   using Type = CallMessage::Type;
   if (message.type == Type::cancel && cancel_running(from, message.id)) return Reading::taken;
@@ -491,7 +495,8 @@ void IncomingCalls::sweep(std::set<NodeId>& stalled) {
   std::erase_if(callers_, [this](const auto& entry) {
     const Caller& caller = entry.second;
     return !caller.is_busy() && caller.calls.allows(s_.now, rate_, rate_.burst()) &&
-           caller.refusals.allows(s_.now, kRefusedCallRate, kRefusedCallRate.burst());
+           caller.refusals.allows(s_.now, kRefusedCallRate, kRefusedCallRate.burst()) &&
+           caller.expiries.allows(s_.now, kExpiredCallRate, kExpiredCallRate.burst());
   });
 }
 

@@ -2,6 +2,8 @@
 //
 //  * A caller has call_slots slots. Only AnswerCall frees one, so a caller gains nothing by cancelling or reconnecting.
 //    Its rate limits outlive the connection too.
+//  * The slots make callers take turns: a driver reads its sockets between a delivery and its AnswerCall, so other
+//    callers and probes wait for one round of slots at most. Requests that take no slot have rate limits instead.
 //  * The calls that two full nodes' handlers make would wait behind requests that wait for those handlers. So a caller
 //    gets a *reserve* of slots if its handlers have stalled while they may be waiting for calls of this node. The
 //    node then sends that caller a probe, which each full node passes on to the callers that it holds back (edge
@@ -98,7 +100,7 @@ class IncomingCalls {
     std::size_t reserve = 0, reserve_step = kCallReserveStep;
     bool has_probe_returned = false;  // since the last sweep
     std::optional<CallId> probe;      // this node's search for a cycle, while the caller is stalled
-    Gcra calls, refusals;
+    Gcra calls, refusals, expiries;
     std::uint64_t connection = 0;  // counts closed connections: an id means nothing on the next one
     Inbox small_requests, large_requests;
     std::optional<ArrivingRequest> arriving;
@@ -112,6 +114,7 @@ class IncomingCalls {
   Caller& caller_of(const NodeId& id);
   bool has_room(const Caller& caller, std::size_t size) const noexcept;
   std::size_t room_for_requests() const noexcept;
+  Instant rates_allow_at(const Caller& caller) const noexcept;
   bool may_wait_in_cycle(const NodeId& id, const Caller& caller) const;
   void update_reserve(const NodeId& id, Caller& caller);
   void on_probe(const NodeId& from, CallId probe);

@@ -182,6 +182,34 @@ TEST_CASE("calls wait for their rate, and refused calls for a lower one") {
   CHECK(lab.outcome(lab.call(0, 2, 8, 60s, "role-get")) == "answered");  // a keymaster
 }
 
+TEST_CASE("by default a caller is limited by its slots, and not by a rate") {
+  CallLab lab(2);
+  lab.world.set_latency(10us, 10us);
+  REQUIRE(lab.outcome(lab.call(0, 1)) == "answered");
+  const Instant began = lab.world.now();
+  while (lab.tickets < 24'000) {
+    for (int i = 0; i < 2000; ++i) lab.call(0, 1);
+    REQUIRE(lab.outcome(lab.tickets) == "answered");
+  }
+  CHECK(lab.world.now() - began < 100ms);
+}
+
+TEST_CASE("a flood of requests that take no slot is read at a limited rate, and delays no other caller") {
+  CallLab lab(3);
+  lab.world.set_latency(10us, 10us);
+  REQUIRE(lab.outcome(lab.call(0, 2)) == "answered");
+  REQUIRE(lab.outcome(lab.call(1, 2)) == "answered");
+  CallId id = 100;
+  for (int round = 0; round < 10; ++round) {
+    for (int i = 0; i < 1000; ++i)
+      lab.forge(1, 2, kRequestChannel, {.type = CallMessage::Type::request, .id = ++id, .timeout = 0ms, .name = "get"});
+    CHECK(lab.outcome(lab.call(0, 2), 1ms) == "answered");
+    lab.world.run_for(1ms);
+  }
+  CHECK(lab.count(2, "calls_expired") >= kExpiredCallRate.burst());
+  CHECK(lab.count(2, "calls_expired") < kExpiredCallRate.burst() + 500);
+}
+
 TEST_CASE("on a long link, the windows of requests and answers grow within their share of memory") {
   const auto round_trips_with = [](std::int64_t memory) {
     CallLab lab(2, {{"payload_memory", memory}});
