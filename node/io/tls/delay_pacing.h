@@ -4,12 +4,14 @@
 // A stream's own bytes in the queue are those in flight, less those that the path holds at its shortest round trip. The
 // limit is the delivery rate, plus what brings those bytes to the target within kSettleTime. A stream gets its first
 // limit only when it exceeds the target, so slow start and fast links are not affected. While the round trip shows no
-// queue, the rate may double, so a limit from a passing delay ends soon. Pure.
+// queue, the rate may double, so a limit from a passing delay ends soon. The kernel keeps a limit until it is set
+// again, so it is lifted once the stream has had no bulk data or no queue for kQuietTime. Pure.
 #pragma once
 
 #include "base/time.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <optional>
 #include <utility>
 
@@ -53,14 +55,25 @@ class DeliveryRate {
 class DelayPacing {
  public:
   static constexpr Duration kInterval = 50ms;  // between samples, while a stream has bulk data
-  static constexpr Duration kQueueTime = 100ms, kSettleTime = 500ms;
+  static constexpr Duration kQueueTime = 100ms, kSettleTime = 500ms, kQuietTime = 1s;
   static constexpr std::uint64_t kQueueBytesMin = 8192;
   // Bytes a second. After each segment, the kernel waits for its length / limit, even if the limit rises meanwhile.
   static constexpr std::uint64_t kLimitMin = 4096;
+  static constexpr std::uint64_t kNoLimit = UINT64_MAX;
+
+  // While this is true, the caller must go on sampling, also if the stream is idle.
+  bool has_limit() const noexcept { return limit_ != 0; }
 
   // The new limit in bytes a second, if it changes. `rate` is from DeliveryRate.
   std::optional<std::uint64_t> on_sample(const TcpSample& tcp, std::uint64_t rate) noexcept {
-    if (rate == 0) return std::nullopt;
+    const bool has_queue = tcp.round_trip >= tcp.round_trip_min + kQueueTime / 4;
+    const bool is_quiet = !has_queue || tcp.in_flight + tcp.unsent < kQueueBytesMin;
+    quiet_for_ = has_limit() && is_quiet ? quiet_for_ + kInterval : Duration{};
+    if (quiet_for_ >= kQuietTime) {
+      limit_ = 0;
+      return kNoLimit;
+    }
+    if (rate == 0 || tcp.in_flight + tcp.unsent == 0) return std::nullopt;
     const std::uint64_t queued = tcp.in_flight - std::min(tcp.in_flight, bytes_in(tcp.round_trip_min, rate));
     const std::uint64_t target = std::max(kQueueBytesMin, bytes_in(kQueueTime, rate));
     const bool is_long = queued > target && tcp.round_trip > tcp.round_trip_min + kQueueTime / 2;
@@ -69,7 +82,7 @@ class DelayPacing {
     if (is_long) return set_limit(rate - std::min(correction, rate * 3 / 4));
     // Without a queue, a low rate only shows a lack of data, or the limit itself.
     std::uint64_t raised = queued < target ? rate + correction : rate;
-    if (tcp.round_trip < tcp.round_trip_min + kQueueTime / 4) raised = std::max(raised, 2 * rate);
+    if (!has_queue) raised = std::max(raised, 2 * rate);
     return set_limit(tcp.is_app_limited || queued < target / 2 ? std::max(limit_, raised) : raised);
   }
 
@@ -80,6 +93,7 @@ class DelayPacing {
   }
 
   std::uint64_t limit_ = 0;
+  Duration quiet_for_{};
 };
 
 // Empty if the kernel is older than Linux 4.9.

@@ -175,9 +175,8 @@ void TlsStream::pace() {
     if (!tcp_now) return;
     const Instant now{asio::steady_timer::clock_type::now().time_since_epoch()};
     const std::uint64_t rate = self->delivery_rate_.on_sample(now, *tcp_now);
-    if (tcp_now->in_flight + tcp_now->unsent == 0) return;
     if (const auto limit = self->pacing_.on_sample(*tcp_now, rate)) limit_tcp_rate(handle, *limit);
-    self->pace();
+    if (tcp_now->in_flight + tcp_now->unsent > 0 || self->pacing_.has_limit()) self->pace();
   });
 }
 

@@ -63,6 +63,25 @@ TEST_CASE("pacing by delay limits a stream only once it has a long queue, and th
   CHECK(pacing.on_sample({8000, 0, 0, false, 220ms, 20ms}, 10) == 4096);
 }
 
+TEST_CASE("a pacing limit lasts as long as its transfer has a queue, and a second longer") {
+  const TcpSample slow{.in_flight = 30'000, .unsent = 16'000, .round_trip = 2s, .round_trip_min = 1ms};
+  const TcpSample idle{.round_trip = 2s, .round_trip_min = 1ms};
+  const TcpSample small_calls{.in_flight = 1500, .unsent = 4500, .round_trip = 2s, .round_trip_min = 1ms};
+  const TcpSample fast_link{.in_flight = 30'000, .unsent = 16'000, .round_trip = 1ms, .round_trip_min = 1ms};
+  DelayPacing pacing;
+  const auto lifts = [&pacing](const TcpSample& tcp, Duration time) {
+    int count = 0;
+    for (; time > 0s; time -= DelayPacing::kInterval) count += pacing.on_sample(tcp, 16'000) == DelayPacing::kNoLimit;
+    return count;
+  };
+  for (const TcpSample& afterwards : {idle, small_calls, fast_link}) {
+    CHECK(lifts(slow, 5s) + lifts(afterwards, 900ms) + lifts(slow, 50ms) + lifts(afterwards, 900ms) == 0);
+    CHECK(pacing.has_limit());
+    CHECK(lifts(afterwards, 5s) == 1);
+    CHECK_FALSE(pacing.has_limit());
+  }
+}
+
 TEST_CASE("the delivery rate follows a busy link in both directions, and an idle link only upwards") {
   DeliveryRate rate;
   Instant now;
