@@ -150,22 +150,6 @@ bool implies_credential(const Credential& newer, const Credential& earlier) noex
   return newer.not_after >= earlier.not_after || (earlier.roles.empty() && earlier.zone.empty());
 }
 
-// An index for work on all entries, or all revocations, of a large ledger.
-template <class Item>
-class ById {
- public:
-  explicit ById(const std::vector<Item>& items) {
-    for (const Item& item : items) items_.emplace(item.id, &item);
-  }
-  const Item* find(const NodeId& id) const noexcept {
-    const auto found = items_.find(id);
-    return found == items_.end() ? nullptr : found->second;
-  }
-
- private:
-  std::map<NodeId, const Item*> items_;
-};
-
 bool covers(const Revocation* revocation, const LedgerEntry& entry) noexcept {
   return revocation != nullptr && entry.serial <= revocation->serial;
 }
@@ -175,12 +159,6 @@ template <class Items, class Field, class Value>
 auto* find_by(Items& items, Field field, const Value& value) noexcept {
   const auto found = std::find_if(items.begin(), items.end(), [&](const auto& item) { return item.*field == value; });
   return found == items.end() ? nullptr : &*found;
-}
-
-template <class Item>
-void put_by_id(std::vector<Item>& items, Item item) {
-  Item* const held = find_by(items, &Item::id, item.id);
-  (held != nullptr ? *held : items.emplace_back()) = std::move(item);
 }
 
 Failure damaged(const std::string& file, std::size_t line, const std::string& what) {
@@ -202,15 +180,54 @@ json::object entry_fields(const LedgerEntry& entry) {
   return out;
 }
 
+const LedgerEntry& Ledger::entry_numbered(std::uint64_t number) const noexcept {
+  return entries_[static_cast<std::size_t>(std::ranges::lower_bound(numbers_, number) - numbers_.begin())];
+}
+
+// The first entry with this value, or nullptr.
+template <class Value>
+const LedgerEntry* Ledger::find_in(const Index<Value>& index, const Value& value) const noexcept {
+  const auto found = index.lower_bound({value, 0});
+  return found != index.end() && found->first == value ? &entry_numbered(found->second) : nullptr;
+}
+
+void Ledger::index_entry(std::size_t at) {
+  by_id_.emplace(entries_[at].id, numbers_[at]);
+  by_name_.emplace(entries_[at].name, numbers_[at]);
+  by_key_.emplace(entries_[at].identity, numbers_[at]);
+}
+
+void Ledger::unindex_entry(std::size_t at) {
+  by_id_.erase({entries_[at].id, numbers_[at]});
+  by_name_.erase({entries_[at].name, numbers_[at]});
+  by_key_.erase({entries_[at].identity, numbers_[at]});
+}
+
+std::size_t Ledger::place_of(const LedgerEntry& entry) const noexcept {
+  return static_cast<std::size_t>(&entry - entries_.data());
+}
+
+Credential Ledger::erase_entry(const LedgerEntry& entry) {
+  const std::size_t at = place_of(entry);
+  unindex_entry(at);
+  Credential erased = std::move(entries_[at]);
+  entries_.erase(entries_.begin() + static_cast<std::ptrdiff_t>(at));
+  numbers_.erase(numbers_.begin() + static_cast<std::ptrdiff_t>(at));
+  return erased;
+}
+
+bool Ledger::operator==(const Ledger& other) const {
+  return std::tie(cluster_, entries_, others_, revocations_, invitations_) ==
+         std::tie(other.cluster_, other.entries_, other.others_, other.revocations_, other.invitations_);
+}
+
 const LedgerEntry* Ledger::find_name(std::string_view name) const noexcept {
-  return find_by(entries_, &LedgerEntry::name, name);
+  return find_in(by_name_, std::string(name));
 }
 
-const LedgerEntry* Ledger::find_key(const PublicKey& key) const noexcept {
-  return find_by(entries_, &LedgerEntry::identity, key);
-}
+const LedgerEntry* Ledger::find_key(const PublicKey& key) const noexcept { return find_in(by_key_, key); }
 
-const LedgerEntry* Ledger::find_id(const NodeId& id) const noexcept { return find_by(entries_, &LedgerEntry::id, id); }
+const LedgerEntry* Ledger::find_id(const NodeId& id) const noexcept { return find_in(by_id_, id); }
 
 const Credential* Ledger::find_newest(const NodeId& id) const noexcept {
   const Credential* newest = find_id(id);
@@ -249,7 +266,8 @@ Ledger Ledger::part_for(const LedgerEntry& entry) const {
 }
 
 const Revocation* Ledger::find_revocation(const NodeId& id) const noexcept {
-  return find_by(revocations_, &Revocation::id, id);
+  const auto found = revocation_places_.find(id);
+  return found != revocation_places_.end() ? &revocations_[found->second] : nullptr;
 }
 
 bool Ledger::is_revoked(const LedgerEntry& entry) const noexcept { return covers(find_revocation(entry.id), entry); }
@@ -261,27 +279,25 @@ bool Ledger::has_prefix_of(const NodeId& id) const noexcept {
 }
 
 std::optional<std::string> Ledger::first_lacking(const Ledger& other, WallTime now) const {
-  const ById admitted(entries_);
-  const ById revoked(revocations_);
   for (const LedgerInvitation& theirs : other.invitations_) {
     const LedgerInvitation* ours = find_by(invitations_, &LedgerInvitation::key, theirs.key);
     if (ours == nullptr || (theirs.is_closed() && !ours->is_closed())) return "invitation " + theirs.id();
   }
   const auto of_invitations = invited();
   for (const LedgerEntry& theirs : other.entries_) {
-    const LedgerEntry* ours = admitted.find(theirs.id);
+    const LedgerEntry* ours = find_id(theirs.id);
     if (ours == nullptr && others_.contains(theirs.id)) ours = find_newest(theirs.id);
     // Its name has gone to another key, or it has made room.
     if (ours == nullptr &&
         (of_invitations.contains(theirs.id) || (theirs.serial == kInvitedSerial && !invitations_.empty())))
       continue;
-    if (ours == nullptr && (covers(revoked.find(theirs.id), theirs) || has_expired(theirs, now))) continue;
+    if (ours == nullptr && (is_revoked(theirs) || has_expired(theirs, now))) continue;
     const LedgerEntry* const heir = ours == nullptr && theirs.roles.empty() ? find_name(theirs.name) : nullptr;
     if (heir != nullptr && of_invitations.contains(heir->id)) continue;
     if (ours == nullptr || ours->serial < theirs.serial || ours->identity != theirs.identity) return theirs.name;
   }
   for (const Revocation& theirs : other.revocations_) {
-    const Revocation* ours = revoked.find(theirs.id);
+    const Revocation* ours = find_revocation(theirs.id);
     if (ours != nullptr && ours->serial >= theirs.serial) continue;
     const LedgerEntry* entry = other.find_id(theirs.id);
     return entry != nullptr ? entry->name : to_hex(theirs.id);
@@ -296,27 +312,39 @@ bool Ledger::has_room(WallTime now) const noexcept {
 
 void Ledger::make_room(WallTime now) {
   if (entries_.size() < kLedgerEntriesMax) return;
-  const ById revoked(revocations_);
-  const auto order = [&](const LedgerEntry& e) {
-    return std::tuple(!has_expired(e, now), covers(revoked.find(e.id), e), e.not_after);
-  };
+  const auto order = [&](const LedgerEntry& e) { return std::tuple(!has_expired(e, now), is_revoked(e), e.not_after); };
   const auto first = std::min_element(entries_.begin(), entries_.end(),
                                       [&](const LedgerEntry& a, const LedgerEntry& b) { return order(a) < order(b); });
   QUORUMOR_ASSERT(has_expired(*first, now));
   others_.erase(first->id);
-  entries_.erase(first);
+  erase_entry(*first);
 }
 
-void Ledger::put(LedgerEntry entry) { put_by_id(entries_, std::move(entry)); }
+void Ledger::put(LedgerEntry entry) {
+  const LedgerEntry* const held = find_id(entry.id);
+  const std::size_t at = held != nullptr ? place_of(*held) : entries_.size();
+  if (held != nullptr) {
+    unindex_entry(at);
+  } else {
+    entries_.emplace_back();
+    numbers_.push_back(numbers_.empty() ? 0 : numbers_.back() + 1);
+  }
+  entries_[at] = std::move(entry);
+  index_entry(at);
+}
 
-void Ledger::put(Revocation revocation) { put_by_id(revocations_, std::move(revocation)); }
+void Ledger::put(Revocation revocation) {
+  const auto [place, is_new] = revocation_places_.try_emplace(revocation.id, revocations_.size());
+  (is_new ? revocations_.emplace_back() : revocations_[place->second]) = std::move(revocation);
+}
 
 void Ledger::advance(LedgerEntry entry) {
   drop_others_implied_by(entry);
-  LedgerEntry* const held = find_by(entries_, &LedgerEntry::id, entry.id);
-  if (held == nullptr) return entries_.push_back(std::move(entry));
-  std::swap(*held, entry);
-  if (!implies_credential(*held, entry)) remember(std::move(entry));
+  const LedgerEntry* const held = find_id(entry.id);
+  if (held == nullptr || implies_credential(entry, *held)) return put(std::move(entry));
+  Credential former = *held;
+  put(std::move(entry));
+  remember(std::move(former));
 }
 
 void Ledger::drop_others_implied_by(const Credential& newer) {
@@ -339,11 +367,9 @@ void Ledger::remember(Credential credential) {
 }
 
 void Ledger::displace(const NodeId& id) {
-  const auto entry = std::ranges::find(entries_, id, &LedgerEntry::id);
-  QUORUMOR_ASSERT(entry != entries_.end());
-  Credential former = std::move(*entry);
-  entries_.erase(entry);
-  remember(std::move(former));
+  const LedgerEntry* const entry = find_id(id);
+  QUORUMOR_ASSERT(entry != nullptr);
+  remember(erase_entry(*entry));
 }
 
 void Ledger::drop_expired_others(WallTime now) {
@@ -352,7 +378,7 @@ void Ledger::drop_expired_others(WallTime now) {
 
 void Ledger::forget(const NodeId& id) {
   others_.erase(id);
-  std::erase_if(entries_, [&](const LedgerEntry& e) { return e.id == id; });
+  if (const LedgerEntry* const entry = find_id(id)) erase_entry(*entry);
 }
 
 std::map<NodeId, Ledger::Invited> Ledger::invited() const {
@@ -366,9 +392,11 @@ std::map<NodeId, Ledger::Invited> Ledger::invited() const {
 }
 
 bool Ledger::owns_grants(const Credential& member) const noexcept {
-  return member.has_role(kKeymasterRole) || std::ranges::none_of(entries_, [&member](const LedgerEntry& entry) {
-           return entry.identity == member.identity && entry.has_role(kKeymasterRole);
-         });
+  if (member.has_role(kKeymasterRole)) return true;
+  for (auto at = by_key_.lower_bound({member.identity, 0}); at != by_key_.end() && at->first == member.identity; ++at) {
+    if (entry_numbered(at->second).has_role(kKeymasterRole)) return false;
+  }
+  return true;
 }
 
 bool Ledger::take_others(const json::object& header) {
@@ -429,26 +457,25 @@ Fallible<Ledger> Ledger::parse(const ClusterId& cluster, std::string_view text, 
 
   Ledger out(cluster);
   if (!out.take_others(*header)) return damaged(file, 1, "damaged");
-  std::unordered_set<std::string> seen;
+  std::unordered_set<std::uint64_t> prefixes;
   while (out.entries_.size() < *entries) {
     const auto line = next_line();
     if (!line) return damaged(file, line_number, "cut off, " + std::to_string(*entries) + " entries expected");
     auto entry = parse_entry(*line);
     if (!entry) return damaged(file, line_number, "damaged");
-    const bool is_new =
-        seen.insert("name " + entry->name).second && seen.insert("id " + to_hex(Bytes(entry->id).first(8))).second;
+    const bool is_new = out.find_name(entry->name) == nullptr && prefixes.insert(id_prefix(entry->id)).second;
     if (!is_new) return damaged(file, line_number, "a name or id that an earlier line has");
-    out.entries_.push_back(std::move(*entry));
+    out.put(std::move(*entry));
   }
   while (out.revocations_.size() < *revocations) {
     const auto line = next_line();
     if (!line) return damaged(file, line_number, "cut off, " + std::to_string(*revocations) + " revocations expected");
     auto revocation = parse_revocation(*line);
     if (!revocation) return damaged(file, line_number, "damaged");
-    if (!seen.insert("revoked " + to_hex(revocation->id)).second) {
+    if (out.find_revocation(revocation->id) != nullptr) {
       return damaged(file, line_number, "an id that an earlier line revokes");
     }
-    out.revocations_.push_back(std::move(*revocation));
+    out.put(std::move(*revocation));
   }
   while (out.invitations_.size() < *invitations) {
     const auto line = next_line();

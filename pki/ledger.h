@@ -31,8 +31,10 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace quorumor {
@@ -106,13 +108,24 @@ class Ledger {
   // False if the grants for this member's key belong to a keymaster with another id. Any applicant can name that key.
   bool owns_grants(const Credential& member) const noexcept;
 
-  friend bool operator==(const Ledger&, const Ledger&) = default;
+  bool operator==(const Ledger& other) const;
 
   std::string serialize() const;
   // `file` is for messages, which also give the line.
   static Fallible<Ledger> parse(const ClusterId& cluster, std::string_view text, const std::string& file);
 
  private:
+  // Each value of one field, with the number of its entry.
+  template <class Value>
+  using Index = std::set<std::pair<Value, std::uint64_t>>;
+
+  template <class Value>
+  const LedgerEntry* find_in(const Index<Value>& index, const Value& value) const noexcept;
+  const LedgerEntry& entry_numbered(std::uint64_t number) const noexcept;
+  void index_entry(std::size_t at);
+  void unindex_entry(std::size_t at);
+  std::size_t place_of(const LedgerEntry& entry) const noexcept;
+  Credential erase_entry(const LedgerEntry& entry);
   bool take_invitation(std::string_view line);
   bool take_others(const boost::json::object& header);
   void drop_others_implied_by(const Credential& newer);
@@ -122,6 +135,14 @@ class Ledger {
   std::multimap<NodeId, Credential> others_;
   std::vector<Revocation> revocations_;
   std::vector<LedgerInvitation> invitations_;
+
+  // Commands look up each member of an export, so no lookup may search the whole ledger. Each entry has a number,
+  // which rises along `entries_` and stays when other entries are erased.
+  std::vector<std::uint64_t> numbers_;
+  Index<NodeId> by_id_;
+  Index<std::string> by_name_;
+  Index<PublicKey> by_key_;
+  std::map<NodeId, std::size_t> revocation_places_;
 };
 
 }  // namespace quorumor

@@ -24,7 +24,9 @@ void add_verdict(const VerdictRecord& held, NodeReport& out) {
     if (order && is_signed_as(SignDomain::features)) out.features |= order.value().features;
   } else if (held.kind == RumorKind::force_leave) {
     const auto order = decode_force_leave(rumor.content());
-    if (order && is_signed_as(SignDomain::force_leave)) out.force_leaves.push_back(order.value());
+    if (!order || !is_signed_as(SignDomain::force_leave)) return;
+    Generation& through = out.force_leaves[order.value().id];
+    through = std::max(through, order.value().generation);
   } else if (held.kind == RumorKind::proof) {
     const auto proof = decode_proof(held.record);
     const auto conviction = proof ? verify_proof(out.authorities, proof.value()) : std::nullopt;

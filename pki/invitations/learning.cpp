@@ -330,8 +330,7 @@ class Learner {
     const bool may_hold = !loser.roles.empty() || may_have_returned(loser, wins ? credential : *rival);
     if (may_hold && !is_revoked) return true;  // a conflict
     const std::string named = loser.name + " (" + to_hex(loser.id) + ")";
-    const bool is_listed = std::ranges::count(out_.displaced, named) > 0;  // several files may have its credential
-    if (!is_revoked && rival->identity != credential.identity && !is_listed) {
+    if (!is_revoked && rival->identity != credential.identity && displaced_.insert(named).second) {
       out_.displaced.push_back(named);
       if (may_run(loser.id) || (wins && !added_.contains(loser.id))) out_.contested.push_back(named);
     }
@@ -391,8 +390,9 @@ class Learner {
   std::map<NodeId, Ledger::Invited> invited_;
   std::map<NodeId, Credential> accepted_;  // the newest of each id that no closure at the node voids
   std::map<NodeId, Serial> revoked_at_node_;
-  std::set<NodeId> added_;     // to the ledger, in this run
-  std::set<NodeId> reported_;  // as displaced, as a conflict or as a repeat
+  std::set<std::string> displaced_;  // several files may have a member's credential
+  std::set<NodeId> added_;           // to the ledger, in this run
+  std::set<NodeId> reported_;        // as displaced, as a conflict or as a repeat
 };
 
 }  // namespace

@@ -110,9 +110,8 @@ class MemberChooser {
     const auto seen = node_.evidence.presence.find(id);
     const bool has_started = seen != node_.evidence.presence.end() && seen->second.started;
     if (seen != node_.evidence.presence.end() && seen->second.answers) return false;
-    return std::ranges::any_of(node_.force_leaves, [&](const ForceLeave& order) {
-      return order.id == id && (!has_started || *seen->second.started <= began_at(order.generation));
-    });
+    const auto order = node_.force_leaves.find(id);
+    return order != node_.force_leaves.end() && (!has_started || *seen->second.started <= began_at(order->second));
   }
 
   void judge(Candidate& one) const {

@@ -22,9 +22,9 @@ struct NodeReport {
   Authorities authorities;
   SuccessionPtr succession{};  // the stored order; null if there is none
   NodeEvidence evidence{};
-  std::set<PublicKey> convicted{};           // by two contradictory signatures of the key itself
-  std::set<PublicKey> convicted_by_draws{};  // a false credential can cause this
-  std::vector<ForceLeave> force_leaves{};    // verified
+  std::set<PublicKey> convicted{};              // by two contradictory signatures of the key itself
+  std::set<PublicKey> convicted_by_draws{};     // a false credential can cause this
+  std::map<NodeId, Generation> force_leaves{};  // the highest verified one of each id
   Features features = 0;
   std::optional<ClusterParameters> parameters{};  // of the newest epoch
   ViewPtr view{};

@@ -183,7 +183,7 @@ TEST_CASE("succession: a planned list follows the node, with or without a ledger
   c.feed(expired);
   c.feed_revocation(c.entry("n2"));
   c.node.convicted_by_draws.insert(c.entry("n3").identity);
-  c.node.force_leaves = {{gone.id, Generation{1}, c.now}, {late.id, Generation{1}, c.now}};
+  c.node.force_leaves = {{gone.id, Generation{1}}, {late.id, Generation{1}}};
   c.node.evidence.presence[late.id].started = c.now;
   CHECK(c.staying() == "k1 late");
   CHECK(c.staying(false) == "k1 late");
