@@ -167,6 +167,15 @@ void read_verdicts(Bytes bytes) {
   QUORUMOR_ASSERT(endorsements_of(records.value()).size() <= records.value().size());
   QUORUMOR_ASSERT(verdicts.note(decode_verdicts(other_than(cluster), bytes)).error() ==
                   VerdictFileError::wrong_cluster);
+  ByteVector growing = to_growing_verdicts(bytes);
+  QUORUMOR_ASSERT(decode_verdicts(cluster, to_plain_verdicts(growing)).value() == records.value());
+  if (const auto growth = plan_verdict_growth(growing, bytes)) QUORUMOR_ASSERT(growth->records.empty());
+  // The input chooses a byte of the growing layout to change. The header's checksum is then made right again.
+  growing[std::to_integer<std::size_t>(cluster[0]) % growing.size()] ^= cluster[1];
+  const MutableBytes header = MutableBytes(growing).first(kGrowingVerdictHeaderBytes);
+  const Digest checksum = hash("quorumor verdicts", {header.first(header.size() - sizeof(Digest))});
+  std::ranges::copy(checksum, header.last(sizeof(Digest)).begin());
+  if (const auto again = decode_verdicts(cluster, growing)) QUORUMOR_ASSERT(again.value() == records.value());
 }
 
 void read_generation(Bytes bytes) {

@@ -14,7 +14,7 @@ constexpr std::string_view kNewestMagics[] = {kIdentityMagic,       kSealedIdent
                                               kRootKeyMagic,        kSealMagic,
                                               kRingMagic,           kGenerationMagic,
                                               kMemberLogMagic,      kSnapshotMagicWithAbsences,
-                                              kVerdictMagic,        kAddressesMagic,
+                                              kGrowingVerdictMagic, kAddressesMagic,
                                               kAdmissionBookMagic,  kIssuedMagic,
                                               kIsolationMagic,      kParametersMagic,
                                               kBansMagic,           kForeignRevocationsMagic,

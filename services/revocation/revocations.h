@@ -145,7 +145,7 @@ class Revocations final : public Service {
   static constexpr Rate kCopies{1, 10min, 3}, kCopiesOfUnknown{1, 10s, 64};
   PerMember<Gcra> copies_{s_.table};
   Gcra copies_of_unknown_;
-  // The whole file is written each time, and records arrive in bursts. The next sync restores what a crash loses.
+  // The whole list is encoded each time, and records arrive in bursts. The next sync restores what a crash loses.
   DurableFile file_{s_, Persist::What::verdicts, {.is_awaited = false, .pause = 1s}};
   bool is_restoring_ = false;
   bool full_ = false;  // the last take was refused for lack of room

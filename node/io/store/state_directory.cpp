@@ -8,6 +8,7 @@
 #include "node/io/store/introducer_file.h"
 #include "node/io/store/old_formats/first_snapshot.h"
 #include "node/io/store/old_formats/migration.h"
+#include "node/io/store/verdict_store.h"
 #include "node/io/store/votes_stamp.h"
 #include "pki/files/later_format.h"
 #include "services/events/outbox_file.h"
@@ -284,6 +285,7 @@ Fallible<void> StateDirectory::store_service_file(const StoredFile& declared, By
   if (declared.name == kVoteFileName) return write_stamped_votes(path_, content);
   const fs::path file = path_ / declared.name;
   if (declared.name == kOutboxFileName && is_outbox_change(content)) return append_to_file(file, content);
+  if (declared.name == std::string_view(kVerdicts)) return store_verdicts(file, content);
   if (!content.empty()) return write_file_atomically(file, content, Privacy::secret);
   // To a service, no file and an empty one are the same. A removal also works on a full disk.
   std::error_code error;

@@ -278,8 +278,8 @@ class LaterFormats(Case):
                 ("authority/authority", b"authority-1", b"authority-2", "authority list --authority @authority"),
                 ("authority/ledger", b"ledger-1", b"ledger-12", "authority list --authority @authority"),
                 ("authority/key", b"QAUTH1", b"QAUTH2", "authority renew --all --out @r --authority @authority"),
-                ("k1/verdicts", b"QVERD1", b"QVERD2", "export --dir @k1 --out @export"),
-                ("k1/verdicts", b"QVERD1", b"QVERD2", agent), ("k1/ring", b"QRING6", b"QRING7", agent),
+                ("k1/verdicts", b"QVERD1", b"QVERD3", "export --dir @k1 --out @export"),
+                ("k1/verdicts", b"QVERD1", b"QVERD3", agent), ("k1/ring", b"QRING6", b"QRING7", agent),
                 ("k1/identity", b"QIDEN1", b"QIDEN2", agent), ("k1/credential", b"QBNDL1", b"QBNDL3", agent),
                 ("k1/generation", b"QGENR1", b"QGENR2", agent)):
             with self.subTest(file=file, line=line):

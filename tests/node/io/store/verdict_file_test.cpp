@@ -2,6 +2,12 @@
 #include "services/revocation/verdict_file.h"
 
 #include "helpers.h"
+#include "node/io/store/verdict_store.h"
+#include "pki/files/file.h"
+
+#include <sys/stat.h>
+
+#include <algorithm>
 
 using namespace quorumor;
 using namespace quorumor::test;
@@ -84,4 +90,56 @@ TEST_CASE("another cluster's is told apart from damage, and odd content is damag
   CHECK(with(kCount, std::byte{9}) == VerdictFileError::damaged);      // more than there are
   CHECK(with(kCount + 3, std::byte{1}) == VerdictFileError::damaged);  // more than there may be
   CHECK(with(0, std::byte{'X'}) == VerdictFileError::damaged);
+}
+
+TEST_CASE("a growing list of verdicts survives a write that ends anywhere, and no cut or changed bit") {
+  const ClusterId cluster = verdict_cluster(1);
+  const ByteVector few = encode_verdicts(cluster, make_verdicts(1)), more = encode_verdicts(cluster, make_verdicts(2));
+  ByteVector file = to_growing_verdicts(few);
+  const VerdictGrowth growth = plan_verdict_growth(file, more).value();
+  REQUIRE(growth.offset == file.size());
+  for (const std::byte next : growth.records) {
+    file.push_back(next);
+    CHECK(to_plain_verdicts(file) == few);
+    CHECK(plan_verdict_growth(file, more).value().offset == growth.offset);
+  }
+  std::ranges::copy(growth.header, file.begin());
+  CHECK(std::ranges::is_permutation(decode_verdicts(cluster, file).value(), decode_verdicts(cluster, more).value()));
+  for (std::size_t at = 0; at < file.size(); ++at) {
+    CHECK_FALSE(decode_verdicts(cluster, Bytes(file).first(at)));
+    ByteVector flipped = file;
+    flipped[at] ^= std::byte{1};
+    CHECK_FALSE(decode_verdicts(cluster, flipped));
+  }
+  CHECK_FALSE(plan_verdict_growth(file, few));
+  CHECK_FALSE(plan_verdict_growth(few, more));
+  CHECK_FALSE(plan_verdict_growth(file, encode_verdicts(verdict_cluster(2), make_verdicts(3))));
+  CHECK_FALSE(plan_verdict_growth(file, encode_verdicts(cluster, make_verdicts(3), std::vector(1, ByteVector(120)))));
+}
+
+TEST_CASE("a long list of verdicts grows in place, and is replaced if its file is not the expected one") {
+  const TemporaryFolder directory;
+  const std::filesystem::path file = directory.path() / "verdicts";
+  const ClusterId cluster = verdict_cluster(1);
+  const auto inode_after_storing = [&](unsigned count) {
+    const ByteVector wanted = encode_verdicts(cluster, make_verdicts(count));
+    REQUIRE(store_verdicts(file, wanted));
+    const ByteVector stored = *read_file(file, kVerdictBytesMax, Privacy::secret).value();
+    CHECK(std::ranges::is_permutation(decode_verdicts(cluster, stored).value(),
+                                      decode_verdicts(cluster, wanted).value()));
+    struct stat status {};
+    REQUIRE(::stat(file.c_str(), &status) == 0);
+    return status.st_ino;
+  };
+  const ByteVector of_earlier_release = encode_verdicts(cluster, make_verdicts(100));
+  REQUIRE(of_earlier_release.size() >= kGrowingVerdictsBytesMin);
+  REQUIRE(write_file_atomically(file, of_earlier_release, Privacy::secret));
+  const auto inode = inode_after_storing(101);
+  CHECK(inode_after_storing(102) == inode);
+  CHECK(inode_after_storing(150) == inode);
+  CHECK(inode_after_storing(120) != inode);
+  std::filesystem::resize_file(file, 1000);
+  inode_after_storing(121);
+  std::filesystem::remove(file);
+  inode_after_storing(122);
 }
