@@ -12,13 +12,12 @@
 #include "node/io/store/state_directory.h"
 #include "pki/files/file_kind.h"
 #include "pki/files/later_format.h"
-#include "pki/stored_json.h"
 #include "pki/times.h"
 #include "services/admission/admission_book.h"
 #include "services/admission/issued.h"
 #include "services/keys/keymaster/keys_json.h"
 #include "services/keys/keymaster/operations.h"
-#include "services/renewal/renewals.h"
+#include "services/renewal/operations.h"
 #include "services/succession/bans.h"
 #include "services/succession/order/root_change.h"
 #include "services/succession/order/succession.h"
@@ -29,8 +28,6 @@
 
 #include <sys/stat.h>
 #include <unistd.h>
-
-#include <thread>
 
 namespace quorumor {
 namespace {
@@ -57,7 +54,6 @@ constexpr ExportedFile kExportedFiles[] = {
     {kGivenRenewalsFile, is_renewal_list, true},
 };
 constexpr std::size_t kNodeFileBytesMax = std::max({kVerdictBytesMax, kMemberLogBytesMax, kRenewalsBytesMax});
-constexpr std::chrono::milliseconds kAgentWriteTime{1000};
 constexpr std::chrono::hours kExportFresh{24};
 
 struct ExportOptions {
@@ -80,6 +76,9 @@ Fallible<void> add_agent_parts(const std::string& dir, NodeExport& out) {
   if (const auto account = ask_admissions(dir)) {
     out.parts["account"] = to_vector(as_bytes(encode_account(account.value())));
   }
+  if (const auto held = call_agent(dir, GetHeldRenewals{}); held && !held.value()->empty()) {
+    out.parts["renewals"] = to_vector(bytes_of(held.value()));
+  }
   boost::json::array listed;
   for (const auto& member : members) {
     listed.emplace_back(fields_of(member.source, {"id", "name", "state", "self", "failed", "lapsed", "superseded"}));
@@ -91,15 +90,6 @@ Fallible<void> add_agent_parts(const std::string& dir, NodeExport& out) {
   if (const auto keys = ask_for(dir, GetKeys{})) answers["keys"] = fields_of(keys.value().source, {"epochs"});
   out.parts["agent"] = to_vector(as_bytes(boost::json::serialize(answers)));
   return success();
-}
-
-// An agent writes the renewals that it gets from other members after a pause.
-void await_stored_renewals(const std::string& dir) {
-  const auto status = ask_status(dir);
-  const boost::json::value* const counters = status ? status.value().source.if_contains("counters") : nullptr;
-  if (counters == nullptr || !counters->is_object()) return;
-  if (text_at(counters->get_object(), "renewals_taken").value_or("0") == "0") return;
-  std::this_thread::sleep_for(Renewals::kWritePause + kAgentWriteTime);
 }
 
 // A link that appears after this check gains nothing, because only content that decodes is exported.
@@ -120,6 +110,7 @@ Fallible<NodeSource> read_directory_source(const std::string& dir) {
   static_cast<void>(add_agent_parts(dir, out));  // the files are enough; read second, they are at least as new
   for (const ExportedFile& file : kExportedFiles) {
     BOOST_OUTCOME_TRY(auto bytes, read_unlinked_file(dir, file.name, kNodeFileBytesMax));
+    if (out.find(file.name) != nullptr) continue;  // the agent's is newer
     if (bytes && file.is_dispensable && !file.decodes({}, *bytes)) {
       warn(out.name_of(file.name) + (later_format_name(*bytes) ? " has a later format and is" : " is damaged and") +
            " left out; use another node, or a removed role may return");
@@ -187,7 +178,6 @@ Fallible<int> export_node(const ExportOptions& o) {
   BOOST_OUTCOME_TRYV(refuse_root_in_foreign_directory(o.dir));
   BOOST_OUTCOME_TRYV(check_output_place(o.out, kExportMagic, kExportBytesMax, "an export"));
   BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase({o.passphrase_file, {}}));
-  await_stored_renewals(o.dir);
   BOOST_OUTCOME_TRY(NodeSource node, read_directory_source(o.dir));
   BOOST_OUTCOME_TRY(const Bundle bundle, node.bundle());
   BOOST_OUTCOME_TRYV(evidence_of(bundle.cluster(), node));  // damage must show here, and not at the authority
@@ -195,6 +185,8 @@ Fallible<int> export_node(const ExportOptions& o) {
     const ByteVector* const part = node.find(file.name);
     if (part != nullptr && !file.decodes(bundle.cluster(), *part)) return node.damage_in(file.name);
   }
+  // A growing file may end with bytes that no decoder has checked.
+  if (const ByteVector* const part = node.find("verdicts")) node.parts["verdicts"] = to_plain_verdicts(*part);
   BOOST_OUTCOME_TRYV(strip_member_data(bundle.cluster(), node));
   BOOST_OUTCOME_TRYV(strip_waiting_signatures(bundle.authorities().term(), node));
   BOOST_OUTCOME_TRYV(add_epoch_part(node, passphrase));

@@ -6,6 +6,8 @@
 #include "services/operations/described.h"
 #include "services/operations/fields.h"
 #include "services/operations/interface.h"
+#include "services/operations/route_of.h"
+#include "services/renewal/operations.h"
 #include "services/renewal/renewals.h"
 #include "services/views/view_roles.h"
 #include "services/views/views.h"
@@ -113,9 +115,15 @@ CheckResult check_lost_roles(const boost::json::value& section) {
 
 }  // namespace
 
+Payload GetHeldRenewals::read(const Services& services) {
+  const Renewals& renewals = services.get<Renewals>();
+  return make_payload(Bytes(renewals.store().all().empty() ? ByteVector() : renewals.encode_store()));
+}
+
 const ServiceInterface& lost_roles_interface() {
-  static const ServiceInterface offered{
-      .status = {{"lost_roles", lost_roles_section, "lost roles", lost_roles_line, check_lost_roles}}};
+  static const ServiceInterface offered{.routes = {route_of<GetHeldRenewals>()},
+                                        .status = {{"lost_roles", lost_roles_section, "lost roles", lost_roles_line,
+                                                    check_lost_roles}}};
   return offered;
 }
 

@@ -81,12 +81,14 @@ void Renewals::on_term(const Succession& /*succession*/) {
   if (store_.erase_if([](const NodeId&, const RenewalStore::Entry&) { return true; })) file_.mark_changed();
 }
 
+ByteVector Renewals::encode_store() const {
+  RenewalList list{s_.authorities.term_id()};
+  for (const auto& [id, entry] : store_.all()) list.credentials.emplace_back(entry.record);
+  return encode_renewals(list);
+}
+
 void Renewals::on_timer() {
-  if (file_.is_due()) {
-    RenewalList list{s_.authorities.term_id()};
-    for (const auto& [id, entry] : store_.all()) list.credentials.emplace_back(entry.record);
-    file_.write(encode_renewals(list));
-  }
+  if (file_.is_due()) file_.write(encode_store());
   if (store_.all().empty() || s_.now < round_at_) return;
   prune();
   const auto fits = [this](const Member& m) { return is_peer(s_, m) && takes_part(m); };

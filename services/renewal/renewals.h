@@ -65,6 +65,7 @@ class Renewals final : public Service, private HeldRenewals {
   // Takes the operator's credentials. Requires: their signatures are verified.
   void take_verified(std::span<const Bytes> credentials);
   const RenewalStore& store() const noexcept { return store_; }
+  ByteVector encode_store() const;  // as in the file
   // Visits the listed members that use an older credential than one that this node holds.
   void for_each_outdated(FunctionRef<void(const Member&)> visit) const;
   // Rises with each credential that is taken.
