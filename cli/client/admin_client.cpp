@@ -191,6 +191,18 @@ Fallible<std::optional<std::string>> AdminClient::next_line(std::chrono::seconds
   }
 }
 
+Fallible<std::string> AdminClient::rest(std::size_t size_hint) {
+  response_.body().reserve(size_hint);
+  BOOST_OUTCOME_TRYV(receive_all());
+  return std::move(response_.body());
+}
+
+bool AdminClient::has_more_within(std::chrono::milliseconds time, int interrupt) {
+  if (done_ || !response_.body().empty()) return true;
+  pollfd watched[] = {{socket_.get(), POLLIN, 0}, {interrupt, POLLIN, 0}};
+  return poll(watched, 2, static_cast<int>(time.count())) > 0 && watched[0].revents != 0;
+}
+
 Fallible<std::string> ask_agent(const std::filesystem::path& node_directory, std::string_view method,
                                 const std::string& target, std::string_view body) {
   BOOST_OUTCOME_TRY(auto client, AdminClient::connect(node_directory));

@@ -32,6 +32,11 @@ class AdminClient {
   // Waits for the next line (without limit, or for `patience` at most if it is not zero). Empty: the agent ended the
   // stream.
   Fallible<std::optional<std::string>> next_line(std::chrono::seconds patience = std::chrono::seconds{0});
+  // Waits for the end of a stream, and returns its unread bytes. `size_hint` is their expected number.
+  Fallible<std::string> rest(std::size_t size_hint);
+  // True if a stream has unread lines or has ended. Waits for that for `time` at most, and only until `interrupt`, a
+  // file descriptor, is readable.
+  bool has_more_within(std::chrono::milliseconds time, int interrupt = -1);
   void set_patience(std::chrono::seconds patience) const noexcept;
   // From now on, waits for an answer for as long as the agent reacts to other requests.
   void wait_while_alive() noexcept { waits_while_alive_ = true; }

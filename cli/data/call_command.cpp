@@ -4,7 +4,6 @@
 #include "cli/common/value_options.h"
 #include "cli/data/payload_io.h"
 #include "services/calls/operations.h"
-#include "services/operations/payload_text.h"
 #include "wire/event_names.h"
 
 namespace quorumor {
@@ -16,18 +15,24 @@ struct CallFlags {
   bool json = false;
 };
 
-Fallible<int> print_call_answer(const boost::json::value& line, bool as_json) {
-  const auto answer = api::from_json<api::CallAnswer>(line);
-  const bool is_answered = answer.outcome == to_string(CallEnding::answered);
-  if (as_json) {
-    BOOST_OUTCOME_TRYV(print_all(api::json_text(line) + "\n"));
-    return is_answered ? 0 : 1;
-  }
-  BOOST_OUTCOME_TRY(const ByteVector bytes, decode_field("payload", answer.payload, answer.payload_encoding));
+Fallible<int> print_json_answer(AdminClient& client, const CallMember& call, const std::string& ended) {
+  BOOST_OUTCOME_TRYV(client.follow(request_of(call)));
+  BOOST_OUTCOME_TRY(const auto line, next_entry(client, ended));
+  BOOST_OUTCOME_TRYV(print_all(api::json_text(line) + "\n"));
+  return api::from_json<api::CallAnswer>(line).outcome == to_string(CallEnding::answered) ? 0 : 1;
+}
+
+Fallible<int> print_raw_answer(AdminClient& client, const CallMember& call, const std::string& ended) {
+  BOOST_OUTCOME_TRYV(client.follow(request_of(CallMemberRaw{call})));
+  BOOST_OUTCOME_TRY(const auto line, next_entry(client, ended));
+  const auto answer = api::from_json<api::RawCallAnswer>(line);
+  const auto size = static_cast<std::size_t>(answer.size);
+  BOOST_OUTCOME_TRY(const std::string bytes, client.rest(std::min(size, limits::kLargePayload)));
+  if (bytes.size() != size) return fail(ended);
   if (!bytes.empty()) {
-    BOOST_OUTCOME_TRYV(print_payload(std::string(as_text(bytes))));
+    BOOST_OUTCOME_TRYV(print_payload(bytes));
   }
-  if (is_answered) return 0;
+  if (answer.outcome == to_string(CallEnding::answered)) return 0;
   return fail(answer.reason.value_or(answer.outcome));
 }
 
@@ -37,10 +42,9 @@ Fallible<int> call_one_member(const CallFlags& o) {
   BOOST_OUTCOME_TRY(std::string payload, read_payload(o.payload));
   const std::chrono::milliseconds timeout{api::to_ms(parse_duration(o.timeout).value_or(Duration{}))};
   BOOST_OUTCOME_TRY(auto client, AdminClient::connect(o.dir));
-  BOOST_OUTCOME_TRYV(
-      client.follow(request_of(CallMember{o.member, o.name, make_payload(std::move(payload)), timeout})));
-  BOOST_OUTCOME_TRY(const auto line, next_entry(client, "the agent of " + o.dir + " has ended; the call may have run"));
-  return print_call_answer(line, o.json);
+  const CallMember call{o.member, o.name, make_payload(std::move(payload)), timeout};
+  const std::string ended = "the agent of " + o.dir + " has ended; the call may have run";
+  return o.json ? print_json_answer(client, call, ended) : print_raw_answer(client, call, ended);
 }
 
 }  // namespace

@@ -47,6 +47,28 @@ void write_call_line(const OperationNews& news, LineQueue& lines) {
   lines.end();
 }
 
+void write_raw_call_answer(const OperationNews& news, LineQueue& lines) {
+  if (const auto* const result = std::any_cast<CallNews>(&news.result)) {
+    api::RawCallAnswer answer{to_string(result->ending), static_cast<api::Integer>(bytes_of(result->payload).size())};
+    if (result->ending != CallEnding::answered) {
+      answer.code = to_string(result->code);
+      answer.reason = result->reason;
+    }
+    lines.add(api::json_text(answer));
+    lines.add_bytes(result->payload);
+  }
+  lines.end();
+}
+
+// A LineQueue encodes a large answer in pieces, so the protocol's thread is not blocked.
+Fallible<RouteAnswer> serve_call(CallMember call, const RouteContext& context, RouteContext::LineWriter write) {
+  // The limit leaves room for the largest answer with the rest of its line.
+  const auto lines = std::make_shared<LineQueue>(2 * limits::kLargePayload);
+  call.owner = lines;  // the server drops them when the client hangs up
+  BOOST_OUTCOME_TRYV(context.stream(std::move(call), lines, write));
+  return RouteAnswer{.lines = lines};
+}
+
 }  // namespace
 
 const char* to_string(CallEnding ending) noexcept {
@@ -85,14 +107,12 @@ Fallible<void> CallMember::begin(const Services& services, Ticket ticket) const 
   return success();
 }
 
-// A LineQueue encodes a large answer in pieces, so the protocol's thread is not blocked.
 Fallible<RouteAnswer> CallMember::serve(const RouteContext& context) const {
-  // The limit leaves room for the largest answer with the rest of its line.
-  const auto lines = std::make_shared<LineQueue>(2 * limits::kLargePayload);
-  CallMember call = *this;
-  call.owner = lines;  // the server drops them when the client hangs up
-  BOOST_OUTCOME_TRYV(context.stream(std::move(call), lines, write_call_line));
-  return RouteAnswer{.lines = lines};
+  return serve_call(*this, context, write_call_line);
+}
+
+Fallible<RouteAnswer> CallMemberRaw::serve(const RouteContext& context) const {
+  return serve_call(*this, context, write_raw_call_answer);
 }
 
 Fallible<NoResult> CancelCall::run(const Services& services) const {
@@ -114,7 +134,7 @@ void WatchCalls::apply(const Services& services) const { services.get<Calls>().i
 void ExpireCalls::apply(const Services& services) const { services.get<Calls>().incoming.expire_abandoned_calls(); }
 
 const ServiceInterface& calls_interface() {
-  static const ServiceInterface offered{.routes = {route_of<CallMember>()},
+  static const ServiceInterface offered{.routes = {route_of<CallMember>(), route_of<CallMemberRaw>()},
                                         .notices = {call_notice()},
                                         .gauges = call_gauges};
   return offered;

@@ -36,6 +36,9 @@ namespace api {
 // `outcome` is a CallEnding. `code` and `reason` are there unless it is "answered".
 QUORUMOR_JSON_OBJECT(CallAnswer, (Text, outcome), (Text, payload), (Text, payload_encoding), (Omittable<Text>, code),
                      (Omittable<Text>, reason));
+// The same for a payload of `size` bytes that follows the line.
+QUORUMOR_JSON_OBJECT(RawCallAnswer, (Text, outcome), (Integer, size), (Omittable<Text>, code),
+                     (Omittable<Text>, reason));
 }  // namespace api
 
 // Asks one member, and has exactly one result. `begin` fails only with the code `invalid`. Every other problem, such as
@@ -68,6 +71,21 @@ struct CallMember {
   Fallible<void> validate();
   Fallible<void> check(const Services& services) const;
   Fallible<void> begin(const Services& services, Ticket ticket) const;
+  Fallible<RouteAnswer> serve(const RouteContext& context) const;
+};
+
+// Encoding a large answer in JSON, and decoding it, costs ten times as much as the rest of the call.
+struct CallMemberRaw : CallMember {
+  static constexpr OperationInfo kInfo{
+      .method = "POST",
+      .path = "/v1/call/raw",
+      .has_query = true,
+      .text =
+          "The same as `/v1/call`, but faster for a large answer. The JSON line has its `size` in place of `payload` "
+          "and `payload_encoding`, and its bytes follow that line.",
+      .content_type = "application/octet-stream",
+      .wait = OperationInfo::Wait::members};
+
   Fallible<RouteAnswer> serve(const RouteContext& context) const;
 };
 

@@ -36,7 +36,12 @@ void LineQueue::add(std::string line, std::string_view field, Payload payload, s
   const std::size_t cut = found + empty_field.size() - 1;
   std::string tail = line.substr(cut);
   line.resize(cut);
-  push({std::move(line), std::move(payload), encoding == kTextEncoding, std::move(tail)});
+  push({std::move(line), std::move(payload), encoding == kTextEncoding ? Line::Form::text : Line::Form::base64,
+        std::move(tail)});
+}
+
+void LineQueue::add_bytes(Payload payload) {
+  if (!bytes_of(payload).empty()) push({{}, std::move(payload), Line::Form::bytes});
 }
 
 void LineQueue::push(Line line) {
@@ -61,14 +66,14 @@ std::string LineQueue::take(std::size_t size_hint) {
     if (taken_ == 0) out += line.head;
     const Bytes rest = bytes_of(line.payload).subspan(taken_);
     const Bytes piece = rest.first(std::min(rest.size(), piece_max));
-    if (line.is_text) {
-      append_escaped(out, as_text(piece));
-    } else {
-      out += encode_base64(piece);
+    switch (line.form) {
+      case Line::Form::text: append_escaped(out, as_text(piece)); break;
+      case Line::Form::base64: out += encode_base64(piece); break;
+      case Line::Form::bytes: out += as_text(piece); break;
     }
     taken_ += piece.size();
     if (piece.size() < rest.size()) break;
-    out.append(line.tail).append("\n");
+    if (line.form != Line::Form::bytes) out.append(line.tail).append("\n");
     waiting_ -= line.size();
     taken_ = 0;
     lines_.pop_front();

@@ -5,6 +5,7 @@
 
 #include "base/payload.h"
 
+#include <cstdint>
 #include <deque>
 #include <string>
 #include <string_view>
@@ -19,10 +20,11 @@ class LineQueue {
   // `limit`: bytes that may wait. Beyond it the reader is too slow: the queue ends with a line that says so.
   explicit LineQueue(std::size_t limit) : limit_(limit) {}
 
-  // These three do nothing after the end.
+  // These four do nothing after the end.
   void add(std::string line);
   // Requires: `line` has a field of this name with the value "". The payload takes its place, in `encoding`.
   void add(std::string line, std::string_view field, Payload payload, std::string_view encoding);
+  void add_bytes(Payload payload);  // as they are, without a newline
   void end() noexcept { is_over_ = true; }
   // From now on at most `more` bytes may wait in addition to those that wait now.
   void limit_growth(std::size_t more) noexcept { limit_ = waiting_ + more; }
@@ -37,7 +39,7 @@ class LineQueue {
   struct Line {
     std::string head;
     Payload payload{};
-    bool is_text = true;
+    enum class Form : std::uint8_t { text, base64, bytes } form = Form::text;
     std::string tail{};
     std::size_t size() const noexcept { return head.size() + bytes_of(payload).size() + tail.size(); }
   };

@@ -61,6 +61,8 @@ def check_answers(c):
         assert c.ok("n1", "call", "n2", "echo", "--file", "-", "--timeout", "1m", given=payload) == payload, size
     status, body = c.request("n1", "POST", "/v1/call?member=n2&name=echo", b"hi")
     assert (status, json.loads(body)) == (200, {"outcome": "answered", "payload": "hi", "payload_encoding": "text"})
+    assert c.request("n1", "POST", "/v1/call/raw?member=n2&name=echo", b"\xff\n") == (
+        200, b'{"outcome":"answered","size":2}\n\xff\n')
     assert not any(event.get("event") in ("call", "query") for _, event in c.readers["n2"].events)
 
 
