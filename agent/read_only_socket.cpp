@@ -22,7 +22,7 @@ constexpr std::string_view kReadOnlyPaths[] = {"/v1/members",   "/v1/status",   
                                                "/v1/rtt",       "/v1/distances", "/v1/sites",  "/v1/state",
                                                "/v1/state/get", "/v1/view",      "/v1/leader", "/v1/owners",
                                                "/v1/lease",     "/v1/metrics",   "/metrics",   "/healthz",
-                                               "/readyz",       "/v1/addresses"};
+                                               "/readyz",       "/v1/addresses", "/v1/changes"};
 
 // The output of a health check may hold a secret, such as a connection string.
 void hide_check_reasons(std::string& status_text) {

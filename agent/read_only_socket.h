@@ -2,7 +2,8 @@
 // commands reach it with --dir. It has mode 0660 and the directory's group.
 //
 //  * It serves only the routes in one list, so a new route stays closed until it is added there. None of them changes
-//    the cluster, or returns keys, log lines, events or messages. Only /v1/addresses causes traffic, at a limited rate.
+//    the cluster, or returns keys, log lines, events or messages. Only asking for addresses causes traffic, at a
+//    limited rate.
 //  * It has its own limit of connections, so its clients cannot occupy the admin socket.
 //  * Only the agent's user may write to the directory. Otherwise one client could replace the socket, and lie to
 //  others.

@@ -20,7 +20,11 @@ Fallible<int> print_all(const std::string& text) {
   return 0;
 }
 
-Fallible<api::Members> ask_members(const std::string& dir) { return call_agent(dir, api::GetMembers{}); }
+Fallible<api::Members> ask_members(const std::string& dir, const std::string& match) {
+  api::GetMembers request{};
+  if (!match.empty()) request.match = match;
+  return call_agent(dir, request);
+}
 
 Fallible<boost::json::value> next_entry(AdminClient& client, const std::string& ended) {
   BOOST_OUTCOME_TRY(const auto line, client.next_line());

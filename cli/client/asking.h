@@ -46,7 +46,8 @@ Fallible<api::Received<typename Operation::Result>> ask_for(const std::string& d
   return read_answer<api::Received<typename Operation::Result>>(answer);
 }
 
-Fallible<api::Members> ask_members(const std::string& dir);
+// `match` selects members as in api::GetMembers. Empty: all.
+Fallible<api::Members> ask_members(const std::string& dir, const std::string& match = {});
 // The next line of a stream. Fails with `ended` at the end of the stream, or with the error that the line reports.
 Fallible<boost::json::value> next_entry(AdminClient& client, const std::string& ended);
 Fallible<void> check_member_name(const std::string& name);

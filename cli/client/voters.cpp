@@ -18,7 +18,10 @@ Fallible<void> check_voters_remain(const std::string& dir, std::span<const NodeI
   const auto answer = call_agent(dir, GetView{});
   if (!answer) return success();
   const api::WholeView& view = answer.value();
-  if (view.named_voters.empty()) return success();
+  const auto is_going = [members](const api::NamedVoter& voter) {
+    return std::ranges::any_of(members, [&voter](const NodeId& id) { return to_hex(id) == voter.id; });
+  };
+  if (std::ranges::none_of(view.named_voters, is_going)) return success();
   // Orphaned views have stopped for good. A stolen keymaster can cause that, and must not delay its revocation by it.
   if (view.reason && view.reason->starts_with(kOrphanedReason)) return success();
   // A voter that has just left counts as reachable, because it may still be voting on its own removal.
@@ -29,11 +32,9 @@ Fallible<void> check_voters_remain(const std::string& dir, std::span<const NodeI
   api::Texts going;
   std::size_t able = 0;
   for (const api::NamedVoter& voter : view.named_voters) {
-    const bool is_going = std::ranges::any_of(members, [&voter](const NodeId& id) { return to_hex(id) == voter.id; });
-    if (is_going) going.push_back(voter.name);
-    able += !is_going && voter.reachable && !has_left(voter) ? 1 : 0;
+    if (is_going(voter)) going.push_back(voter.name);
+    able += !is_going(voter) && voter.reachable && !has_left(voter) ? 1 : 0;
   }
-  if (going.empty()) return success();
   BOOST_OUTCOME_TRY(const std::uint32_t beta_ppm, parse_beta(view.beta, "the agent's beta"));
   const std::size_t needed =
       std::max(named_quorum(view.voters - going.size(), beta_ppm), ending == VoteEnding::at_once ? view.quorum : 0);

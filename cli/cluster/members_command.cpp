@@ -79,7 +79,7 @@ Fallible<int> list_members(const MembersOptions& o) {
   const std::string clear = ::isatty(STDOUT_FILENO) == 1 ? "\x1b[H\x1b[J" : "";
   MembersWatch watch;
   for (;;) {
-    BOOST_OUTCOME_TRY(const auto all, ask_members(o.dir));
+    BOOST_OUTCOME_TRY(const auto all, ask_members(o.dir, required_name_parts(o.name)));
     BOOST_OUTCOME_TRY(const std::string text, listing_of(o, filter_members(all, filter), watch));
     if (!o.watch) {
       BOOST_OUTCOME_TRYV(print_all(text));

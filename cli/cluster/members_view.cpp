@@ -5,6 +5,7 @@
 #include "cli/cluster/paths_view.h"
 #include "cli/common/answer.h"
 #include "cli/common/table.h"
+#include "node/api/readings.h"
 #include "services/state/check_results.h"
 
 #include <algorithm>
@@ -87,6 +88,29 @@ Fallible<std::regex> parse_regex(const std::string& text, const std::string& opt
     return misuse(option + ": '" + text +
                   "' is not a regular expression without back-references; for any text write .*");
   }
+}
+
+// Takes the longest literal of each alternative, up to its first group, class, escape or count.
+std::string required_name_parts(std::string_view regex) {
+  const auto bars = static_cast<std::size_t>(std::ranges::count(regex, '|'));
+  if (bars >= api::GetMembers::kMatchesMax || (bars > 0 && regex.find_first_of("([\\") != std::string_view::npos))
+    return {};
+  std::string out;
+  for (std::size_t from = 0, end = 0; from <= regex.size(); from = end + 1) {
+    end = std::min(regex.find('|', from), regex.size());
+    std::string_view longest;
+    const std::size_t stop = std::min(end, regex.find_first_of("([\\{", from));
+    for (std::size_t at = from, begin = from; at < stop; ++at) {
+      const char c = regex[at];
+      const bool is_literal = (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-' || c == '_';
+      const bool is_repeated = regex.find_first_of("?*+{", at) == at + 1;
+      if (!is_literal || is_repeated) begin = at + 1;
+      if (at + 1 - begin > longest.size()) longest = regex.substr(begin, at + 1 - begin);
+    }
+    if (longest.empty()) return {};
+    out.append(out.empty() ? "" : ",").append(longest);
+  }
+  return out;
 }
 
 void warn_of_wildcard(const std::string& text, const std::string& option) {

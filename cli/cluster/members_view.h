@@ -24,6 +24,9 @@ struct MemberFilter {
   bool matches(const api::Member& member) const;
 };
 Fallible<std::regex> parse_regex(const std::string& text, const std::string& option);
+// Texts, separated by commas, of which each name that matches the expression contains one (api::GetMembers). Empty if
+// the expression is too intricate to tell.
+std::string required_name_parts(std::string_view regex);
 // Warns on standard error if the expression looks like a wildcard pattern.
 void warn_of_wildcard(const std::string& text, const std::string& option);
 api::Members filter_members(api::Members members, const MemberFilter& filter);

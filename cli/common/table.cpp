@@ -35,8 +35,14 @@ Utf8Character first_character(std::string_view text) noexcept {
   return reorders ? Utf8Character{} : first;
 }
 
+// Nearly all cells are like this, and need no look at the locale.
+bool is_plain_ascii(std::string_view text) noexcept {
+  return std::ranges::all_of(text, [](char c) { return c >= ' ' && c <= '~'; });
+}
+
 // A terminal's columns for a result of printable(). Without the C.UTF-8 locale, each character counts as one.
 std::size_t columns_of(std::string_view text) {
+  if (is_plain_ascii(text)) return text.size();
   static const locale_t utf8 = ::newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
   const locale_t before = ::uselocale(utf8);
   std::size_t out = 0;
@@ -63,6 +69,7 @@ void append_row(std::string& out, const Row& row, const std::vector<std::size_t>
 }  // namespace
 
 std::string printable(std::string text) {
+  if (is_plain_ascii(text)) return text;
   const bool shows_utf8 = is_utf8_locale();
   for (std::size_t at = 0; at < text.size();) {
     const std::size_t bytes = first_character(std::string_view(text).substr(at)).length;

@@ -65,12 +65,13 @@ Fallible<int> report(const OrderOptions& o, const AuthorityRecord& record, const
   const std::string id = to_hex(record.id());
   const json::object out{{"accepted", true}, {"id", id}};
   const auto member = find_member_of(o.dir, record.id());
-  const auto members = ask_members(o.dir);
-  if (!member || !member.value() || !members) return print_answer(o.json, id + " " + done, out);
+  if (!member || !member.value()) return print_answer(o.json, id + " " + done, out);
   const std::string& name = member.value()->name;
+  const auto members = o.is_last ? ask_members(o.dir, name) : api::Members{};
+  if (!members) return print_answer(o.json, id + " " + done, out);
   std::string said = text(name) + " (" + id + ") " + done;
   for (const api::Member& other : members.value()) {
-    if (!o.is_last || other.name != name || other.id == id || other.state == "evicted") continue;
+    if (other.name != name || other.id == id || other.state == "evicted") continue;
     said += "This order does not cover the other " + text(name) + " (" + text(other.id) + ").\n";
   }
   return print_answer(o.json, said, out);

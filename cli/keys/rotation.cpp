@@ -159,7 +159,7 @@ Fallible<void> retire_through(const std::string& dir, std::uint64_t epoch) {
 }
 
 Fallible<std::optional<api::Member>> find_member_of(const std::string& dir, const NodeId& id) {
-  BOOST_OUTCOME_TRY(const auto members, ask_members(dir));
+  BOOST_OUTCOME_TRY(const auto members, ask_members(dir, to_hex(id)));
   for (const api::Member& member : members) {
     if (member.id == to_hex(id)) return std::optional(member);
   }

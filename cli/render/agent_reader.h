@@ -11,6 +11,7 @@
 #pragma once
 
 #include "base/failure.h"
+#include "cli/render/change_watch.h"
 #include "node/api/json/objects.h"
 
 #include <chrono>
@@ -54,6 +55,8 @@ class AgentReader {
   void set_wanted(Wanted wanted);
   // Fails if the agent is away, has not joined or is leaving. Empty while it is still learning.
   Fallible<std::optional<Snapshot>> look();
+  // Call it before a look, to learn when that look is out of date.
+  ChangeWatch watch() const { return {directory_, wanted_.addresses}; }
 
  private:
   struct Known {

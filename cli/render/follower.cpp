@@ -5,6 +5,8 @@
 #include "base/utf8.h"
 #include "cli/common/answer.h"
 
+#include <sys/signalfd.h>
+
 #include <algorithm>
 #include <csignal>
 #include <cstdio>
@@ -17,6 +19,11 @@ namespace {
 constexpr Duration kLookPause = 250ms;
 constexpr int kPauseFactor = 10;  // times the length of a look, so that a long member list does not occupy the agent
 constexpr Duration kLookPauseMax = 5s;
+// While nothing changes, the follower compares the agent's digest and the file at this interval.
+constexpr Duration kCheckInterval = 4s;
+// It also looks again after so many times the length of a look, because new access rules hide state without a notice.
+constexpr int kRestFactor = 5000;
+constexpr Duration kRestMax = 2min;
 constexpr Backoff::Range kRetryPauses{1s, 30s};
 constexpr std::size_t kWarningsMax = 65'536;
 
@@ -72,10 +79,13 @@ void Follower::hold_hangups() {
 }
 
 void Follower::run(const std::function<Fallible<void>()>& reread) {
+  const sigset_t hangup = only_hangup();
+  const Descriptor hangups(::signalfd(-1, &hangup, SFD_CLOEXEC));  // only polled
   for (;;) {
+    ChangeWatch changes = reader_.watch();
     const Steady::time_point begun = Steady::now();
     const Fallible<std::optional<Snapshot>> seen = reader_.look();
-    const Duration pause = std::clamp<Duration>(kPauseFactor * (Steady::now() - begun), kLookPause, kLookPauseMax);
+    const Duration took = Steady::now() - begun;
     if (!seen) {
       if (!std::exchange(is_agent_away_, true)) warn("the file stays as it is: " + seen.error().message);
     } else if (const std::optional<Snapshot>& snapshot = seen.value()) {
@@ -84,7 +94,25 @@ void Follower::run(const std::function<Fallible<void>()>& reread) {
     }
     run_command();
     reap_children();
-    if (has_hangup_within(pause)) on_reread(reread());
+    const bool may_rest = seen && seen.value() && !seen.value()->is_asking && !waiting_since_;
+    if (has_hangup_within(std::clamp(kPauseFactor * took, kLookPause, kLookPauseMax)) ||
+        (may_rest && rest(changes, std::min(kRestFactor * took, kRestMax), hangups.get()))) {
+      on_reread(reread());
+    }
+  }
+}
+
+// Returns when another look is needed, and after `time` at the latest. True after a SIGHUP.
+bool Follower::rest(ChangeWatch& changes, Duration time, int hangups) {
+  Steady::time_point until = Steady::now() + time;
+  if (is_file_behind_) until = std::min(until, write_retry_.due_at());
+  if (is_command_failing_) until = std::min(until, command_retry_.due_at());
+  for (;;) {
+    const Duration left = until - Steady::now();
+    if (left <= 0s || !changes.stays_unchanged(std::min(left, kCheckInterval), hangups)) return false;
+    if (has_hangup_within({})) return true;
+    if (!is_file_behind_ && !publisher_.file().holds(content_.value_or(""))) return false;
+    reap_children();
   }
 }
 
@@ -111,7 +139,8 @@ void Follower::on_listing(const Listing& listing) {
   waiting_since_.reset();
   if (!write_retry_.is_due()) return;
   const Fallible<Published> published = publisher_.publish(members);
-  if (!published || !published.value().rejected.empty()) write_retry_.on_failure();
+  is_file_behind_ = !published || !published.value().rejected.empty();
+  if (is_file_behind_) write_retry_.on_failure();
   if (published) announce(published.value());
   if (!published && !is_write_failing_) warn("the file stays as it is: " + published.error().message);
   is_write_failing_ = !published;

@@ -1,5 +1,6 @@
 // Decides when the file is written: after a quiet time without a further change, or after a longest delay. What has
-// failed is tried again with a growing pause, and each problem is reported once.
+// failed is tried again with a growing pause, and each problem is reported once. While nothing changes, the
+// follower waits for the agent, and does not read the members.
 #pragma once
 
 #include "base/backoff.h"
@@ -40,6 +41,7 @@ class Follower {
   class Retry {
    public:
     bool is_due() const { return Steady::now() >= at_; }
+    Steady::time_point due_at() const noexcept { return at_; }
     void on_failure();
 
    private:
@@ -47,6 +49,7 @@ class Follower {
     Backoff backoff_;
   };
 
+  bool rest(ChangeWatch& changes, Duration time, int hangups);
   void on_reread(const Fallible<void>& done);
   void on_listing(const Listing& listing);
   void announce(const Published& published);
@@ -62,6 +65,7 @@ class Follower {
   std::optional<Steady::time_point> waiting_since_;
   Retry write_retry_, command_retry_;
   bool is_agent_away_ = false, is_empty_ = false, is_write_failing_ = false, is_command_failing_ = false;
+  bool is_file_behind_ = false;  // the last write has failed, or has left members out
   std::set<std::string> warned_;
 };
 

@@ -4,9 +4,13 @@
 #include "node/core/services.h"
 #include "node/io/runtime/member_presence.h"
 #include "services/access/access.h"
+#include "services/addresses/addresses.h"
+#include "services/messages/operations.h"
 #include "services/state/operations.h"
 
 #include <algorithm>
+#include <array>
+#include <set>
 
 namespace quorumor {
 namespace {
@@ -14,10 +18,16 @@ namespace {
 // --- members ---
 
 // The sorted ids of the usable members: those for which handlers got member-join, and no failure or leave since.
-std::vector<NodeId> usable_members(const NodeCore& core) {
-  const auto table = [&core](const auto& visit) { core.for_each_member(visit); };
+// If `wanted` is not null, members with other names may be left out.
+std::vector<NodeId> usable_members(const NodeCore& core, const std::set<std::string_view>* wanted) {
   // `own` is the presence of this node itself. `presence_of` ignores its second argument for other members.
   Presence own = core.stats().joined ? Presence::up : Presence::unconfirmed;
+  if (own != Presence::up) wanted = nullptr;
+  const auto table = [&](const auto& visit) {
+    core.for_each_member([&](const MemberView& member) {
+      if (wanted == nullptr || wanted->contains(member.name)) visit(member);
+    });
+  };
   const auto status_of = [&own](const MemberView& member) {
     if (member.superseded) return Presence::unconfirmed;
     return presence_of(member, member.state == MemberState::left ? Presence::left : own);
@@ -71,6 +81,34 @@ void continue_listing(Runtime& runtime, const std::shared_ptr<MemberListing>& li
   listing->write_slice(runtime);
   if (listing->written == listing->ids.size()) return respond(RouteAnswer{std::move(listing->text) + ']'});
   runtime.post([&runtime, listing, respond] { continue_listing(runtime, listing, respond); });
+}
+
+Digest digest_members(const NodeCore& core) {
+  const Access& access = core.services().get<Access>();
+  std::string all;
+  const auto add_value = [&all](const auto& value) { all += as_text(std::as_bytes(std::span(&value, 1))); };
+  const auto add_text = [&](std::string_view text) {
+    add_value(text.size());
+    all += text;
+  };
+  core.for_each_member([&](const MemberView& member) {
+    add_text(as_text(member.credential));
+    // New addresses and tags come with a new incarnation, but may arrive after it.
+    add_value(std::array{member.at.generation.value, std::uint64_t{member.at.incarnation.value}});
+    add_value(member.state);
+    add_value(std::array{member.endpoints != nullptr, member.met, member.failed, member.lapsed, member.superseded});
+    if (const auto principal = access.find_principal(member.id)) std::ranges::for_each(principal->roles, add_text);
+    for (const auto& [check, is_passing] : core.read(ReadChecks{member.id})) {
+      add_text(check);
+      add_value(is_passing);
+    }
+  });
+  return hash("quorumor member list", {as_bytes(all)});
+}
+
+void end_at_change(const Report& report, const Services& /*services*/, LineQueue& lines) {
+  const Event::Kind kind = report->kind;
+  if (kind != Delivery::Kind::user_event && kind != Delivery::Kind::query && kind != kMessageNotice) lines.end();
 }
 
 // --- history ---
@@ -146,6 +184,12 @@ namespace api {
 Fallible<void> GetMembers::validate() {
   selection.only_usable = usable || healthy;
   if (usable.value_or("true") != "true") return misuse("write usable=true, or leave it out");
+  for (std::size_t from = 0, end = 0; match && from <= match->size(); from = end + 1) {
+    end = std::min(match->find(',', from), match->size());
+    if (end == from || selection.name_parts.size() == kMatchesMax)
+      return misuse("match takes 1 to " + std::to_string(kMatchesMax) + " parts of names or ids, separated by commas");
+    selection.name_parts.emplace_back(*match, from, end - from);
+  }
   if (!healthy) return success();
   const std::string& names = *healthy;
   for (std::size_t from = 0, end = 0; from <= names.size(); from = end + 1) {
@@ -162,9 +206,38 @@ Fallible<void> GetMembers::validate() {
 void GetMembers::serve(const NodeContext& c, const Respond& respond) const {
   const auto listing = std::make_shared<MemberListing>();
   listing->selection = selection;
-  listing->usable = usable_members(c.core);
-  c.core.for_each_member([&listing](const MemberView& member) { listing->ids.push_back(id_prefix(member.id)); });
+  const std::vector<std::string>& parts = selection.name_parts;
+  std::set<NodeId> ids;
+  for (const std::string& part : parts) {
+    if (const auto id = array_from_hex<sizeof(NodeId)>(part)) ids.insert(*id);
+  }
+  std::set<std::string_view> names;
+  c.core.for_each_member([&](const MemberView& member) {
+    const auto is_in_name = [&member](const std::string& part) { return member.name.find(part) != std::string::npos; };
+    if (!parts.empty() && !ids.contains(member.id) && std::ranges::none_of(parts, is_in_name)) return;
+    listing->ids.push_back(id_prefix(member.id));
+    if (!parts.empty()) names.insert(member.name);
+  });
+  listing->usable = usable_members(c.core, parts.empty() ? nullptr : &names);
   continue_listing(c.runtime, listing, respond);
+}
+
+Fallible<RouteAnswer> AwaitChange::serve(const NodeContext& c) const {
+  // The operation ends within `begin`, unless the driver defers it. The digest then differs, which is safe.
+  const auto answered = std::make_shared<std::string>();
+  const auto add_addresses = [answered](const OperationNews& news) {
+    const auto* const all = std::any_cast<AnsweredAddresses>(&news.result);
+    if (all == nullptr) return;
+    for (const AnsweredAddress& one : *all) answered->append(one.address.value_or("")).append(one.asking ? "?" : " ");
+  };
+  if (addresses) {
+    BOOST_OUTCOME_TRYV(c.begin(AskAddresses{}, add_addresses));
+  }
+  const auto lines = std::make_shared<LineQueue>(1024);
+  const Digest digest = hash("quorumor member list", {digest_members(c.core), as_bytes(*answered)});
+  lines->add(json_text(MembersDigest{to_hex(digest)}));
+  c.watch(lines, end_at_change);
+  return RouteAnswer{.lines = lines};
 }
 
 RouteAnswer GetPeers::serve(const NodeContext& c) {
@@ -232,7 +305,7 @@ RouteAnswer GetHistory::serve(const NodeContext& c) {
 std::vector<ServiceRoute> reading_routes() {
   using namespace api;
   return node_routes<GetMembers, GetStatus, GetPeers, GetMetrics, FollowEvents, FollowLog, GetHistory, GetWhy, GetAudit,
-                     GetAccess, GetCommands, GetNotices>();
+                     GetAccess, AwaitChange, GetCommands, GetNotices>();
 }
 
 std::vector<ServiceRoute> probe_routes() {

@@ -13,7 +13,8 @@ class NodeContext;
 // The filter of GET /v1/members.
 struct MemberSelection {
   bool only_usable = false;
-  std::vector<std::string> healthy{};  // these checks must be passing
+  std::vector<std::string> healthy{};     // these checks must be passing
+  std::vector<std::string> name_parts{};  // the name contains one of these, or one is the id; empty: any member
 
   bool matches(bool usable, const CheckResults& checks) const;
 };
@@ -23,7 +24,8 @@ namespace api {
 // --- members ---
 
 struct GetMembers {
-  QUORUMOR_FIELDS(GetMembers, (Omittable<Text>, usable), (Omittable<Text>, healthy));
+  QUORUMOR_FIELDS(GetMembers, (Omittable<Text>, usable), (Omittable<Text>, healthy), (Omittable<Text>, match));
+  static constexpr std::size_t kMatchesMax = 16;
   MemberSelection selection{};
   using Result = Members;
   static constexpr OperationInfo kInfo{
@@ -32,10 +34,28 @@ struct GetMembers {
       .text =
           "Returns an array with one object per member, as this node sees it. `?usable=true` selects the members that "
           "can "
-          "take work, and `?healthy=NAME,NAME` those of them whose named `checks` are all passing."};
+          "take work, and `?healthy=NAME,NAME` those of them whose named `checks` are all passing. "
+          "`?match=TEXT,TEXT` selects the members whose name contains one of the texts, or whose id is one."};
 
   Fallible<void> validate();
   void serve(const NodeContext& c, const Respond& respond) const;
+};
+
+QUORUMOR_JSON_OBJECT(MembersDigest, (Text, digest));
+
+// Lets a program sleep until it must read the members again. Notices end the stream at once. The digest covers the
+// changes that have no notice, such as an address at which a member has answered.
+struct AwaitChange {
+  QUORUMOR_FIELDS(AwaitChange, (bool, addresses));
+  static constexpr OperationInfo kInfo{
+      .method = "GET",
+      .path = "/v1/changes",
+      .text =
+          "Streams one line with a `digest` of the members, without their times and paths. The stream ends when a "
+          "member, its state, its checks or the view may have changed. With `addresses=true`, the digest also covers "
+          "the answer of `/v1/addresses`. Repeat the request every few seconds, and compare the digests."};
+
+  Fallible<RouteAnswer> serve(const NodeContext& c) const;
 };
 
 struct GetPeers {

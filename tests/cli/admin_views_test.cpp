@@ -90,6 +90,32 @@ TEST_CASE("members are chosen by state, zone, role, and by regular expressions t
   CHECK(parse_regex("(", "--tag").error().message.find("--tag: '(' is not a regular expression") == 0);
 }
 
+TEST_CASE("the agent leaves out only names that --name cannot match") {
+  CHECK(required_name_parts("web-17") == "web-17");
+  CHECK(required_name_parts(".*-17\\.prod") == "-17");
+  CHECK(required_name_parts("webs?-.*|db-1+") == "web,db-");
+  CHECK(required_name_parts("web-[0-9]{2}") == "web-");
+  // Every short expression over these characters, against every name of up to three letters.
+  constexpr std::string_view kSyntax = "ab.*+?|()";
+  std::vector<std::string> regexes{"", "a{0}b", "ab{0,1}", "[ab]a", "\\x61b", "(?!a)b"}, names{""};
+  for (std::size_t at = 0; names[at].size() < 3; ++at) names.insert(names.end(), {names[at] + 'a', names[at] + 'b'});
+  for (std::size_t at = 0; at < regexes.size() && regexes.size() < 3000; ++at) {
+    for (const char c : kSyntax) regexes.push_back(regexes[at] + c);
+  }
+  for (const std::string& text : regexes) {
+    const std::string parts = required_name_parts(text);
+    if (parts.empty()) continue;
+    const auto regex = parse_regex(text, "--name");
+    if (!regex) continue;
+    std::string any_part = parts;
+    std::ranges::replace(any_part, ',', '|');
+    const std::regex wanted(any_part);
+    for (const std::string& name : names) {
+      if (std::regex_match(name, regex.value())) CHECK_MESSAGE(std::regex_search(name, wanted), text, " ", name);
+    }
+  }
+}
+
 TEST_CASE("no text of a member keeps a regular expression busy, and no expression overflows the stack") {
   CHECK_FALSE(std::regex_match(std::string(200, 'a'), parse_regex("([a-z]+-?)+\\.prod", "--tag").value()));
   CHECK_FALSE(parse_regex("(a)\\1", "--tag"));

@@ -214,6 +214,13 @@ class Failures(unittest.TestCase):
         self.assertIn(b"not sent, because 12 others wait", refused.stderr)
         self.assertEqual(sorted(send.result().returncode for send in sends), [0] * 12 + [1])
 
+    def test_members_by_name(self):
+        c = self.cluster().form(2)
+        own = c.ask("n1", "status")["id"]
+        for match, names in (("2", ["n2"]), ("x,n", ["n1", "n2"]), (own, ["n1"]), ("x", [])):
+            self.assertEqual([m["name"] for m in c.ask("n1", "members?usable=true&match=" + match)], names)
+        self.assertEqual([m["name"] for m in json.loads(c.ok("n1", "members", "--json", "--name", "x|.2"))], ["n2"])
+
     def test_followers_do_not_stop_a_leave(self):
         c = self.cluster().form(1)
         status = b""

@@ -6,6 +6,7 @@
 import http.server
 import json
 import os
+import select
 import signal
 import socketserver
 import struct
@@ -27,13 +28,17 @@ def member(name, number, **fields):
             "usable": True, "self": number == 1, "tags": {}, "since_ms": 3_600_000, **fields}
 
 
-class MockAgent(socketserver.UnixStreamServer):
+class MockAgent(socketserver.ThreadingUnixStreamServer):
+    daemon_threads = True
+
     class Handler(http.server.BaseHTTPRequestHandler):
         protocol_version = "HTTP/1.1"
 
         def do_GET(self):
             agent, path = self.server, urllib.parse.urlsplit(self.path).path
             agent.looks += path == "/v1/members"
+            if path == "/v1/changes":
+                return self.await_change()
             answer = {"/v1/status": [agent.status], "/v1/members": [agent.members], "/v1/state": agent.state,
                       "/v1/addresses": [agent.addresses()],
                       "/readyz": [{"error": "this node is leaving the cluster"} if agent.is_leaving else {}]}[path]
@@ -42,6 +47,18 @@ class MockAgent(socketserver.UnixStreamServer):
             self.send_header("Content-Length", str(len(body)))
             self.end_headers()
             self.wfile.write(body)
+
+        def await_change(self):
+            """Refuses unless the test has set a digest, so that `render` polls."""
+            agent = self.server
+            if agent.digest is None:
+                return self.send_error(503)
+            notices, line = agent.notices, json.dumps({"digest": agent.digest}).encode() + b"\n"
+            self.wfile.write(b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n%x\r\n%s\r\n" % (len(line), line))
+            agent.checks += 1
+            while agent.notices == notices and not select.select([self.connection], [], [], 0.02)[0]:
+                pass
+            self.wfile.write(b"0\r\n\r\n")
 
         def log_message(self, *_):
             pass
@@ -52,6 +69,7 @@ class MockAgent(socketserver.UnixStreamServer):
         self.status = {"id": "1", "generation": "1", "joined": True, "uptime_ms": 3_600_000}
         self.members = [member("a", 1), member("b", 2)]
         self.state, self.is_leaving, self.looks = [], False, 0
+        self.digest, self.notices, self.checks = None, 0, 0
         threading.Thread(target=self.serve_forever, args=[0.05], daemon=True).start()
 
     def addresses(self):
@@ -151,6 +169,21 @@ class Render(RenderTest):
         self.write("template", "{{#members}}{{address}}={{state.w}}{{/members}}")
         render.send_signal(signal.SIGHUP)
         self.wait_for("192.0.2.1=1")
+
+    def test_it_reads_the_members_only_after_a_change(self):
+        agent = self.agent
+        agent.digest = "1"
+        self.follow(self.write("names", NAMES), "mock", "out")
+        wait(lambda: self.read("out") == "a b ", 30)
+        wait(lambda: agent.checks > agent.looks + 1, 30)  # two checks without a look
+        agent.members.append(member("c", 3))
+        agent.notices += 1
+        wait(lambda: self.read("out") == "a b c ", 30)
+        agent.members.pop(1)
+        agent.digest = "2"
+        wait(lambda: self.read("out") == "a c ", 30)
+        self.write("out", "edited")
+        wait(lambda: self.read("out") == "a c ", 30)
 
     def test_the_commands_of_one_directory_never_overlap(self):
         command = "echo begin >> runs; sleep 600 & echo $! >> daemons; sleep 0.5; echo end >> runs"

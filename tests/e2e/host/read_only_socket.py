@@ -5,6 +5,7 @@
 """
 import json
 import os
+import select
 import shutil
 import socket
 import stat
@@ -14,7 +15,7 @@ import unittest
 from agents import AdminConnection, wait
 from rendering import RenderTest
 
-SERVED = {"/v1/addresses",
+SERVED = {"/v1/addresses", "/v1/changes",
           "/v1/members", "/v1/status", "/v1/why", "/v1/peers", "/v1/rtt", "/v1/distances", "/v1/sites", "/v1/state",
           "/v1/state/get", "/v1/view", "/v1/leader", "/v1/owners", "/v1/lease", "/v1/metrics", "/metrics", "/healthz",
           "/readyz"}
@@ -72,6 +73,29 @@ class ReadOnlySocket(RenderTest):
                                           '"{{tags.weight}}"{{/leader}}]')
         self.assertEqual(json.loads(self.place.run("render", template, "--dir", self.shared)), ["n1", text, "1; }"])
         self.assertEqual(json.loads(self.place.run("render", template, "--role", "db", "--dir", self.shared)), [])
+
+    def test_the_stream_of_changes_ends_at_a_change_and_not_at_an_event(self):
+        self.start()
+        own = ["--dir", self.place.path("n1")]
+
+        def follow():
+            connection = AdminConnection(os.path.join(self.shared, "agent.sock"), timeout=60)
+            self.addCleanup(connection.close)
+            connection.request("GET", "/v1/changes?addresses=true")
+            stream = connection.getresponse()
+            return stream, json.loads(stream.readline())["digest"]
+
+        def survives_event():
+            stream, digest = follow()
+            self.place.run("event", "deploy", *own)
+            return follow()[1] == digest and not select.select([stream], [], [], 0.2)[0]
+
+        self.assertTrue(any(survives_event() for _ in range(6)))  # the first view may still arrive
+        stream, digest = follow()
+        self.place.run("state", "set", "load", "1", *own)
+        self.assertEqual(stream.read(), b"")
+        self.place.run("tags", "--set", "weight=2", *own)
+        wait(lambda: follow()[1] != digest, 20)
 
     def test_its_clients_leave_the_admin_socket_free(self):
         self.start()

@@ -77,6 +77,9 @@ TEST_CASE("paths, methods and mistakes") {
       {"GET", "/v1/members?state=alive", "", 400, ""},
       {"GET", "/v1/members?usable=false", "", 400, ""},
       {"GET", "/v1/members?healthy=web,", "", 400, ""},
+      {"GET", "/v1/members?match=db,1", "", 200, ""},
+      {"GET", "/v1/members?match=db", "", 200, ""},
+      {"GET", "/v1/members?match=db,", "", 400, ""},
       {"GET", "/v1/log", "", 409, ""},  // this node keeps none
       {"GET", "/v1/peers", "", 200, ""},
       {"GET", "/v1/audit?name=nobody", "", 404, ""},
