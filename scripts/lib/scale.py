@@ -13,8 +13,10 @@ from typing import Any
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "tests", "e2e", "helpers"))
 import agents as e2e  # type: ignore[import]  # noqa: E402
+import scale_commands  # noqa: E402
 
 PARTS = ("join", "idle", "pause", "vanish")
+COMMANDS = "commands"  # a further part, which runs only on request
 CHURN = 10  # joins a second, and as many leaves
 SIMULATED = 1000  # the size at which the idle traffic is compared with the simulator's
 TRAFFIC_TOLERANCE = 0.1
@@ -70,8 +72,16 @@ class Cluster:
         counters = self.status()["counters"]
         return {name: int(counters[name]) for name in ("datagrams_out", "bytes_out", "bytes_in")}
 
+    @staticmethod
+    def cpu_of(pid: int) -> float:
+        return float(e2e.cpu_seconds(pid))
+
+    @staticmethod
+    def wait(condition: Any, what: str) -> None:
+        e2e.wait(condition, 2 * PATIENCE, what)
+
     def cpu(self) -> float:
-        return float(e2e.cpu_seconds(self.pid))
+        return self.cpu_of(self.pid)
 
     def loop_cpu(self) -> float:
         with open(f"/proc/{self.pid}/schedstat", encoding="ascii") as stat:
@@ -85,7 +95,7 @@ class Cluster:
         checks = float(self.tell("verify"))
         config = self.place.path("agent.toml")
         with open(config, "w", encoding="ascii") as file:
-            file.write("members_max = 16384\n")
+            file.write("members_max = 16384\n" + scale_commands.CONFIG)
         begun = time.monotonic()
         self.pid = self.place.start("agent", more=["--config", config, "--join", f"127.1.0.1:{self.port}"]).pid
         e2e.wait(lambda: self.get("/readyz"), PATIENCE, "the join")
@@ -180,7 +190,8 @@ ROWS = (
 def print_table(figures: dict[int, dict[str, float]]) -> None:
     first = next(iter(figures.values()))
     print(f"\n{'Members (ratio to the first column)':44}" + "".join(f"{size:>18,}" for size in figures))
-    for name, label, digits, floor in ROWS:
+    listed = {row[0] for row in ROWS}
+    for name, label, digits, floor in (*ROWS, *((name, name, 1, name) for name in first if name not in listed)):
         if name not in first:
             continue
         cells = []
@@ -211,12 +222,14 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("programs", help="the directory with quorumor, quorumor-crowd and quorumor-sim")
     parser.add_argument("sizes", nargs="*", type=int, default=[100, 1000, 10000], help="the first is the floor")
-    parser.add_argument("--only", default=",".join(PARTS), help="parts, from %(default)s; the join always runs")
+    parser.add_argument("--only", default=",".join(PARTS), help="from %(default)s,commands; the join always runs")
     parser.add_argument("--seconds", type=float, default=30, help="of the idle part; the pause part takes a third")
     given = parser.parse_args()
     parts = given.only.split(",")
-    if not set(parts) <= set(PARTS):
-        parser.error(f"--only takes {', '.join(PARTS)}")
+    if not set(parts) <= {*PARTS, COMMANDS}:
+        parser.error(f"--only takes {', '.join(PARTS)} and {COMMANDS}")
+    if COMMANDS in parts and ("vanish" in parts or "pause" in parts or min(given.sizes) < 100):
+        parser.error(f"the part {COMMANDS} needs at least 100 members, and cannot run with pause or vanish")
     if not all(10 <= size <= 16000 for size in given.sizes) or given.seconds <= 0:
         parser.error("a size must be 10 to 16000, and --seconds positive")
     e2e.end_well_on_signals()
@@ -239,6 +252,8 @@ def main() -> int:
         measure(lambda cluster: cluster.pause(given.seconds / 3), 1)
     if "vanish" in parts:
         measure(Cluster.vanish, len(clusters))
+    if COMMANDS in parts:
+        measure(lambda cluster: scale_commands.measure(cluster, given.seconds), 1)
     print_table(figures)
     print(f"\n{watchdog.verdict()}")
     is_sound = not any(own.get("unfailed") for own in figures.values())
