@@ -50,4 +50,5 @@ const (
 	NoticeAccessRefused     NoticeKind = "access_refused"
 	NoticeSignersAwaited    NoticeKind = "signers_awaited"
 	NoticeRotationOverdue   NoticeKind = "rotation_overdue"
+	NoticeMissed            NoticeKind = "missed"
 )

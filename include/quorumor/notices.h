@@ -71,6 +71,7 @@ enum class NoticeKind {
   access_refused = 43,
   signers_awaited = 44,
   rotation_overdue = 45,
+  missed = 46,
 };
 const char* to_string(NoticeKind kind) noexcept;  // the enumerator's name
 
@@ -107,6 +108,8 @@ const char* to_string(NoticeKind kind) noexcept;  // the enumerator's name
 //   access_refused     an allow rule has refused what a member sent; reported at a limited rate
 //   signers_awaited    an event waits until as many members have sent it as its allow rule needs
 //   rotation_overdue   this keymaster cannot rotate, and the newest key is too old
+//   missed             events of `member` can no longer be delivered here: catch up by other means. `reason` starts
+//                      with "perhaps" if this node cannot know
 // Kinds about this process, with a `reason` for an operator to read:
 //   note               information
 //   error              an operator must fix it: a file that cannot be written (this node tries again), or a callback

@@ -187,6 +187,7 @@ typedef enum quorumor_notice_kind {
   QUORUMOR_NOTICE_ACCESS_REFUSED = 43,
   QUORUMOR_NOTICE_SIGNERS_AWAITED = 44,
   QUORUMOR_NOTICE_ROTATION_OVERDUE = 45,
+  QUORUMOR_NOTICE_MISSED = 46,
 } quorumor_notice_kind;
 
 // A change or a problem.

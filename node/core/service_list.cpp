@@ -17,7 +17,6 @@
 #include "services/crashes/crashes.h"
 #include "services/events/outbox.h"
 #include "services/events/queries.h"
-#include "services/events/restarts.h"
 #include "services/events/sync_progress.h"
 #include "services/failures/failure_digest.h"
 #include "services/federation/federation.h"
@@ -47,8 +46,7 @@ std::span<const ServiceDeclaration* const> declared_services() noexcept {
       &AdmissionVerdicts::kDeclaration,
       &Broadcast::kDeclaration,
       &Payloads::kDeclaration,
-      &SyncProgress::kDeclaration,
-      &Restarts::kDeclaration,
+      &SyncProgress::kDeclaration,  // it must hear of a frame before Events does
       &Events::kDeclaration,
       &Queries::kDeclaration,
       &Messages::kDeclaration,

@@ -54,8 +54,9 @@ constexpr std::string_view kNoticeKindNames[] = {
     "access_refused",
     "signers_awaited",
     "rotation_overdue",
+    "missed",
 };
-static_assert(std::size(kNoticeKindNames) == static_cast<std::size_t>(NoticeKind::rotation_overdue) + 1);
+static_assert(std::size(kNoticeKindNames) == static_cast<std::size_t>(NoticeKind::missed) + 1);
 
 }  // namespace
 

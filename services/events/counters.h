@@ -12,6 +12,7 @@ inline constexpr ServiceCounter kEventCounters[] = {
     {"events_too_old", "User events older than the exact record of deliveries."},
     {"events_over_quota", "User events dropped by their sender's rate limit."},
     {"events_without_payload", "User events that ended undelivered, because their large payload had not arrived."},
+    {"events_missed", "Notices that events of a member can no longer be delivered here."},
     {"events_not_handed_over",
      "User events of this node, or of members that are gone, that no other member had confirmed when it left."},
     {"events_wanted", "Requests for missed user events."},

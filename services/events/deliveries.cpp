@@ -36,21 +36,30 @@ Sequence Deliveries::next(const NodeId& origin, Generation generation) const noe
   return last.generation == generation ? last.sequence.next().value_or(last.sequence) : Sequence{};
 }
 
-void Deliveries::add(const NodeId& origin, EventPosition at) {
-  if (has(origin, at)) return;
+bool Deliveries::has(const NodeId& origin, EventRange range) const noexcept {
+  const auto found = origins_.find(origin);
+  if (found == origins_.end()) return false;
+  const auto after = first_after(found->second, range.first);
+  return after != found->second.begin() && range.last <= std::prev(after)->last;
+}
+
+std::optional<EventRange> Deliveries::first_beyond(const NodeId& origin, EventPosition at) const noexcept {
+  const auto found = origins_.find(origin);
+  if (found == origins_.end()) return std::nullopt;
+  const auto range = std::ranges::upper_bound(found->second, at, {}, &Range::last);
+  return range != found->second.end() ? std::optional<EventRange>(*range) : std::nullopt;
+}
+
+void Deliveries::add(const NodeId& origin, EventRange range) {
+  if (has(origin, range)) return;
   Ranges& ranges = origins_[origin];
-  auto range = ranges.insert(first_after(ranges, at), Range{{at, at}, s_.now});
-  ++ranges_;
-  if (const auto above = std::next(range); above != ranges.end() && is_followed_by(at, above->first)) {
-    range->last = above->last;
-    range = std::prev(ranges.erase(above));
-    --ranges_;
-  }
-  if (range != ranges.begin() && is_followed_by(std::prev(range)->last, at)) {
-    range->first = std::prev(range)->first;
-    ranges.erase(std::prev(range));
-    --ranges_;
-  }
+  const auto is_apart = [](EventPosition one, EventPosition next) { return one < next && !is_followed_by(one, next); };
+  const auto first =
+      std::ranges::partition_point(ranges, [&](const Range& r) { return is_apart(r.last, range.first); });
+  const auto end = std::find_if(first, ranges.end(), [&](const Range& r) { return is_apart(range.last, r.first); });
+  if (first != end) range = {std::min(range.first, first->first), std::max(range.last, std::prev(end)->last)};
+  ranges_ = ranges_ + 1 - static_cast<std::size_t>(end - first);
+  ranges.insert(ranges.erase(first, end), Range{range, s_.now});
   if (ranges.size() > EventSnapshot::kRangesOfOrigin) merge_lowest(ranges, /*count=*/2);
   unwritten_.insert(origin);
   s_.snapshot_dirty = true;

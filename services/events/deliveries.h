@@ -20,6 +20,7 @@
 #include "membership/table/event_snapshot.h"
 
 #include <map>
+#include <optional>
 #include <set>
 
 namespace quorumor {
@@ -27,6 +28,9 @@ namespace quorumor {
 class Deliveries {
  public:
   static constexpr Duration kKept = kEventTtlMax + 10min;
+
+  // No event has this position. A range that begins here includes what an origin has sent before this node knew it.
+  static constexpr EventPosition kBeforeAll{Generation{}, Sequence{1}};
 
   using Needs = quorumor::Needs<ReadsClock, ReadsTable, UsesSnapshot>;
 
@@ -39,7 +43,11 @@ class Deliveries {
   };
   Verdict judge(const NodeId& origin, EventPosition at) const noexcept;
   bool has(const NodeId& origin, EventPosition at) const noexcept { return judge(origin, at) != Verdict::news; }
-  void add(const NodeId& origin, EventPosition at);
+  bool has(const NodeId& origin, EventRange range) const noexcept;  // all of it
+  void add(const NodeId& origin, EventPosition at) { add(origin, EventRange{at, at}); }
+  void add(const NodeId& origin, EventRange range);
+  // The origin's first range that ends after `at`.
+  std::optional<EventRange> first_beyond(const NodeId& origin, EventPosition at) const noexcept;
   void forget(const NodeId& origin);
   // The sequence after the last one delivered in this generation; 0 if there is none.
   Sequence next(const NodeId& origin, Generation generation) const noexcept;

@@ -19,16 +19,17 @@ struct EventGaps::Before {
 
 // --- what is missing -------------------------------------------------------------------------------------------------
 
-void EventGaps::on_taken(Member& origin, Sequence sequence) {
-  const auto found = std::lower_bound(gaps_.begin(), gaps_.end(), Before::Key{origin.id(), sequence}, Before{});
-  if (found != gaps_.end() && found->origin == origin.id() && found->sequence == sequence) {
-    if (found->tries > 0) ++counters_["events_recovered"];
-    gaps_.erase(found);
+void EventGaps::on_taken(Member& origin, Sequence first, Sequence last) {
+  const auto begin = std::lower_bound(gaps_.begin(), gaps_.end(), Before::Key{origin.id(), first}, Before{});
+  auto end = begin;
+  for (; end != gaps_.end() && end->origin == origin.id() && end->sequence <= last; ++end) {
+    if (end->tries > 0) ++counters_["events_recovered"];
   }
+  gaps_.erase(begin, end);
   EventsTaken& taken = origin.own_events();
-  if (sequence < taken.shown) return;
-  notice(origin, taken.shown, sequence, false);
-  taken.shown = sequence.next().value_or(sequence);
+  if (last < taken.shown) return;
+  notice(origin, std::min(taken.shown, first), first, false);
+  taken.shown = last.next().value_or(last);
   taken.noticed = std::max(taken.noticed, taken.shown);
 }
 
@@ -48,11 +49,7 @@ void EventGaps::on_stated(Member& origin, std::uint32_t next) {
 
 // Whatever is missing from `begin` to before `end`, and of that no more than the newest.
 void EventGaps::notice(Member& origin, Sequence begin, Sequence end, bool is_stated) {
-  EventsTaken& taken = origin.own_events();
-  if (!s_.joined && !s_.rejoins) {
-    taken.told = std::max(taken.told, end);  // history, for which no event behind it waits
-    return;
-  }
+  if (!s_.joined && !s_.rejoins) return;
   const bool is_doubted = s_.now < doubted_until_[origin] || s_.quotas.floods(s_.now, origin);
   const std::uint64_t missing = std::min<std::uint64_t>(end.value - begin.value, is_doubted  ? kDoubted
                                                                                  : is_stated ? kStated
@@ -65,7 +62,7 @@ void EventGaps::notice(Member& origin, Sequence begin, Sequence end, bool is_sta
 
 bool EventGaps::is_missing(const Member& origin, Sequence sequence) const {
   const EventKey key{origin.id(), {origin.core->core.at.generation, sequence}};
-  return store_.find(key) == nullptr && !deliveries_.has(key.origin, key.at);
+  return !store_.covering(key) && !deliveries_.has(key.origin, key.at);
 }
 
 void EventGaps::add(const Member& origin, Sequence sequence, bool is_stated) {

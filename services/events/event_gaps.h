@@ -56,8 +56,8 @@ class EventGaps {
   EventGaps(const Needs& needs, EventCounters counters, Sender& sender, EventStore& store, Deliveries& deliveries)
       : s_(needs), counters_(counters), sender_(sender), store_(store), deliveries_(deliveries) {}
 
-  // Requires: this event of the origin's current generation has just been taken.
-  void on_taken(Member& origin, Sequence sequence);
+  // Requires: these events of the origin's current generation have just been taken, in one record.
+  void on_taken(Member& origin, Sequence first, Sequence last);
   // `next`: the low half of the origin's next sequence, as an authenticated frame of the origin states it.
   void on_stated(Member& origin, std::uint32_t next);
   void on_erase(const Member& origin);

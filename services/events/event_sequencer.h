@@ -1,29 +1,32 @@
-// A reordering buffer: delivers each origin's events in the order in which they were sent. It is a cursor over the
-// event store. It keeps a key and a deadline for each waiting event, and builds the delivery when the event's turn has
-// come. So the store's limits bound it, and rights are judged at that time.
+// A reordering buffer: delivers each origin's events in the order in which they were sent, and never an earlier one
+// after a later one. It keeps a key for each waiting event, and builds the delivery from the store at the event's turn.
+// So the store's limits bound it, and rights are judged at that time.
 //
 // Terms:
-// * An event is complete once this node has its payload. Its deadline is `wait_max` after that.
-// * An event is passed once it is delivered, or a later one has skipped it.
-// * History is what a running origin sent before this node knew that process (EventsTaken::told).
+// * An event is *complete* once this node has its payload.
+// * Queries and events with several signers are *unordered*. They take their turn like other events, but wait only
+//   until a deadline, and are never too late.
+// * The *backlog* is the events that arrive while this node catches up (sync_progress.h).
 //
-// The rule: deliver a complete event when nothing earlier of its origin is stored and not yet passed, and its
-// predecessor is passed or known to be history. At its deadline, deliver the origin's earlier complete events, skip the
-// others, and deliver this one.
+// Rules:
+// * An origin's first event in the queue has its turn when it is complete, and no gap is before it (event_cursors.h).
+// * An incomplete event is missed when its TTL ends. If its download stalls for kStalled while a later event waits, it
+//   is missed then.
+// * Among origins, the earliest sending time goes first. An event of the backlog also makes the later events of other
+//   origins wait, for kBacklogWait at most.
+// * While syncs may still bring earlier events, an event waits for them, for SyncProgress::wait_max at most. A carrier
+//   of a forwarded event also waits that long for other pools' orders, because they may revoke its sender.
 //
-// Nothing is known to be history while this node is catching up (sync_progress.h), or just after the origin has
-// restarted (restarts.h). A skipped event returns to the queue once it is complete, so no later event overtakes it
-// again. It then also waits for earlier skipped events. A carrier of a forwarded event also waits for other pools'
-// orders that are on their way, because they may revoke its sender.
+// An event is recorded (deliveries.h) only at its turn. After a restart, a sync brings the waiting ones again.
 //
-// An event is recorded (deliveries.h) only when it is delivered. After a restart, a sync brings the waiting ones again.
-//
-// An attacker can still: delay and reorder its own events, and delay forwarded events until their deadlines.
+// An attacker can still: delay its own events, and delay forwarded events by one wait. If the rules admit it, it can
+// delay all events at a node that catches up by kBacklogWait.
 #pragma once
 
 #include "services/events/cosigned_events.h"
-#include "services/events/event_gaps.h"
+#include "services/events/event_cursors.h"
 
+#include <functional>
 #include <map>
 #include <set>
 
@@ -31,69 +34,97 @@ namespace quorumor {
 
 class EventSequencer {
  public:
-  static constexpr Duration kPatience = 2s;  // for the answer to a request for a missing event
-  static Duration wait_max(Duration gossip_interval) noexcept {
-    return EventGaps::kGrace * gossip_interval + kPatience;
-  }
+  static constexpr Duration kStalled = 30s;
+  static constexpr Duration kBacklogWait = 60s;
+  static constexpr Duration kRecheckEvery = 250ms;  // while an event or a cursor waits
 
-  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, UsesTable, UsesEffects, ReadsServices>;
+  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsTable, UsesEffects>;
+  struct Parts {
+    EventStore& store;
+    Deliveries& deliveries;
+    const SyncProgress& syncs;
+    EventCursors& cursors;
+    MissedEvents& missed;
+    const LargeEvents& large;
+    QuorumEvents& quorum;
+    CosignedEvents& cosigned;
+    EventGate& gate;
+  };
+  // Gives a delivery its payloads. False if one is missing: `add` or `lose` follows then.
+  using Gather = std::function<bool(Delivery&)>;
 
-  EventSequencer(const Needs& needs, EventStore& store, Deliveries& deliveries, QuorumEvents& quorum,
-                 CosignedEvents& cosigned, EventGate& gate)
-      : s_(needs), store_(store), deliveries_(deliveries), gate_(gate), quorum_(quorum), cosigned_(cosigned) {}
+  EventSequencer(const Needs& needs, const Parts& parts, Gather gather);
 
   // These three require that the event is verified and not delivered.
-  // The event is complete. False if it was already.
+  // The event is complete. False if it was already, or comes too late.
   bool add(const Delivery& event);
-  // The event lacks its payload. `add` or `give_up` must follow.
+  // The event lacks its payload. `add`, `lose` or `give_up` must follow.
   void await(const Delivery& event);
   // The event has nothing to deliver. It still takes its turn, so that its successor waits for missing earlier events.
   void add_placeholder(const EventKey& key);
 
-  // An incomplete event has ended. False if it was not awaited.
+  // An incomplete event has ended, and is missed. False if it was not awaited.
+  bool lose(const EventKey& key);
+  // An incomplete event needs no delivery. False if it was not awaited.
   bool give_up(const EventKey& key);
   // The store is about to drop this event.
   void on_drop(const EventKey& key);
   // Delivers the events whose turn has come. Called once all events of a call are added.
   void advance();
   void on_timer();
-  std::optional<Instant> next_deadline() const noexcept { return due_; }
-  std::size_t size() const noexcept { return deadlines_.size(); }  // of complete events that wait
+  std::optional<Instant> next_deadline() const;
+  std::size_t size() const noexcept;  // the number of complete events that wait
 
  private:
+  enum class State : std::uint8_t { incomplete, complete, placeholder };
   struct Waiting {
-    std::optional<Instant> deadline{};  // empty while the event is incomplete
-    bool is_placeholder = false;
+    State state = State::incomplete;
+    EventPosition last{};  // of the positions that the event covers
+    Instant arrived{}, until{};
+    WallTime sent_at{};
+    Instant holds_others_until{};       // only in the backlog
+    std::optional<Instant> deadline{};  // of a complete, unordered event
+    bool is_ordered = false;
+    bool is_query = false;
     bool is_carrier = false;
-    bool was_skipped = false;
-    // Delivery::large and a fetched Delivery::payload. The payload service may evict them during the wait.
-    Payload large{}, small{};
+    bool has_payload = false;   // in the payload service, which may evict it during the wait
+    bool was_complete = false;  // and it has been counted
+    bool is_wanted = false;     // by the application, when its download began
   };
+  using Queue = std::map<EventKey, Waiting>;
+  enum class Turn : std::uint8_t { now, later, stalled };
 
-  void begin_wait(const EventKey& key, Waiting waiting, Duration wait);
-  Waiting remove(const EventKey& key);
+  Waiting* enter(const EventKey& key);
+  Waiting* enter(const Delivery& event);
+  void set_state(const EventKey& key, Waiting& waiting, State state);
+  void remove(Queue::iterator at);
   void plan_advance();
-  EventsTaken* progress_of(const EventKey& key);
-  // True if another pool's orders may still arrive that were sent around this time.
-  bool expects_orders(WallTime sent_at) const;
-  bool follows_skipped(const EventKey& key) const;
-  Instant turn_at(const EventKey& key, const Waiting& waiting);
-  void pass_through(const EventKey& last);
+  Queue::iterator first_of(const NodeId& origin);
+  Turn turn_of(const EventKey& key, const Waiting& waiting);
+  bool awaits_syncs(const Waiting& waiting) const;
+  bool is_in_the_way(const EventKey& key) const;
+  void miss(Queue::iterator at);
+  void keep_payloads();
   void pass(const EventKey& key);
-  void deliver(const EventKey& key, const Waiting& waiting);
+  bool deliver(const EventKey& key);
+  void hand_on(const EventKey& key, Delivery event);
 
   Needs s_;
   EventStore& store_;
   Deliveries& deliveries_;
-  EventGate& gate_;
+  const SyncProgress& syncs_;
+  EventCursors& cursors_;
+  MissedEvents& missed_;
+  const LargeEvents& large_;
   QuorumEvents& quorum_;
   CosignedEvents& cosigned_;
-  std::map<EventKey, Waiting> waiting_;  // the queue
-  std::set<EventKey> skipped_;           // incomplete events that have left the queue
+  EventGate& gate_;
+  Gather gather_;
+  Queue waiting_;
   std::set<std::pair<Instant, EventKey>> deadlines_;
   std::set<EventKey> incomplete_orders_;
   bool is_advance_planned_ = false;
-  std::optional<Instant> due_;
+  Instant recheck_at_, keep_payloads_at_;
 };
 
 }  // namespace quorumor

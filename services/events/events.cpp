@@ -168,7 +168,11 @@ Events::Events(const ServiceHost& host)
       large(host, host.services.get<Payloads>(), store, [this](const EventKey& key) { on_payload(key); }),
       quorum(host, EventCounters(host.own_counters), host.transitions, store, deliveries, gate, large),
       cosigned(host, store, deliveries, quorum, gate),
-      order(host, store, deliveries, quorum, cosigned, gate),
+      missed(host, EventCounters(host.own_counters), store, gate),
+      cursors(host, host.services.get<SyncProgress>(), store, deliveries, missed),
+      order(host,
+            {store, deliveries, host.services.get<SyncProgress>(), cursors, missed, large, quorum, cosigned, gate},
+            [this](Delivery& delivery) { return gather(delivery); }),
       s_(host),
       budget_(host.quotas.channel_of(kEventBudgets[0])),
       counters_(host.own_counters),
@@ -176,12 +180,17 @@ Events::Events(const ServiceHost& host)
       tree_(host.services.get<Broadcast>()),
       payloads_(host.services.get<Payloads>()),
       zones_(host.services.get<Zones>()),
-      handover_(host, counters_, store) {
+      handover_(host, counters_, store),
+      absence_(host, host.sender, host.services.get<SyncProgress>(), cursors, missed) {
   store.on_drop([this](const EventKey& key, const EventStore::Held& held) {
     quorum.on_drop(key, held);
     order.on_drop(key);
     inbox.on_drop(key);
   });
+  inbox.on_expired = [this](const Delivery& event) {
+    if (!event.origin_pool.empty()) return missed.report(event.id, event.origin_pool + "/" + event.name, Loss::no_room);
+    if (missed.concerns(event)) missed.report(event.id, event.name, Loss::no_room);
+  };
 }
 
 void Events::on_want(const WantItem& item, FunctionRef<void(const Rumor&)> add) {
@@ -190,6 +199,7 @@ void Events::on_want(const WantItem& item, FunctionRef<void(const Rumor&)> add) 
 
 // Members that know a flooder's new process take no events of its former one.
 void Events::on_restart(const Member& member) {
+  cursors.on_restart(member);
   if (s_.quotas.floods_by_choice(s_.now, member)) withdraw(member.id());
 }
 
@@ -199,10 +209,16 @@ void Events::on_term(const Succession& succession) {
   for (const NodeId& origin : store.keep_members(succession)) withdraw(origin);
 }
 
-void Events::on_erase(const Member& member) { gaps.on_erase(member); }
+void Events::on_erase(const Member& member) {
+  gaps.on_erase(member);
+  absence_.on_erase(member);
+}
 
 void Events::on_frame(Member& sender, const std::optional<Endpoint>& /*from*/, const Message& message) {
   gaps.on_stated(sender, message.next_event);
+  absence_.note_return();
+  absence_.on_heard(sender);
+  cursors.on_stated(sender, message.next_event);
 }
 
 void Events::on_awaited_frame(const Member& sender, const Message& message) {
@@ -212,8 +228,14 @@ void Events::on_awaited_frame(const Member& sender, const Message& message) {
 
 void Events::on_effect(const Effect& effect) {
   if (std::holds_alternative<EventsHeld>(effect)) order.advance();
+  if (const auto* const held = std::get_if<RecordHeld>(&effect); held != nullptr && held->kind == RumorKind::core) {
+    absence_.note_return();
+    if (const Member* const member = s_.table.find(held->id)) cursors.on_claim(*member);
+  }
   if (const auto* const ended = std::get_if<StreamEnded>(&effect)) {
     handover_.on_stream_ended(*ended);
+    const bool is_sync = ended->succeeded && ended->purpose != StreamPurpose::probe && ended->peer_has_ring;
+    if (is_sync) cursors.on_synced(ended->peer, ended->began);
     order.advance();  // events may have waited for this sync
   }
 }
@@ -229,6 +251,9 @@ void Events::on_timer() {
   gaps.on_timer();
   large.on_timer();
   quorum.on_timer();
+  absence_.on_timer();
+  missed.on_timer();
+  cursors.on_timer();
   if (has_restored_own_ && s_.joined) resume_own();
 }
 
@@ -239,6 +264,7 @@ std::optional<Instant> Events::next_deadline() const {
   keep_earlier(earliest, large.next_deadline());
   keep_earlier(earliest, quorum.next_deadline());
   keep_earlier(earliest, order.next_deadline());
+  keep_earlier(earliest, missed.next_deadline());
   return earliest;
 }
 
@@ -317,12 +343,15 @@ IntakeResult Events::judge(const EventHeader& event, const Signer& signer, const
   if (const auto* const held = store.find(key_in_store(event))) return meet_again(event, signer, held->rumor(), rumor);
   if (!in_time(event)) {
     ++counters_["events_out_of_time"];
+    if (event.at > s_.wall_now()) cursors.on_deferred(key_in_store(event), EventCursors::Deferral::from_future);
     if (origin != nullptr) warn_of_clock(event, *origin, rumor);
     return IntakeResult::known;
   }
   if (event_payload_digest(rumor.payload) != event.payload_digest) return IntakeResult::refused;
   if (!is_within_limits(event, origin, is_by_origin)) {
     if (!is_delivered(event)) ++counters_["events_over_quota"];
+    const bool may_come = store.has_room(event.origin) && (origin == nullptr || !s_.quotas.floods(s_.now, *origin));
+    if (may_come) cursors.on_deferred(key_in_store(event), EventCursors::Deferral::over_limit);
     return IntakeResult::known;
   }
   return check_signer(s_, *signer, event.serial, SignDomain::event, rumor);
@@ -385,7 +414,7 @@ void Events::on_call_end() {
 // An origin delivers its event when it sends it. Only its quorum statements may still be open after a restart.
 bool Events::is_delivered(const EventHeader& event) const noexcept {
   if (event.origin == s_.id() && event.policy != EventPolicy::corroborated) return true;
-  return deliveries.has(event.origin, key_in_store(event).at);
+  return deliveries.has(event.origin, store.range_of(key_in_store(event)));
 }
 
 void Events::apply(const EventHeader& event, const Signer& signer, Member* origin, const RumorOffer& offer) {
@@ -412,11 +441,12 @@ void Events::apply(const EventHeader& event, const Signer& signer, Member* origi
 }
 
 void Events::deliver(const EventHeader& event, Member* origin) {
-  if (is_current(event, origin)) gaps.on_taken(*origin, event.sequence);
+  const EventKey key = key_in_store(event);
+  if (is_current(event, origin)) gaps.on_taken(*origin, event.sequence, store.range_of(key).last.sequence);
+  if (origin != s_.self) cursors.on_taken(key, is_current(event, origin) && is_fresh(event));
   // The process that asked may have ended. Otherwise deliver_question follows.
-  if (!is_current(event, origin) && event.policy == EventPolicy::question)
-    return order.add_placeholder(key_in_store(event));
-  release(store.delivery_of(key_in_store(event)));
+  if (!is_current(event, origin) && event.policy == EventPolicy::question) return order.add_placeholder(key);
+  release(store.delivery_of(key));
 }
 
 void Events::deliver_question(const EventKey& key) {
@@ -449,7 +479,7 @@ void Events::on_payload(const EventKey& key) {
   const EventStore::Held* const held = store.find(key);
   if (held == nullptr) return on_payload_lost(key);
   const bool is_statement = held->policy == EventPolicy::corroborated;
-  if (deliveries.has(key.origin, key.at) || (key.origin == s_.id() && !is_statement)) {
+  if (deliveries.has(key.origin, store.range_of(key)) || (key.origin == s_.id() && !is_statement)) {
     order.give_up(key);  // a merged range of deliveries may have covered it meanwhile
     return keep_payload(key);
   }
@@ -459,7 +489,7 @@ void Events::on_payload(const EventKey& key) {
 }
 
 void Events::on_payload_lost(const EventKey& key) {
-  if (!order.give_up(key)) return;
+  if (!order.lose(key)) return;
   ++counters_["events_without_payload"];
   if (!loss_notices_.take(s_.now, kLossNotices)) return;
   const Member* const origin = s_.table.find(key.origin);
@@ -497,7 +527,11 @@ Rumor Events::find(const NodeId& origin, Sequence sequence) const {
 
 void Events::restore(const Snapshot& snapshot) {
   if (snapshot.events) {
-    for (const auto& entry : snapshot.events->delivered) deliveries.restore(entry);
+    for (const auto& entry : snapshot.events->delivered) {
+      deliveries.restore(entry);
+      cursors.restore(entry);
+      if (entry.origin == s_.id()) continue_after(entry.ranges.back().last);
+    }
     quorum.restore(snapshot.events->agreed);
     for (const auto& own : snapshot.events->own) restore_own(own);
   } else {
@@ -509,6 +543,15 @@ void Events::restore(const Snapshot& snapshot) {
     const Sequence next = deliveries.next(member->id(), member->core->core.at.generation);
     if (next > member->core->core.next_event) member->own_events().begin(next);
   }
+  absence_.on_restored();
+}
+
+// Sequence numbers go on across a restart, so that other members notice if they lack the former process's last events.
+void Events::continue_after(EventPosition last) {
+  if (last <= own_restored_ || last.generation == Generation{} || last.generation >= s_.generation) return;
+  own_restored_ = last;
+  s_.next_event = last.sequence.next().value_or(Sequence{1});
+  cursors.pass(s_.id(), last, /*is_ordered=*/false);
 }
 
 const EventStore::Held* Events::restore_own(const EventSnapshot::Own& own) {
@@ -517,7 +560,9 @@ const EventStore::Held* Events::restore_own(const EventSnapshot::Own& own) {
   if (!decoded) return nullptr;
   const EventHeader& event = decoded.value();
   const EventKey key = key_in_store(event);
-  if (event.origin != s_.id() || event.generation >= s_.generation || !in_time(event)) return nullptr;
+  if (event.origin != s_.id() || event.generation >= s_.generation) return nullptr;
+  continue_after(key.at);
+  if (!in_time(event)) return nullptr;
   if (const EventStore::Held* const held = store.find(key)) return held;
   if (!store.has_room(event.origin)) return nullptr;
   if (own.payload.size() != event.payload_size || event_payload_digest(own.payload) != event.payload_digest)
@@ -564,6 +609,7 @@ void Events::restore_windows(const std::vector<SnapshotWindow>& windows) {
 EventSnapshot Events::save(bool all) const {
   EventSnapshot out;
   deliveries.save(out, all);
+  cursors.save(out);
   quorum.save(out, all);
   inbox.correct(out);
   return out;

@@ -3,9 +3,9 @@
 //
 // An event is valid by its signature and its time alone. It does not depend on the origin's present claim, so it
 // survives the origin's restart, leave or death. This class signs and verifies events. Its neighbours hold them
-// (event_store.h), find missing ones (event_gaps.h, event_repair.h), order them (event_sequencer.h) and record their
-// delivery (deliveries.h). Holding and delivering are separate: a restarted node holds an event again for others
-// without delivering it again.
+// (event_store.h), find missing ones (event_gaps.h, event_repair.h), order them (event_sequencer.h), record their
+// delivery (deliveries.h) and report their loss (missed_events.h). Holding and delivering are separate: a restarted
+// node holds an event again for others without delivering it again.
 //
 // Checks, cheapest first: layout, the origin's credential, the store, time, the payload's digest, room and rate limits,
 // then the signature. Nothing changes before the signature is verified, so only the origin can use up its limits.
@@ -30,6 +30,7 @@
 #include "membership/state/self_claim.h"
 #include "membership/table/snapshot.h"
 #include "services/broadcast/broadcast.h"
+#include "services/events/absence_check.h"
 #include "services/events/counters.h"
 #include "services/events/event_demand.h"
 #include "services/events/event_handover.h"
@@ -75,6 +76,8 @@ class Events final : public Service {
 
   IntakeResult on_rumor(RumorOffer& offer) override;
   void on_want(const WantItem& item, FunctionRef<void(const Rumor&)> add) override;
+  void on_member(const Member& member) override { cursors.on_member(member); }
+  void on_credential(Member& member, bool /*is_restored*/) override { absence_.on_listed(member); }
   void on_restart(const Member& member) override;
   void on_term(const Succession& succession) override;
   void on_erase(const Member& member) override;
@@ -117,6 +120,8 @@ class Events final : public Service {
   LargeEvents large;
   QuorumEvents quorum;
   CosignedEvents cosigned;
+  MissedEvents missed;
+  EventCursors cursors;
   EventSequencer order;
 
  private:
@@ -143,6 +148,7 @@ class Events final : public Service {
   void apply(const EventHeader& event, const Signer& signer, Member* origin, const RumorOffer& offer);
   void pass_on(const EventHeader& event, const Member& origin, const Rumor& rumor, const NodeId* from);
   void deliver(const EventHeader& event, Member* origin);
+  void continue_after(EventPosition last);
   void restore_windows(const std::vector<SnapshotWindow>& windows);
 
   Needs s_;
@@ -155,10 +161,12 @@ class Events final : public Service {
   EventRepair repair_{s_, store};
   EventRepair far_repair_{s_, store};  // for acks from other zones, so that liars in this zone cannot pause it
   EventHandover handover_;
+  AbsenceCheck absence_;
   Gcra loss_notices_;
   bool has_restored_own_ = false;  // until resume_own
   Gcra own_;                       // this node's own events
   EventDemand demand_;
+  EventPosition own_restored_;  // the last event of the former processes
   Instant warn_at_;
   WallTime highest_reading_;  // of the wall clock; counts until `reading_expires_at_`
   Instant reading_expires_at_;

@@ -1,5 +1,6 @@
 #include "services/events/large_events.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace quorumor {
@@ -29,7 +30,9 @@ Payload LargeEvents::await(const Delivery& delivery, const Manifest& manifest) {
   const EventKey key{delivery.id, {delivery.generation, delivery.sequence}};
   const EventStore::Held* const held = store_.find(key);
   if (held == nullptr) return nullptr;
-  if (Payload payload = payloads_.fetch(manifest, {key.origin, /*peer=*/std::nullopt, held->until})) return payload;
+  const bool awaits_turn = held->turn == EventStore::Turn::waiting;
+  const Instant until = awaits_turn ? std::max(held->until, s_.now + kKeptWhileWaiting) : held->until;
+  if (Payload payload = payloads_.fetch(manifest, {key.origin, /*peer=*/std::nullopt, until})) return payload;
   if (waiting_.empty()) recheck_at_ = s_.now + kRecheckEvery;
   waiting_.emplace(manifest.root, key);
   return nullptr;
@@ -46,7 +49,27 @@ void LargeEvents::on_payload(const Digest& root) {
 void LargeEvents::on_timer() {
   if (waiting_.empty() || s_.now < recheck_at_) return;
   recheck_at_ = s_.now + kRecheckEvery;
+  note_progress();
   for (const auto& [root, key] : std::exchange(waiting_, {})) on_ready_(key);
+}
+
+// An origin's downloads share its memory and its slots, so one that waits for another counts as moving.
+void LargeEvents::note_progress() {
+  std::map<NodeId, Progress> present;
+  for (const auto& [root, key] : waiting_) {
+    const auto view = payloads_.view(root);
+    present[key.origin].bytes += view ? view->held : 0;
+  }
+  for (auto& [origin, progress] : present) {
+    const Progress& before = progress_[origin];
+    progress.at = progress.bytes != before.bytes ? s_.now : before.at;
+  }
+  progress_ = std::move(present);
+}
+
+Instant LargeEvents::progressed_at(const NodeId& origin) const {
+  const auto found = progress_.find(origin);
+  return found != progress_.end() ? found->second.at : Instant{};
 }
 
 }  // namespace quorumor

@@ -11,13 +11,15 @@
 #include "services/events/event_store.h"
 #include "services/payloads/payloads.h"
 
+#include <map>
 #include <set>
 
 namespace quorumor {
 
 class LargeEvents {
  public:
-  static constexpr Duration kRecheckEvery = 2s;  // for events that have ended, and fetches that had no room
+  static constexpr Duration kRecheckEvery = 2s;      // for events that have ended, and fetches that had no room
+  static constexpr Duration kKeptWhileWaiting = 4s;  // a payload whose event only waits for its turn, from each use
 
   // `on_ready` gets a waiting event when its payload may be there, and calls `complete` again. It also gets a waiting
   // event that has ended, once.
@@ -31,17 +33,26 @@ class LargeEvents {
   bool complete(Delivery& delivery);
   // The same for any payload that the delivery depends on. Null while it is missing.
   Payload await(const Delivery& delivery, const Manifest& manifest);
+  // When the downloads of the origin's waiting events have last changed; zero if they have not.
+  Instant progressed_at(const NodeId& origin) const;
   void on_timer();
   std::optional<Instant> next_deadline() const { return waiting_.empty() ? std::nullopt : std::optional(recheck_at_); }
 
  private:
+  struct Progress {
+    std::size_t bytes = 0;
+    Instant at{};
+  };
+
   void on_payload(const Digest& root);
+  void note_progress();
 
   Needs<ReadsClock, ReadsSelf> s_;
   Payloads& payloads_;
   const EventStore& store_;
   std::function<void(const EventKey&)> on_ready_;
   std::set<std::pair<Digest, EventKey>> waiting_;  // by the payload's root
+  std::map<NodeId, Progress> progress_;            // of the origins in `waiting_`, at the last recheck
   Instant recheck_at_;
 };
 

@@ -286,7 +286,8 @@ void add_answer(LineQueue& lines, const QueryNews& news) {
 
 const ServiceInterface& events_interface() {
   static const ServiceInterface offered{.routes = {route_of<SendJsonEvent>(), route_of<SendUserEvent>(),
-                                                   route_of<ListWaitingEvents>(), route_of<SendQuery>()}};
+                                                   route_of<ListWaitingEvents>(), route_of<SendQuery>()},
+                                        .notices = {missed_notice_type()}};
   return offered;
 }
 

@@ -8,7 +8,7 @@
 // * Events wait while the gateway is above its event rate in the target pool. Origins take turns, and a full queue
 //   drops from the origin with the most bytes. So one flooding origin does not block the others.
 // * An event whose payload has no room in the target pool delays its origin's later events for kRoomPatience. Then
-//   the gateway logs that, and lets smaller ones overtake it, as a receiver does with a missing payload.
+//   the gateway logs that, and lets smaller ones overtake it.
 // * Each rule also carries site reports, revocations and the root's orders. New orders go before all events, so the new
 //   term's events do not overtake them, and a flood cannot hold them back. Waiting events of earlier terms are dropped.
 //
@@ -26,7 +26,7 @@ class Forwarder {
  public:
   static constexpr std::size_t kRememberedMax = 65'536;                  // events; the oldest is forgotten
   static constexpr std::size_t kQueuedBytesMax = std::size_t{64} << 20;  // for each pool
-  static constexpr Duration kRoomPatience = EventSequencer::kPatience;   // as long as a receiver waits for an event
+  static constexpr Duration kRoomPatience = 2s;
 
   struct Pool {
     std::string name{};

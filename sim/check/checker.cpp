@@ -29,6 +29,7 @@ std::vector<std::unique_ptr<Checker>> safety_checkers(const Stage& stage) {
   out.push_back(restoration_checker(shared));
   out.push_back(delivered_once_checker(shared));
   out.push_back(events_in_order_checker(shared));
+  out.push_back(events_missed_checker(shared));
   out.push_back(queries_answered_checker(shared));
   out.push_back(within_limits_checker(shared));
   out.push_back(honest_unnamed_checker());

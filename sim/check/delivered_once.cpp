@@ -13,6 +13,9 @@
 //    due while its TTL runs by every member's clock, its origin is honest, not evicted and not left out of
 //    the newest term, and the cluster holds it.
 //
+//  * An event may wait longer at a member that holds it, behind an earlier one. A member need not get an event that it
+//    has reported as missed, once it has delivered a later one or has restarted (events_missed.cpp).
+//
 // The cluster holds an event while a process runs that has sent or delivered it. When the last such process leaves, its
 // heirs hold the event, unless `leave_linger` is too short for the transfer. The checker cannot tell which heir, so
 // any process that ran at that leave may lose the event, by a crash or a leave without heirs. An origin with an intact
@@ -67,6 +70,7 @@ class DeliveredOnce final : public Checker {
     if (r.event.kind == Event::Kind::left) on_process_end(stage, r.node, !leaves_.heirs_of(stage, r.node).empty());
     const auto evicted = evicted_by(stage, r.event);
     if (evicted && !stage.cast[*evicted].is_victim) evicted_.insert(*evicted);
+    if (r.event.kind == kMissedNotice) on_missed(stage, r);
     // What a member delivers under a thief's authority counts too.
     if (event.kind != Event::Kind::user_event || stage.cast[r.node].byzantine) return;
     const Arrival now = delivery_at(stage, r);
@@ -156,11 +160,12 @@ class DeliveredOnce final : public Checker {
     bool is_promised = false;  // it was sent or delivered while no thief had its origin's authority
     Guard guard = Guard::none;
     Permits permits;
-    std::uint32_t term = 0;                      // of the origin; 0 unless the runner has sent the event
-    std::map<World::Index, Instant> holders;     // running processes, and the TTL's end there
-    std::optional<Instant> inherited_until;      // some heir of a leaver holds it
-    std::set<World::Index> heirs;                // the processes that stored it at that leave
-    std::map<World::Index, Arrival> deliveries;  // the last at each node
+    std::uint32_t term = 0;                        // of the origin; 0 unless the runner has sent the event
+    std::map<World::Index, Instant> holders;       // running processes, and the TTL's end there
+    std::optional<Instant> inherited_until;        // some heir of a leaver holds it
+    std::set<World::Index> heirs;                  // the processes that stored it at that leave
+    std::map<World::Index, std::uint64_t> missed;  // the nodes that have reported it as missed, and their boots
+    std::map<World::Index, Arrival> deliveries;    // the last at each node
   };
   // The times of a process are in seconds that it has run, without its pauses.
   struct Process {
@@ -197,6 +202,31 @@ class DeliveredOnce final : public Checker {
     return origin == kFarPool || store.find({world.id(origin), {generation, sequence}}) != nullptr;
   }
 
+  void on_missed(const Stage& stage, const Recorded& r) {
+    const World::Index origin = stage.world.find(r.event.id).value_or(World::kNobody);
+    const bool is_gateway = origin != World::kNobody && stage.cast[origin].is_gateway;
+    for (auto& [key, sent] : sent_) {
+      const bool is_named = std::get<0>(key) == kFarPool ? is_gateway : std::get<0>(key) == origin;
+      if (is_named) sent.missed.try_emplace(r.node, stage.world.boot(r.node));
+    }
+  }
+
+  // A payload that has stalled is given up even if no later event is delivered at this reader, such as a zone's.
+  bool is_given_up(const Stage& stage, World::Index reader, const Key& key, const Sent& sent) const {
+    const auto missed = sent.missed.find(reader);
+    if (missed == sent.missed.end()) return false;
+    if (missed->second != stage.world.boot(reader) || std::get<0>(key) == kFarPool) return true;
+    const auto later = sent_.upper_bound(key);
+    return later != sent_.end() && std::get<0>(later->first) == std::get<0>(key);
+  }
+
+  static bool waits_for_turn(const World& world, World::Index node, const Key& key) {
+    const auto& [origin, generation, sequence] = key;
+    const EventStore& store = look_into(world, node).services.get<quorumor::Events>().store;
+    const auto held = store.covering({world.id(origin), {generation, sequence}});
+    return held && store.find(*held)->turn == EventStore::Turn::waiting;
+  }
+
   void on_process_end(const Stage& stage, World::Index node, bool has_heirs) {
     for (auto& [key, sent] : sent_) {
       const auto holder = sent.holders.extract(node);
@@ -220,7 +250,8 @@ class DeliveredOnce final : public Checker {
       const auto readers = in_touch.remaining(stage);
       in_force(!readers.empty());
       for (const World::Index reader : readers) {
-        if (lacks(stage, reader, key, sent_.at(key))) report(stage, reader, "is in touch, but does not get", key);
+        if (!lacks(stage, reader, key, sent_.at(key)) || waits_for_turn(stage.world, reader, key)) continue;
+        report(stage, reader, "is in touch, but does not get", key);
       }
     }
   }
@@ -309,7 +340,7 @@ class DeliveredOnce final : public Checker {
       const bool is_forwarded = has_gateway && origin != kFarPool && sent.zone.empty();
       if (is_forwarded && !sent.deliveries.contains(kFarPool)) return std::pair{kFarPool, key};
       for (const World::Index member : members) {
-        if (lacks(stage, member, key, sent)) return std::pair{member, key};
+        if (lacks(stage, member, key, sent) && !is_given_up(stage, member, key, sent)) return std::pair{member, key};
       }
     }
     return std::nullopt;

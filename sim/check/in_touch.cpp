@@ -16,6 +16,7 @@ bool is_undisturbed(const Stage& stage, World::Index node, Instant since) {
   const Cast::Role& role = stage.cast[node];
   const World& world = stage.world;
   const Instant before = since - recovery_time(stage);
+  if (stage.scenario.slow_program && node == Scenario::kSlowMember) return false;
   if (world.term_of(node) != world.term() || world.term_since(node) > before) return false;
   if (stage.cast.is_attacked_since(node, before) || world.congested_until(node) > before) return false;
   return !role.paused && !role.blocked && role.disturbed_at <= before;

@@ -1,9 +1,9 @@
 // Decides when the manual promises that data moves between two members without delay.
 //
 // Two members are in touch if both are honest and joined, each lists the other's process as alive, their clocks agree,
-// and their link has had no fault for ten probe periods. A change of term, a congested uplink and an attacker on the
-// path are such faults. Liars within bounds are not. If either needs a relay, all possible relays must be honest, and
-// must have been stable for that time too.
+// and their link has had no fault for ten probe periods. A change of term, a congested uplink, a slow program and an
+// attacker on the path are such faults. Liars within bounds are not. If either needs a relay, all possible relays must
+// be honest, and must have been stable for that time too.
 #pragma once
 
 #include "sim/cast/watcher.h"

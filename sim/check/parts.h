@@ -30,6 +30,7 @@ std::unique_ptr<Checker> minimum_holds_checker(SharedPtr shared);
 std::unique_ptr<Checker> restoration_checker(SharedPtr shared);
 std::unique_ptr<Checker> delivered_once_checker(SharedPtr shared);
 std::unique_ptr<Checker> events_in_order_checker(SharedPtr shared);
+std::unique_ptr<Checker> events_missed_checker(SharedPtr shared);
 std::unique_ptr<Checker> queries_answered_checker(SharedPtr shared);
 std::unique_ptr<Checker> within_limits_checker(SharedPtr shared);
 std::unique_ptr<Checker> honest_unnamed_checker();

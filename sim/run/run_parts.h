@@ -12,6 +12,7 @@
 #include "sim/run/operator.h"
 #include "sim/run/placement.h"
 #include "sim/run/runner.h"
+#include "sim/world/slow_program.h"
 
 #include <functional>
 #include <map>
@@ -44,7 +45,7 @@ class Run : private Watcher {
 
   // setting.cpp: the cluster
   Index add_member(bool is_first);
-  void edit_options(Index i, CoreOptions& options) const;
+  void edit_options(Index i, CoreOptions& options);
   void give_seeds(Index i);
   void help_joiners();
   void repeat_orders();
@@ -131,6 +132,7 @@ class Run : private Watcher {
   std::unique_ptr<FarPool> far_pool_;  // null in most runs
   Applications applications_;
   GuardedTraffic guarded_traffic_;
+  std::unique_ptr<SlowProgram> slow_program_;
   std::unique_ptr<CallTraffic> call_traffic_;  // in runs with calls
   std::unique_ptr<LeaseJobs> lease_jobs_;      // in runs with views and a workload
   Operator operator_{*this};

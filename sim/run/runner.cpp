@@ -138,6 +138,7 @@ void Run::heal() {
   for (std::size_t h = 0; h < hired_.size(); ++h) dismiss(h);
   if (!scenario_.check.liveness || is_stopped()) return;
   on_mend();
+  if (slow_program_) slow_program_->set_pause(1ms);
   mend_disks();
   if (!std::exchange(starved_, {}).empty()) share_host();
   LinkProfile clean = scenario_.network;

@@ -38,8 +38,13 @@ Run::Index Run::add_member(bool is_first) {
   return n;
 }
 
-void Run::edit_options(Index i, CoreOptions& options) const {
+void Run::edit_options(Index i, CoreOptions& options) {
   applications_.edit_options(i, options);
+  if (scenario_.slow_program && i == Scenario::kSlowMember && !slow_program_) {
+    slow_program_ = std::make_unique<SlowProgram>(world_, i, /*window=*/2);
+    slow_program_->set_pause(phase_ == Phase::healed ? Duration{1ms} : scenario_.slow_program);
+  }
+  if (slow_program_) slow_program_->edit_options(i, options);
   if (!scenario_.cluster.has_minimum(i)) options.minimum = Minimum::stating(kWeakestProtection);
   if (has_rules(stage_, i)) options.allow_rules = rules_of_guards();
   if (scenario_.advertise == Advertise::own || !world_.router_of(i)) return;

@@ -383,6 +383,7 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
   draw_zones(seed, s);
   if (options.views) draw_views(seed, s);
   draw_common_parts(seed, s);
+  draw_absences(seed, s);
   draw_missed_rotations(seed, s);
   return s;
 }
@@ -399,6 +400,7 @@ std::string describe(const Scenario& s) {
   if (s.cluster.config.rotate_interval > 0s) out += ", rotates";
   if (s.cluster.minimum_ppm != kAllPpm) out += ", lowered minimums";
   if (s.has_rules) out += ", rules";
+  if (s.slow_program) out += ", a slow program";
   if (s.has_calls) out += ", calls";
   if (s.uplink_queue) out += ", queues";
   if (s.workload) out += s.workload->has_bursts ? ", bursts of data" : ", data";

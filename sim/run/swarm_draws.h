@@ -50,6 +50,9 @@ void draw_relays(std::uint64_t seed, Scenario& scenario);
 void draw_advertise(std::uint64_t seed, Scenario& scenario);
 // In half of the scenarios: large events, direct messages, member state, and liars that attack them.
 void draw_application_data(std::uint64_t seed, Scenario& scenario);
+// In a quarter of the small scenarios: a member is absent for longer than a sender's TTL. Meanwhile the sender may
+// restart, and either may have a wrong clock. One member may have a slow program. Call it after the rules and calls.
+void draw_absences(std::uint64_t seed, Scenario& scenario);
 // Brief events and a quorum event. In 15 % of the scenarios each, all members send a burst of events at once, and two
 // send each other a burst of messages.
 void draw_bursts(std::uint64_t seed, Scenario& scenario);

@@ -246,6 +246,9 @@ constexpr ScenarioKey kCluster[] = {
     {"cluster", "calls", "true or false",
      "Whether members call each other at random, with floods, cancellations and handlers that call back.",
      [](Scenario& s, unsigned, V v) { return read_flag(v, s.has_calls); }},
+    {"cluster", "slow_program", "a duration",
+     "How long the application of n1 pauses before it takes each event or message, until the heal.",
+     [](Scenario& s, unsigned, V v) { return optional_duration(v, 1ms, 1h, s.slow_program); }},
     {"cluster", "advertise", "a word",
      "The address that members behind routers advertise: their \"own\" (the default), that of their \"router\", or a "
      "\"wrong\" one.",

@@ -306,6 +306,9 @@ struct Scenario {
   std::vector<Action> actions;
   std::optional<Workload> workload;
   bool has_rules = false;  // cast/guards.h
+  // The application of kSlowMember pauses this long before it takes an event or a message, until the heal.
+  std::optional<Duration> slow_program{};
+  static constexpr std::size_t kSlowMember = 1;
   bool has_calls = false;  // run/call_traffic.h
   std::vector<AdversaryPart> adversaries;
   CheckPart check;

@@ -93,6 +93,7 @@ void write_cluster(TomlLines& out, const Scenario& scenario) {
   out.put_changed("links_active", cluster.links_active);
   out.put_changed("access_rules", scenario.has_rules);
   out.put_changed("calls", scenario.has_calls);
+  out.put("slow_program", scenario.slow_program);
   out.put("crashes", cluster.endings ? kEndings[static_cast<std::size_t>(*cluster.endings)] : kEndings.back());
   if (scenario.advertise != Advertise::own) out.put_word("advertise", kAdvertised, scenario.advertise);
 }

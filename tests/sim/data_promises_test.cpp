@@ -51,6 +51,15 @@ struct DataLab : Watched {
     return event;
   }
 
+  // n1 names n0.
+  void report_missed(std::string reason) {
+    Event notice;
+    notice.kind = kMissedNotice;
+    notice.id = world.id(0);
+    notice.reason = std::move(reason);
+    make_up(1, notice);
+  }
+
   void leave(std::size_t node) {
     const std::size_t before = world.count(Event::Kind::left);
     audience.tell_action("leave", node);
@@ -176,42 +185,55 @@ TEST_CASE("events-once: a running gateway must forward each event in both direct
   CHECK(lab.says("events-once", expected));
 }
 
-TEST_CASE("events-in-order: an event may be overtaken only by one that has waited its full time at the reader") {
-  for (const Duration waited : {Duration{}, Duration{3900ms}, Duration{4100ms}}) {
-    DataLab lab;
-    const Delivery missing = lab.announce(1, 10, 1h);
-    ++inside(lab, 0).state.next_event.value;
-    lab.run(5s);  // the missing event's age is no excuse
-    lab.applications.send_event(0, {2, 10}, 1h);
-    lab.run(waited);
-    lab.make_up(1, lab.announce(2, 10, 1h));
-    lab.make_up(1, missing);
-    CHECK(lab.count("events-in-order") == (waited < 4s ? 1 : 0));
+TEST_CASE("events-in-order: no wait excuses a late event, and a restart only if it comes at once") {
+  for (const Duration waited : {Duration{}, Duration{10s}}) {
+    for (const bool restarts : {false, true}) {
+      DataLab lab;
+      const Delivery earlier = lab.announce(1, 10, 1h);
+      lab.make_up(1, lab.announce(2, 10, 1h));
+      lab.run(waited);
+      if (restarts) {
+        lab.crash(1);
+        lab.start(1);
+      }
+      lab.make_up(1, earlier);
+      CHECK(lab.count("events-in-order") == (restarts && waited == Duration{} ? 0 : 1));
+    }
   }
 }
 
-TEST_CASE("events-in-order: no wait excuses a node that skips an event of its store") {
+TEST_CASE("events-missed: an event that has ended is delivered or reported") {
+  for (const bool is_reported : {false, true}) {
+    DataLab lab;
+    lab.run(3s);
+    lab.make_up(2, lab.announce(1, 10, 1s));
+    if (is_reported) lab.report_missed("missed events of n0");
+    lab.run(20s);
+    lab.wait_for("events-missed");
+    CHECK(lab.count("events-missed") == (is_reported ? 0 : 1));
+    if (!is_reported) CHECK(lab.says("events-missed", "n1 neither delivers event 1 of n0 nor reports"));
+  }
+}
+
+TEST_CASE("events-missed: a notice needs an event that cannot be had") {
   DataLab lab;
-  const auto deaf = lab.world.add_meddler(1, [](NodeCore&, auto) { return std::span<const Output>(); });
-  for (const std::uint64_t serial : {1U, 2U}) lab.applications.send_event(0, {serial, 10}, 1h);
-  lab.run(5s);
-  lab.world.remove_meddler(1, deaf);
-  for (const std::uint64_t sequence : {2U, 1U}) lab.make_up(1, lab.announce(sequence, 10, 1h));
-  CHECK(lab.says("events-in-order", "although it was stored"));
-}
-
-TEST_CASE("events-in-order: a returning member may skip older events only after it has caught up") {
-  for (const bool has_caught_up : {false, true}) {
-    DataLab lab;
-    lab.crash(1);
-    const Delivery earlier = lab.announce(1, 1'000, 1h), later = lab.announce(2, 1'000, 1h);
-    lab.run(1s);
-    lab.start(1);
-    if (has_caught_up) lab.run(6s);
-    lab.make_up(1, later);
-    lab.make_up(1, earlier);
-    CHECK(lab.count("events-in-order") == (has_caught_up ? 0 : 1));
+  lab.run(12s);
+  std::string reason = "missed events of n0", expected = "it has got all";
+  SUBCASE("all is delivered") { lab.applications.send_event(0, {1, 10}, 1h); }
+  SUBCASE("the sender has it") {
+    const auto deaf = lab.world.add_meddler(1, [](NodeCore&, auto) { return std::span<const Output>(); });
+    lab.applications.send_event(0, {1, 10}, 1h);
+    lab.run(100ms);
+    lab.world.remove_meddler(1, deaf);
+    expected = "it could get event 1";
   }
+  SUBCASE("nobody was absent") {
+    reason = "perhaps " + reason;
+    expected = "never been absent";
+  }
+  lab.run(100ms);
+  lab.report_missed(reason);
+  CHECK(lab.says("events-missed", expected));
 }
 
 TEST_CASE("events-in-order: a gateway keeps the order in both directions") {
@@ -232,24 +254,16 @@ TEST_CASE("events-in-order: a gateway keeps the order in both directions") {
   CHECK(lab.count("events-in-order") == 2);
 }
 
-TEST_CASE("events-in-order: a quorum event may be late, but must not overtake") {
+TEST_CASE("events-in-order: events with several signers are outside the order") {
   for (const bool is_late : {false, true}) {
     DataLab lab;
     Delivery earlier = lab.announce(1, 10, 1h), later = lab.announce(2, 10, 1h);
-    (is_late ? earlier : later).needs_quorum = true;
+    SUBCASE("a quorum") { (is_late ? earlier : later).needs_quorum = true; }
+    SUBCASE("two signers") { (is_late ? earlier : later).senders.resize(2); }
     lab.make_up(1, later);
     lab.make_up(1, earlier);
-    CHECK(lab.count("events-in-order") == (is_late ? 0 : 1));
+    CHECK(lab.count("events-in-order") == 0);
   }
-}
-
-TEST_CASE("events-in-order: an event with two signers keeps its place") {
-  DataLab lab;
-  Delivery earlier = lab.announce(1, 10, 1h);
-  earlier.senders.resize(2);
-  lab.make_up(1, lab.announce(2, 10, 1h));
-  lab.make_up(1, earlier);
-  CHECK(lab.count("events-in-order") == 1);
 }
 
 TEST_CASE("events-once: a guarded event is not repeated, even if the runner has not sent it") {

@@ -49,6 +49,7 @@ class NoticeKind(str, enum.Enum):
     ACCESS_REFUSED = "access_refused"
     SIGNERS_AWAITED = "signers_awaited"
     ROTATION_OVERDUE = "rotation_overdue"
+    MISSED = "missed"
 
     def __str__(self) -> str:
         return str.__str__(self)

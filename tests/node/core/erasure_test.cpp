@@ -93,7 +93,7 @@ TEST_CASE("erasure: only the live events of the member remain, and the others ar
     CHECK_FALSE(s.policy->rank_of(lab.id(i), gone, Epoch{1}).has_value());
     for (const Witness& w : lab.member(i).evidence().witnesses()) CHECK(w.accuser != gone);
   }
-  lab.pass(5s);
+  lab.pass(EventCursors::kPatience + 1s);
   CHECK(lab.impl.order.size() == 0);
   CHECK(lab.count(Event::Kind::user_event) == 1);
   lab.pass(25s);

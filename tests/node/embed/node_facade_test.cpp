@@ -322,7 +322,7 @@ TEST_CASE("the header names every kind of notice, and none that does not exist")
     const auto kind = static_cast<Event::Kind>(i);
     if (kind != Event::Kind::user_event) real.insert(event_name(kind));
   }
-  real.insert({"access_refused", "signers_awaited", "rotation_overdue"});
+  real.insert({"access_refused", "signers_awaited", "rotation_overdue", "missed"});
   CHECK(documented == real);
   std::set<std::string> enumerated;
   for (std::size_t i = 1; i <= real.size(); ++i) enumerated.insert(to_string(static_cast<NoticeKind>(i)));

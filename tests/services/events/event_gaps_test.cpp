@@ -145,7 +145,7 @@ TEST_CASE(
   for (std::size_t i = 2; i < asked.size(); i += 2) others.insert(asked[i].whom);
   CHECK(others.size() > 1);
   CHECK(lab.gaps().size() == 0);
-  CHECK(lab.say(3, lab.header(3, 1)));  // given up is not taken
+  CHECK_FALSE(lab.say(3, lab.header(3, 1)));  // the later event has been delivered
 }
 
 TEST_CASE("a want that the pace holds back costs no try") {

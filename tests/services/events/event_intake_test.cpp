@@ -109,7 +109,7 @@ TEST_CASE("an event is for its time, and five seconds for clocks that differ") {
 TEST_CASE("an event of an earlier generation counts; a fresh one of a later generation or serial waits for that") {
   Lab lab;
   lab.move_to_generation(3, 5, 1);
-  lab.run(2s);  // the wait after a restart (restarts.h)
+  lab.run(2s);  // the wait after a restart (event_cursors.h)
   EventHeader e = lab.header(3, 1);
   e.generation = Generation{4};
   CHECK(lab.say(3, e));

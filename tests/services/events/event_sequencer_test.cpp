@@ -1,6 +1,5 @@
 // In which order an application hears of events: a burst as it was sent, a gap waited for, but not for ever.
 #include "services/events/gateway_names.h"
-#include "services/events/restarts.h"
 #include "support/labs/event_lab.h"
 #include "support/labs/support.h"
 
@@ -22,14 +21,16 @@ std::vector<std::uint64_t> told_of(const sim::World& world, std::size_t node, st
 }
 
 struct OrderLab : EventLab {
-  // What gossip has to bring a missing event, and then what the events behind it wait at most.
+  static constexpr std::chrono::milliseconds kPatience = 45s;
+  // What gossip and the first request have to bring a missing event.
   static constexpr std::chrono::milliseconds kWait = EventGaps::kGrace * 200ms + std::chrono::seconds{2};  // preset lan
 
   OrderLab() {
     NodeParts& s = CoreAccess::impl(f.node()).state;
     s.joined = true;
-    for (const std::size_t i : {3U, 4U}) s.table.find(id(i))->own_events().begin(Sequence{1});
+    for (std::size_t i = 1; i < 6; ++i) cursors().on_stated(*s.table.find(id(i)), 1);
   }
+  EventCursors& cursors() { return CoreAccess::impl(f.node()).events.cursors; }
   std::vector<std::uint64_t> sequences() const {
     std::vector<std::uint64_t> out;
     for (const Told& t : heard) out.push_back(t.sequence.value);
@@ -56,8 +57,7 @@ TEST_CASE("a burst of each of three members is told everywhere as it was sent, a
         for (const std::size_t origin : {2U, 5U, 7U}) {
           const auto told = told_of(world, node, origin);
           CHECK(told.size() == 30);
-          // Where datagrams are lost, one event may come later than it is waited for.
-          if (loss == 0) CHECK(std::is_sorted(told.begin(), told.end()));
+          CHECK(std::is_sorted(told.begin(), told.end()));
         }
       }
     }
@@ -76,20 +76,34 @@ TEST_CASE("who joins late is told the live events of a burst as they were sent")
   CHECK(std::is_sorted(told.begin(), told.end()));
 }
 
-TEST_CASE("a node that catches up holds only events with an unknown predecessor") {
-  OrderLab lab;
-  CHECK(lab.say(4, lab.header(4, 1)));
-  lab.syncs().on_resume();
-  CHECK(lab.say(3, lab.header(3, 1)));
-  CHECK(lab.say(4, lab.header(4, 2)));
-  CHECK(lab.sequences() == OrderLab::Numbers{1, 2});
-  lab.run(OrderLab::kWait);
-  CHECK(lab.sequences() == OrderLab::Numbers{1, 2, 1});
+TEST_CASE("a node that catches up delivers by sending time, also behind another origin's gap") {
+  for (const bool has_gap : {false, true}) {
+    OrderLab lab;
+    lab.is_in_touch = false;
+    lab.syncs().on_resume();
+    const auto say = [&lab](std::size_t origin, std::uint64_t sequence, const char* name, std::chrono::seconds age) {
+      EventHeader event = lab.header(origin, sequence);
+      event.name = name;
+      event.at -= age;
+      CHECK(lab.say(origin, event));
+    };
+    say(4, 1, "b", 7s);
+    say(4, 2, "d", 0s);
+    say(3, has_gap ? 2 : 1, "a", 8s);
+    say(3, has_gap ? 3 : 2, "c", 6s);
+    lab.is_in_touch = true;
+    lab.run(has_gap ? OrderLab::kPatience + 1s : OrderLab::kWait + 1s);
+    std::string names;
+    for (const Told& told : lab.heard) names += told.topic;
+    CHECK(names == "abcd");
+    CHECK(lab.missed.size() == (has_gap ? 1 : 0));
+  }
 }
 
 TEST_CASE("catching up ends after syncs with three different peers, or one wait after the first sync") {
   OrderLab lab;
   for (std::size_t i = 1; i < 6; ++i) lab.tell(lab.f.person(i).core_record, {}, RumorKind::core);
+  lab.is_in_touch = false;
   lab.syncs().on_resume();
   lab.run(1s);
   for (const std::size_t peer : {1U, 2U, 2U, 1U}) lab.syncs().on_synced(lab.id(peer));
@@ -144,7 +158,7 @@ TEST_CASE("the store keeps a waiting event beyond its TTL") {
   EventHeader ending = lab.header(3, 2);
   ending.at -= ending.ttl + Events::kSkew;
   CHECK(lab.say(3, ending));
-  lab.run(OrderLab::kWait + 2s);
+  lab.run(OrderLab::kPatience + 2s);
   CHECK(lab.sequences() == OrderLab::Numbers{2});
   CHECK(CoreAccess::impl(lab.f.node()).event_store.size() == 0);
 }
@@ -281,36 +295,80 @@ TEST_CASE("the first event of a new process waits for the last events of the for
     CHECK(lab.say(3, lab.header(3, 2)));
     if (!leaves) {  // only a leave names the last event
       CHECK(lab.sequences() == OrderLab::Numbers{1, 2, 3});
-      lab.run(std::chrono::duration_cast<std::chrono::milliseconds>(Restarts::kWait));
+      lab.run(std::chrono::duration_cast<std::chrono::milliseconds>(EventCursors::kRestartWait) + 250ms);
     }
     CHECK(lab.sequences() == OrderLab::Numbers{1, 2, 3, 1});
   }
 }
 
-TEST_CASE("what cannot be had is waited for once; should it come after all, it is told") {
+TEST_CASE("a gap is waited for until recovery gives up, and its event is not delivered afterwards") {
   OrderLab lab;
+  EventHeader first = lab.header(3, 1);
+  first.ttl = 1h;
   CHECK(lab.say(3, lab.header(3, 2)));
-  lab.run(OrderLab::kWait - 100ms);
+  lab.run(OrderLab::kPatience - 100ms);
   CHECK(lab.heard.empty());
-  lab.run(100ms);
+  CHECK(lab.missed.empty());
+  lab.run(500ms);
   CHECK(lab.sequences() == OrderLab::Numbers{2});
-  CHECK(lab.say(3, lab.header(3, 3)));  // at once: the wait for the first one is over
+  CHECK(lab.say(3, lab.header(3, 3)));
+  CHECK_FALSE(lab.say(3, first));
+  lab.run(20s);
   CHECK(lab.sequences() == OrderLab::Numbers{2, 3});
-  CHECK(lab.say(3, lab.header(3, 1)));
-  CHECK(lab.sequences() == OrderLab::Numbers{2, 3, 1});
+  CHECK(lab.missed.size() == 1);
 }
 
-TEST_CASE("a query waits for half of its timeout at most, and does not overtake events that wait") {
+TEST_CASE("a node that is cut off does not give up a gap while the waiting event lives") {
+  OrderLab lab;
+  EventHeader first = lab.header(3, 1), second = lab.header(3, 2);
+  first.ttl = second.ttl = 1h;
+  CHECK(lab.say(3, second));
+  lab.is_in_touch = false;
+  lab.run(2 * OrderLab::kPatience);
+  CHECK(lab.say(3, first));
+  lab.run(OrderLab::kWait + 1s);
+  CHECK(lab.sequences() == OrderLab::Numbers{1, 2});
+  CHECK(lab.missed.empty());
+}
+
+TEST_CASE("a thief's later generation does not block the owner's events") {
+  OrderLab lab;
+  EventHeader stolen = lab.header(3, 1);
+  stolen.generation = Generation{1'000};
+  stolen.at -= 6s;
+  CHECK(lab.say(3, stolen));
+  CHECK(lab.say(3, lab.header(3, 1)));
+  CHECK(lab.heard.size() == 2);
+}
+
+TEST_CASE("attack: an origin that skips numbers is named at a limited rate, and nobody else is") {
+  OrderLab lab;
+  for (std::uint64_t i = 1; i <= 40; ++i) {
+    CHECK(lab.say(3, lab.header(3, 2 * i)));
+    lab.run(500ms);
+  }
+  lab.run(OrderLab::kPatience + 15s);
+  CHECK(lab.heard.size() == 40);
+  CHECK(lab.missed.size() == 3);  // at the first loss, and 10 and 20 s later
+  for (const std::string& reason : lab.missed) CHECK(reason.starts_with("missed events of p3"));
+}
+
+TEST_CASE("a query waits for half of its timeout at most, and makes no event late") {
   OrderLab lab;
   CHECK(lab.say(3, lab.header(3, 2)));
   EventHeader query = lab.header(3, 3);
   query.policy = EventPolicy::question;
   query.ttl = 2s;
   CHECK(lab.say(3, query));
+  const auto is_passed = [&] {
+    return CoreAccess::impl(lab.f.node()).deliveries.has(lab.id(3), key_in_store(query).at);
+  };
   lab.run(900ms);
-  CHECK(lab.heard.empty());
+  CHECK_FALSE(is_passed());
   lab.run(100ms);
-  CHECK(lab.sequences() == OrderLab::Numbers{2});
+  CHECK(is_passed());
+  CHECK(lab.say(3, lab.header(3, 1)));
+  CHECK(lab.sequences() == OrderLab::Numbers{1, 2});
 }
 
 TEST_CASE("an event that waits when its reader crashes is news to the next process") {

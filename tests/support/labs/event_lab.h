@@ -21,6 +21,8 @@ struct Told {
 struct EventLab {
   Fixture f{4};
   std::vector<Told> heard;
+  std::vector<std::string> missed;  // the reasons of these notices, except for "perhaps"
+  bool is_in_touch = true;          // the node never catches up, as if it heard members all the time
 
   EventLab() {
     for (std::size_t i = 1; i < 6; ++i) f.prove(i);
@@ -35,10 +37,16 @@ struct EventLab {
     f.advance(by);
     passed += by.count();
   }
+  void keep_in_touch() {
+    if (!is_in_touch) return;
+    CoreAccess::impl(f.node()).begin(f.now());
+    syncs().skip();
+  }
   // Also runs the timers, so the node sees no pause.
   void run(std::chrono::milliseconds span) {
     for (std::int64_t ms = 0; ms < span.count(); ms += 50) {
       pass(50ms);
+      keep_in_touch();
       hear(f.node().on_timer(f.now()));
     }
   }
@@ -63,6 +71,7 @@ struct EventLab {
   // One rumor in a frame of the peer. True if it is an event that the node took: `heard` is what it told its
   // application.
   bool tell(const ByteVector& record, std::string_view payload = {}, RumorKind kind = RumorKind::event) {
+    keep_in_touch();
     Message m = f.blank(MessageKind::want);
     m.rumors.push_back({kind, record, as_bytes(payload)});
     const std::uint64_t before = counter_named(counters(), "events_delivered");
@@ -73,6 +82,9 @@ struct EventLab {
     for (const Output& o : outputs) {
       const auto* e = delivery_in(o);
       if (e != nullptr && e->kind == Event::Kind::user_event) heard.push_back({e->topic, e->sequence});
+      const auto* notice = notice_in(o);
+      if (notice != nullptr && notice->kind == kMissedNotice && !notice->reason.starts_with("perhaps"))
+        missed.push_back(notice->reason);
     }
   }
   bool say(std::size_t origin, const EventHeader& e, std::string_view payload = {}) {

@@ -1,0 +1,372 @@
+#include "services/events/event_cursors.h"
+
+#include "membership/parts/sampler.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+namespace quorumor {
+namespace {
+
+EventPosition position_before(EventPosition at) noexcept {
+  return {at.generation, Sequence{std::max<std::uint64_t>(at.sequence.value, 1) - 1}};
+}
+
+// True if `last` adds no event to `settled`: its generation continues the numbers, or starts them again.
+bool continues_from(EventPosition settled, EventPosition last, bool is_start) noexcept {
+  if (last <= settled) return true;
+  const bool starts_again = last.sequence < settled.sequence && (is_start || last.sequence == Sequence{});
+  return last.generation > settled.generation && (last.sequence == settled.sequence || starts_again);
+}
+
+}  // namespace
+
+// --- what exists ---
+
+EventCursors::Cursor& EventCursors::open(const NodeId& origin) {
+  const auto [entry, is_new] = cursors_.try_emplace(origin);
+  if (is_new) deliveries_.add(origin, Deliveries::kBeforeAll);  // the range that `save` extends
+  Cursor& cursor = entry->second;
+  Member* const member = s_.table.find(origin);
+  if (member == nullptr || cursor.knows_history) return cursor;
+  if (starts_[*member] == Start::out_of_reach && member->is_live()) starts_.own(*member) = Start::doubtful;
+  cursor.knows_history = starts_[*member] >= Start::doubtful;
+  return cursor;
+}
+
+void EventCursors::note_joined() {
+  if (!joined_at_ && s_.joined) joined_at_ = s_.wall_now();
+}
+
+void EventCursors::note_history(const NodeId& origin, EventPosition last, bool is_final) {
+  Cursor& cursor = open(origin);
+  if (cursor.knows_history) return;
+  cursor.history = std::max(cursor.history, last);
+  cursor.knows_history = is_final && s_.joined;
+  if (cursor.knows_history && last.sequence != Sequence{}) deliveries_.touch(origin);
+}
+
+// A claim may be much older than this node's join, so it ends the history only if its process is younger.
+void EventCursors::on_claim(const Member& origin) {
+  if (&origin == s_.self || !origin.core) return;
+  note_joined();
+  const auto& claim = origin.core->core;
+  const WallTime began = began_at(claim.at.generation);
+  const bool is_younger = joined_at_ && began > *joined_at_ + EventStore::kSkew;
+  const EventPosition last = position_before({claim.at.generation, claim.next_event});
+  if (last.sequence == Sequence{} && !cursors_.contains(origin.id())) {
+    if (is_younger && starts_[origin] < Start::doubtful) starts_.own(origin) = Start::counted;
+    return;
+  }
+  Cursor& cursor = open(origin.id());
+  note_history(origin.id(), last, is_younger);
+  std::erase_if(cursor.marks, [&last](const Mark& mark) { return mark.last.generation > last.generation; });
+  // A crash can lose the last numbers, and the new process may replace its first claim at once.
+  const bool repeats_numbers = last.sequence < cursor.settled.sequence && s_.wall_now() < began + EventStore::kSkew;
+  add_mark(origin.id(), cursor, {last, s_.now, claim.at.incarnation == Incarnation{1} || repeats_numbers});
+}
+
+// Half of the numbers count as ahead of the known one, as in event_gaps.cpp.
+void EventCursors::on_stated(const Member& origin, std::uint32_t next) {
+  if (!origin.core) return;
+  const auto& claim = origin.core->core;
+  const auto found = cursors_.find(origin.id());
+  if (found == cursors_.end() && next <= 1) {
+    starts_.own(origin) = Start::counted;
+    return;
+  }
+  note_running(origin);
+  on_claim(origin);
+  Cursor& cursor = open(origin.id());
+  EventPosition last = position_before({claim.at.generation, claim.next_event});
+  if (cursor.settled.generation == last.generation) last = std::max(last, cursor.settled);
+  const std::uint32_t ahead = next - 1 - static_cast<std::uint32_t>(last.sequence.value);
+  const bool is_behind = ahead > std::numeric_limits<std::uint32_t>::max() / 2;
+  if (is_behind || std::numeric_limits<std::uint64_t>::max() - last.sequence.value < ahead) return;
+  last.sequence.value += ahead;
+  note_history(origin.id(), last, /*is_final=*/true);
+  add_mark(origin.id(), cursor, {last, s_.now});
+}
+
+void EventCursors::on_taken(const EventKey& key, bool is_running) {
+  note_joined();
+  const Member* const origin = s_.table.find(key.origin);
+  if (origin != nullptr && is_running) note_running(*origin);
+  if (origin != nullptr) on_claim(*origin);
+  note_history(key.origin, position_before(key.at), /*is_final=*/true);
+}
+
+// The listed process runs now, so events of a later generation were a thief's. They must not block the owner's.
+void EventCursors::note_running(const Member& origin) {
+  const Generation present = origin.core->core.at.generation;
+  const auto found = cursors_.find(origin.id());
+  if (found == cursors_.end() || found->second.settled.generation <= present) return;
+  Cursor& cursor = found->second;
+  const EventPosition last = position_before({present, deliveries_.next(origin.id(), present)});
+  cursor.settled = cursor.ordered = last.sequence == Sequence{} ? EventPosition{} : last;
+  cursor.reported = cursor.history = {};
+  cursor.knows_history = last.sequence != Sequence{};
+  cursor.marks.clear();
+  starts_.own(origin) = Start::unknown;
+  deliveries_.touch(origin.id());
+}
+
+// Keeps the oldest and the newest mark of a generation. The oldest keeps its time, so that new ones do not restart
+// the recovery.
+void EventCursors::add_mark(const NodeId& origin, Cursor& cursor, Mark mark) {
+  std::vector<Mark>& marks = cursor.marks;
+  if (mark.last <= cursor.settled) return;
+  // A process can change its generation while it runs, and its frames may show the next numbers before its claim.
+  if (mark.is_start && mark.last.sequence != Sequence{}) {
+    std::erase_if(marks, [&mark](const Mark& one) {
+      return one.last.generation < mark.last.generation && one.last.sequence > mark.last.sequence;
+    });
+  }
+  if (!marks.empty() && mark.last <= marks.back().last) return;
+  const auto is_like = [&mark](const Mark& one) {
+    return one.last.generation == mark.last.generation && !one.is_start;
+  };
+  if (std::ranges::count_if(marks, is_like) >= 2 || marks.size() == kMarksMax) marks.pop_back();
+  marks.push_back(mark);
+  with_marks_.insert(origin);
+}
+
+void EventCursors::on_restart(const Member& origin) {
+  on_claim(origin);
+  if (starts_[origin] == Start::out_of_reach) starts_.own(origin) = Start::unknown;
+  if (!origin.core->core.leaving) restarting_until_.own(origin) = s_.now + kRestartWait;
+}
+
+void EventCursors::on_member(const Member& origin) {
+  const bool is_out_of_reach = origin.is_failed() || origin.state == MemberState::unreachable;
+  if (is_out_of_reach && starts_[origin] == Start::unknown) starts_.own(origin) = Start::out_of_reach;
+}
+
+void EventCursors::count_all_of(const Member& origin) {
+  const auto found = cursors_.find(origin.id());
+  const bool is_known = found != cursors_.end() ? found->second.knows_history : starts_[origin] == Start::counted;
+  if (!is_known) starts_.own(origin) = Start::doubtful;
+}
+
+std::optional<EventPosition> EventCursors::last_known(const NodeId& origin) const {
+  const auto found = cursors_.find(origin);
+  if (found == cursors_.end()) return std::nullopt;
+  const Cursor& cursor = found->second;
+  return cursor.marks.empty() ? cursor.settled : std::max(cursor.settled, cursor.marks.back().last);
+}
+
+// --- moving on ---
+
+bool EventCursors::reach(const NodeId& origin, const std::optional<Next>& next) {
+  if (origin == s_.id()) return true;
+  Cursor& cursor = open(origin);
+  for (;;) {
+    skip_recorded(origin, cursor);
+    std::erase_if(cursor.marks, [&cursor](const Mark& mark) { return mark.last <= cursor.settled; });
+    if (cursor.marks.empty()) with_marks_.erase(origin);
+    std::optional<Mark> end;
+    if (!cursor.marks.empty()) end = cursor.marks.front();
+    if (next && (!end || next->first <= end->last)) end = Mark{position_before(next->first), next->arrived};
+    if (!end || end->last <= cursor.settled) return true;
+    if (!cross(origin, cursor, *end, next)) return false;
+  }
+}
+
+// An earlier process may have delivered events beyond a hole. A thief's later generation does not count.
+void EventCursors::skip_recorded(const NodeId& origin, Cursor& cursor) {
+  const Member* const member = s_.table.find(origin);
+  while (const auto range = deliveries_.first_beyond(origin, std::max(cursor.settled, Deliveries::kBeforeAll))) {
+    const bool is_ahead =
+        member != nullptr && member->core && range->last.generation > member->core->core.at.generation;
+    // A mark may show that the former process has sent more.
+    const auto is_before = [&](const Mark& mark) { return cursor.settled < mark.last && mark.last < range->first; };
+    if (is_ahead || std::ranges::any_of(cursor.marks, is_before)) return;
+    if (!continues_from(cursor.settled, position_before(range->first), /*is_start=*/false)) return;
+    cursor.settled = range->last;
+  }
+}
+
+// Settles the positions up to the mark. False if they must still be waited for.
+bool EventCursors::cross(const NodeId& origin, Cursor& cursor, const Mark& mark, const std::optional<Next>& next) {
+  const Member* const member = s_.table.find(origin);
+  const bool is_new_process = mark.last.generation > cursor.settled.generation;
+  if (is_new_process && member != nullptr && s_.now < restarting_until_[*member]) return false;
+
+  if (!continues_from(cursor.settled, mark.last, mark.is_start)) {
+    const bool is_history = mark.last <= cursor.history;
+    cursor.sought = mark.last;
+    if (!is_given_up(origin, cursor, mark, next)) {
+      if (next || (!is_history && missed_.concerns(origin))) wish_sync(origin, cursor, mark.since);
+      return false;
+    }
+    if (!is_history) {
+      const bool is_first = cursor.settled.sequence == Sequence{} && member != nullptr;
+      const bool is_unsure =
+          mark.last.sequence < cursor.settled.sequence || (is_first && starts_[*member] == Start::doubtful);
+      missed_.report(origin, is_unsure ? Loss::unknown : Loss::not_received);
+      note_reported(origin, mark.last);
+    }
+  }
+  cursor.settled = mark.last;
+  deliveries_.touch(origin);
+  return true;
+}
+
+void EventCursors::pass(const NodeId& origin, EventPosition last, bool is_ordered) {
+  Cursor& cursor = open(origin);
+  cursor.settled = std::max(cursor.settled, last);
+  if (is_ordered) cursor.ordered = std::max(cursor.ordered, last);
+  if (!deliveries_.has(origin, last)) deliveries_.touch(origin);
+}
+
+EventCursors::Lateness EventCursors::lateness_of(const NodeId& origin, EventPosition last) const {
+  const auto found = cursors_.find(origin);
+  if (found == cursors_.end() || origin == s_.id() || last > found->second.ordered) return Lateness::in_time;
+  return last > found->second.reported ? Lateness::late : Lateness::late_and_reported;
+}
+
+// A loss stays out of the snapshot until its notice has gone out, so that a restart finds it again.
+void EventCursors::note_reported(const NodeId& origin, EventPosition last) {
+  Cursor& cursor = open(origin);
+  cursor.reported = std::max(cursor.reported, last);
+  if (missed_.is_delayed(origin) && unreported_.insert(origin).second) cursor.unreported_after = cursor.settled;
+}
+
+// --- recovery ---
+
+void EventCursors::on_deferred(const EventKey& key, Deferral why) {
+  const auto found = cursors_.find(key.origin);
+  if (found == cursors_.end() || key.at <= found->second.settled || key.at > found->second.sought) return;
+  // Anybody can forge an event from the future, so it only cancels what a sync has shown.
+  found->second.doubted_at = s_.now;
+  if (why == Deferral::over_limit) found->second.deferred_at = s_.now;
+}
+
+void EventCursors::on_synced(const NodeId& peer, Instant began) {
+  if (const auto found = cursors_.find(peer); found != cursors_.end()) found->second.synced_at = began;
+  std::erase_if(last_syncs_, [&peer](const Sync& sync) { return sync.peer == peer; });
+  if (last_syncs_.size() == kSyncsToDeclare) last_syncs_.erase(last_syncs_.begin());
+  last_syncs_.push_back({peer, began});
+}
+
+bool EventCursors::is_gone(const NodeId& origin) const {
+  const Member* const member = s_.table.find(origin);
+  return member == nullptr || !member->is_live();
+}
+
+std::size_t EventCursors::syncs_since(Instant since) const {
+  const auto is_later = [since](const Sync& sync) { return sync.began > since; };
+  return static_cast<std::size_t>(std::ranges::count_if(last_syncs_, is_later));
+}
+
+bool EventCursors::is_given_up(const NodeId& origin, const Cursor& cursor, const Mark& mark,
+                               const std::optional<Next>& next) const {
+  const bool is_history = mark.last <= cursor.history;
+  if (is_history && s_.joined && !syncs_.is_catching_up()) {
+    const bool precedes_join = next && joined_at_ && next->sent_at + SyncProgress::kInTransit < *joined_at_;
+    if (mark.is_start || precedes_join) return true;
+  }
+  const Instant known = std::max(mark.since, cursor.doubted_at);
+  if (cursor.synced_at > known) return true;
+  const std::size_t peers = std::clamp<std::size_t>(s_.live, 2, kSyncsToDeclare + 1) - 1;
+  if (is_gone(origin) && syncs_since(known) >= peers) return true;
+
+  const Duration patience = is_history ? kHistoryPatience : kPatience;
+  if (s_.now < std::max(mark.since, cursor.deferred_at) + patience) return false;
+  // A node that is cut off waits for its return, for as long as the waiting event lives.
+  const bool has_been_in_touch = !syncs_.is_cut_off() && s_.now >= syncs_.returned_at() + patience;
+  return has_been_in_touch || (next && s_.now > next->until);
+}
+
+// The tree and the first request for the event come before the sync.
+void EventCursors::wish_sync(const NodeId& origin, Cursor& cursor, Instant since) {
+  const Instant known = std::max(since, cursor.doubted_at);
+  const Duration grace = SyncProgress::wait_max(s_.config.gossip_interval) * 3 / 4;
+  if (s_.now < std::max(known + grace, cursor.sync_at) || !s_.joined || syncs_.is_cut_off()) return;
+  if (!cursor.syncs.allows(s_.now, kSyncsOfOrigin) || !sync_wishes_.allows(s_.now, kSyncs)) return;
+  const Member* peer = s_.table.find(origin);
+  if (peer != nullptr && s_.quotas.floods(s_.now, *peer)) return;
+  cursor.sync_at = s_.now + 1s;
+  if (is_gone(origin)) {
+    peer = s_.sampler.draw_one(s_.table.all(), [&](const Member& member) {
+      const auto has_synced = [&](const Sync& sync) { return sync.peer == member.id() && sync.began > known; };
+      return &member != s_.self && member.is_live() && std::ranges::none_of(last_syncs_, has_synced);
+    });
+  }
+  if (peer == nullptr) return;
+  cursor.syncs.take(s_.now, kSyncsOfOrigin);
+  sync_wishes_.take(s_.now, kSyncs);
+  s_.effects.post(SyncWished{peer->id()});
+}
+
+void EventCursors::on_timer() {
+  note_joined();
+  std::erase_if(unreported_, [this](const NodeId& origin) {
+    if (missed_.is_delayed(origin)) return false;
+    open(origin).unreported_after.reset();
+    deliveries_.touch(origin);
+    return true;
+  });
+  if (s_.now < prune_at_) return;
+  prune_at_ = s_.now + kPruneEvery;
+  std::erase_if(cursors_, [this](const auto& entry) {
+    const NodeId& origin = entry.first;
+    const bool is_used = s_.table.find(origin) != nullptr || store_.origin(origin) != nullptr;
+    if (is_used || deliveries_.first_beyond(origin, {})) return false;
+    with_marks_.erase(origin);
+    return true;
+  });
+}
+
+// --- across a restart ---
+
+// Releases up to 0.7 stored no cursor. The holes in their records are mostly history.
+void EventCursors::restore(const EventSnapshot::Delivered& record) {
+  const bool has_cursor = record.ranges.front().first.generation == Generation{};
+  const EventPosition settled = has_cursor ? record.ranges.front().last : record.ranges.back().last;
+  // The record also has origins of other pools.
+  if ((!has_cursor && s_.table.find(record.origin) == nullptr) || settled.generation == Generation{}) return;
+  Cursor& cursor = open(record.origin);
+  cursor.settled = cursor.ordered = cursor.reported = settled;
+  cursor.knows_history = true;
+  if (record.origin != s_.id()) add_mark(record.origin, cursor, {record.ranges.back().last, s_.now});
+}
+
+// The stored cursor stops before the first event that is held and not delivered, such as an open statement.
+EventPosition EventCursors::stored_end(const Cursor& cursor, const EventSnapshot::Delivered& record) const {
+  EventPosition end = syncs_.is_catching_up() ? cursor.settled : std::max(cursor.settled, cursor.history);
+  end = std::min(end, cursor.unreported_after.value_or(end));
+  const EventStore::Origin* const origin = store_.origin(record.origin);
+  if (origin == nullptr) return end;
+  auto range = record.ranges.begin();
+  for (auto held = origin->events.begin(); held != origin->events.end() && held->first <= end;) {
+    while (range != record.ranges.end() && range->last < held->first) ++range;
+    if (range != record.ranges.end() && range->first <= held->first) {
+      held = origin->events.upper_bound(range->last);
+    } else if (held->second.policy == EventPolicy::question || held->second.has_ended(s_.now)) {
+      ++held;
+    } else {
+      return position_before(held->first);
+    }
+  }
+  return end;
+}
+
+void EventCursors::save(EventSnapshot& out) const {
+  for (EventSnapshot::Delivered& record : out.delivered) {
+    const auto found = cursors_.find(record.origin);
+    if (found == cursors_.end()) continue;
+    std::vector<EventRange>& ranges = record.ranges;
+    EventRange& settled = ranges.front();
+    settled = {std::min(settled.first, Deliveries::kBeforeAll),
+               std::max(settled.last, stored_end(found->second, record))};
+    auto rest = std::next(ranges.begin());
+    for (; rest != ranges.end() && position_before(rest->first) <= settled.last; ++rest) {
+      settled.last = std::max(settled.last, rest->last);
+    }
+    ranges.erase(std::next(ranges.begin()), rest);
+  }
+}
+
+}  // namespace quorumor

@@ -1,0 +1,193 @@
+// A member reports `missed` when a sender's events can no longer be had, and only then.
+#include "services/events/missed_events.h"
+
+#include "sim/world/slow_program.h"
+#include "support/labs/support.h"
+
+#include <string>
+#include <vector>
+
+using namespace quorumor;
+using namespace quorumor::test;
+
+namespace {
+
+struct MissedLab {
+  static constexpr std::size_t kSender = 1, kReader = 2;
+  using Lines = std::vector<std::string>;
+
+  sim::World world{11};
+  Lines told;  // at the reader: the payloads of events, and "missed NAME" or "perhaps NAME"
+  bool is_reader_cut_off = false;
+
+  MissedLab() {
+    form_cluster(world, 4);
+    world.run_for(6s);
+    world.set_recording(false);
+    world.set_listener([this](const sim::Recorded& r) {
+      if (r.node != kReader) return;
+      if (r.event.kind == Event::Kind::user_event) told.emplace_back(as_text(r.delivery.data()).substr(0, 2));
+      if (r.event.kind != kMissedNotice) return;
+      told.push_back(r.event.reason.substr(0, r.event.reason.find(' ') + 1) + r.event.name);
+    });
+    world.set_reachable(
+        [this](std::size_t a, std::size_t b) { return !is_reader_cut_off || (a != kReader && b != kReader); });
+  }
+
+  void send(std::string_view payload, std::chrono::milliseconds ttl = 1s, std::size_t from = kSender) {
+    REQUIRE_FALSE(world.broadcast(from, "e", payload, ttl));
+    world.run_for(2s);
+  }
+  void leave(std::size_t node) {
+    world.leave(node);
+    world.run_for(2s);
+    world.crash(node);
+  }
+  void start(std::size_t node) {
+    world.start(node);
+    world.run_for(4s);
+  }
+};
+
+}  // namespace
+
+TEST_CASE("missed: a returning member names the sender of events that have ended") {
+  MissedLab lab;
+  lab.send("v1");
+  lab.leave(MissedLab::kReader);
+  lab.send("v2");
+  MissedLab::Lines expected{"v1", "missed n1"};
+  SUBCASE("they were its last") {}
+  SUBCASE("a later one lives") {
+    lab.send("v3", 1h);
+    expected.emplace_back("v3");
+  }
+  SUBCASE("it has left") { lab.leave(MissedLab::kSender); }
+  SUBCASE("it has restarted twice") {
+    for (int i = 0; i < 2; ++i) {
+      lab.world.crash(MissedLab::kSender);
+      lab.start(MissedLab::kSender);
+    }
+  }
+  SUBCASE("it has crashed") {
+    lab.world.crash(MissedLab::kSender);
+    expected.back() = "perhaps n1";
+  }
+  SUBCASE("it has lost its disk") {
+    lab.world.crash(MissedLab::kSender);
+    lab.world.wipe_disk(MissedLab::kSender);
+    lab.start(MissedLab::kSender);
+    expected.back() = "perhaps n1";
+  }
+  lab.world.run_for(10s);
+  lab.start(MissedLab::kReader);
+  lab.world.run_for(expected.back() == "perhaps n1" ? 70s : 8s);
+  CHECK(lab.told == expected);
+
+  // The loss is on disk, so it is reported once.
+  lab.leave(MissedLab::kReader);
+  lab.start(MissedLab::kReader);
+  lab.world.run_for(10s);
+  CHECK(lab.told == expected);
+}
+
+TEST_CASE("missed: a sender that had left is named if it has been back") {
+  MissedLab lab;
+  lab.send("v1");
+  lab.leave(MissedLab::kSender);
+  lab.leave(MissedLab::kReader);
+  lab.start(MissedLab::kSender);
+  lab.send("v2");
+  lab.leave(MissedLab::kSender);
+  lab.world.run_for(5s);
+  lab.start(MissedLab::kReader);
+  lab.world.run_for(15s);
+  CHECK(lab.told == MissedLab::Lines{"v1", "missed n1"});
+}
+
+TEST_CASE("missed: a member that was cut off names the sender, and sorts what it still gets") {
+  MissedLab lab;
+  lab.is_reader_cut_off = true;
+  lab.send("v1");
+  for (const std::size_t i : {2U, 3U, 4U, 5U}) lab.send("v" + std::to_string(i), 1h, i % 2 == 0 ? 1 : 3);
+  lab.is_reader_cut_off = false;
+  lab.world.run_for(30s);
+  CHECK(lab.told == MissedLab::Lines{"missed n1", "v2", "v3", "v4", "v5"});
+}
+
+TEST_CASE("missed: nothing is reported while the member keeps up, whatever the sender does") {
+  MissedLab lab;
+  lab.send("v1", 60s);
+  lab.world.crash(MissedLab::kSender);
+  lab.world.run_for(70s);
+  lab.start(MissedLab::kSender);
+  REQUIRE_FALSE(lab.world.broadcast(MissedLab::kSender, "e", "v2", 60s));
+  lab.world.run_for(20ms);
+  lab.world.crash(MissedLab::kSender);  // before its disk has the number
+  lab.start(MissedLab::kSender);
+  lab.send("v3", 60s);
+  lab.leave(MissedLab::kSender);
+  lab.world.run_for(60s);
+  CHECK(lab.told == MissedLab::Lines{"v1", "v2", "v3"});
+}
+
+TEST_CASE("missed: events from before the join are not reported, also after a restart") {
+  MissedLab lab;
+  lab.leave(MissedLab::kReader);
+  lab.world.wipe_disk(MissedLab::kReader);
+  lab.send("v1");
+  lab.world.run_for(10s);
+  lab.start(MissedLab::kReader);
+  lab.world.run_for(4s);
+  lab.leave(MissedLab::kReader);
+  lab.start(MissedLab::kReader);
+  lab.send("v2");
+  lab.world.run_for(50s);
+  CHECK(lab.told == MissedLab::Lines{"v2"});
+}
+
+TEST_CASE("missed: only a sender that the rules admit is named") {
+  MissedLab lab;
+  lab.world.set_edit_options([](std::size_t /*node*/, CoreOptions& options) {
+    const std::vector<AllowText> rules{{.on = {"user"}, .from = {"name:n3"}}};
+    options.allow_rules = AllowRules::parse(rules).value();
+  });
+  lab.leave(MissedLab::kReader);
+  for (const std::size_t sender : {1U, 3U}) lab.send("v1", 1s, sender);
+  lab.world.run_for(10s);
+  lab.start(MissedLab::kReader);
+  lab.world.run_for(50s);
+  CHECK(lab.told == MissedLab::Lines{"perhaps n3"});
+}
+
+TEST_CASE("missed: an event that ends before a slow program takes it is reported") {
+  MissedLab lab;
+  sim::SlowProgram program(lab.world, MissedLab::kReader, /*window=*/1);
+  lab.world.set_edit_options([&](std::size_t node, CoreOptions& options) { program.edit_options(node, options); });
+  lab.leave(MissedLab::kReader);
+  lab.start(MissedLab::kReader);
+  lab.send("v1");
+  SUBCASE("it waits for room") { lab.send("v2"); }
+  SUBCASE("the member stops") {
+    lab.leave(MissedLab::kReader);
+    lab.world.run_for(5s);
+    lab.start(MissedLab::kReader);
+  }
+  lab.world.run_for(10s);
+  CHECK(lab.told == MissedLab::Lines{"missed n1"});
+}
+
+TEST_CASE("missed: a later event waits for a slow download, and overtakes only one that has stalled") {
+  MissedLab lab;
+  lab.world.set_uplink(100'000);
+  REQUIRE_FALSE(lab.world.broadcast(MissedLab::kSender, "e", "v1" + std::string(400'000, 'x'), 1h));
+  lab.send("v2", 10s);
+  MissedLab::Lines expected{"v1", "v2"};
+  SUBCASE("it moves") {}
+  SUBCASE("its only holder crashes") {
+    lab.world.crash(MissedLab::kSender);
+    expected.front() = "missed n1";
+  }
+  REQUIRE(lab.world.run_until([&] { return lab.told.size() == 2; }, 10min));
+  CHECK(lab.told == expected);
+}
