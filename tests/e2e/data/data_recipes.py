@@ -1,12 +1,13 @@
 #!/usr/bin/env python3
-"""The handlers of docs/recipes/deploy.md and docs/recipes/shared-file.md, through a lying member, a restart, a late
-joiner and a replacement.
+"""The handlers of docs/recipes, through a lying member, an absence, a late joiner and a replacement.
 
     data_recipes.py PATH_TO_QUORUMOR
 """
 import os
 import pathlib
+import signal
 import sys
+import time
 import unittest
 
 from agents import TOLERATE_STALLS, end_well_on_signals, wait
@@ -23,6 +24,7 @@ class RecipeCluster(ViewCluster):
     def __init__(self, page):
         super().__init__(PROGRAM)
         self.handler = next(block.text for block in blocks(page) if block.language == "toml")
+        self.handler = self.handler.replace("k1 k2 k3", "n4 n1 n3").replace("quorumor call", f"{PROGRAM} call")
         for name in FIRST:
             self.admit(name, *([] if name == "n2" else ["--role", "keymaster", "--role", "ops"]))
             self.begin(name, *(["--bootstrap"] if name == "n1" else ["--join", self.address("n1")]))
@@ -30,7 +32,7 @@ class RecipeCluster(ViewCluster):
 
     def begin(self, name, *more):
         srv = pathlib.Path(self.path(f"{name}.srv"))
-        for folder in ("app", "shared"):
+        for folder in ("app", "shared", "config"):
             (srv / folder).mkdir(parents=True, exist_ok=True)
         (srv / "app/deploy").write_text(f'#!/bin/sh\necho "$1" >> {srv}/versions\n')
         (srv / "app/deploy").chmod(0o755)
@@ -107,6 +109,40 @@ class Recipes(unittest.TestCase):
         pathlib.Path(cluster.path("n4.srv/app/deploy")).write_text("#!/bin/sh\nexit 1\n")
         sign("9 v3", ["n1", "n3"])
         expect_results("n3: 9 v3 ok", "n4: 9 v3 failed")
+
+    def test_fleet_config(self):
+        cluster = self.cluster("docs/recipes/fleet-config.md")
+        servers, ttl = ["n1", "n3", "n4"], 10
+
+        def publish(serial, signers=("n1", "n3")):
+            """Returns the file, and the time at which no member takes its events any more."""
+            content = f"# serial {serial}\n{'x' * 2000}\n".encode()
+            pathlib.Path(cluster.path("app.conf")).write_bytes(content)
+            for name in signers:
+                cluster.at(name, "event", "config", "--file", cluster.path("app.conf"), "--ttl", f"{ttl}s")
+            return content, time.time() + ttl + 6
+
+        def expect(content, names):
+            wait(lambda: all(cluster.file(name, "config/app.conf") == content for name in names), 90, f"it at {names}")
+
+        def outlive(serial):
+            content, ends = publish(serial)
+            expect(content, servers)
+            wait(lambda: time.time() > ends, 2 * ttl + 10)
+            pathlib.Path(cluster.path("n4.srv/config/app.conf")).write_text("# serial 99\nforged\n")
+            return content
+
+        publish(99, ["n4"])
+        expect(publish(7)[0], FIRST)
+        cluster.agents["n2"].send_signal(signal.SIGSTOP)  # no restart, so only `missed` can make it catch up
+        try:
+            content = outlive(8)
+        finally:
+            cluster.agents["n2"].send_signal(signal.SIGCONT)
+        expect(content, ["n2"])
+        self.assertRegex(cluster.log("n2"), "missed events of n[13]")
+        cluster.join("late")
+        expect(content, ["late"])
 
     def test_shared_file(self):
         cluster = self.cluster("docs/recipes/shared-file.md")
