@@ -15,6 +15,7 @@
 #include "membership/parts/frame_streams.h"
 #include "node/api/admin_socket.h"
 #include "node/api/http_port.h"
+#include "node/api/metrics.h"
 #include "node/enrolment/enrolment.h"
 #include "node/io/gateway/gateway.h"
 
@@ -179,13 +180,21 @@ void Agent::note_http() {
   if (http_) note(LogLevel::info, "start", "serves /metrics, /healthz and /readyz at http://" + http_->address());
 }
 
-// The metrics of all pools that still run. A probe fails if it fails in one of those.
+// A probe fails if it fails in a pool that has not ended. The metrics name every pool, because an alert rule matches no
+// series that is absent.
 AdminAnswer Agent::answer_http(const AdminRequest& request) {
+  const bool is_metrics = has_pools() && request.target == "/metrics";
   std::optional<AdminAnswer> out;
   std::vector<std::string> bodies;
   for (const auto& node : nodes_) {
-    if (node->exit_code() || (!node->has_started() && request.target == "/metrics")) continue;
-    out = node->answer(request);
+    if (is_metrics && (node->exit_code() || !node->has_started())) {
+      out =
+          AdminAnswer{.body = label_metrics(absent_node_metrics(), node->name()), .content_type = kMetricsContentType};
+    } else if (!node->exit_code()) {
+      out = node->answer(request);
+    } else {
+      continue;
+    }
     if (out->status != 200) return *out;
     bodies.push_back(out->body);
   }

@@ -23,12 +23,13 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Prometheus gets metrics from no agent"
+      # Also a pool that has ended, or that waits to start.
       - alert: QuorumorNotJoined
         expr: quorumor_joined == 0
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} is in no cluster; quorumor status says why each seed failed"
+          summary: "{{ $labels.instance }} is not in {{ with $labels.pool }}the pool {{ . }}{{ else }}a cluster{{ end }}; its log says why"
       - alert: QuorumorNoQuorum
         expr: quorumor_quorum == 0
         for: 5m

@@ -56,6 +56,10 @@ void add_counters(Text& out, const StatusView& view) {
   }
 }
 
+void add_joined(Text& out, bool is_joined) {
+  out.single("joined", "1 once this node is in a cluster.", is_joined ? 1 : 0);
+}
+
 void add_network(Text& out, const NetworkView& network) {
   out.single("hidden", "1 if members cannot reach this node directly, so that it uses relays.",
              network.is_hidden ? 1 : 0);
@@ -73,6 +77,12 @@ std::string_view take_metrics_line(std::string_view& text) {
 }
 
 }  // namespace
+
+std::string absent_node_metrics() {
+  Text out;
+  add_joined(out, false);
+  return std::move(out).finish();
+}
 
 std::string label_metrics(std::string_view text, std::string_view pool) {
   const std::string label = "{pool=\"" + std::string(pool) + "\"";
@@ -127,7 +137,7 @@ std::string metrics_text(const StatusView& view, std::span<const Gauge> of_servi
   out.single("keymasters_alive", "Keymasters that are alive and not failed, this node included.",
              view.stats.keymasters);
   out.single("floors", "Tombstones of forgotten members.", view.stats.floors);
-  out.single("joined", "1 once this node is in a cluster.", view.stats.joined ? 1 : 0);
+  add_joined(out, view.stats.joined);
   out.single("health", "Local health: 0 healthy, up to 7.", static_cast<std::uint64_t>(view.stats.health));
   out.single("lag_milliseconds",
              "Length of this node's repeated stalls, at its peak in the last 60 probe periods; 0: not overloaded.",

@@ -152,7 +152,7 @@ bind = "{p.address("gw")}"
         wait(lambda: p.states("w")["gw"]["state"] == "left", PATIENCE)
         self.assertEqual(self.members("g"), ["a", "g"])
         self.assertIn("true", self.get("/readyz"))
-        self.assertNotIn('pool="wan"', self.get("/metrics"))
+        wait(lambda: re.findall('.*pool="wan".*', self.get("/metrics")) == ['quorumor_joined{pool="wan"} 0'], PATIENCE)
         wait(lambda: "agent --config FILE" in p.call("members", "--dir", p.path("g"), "--pool", "wan").stderr, PATIENCE)
         self.assertEqual(p.run("leave", "--dir", p.path("gw")), "Left the pool lan.\n")
         self.assertEqual(agent.wait(PATIENCE), 0)
@@ -185,6 +185,7 @@ bind = "{p.address("gw")}"
         self.assertIn("[wan] the authority has revoked the credential of this node", p.log("g"))
         self.assertEqual(self.members("gw", "--pool", "lan"), ["a", "g"])
         self.assertIn("true", self.get("/readyz"))
+        self.assertIn('quorumor_joined{pool="lan"} 1\nquorumor_joined{pool="wan"} 0\n', self.get("/metrics"))
 
         self.revoke("g", "lan", "a")
         self.assertEqual(agent.wait(PATIENCE), 3)
