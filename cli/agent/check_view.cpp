@@ -2,6 +2,7 @@
 
 #include "base/duration_text.h"
 #include "cli/client/admin_views.h"
+#include "cli/cluster/access_command.h"
 #include "cli/cluster/paths_view.h"
 #include "cli/common/suggestions.h"
 #include "cli/common/table.h"
@@ -9,6 +10,7 @@
 #include "services/keys/keymaster/keys_json.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <string_view>
 #include <utility>
@@ -180,6 +182,21 @@ std::vector<CheckResult> find_faults(const api::Received<api::Status>& status, c
   for (const auto& [section, value] : sections_of(status)) out.push_back(section->check(*value));
   if (status.earliest_expiry) out.push_back(renewal_of(*status.earliest_expiry, limits.credential_days));
   add_warnings(status, out);
+  return out;
+}
+
+std::vector<CheckResult> find_all_faults(const api::Received<api::Status>& status, const api::Keys& keys,
+                                         api::Members members, const std::optional<api::GetAccess::Result>& access,
+                                         std::optional<std::uint64_t> disk_free, const CheckLimits& limits) {
+  std::vector<CheckResult> out = find_faults(status, keys, disk_free, limits);
+  const auto add = [&out](const std::vector<CheckResult>& more) { std::ranges::copy(more, std::back_inserter(out)); };
+  const std::vector<CheckResult> namesakes = find_namesakes(members);
+  std::erase_if(members, [](const api::Member& m) { return m.self || m.state == "left" || m.state == "evicted"; });
+  out.push_back(find_closed_paths(members));
+  add(advise_on_paths(status, members));
+  add(namesakes);
+  if (access) add(advise_on_access(*access));
+  blame_missing_key(out);
   return out;
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/time.h"
+#include "node/api/access_report.h"
 #include "node/api/json/objects.h"
 #include "services/keys/keymaster/keys_json.h"
 #include "services/operations/interface.h"
@@ -27,6 +28,10 @@ struct CheckLimits {
 // `disk_free`: bytes, empty if unknown.
 std::vector<CheckResult> find_faults(const api::Received<api::Status>& status, const api::Keys& keys,
                                      std::optional<std::uint64_t> disk_free, const CheckLimits& limits);
+// Everything that `check` and the dashboard report. `access`: empty on the read-only socket, which lacks that route.
+std::vector<CheckResult> find_all_faults(const api::Received<api::Status>& status, const api::Keys& keys,
+                                         api::Members members, const std::optional<api::GetAccess::Result>& access,
+                                         std::optional<std::uint64_t> disk_free, const CheckLimits& limits);
 // For `check --local`: no other member can make one of these fail.
 std::vector<CheckResult> find_local_faults(const api::Status& status, std::optional<std::uint64_t> disk_free,
                                            const CheckLimits& limits);

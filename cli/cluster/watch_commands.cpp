@@ -4,7 +4,6 @@
 #include "cli/client/admin_client.h"
 #include "cli/client/admin_views.h"
 #include "cli/client/asking.h"
-#include "cli/cluster/access_command.h"
 #include "cli/cluster/paths_view.h"
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"
@@ -113,18 +112,10 @@ Fallible<int> check(const CheckOptions& o) {
   const auto free = error ? std::nullopt : std::optional<std::uint64_t>(space.available);
   if (o.local) return print_check(o, find_local_faults(status, free, limits));
   BOOST_OUTCOME_TRY(const auto keys, ask_for(o.dir, GetKeys{}));
-  auto findings = find_faults(status, keys, free, limits);
-  BOOST_OUTCOME_TRY(const auto others, others_of(o.dir));
-  findings.push_back(find_closed_paths(others));
-  for (CheckResult& advice : advise_on_paths(status, others)) findings.push_back(std::move(advice));
-  BOOST_OUTCOME_TRY(const auto members, ask_members(o.dir));
-  for (CheckResult& fault : find_namesakes(members)) findings.push_back(std::move(fault));
-  // The read-only socket lacks this route.
-  if (const auto access = call_agent(o.dir, api::GetAccess{})) {
-    for (CheckResult& advice : advise_on_access(access.value())) findings.push_back(std::move(advice));
-  }
-  blame_missing_key(findings);
-  return print_check(o, findings);
+  BOOST_OUTCOME_TRY(auto members, ask_members(o.dir));
+  const auto access = call_agent(o.dir, api::GetAccess{});
+  return print_check(o, find_all_faults(status, keys, std::move(members),
+                                        access ? std::optional(access.value()) : std::nullopt, free, limits));
 }
 
 Fallible<int> reachability(const ReachOptions& o) {

@@ -36,8 +36,9 @@ void learn_command(const CLI::App& command, const std::string& path) {
     const std::string name = option->get_name();
     const bool is_passphrase = name == kPassphraseOption && uses_authority_key(path);
     if (option->get_required() || is_passphrase) required.push_back(name);
-    // The --authority of `verify` may be a key.
-    const bool is_directory = name == "--dir" || (name == "--authority" && command.get_name() != "verify");
+    // The --dir of `dev` holds several nodes, and the --authority of `verify` may be a key.
+    const bool is_directory =
+        (name == "--dir" && command.get_name() != "dev") || (name == "--authority" && command.get_name() != "verify");
     if ((is_directory || is_passphrase) && !option->results().empty())
       known.values[name] = shell_word(option->results().back());
   }

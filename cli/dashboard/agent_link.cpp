@@ -1,8 +1,11 @@
 #include "cli/dashboard/agent_link.h"
 
 #include "base/utf8.h"
+#include "cli/agent/check_view.h"
+#include "cli/client/asking.h"
 #include "cli/client/http_response.h"
 #include "node/api/readings.h"
+#include "services/keys/keymaster/operations.h"
 
 #include <boost/asio/local/stream_protocol.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -10,32 +13,24 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
+#include <algorithm>
 #include <array>
+#include <filesystem>
 #include <optional>
 #include <utility>
+#include <vector>
 
 namespace quorumor::dashboard {
 namespace {
 
 constexpr std::size_t kWaitingMax = 64;
 constexpr std::size_t kKeptMax = 16;
-constexpr std::size_t kEventsMax = 100;
+constexpr std::size_t kEventsOfKindMax = 100, kRoutineEventsOfKindMax = 20;
+constexpr std::array<std::string_view, 5> kRoutineEvents{"state", "updated", "user_event", "query", "message"};
 constexpr std::size_t kShownValueMax = 256;           // bytes
 constexpr std::size_t kAnswerMax = 32 * 1024 * 1024;  // bytes; 16,384 members take 8 MB without tags
 constexpr std::chrono::seconds kAgentTimeout{3};
 constexpr std::chrono::milliseconds kReuseTime{250};
-
-// Empty if the line is not an event, such as the error that ends a stream.
-std::optional<std::string> without_payload(std::string_view line) {
-  boost::system::error_code ignored;
-  boost::json::value value = boost::json::parse(line, ignored);
-  boost::json::object* const event = value.if_object();
-  if (event == nullptr || !event->contains("seq")) return std::nullopt;
-  for (auto& field : *event) {
-    if (boost::json::object* const part = field.value().if_object()) part->erase("payload");
-  }
-  return boost::json::serialize(value);
-}
 
 // Empty if the field is missing or is not a string.
 std::string_view string_field(const boost::json::value& line, const char* name) {
@@ -52,6 +47,25 @@ boost::json::object summarize_key(const boost::json::value& line) {
   out["size"] = is_text ? value.size() : value.substr(0, value.find('=')).size() * 3 / 4;
   if (is_text && value.size() <= kShownValueMax) out["value"] = value;
   return out;
+}
+
+// `answers`: those of GetStatus, GetKeys, GetMembers and GetAccess. The last one may be an error.
+JsonAnswer judge_answers(const std::vector<JsonAnswer>& answers, const std::filesystem::path& directory) {
+  for (std::size_t i = 0; i + 1 < answers.size(); ++i) {
+    if (answers[i].status != 200) return answers[i];
+  }
+  const auto status = read_answer<api::Received<api::Status>>(*answers[0].body);
+  const auto keys = read_answer<api::Keys>(*answers[1].body);
+  auto members = read_answer<api::Members>(*answers[2].body);
+  const auto access = read_answer<api::GetAccess::Result>(*answers[3].body);
+  if (!status || !keys || !members) return error_answer(500, "the agent's answer has an unknown format");
+  std::error_code error;
+  const std::filesystem::space_info space = std::filesystem::space(directory, error);
+  const auto findings =
+      find_all_faults(status.value(), keys.value(), std::move(members).value(),
+                      access && answers[3].status == 200 ? std::optional(access.value()) : std::nullopt,
+                      error ? std::nullopt : std::optional<std::uint64_t>(space.available), CheckLimits{});
+  return {200, std::make_shared<const std::string>(valid_utf8(boost::json::serialize(findings_json(findings))) + "\n")};
 }
 
 }  // namespace
@@ -144,6 +158,7 @@ class AgentLink::Exchange : public std::enable_shared_from_this<Exchange> {
 void AgentLink::use_socket(const std::string& path) {
   if (std::exchange(socket_, path) == path) return;
   kept_.clear();
+  events_.clear();
   follow_events();
 }
 
@@ -151,6 +166,19 @@ void AgentLink::get(std::string target, Done done) {
   if (waiting_.size() >= kWaitingMax) return done(error_answer(503, "the dashboard is busy; try again"));
   waiting_.push_back({std::move(target), std::move(done)});
   if (waiting_.size() == 1) ask_next();
+}
+
+void AgentLink::check(const Done& done) {
+  const std::array targets{request_of(api::GetStatus{}).target, request_of(GetKeys{}).target,
+                           request_of(api::GetMembers{}).target, request_of(api::GetAccess{}).target};
+  const auto answers = std::make_shared<std::vector<JsonAnswer>>(targets.size());
+  for (std::size_t i = 0; i < targets.size(); ++i) {
+    get(targets[i], [answers, i, done, socket = std::filesystem::path(socket_)](const JsonAnswer& answer) {
+      (*answers)[i] = answer;
+      if (std::ranges::count(*answers, 0U, &JsonAnswer::status) == 0)
+        done(judge_answers(*answers, socket.parent_path()));
+    });
+  }
 }
 
 void AgentLink::ask_next() {
@@ -183,7 +211,7 @@ void AgentLink::on_answer(Exchange& exchange) {
 
 JsonAnswer AgentLink::events() {
   std::string list;
-  for (const std::string& event : events_) list.append(list.empty() ? "" : ",").append(event);
+  for (const KeptEvent& event : events_) list.append(list.empty() ? "" : ",").append(event.json);
   if (!follower_ || follower_->status() != Exchange::Status::need_more) follow_events();
   return {200, std::make_shared<const std::string>("[" + list + "]\n")};
 }
@@ -191,7 +219,7 @@ JsonAnswer AgentLink::events() {
 // The stream begins with the oldest event that the agent holds.
 void AgentLink::follow_events() {
   if (follower_) follower_->cancel();
-  events_.clear();
+  is_first_event_ = true;
   api::FollowEvents all;
   all.since = "0";
   follower_ = std::make_shared<Exchange>(loop_, request_of(all).target, [this](auto& e) { on_events(e); });
@@ -202,13 +230,30 @@ void AgentLink::on_events(Exchange& exchange) {
   std::string& lines = exchange.response().body();
   std::size_t begin = 0;
   for (std::size_t end = lines.find('\n'); end != std::string::npos; end = lines.find('\n', begin)) {
-    if (auto event = without_payload(std::string_view(lines).substr(begin, end - begin))) {
-      events_.push_back(std::move(*event));
-    }
-    if (events_.size() > kEventsMax) events_.pop_front();
+    keep_event(std::string_view(lines).substr(begin, end - begin));
     begin = end + 1;
   }
   lines.erase(0, begin);
+}
+
+void AgentLink::keep_event(std::string_view line) {
+  boost::system::error_code ignored;
+  boost::json::value value = boost::json::parse(line, ignored);
+  boost::json::object* const fields = value.if_object();
+  if (fields == nullptr || !fields->contains("seq")) return;  // such as the error that ends a stream
+  for (auto& field : *fields) {
+    if (boost::json::object* const part = field.value().if_object()) part->erase("payload");
+  }
+  KeptEvent event{std::string(string_field(value, "event")), std::string(string_field(value, "time")),
+                  boost::json::serialize(value)};
+  // A new stream repeats the events that the agent still holds. Older ones exist only here.
+  if (std::exchange(is_first_event_, false))
+    std::erase_if(events_, [&event](const KeptEvent& kept) { return kept.time >= event.time; });
+  const std::size_t most =
+      std::ranges::count(kRoutineEvents, event.kind) > 0 ? kRoutineEventsOfKindMax : kEventsOfKindMax;
+  if (std::cmp_greater_equal(std::ranges::count(events_, event.kind, &KeptEvent::kind), most))
+    events_.erase(std::ranges::find(events_, event.kind, &KeptEvent::kind));
+  events_.push_back(std::move(event));
 }
 
 }  // namespace quorumor::dashboard

@@ -1,8 +1,8 @@
 // The dashboard's client of the admin socket. The agent answers on its protocol's thread and has few connections, so
 // the number of viewers must not matter to it:
 //  * Requests go to the agent one at a time, and an answer is reused for a moment.
-//  * One further connection follows the events, and the link keeps the latest. It drops their payloads, which belong to
-//    the application and may be secret.
+//  * One further connection follows the events, and the link keeps the latest of each kind, so that frequent events do
+//    not displace a death. It drops their payloads, which belong to the application and may be secret.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -13,6 +13,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 
 namespace quorumor::dashboard {
 
@@ -37,6 +38,8 @@ class AgentLink {
   void use_socket(const std::string& path);
   // Calls `done` once, with the agent's answer, with 502 if there is none, or with 503 if too many requests wait.
   void get(std::string target, Done done);
+  // The same for the JSON of `quorumor check` with its default limits.
+  void check(const Done& done);
   // An array of the latest events, oldest first. Reconnects if the stream has ended.
   JsonAnswer events();
 
@@ -50,18 +53,23 @@ class AgentLink {
     std::chrono::steady_clock::time_point until{};
     JsonAnswer answer{};
   };
+  struct KeptEvent {
+    std::string kind{}, time{}, json{};
+  };
 
   void ask_next();
   void on_answer(Exchange& exchange);
   void follow_events();
   void on_events(Exchange& exchange);
+  void keep_event(std::string_view line);
 
   boost::asio::io_context& loop_;
   std::string socket_;
   std::deque<Waiting> waiting_;  // the agent is being asked for the first
   std::map<std::string, Kept> kept_;
   std::shared_ptr<Exchange> follower_;
-  std::deque<std::string> events_;
+  std::deque<KeptEvent> events_;
+  bool is_first_event_ = true;  // of the present stream
 };
 
 }  // namespace quorumor::dashboard

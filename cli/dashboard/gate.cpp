@@ -50,12 +50,13 @@ bool is_about_member(std::string_view route, std::string_view prefix) {
 
 Decision find_route(std::string_view route) {
   if (route == "events") return ListEvents{};
+  if (route == "check") return RunCheck{};
   const bool is_listed = std::find(std::begin(kAgentRoutes), std::end(kAgentRoutes), route) != std::end(kAgentRoutes);
   if (is_listed || is_about_member(route, kWhyRoute)) return AskAgent{"/v1/" + std::string(route)};
   if (is_about_member(route, kStateRoute)) return AskAgentForState{"/v1/" + std::string(route)};
   return Refused{404,
-                 "no such route; the dashboard has status, members, keys, peers, sites, lease, events, why?name=NAME "
-                 "and state?member=NAME"};
+                 "no such route; the dashboard has status, members, keys, peers, sites, lease, events, check, "
+                 "why?name=NAME and state?member=NAME"};
 }
 
 Decision find_asset(std::string_view target) {

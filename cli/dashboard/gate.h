@@ -35,8 +35,9 @@ struct AskAgentForState {
   std::string target{};  // on the admin socket
 };
 struct ListEvents {};
+struct RunCheck {};
 
-using Decision = std::variant<Refused, Asset, AskAgent, AskAgentForState, ListEvents>;
+using Decision = std::variant<Refused, Asset, AskAgent, AskAgentForState, ListEvents, RunCheck>;
 
 // Tokens are compared by their digests, so the time of a comparison reveals nothing about the token.
 Digest token_digest(std::string_view token) noexcept;

@@ -77,6 +77,8 @@ struct Server::Impl {
     };
     if (const auto* const state = std::get_if<AskAgentForState>(&decision)) {
       agent.get(state->target, [reply](const JsonAnswer& lines) { reply(summarize_state(lines)); });
+    } else if (std::holds_alternative<RunCheck>(decision)) {
+      agent.check(reply);
     } else {
       agent.get(std::get<AskAgent>(decision).target, reply);
     }

@@ -9,12 +9,9 @@
  * @typedef {{view: ?string, leader: ?string, size: number, member: boolean, in_touch: boolean, voters: number,
  *   voters_reachable: number, quorum: number, reason: ?string}} Views
  * @typedef {{id: string, name: string, label: string, generation: string, joined: boolean, uptime_ms: number,
- *   often_accused: boolean, keymasters_alive: ?number, rotation_problem: ?string, foreign_chains: number,
- *   observers: {k: number, tolerated: number}, census: ?{members: number, knows_enough: boolean},
- *   declares_deaths: ?{allowed: boolean, message: ?string}, credential: {days_left: number},
- *   disk: {failing: boolean}, address_conflicts: {silent: string, other: string, address: string}[],
- *   counters: {bytes_in: string, bytes_out: string}, views?: Views,
- *   offenders?: {members: {name: string, id: string, limit: string, lasted_ms: number}[], more: number}}} Status
+ *   observers: {k: number, tolerated: number}, counters: {bytes_in: string, bytes_out: string},
+ *   views?: Views}} Status
+ * @typedef {{subject: string, ok: boolean, warning?: boolean, text: string}} Finding
  * @typedef {{epoch: string, state: string, age_ms: number, signer: string, holders: number}} Epoch
  * @typedef {{epochs: Epoch[], alive: number, rotates_in_ms: ?number, laggards: string[], unheard: string[],
  *   expired: string[]}} Keys
@@ -38,7 +35,7 @@
  * @typedef {{leads: boolean, held: boolean, token: number | string, wait_ms: number, reason?: string,
  *   in_use?: LeasedScope[]}} Lease
  * @typedef {{status: Status, members: Member[], keys: Keys, peers: Peer[], events: ClusterEvent[], sites: Site[],
- *   lease: ?Lease}} Snapshot
+ *   lease: ?Lease, findings: Finding[]}} Snapshot
  */
 
 const TIMEOUT_MS = 10_000;
@@ -109,11 +106,11 @@ function getIfOffered(route) {
 /** @returns {Promise<Snapshot>} */
 export async function fetchSnapshot() {
   const status = await get("status");  // first and alone, so that an outage costs one request
-  const [members, keys, {peers}, events, federation, lease] = await Promise.all([
-    get("members"), get("keys"), get("peers"), get("events"),
+  const [{findings}, members, keys, {peers}, events, federation, lease] = await Promise.all([
+    get("check"), get("members"), get("keys"), get("peers"), get("events"),
     getIfOffered("sites"), status.views?.view ? getIfOffered("lease") : null,
   ]);
-  return {status, members, keys, peers, events, sites: federation?.sites ?? [], lease};
+  return {status, members, keys, peers, events, sites: federation?.sites ?? [], lease, findings};
 }
 
 /**

@@ -4,7 +4,8 @@ import {ApiError, fetchState, fetchWhy} from "./api.js";
 import {el, find, show} from "./dom.js";
 import {bytes, capitalize, count, duration, expiryDate} from "./format.js";
 import {
-  badge, checksOf, chip, facts, memberLink, moment, pathText, roundTripText, stateBadges, tagTexts, toneOf, withCode,
+  badge, checksOf, chip, conditionOf, facts, memberLink, moment, pathText, roundTripText, stateBadges, tagTexts, toneOf,
+  withCode,
 } from "./parts.js";
 
 /** @import {Accuser, Member, MemberState, Why} from "./api.js" */
@@ -28,8 +29,8 @@ function explanation(why) {
   const last = why.history.at(-1);
   const isDoubted = toneOf(why.state) === "warn";
   return [
-    el("h3", {}, `Why it is ${why.state}`),
-    last?.state === why.state && last.reason && el("p", {}, "Last change: ", last.reason, "."),
+    el("h3", {}, `Why it is ${conditionOf(why)}`),
+    last?.state === conditionOf(why) && last.reason && el("p", {}, "Last change: ", last.reason, "."),
     why.failed && el("p", {}, "It does not answer this node's probes."),
     ...(isDoubted && why.missing.length > 0
       ? [el("p", {}, "Still needed to declare it dead:"),
@@ -140,7 +141,8 @@ export async function showDetails(members) {
   show("member-name", member?.name ?? "Unknown member");
   if (member && answers) {
     const [why, state] = answers;
-    const since = el("p", {id: "member-state"}, stateBadges(why), ` for ${duration(why.since_ms)}`);
+    const since = el("p", {id: "member-state"},
+      stateBadges(why), conditionOf(why) === why.state && ` for ${duration(why.since_ms)}`);
     const sections = [
       explanation(why), healthChecks(member), publishedState(state), observers(why), pastStates(why),
       properties(member, why),

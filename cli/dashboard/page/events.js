@@ -63,7 +63,7 @@ function row(event, listed) {
   const [tone, ...words] = describe(event, subject);
   const topic = (event.user_event ?? event.message)?.name;
   const remark = remarks(event);
-  return moment(event.seq, event.time, tone,
+  return moment(`${event.time} ${event.seq}`, event.time, tone,
     words, topic && [" ", chip(topic)], remark && el("span", {class: "muted"}, " · ", el("bdi", {}, remark)));
 }
 

@@ -6,7 +6,7 @@ import {showEvents} from "./events.js";
 import {clock} from "./format.js";
 import {showMembers} from "./members.js";
 import {showKeys, showPeers, showView} from "./panels.js";
-import {badge, note, withCode} from "./parts.js";
+import {badge, icon, note, withCode} from "./parts.js";
 import {showSites} from "./sites.js";
 import {showSummary} from "./summary.js";
 import {showTraffic} from "./traffic.js";
@@ -48,18 +48,30 @@ function outageText(error) {
   return `The request failed with HTTP status ${error.status}.`;
 }
 
+/**
+ * Withdraws the verdict on the cluster, because the data is no longer current.
+ * @param {string} word
+ * @param {"bad" | "quiet"} tone
+ */
+function showStale(word, tone) {
+  document.title = `${word} · quorumor`;
+  show("connection", badge(word, tone));
+  show("headline", icon(tone), "The cluster's present state is unknown");
+  cluster.classList.add("stale");
+}
+
 /** @param {unknown} error */
 function showOutage(error) {
   if (!(error instanceof ApiError)) console.error(error);
-  document.title = "Disconnected · quorumor";
-  show("connection", badge("Disconnected", "bad"));
-  show("outage", el("div", {class: "notice"}, note("bad", withCode(outageText(error)),
+  if (isPaused) return;
+  showStale("Disconnected", "bad");
+  show("outage", el("div", {class: "notice bad-notice"}, note("bad", withCode(outageText(error)),
     updated && ` The data below is from ${clock(updated)}.`, " This page reconnects by itself.")));
-  cluster.classList.add("stale");
   if (updated) showDetails(members);  // the dialog covers the notice
 }
 
 function askForToken() {
+  document.title = "quorumor";
   show("connection");
   show("outage");
   show("login-error", hasToken() && "That token is wrong.");
@@ -69,11 +81,11 @@ function askForToken() {
   token.select();
 }
 
-/** A large cluster's answers take longer, and are then requested less often. */
+/** A background tab polls too, for its title. A large cluster's answers take longer, and are requested less often. */
 async function poll() {
   const begun = performance.now();
   try {
-    if (!isPaused && !(document.hidden && updated)) await update();
+    if (!isPaused) await update();
   } catch (error) {
     if (error instanceof ApiError && error.status === 401) return askForToken();
     showOutage(error);
@@ -90,7 +102,9 @@ login.addEventListener("submit", (event) => {
 pause.addEventListener("click", () => {
   isPaused = !isPaused;
   show("pause", isPaused ? "Resume" : "Pause");
-  show("connection", badge(isPaused ? "Paused" : "Connecting", "quiet"));
+  showStale(isPaused ? "Paused" : "Connecting", "quiet");
+  show("outage", isPaused && updated &&
+    el("div", {class: "notice"}, note("warn", `Updates are paused. The data below is from ${clock(updated)}.`)));
 });
 window.addEventListener("hashchange", () => showDetails(members));
 

@@ -78,10 +78,11 @@ function row(member) {
 }
 
 /**
+ * Counts all members of the zone, whatever the search and the filter show.
  * @param {string} zone
- * @param {Member[]} list
  */
-function zoneRow(zone, list) {
+function zoneRow(zone) {
+  const list = members.filter((member) => member.zone === zone);
   const alive = list.filter((member) => hasState(member, "alive")).length;
   const total = el("span", {class: "muted"}, ` · ${count(alive)} of ${count(list.length)} alive`);
   // Narrow screens hide the last three columns, and a cell that spanned them would bring them back.
@@ -102,15 +103,13 @@ function table(zones, rows) {
     el("thead", {}, el("tr", {}, head)),
     zones.map(([zone, list]) => {
       const shown = list.filter((member) => rows.has(member));
-      const heading = hasZones && zoneRow(zone, list);
-      return shown.length > 0 && el("tbody", {"data-key": `zone ${zone}`}, heading, shown.map(row));
+      return shown.length > 0 && el("tbody", {"data-key": `zone ${zone}`}, hasZones && zoneRow(zone), shown.map(row));
     }));
 }
 
-/** @param {Member[]} found */
-function filterButtons(found) {
+function filterButtons() {
   return ["all", ...STATE_TONES.keys(), FAILING].map((state) => {
-    const n = found.filter((member) => hasState(member, state)).length;
+    const n = members.filter((member) => hasState(member, state)).length;
     const isPressed = state === filter;
     if (n === 0 && state !== "all" && !isPressed) return null;
     return el("button", {type: "button", "data-key": state, "aria-pressed": String(isPressed)},
@@ -125,7 +124,7 @@ function render() {
   const selected = found.filter((member) => hasState(member, filter));
   const zones = byZone(selected);
   const rows = chooseRows(zones.map(([, list]) => list));
-  show("filters", filterButtons(found));
+  show("filters", filterButtons());
   show("members", rows.size > 0 ? table(zones, rows) : el("p", {class: "empty"}, "No member matches."));
   show("shown", rows.size < members.length
     ? `Showing ${count(rows.size)} of ${plural(members.length, "member")}`

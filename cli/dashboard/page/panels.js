@@ -1,7 +1,7 @@
 // The small panels: the agreed view with its lease, the cluster keys, and the members that exceed a rate limit.
 import {el, show} from "./dom.js";
 import {compareNames, count, duration, names, plural} from "./format.js";
-import {badge, chip, facts, memberLink, note, withCode} from "./parts.js";
+import {badge, chip, conditionOf, facts, memberLink, note, withCode} from "./parts.js";
 
 /** @import {Epoch, Lease, LeasedScope, Peer, Snapshot} from "./api.js" */
 
@@ -50,18 +50,39 @@ export function showView({status: {views}, lease}) {
 }
 
 /**
- * The agent counts the holders of the newest key, and names up to 16 members that lack it. The other members are named
- * as holders only if their number equals that count.
+ * The agent's counts of a key include failed members until they are dead, so the page subtracts them.
+ * @param {Snapshot} snapshot
+ */
+function failedNames({members}) {
+  return members.filter((member) => conditionOf(member) === "failed" && !member.lapsed).map(({name}) => name);
+}
+
+/**
+ * The agent names only up to 16 members that lack the newest key, so the result can be too low, but never too high.
  * @param {Epoch} epoch
  * @param {Snapshot} snapshot
  */
-function holders(epoch, {keys: {laggards, unheard, expired}, members}) {
+function holderCount(epoch, snapshot) {
+  const {laggards, unheard} = snapshot.keys;
+  const lacking = epoch.state === "newest" ? [...laggards, ...unheard] : unheard;
+  return Math.max(0, epoch.holders - failedNames(snapshot).filter((name) => !lacking.includes(name)).length);
+}
+
+/**
+ * The members that the agent does not name as lacking the key are named as holders only if their number is right.
+ * @param {Epoch} epoch
+ * @param {Snapshot} snapshot
+ */
+function holders(epoch, snapshot) {
+  const {laggards, unheard, expired} = snapshot.keys;
   const lacking = new Set([...laggards, ...unheard]);
-  const holding = members
-    .filter(({name, state, lapsed}) => (state === "alive" || state === "unconfirmed") && !lapsed && !lacking.has(name))
-    .map(({name}) => name).sort(compareNames);
+  const failed = failedNames(snapshot).sort(compareNames);
+  const holding = snapshot.members
+    .filter((member) => ["alive", "unconfirmed"].includes(conditionOf(member)) && !member.lapsed)
+    .map(({name}) => name).filter((name) => !lacking.has(name)).sort(compareNames);
   return [
-    holding.length === epoch.holders && hint(`Held by ${names(holding)}.`),
+    holding.length === holderCount(epoch, snapshot) && hint(`Held by ${names(holding)}.`),
+    failed.length > 0 && note("bad", `Failed, and not counted: ${names(failed)}`),
     laggards.length > 0 && note("warn", `Still on an older key: ${names(laggards)}`),
     unheard.length > 0 && note("quiet", `Not heard yet: ${names(unheard)}`),
     expired.length > 0 && note("bad", `Credential expired: ${names(expired)}`),
@@ -73,13 +94,14 @@ function holders(epoch, {keys: {laggards, unheard, expired}, members}) {
  * @param {Snapshot} snapshot
  */
 function epochRow(epoch, snapshot) {
-  const {alive} = snapshot.keys;
+  const alive = Math.max(0, snapshot.keys.alive - failedNames(snapshot).length);
+  const held = holderCount(epoch, snapshot);
   const isRetired = epoch.state === "retired";
   return el("li", {"data-key": epoch.epoch},
     el("div", {class: "spread"},
       el("span", {class: "chips"}, el("strong", {}, `Epoch ${epoch.epoch}`), chip(epoch.state)),
-      !isRetired && el("span", {}, `${count(epoch.holders)} of ${count(alive)} hold it`)),
-    !isRetired && el("progress", {value: epoch.holders, max: Math.max(alive, 1), "aria-label": "Holders"}),
+      !isRetired && el("span", {}, `${count(held)} of ${count(alive)} hold it`)),
+    !isRetired && el("progress", {value: held, max: Math.max(alive, 1), "aria-label": "Holders"}),
     epoch.state === "newest" && holders(epoch, snapshot),
     hint(`Started ${duration(epoch.age_ms)} ago${epoch.signer && ` by ${epoch.signer}`}.`));
 }

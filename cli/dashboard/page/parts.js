@@ -29,10 +29,10 @@ const SHAPES = {
 
 /**
  * The word under which a member is counted. A failed member does not count as alive.
- * @param {Member} member
+ * @param {{state: string, failed: boolean}} member
  */
 export function conditionOf({state, failed}) {
-  return state === "alive" && failed ? "failed" : state;
+  return failed && (state === "alive" || state === "unconfirmed") ? "failed" : state;
 }
 
 /** @param {string} state */
@@ -54,11 +54,12 @@ export function badge(word, tone = toneOf(word)) {
 }
 
 /**
- * A member's state, and `failed` unless the state implies it.
+ * A member's condition, and `failed` unless the condition implies it.
  * @param {{state: string, failed: boolean}} member
  */
-export function statesOf({state, failed}) {
-  return failed && state !== "dead" ? [state, "failed"] : [state];
+export function statesOf(member) {
+  const condition = conditionOf(member);
+  return member.failed && toneOf(condition) !== "bad" ? [condition, "failed"] : [condition];
 }
 
 /** @param {{state: string, failed: boolean}} member */

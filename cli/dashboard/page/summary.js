@@ -1,11 +1,11 @@
-// The top of the page: the cluster's state in one sentence, and this node's warnings.
+// The top of the page: the cluster's state in one sentence, and the faults and warnings of `quorumor check`.
 import {el, show} from "./dom.js";
 import {capitalize, count, expiryDate, names, plural} from "./format.js";
 import {STATE_TONES, conditionOf, failsCheck, icon, note, toneOf, withCode} from "./parts.js";
 import {siteProblem} from "./sites.js";
 
 /**
- * @import {Site, Snapshot, Status} from "./api.js"
+ * @import {Finding, Site, Snapshot, Status} from "./api.js"
  * @import {Tone} from "./parts.js"
  */
 
@@ -46,24 +46,37 @@ function siteProblems(others) {
   return [[worstTone(problems), `problems in ${problems.length} other sites`]];
 }
 
+/** @param {Finding[]} findings */
+function subjects(findings) {
+  return [...new Set(findings.map(({subject}) => subject))].join(", ");
+}
+
 /**
- * Says that all are alive only if nothing is wrong anywhere. Members that left or were evicted are not expected to be
+ * Says that all are alive only if nothing has failed anywhere. Members that left or were evicted are not expected to be
  * alive, so they are not counted.
  * @param {Snapshot} snapshot
  * @returns {[Tone, string]}
  */
-function headline({status, members, sites}) {
-  if (!status.joined) return ["warn", `${status.name} has not joined a cluster`];
+function headline({status, members, sites, findings}) {
+  if (!status.joined) return ["bad", `${status.name} has not joined a cluster`];
+  const faults = findings.filter(({ok}) => !ok);
   const states = members.map(conditionOf).filter((state) => state !== "left" && state !== "evicted");
   const others = sites.filter(({own}) => !own);
   const failing = members.filter(failsCheck).length;
   const problems = memberProblems(states);
+  if (faults.length > 0) problems.unshift(["bad", `this node reports faults (${subjects(faults)})`]);
   if (failing > 0) problems.push(["bad", `${plural(failing, "member")} failing a check`]);
   problems.push(...siteProblems(others));
-  if (problems.length > 0) return [worstTone(problems), capitalize(problems.map(([, text]) => text).join("; "))];
+  const warned = findings.filter(({warning}) => warning);
+  if (problems.length > 0) {
+    const tone = worstTone(problems);
+    return [tone === "quiet" && warned.length > 0 ? "warn" : tone, capitalize(problems.map(([, t]) => t).join("; "))];
+  }
   const here = others.length > 0 ? " of this site" : "";
-  if (states.length === 1) return ["good", `${status.name} is the only member${here}`];
-  return ["good", `All ${count(states.length)} members${here} are alive`];
+  const text = states.length === 1
+    ? `${status.name} is the only member${here}`
+    : `All ${count(states.length)} members${here} are alive`;
+  return warned.length > 0 ? ["warn", `${text}, with ${plural(warned.length, "warning")}`] : ["good", text];
 }
 
 /** @param {Status} status */
@@ -98,44 +111,26 @@ function expiryText(members) {
   return soon.length > 0 && `Credentials expire soon: ${names(soon)}. Renew them with \`quorumor authority renew\`.`;
 }
 
-/** @param {Status} status */
-function offenderTexts({offenders}) {
-  if (!offenders) return [];
-  const texts = offenders.members.map(({name, id, limit, lasted_ms: lasted}) =>
-    `${name} exceeded its rate limit on ${limit} for ${count(Math.floor(lasted / 1000))}\u00a0s. ` +
-    `Check its settings, or evict it by its id, \`${id}\`.`);
-  return offenders.more > 0 ? [...texts, `${plural(offenders.more, "more member")} exceeded a rate limit.`] : texts;
-}
-
-/** @param {Snapshot} snapshot */
-function warnings({status, members}) {
-  const {joined, census, declares_deaths: deaths, credential} = status;
-  const expiry = credential.days_left < 0 ? "has expired" : `expires in ${plural(credential.days_left, "day")}`;
-  return [
-    joined && census?.knows_enough === false &&
-      `This node may be eclipsed: it knows few of about ${count(census.members)} members. Run \`quorumor join\`.`,
-    joined && deaths?.allowed === false && `This node cannot declare deaths: ${deaths.message}.`,
-    joined && status.keymasters_alive === 0 && "No keymaster is alive, so the cluster key cannot rotate.",
-    status.rotation_problem && `The cluster key cannot rotate: ${status.rotation_problem}.`,
-    status.often_accused && "Other members often cannot reach this node. Check its advertised address.",
-    status.foreign_chains > 0 && "Some members hold keys of another chain. See `quorumor keys list`.",
-    status.disk.failing && "This node cannot write to its directory. See `quorumor status`.",
-    credential.days_left < 7 && `This node's credential ${expiry}. Renew it.`,
-    expiryText(members),
-    ...offenderTexts(status),
-    ...status.address_conflicts.map(({silent, address, other}) =>
-      `${silent} does not answer at ${address}, which ${other} also claims.`),
-  ].filter((text) => typeof text === "string");
+/**
+ * @param {"bad" | "warn"} tone
+ * @param {string} subject
+ * @param {string} text
+ */
+function notice(tone, subject, text) {
+  return el("div", {class: `notice ${tone}-notice`}, note(tone, el("strong", {}, `${subject}: `), withCode(text)));
 }
 
 /** @param {Snapshot} snapshot */
 export function showSummary(snapshot) {
-  const {status} = snapshot;
+  const {status, findings} = snapshot;
+  const expiry = expiryText(snapshot.members);
   const [tone, text] = headline(snapshot);
   document.title = `${text} · ${status.label} · quorumor`;
   show("identity", "Cluster ", el("strong", {}, status.label), " as seen by ", el("strong", {}, status.name));
   show("headline", icon(tone), text);
   show("summary",
     el("p", {class: "muted"}, withCode(quorumText(status) + firstExpiryText(snapshot.members))),
-    warnings(snapshot).map((warning) => el("div", {class: "notice"}, note("warn", withCode(warning)))));
+    findings.filter(({ok}) => !ok).map((fault) => notice("bad", fault.subject, fault.text)),
+    findings.filter(({warning}) => warning).map((warning) => notice("warn", warning.subject, warning.text)),
+    expiry && el("div", {class: "notice"}, note("warn", withCode(expiry))));
 }

@@ -5,6 +5,7 @@
 """
 import concurrent.futures
 import contextlib
+import json
 import os
 import pathlib
 import signal
@@ -92,6 +93,15 @@ class Served(unittest.TestCase):
         self.assertEqual(self.dashboard.json("status")["id"], self.place.ask("n1", "status")["id"])
         self.assertEqual(self.dashboard.request("/api/why?name=nobody").status, 404)
 
+    def test_check_has_the_findings_of_the_command(self):
+        SimulatedAgent(self.place, "checked", "n1").answers["status"]["often_accused"] = True
+
+        def without_disk(answer):  # its free space changes
+            return answer["ok"], [finding for finding in answer["findings"] if finding["subject"] != "disk"]
+        printed = json.loads(self.place.call("check", "--json", "--dir", self.place.path("checked")).stdout)
+        self.assertEqual(without_disk(Dashboard.of(self.place, "checked").json("check")), without_disk(printed))
+        self.assertFalse(printed["ok"])
+
     def test_events_have_no_payload(self):
         self.place.run("event", "deploy", "secret-payload", "--dir", self.place.path("n1"))
         wait(lambda: b'"deploy"' in self.dashboard.request("/api/events").body, 10)
@@ -113,7 +123,7 @@ class Served(unittest.TestCase):
         other = Dashboard.of(self.place, "n1")
         self.assertRegex(other.url, r"^http://127\.0\.0\.1:\d+/\?token=[0-9a-f]{32}$")
         self.assertEqual(other.request(f"/?token={other.token}", Authorization="").status, 200)
-        for route in ("status", "members", "events", "state?member=n1"):
+        for route in ("status", "members", "events", "check", "state?member=n1"):
             for given, status in (("", 401), ("Bearer ", 401), (f"Bearer {self.dashboard.token}", 401),
                                   (f"Bearer {other.token}", 200)):
                 self.assertEqual(other.request(f"/api/{route}", Authorization=given).status, status, given)

@@ -20,6 +20,18 @@ TOKEN = "0123456789abcdef"
 ZONES = {"n1": "east", "n2": "east", "n3": "west", "n4": "west"}
 
 
+def remove_faults(answers):
+    """Removes from a simulated agent's answers what `check` could report on a busy machine or after earlier tests."""
+    status = answers["status"]
+    for part in ("lag", "views", "term", "recent_datagrams", "clock_warning"):
+        status.pop(part, None)
+    status.update(health=0, often_accused=False, counts={"alive": 4}, failed={"alive": 0})
+    status["key_memory"]["unlocked_bytes"] = 0
+    status["observers"].update(quorum=True, k=2, m=3, tolerated=1)
+    for member in answers["members"]:
+        member.update(path="direct", answers="direct")
+
+
 class Page(unittest.TestCase):
     """The tests run in the order of their names, and share one cluster."""
 
@@ -65,6 +77,7 @@ class Page(unittest.TestCase):
         answers = SimulatedAgent(self.cluster, name, "n1").answers
         for member in answers["members"]:
             member.update(state="alive", failed=False)
+        remove_faults(answers)
         self.browser.open(Dashboard.of(self.cluster, name).url)
         self.browser.wait_for("#connection", "Live")
         return answers
@@ -79,6 +92,18 @@ class Page(unittest.TestCase):
         self.addCleanup(self.browser.emulate, 1280, 900)
         self.browser.emulate(340, 700, theme)
         self.assertLessEqual(self.browser.run("return document.documentElement.scrollWidth"), 340)
+
+    def assert_stays_visible(self, word, notice):
+        """The page says that its data is old, also when it is scrolled to its end."""
+        browser = self.browser
+        browser.wait_for("#outage", notice)
+        self.addCleanup(browser.emulate, 1280, 900)
+        browser.emulate(1280, 400)
+        browser.run("scrollTo(0, document.body.scrollHeight)")
+        top = browser.run("return document.getElementById('outage').getBoundingClientRect().top")
+        self.assertTrue(0 <= top < 100 < browser.run("return scrollY"), top)
+        self.assertEqual((browser.text("#connection"), browser.driver.title), (word, f"{word} · quorumor"))
+        self.assertNotIn("alive", browser.text("#headline"))
 
     def test_1_figures_equal_the_apis(self):
         browser = self.browser
@@ -145,6 +170,44 @@ class Page(unittest.TestCase):
         by_name["n3"].update(state="left")  # its last results no longer count
         browser.wait_for("#headline", "All 3 members are alive")
 
+    def test_2_the_headline_and_a_background_tabs_title_follow_check(self):
+        browser = self.browser
+        status = self.simulate("findings")["status"]
+        browser.run("Object.defineProperty(document, 'hidden', {value: true})")
+        for change, tone, headline in (
+                ({}, "good", "All 4 members are alive"),
+                ({"foreign_chains": 1}, "warn", "All 4 members are alive, with 1 warning"),
+                ({"health": 7}, "bad", "This node reports faults (health)")):
+            status.update(change)
+            wait(lambda: browser.driver.title.startswith(f"{headline} · "), 20, headline)
+            self.assertEqual(browser.text(f"#headline:has(.icon.{tone})"), headline)
+        self.assertRegex(browser.text("#summary"), "health: 7 .* keys: some members use another key chain")
+
+    def test_2_a_failed_member_is_not_alive_and_holds_no_key(self):
+        browser = self.browser
+        answers = self.simulate("failed")
+        member = next(member for member in answers["members"] if member["name"] == "n2")
+        answers[f"why?name={member['id']}"] = {**self.ask("why?name=n2"), "state": "alive", "failed": True}
+        answers[f"state?member={member['id']}"] = 404
+        answers["keys"].update(alive=4, laggards=[], unheard=[])
+        answers["keys"]["epochs"][0]["holders"] = 4
+        member["failed"] = True
+        browser.wait_for("#keys", "3 of 3 hold it Held by n1, n3, n4. Failed, and not counted: n2")
+        self.assertNotIn("alive", browser.text(f"tr[data-key='{member['id']}']"))
+        self.select("n2")
+        browser.wait_for("#member-details", "failed Why it is failed")
+        self.assertEqual(browser.text("#member-state"), "failed")
+        self.ignore_failed_requests()
+
+    def test_2_filters_do_not_change_totals(self):
+        browser = self.browser
+        next(member for member in self.simulate("totals")["members"] if member["name"] == "n4")["failed"] = True
+        browser.wait_for("#filters", "4 in all 3 alive 1 failed")
+        self.click("#filters [data-key=alive]")
+        browser.press("/", "n3")
+        self.assertEqual((self.names(), browser.text("#filters"), browser.text(".zone th")),
+                         (["n3"], "4 in all 3 alive 1 failed", "west · 1 of 2 alive"))
+
     def test_2_shows_other_sites(self):
         browser = self.browser
         self.assertEqual(browser.texts("#sites-card"), [])
@@ -167,6 +230,7 @@ class Page(unittest.TestCase):
 
     def test_2_shows_the_lease(self):
         answers = self.simulate("lease")
+        answers["status"]["views"] = self.ask("status")["views"]
         lease = {"leads": True, "held": False, "token": 4294967300, "wait_ms": 0}
         for change, text in (({"held": True}, "held on this node Fencing token 4294967300"), ({}, "not held"),
                              ({"wait_ms": 2500}, "available in 3 s"), ({"leads": False}, "known only to the leader")):
@@ -220,6 +284,12 @@ class Page(unittest.TestCase):
         self.click("#filters [data-key=dead]")
         self.assertEqual(self.names(), ["n4"])
 
+    def test_4_state_changes_do_not_displace_a_death(self):
+        for number in range(120):
+            self.cluster.at("n1", "state", "set", f"key{number}", "value")
+        self.browser.wait_for("#events", "key119")
+        self.assertIn("n4 is dead", self.browser.text("#events"))
+
     def test_5_follows_a_rotation(self):
         epoch = self.cluster.json_at("n1", "keys", "rotate")["epoch"]
         self.browser.wait_for("#keys", f"Epoch {epoch} newest 3 of 3 hold it Held by n1, n2, n3.")
@@ -247,8 +317,8 @@ class Page(unittest.TestCase):
     def test_6_names_offenders(self):
         offender = {"name": "<b>n5</b>", "id": "5" * 32, "limit": "hints", "lasted_ms": 50_400, "age_ms": 0}
         self.simulate("flooded")["status"]["offenders"] = {"members": [offender], "more": 2}
-        self.browser.wait_for("#summary", "<b>n5</b> exceeded its rate limit on hints for 50")
-        self.browser.wait_for("#summary", "2 more members exceeded")
+        self.browser.wait_for("#summary", f"<b>n5</b> (id {offender['id']}) exceeded its rate limit on hints for 50")
+        self.browser.wait_for("#summary", "and 2 more")
 
     def test_7_a_large_cluster_shows_its_problems_first(self):
         browser = self.browser
@@ -272,10 +342,10 @@ class Page(unittest.TestCase):
     def test_8_reports_an_outage_and_recovers(self):
         browser = self.browser
         self.click("#pause")
-        browser.wait_for("#connection", "Paused")
+        self.assert_stays_visible("Paused", "Updates are paused.")
         self.click("#pause")
         self.cluster.kill("n1")
-        browser.wait_for("#outage", "The agent does not answer.")
+        self.assert_stays_visible("Disconnected", "The agent does not answer.")
         self.assertEqual((browser.text("#connection"), len(self.names())), ("Disconnected", 4))
         self.cluster.launch("n1", ["n2"])
         browser.wait_for("#connection", "Live")
@@ -283,6 +353,14 @@ class Page(unittest.TestCase):
         self.cluster.at("n1", "event", "back-again")
         browser.wait_for("#events", "back-again")
         self.assertEqual(browser.text("#outage"), "")
+        self.assertIn("n4 is dead", browser.text("#events"))
+        self.ignore_failed_requests()
+
+    def test_9_reports_a_lost_view_quorum_and_its_own_end(self):
+        browser = self.browser
+        self.cluster.kill("n2", "n3")
+        wait(lambda: re.match(r"This node reports faults \([^)]*views", browser.driver.title), 60)
+        self.assertRegex(self.cluster.call("check", "--dir", self.cluster.path("n1")).stdout, "FAILED +views")
         self.dashboard.process.terminate()
         browser.wait_for("#outage", "The dashboard does not answer.")
         self.ignore_failed_requests()
