@@ -135,6 +135,16 @@ class Templates(unittest.TestCase):
         # With --reuse-values, Helm passes on the values of chart 0.7.0.
         self.assertEqual(self.keymasters(*upgrade, "--set", "keymasters.replicas=3,defaultMinimum=auto"), 3)
 
+    def test_helm_template_renders_what_an_installation_gets(self):
+        rendered = self.render()
+        self.assertEqual(self.render("--is-upgrade"), rendered)
+        server = ApiServer()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        self.write("kubeconfig", server.kubeconfig())
+        installed = self.helm("install", "x", CHART, "--dry-run=server", "--disable-openapi-validation", "-o", "json")
+        self.assertEqual(json.loads(installed)["manifest"].split(), rendered.split())
+
     def test_the_example_rule_is_valid(self):
         values = pathlib.Path(CHART, "values.yaml").read_text(encoding="utf-8")
         rule = self.write("rule.toml", "\n".join(re.findall(r"(?m)^#   (.*)", values)))

@@ -43,17 +43,15 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 
 {{/*
-The number of keymasters. With auto, an upgrade reads it from the StatefulSet, because Helm remembers no default. A dry
-run without a server sees none, and shows the three that chart 0.7.0 installed.
+The number of keymasters. With auto, an upgrade reads it from the StatefulSet, because Helm remembers no default.
+Without a StatefulSet to read, as in `helm template`, it is the four of an installation.
 */}}
 {{- define "quorumor.keymasters" -}}
 {{- if ne (toString .Values.keymasters.replicas) "auto" }}
   {{- .Values.keymasters.replicas }}
-{{- else if .Release.IsInstall }}
-  {{- 4 }}
 {{- else }}
   {{- $name := printf "%s-keymaster" (include "quorumor.name" .) }}
-  {{- lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "replicas" 3 }}
+  {{- lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "replicas" 4 }}
 {{- end }}
 {{- end }}
 
