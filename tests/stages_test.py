@@ -144,6 +144,10 @@ class Table(unittest.TestCase):
         jobs = re.search(r'\["lint".*\]', (ROOT / ".github/workflows/test.yml").read_text())[0]
         self.assertCountEqual(json.loads(jobs), [stage.name for stage in stages.CI] + ["sanitized"])
 
+    def test_the_workflow_installs_micromamba_before_it_runs_a_stage(self):
+        workflow = (ROOT / ".github/workflows/test.yml").read_text()
+        self.assertRegex(workflow, r"(?s)- uses: mamba-org/setup-micromamba@.*- run: scripts/test")
+
     def test_only_full_and_record_use_the_release_record(self):
         for words, chosen in ((["--full"], (stages.FULL, True)), (["--ci"], (stages.CI, False)),
                               (["lint"], ([stages.LINT], False)), (["--record", "lint"], ([stages.LINT], True))):
