@@ -214,7 +214,7 @@ Fallible<void> PoolNode::reserve_for_applicant(const EnrolmentOptions& invited) 
 Fallible<void> PoolNode::apply_for_admission() {
   BOOST_OUTCOME_TRYV(reservation_->take_ports(loop_, options_to_start()));
   BOOST_OUTCOME_TRY(const PublicKey identity, reservation_->directory().public_key());
-  enrolment_->begin(identity);
+  enrolment_->begin(identity, [this] { return reservation_->bound(); });
   return success();
 }
 

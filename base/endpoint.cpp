@@ -49,7 +49,8 @@ bool Endpoint::is_unusable() const noexcept {
   if (port == 0 || !is_ip()) return true;
   if (family == Family::v6) return address[0] == std::byte{0xff} || address == ByteArray<16>{};
   const auto first = std::to_integer<unsigned>(address[0]);
-  return first == 0 || first >= 224;  // this network, multicast, reserved and broadcast
+  // 240.0.0.0/4 is reserved, but Linux routes it, and clouds give its addresses to pods.
+  return first == 0 || (first >= 224 && first < 240) || address == v4(255, 255, 255, 255, port).address;
 }
 
 std::string Endpoint::to_string() const {

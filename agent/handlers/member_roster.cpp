@@ -1,5 +1,7 @@
 #include "agent/handlers/member_roster.h"
 
+#include "node/io/runtime/reached_endpoint.h"
+
 #include <algorithm>
 
 namespace quorumor {
@@ -82,10 +84,17 @@ void MemberRoster::compare(const Present& present, std::vector<Change>& out) {
   if (entry == told_.end()) entry = told_.emplace(view.name, Told{}).first;
   Told& told = entry->second;
   told.id = view.id;
-  const bool has_moved = told.is_up && told.member.address != handler_address(view.endpoints->front());
+  const bool is_proven = has_proven_claim(view);
+  const bool keeps_address = told.is_up && !view.self && std::ranges::count(*view.endpoints, told.endpoint) > 0 &&
+                             (told.is_proven || !is_proven);
+  if (!keeps_address) {
+    told.endpoint = reached_endpoint(view);
+    told.is_proven = is_proven;
+  }
+  const bool has_moved = told.is_up && told.member.address != handler_address(told.endpoint);
   if (told.is_up && !has_moved && equal(told.metadata, view.metadata)) return;
 
-  HandlerMember member = handler_member(view);
+  HandlerMember member{std::string(view.name), handler_address(told.endpoint), decode_tags(view.metadata)};
   if (has_moved) out.push_back({EventKind::member_left, told.member, "new address"});
   if (!told.is_up || has_moved) {
     out.push_back({EventKind::member_alive, member, has_moved ? "new address" : ""});

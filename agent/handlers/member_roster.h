@@ -12,7 +12,7 @@
 //    after it takes over.
 //  * This node's own join comes before all others, as in Serf, so that a script can reset its state on it.
 //  * An update is a change of tags. A new address is a leave and a join, because Serf never updates an address and its
-//    scripts do not expect that.
+//    scripts do not expect that. So once a member has answered at an address, it keeps that one while it claims it.
 //  * A name is reaped when the table has no id with that name.
 //
 // The roster holds at most one entry for each name in the table. An update costs O(n log n).
@@ -51,7 +51,9 @@ class MemberRoster {
     NodeId id{};
     HandlerMember member;
     ByteVector metadata;
-    bool has_left = false;  // by a notice since the last update
+    Endpoint endpoint;       // of `member.address`
+    bool is_proven = false;  // the member has answered at `endpoint`
+    bool has_left = false;   // by a notice since the last update
   };
 
   Status status_of(const MemberView& member) const;

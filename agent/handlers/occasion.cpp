@@ -2,6 +2,7 @@
 
 #include "node/core/services.h"
 #include "node/io/runtime/event_name.h"
+#include "node/io/runtime/reached_endpoint.h"
 
 #include <algorithm>
 
@@ -33,7 +34,7 @@ std::string handler_address(const Endpoint& endpoint) {
 }
 
 HandlerMember handler_member(const MemberView& member) {
-  return {std::string(member.name), handler_address(member.endpoints->front()), decode_tags(member.metadata)};
+  return {std::string(member.name), handler_address(reached_endpoint(member)), decode_tags(member.metadata)};
 }
 
 std::vector<std::string> own_environment(const std::string& name, const Tags& tags) {

@@ -1,5 +1,6 @@
 #include "agent/serf/members.h"
 
+#include "node/io/runtime/reached_endpoint.h"
 #include "wire/limits.h"
 
 #include <re2/re2.h>
@@ -32,7 +33,7 @@ void add_member(MemberList& list, const MemberView& member, bool is_node_leaving
   if (member.state == MemberState::unknown || member.endpoints == nullptr || member.endpoints->empty()) return;
   ListedMember listed{.id = member.id,
                       .generation = member.at.generation,
-                      .endpoint = member.endpoints->front(),
+                      .endpoint = reached_endpoint(member),
                       .tags = decode_tags(member.metadata),
                       .status = status_of(member, is_node_leaving),
                       .protocol = member.protocol,

@@ -96,23 +96,26 @@ struct OwnSockets {
   std::vector<Endpoint> bound;  // empty if the port is not free
 };
 
-void open_any_ports(boost::asio::io_context& loop, OwnSockets& out) {
-  for (const Endpoint& any : {Endpoint::v4(0, 0, 0, 0, 0), Endpoint::v6({}, 0)}) {
-    auto socket = std::make_shared<UdpSocket>(loop);
-    if (!socket->open(any)) out.udp.push_back(std::move(socket));
-  }
+// Opens free ports at the addresses of `bind`, or at the wildcards if the machine lacks those.
+void open_any_ports(boost::asio::io_context& loop, std::vector<std::string> bind, OwnSockets& out) {
+  for (std::string& text : bind) text = text.substr(0, text.rfind(':')) + ":0";
+  std::vector<std::string> missing;
+  auto bound = bind_available(loop, bind, missing);
+  if (!bound) bound = bind_all(loop, {"0.0.0.0:0", "[::]:0"});
+  if (!bound) return;
+  for (const Binding& binding : bound.value()) out.udp.push_back(binding.udp);
 }
 
 CheckResult look_at_port(boost::asio::io_context& loop, const AgentSettings& settings, OwnSockets& out) {
   // An agent that waits for its network has not bound its port yet, and would exit if it found the port in use.
   if (is_held(settings.dir) || AdminClient::connect(settings.dir).has_value()) {
-    open_any_ports(loop, out);
+    open_any_ports(loop, settings.bind, out);
     return CheckResult::warning("port", "not tested, because it belongs to the running agent");
   }
   std::vector<std::string> missing;
   const auto bound = bind_available(loop, settings.bind, missing);
   if (!bound) {
-    open_any_ports(loop, out);
+    open_any_ports(loop, settings.bind, out);
     return {"port", false, bound.error().message};
   }
   std::string where;

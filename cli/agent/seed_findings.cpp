@@ -106,7 +106,8 @@ std::vector<CheckResult> judge_seed(const SeedReport& report, const Subject& sel
     if (report.largest_echo == limits::kDatagram && report.loses_large_segments) return out;
     const std::string full = "datagrams of " + std::to_string(limits::kDatagram) + " bytes ";
     out.push_back(report.largest_echo == limits::kDatagram
-                      ? CheckResult{"mtu", true, full + "pass to " + seed + " and back"}
+                      ? CheckResult{"mtu", true,
+                                    seed + " echoes " + full + "over UDP; larger TCP segments from it are not tested"}
                       : judge_detour("mtu",
                                      full + "are lost to or from " + seed + ", and those of " +
                                          std::to_string(report.largest_echo) + " pass",

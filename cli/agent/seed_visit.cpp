@@ -34,6 +34,7 @@ SeedVisits::SeedVisits(boost::asio::io_context& loop, std::vector<std::shared_pt
                        std::optional<VisitIdentity> identity, Duration patience)
     : loop_(loop), sockets_(std::move(sockets)), identity_(std::move(identity)), patience_(patience) {
   for (const auto& socket : sockets_) {
+    bound_.push_back(socket->local());
     socket->start([this](const Endpoint& from, Bytes datagram) { on_datagram(from, datagram); });
   }
 }
@@ -67,7 +68,7 @@ SeedReport SeedVisits::visit(const HostPort& seed) {
     report.name = best.name;
     report.at = at;
     greet(report);
-    report.loses_large_segments = report.stage >= SeedReport::Stage::no_tls && loses_large_segments(at);
+    report.loses_large_segments = report.stage >= SeedReport::Stage::no_tls && loses_large_segments(at, bound_);
     if (report.loses_large_segments && report.answer.kind == VisitAnswer::Kind::none) greet(report);
     if (report.answer.kind == VisitAnswer::Kind::ticket) echo(report);
     if (progress_of(report) > progress_of(best)) best = std::move(report);
@@ -101,6 +102,7 @@ void SeedVisits::greet(SeedReport& report) {
   };
   StreamsOptions options;
   options.times.handshake = patience_;
+  options.bound = bound_;
   DriverCounters counters;
   const auto made = Streams::make(loop_, options, counters, deliver, [](const Endpoint& /*at*/) { return false; });
   report.stage = SeedReport::Stage::no_tls;

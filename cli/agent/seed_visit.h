@@ -42,6 +42,7 @@ class SeedVisits {
 
   boost::asio::io_context& loop_;
   std::vector<std::shared_ptr<UdpSocket>> sockets_;
+  std::vector<Endpoint> bound_;  // the addresses of the sockets, from which TCP leaves too
   std::optional<VisitIdentity> identity_;
   Duration patience_;
   SeedReport* echoing_ = nullptr;

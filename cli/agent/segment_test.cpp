@@ -2,6 +2,7 @@
 
 #include "node/io/asio_endpoint.h"
 #include "node/io/tls/small_segments.h"
+#include "node/io/udp/own_addresses.h"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
@@ -20,7 +21,7 @@ namespace {
 enum class SegmentFate : std::uint8_t { acknowledged, lost, unknown };
 
 // Sends the start of a long TLS record. The seed waits for the rest, while its kernel acknowledges what has come.
-SegmentFate send_segments(const Endpoint& seed, bool are_small) {
+SegmentFate send_segments(const Endpoint& seed, std::span<const Endpoint> bound, bool are_small) {
   using Tcp = boost::asio::ip::tcp;
   constexpr Duration kWait = 2s, kSegmentPoll = 10ms;
   static constexpr std::array<std::uint8_t, 10'000> kRecord{0x16, 3, 1, 0x40, 0};  // more than a jumbo frame
@@ -28,6 +29,7 @@ SegmentFate send_segments(const Endpoint& seed, bool are_small) {
   Tcp::socket socket(loop);
   boost::system::error_code error;
   if (socket.open(to_asio<Tcp>(seed).protocol(), error)) return SegmentFate::unknown;
+  if (bind_source(socket.native_handle(), bound, seed)) return SegmentFate::unknown;
   const int size = SmallSegments::size_for(seed);
   if (are_small) ::setsockopt(socket.native_handle(), IPPROTO_TCP, TCP_MAXSEG, &size, sizeof size);
   bool is_sent = false;
@@ -52,9 +54,9 @@ SegmentFate send_segments(const Endpoint& seed, bool are_small) {
 
 }  // namespace
 
-bool loses_large_segments(const Endpoint& seed) {
-  return send_segments(seed, /*are_small=*/false) == SegmentFate::lost &&
-         send_segments(seed, /*are_small=*/true) == SegmentFate::acknowledged;
+bool loses_large_segments(const Endpoint& seed, std::span<const Endpoint> bound) {
+  return send_segments(seed, bound, /*are_small=*/false) == SegmentFate::lost &&
+         send_segments(seed, bound, /*are_small=*/true) == SegmentFate::acknowledged;
 }
 
 }  // namespace quorumor

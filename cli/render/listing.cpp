@@ -162,10 +162,12 @@ std::string explain_empty(const Selection& selection, const std::vector<const ap
 }  // namespace
 
 std::vector<std::string> Lister::believed_addresses(const api::Member& member, const Snapshot& snapshot) const {
-  if (member.self || (selection_.trusted && selection_.trusted->matches(member))) return member.endpoints;
-  const auto answered = snapshot.addresses.find(member.id);
-  if (answered == snapshot.addresses.end()) return {};
-  return {answered->second};
+  std::vector<std::string> out;
+  if (const auto answered = snapshot.addresses.find(member.id); answered != snapshot.addresses.end())
+    out.push_back(answered->second);
+  if (member.self || (selection_.trusted && selection_.trusted->matches(member)))
+    out.insert(out.end(), member.endpoints.begin(), member.endpoints.end());
+  return out;
 }
 
 Listing Lister::list(const Snapshot& snapshot) const {

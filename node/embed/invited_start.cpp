@@ -28,7 +28,7 @@ Fallible<void> obtain_credential(const EnrolmentOptions& invited, Duration timeo
   // An admission spends a use of the invitation. So the node first reserves its directory and ports, which can fail.
   BOOST_OUTCOME_TRY(Reservation reservation, Reservation::make(loop, runtime, enrolment->cluster(), enrolment->name()));
   BOOST_OUTCOME_TRY(const PublicKey identity, reservation.directory().public_key());
-  enrolment->begin(identity);
+  enrolment->begin(identity, [&reservation] { return reservation.bound(); });
 
   const std::stop_token token = CancelScope::token();
   const std::stop_callback on_cancel(token, [&loop] { loop.stop(); });

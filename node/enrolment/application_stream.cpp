@@ -14,8 +14,13 @@ constexpr Duration kApplicationStepTimeout = 6s;  // longer than a member waits 
 }  // namespace
 
 ApplicationStream::ApplicationStream(boost::asio::io_context& loop, Applicant& applicant, const std::string& member,
-                                     Done done)
-    : loop_(loop), applicant_(applicant), done_(std::move(done)), timer_(loop), lookup_(loop) {
+                                     std::vector<Endpoint> bound, Done done)
+    : loop_(loop),
+      applicant_(applicant),
+      bound_(std::move(bound)),
+      done_(std::move(done)),
+      timer_(loop),
+      lookup_(loop) {
   const Fallible<HostPort> name = parse_seed(member, "the address");
   if (!name) {
     on_resolved(name.error());
@@ -39,9 +44,11 @@ void ApplicationStream::on_resolved(const NameLookup::Answer& addresses) {
     SystemRng rng;
     peer_ = addresses.value()[static_cast<std::size_t>(rng.below(addresses.value().size()))];
     const auto deliver = [this](StreamId /*id*/, const StreamEvent& event) { on_event(event); };
+    StreamsOptions options;
+    options.bound = bound_;
     // The last argument says whether an address is a member's, and an applicant knows no members.
     BOOST_OUTCOME_TRY(streams_,
-                      Streams::make(loop_, /*options=*/{}, counters_, deliver, [](const Endpoint&) { return false; }));
+                      Streams::make(loop_, options, counters_, deliver, [](const Endpoint&) { return false; }));
     streams_->carry_out({.action = StreamRequest::Action::dial, .id = kApplicationStream, .to = peer_, .bytes = {}});
     return success();
   };

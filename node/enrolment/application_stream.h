@@ -14,6 +14,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace quorumor {
 
@@ -27,7 +28,8 @@ class ApplicationStream {
 
   // Dials one address of `member`, drawn from those that its name has. Calls `done` once, from the loop, after some
   // seconds at most. `done` may destroy this object. Requires: the applicant outlives this object.
-  ApplicationStream(boost::asio::io_context& loop, Applicant& applicant, const std::string& member, Done done);
+  ApplicationStream(boost::asio::io_context& loop, Applicant& applicant, const std::string& member,
+                    std::vector<Endpoint> bound, Done done);
   ~ApplicationStream();  // cancels the attempt
   ApplicationStream(const ApplicationStream&) = delete;
   ApplicationStream& operator=(const ApplicationStream&) = delete;
@@ -40,6 +42,7 @@ class ApplicationStream {
 
   boost::asio::io_context& loop_;
   Applicant& applicant_;
+  std::vector<Endpoint> bound_;  // the dial leaves from one of these
   Done done_;
   boost::asio::steady_timer timer_;
   NameLookup lookup_;

@@ -157,7 +157,8 @@ Fallible<std::unique_ptr<Enrolment>> Enrolment::make(boost::asio::io_context& lo
       new Enrolment(loop, std::move(options), join, std::move(hooks), std::move(token), std::move(name)));
 }
 
-void Enrolment::begin(const PublicKey& identity) {
+void Enrolment::begin(const PublicKey& identity, std::function<std::vector<Endpoint>()> bound) {
+  bound_ = std::move(bound);
   identity_ = identity;
   applicant_.emplace(token_, identity_, name_);
   add_new_addresses();
@@ -218,7 +219,7 @@ void Enrolment::attempt() {
   add_new_addresses();
   const std::string address = addresses_[next_address_++ % addresses_.size()].address;
   stream_ =
-      std::make_unique<ApplicationStream>(loop_, *applicant_, address,
+      std::make_unique<ApplicationStream>(loop_, *applicant_, address, bound_(),
                                           [this, address](const Fallible<void>& sent) { on_attempted(address, sent); });
 }
 

@@ -11,6 +11,7 @@
 #pragma once
 
 #include "base/backoff.h"
+#include "base/endpoint.h"
 #include "base/failure.h"
 #include "node/api/json/objects.h"
 #include "node/api/log_ring.h"
@@ -65,8 +66,8 @@ class Enrolment {
   Enrolment(const Enrolment&) = delete;
   Enrolment& operator=(const Enrolment&) = delete;
 
-  // Sends nothing before the loop runs.
-  void begin(const PublicKey& identity);
+  // Sends nothing before the loop runs. Each attempt leaves from one of the addresses that `bound` returns then.
+  void begin(const PublicKey& identity, std::function<std::vector<Endpoint>()> bound);
 
   ClusterId cluster() const noexcept { return token_.cluster(); }
   const std::string& label() const noexcept { return token_.label; }
@@ -95,6 +96,7 @@ class Enrolment {
   InvitationToken token_;
   std::string name_;
   PublicKey identity_{};
+  std::function<std::vector<Endpoint>()> bound_;
   std::optional<Applicant> applicant_;
   std::unique_ptr<ApplicationStream> stream_;  // null between attempts
   std::vector<api::Seed> addresses_;           // at most kIntroducersMax + kSeedsMax

@@ -82,6 +82,8 @@ TEST_CASE("loopback and unusable addresses are told apart") {
       {"223.255.255.255:1", false, false},
       {"224.0.0.1:1", false, true},
       {"239.1.1.1:1", false, true},
+      {"240.0.0.1:1", false, false},
+      {"255.255.255.254:1", false, false},
       {"255.255.255.255:1", false, true},
       {"[::]:1", false, true},
       {"[ff02::1]:1", false, true},

@@ -2,7 +2,9 @@
 
 #include "node/io/address_problem.h"
 #include "node/io/runtime/boot.h"
+#include "node/io/store/host_port.h"
 #include "node/io/udp/binding.h"
+#include "node/io/udp/own_addresses.h"
 
 #include <algorithm>
 #include <iterator>
@@ -36,6 +38,7 @@ Fallible<void> Reservation::take_ports(boost::asio::io_context& loop, const Runt
   std::ranges::transform(bindings, std::back_inserter(bound), &Binding::at);
   // Only the error matters here. The runtime chooses again when it starts.
   BOOST_OUTCOME_TRYV(choose_advertised(options.advertise, bound, seeds));
+  bind_ = options.bind;
   for (Binding& binding : bindings) {
     // Another applicant may have this node's address in its `join` list, and must not wait for a handshake.
     const auto hang_up = [](boost::asio::ip::tcp::socket /*closed*/) {};
@@ -49,6 +52,16 @@ std::vector<std::string> Reservation::listening() const {
   std::vector<std::string> out;
   out.reserve(ports_.size());
   for (const auto& port : ports_) out.push_back(port->at.to_string());
+  return out;
+}
+
+std::vector<Endpoint> Reservation::bound() const {
+  std::vector<Endpoint> out;
+  for (const std::string& text : bind_) {
+    const auto of_interface = interface_addresses(parse_host_port(text, "--bind").value().host);
+    if (of_interface) out.insert(out.end(), of_interface->begin(), of_interface->end());
+  }
+  for (const auto& port : ports_) out.push_back(port->at);
   return out;
 }
 

@@ -32,11 +32,14 @@ class Reservation {
 
   const StateDirectory& directory() const noexcept { return held_->directory; }
   std::vector<std::string> listening() const;
+  // The addresses that `bind` stands for now, for dials. An interface may have got another one since `take_ports`.
+  std::vector<Endpoint> bound() const;
   // Frees the ports, and returns the directory for RuntimeOptions::held.
   std::shared_ptr<HeldDirectory> hand_over() &&;
 
  private:
   std::shared_ptr<HeldDirectory> held_;
+  std::vector<std::string> bind_;
   std::vector<std::shared_ptr<Binding>> ports_;
   std::vector<std::shared_ptr<Listener<boost::asio::ip::tcp>>> listeners_;
 };

@@ -24,12 +24,6 @@ std::string address_list(const std::vector<Endpoint>& endpoints) {
   return out;
 }
 
-// TCP may use a temporary IPv6 address, which shares only its 64-bit prefix with the stable one.
-bool is_on_same_uplink(const Endpoint& a, const Endpoint& b) {
-  const std::size_t prefix_bytes = a.family == Endpoint::Family::v6 ? 8 : 4;
-  return a.family == b.family && equal(Bytes(a.address).first(prefix_bytes), Bytes(b.address).first(prefix_bytes));
-}
-
 }  // namespace
 
 // Passes the binding's datagrams, ICMP errors (refusals) and TCP connections to the core from now on.
@@ -105,8 +99,8 @@ void Runtime::follow_routes() {
       if (core_->stats().network.is_hidden) former_addresses_.add(clock_.now(), former);
       // Ends the streams on the former uplink that a new dial would route over another one.
       streams_->end_if([&former](const Endpoint& local, const Endpoint& peer) {
-        const auto routed = is_on_same_uplink(local, former) ? preferred_source(peer) : std::nullopt;
-        return routed && routed->address != former.address && routed->address != local.address;
+        const auto routed = local.address == former.address ? preferred_source(peer) : std::nullopt;
+        return routed && routed->address != former.address;
       });
     }
   }
@@ -155,8 +149,13 @@ void Runtime::follow_advertised() {
   std::erase_if(usable, [](const Endpoint& at) { return !is_wildcard(at) && !is_own_address(at); });
   // Chooses the addresses to advertise as at the start, where a wildcard stands for the address that leads to the
   // seeds.
-  const auto found = find_advertised(usable, route_targets(), advertised_);
-  if (!found || std::ranges::is_permutation(found.value(), advertised_)) return;
+  const std::vector<Endpoint> seeds = route_targets();
+  const auto found = find_advertised(usable, seeds, advertised_);
+  if (!found || found.value() == advertised_) return;
+  // DNS varies the order of the seeds, so a new order alone counts only if its first address is better.
+  if (std::ranges::is_permutation(found.value(), advertised_) &&
+      rank_of(found.value().front(), seeds) >= rank_of(advertised_.front(), seeds))
+    return;
   // A node never moves between a loopback cluster and a real network: they have different rules for addresses.
   if (found.value().front().is_loopback() != advertised_.front().is_loopback()) return;
   const std::vector<Endpoint> former = std::exchange(advertised_, found.value());

@@ -48,6 +48,7 @@ Streams::Streams(Private&& made, asio::io_context& loop, const StreamsOptions& o
                  Deliver deliver, IsKnown is_known)
     : loop_(loop),
       times_(options.times),
+      bound_(options.bound),
       admission_(
           StreamCaps::from(options.streams_max, options.loopback_cluster).with_further(options.further_streams_max)),
       budget_(new_secret()),
@@ -66,10 +67,12 @@ void Streams::accept_from(tcp::acceptor listening) {
   };
   const AcceptFailures failures{kAcceptPause, [this] { ++counters_.accept_failures; }};
   listeners_.push_back(Listener<tcp>::start(std::move(listening), on_accepted, failures));
+  bound_.push_back(from_asio(listeners_.back()->local_endpoint()));
 }
 
 void Streams::stop_accepting(const Endpoint& at) {
   std::erase_if(listeners_, [&at](const auto& listener) { return from_asio(listener->local_endpoint()) == at; });
+  std::erase(bound_, at);
 }
 
 void Streams::require_hybrid(bool is_required) {
@@ -125,7 +128,7 @@ void Streams::dial(const StreamRequest& request) {
                                             tls_->contexts.client, times_);
   const bool added = streams_.emplace(request.id, Entry{stream, false}).second;
   QUORUMOR_ASSERT(added);  // the core never gives an id twice
-  stream->connect(request.to, small_segments_.are_needed(clock_.now(), request.to));
+  stream->connect(request.to, small_segments_.are_needed(clock_.now(), request.to), bound_);
 }
 
 void Streams::carry_out(const StreamRequest& request) {

@@ -27,6 +27,8 @@ struct StreamsOptions {
   std::size_t further_streams_max = 0;  // the core uses these only for frames and calls
   bool loopback_cluster = false;
   StreamTimes times;
+  // Dials leave from the addresses that accept streams (bind_source). An owner that only dials names its own here.
+  std::vector<Endpoint> bound{};
   // Called when a peer refuses a dial because this node lacks hybrid TLS.
   std::function<void(const std::string& reason)> on_hybrid_refusal{};
 };
@@ -76,6 +78,7 @@ class Streams final : public std::enable_shared_from_this<Streams>, private Stre
 
   boost::asio::io_context& loop_;
   StreamTimes times_;
+  std::vector<Endpoint> bound_;
   StreamAdmission admission_;
   HandshakeBudget budget_;
   Clock clock_;

@@ -5,6 +5,7 @@
 #include "node/io/close_on_exec.h"
 #include "node/io/tls/small_segments.h"
 #include "node/io/tls/tls.h"
+#include "node/io/udp/own_addresses.h"
 
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/post.hpp>
@@ -32,16 +33,21 @@ TlsStream::TlsStream(StreamOwner& owner, StreamId id, tcp::socket socket, asio::
       pacing_timer_(stream_.get_executor()),
       times_(times) {}
 
-void TlsStream::connect(const Endpoint& to, bool has_small_segments) {
+void TlsStream::connect(const Endpoint& to, bool has_small_segments, std::span<const Endpoint> bound) {
   peer_ = to;
   arm(times_.handshake);
   const tcp::endpoint there = to_asio<tcp>(to);
-  Error failed;  // async_connect tries again, and tells
+  Error failed;
   socket().open(there.protocol(), failed);
   if (!failed) close_on_exec(socket());
+  if (!failed) failed = bind_source(socket().native_handle(), bound, to);
+  if (failed) {
+    return asio::post(stream_.get_executor(), [self = shared_from_this(), failed] {
+      if (self->state_ == State::opening) self->fail_opening(false, failed.message());
+    });
+  }
   const int size = SmallSegments::size_for(to);
-  if (!failed && has_small_segments)
-    ::setsockopt(socket().native_handle(), IPPROTO_TCP, TCP_MAXSEG, &size, sizeof size);
+  if (has_small_segments) ::setsockopt(socket().native_handle(), IPPROTO_TCP, TCP_MAXSEG, &size, sizeof size);
   socket().async_connect(there, [self = shared_from_this()](const Error& error) {
     if (self->state_ != State::opening) return;
     self->refused_ = error == asio::error::connection_refused;

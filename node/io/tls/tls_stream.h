@@ -69,7 +69,7 @@ class TlsStream : public std::enable_shared_from_this<TlsStream> {
   // Requires: `owner` outlives the stream or calls abandon.
   TlsStream(StreamOwner& owner, StreamId id, boost::asio::ip::tcp::socket socket, boost::asio::ssl::context& context,
             const StreamTimes& times);
-  void connect(const Endpoint& to, bool has_small_segments = false);
+  void connect(const Endpoint& to, bool has_small_segments = false, std::span<const Endpoint> bound = {});
   void accept(const Endpoint& from);
   void send(Bytes bytes);
   // Lifts the maximum lifetime of an open stream. Also keeps the kernel's queue of unsent bytes short, so that the core

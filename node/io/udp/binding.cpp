@@ -12,6 +12,7 @@
 #include <boost/asio/ip/v6_only.hpp>
 
 #include <algorithm>
+#include <utility>
 
 namespace quorumor {
 namespace {
@@ -138,10 +139,11 @@ Fallible<std::vector<Endpoint>> find_advertised(const std::vector<Endpoint>& bou
     return fail(ErrorCode::unavailable,
                 "this machine has no address that other members could reach; check its network, or give " +
                     address_option("advertise") + ", or " + node_option("bind") + " 127.0.0.1 for a trial");
-  // The first address decides whether this is a loopback cluster, so it is of the IP version that leads to the seeds.
-  if (!seeds.empty() && std::ranges::any_of(bound, is_wildcard)) {
-    std::stable_partition(out.begin(), out.end(),
-                          [&seeds](const Endpoint& own) { return own.family == seeds.front().family; });
+  // Members and their programs prefer the first address, which also decides whether this is a loopback cluster.
+  if (std::ranges::any_of(bound, is_wildcard)) {
+    std::ranges::stable_sort(out, {}, [&seeds](const Endpoint& own) {
+      return std::pair(rank_of(own, seeds), !seeds.empty() && own.family != seeds.front().family);
+    });
   }
   return out;
 }

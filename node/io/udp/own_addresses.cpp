@@ -2,11 +2,15 @@
 
 #include "node/io/asio_endpoint.h"
 #include "node/io/udp/address_flags.h"
+#include "pki/files/descriptor.h"
 
 #include <boost/asio/ip/udp.hpp>
 
 #include <ifaddrs.h>
+#include <linux/ethtool.h>
+#include <linux/sockios.h>
 #include <net/if.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -23,8 +27,12 @@ using boost::asio::ip::udp;
 // IPV6_PREFER_SRC_PUBLIC of <linux/in6.h>, which conflicts with <netinet/in.h>. A temporary address expires in a day.
 constexpr int kPreferStableSource = 2;
 
-// A link-local address means another machine on each link, so members cannot pass it on.
-bool is_advertisable(const udp::endpoint& at) { return !at.address().is_v6() || !at.address().to_v6().is_link_local(); }
+// A link-local IPv6 address means another machine on each link, so members cannot pass it on. An interface can also
+// have addresses that members refuse, such as multicast ones.
+bool is_advertisable(Endpoint at) {
+  at.port = 1;
+  return !at.is_unusable() && !(at.family == Endpoint::Family::v6 && at.is_link_local());
+}
 
 // Calls `visit` for each advertisable address of an interface that is up.
 template <class Visit>
@@ -37,7 +45,7 @@ void for_each_address(const Visit& visit) {
     if ((family != AF_INET && family != AF_INET6) || (each->ifa_flags & IFF_UP) == 0) continue;
     udp::endpoint at;
     std::memcpy(at.data(), each->ifa_addr, family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6));
-    if (is_advertisable(at)) visit(std::string_view(each->ifa_name), from_asio(at));
+    if (is_advertisable(from_asio(at))) visit(std::string_view(each->ifa_name), from_asio(at));
   }
 }
 
@@ -63,6 +71,25 @@ bool is_unique_local(const Endpoint& at) { return (at.address[0] & std::byte{0xf
 // 169.254.0.0/16, which a DHCP client takes while no server answers.
 bool is_self_assigned(const Endpoint& at) {
   return at.family == Endpoint::Family::v4 && at.address[0] == std::byte{169} && at.address[1] == std::byte{254};
+}
+
+// Asks for the driver's name, because /sys may show the interfaces of another network namespace.
+bool is_bridge(std::string_view interface) {
+  ethtool_drvinfo info{};
+  info.cmd = ETHTOOL_GDRVINFO;
+  ifreq request{};
+  interface.copy(request.ifr_name, IFNAMSIZ - 1);
+  request.ifr_data = reinterpret_cast<char*>(&info);
+  const Descriptor probe(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  return ::ioctl(probe.get(), SIOCETHTOOL, &request) == 0 && std::string_view(info.driver) == "bridge";
+}
+
+bool is_on_bridge(const Endpoint& own) {
+  bool found = false;
+  for_each_address([&](std::string_view of, const Endpoint& at) {
+    found = found || (at.family == own.family && at.address == own.address && is_bridge(of));
+  });
+  return found;
 }
 
 // Applies the order of interface_addresses. `candidates` have one IP version and port 0. The first wins a tie.
@@ -98,8 +125,35 @@ std::optional<Endpoint> preferred_source(const Endpoint& to) {
   const bool has_route = ::connect(probe, at.data(), size) == 0 && ::getsockname(probe, at.data(), &size) == 0;
   ::close(probe);
   const Endpoint source = from_asio(at);
-  // An unusable address is an unspecified, multicast or broadcast one.
-  return has_route && is_advertisable(at) && !source.is_unusable() ? std::optional(source) : std::nullopt;
+  return has_route && is_advertisable(source) ? std::optional(source) : std::nullopt;
+}
+
+std::error_code bind_source(int socket_descriptor, std::span<const Endpoint> bound, const Endpoint& to) {
+  std::vector<Endpoint> candidates;
+  for (Endpoint at : bound) {
+    at.port = 0;
+    if (at.family == to.family && (to.is_loopback() || !at.is_loopback())) candidates.push_back(at);
+  }
+  if (candidates.empty() || std::ranges::any_of(candidates, is_wildcard)) {
+    if (to.family == Endpoint::Family::v6) prefer_stable_source(socket_descriptor);
+    return {};
+  }
+  const auto preferred = preferred_source(to);
+  const auto drawbacks = [&](const Endpoint& at) {
+    return std::tuple(!preferred || preferred->address != at.address, !is_own_address(at));
+  };
+  const udp::endpoint source = to_asio<udp>(std::ranges::min(candidates, {}, drawbacks));
+  const int on = 1;  // connect() chooses the port, so that connections to different peers can share one
+  ::setsockopt(socket_descriptor, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &on, sizeof(on));
+  if (::bind(socket_descriptor, source.data(), static_cast<socklen_t>(source.size())) == 0) return {};
+  return {errno, std::generic_category()};
+}
+
+Endpoint first_routed(std::span<const Endpoint> claimed) {
+  return std::ranges::min(claimed, {}, [](const Endpoint& at) {
+    const auto source = preferred_source(at);
+    return std::tuple(!source, source && source->address == at.address);
+  });
 }
 
 std::optional<std::vector<Endpoint>> interface_addresses(std::string_view name, std::span<const Endpoint> seeds,
@@ -122,8 +176,7 @@ bool may_bind(const Endpoint& at) { return !is_refused_by_bind(at); }
 // be bound reveals this, and the list of interfaces decides then.
 bool is_own_address(Endpoint at) {
   if (is_refused_by_bind(at)) return false;
-  if (at.is_loopback() || !is_advertisable(to_asio<udp>(at)) || is_refused_by_bind(documentation_address(at.family)))
-    return true;
+  if (at.is_loopback() || !is_advertisable(at) || is_refused_by_bind(documentation_address(at.family))) return true;
   bool is_listed = false, has_any = false;
   for_each_address([&](std::string_view /*of*/, const Endpoint& own) {
     has_any = true;
@@ -145,10 +198,23 @@ std::optional<Endpoint> own_address(Endpoint::Family family, std::span<const End
     at.port = 0;
     if (at.family == family && is_own_address(at)) candidates.push_back(at);
   }
-  for_each_address([&](std::string_view /*of*/, const Endpoint& at) {
-    if (at.family == family && !at.is_loopback()) candidates.push_back(at);
+  std::vector<Endpoint> of_bridges;
+  for_each_address([&](std::string_view of, const Endpoint& at) {
+    if (at.family != family || at.is_loopback()) return;
+    std::erase(candidates, at);
+    (is_bridge(of) ? of_bridges : candidates).push_back(at);
   });
+  // An address that an interface has assigned to itself is no better than that of a bridge.
+  if (std::ranges::all_of(candidates, is_self_assigned))
+    candidates.insert(candidates.end(), of_bridges.begin(), of_bridges.end());
   return best_address(std::move(candidates), seeds, current);
+}
+
+AddressRank rank_of(const Endpoint& own, std::span<const Endpoint> seeds) {
+  const auto has_route = [&own](const Endpoint& to) { return to.family == own.family && preferred_source(to); };
+  if (std::ranges::any_of(seeds, has_route)) return AddressRank::route_to_seed;
+  if (has_route(documentation_address(own.family))) return AddressRank::default_route;
+  return is_on_bridge(own) ? AddressRank::bridge : AddressRank::other_interface;
 }
 
 }  // namespace quorumor

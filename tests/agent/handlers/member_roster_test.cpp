@@ -22,6 +22,7 @@ struct Row {
   ByteVector metadata = {};
   std::optional<Duration> heard = {};
   bool superseded = false;
+  std::optional<Endpoint> proven = {};
 
   void move_to(std::uint8_t host) { endpoints = {Endpoint::v4(192, 0, 2, host, 7947)}; }
   void set_role(const std::string& role) { metadata = encode_tags({{"role", role}}).value(); }
@@ -52,6 +53,7 @@ struct RosterLab {
         view.self = row.self;
         view.heard = row.heard;
         view.superseded = row.superseded;
+        view.proven = row.proven;
         visit(view);
       }
     });
@@ -69,6 +71,21 @@ struct RosterLab {
 };
 
 }  // namespace
+
+TEST_CASE("roster: a member gets the address at which it answers, and keeps it while it claims it") {
+  RosterLab lab;
+  Row& a = lab.add(1, "a", 1);
+  CHECK(lab.changes() == "join a 192.0.2.1");
+  a.endpoints.push_back(Endpoint::v4(192, 0, 2, 2, 7947));
+  a.proven = Endpoint::v4(198, 51, 100, 1, 7947);  // a router's, which the member does not claim
+  CHECK(lab.changes().empty());
+  a.proven = a.endpoints[1];
+  CHECK(lab.changes() == "leave a 192.0.2.1; join a 192.0.2.2");
+  a.proven = a.endpoints[0];
+  CHECK(lab.changes().empty());
+  a.endpoints.pop_back();
+  CHECK(lab.changes() == "leave a 192.0.2.2; join a 192.0.2.1");
+}
 
 TEST_CASE("roster: suspicions, restarts and a later death change nothing") {
   RosterLab lab;

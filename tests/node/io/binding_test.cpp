@@ -92,7 +92,7 @@ TEST_CASE("addresses that cannot be bound") {
       {"224.0.0.1:0", true, {"--bind", "'224.0.0.1:0'", "multicast", "unicast"}},
       {"239.255.255.250:0", true, {"multicast"}},
       {"255.255.255.255:0", true, {"broadcast"}},
-      {"240.0.0.1:0", true, {"reserved"}},
+      {"240.0.0.1:0", false, {"no interface"}},
       {"0.1.2.3:0", true, {"reserved"}},
       {"[ff02::1]:0", true, {"multicast"}},
       {"127.255.255.255:0", true, {"broadcast"}},
