@@ -19,6 +19,10 @@
 namespace quorumor {
 namespace {
 
+// Together at most 3,600 lines in 30 s, and 15,000 in 600 s. By default, journald drops a service's lines beyond 10,000
+// in 30 s, and rsyslog drops all lines beyond 20,000 in 600 s.
+constexpr Rate kJournalLines{5, 1s, 1000}, kReservedJournalLines{15, 1s, 2000};
+
 class FileSink final : public spdlog::sinks::base_sink<spdlog::details::null_mutex> {
  public:
   explicit FileSink(std::FILE* out) : out_(out) {}
@@ -137,7 +141,7 @@ void Log::write_limited_by(std::string_view limit_key, Instant now, LogLevel lev
 }
 
 void Log::write_from(std::string_view source, std::string_view limit_key, Instant now, LogLevel level,
-                     std::string_view key, std::string_view message, std::string_view member) {
+                     std::string_view key, std::string_view message, std::string_view member, unsigned burst) {
   if (level < least_) return;
   tell_suppressed(now);
   const SourceWindows::key_type name(limit_key, source);
@@ -148,11 +152,17 @@ void Log::write_from(std::string_view source, std::string_view limit_key, Instan
       source_windows_.try_emplace(name, RateLimiter::Window{{}, now + RateLimiter::kLogLines.length});
   if (is_new) source_order_.push_back(at);
   RateLimiter::Window& window = at->second;
-  if (window.written < RateLimiter::kLogLines.burst) {
+  if (window.written < burst && fits_journal(now, is_new || burst > RateLimiter::kLogLines.burst)) {
     ++window.written;
     return put(level, key, message, member);
   }
   if (window.suppressed++ == 0) ++sources_suppressed_;
+}
+
+bool Log::fits_journal(Instant now, bool may_use_reserve) {
+  return format_ != LogFormat::journal ||
+         (may_use_reserve && reserved_journal_lines_.take(now, kReservedJournalLines)) ||
+         journal_lines_.take(now, kJournalLines);
 }
 
 void Log::write_unlimited(LogLevel level, std::string_view key, std::string_view message, std::string_view member) {
@@ -168,8 +178,10 @@ void Log::tell_suppressed(Instant now) {
   }
   for (; !source_order_.empty() && source_order_.front()->second.ends <= now; source_order_.pop_front()) {
     const auto& [name, window] = *source_order_.front();
-    if (window.suppressed > 0) {
-      --sources_suppressed_;
+    if (window.suppressed > 0) --sources_suppressed_;
+    const bool is_last_call = now == Instant::max();
+    if (window.suppressed > 0 &&
+        (is_last_call || fits_journal(now, /*may_use_reserve=*/false) || limiter_.admit("suppressed", now))) {
       put(LogLevel::info, "suppressed",
           std::to_string(window.suppressed) + " more lines about '" + name.first + "' were left out, all of " +
               name.second,

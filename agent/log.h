@@ -3,11 +3,13 @@
 // thread only.
 #pragma once
 
+#include "base/gcra.h"
 #include "base/rate_limiter.h"
 #include "node/api/event_log.h"
 
 #include <cstdio>
 #include <deque>
+#include <limits>
 #include <map>
 #include <memory>
 #include <optional>
@@ -24,6 +26,8 @@ std::optional<LogLevel> parse_log_level(std::string_view text) noexcept;
 
 class Log {
  public:
+  static constexpr unsigned kAnyBurst = std::numeric_limits<unsigned>::max();
+
   // Requires: `out` outlives this. Entries below `least` are dropped and do not count towards the rate limit.
   // Unless `pool` is empty, each line names it.
   Log(std::FILE* out, LogFormat format, LogLevel least, std::string pool = {});
@@ -37,11 +41,14 @@ class Log {
   // The same, but entries share a rate limit by `limit_key` instead of by `key`.
   void write_limited_by(std::string_view limit_key, Instant now, LogLevel level, std::string_view key,
                         std::string_view message, std::string_view member = {});
-  // For a use or a change of a right. Each `source`, such as a member's name, has its own rate limit for each
-  // `limit_key`, so that no member's entries displace another's.
+  // For a use or a change of a right. Each `source`, such as a member's name, may write `burst` entries in 10 s for
+  // each `limit_key`. In the journal's format, all sources together stay below the rate limits of journald and rsyslog,
+  // which would otherwise drop lines of any kind. A source's first entry in 10 s, and all entries with a raised
+  // `burst`, have a reserved part of that total, so that a few members cannot displace them.
   void write_from(std::string_view source, std::string_view limit_key, Instant now, LogLevel level,
-                  std::string_view key, std::string_view message, std::string_view member = {});
-  // For entries whose rate the protocol limits.
+                  std::string_view key, std::string_view message, std::string_view member = {},
+                  unsigned burst = RateLimiter::kLogLines.burst);
+  // For entries that each need a signature of the authority.
   void write_unlimited(LogLevel level, std::string_view key, std::string_view message, std::string_view member);
   // For the last entry of a process, which is never left out.
   void write_last(LogLevel level, std::string_view key, std::string_view message);
@@ -55,12 +62,14 @@ class Log {
   using SourceWindows = std::map<std::pair<std::string, std::string>, RateLimiter::Window>;  // by limit key and source
 
   struct Backend;
+  bool fits_journal(Instant now, bool may_use_reserve);
   void put(LogLevel level, std::string_view key, std::string_view message, std::string_view member);
 
   LogFormat format_;
   LogLevel least_;
   std::string pool_;
   RateLimiter limiter_{RateLimiter::kLogLines};
+  Gcra journal_lines_, reserved_journal_lines_;
   SourceWindows source_windows_;
   std::deque<SourceWindows::iterator> source_order_;  // oldest first
   std::size_t sources_suppressed_ = 0;                // windows that have left out an entry

@@ -544,13 +544,10 @@ void PoolNode::note_report(const Report& event, Sentence sentence) {
     sentence.text +=
         "; signed by " + (member.empty() ? "an unlisted keymaster" : member + " (" + to_hex(event->id) + ")");
   }
-  if (event.is_delivery() && is_guarded_event(event.delivery())) {
-    log_.write_unlimited(sentence.level, key, sentence.text, member);
-  } else {
-    const std::string source = event.is_delivery() ? source_of(event.delivery()) : member;
-    log_.write_from(source.empty() ? "the cluster" : source, key, clock_.now(), sentence.level, key, sentence.text,
-                    member);
-  }
+  const std::string source = event.is_delivery() ? source_of(event.delivery()) : member;
+  const bool is_guarded = event.is_delivery() && is_guarded_event(event.delivery());
+  log_.write_from(source.empty() ? "the cluster" : source, key, clock_.now(), sentence.level, key, sentence.text,
+                  member, is_guarded ? Log::kAnyBurst : RateLimiter::kLogLines.burst);
   remember(sentence.level, key, sentence.text, member);
   arm_limit_timer();
 }

@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <functional>
 
@@ -126,6 +127,38 @@ TEST_CASE("a log that ends says what it has left out, though no window is over")
   });
   REQUIRE(lines.size() == 12);
   CHECK(lines[11].find("15 more lines about 'user_event' were left out") != std::string::npos);
+}
+
+TEST_CASE("many sources stay below the limits of journald and rsyslog, and only in the journal's format") {
+  const auto count = [](LogFormat format, int senders, unsigned burst, Duration length) {
+    return lines_of(format, LogLevel::info,
+                    [&](Log& log) {
+                      int sent = 0;
+                      for (Duration t = 1s; t < 1s + length; t += length / 24'000) {
+                        const std::string sender = "n" + std::to_string(sent++ % senders);
+                        log.write_from(sender, "event", at(t), LogLevel::info, "event", "a use", {}, burst);
+                      }
+                    })
+        .size();
+  };
+  CHECK(count(LogFormat::journal, 1, Log::kAnyBurst, 600s) < 16'000);
+  CHECK(count(LogFormat::journal, 1000, 10, 600s) < 17'000);
+  CHECK(count(LogFormat::journal, 1000, 10, 30s) < 5000);
+  CHECK(count(LogFormat::text, 1, Log::kAnyBurst, 600s) == 24'000);
+}
+
+TEST_CASE("members that fill the journal's share hide neither a quiet member nor a guarded event") {
+  const auto lines = lines_of(LogFormat::journal, LogLevel::info, [](Log& log) {
+    for (int i = 0; i < 2000; ++i)
+      log.write_from(std::to_string(i / 10), "query", at(1s), LogLevel::info, "query", "x");
+    log.write_from("quiet", "query", at(1s), LogLevel::info, "query", "first");
+    log.write_from("quiet", "query", at(1s), LogLevel::info, "query", "second");
+    for (int i = 0; i < 20; ++i)
+      log.write_from("ops", "event", at(1s), LogLevel::info, "event", "guarded", {}, Log::kAnyBurst);
+  });
+  CHECK(std::ranges::count(lines, "<6>first") == 1);
+  CHECK(std::ranges::count(lines, "<6>guarded") == 20);
+  CHECK(std::ranges::count(lines, "<6>1 more lines about 'query' were left out, all of quiet") == 1);
 }
 
 TEST_CASE("the last words are never left out") {
