@@ -6,6 +6,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <charconv>
 #include <cstddef>
@@ -15,6 +16,8 @@
 
 namespace quorumor {
 namespace {
+
+constexpr std::int64_t kWatchdogMaxUs = 3'600'000'000;  // a Duration cannot hold every number of microseconds
 
 std::string take_variable(const char* name) {
   const char* const value = std::getenv(name);
@@ -44,7 +47,7 @@ ServiceNotify::ServiceNotify() : socket_(connect_to(take_variable("NOTIFY_SOCKET
   if (!is_wanted() || (!watched.empty() && watched != std::to_string(::getpid()))) return;
   std::int64_t us = 0;
   const auto [end, error] = std::from_chars(interval.data(), interval.data() + interval.size(), us);
-  if (error == std::errc{} && us > 1) watchdog_ = std::chrono::microseconds(us / 2);
+  if (error == std::errc{} && us > 1) watchdog_ = std::chrono::microseconds(std::min(us / 2, kWatchdogMaxUs));
 }
 
 void ServiceNotify::status(const std::string& line) {

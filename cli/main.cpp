@@ -41,6 +41,7 @@ int main(int argc, char** argv) {
   // A reader that went away and a file that grew over its limit are errors to report, not reasons to die.
   std::signal(SIGPIPE, SIG_IGN);
   std::signal(SIGXFSZ, SIG_IGN);
+  quorumor::exit_when_out_of_memory();
   quorumor::make_openssl_wipe();
   OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CRYPTO_STRINGS, nullptr);  // 60 KB; the texts of TLS errors remain
   quorumor::crypto_init();
@@ -48,7 +49,7 @@ int main(int argc, char** argv) {
   if (const auto hardened = quorumor::forbid_core_dumps(); !hardened) return quorumor::report(hardened.error());
   try {
     return quorumor::parse_command_line(argc, argv, {quorumor::build_commit(), print_version})();
-  } catch (const std::exception& error) {  // memory, mostly
+  } catch (const std::exception& error) {
     return quorumor::report(quorumor::fail(error.what()));
   }
 }

@@ -11,5 +11,8 @@ namespace quorumor {
 // behind a redirection does not look like success.
 int print_answer(bool as_json, const std::string& text, const boost::json::object& json);
 void warn(const std::string& message);
+// From now on, a failed allocation ends the process with one line and exit code 1. An exception would abort it in a
+// thread or in a function that must not throw.
+void exit_when_out_of_memory() noexcept;
 
 }  // namespace quorumor

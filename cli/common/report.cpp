@@ -8,6 +8,9 @@
 
 #include <cerrno>
 #include <cstdio>
+#include <cstdlib>
+#include <mutex>
+#include <new>
 
 namespace quorumor {
 
@@ -18,6 +21,16 @@ int report(const Failure& failure) {
 
 void warn(const std::string& message) {
   std::fprintf(stderr, "quorumor: warning: %s\n", valid_utf8(one_line(complete_suggestions(message))).c_str());
+}
+
+void exit_when_out_of_memory() noexcept {
+  std::set_new_handler([] {
+    static std::mutex first_thread;
+    first_thread.lock();
+    std::fflush(stdout);
+    std::fputs("quorumor: out of memory; free some, or raise this process's limit (ulimit -v)\n", stderr);
+    std::_Exit(1);
+  });
 }
 
 int print_answer(bool as_json, const std::string& text, const boost::json::object& json) {

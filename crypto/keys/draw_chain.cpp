@@ -1,6 +1,7 @@
 #include "crypto/keys/draw_chain.h"
 
 #include "base/assert.h"
+#include "crypto/keys/announcement.h"
 
 #include <chrono>
 
@@ -35,7 +36,7 @@ DrawChain::DrawChain(const SigningKey& identity, std::uint32_t links) noexcept
 }
 
 std::optional<Digest> DrawChain::link(const std::optional<DrawOrigin>& origin, WallTime at) const noexcept {
-  if (!origin || unix_seconds(at) < 0) return std::nullopt;
+  if (!origin || unix_seconds(at) < 0 || unix_millis(at) > kSignedTimeMax) return std::nullopt;
   const DrawNumber number = draw_number(at);
   if (number < origin->first || number.value - origin->first.value >= links_) return std::nullopt;
   const Digest out = link_before_end(links_ - 1 - (number.value - origin->first.value));

@@ -50,6 +50,7 @@ std::size_t class_of(std::size_t size) noexcept {
 void add_slab(std::size_t index) noexcept {
   const std::size_t bytes = (kFirstSlabBytes << std::min(pool.slabs[index]++, kDoublingsMax)) - kCanaryRoom;
   auto* slab = static_cast<std::byte*>(sodium_malloc(bytes));
+  if (slab == nullptr && std::get_new_handler() != nullptr) std::get_new_handler()();  // the program may end itself
   if (slab == nullptr) stop("no guarded memory for keys: raise the limits on memory or mappings (ulimit -v)");
   // sodium_malloc locks as well, and does not say when that fails (RLIMIT_MEMLOCK). Asking again costs nothing: locks
   // do not add up. The guards and the exclusion from core dumps remain in any case.

@@ -1,4 +1,5 @@
 // quorumor-sim's entry: parses, names mistakes, runs the one command that was chosen.
+#include "cli/common/answer.h"
 #include "cli/common/mistakes.h"
 #include "cli/common/value_options.h"
 #include "cli/manual/manual_commands.h"
@@ -25,6 +26,7 @@ constexpr const char* kExamples =
 
 int main(int argc, char** argv) {
   std::signal(SIGPIPE, SIG_IGN);
+  quorumor::exit_when_out_of_memory();
   quorumor::crypto_init();
   CLI::App app{"quorumor-sim: run real nodes in virtual time, with simulated networks, faults and attacks"};
   quorumor::Chosen chosen;
@@ -55,7 +57,7 @@ int main(int argc, char** argv) {
   }
   try {
     return chosen();
-  } catch (const std::exception& error) {  // no thread, or no memory
+  } catch (const std::exception& error) {  // no thread
     return quorumor::sim::sim_report(quorumor::fail(error.what()));
   }
 }

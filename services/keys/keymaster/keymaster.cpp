@@ -205,7 +205,7 @@ std::optional<KeysError> Keymaster::retire(Epoch through) {
   a.generation = s_.generation;
   a.predecessor = entry->announcement.digest();
   a.revocations.clear();
-  a.signed_at = s_.wall_now();
+  a.signed_at = std::clamp(s_.wall_now(), WallTime{}, wall_from_millis(kSignedTimeMax));
   return own_.prepare_retirement(sign_announcement(s_.identity, s_.ring.cluster(), std::move(a)));
 }
 
