@@ -1,12 +1,18 @@
 #include "services/messages/operations.h"
 
 #include "services/events/event_text.h"
+#include "services/events/inbox_commands.h"
 #include "services/messages/messages.h"
 #include "services/operations/route_of.h"
 #include "wire/event_names.h"
 
 namespace quorumor {
 namespace {
+
+std::vector<Gauge> untaken_gauges(const Services& services) {
+  return {{"deliveries_untaken", "Events and messages that wait until the program or the handlers' queue takes them.",
+           CountUntaken{}.read(services)}};
+}
 
 Fallible<void> check_trigger_name(std::string_view name) {
   if (is_event_name(name)) return success();
@@ -54,7 +60,9 @@ Fallible<void> DirectMessage::begin(const Services& services, Ticket ticket) con
 }
 
 const ServiceInterface& messages_interface() {
-  static const ServiceInterface offered{.routes = {route_of<DirectMessage>()}, .notices = {message_notice()}};
+  static const ServiceInterface offered{.routes = {route_of<DirectMessage>()},
+                                        .notices = {message_notice()},
+                                        .gauges = untaken_gauges};
   return offered;
 }
 
