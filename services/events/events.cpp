@@ -538,6 +538,14 @@ void Events::restore(const Snapshot& snapshot) {
     restore_windows(snapshot.windows);
   }
   s_.services.get<Outbox>().restore();
+  // Own events that the former process's application has not taken go before those of this process.
+  const EventStore::Origin* const sent = store.origin(s_.id());
+  if (sent != nullptr && inbox.awaits_take()) {
+    for (const auto& [at, held] : sent->events) {
+      const bool is_taken = deliveries.has(s_.id(), store.range_of({s_.id(), at}).last);
+      if (!is_taken && held.policy == EventPolicy::origin_signed) release(store.delivery_of({s_.id(), at}));
+    }
+  }
   for (Member* const member : s_.table.all()) {
     if (!member->core) continue;
     const Sequence next = deliveries.next(member->id(), member->core->core.at.generation);

@@ -103,6 +103,19 @@ TEST_CASE("inbox: a restart brings exactly the events that were not taken") {
   CHECK(lab.inbox().untaken() == 0);
 }
 
+TEST_CASE("inbox: a restart brings the node's own untaken events, before its new ones") {
+  InboxLab lab;
+  lab.send(InboxLab::kSlow, "ab");
+  lab.send(InboxLab::kSlow, "c", 10min, 5000);
+  lab.take_one();
+  lab.restart_slow();
+  lab.send(InboxLab::kSlow, "d");
+  lab.take_all();
+  CHECK(lab.taken() == "abcd");
+  lab.restart_slow();
+  CHECK(lab.inbox().untaken() == 0);
+}
+
 TEST_CASE("inbox: a restart brings an untaken event with several signers, or from another pool, once") {
   InboxLab lab(1, {{{"user:cosigned"}, {"role:ops"}, 2}});
   lab.send(0, "a");
