@@ -169,6 +169,8 @@ TEST_CASE("inbox: waiting events of a sender that loses its rights are neither d
     CoreAccess::impl(lab.world.core(InboxLab::kSlow)).events.gate.access.set_rules(AllowRules::parse(rules).value());
   }
   lab.send(2, "X");
+  lab.take_one();
+  CHECK(lab.inbox().untaken() + lab.inbox().waiting() == 2);  // b and X, so the core has not offered c or d
   lab.take_all();
   CHECK(lab.taken() == "X");
   CHECK(lab.expired.empty());
