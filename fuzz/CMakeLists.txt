@@ -8,6 +8,7 @@ set(fuzz_targets
   "message|quorumor_wire"
   "introduction|quorumor_wire"
   "stream|quorumor_wire"
+  "packs|quorumor_core"
   "payloads|quorumor_core"
   "calls|quorumor_core"
   "records|quorumor_core"

@@ -1,5 +1,6 @@
 // `event` sends an event and follows the upload of a large payload. `payloads` shows the payloads of a node.
 #include "base/backoff.h"
+#include "base/duration_text.h"
 #include "cli/client/asking.h"
 #include "cli/cluster/access_command.h"
 #include "cli/common/answer.h"
@@ -90,13 +91,13 @@ Fallible<bool> is_alone(const std::string& dir, const std::string& zone) {
 }
 
 // Returns when other members hold every byte.
-Fallible<void> wait_for_upload(const EventFlags& o, const std::string& root) {
+Fallible<void> wait_for_upload(const EventFlags& o, const std::string& root, Duration delay) {
   using Steady = std::chrono::steady_clock;
   constexpr Backoff::Range kPollPauses{5ms, 200ms};
   const Duration timeout = parse_duration(o.timeout).value_or(Duration{});
   UploadProgress progress(o.shows_progress);
   std::size_t uploaded = 0;
-  auto until = Steady::now() + timeout;
+  auto until = Steady::now() + delay + timeout;
   for (Backoff backoff;;) {
     BOOST_OUTCOME_TRY(const auto all, call_agent(o.dir, GetPayloads{}));
     const auto own =
@@ -153,13 +154,18 @@ Fallible<int> send_event(const EventFlags& o) {
          std::string(o.needs_quorum ? "a signer has such a role, or if " : "") +
          "an [[allow]] rule there admits this node");
   }
-  const std::string done = sent_event_text(event, sent);
+  const Duration delay = std::chrono::milliseconds(static_cast<std::int64_t>(sent.delay_ms.value_or(0)));
+  std::string done = sent_event_text(event, sent);
+  if (delay >= 1s) {
+    done += "This node is above its rate, so the event waits in its outbox for about " +
+            to_text(Duration{std::chrono::round<std::chrono::seconds>(delay)}) + ".\n";
+  }
   // Members fetch the payload of a quorum event only when it has its quorum, so that is not waited for.
   if (o.needs_quorum || !sent.root) return print_answer(o.json, done, out);
   BOOST_OUTCOME_TRY(const bool has_no_receiver, is_alone(o.dir, zone));
   const bool waits = !o.no_wait && !has_no_receiver;
   if (waits) {
-    BOOST_OUTCOME_TRYV(wait_for_upload(o, *sent.root));
+    BOOST_OUTCOME_TRYV(wait_for_upload(o, *sent.root, delay));
   }
   out["uploaded"] = waits;
   const char* const where =

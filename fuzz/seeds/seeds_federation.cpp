@@ -1,5 +1,6 @@
 // Seeds of the target `federation`.
 #include "seeds.h"
+#include "services/events/event_pack.h"
 #include "services/events/zoned_event.h"
 #include "services/federation/trusted_pools.h"
 #include "services/succession/term_message.h"
@@ -8,6 +9,33 @@
 
 namespace quorumor::fuzz {
 namespace {
+
+struct ZeroSalts final : Rng {
+  void fill(MutableBytes out) override { std::ranges::fill(out, std::byte{}); }
+};
+
+ByteVector joined_seed_pack(const std::vector<PackedEvent>& events) {
+  ZeroSalts salts;
+  Payload body;
+  const auto keep = [&body](const Payload& given) {
+    body = given;
+    return std::optional(Manifest{static_cast<std::uint32_t>(given->size()), {}});
+  };
+  ByteVector out = encode_pack(events, salts, keep).value();
+  out.insert(out.end(), bytes_of(body).begin(), bytes_of(body).end());
+  return out;
+}
+
+// Seeds of the target `packs`.
+void make_pack_seeds() {
+  const Bytes payload = as_bytes("v2");
+  const ByteVector zoned = encode_zoned_event({"west", "deploy", payload});
+  const ByteVector mixed =
+      joined_seed_pack({{"cache", payload, 0}, {kZonedName, zoned, 1}, {"deploy", payload, 2}, {"cache", {}, 3}});
+  save("packs/inline", joined_seed_pack({{"cache", payload, 0}, {"cache", {}, 1}}));
+  save("packs/body", mixed);
+  save("packs/excerpt", pack_excerpt(mixed, [](std::string_view name) { return name == "cache"; }).value());
+}
 
 void make_term_seeds(const sim::ForeignSite& far, WallTime now) {
   const SuccessionHead first = test::first_term(far.authority, "far", root_keys().root);
@@ -80,6 +108,7 @@ void make_federation_seeds() {
   save_chosen("federation/zoned_large", 6, encode_zoned_event({"west", "deploy", {}, Manifest{100'000, {}}}));
   make_term_seeds(far, now);
   make_exchange_seeds();
+  make_pack_seeds();
 }
 
 }  // namespace quorumor::fuzz

@@ -2,10 +2,10 @@
 
     compare.py PATH_TO_QUORUMOR [MEMBERS...] [--only PART,...]
 
-The default is 10 and 100 members, and all parts: start, events, sender, rotation, kill, idle, queries, leave, lost,
-leader, which compares failovers with etcd, and calls (compare_calls.py).
+The default is 10 and 100 members, and all parts: start, events, stream, sender, burst, rotation, kill, idle, queries,
+leave, lost, leader, which compares failovers with etcd, and calls (compare_calls.py).
 
-For the first five parts, one cluster runs at a time. Otherwise both run, and their figures are taken together or in turns: a busy
+For the first seven parts, one cluster runs at a time. Otherwise both run, and their figures are taken together or in turns: a busy
 machine changes both. So the ratios carry over to other machines, and the figures less so. Needs root, for namespaces and PSS.
 """
 import argparse
@@ -24,6 +24,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import compare_calls  # noqa: E402
 import compare_sender  # noqa: E402
 from compare_clusters import Cluster, Electing, Etcd, Quorumor, QuorumorViews, QuorumorVoters, Serf  # noqa: E402
+from compare_sender import Sender, Stream  # noqa: E402
 from agents import Watchdog, cpu_seconds, end_well_on_signals  # noqa: E402
 from networks import Namespaces, Refused, own_namespace  # noqa: E402
 
@@ -179,7 +180,7 @@ def measure_queries(table, clusters):
 
 
 def send_events(cluster: Cluster) -> Figures:
-    rate = max(1, min(30, EVENTS_HEARD // len(cluster.names)))  # quorumor takes 40 a second of all members together
+    rate = max(1, min(30, EVENTS_HEARD // len(cluster.names)))  # a light load, from all members in turn
     count = min(EVENTS, EVENTS_FOR * rate)
     sent = {}
     costs = Costs(cluster)
@@ -220,12 +221,57 @@ def measure_events(table: Table, clusters: list[Cluster]) -> None:
     measure_alone(table, clusters, "events", send_events)
 
 
+def used_so_far(cluster: Cluster) -> tuple[float, float]:
+    return sum(cpu_seconds(cluster.agents[name].pid) for name in cluster.names), traffic(cluster)[1]
+
+
+def attempt_stream(table: Table, cluster: Cluster, sender: Sender, rate: float) -> Stream:
+    stream = table.attempt(sender.title, cluster, compare_sender.run, cluster, sender, rate, compare_sender.LASTING,
+                           used_so_far)
+    return Stream() if stream == TIMED_OUT else stream
+
+
+def attempt_highest(table: Table, cluster: Cluster, sender: Sender) -> tuple[float, Stream]:
+    found = table.attempt(sender.title, cluster, compare_sender.highest_rate, cluster, sender, used_so_far)
+    return (TIMED_OUT, Stream()) if found == TIMED_OUT else found
+
+
+def add_delays(table: Table, what: str, peer: Stream, ours: Stream) -> None:
+    table.add(f"{what}: sent to arrived, ms, median", 0, peer.median * 1000, ours.median * 1000)
+    table.add(f"{what}: sent to arrived, ms, p99", 0, peer.p99 * 1000, ours.p99 * 1000)
+
+
+def measure_stream(table: Table, clusters: list[Cluster]) -> None:
+    """quorumor at Serf's highest rate, and at ten times that. A rate that is not sustained shows as timed out."""
+    serf, ours = clusters
+    rate, peer = attempt_highest(table, serf, compare_sender.FIRST)
+    if not 0 < rate < TIMED_OUT:
+        return table.add("one sender: Serf's highest rate, 1/s", 1, rate, math.nan)
+    same = attempt_stream(table, ours, compare_sender.FIRST, rate)
+    table.add(f"one sender at {rate}/s: CPU of all members for each event, ms", 2, peer.costs[0] * 1000,
+              same.costs[0] * 1000)
+    table.add(f"one sender at {rate}/s: bytes of all members for each event", 0, peer.costs[1], same.costs[1])
+    for sender in compare_sender.SENDERS:
+        faster = attempt_stream(table, ours, sender, 10 * rate)
+        add_delays(table, f"{sender.title} at {10 * rate}/s (Serf at {rate}/s)", peer,
+                   faster if faster.is_sustained else Stream())
+
+
 def measure_sender(table: Table, clusters: list[Cluster]) -> None:
     serf, ours = clusters
-    peer = table.attempt("one sender", serf, compare_sender.highest_rate, serf, None)
-    for order in (None, "event-rate-2000"):
-        rate = table.attempt("one sender", ours, compare_sender.highest_rate, ours, order)
-        table.add(f"one sender: highest rate at which all get every event, 1/s, {order or 'defaults'}", 1, peer, rate)
+    peer_rate, peer = attempt_highest(table, serf, compare_sender.FIRST)
+    for sender in compare_sender.SENDERS:
+        rate, stream = attempt_highest(table, ours, sender)
+        table.add(f"{sender.title}: highest rate at which all get every event, 1/s", 1, peer_rate, rate)
+        add_delays(table, f"{sender.title} at that rate", peer, stream)
+
+
+def measure_burst(table: Table, clusters: list[Cluster]) -> None:
+    serf, ours = clusters
+    peer = attempt_stream(table, serf, compare_sender.FIRST, math.inf)
+    for sender in (compare_sender.FIRST, compare_sender.WITHOUT_ROLE):
+        table.add(f"{sender.title}: a burst of {compare_sender.BURST} is everywhere, s", 2, peer.complete_after,
+                  attempt_stream(table, ours, sender, math.inf).complete_after)
 
 
 def measure_rotation(table: Table, clusters: list[Cluster]) -> None:
@@ -291,8 +337,8 @@ def measure_losses(table: Table, clusters: list[Cluster]) -> None:
 FAILOVERS = [(5, QuorumorViews, Electing.fail_over, "kill -9 of the leader: new leader at all others"),
              (3, QuorumorVoters, Electing.lose_job, "lost machine: a job under a 5 s lease runs elsewhere")]
 # The parts that start one cluster at a time, and those that need both formed, in the order in which they run.
-ALONE = {"start": measure_mass_start, "events": measure_events, "sender": measure_sender, "rotation": measure_rotation,
-         "kill": measure_kills}
+ALONE = {"start": measure_mass_start, "events": measure_events, "stream": measure_stream, "sender": measure_sender,
+         "burst": measure_burst, "rotation": measure_rotation, "kill": measure_kills}
 FORMED = {"idle": measure_idle, "queries": measure_queries, "leave": measure_leaves, "lost": measure_losses}
 PARTS = [*ALONE, *FORMED, "leader", "calls"]
 ENDS = ["leave", "kill", "lost"]  # the part `ends`

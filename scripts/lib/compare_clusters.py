@@ -1,5 +1,6 @@
 """The clusters of scripts/compare: each in a network namespace of its own, with one face, so that the same code measures
 all. What an agent sees is read from what it says by itself: Serf's and etcd's logs, quorumor's stream of events."""
+import array
 import base64
 import bisect
 import contextlib
@@ -25,12 +26,12 @@ from serf_rpc import SerfRpc  # noqa: E402
 
 HOLD = ["sh", "-c", 'kill -STOP $$; exec "$@"', "sh"]  # the command after these words starts at SIGCONT
 JOB = ["sh", "-c", "while echo working; do sleep 1; done"]  # ends when nobody reads its output
-BURST_MAX = 10000  # events; more than any order allows at once
+PAYLOAD_BYTES = 64  # of a numbered event
 GROUP_BASE = 50000  # member i runs with this group id plus i, so that nftables can recognise its packets
 
 
 class EventRefused(OSError):
-    """The sender's rate limit has refused an event."""
+    """The sender has no room for an event."""
 
 
 class Lines(threading.Thread):
@@ -39,6 +40,9 @@ class Lines(threading.Thread):
     def __init__(self):
         super().__init__(daemon=True)
         self.said = {}  # by source: [(moment, line)]
+        # While it is set, `numbers` gets its matches in place of `said`, because a stream has millions of lines.
+        self.numbered: re.Pattern[bytes] | None = None
+        self.numbers: dict[str, list[tuple[float, array.array]]] = {}  # by source
         self.selector = selectors.DefaultSelector()
         self.is_open = True
         self.start()
@@ -46,7 +50,7 @@ class Lines(threading.Thread):
     def follow(self, source, file):
         os.set_blocking(file.fileno(), False)
         self.said[source] = []
-        self.selector.register(file, selectors.EVENT_READ, [self.said[source], file, b""])
+        self.selector.register(file, selectors.EVENT_READ, [self.said[source], file, b"", source])
 
     def close(self) -> None:
         self.is_open = False
@@ -56,7 +60,7 @@ class Lines(threading.Thread):
     def run(self):
         while self.is_open:
             for key, _ in self.selector.select(0.1):  # sources are added meanwhile
-                said, file, rest = key.data
+                said, file, rest, source = key.data
                 try:
                     data = os.read(file.fileno(), 1 << 20)
                 except OSError:
@@ -65,8 +69,11 @@ class Lines(threading.Thread):
                     self.selector.unregister(file)
                     continue
                 moment = time.monotonic()
-                *lines, key.data[2] = (rest + data).split(b"\n")
-                said.extend((moment, line) for line in lines)
+                whole, ends_line, key.data[2] = (rest + data).rpartition(b"\n")
+                if pattern := self.numbered:
+                    self.numbers[source].append((moment, array.array("I", map(int, pattern.findall(whole)))))
+                elif ends_line:
+                    said.extend((moment, line) for line in whole.split(b"\n"))
 
 
 def until(condition, seconds, what=None):
@@ -81,6 +88,8 @@ def until(condition, seconds, what=None):
 class Cluster:
     """n members; `agents` has their processes, by name."""
     system: str
+    NUMBERED: re.Pattern[bytes]  # finds the number of an event in what a member says
+    SENDERS = 1  # threads that send numbered events
 
     def __init__(self, network, count):
         self.network = network
@@ -200,14 +209,21 @@ class Cluster:
                     took.setdefault((name, topic), at - sent[topic])
         return sorted(took.values()), len(sent) * len(self.names) - len(took)
 
-    def is_running(self) -> bool:
-        return bool(self.lines.said)
+    def begin_numbered(self) -> None:
+        """From now until `stop`, only the arrivals of numbered events are noted."""
+        self.lines.numbers = {name: [] for name in self.names}
+        self.lines.numbered = self.NUMBERED
 
-    def spend_burst(self, name: str) -> None:
-        """Uses up the events that the member may send at once, if the program has such a limit."""
-
-    def enable(self, order: str) -> None:
+    def send_numbered(self, name: str, topic: str, number: int) -> None:
+        """Raises EventRefused."""
         raise NotImplementedError
+
+    def count_numbered(self, name: str) -> int:
+        return sum(len(numbers) for _, numbers in list(self.lines.numbers[name]))
+
+    def numbered_arrivals(self, name: str) -> dict[int, float]:
+        """When each numbered event first arrived at the member."""
+        return {number: at for at, numbers in reversed(self.lines.numbers[name]) for number in numbers}
 
     def kill(self, name: str) -> None:
         self.agents[name].kill()
@@ -248,6 +264,7 @@ class Cluster:
         for process in self.agents.values():
             process.wait()
         self.lines.said.clear()
+        self.lines.numbered = None
 
     def close(self):
         self.stop()
@@ -346,6 +363,7 @@ class Serf(Cluster):
     system = "serf"
     KINDS = {"alive": "EventMemberJoin: {} ", "failed": "EventMemberFailed: {} ", "left": "EventMemberLeave: {} ",
              "event": "user-event: {}"}
+    NUMBERED = re.compile(rb"user-event: compare-(\d+)")
 
     def __init__(self, network, count, folder):
         super().__init__(network, count)
@@ -390,6 +408,11 @@ class Serf(Cluster):
     def send(self, name, topic):
         self.connect(name).call("event", {"Name": topic, "Payload": "x", "Coalesce": False})
 
+    def send_numbered(self, name: str, topic: str, number: int) -> None:
+        """Serf logs only an event's name, so the number is there. It treats all names alike."""
+        event = {"Name": f"compare-{number}", "Payload": "x" * PAYLOAD_BYTES, "Coalesce": False}
+        self.connect(name).call("event", event)
+
     def query(self, name):
         """Seconds until the last member has answered, and until the query has ended; and how many answered."""
         begun = last = time.monotonic()
@@ -420,6 +443,8 @@ class Quorumor(Cluster):
     system = "quorumor"
     ROLES: list[str] = []  # of every member
     EVENTS = "/v1/events?since=0"
+    NUMBERED = re.compile(rb'"payload":"compare-(\d+)')
+    SENDERS = 8  # each send waits for a disk flush, and concurrent ones share it
 
     def __init__(self, network, count, program):
         super().__init__(network, count)
@@ -429,6 +454,7 @@ class Quorumor(Cluster):
         self.agents = self.place.agents
         self.follower: threading.Thread | None = None
         self.followed: set[str] = set()
+        self.senders: dict[tuple[int, str], AdminConnection] = {}  # by thread and member
         self.place.authority()
         with open(self.place.path("agent.toml"), "w", encoding="utf-8") as file:
             file.write("[bootstrap]\nepoch_interval_min = '1s'\n")  # it is rotated soon after its start
@@ -499,30 +525,27 @@ class Quorumor(Cluster):
     def connect(self, name):
         return AdminConnection(os.path.join(self.place.path(name), "agent.sock"), 120)
 
-    def send(self, name, topic):
-        connection = self.connect(name)
-        connection.request("POST", "/v1/event", json.dumps({"name": topic, "payload": "x"}))
+    @staticmethod
+    def post_event(connection: AdminConnection, topic: str, payload: str) -> None:
+        connection.request("POST", "/v1/event", json.dumps({"name": topic, "payload": payload}).encode())
         answer = connection.getresponse()
         text = answer.read()
-        connection.close()
         if answer.status >= 300:
-            raise (EventRefused if b"too many events" in text else OSError)(f"quorumor's event: {text.decode()}")
+            raise (EventRefused if b"try again" in text else OSError)(f"quorumor's event: {text.decode()}")
 
-    def spend_burst(self, name: str) -> None:
-        with contextlib.suppress(EventRefused):
-            for _ in range(BURST_MAX):
-                self.send(name, "burst")
+    def send(self, name, topic):
+        with contextlib.closing(self.connect(name)) as connection:
+            self.post_event(connection, topic, "x")
 
-    def enable(self, order: str) -> None:
-        file = self.place.path(order)
-        if not os.path.exists(file):
-            self.place.run("authority", "enable", order, "--authority", self.place.path("authority"), "--out", file)
-        self.place.run("apply", file, "--dir", self.place.path(self.names[0]))
+    def send_numbered(self, name: str, topic: str, number: int) -> None:
+        key = threading.get_ident(), name
+        if key not in self.senders:
+            self.senders[key] = self.connect(name)
+        self.post_event(self.senders[key], topic, f"compare-{number}".ljust(PAYLOAD_BYTES, "x"))
 
-        def has_order(name: str) -> bool:
-            status = self.place.ask(name, "status")
-            return bool(status) and order in status["protocol"]["features"]
-        until(lambda: all(map(has_order, self.names)), 60, order)
+    def disconnect(self) -> None:
+        while self.senders:
+            self.senders.popitem()[1].close()
 
     def query(self, name):
         begun = last = time.monotonic()

@@ -1,9 +1,16 @@
-// Rate limits of events and queries.
+// Rate limits of events and queries. A pack counts as one event. For a trusted origin, the caller passes a smaller
+// crowd (event_rates.h).
 //
 //  * events, for each origin: events above the limit are dropped unverified, and fetched later (events.h). All members
 //    share 50 events a second, so the load does not depend on how many of them flood. One member gets at most 10.
 //  * own_events: the lower limit that an origin applies to itself (40 in place of 50), because network jitter bunches
 //    its events.
+//  * excess_events, excess_backlog: the same as `events` and `event_backlog`, for all that trusted origins together
+//  send
+//    above their equal shares.
+//  * event_kibibytes, for each origin that is not trusted: a payload above the limit is fetched later. All members
+//  share
+//    200 KiB a second. own_event_kibibytes is the lower limit that an origin applies to itself.
 //  * answers, for each peer that answers a query or confirms an answer: messages above the limit are dropped, and sent
 //    again. An honest peer answers each of this node's queries twice, and confirms two answers to each of its own.
 //  * knocks, for each asker: a knock is a short answer to an address that the asker claims and has not proven. The
@@ -34,8 +41,16 @@ constexpr std::int64_t event_shares(const Crowd& c) {
 constexpr Rate events(const Crowd& c) {
   return {at_event_rate(50, c), Duration{1s} * event_shares(c), at_event_rate(100, c)};
 }
-constexpr Rate own_events(const Crowd& c) {
-  return {at_event_rate(40, c), Duration{1s} * event_shares(c), at_event_rate(50, c)};
+constexpr Rate own_events(const Crowd& c, std::uint32_t reserve = 0) {
+  return {at_event_rate(40, c), Duration{1s} * event_shares(c), at_event_rate(50, c) + reserve};
+}
+constexpr Rate excess_events(const Crowd& c) { return {at_event_rate(50, c), 1s, at_event_rate(500, c)}; }
+constexpr Rate excess_backlog(const Crowd& c) { return {at_event_rate(50, c), 1s, 65'536 * backlog_scale(c)}; }
+constexpr Rate event_kibibytes(const Crowd& c) {
+  return {at_event_rate(200, c), Duration{1s} * event_shares(c), at_event_rate(64 * 1024, c)};
+}
+constexpr Rate own_event_kibibytes(const Crowd& c) {
+  return {at_event_rate(160, c), Duration{1s} * event_shares(c), at_event_rate(64 * 1024, c)};
 }
 constexpr Rate answers(const Crowd& c) { return {at_event_rate(32, c), 1s, at_event_rate(200, c)}; }
 // Limits all events of an origin, including the *backlog* that a member gets when it catches up. This is the rate of

@@ -42,4 +42,10 @@ Failure to_failure(BroadcastError error) {
   return fail(text);
 }
 
+Failure to_failure(BroadcastError error, std::size_t payload) {
+  Failure out = to_failure(error);
+  if (error == BroadcastError::too_large) out.message += "; this one has " + std::to_string(payload);
+  return out;
+}
+
 }  // namespace quorumor

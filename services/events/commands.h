@@ -6,7 +6,7 @@
 
 namespace quorumor {
 
-// Sends an event from this node to the application of every member, its own included. With
+// Sends an event at once, without the outbox's queue, to the application of every member, its own included. With
 // EventPolicy::corroborated it is delivered once a quorum has sent the same name and payload (quorum_events.h). With
 // `zone`, only the members of that zone deliver it.
 struct BroadcastEvent {
@@ -37,5 +37,6 @@ struct AnswerQuery {
 };
 
 Failure to_failure(BroadcastError error);
+Failure to_failure(BroadcastError error, std::size_t payload);  // names the size of a payload that is too large
 
 }  // namespace quorumor

@@ -1,5 +1,7 @@
 #include "services/events/cosigned_events.h"
 
+#include "services/events/zoned_event.h"
+
 #include <algorithm>
 #include <map>
 #include <utility>
@@ -10,6 +12,15 @@ namespace {
 Digest cosigned_content(const EventHeader& event) {
   return hash(event.is_large ? "quorumor cosigned manifest" : "quorumor cosigned content",
               {event.payload_digest, as_bytes(event.name)});
+}
+
+// The record that an event of a pack would have had alone, as far as cosigned_content reads it.
+EventHeader header_alone(const Delivery& event) {
+  EventHeader out;
+  out.name = event.zone.empty() ? std::string_view(event.topic) : kZonedName;
+  out.payload_digest = event_payload_digest(
+      event.zone.empty() ? event.payload : encode_zoned_event({event.zone, event.topic, event.payload}));
+  return out;
 }
 
 }  // namespace
@@ -45,14 +56,47 @@ bool CosignedEvents::find_statements(const NodeId& origin, const EventHeader& li
     const auto signer = store_.signatory_of({origin, at});
     if (signer && gate_.access.counts(signer->rights, topic)) out.push_back({origin, at});
   }
+  for (auto at = packed_.lower_bound({origin, {}}); at != packed_.end() && at->first.origin == origin; ++at) {
+    const EventStore::Held* const pack = at->second.content == content ? store_.find(at->second.pack) : nullptr;
+    if (pack == nullptr || !is_unused(at->first, *pack) || quorum_.is_absorbed(content, pack->at)) continue;
+    const auto signer = store_.signatory_of(at->second.pack);
+    if (signer && gate_.access.counts(signer->rights, topic)) out.push_back(at->first);
+  }
   return out.size() > before;
+}
+
+EventKey CosignedEvents::record_of(const EventKey& statement) const {
+  const auto found = packed_.find(statement);
+  return found != packed_.end() ? found->second.pack : statement;
+}
+
+void CosignedEvents::take_packed(const EventKey& pack, Delivery event) {
+  const EventKey key{event.id, {event.generation, event.sequence}};
+  std::size_t of_origin = 0;
+  for (auto at = packed_.lower_bound({key.origin, {}}); at != packed_.end() && at->first.origin == key.origin;) {
+    const bool is_used = deliveries_.has(key.origin, at->first.at);
+    of_origin += is_used ? 0 : 1;
+    at = is_used ? packed_.erase(at) : std::next(at);
+  }
+  if (of_origin >= kPackedMax || store_.find(pack) == nullptr) return deliveries_.add(key.origin, key.at);
+  const EventHeader like = header_alone(event);
+  packed_.insert_or_assign(key, Packed{pack, cosigned_content(like), event});
+  count(std::move(event), like);
+}
+
+void CosignedEvents::on_drop(const EventKey& key) {
+  const EventKey last{key.origin, store_.range_of(key).last};
+  packed_.erase(packed_.lower_bound(key), packed_.upper_bound(last));
 }
 
 void CosignedEvents::take(Delivery event) {
   const EventKey key{event.id, {event.generation, event.sequence}};
   const EventStore::Held* const held = store_.find(key);
-  if (held == nullptr) return;
-  const EventHeader like = decode_event(held->rumor().content()).value();
+  if (held != nullptr) count(std::move(event), decode_event(held->rumor().content()).value());
+}
+
+void CosignedEvents::count(Delivery event, const EventHeader& like) {
+  const EventKey key{event.id, {event.generation, event.sequence}};
   const Digest content = cosigned_content(like);
   std::vector<EventKey> statements;
   // An event that can never count is recorded as delivered, so that it does not wait.
@@ -64,7 +108,7 @@ void CosignedEvents::take(Delivery event) {
     const Member* const member = s_.table.find(id);
     if (id == event.id || !(member != nullptr ? member->credential : origin.credential)->credential.has_role) continue;
     if (!find_statements(id, like, content, event.topic, statements)) continue;
-    others.push_back(store_.signatory_of(statements.back()).value());
+    others.push_back(store_.signatory_of(record_of(statements.back())).value());
   }
   const std::size_t found = 1 + others.size();
   access.add_signers(event, std::move(others));
@@ -74,7 +118,7 @@ void CosignedEvents::take(Delivery event) {
   std::ranges::sort(event.signers);
   WallTime ends;
   for (const EventKey& statement : statements) {
-    ends = std::max(ends, store_.find(statement)->ends);
+    ends = std::max(ends, store_.find(record_of(statement))->ends);
     deliveries_.add(statement.origin, statement.at);
   }
   quorum_.note_delivered(content, ends);
@@ -94,19 +138,25 @@ void CosignedEvents::report_wait(const Delivery& event, std::size_t found, std::
 
 std::vector<CosignedEvents::Waiting> CosignedEvents::waiting() const {
   std::map<Digest, Waiting> by_content;
+  const auto add = [&](const EventKey& record, Delivery event, const Digest& content) {
+    const EventStore::Held& held = *store_.find(record);
+    const std::size_t needed = signers_needed(event.topic);
+    const auto signer = store_.signatory_of(record);
+    if (needed == 1 || !signer || !gate_.access.counts(signer->rights, event.topic)) return;
+    if (quorum_.is_absorbed(content, held.at)) return;
+    Waiting& equal = by_content.try_emplace(content, Waiting{std::move(event), {}, needed}).first->second;
+    equal.signers.insert(signer->rights.name);
+    equal.ends = std::max(equal.ends, held.ends);
+  };
   for (const auto& [id, origin] : store_.all()) {
     for (const auto& [at, held] : origin.events) {
       if (held.policy != EventPolicy::origin_signed || !is_unused({id, at}, held)) continue;
-      Delivery event = store_.delivery_of({id, at});
-      const std::size_t needed = signers_needed(event.topic);
-      const auto signer = store_.signatory_of({id, at});
-      if (needed == 1 || !signer || !gate_.access.counts(signer->rights, event.topic)) continue;
-      const Digest content = cosigned_content(decode_event(held.rumor().content()).value());
-      if (quorum_.is_absorbed(content, held.at)) continue;
-      Waiting& equal = by_content.try_emplace(content, Waiting{std::move(event), {}, needed}).first->second;
-      equal.signers.insert(signer->rights.name);
-      equal.ends = std::max(equal.ends, held.ends);
+      add({id, at}, store_.delivery_of({id, at}), cosigned_content(decode_event(held.rumor().content()).value()));
     }
+  }
+  for (const auto& [key, one] : packed_) {
+    const EventStore::Held* const pack = store_.find(one.pack);
+    if (pack != nullptr && is_unused(key, *pack)) add(one.pack, one.event, one.content);
   }
   std::vector<Waiting> out;
   out.reserve(by_content.size());

@@ -11,6 +11,7 @@
 
 #include "services/events/quorum_events.h"
 
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -41,7 +42,22 @@ class CosignedEvents {
   std::vector<Waiting> waiting() const;
   std::size_t signers_needed(std::string_view topic) const noexcept;
 
+  // As `take`, for one event of a held pack.
+  void take_packed(const EventKey& pack, Delivery event);
+  void on_drop(const EventKey& key);  // the store is about to drop this record
+
  private:
+  static constexpr std::size_t kPackedMax = 1024;  // of one signer; further ones do not count
+
+  // The store does not open packs, so the statements in them are kept here.
+  struct Packed {
+    EventKey pack{};
+    Digest content{};
+    Delivery event{};
+  };
+
+  void count(Delivery event, const EventHeader& like);
+  EventKey record_of(const EventKey& statement) const;
   // True if the event is live, undelivered, and not from a copied identity.
   bool is_unused(const EventKey& key, const EventStore::Held& held) const;
   // Adds the origin's live events with this content that the rule for `topic` admits, and that no delivery has used or
@@ -55,6 +71,7 @@ class CosignedEvents {
   Deliveries& deliveries_;
   QuorumEvents& quorum_;
   EventGate& gate_;
+  std::map<EventKey, Packed> packed_;
 };
 
 }  // namespace quorumor

@@ -3,6 +3,7 @@
 #include "services/events/forwarding.h"
 #include "services/events/gateway_names.h"
 #include "services/events/selection.h"
+#include "services/events/unpacking.h"
 
 #include <algorithm>
 #include <limits>
@@ -308,9 +309,12 @@ bool EventSequencer::deliver(const EventKey& key) {
 }
 
 void EventSequencer::hand_on(const EventKey& key, Delivery event) {
+  const EventRange range = store_.range_of(key);
+  const bool is_pack = range.first != range.last;
   const bool needs_others = cosigned_.needs_others(event);
-  if (!needs_others) deliveries_.add(key.origin, store_.range_of(key));
+  if (!needs_others && !is_pack) deliveries_.add(key.origin, range);
   if (gate_.forwarding != nullptr) gate_.forwarding->on_local_event(event, {&key, 1});
+  if (is_pack) return take_pack(event, range, deliveries_, cosigned_, gate_);
   if (event.kind == Delivery::Kind::query && !open_query(event, *s_.self)) return;
   if (needs_others) return cosigned_.take(std::move(event));
   gate_.deliver(std::move(event));

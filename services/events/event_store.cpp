@@ -1,6 +1,7 @@
 #include "services/events/event_store.h"
 
 #include "membership/parts/names.h"
+#include "services/events/event_pack.h"
 #include "services/events/zoned_event.h"
 #include "services/succession/order/succession.h"
 
@@ -124,6 +125,7 @@ Delivery EventStore::delivery_of(const EventKey& key) const {
     out.manifest = zoned->manifest.value_or(Manifest{});
   } else {
     out.payload = held.payload;
+    if (const auto pack = pack_head_of(event, held.payload)) out.manifest = pack->manifest.value_or(Manifest{});
   }
   out.sequence = event.sequence;
   out.sent_at = event.at;
@@ -145,10 +147,17 @@ EventStore::Origins::const_iterator EventStore::largest() const noexcept {
                           [&](const auto& a, const auto& b) { return weight(a) < weight(b); });
 }
 
-bool EventStore::is_share_full(EventPolicy policy) const noexcept {
+std::size_t EventStore::own_share() const noexcept {
   const std::size_t whole = kShare * scale(), half = capacity() / 2;
-  const std::size_t share = size_ < half ? whole : std::min(whole, half / std::max<std::size_t>(s_.live, 1));
-  return count_of(s_.id()) >= share + (policy == EventPolicy::question ? kQueryRoom : 0) || !has_room(s_.id());
+  return size_ < half ? whole : std::min(whole, half / std::max<std::size_t>(s_.live, 1));
+}
+
+std::size_t EventStore::own_room() const noexcept {
+  return is_share_full(EventPolicy::origin_signed) ? 0 : own_share() - count_of(s_.id());
+}
+
+bool EventStore::is_share_full(EventPolicy policy) const noexcept {
+  return count_of(s_.id()) >= own_share() + (policy == EventPolicy::question ? kQueryRoom : 0) || !has_room(s_.id());
 }
 
 bool EventStore::has_room(const NodeId& id) const noexcept {
@@ -177,6 +186,7 @@ void EventStore::add(Origin& origin, const EventHeader& event, const Rumor& rumo
   held.until = s_.now + std::clamp(held.ends + kSkew - s_.wall_now(), -kSkew, event.ttl + 2 * kSkew);
   held.hash = siphash(ByteArray<16>{}, rumor.content());
   held.policy = event.policy;
+  if (const auto pack = pack_head_of(event, rumor.payload)) held.count = pack->count;
   ++size_;
   bytes_ += held.record.size() + held.payload.size();
   for (Sum& sum : sums_) sum.value += sum.slot ? slot_summand(held, *sum.slot) : 0;

@@ -105,7 +105,10 @@ class EventStore {
   // The event as the application gets it, once its sender is judged. Requires: it is held.
   Delivery delivery_of(const EventKey& key) const;
 
-  bool is_share_full(EventPolicy policy) const noexcept;  // this node's own
+  // These three concern this node's own events. A pack counts as one.
+  std::size_t own_share() const noexcept;
+  std::size_t own_room() const noexcept;
+  bool is_share_full(EventPolicy policy) const noexcept;
   bool has_room(const NodeId& origin) const noexcept;
   // Requires: the event is verified and not held; `origin` is its origin's entry; has_room.
   void add(Origin& origin, const EventHeader& event, const Rumor& rumor);

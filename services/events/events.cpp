@@ -5,13 +5,17 @@
 #include "membership/state/signed_by.h"
 #include "services/clocks/clock_watch.h"
 #include "services/events/budgets.h"
+#include "services/events/event_pack.h"
 #include "services/events/forwarding.h"
 #include "services/events/operations.h"
 #include "services/events/outbox.h"
+#include "services/events/unpacking.h"
 #include "services/events/zoned_event.h"
 #include "wire/event_names.h"
 
 #include <algorithm>
+#include <limits>
+#include <utility>
 
 namespace quorumor {
 
@@ -27,18 +31,10 @@ const char* to_string(BroadcastError error) noexcept {
       return "this node has no epoch key yet; try again once it has joined its cluster or a new term";
     case BroadcastError::not_joined: return "this node has not joined a cluster yet";
     case BroadcastError::ending: return "this node is about to end";
-    case BroadcastError::too_fast:
-      return "too many events: by default each member may send 50 at once, and its share of 40 a second; for more, see "
-             "`quorumor authority enable --help`";
+    case BroadcastError::too_fast: return "too many events: this node is above its rate";
     case BroadcastError::too_many: return "16 queries of this node are under way; wait until one has ended";
-    case BroadcastError::store_full:
-      return "this node's share of the event store is full (4096 live events at the default event rate); wait until "
-             "some have expired, "
-             "and use shorter TTLs";
-    case BroadcastError::payloads_full:
-      return "with this one, this node's live payloads would exceed half of payload_memory; wait until some have "
-             "expired, use shorter TTLs, or "
-             "raise the setting";
+    case BroadcastError::store_full: return "this node's share of the event store is full";
+    case BroadcastError::payloads_full: return "this node's live payloads would exceed half of payload_memory";
     case BroadcastError::bad_zone: return "a zone's name is 1 to 64 characters of a-z, 0-9, '.', '_' and '-'";
     case BroadcastError::no_quorum: return "too few members are alive to agree on anything";
   }
@@ -47,16 +43,8 @@ const char* to_string(BroadcastError error) noexcept {
 
 // --- out ---
 
-Rate Events::own_rate() const { return budgets::own_events(s_.quotas.crowd()); }
-
-std::string Events::refuse_too_fast() {
-  demand_.on_attempt(s_.now, /*is_limit_unused=*/false);
-  return demand_.refusal(s_.now, s_.quotas.crowd());
-}
-
 std::optional<BroadcastError> Events::check(std::string_view name, std::size_t payload, std::chrono::milliseconds ttl,
                                             EventPolicy policy, std::string_view zone) const {
-  static_assert(limits::kEventPayload == 512 && EventStore::kShare == 4096, "the messages above say so");
   if (!is_event_name(name)) return BroadcastError::bad_name;
   if (!zone.empty() && !is_valid_name(zone)) return BroadcastError::bad_zone;
   const bool is_large = payload > limits::kEventPayload;
@@ -68,45 +56,58 @@ std::optional<BroadcastError> Events::check(std::string_view name, std::size_t p
   if (s_.leaving || s_.silent) return BroadcastError::ending;
   const bool is_zoned = !zone.empty() && policy != EventPolicy::question;
   const bool has_manifest = is_zoned ? payload > ZonedEvent{zone, name}.room() : is_large;
-  if (has_manifest && !payloads_.has_room(payload)) return BroadcastError::payloads_full;
   if (policy == EventPolicy::corroborated && !s_.policy->quorum().quorum) return BroadcastError::no_quorum;
+  if (has_manifest && !payloads_.has_room(payload)) return BroadcastError::payloads_full;
   if (store.is_share_full(policy)) return BroadcastError::store_full;
-  if (!own_.allows(s_.now, own_rate()) || !s_.next_event.next()) return BroadcastError::too_fast;
+  const bool uses_reserve = policy == EventPolicy::question && !s_.services.get<Outbox>().is_idle();
+  if (rates.signatures_ready_at(1, uses_reserve) > s_.now || !can_sign(policy)) return BroadcastError::too_fast;
+  if (has_manifest && rates.bytes_ready_at(payload) > s_.now) return BroadcastError::too_fast;
   return std::nullopt;
 }
 
+bool Events::can_sign(EventPolicy policy) const {
+  return s_.ring.newest_with_key() != nullptr && s_.joined && !store.is_share_full(policy) &&
+         s_.next_event.value < std::numeric_limits<std::uint64_t>::max() - kPackEventsMax;
+}
+
 void Events::broadcast(std::string_view name, Bytes payload, std::chrono::milliseconds ttl, EventPolicy policy) {
-  if (payload.size() > limits::kEventPayload) return void(broadcast_payload(name, make_payload(payload), ttl, policy));
-  QUORUMOR_ASSERT(!check(name, payload.size(), ttl, policy));
-  send(name, payload, false, ttl, policy);
+  broadcast_payload(name, make_payload(payload), ttl, policy);
 }
 
 std::optional<Manifest> Events::broadcast_payload(std::string_view name, const Payload& payload,
                                                   std::chrono::milliseconds ttl, EventPolicy policy,
                                                   std::string_view zone) {
-  const Bytes bytes = bytes_of(payload);
-  QUORUMOR_ASSERT(!check(name, bytes.size(), ttl, policy, zone));
-  const auto publish = [&] {
-    return payloads_.publish(payload, {s_.id(), std::nullopt, s_.now + ttl + kSkew}).value();
-  };
-  if (!zone.empty()) {
-    ZonedEvent zoned{zone, name, bytes};
-    if (bytes.size() > zoned.room()) zoned.manifest = publish();
-    send(kZonedName, encode_zoned_event(zoned), false, ttl, policy);
-    return zoned.manifest;
-  }
-  if (bytes.size() <= limits::kEventPayload) {
-    send(name, bytes, false, ttl, policy);
-    return std::nullopt;
-  }
-  const Manifest manifest = publish();
-  send(name, encode_manifest(manifest), true, ttl, policy);
+  QUORUMOR_ASSERT(!check(name, bytes_of(payload).size(), ttl, policy, zone));
+  const Signed event = sign_payload(name, payload, ttl, policy, zone).value();
+  send(event);
+  return event.manifest;
+}
+
+std::optional<Manifest> Events::publish(const Payload& payload, std::chrono::milliseconds ttl, std::size_t events) {
+  const auto manifest = payloads_.publish(payload, {s_.id(), std::nullopt, s_.now + ttl + kSkew});
+  if (manifest) rates.on_offered(EventRates::cost_of(manifest->size, events));
   return manifest;
 }
 
-void Events::send(std::string_view name, Bytes payload, bool is_large, std::chrono::milliseconds ttl,
-                  EventPolicy policy) {
-  EventHeader event;
+std::optional<Events::Signed> Events::sign_payload(std::string_view name, const Payload& payload,
+                                                   std::chrono::milliseconds ttl, EventPolicy policy,
+                                                   std::string_view zone) {
+  ZonedEvent content{zone, name, bytes_of(payload)};
+  if (content.payload.size() > (zone.empty() ? limits::kEventPayload : content.room())) {
+    content.manifest = publish(payload, ttl);
+    if (!content.manifest) return std::nullopt;
+  }
+  Signed out = !zone.empty()      ? sign(kZonedName, encode_zoned_event(content), false, ttl, policy)
+               : content.manifest ? sign(name, encode_manifest(*content.manifest), true, ttl, policy)
+                                  : sign(name, content.payload, false, ttl, policy);
+  out.manifest = content.manifest;
+  return out;
+}
+
+Events::Signed Events::sign(std::string_view name, Bytes payload, bool is_large, std::chrono::milliseconds ttl,
+                            EventPolicy policy) {
+  Signed out;
+  EventHeader& event = out.header;
   event.is_large = is_large;
   event.origin = s_.id();
   event.serial = s_.self->credential->credential.serial;
@@ -119,18 +120,25 @@ void Events::send(std::string_view name, Bytes payload, bool is_large, std::chro
   event.payload_size = static_cast<std::uint16_t>(payload.size());
   event.payload_digest = event_payload_digest(payload);
   const ByteVector content = encode_event(event);
-  const ByteVector record = join_record(content, s_.identity.sign(SignDomain::event, s_.cluster, content));
-  s_.next_event = *s_.next_event.next();
-  ++counters_["events_sent"];
-  demand_.on_attempt(s_.now, own_.allows(s_.now, own_rate(), own_rate().burst()));
-  own_.take(s_.now, own_rate());
-  const Rumor rumor{RumorKind::event, record, payload};
-  store.add(*store.open(s_.self->credential), event, rumor);
-  handover_.on_added(event);
-  if (policy != EventPolicy::question) on_signed(rumor);
-  deliver(event, s_.self);
-  pass_on(event, *s_.self, rumor, nullptr);
-  if (s_.next_event.value - s_.self->core->core.next_event.value >= kReissueAfter) self_.advance();
+  out.record = join_record(content, s_.identity.sign(SignDomain::event, s_.cluster, content));
+  out.payload = to_vector(payload);
+  const auto pack = pack_head_of(event, payload);
+  const std::uint64_t count = pack ? pack->count : 1;
+  s_.next_event.value += count;
+  counters_["events_sent"] += count;
+  rates.on_signed();
+  if (policy != EventPolicy::question) on_signed(out.rumor());
+  return out;
+}
+
+void Events::send(const Signed& event) {
+  store.add(*store.open(s_.self->credential), event.header, event.rumor());
+  handover_.on_added(event.header);
+  deliver(event.header, s_.self);
+  pass_on(event.header, *s_.self, event.rumor(), nullptr);
+  const Sequence stated = s_.self->core->core.next_event;
+  if (std::exchange(core_names_, stated) != stated) sent_since_core_ = 0;
+  if (++sent_since_core_ >= kReissueAfter && !has_left(s_)) self_.advance();
 }
 
 // --- in ---
@@ -162,10 +170,11 @@ constexpr ServiceDeclaration Events::kDeclaration{.name = "events",
 Events::Events(const ServiceHost& host)
     : gate(host, host.services.get<Access>(), inbox),
       store(host, gate.access),
+      rates(host, gate.access, store),
       deliveries(host),
       inbox(host, host.option<InboxOptions>(), gate.access, store, deliveries, host.services.get<Payloads>()),
       gaps(host, EventCounters(host.own_counters), host.sender, store, deliveries),
-      large(host, host.services.get<Payloads>(), store, [this](const EventKey& key) { on_payload(key); }),
+      large(host, host.services.get<Payloads>(), store, rates, [this](const EventKey& key) { on_payload(key); }),
       quorum(host, EventCounters(host.own_counters), host.transitions, store, deliveries, gate, large),
       cosigned(host, store, deliveries, quorum, gate),
       missed(host, EventCounters(host.own_counters), store, gate),
@@ -182,8 +191,11 @@ Events::Events(const ServiceHost& host)
       zones_(host.services.get<Zones>()),
       handover_(host, counters_, store),
       absence_(host, host.sender, host.services.get<SyncProgress>(), cursors, missed) {
+  inbox.on_pack = [this](const Delivery& pack, const std::vector<EventRange>& parts) { split_pack(pack, parts, gate); };
   store.on_drop([this](const EventKey& key, const EventStore::Held& held) {
     quorum.on_drop(key, held);
+    rates.on_drop(key);
+    cosigned.on_drop(key);
     order.on_drop(key);
     inbox.on_drop(key);
   });
@@ -246,6 +258,7 @@ void Events::on_leave_step(LeaveStep step) {
 
 void Events::on_timer() {
   store.on_timer();
+  rates.on_timer();
   deliveries.on_timer();
   inbox.on_timer();
   gaps.on_timer();
@@ -361,7 +374,8 @@ IntakeResult Events::judge(const EventHeader& event, const Signer& signer, const
 bool Events::is_within_limits(const EventHeader& event, const Member* origin, bool is_by_origin) {
   const EventStore::Origin* const known = store.origin(event.origin);
   if (known == nullptr || s_.quotas.is_lifted()) return store.has_room(event.origin);
-  const Crowd crowd = s_.quotas.crowd();
+  const HeldCredential& signer = origin != nullptr ? *origin->credential : *known->credential;
+  const Crowd crowd = rates.crowd_of(signer);
   const bool floods = origin != nullptr && s_.quotas.floods_by_choice(s_.now, *origin);
   // A flooder has no backlog, and no events of other generations.
   if (floods && (is_delivered(event) || !is_current(event, origin) || !is_fresh(event))) return false;
@@ -374,7 +388,13 @@ bool Events::is_within_limits(const EventHeader& event, const Member* origin, bo
     }
     return false;
   }
+  if (is_excess(signer, origin) && !rates.allows_excess(is_fresh(event) && !is_delivered(event))) return false;
   return known->backlog.allows(s_.now, budgets::event_backlog(crowd)) && store.has_room(event.origin);
+}
+
+// The quota for relaying measures the equal share.
+bool Events::is_excess(const HeldCredential& signer, const Member* origin) const {
+  return rates.is_trusted(signer) && (origin == nullptr || !s_.quotas.allows(s_.now, *origin, budget_));
 }
 
 // An event from the future: one of two clocks is wrong, and nobody would learn why its events are dropped.
@@ -419,13 +439,15 @@ bool Events::is_delivered(const EventHeader& event) const noexcept {
 
 void Events::apply(const EventHeader& event, const Signer& signer, Member* origin, const RumorOffer& offer) {
   const Rumor& rumor = offer.rumor;
-  const Crowd crowd = s_.quotas.crowd();
+  const Crowd crowd = rates.crowd_of(*signer);
   const Rate backlog = budgets::event_backlog(crowd);
   EventStore::Origin& entry = *store.open(signer);
   entry.backlog.take(s_.now, backlog);
   entry.kept_until = std::max(entry.kept_until, entry.backlog.ready_at(backlog, backlog.burst()));
   store.add(entry, event, rumor);
   handover_.on_added(event);
+  const bool is_above_share = is_excess(*signer, origin);
+  if (is_above_share) rates.take_excess(is_fresh(event) && !is_delivered(event));
   if (is_delivered(event)) {
     const auto verdict = deliveries.judge(event.origin, key_in_store(event).at);
     if (verdict == Deliveries::Verdict::too_old) ++counters_["events_too_old"];
@@ -433,11 +455,15 @@ void Events::apply(const EventHeader& event, const Signer& signer, Member* origi
     if (gate.forwarding != nullptr) gate.forwarding->on_held_again(event);
     return;
   }
-  if (is_fresh(event)) entry.fresh.take(s_.now, budgets::events(crowd));
+  if (is_fresh(event)) {
+    entry.fresh.take(s_.now, budgets::events(crowd));
+    rates.on_fresh_event(*signer);
+  }
   deliver(event, origin);
-  if (origin == nullptr || !s_.quotas.allows(s_.now, *origin, budget_)) return;
-  s_.quotas.take(s_.now, *origin, budget_);
-  pass_on(event, *origin, rumor, offer.sender);
+  if (origin == nullptr) return;
+  const bool is_within_share = s_.quotas.allows(s_.now, *origin, budget_);
+  if (is_within_share) s_.quotas.take(s_.now, *origin, budget_);
+  if (is_within_share || (is_above_share && is_fresh(event))) pass_on(event, *origin, rumor, offer.sender);
 }
 
 void Events::deliver(const EventHeader& event, Member* origin) {
@@ -471,8 +497,10 @@ void Events::keep_payload(const EventKey& key) {
 // A statement counts while its payload is on its way. The quorum's delivery waits for that.
 void Events::release(Delivery delivery) {
   const bool is_statement = delivery.needs_quorum;
+  const EventRange range = store.range_of({delivery.id, {delivery.generation, delivery.sequence}});
+  const std::uint64_t count = range.last.sequence.value - range.first.sequence.value + 1;
   if (!gather(delivery) && !is_statement) return order.await(delivery);
-  if (order.add(delivery) && !is_statement) ++counters_["events_delivered"];
+  if (order.add(delivery) && !is_statement) counters_["events_delivered"] += count;
 }
 
 void Events::on_payload(const EventKey& key) {
@@ -519,8 +547,8 @@ bool Events::needs_all_members() const noexcept {
 Rumor Events::find(const NodeId& origin, Sequence sequence) const {
   const Member* const member = s_.table.find(origin);
   const bool has_core = member != nullptr && member->core;
-  const auto* const held = has_core ? store.find({origin, {member->core->core.at.generation, sequence}}) : nullptr;
-  return held != nullptr ? held->rumor() : Rumor{RumorKind::event, {}, {}};
+  const auto key = has_core ? store.covering({origin, {member->core->core.at.generation, sequence}}) : std::nullopt;
+  return key ? store.find(*key)->rumor() : Rumor{RumorKind::event, {}, {}};
 }
 
 // --- across a restart ---
@@ -569,7 +597,8 @@ const EventStore::Held* Events::restore_own(const EventSnapshot::Own& own) {
   const EventHeader& event = decoded.value();
   const EventKey key = key_in_store(event);
   if (event.origin != s_.id() || event.generation >= s_.generation) return nullptr;
-  continue_after(key.at);
+  const auto pack = pack_head_of(event, own.payload);
+  continue_after({event.generation, Sequence{event.sequence.value + (pack ? pack->count - 1U : 0U)}});
   if (!in_time(event)) return nullptr;
   if (const EventStore::Held* const held = store.find(key)) return held;
   if (!store.has_room(event.origin)) return nullptr;
@@ -585,21 +614,15 @@ const EventStore::Held* Events::restore_own(const EventSnapshot::Own& own) {
   return store.find(key);
 }
 
-// Fetches the payloads of the events that earlier processes sent. Those events also count against this process's rate,
-// because the limits of other members do not start again.
+// Fetches the payloads of the events that earlier processes sent.
 void Events::resume_own() {
   has_restored_own_ = false;
   const EventStore::Origin* const own = store.origin(s_.id());
   if (own == nullptr) return;
-  Gcra used;  // runs ahead by kEventTtlMax, because the events may precede the origin of this process's clock
   for (const auto& [at, event] : own->events) {
-    const Duration age = std::clamp<Duration>(s_.wall_now() - event.at, 0s, kEventTtlMax);
-    used.take(s_.now + kEventTtlMax - age, own_rate());
     if (at.generation < s_.generation) keep_payload({s_.id(), at});
   }
-  const Instant paid_until = used.ready_at(own_rate(), own_rate().burst()) - kEventTtlMax;
-  own_ = {};
-  own_.take(paid_until, own_rate(), 0);
+  rates.resume();
 }
 
 // The writer of such a snapshot accepted no event below the sequence in a member's core, so it had no need to record

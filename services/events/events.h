@@ -22,6 +22,8 @@
 // * Relaying: budgets::events again, for fresh and old events together. Beyond it an event is delivered and held, but
 //   not passed on.
 //
+// A trusted origin has higher limits, and any other also has a share of bytes (event_rates.h).
+//
 // Events travel along the broadcast tree (services/broadcast).
 #pragma once
 
@@ -32,8 +34,8 @@
 #include "services/broadcast/broadcast.h"
 #include "services/events/absence_check.h"
 #include "services/events/counters.h"
-#include "services/events/event_demand.h"
 #include "services/events/event_handover.h"
+#include "services/events/event_rates.h"
 #include "services/events/event_repair.h"
 #include "services/events/event_sequencer.h"
 
@@ -43,7 +45,7 @@ class Events final : public Service {
  public:
   static const ServiceDeclaration kDeclaration;
   static constexpr std::chrono::milliseconds kSkew = EventStore::kSkew;
-  static constexpr std::uint64_t kReissueAfter = 256;  // own events, until the own core is re-issued
+  static constexpr std::uint64_t kReissueAfter = 256;  // own records, until the own core is re-issued
   static constexpr std::size_t kDirectMost = 128;      // members that an asker tells itself (queries.h)
   static constexpr Duration kWarnAgain = 10s;          // between two signature checks of events from the future
   static constexpr Duration kStepGrace = 30s;          // for events in flight when the wall clock is set back
@@ -60,8 +62,6 @@ class Events final : public Service {
   std::optional<BroadcastError> check(std::string_view name, std::size_t payload, std::chrono::milliseconds ttl,
                                       EventPolicy policy = EventPolicy::origin_signed,
                                       std::string_view zone = {}) const;
-  // Counts an attempt that `check` has refused as too fast, and returns the message for the application.
-  std::string refuse_too_fast();
   // Signs and queues the event, and delivers it to this node's application too; re-issues the own core every
   // kReissueAfter. Requires: `check` returns nullopt.
   void broadcast(std::string_view name, Bytes payload, std::chrono::milliseconds ttl,
@@ -71,7 +71,23 @@ class Events final : public Service {
   std::optional<Manifest> broadcast_payload(std::string_view name, const Payload& payload,
                                             std::chrono::milliseconds ttl, EventPolicy policy,
                                             std::string_view zone = {});
-  // Gets each event of this node before it is sent, except queries. The outbox sets it (outbox.h).
+
+  // The outbox signs an event, and sends it once it is on disk. It checks the rates itself.
+  struct Signed {
+    EventHeader header{};
+    ByteVector record{}, payload{};
+    std::optional<Manifest> manifest{};  // if `sign_payload` has published the payload
+
+    Rumor rumor() const noexcept { return {RumorKind::event, record, payload}; }
+  };
+  bool can_sign(EventPolicy policy) const;
+  // These are empty if payload_memory has no room. `events`: how many the payload holds.
+  std::optional<Manifest> publish(const Payload& payload, std::chrono::milliseconds ttl, std::size_t events = 1);
+  std::optional<Signed> sign_payload(std::string_view name, const Payload& payload, std::chrono::milliseconds ttl,
+                                     EventPolicy policy, std::string_view zone);
+  Signed sign(std::string_view name, Bytes payload, bool is_large, std::chrono::milliseconds ttl, EventPolicy policy);
+  void send(const Signed& event);
+  // Gets each event of this node when it is signed, except queries. The outbox sets it (outbox.h).
   std::function<void(const Rumor& event)> on_signed;
 
   IntakeResult on_rumor(RumorOffer& offer) override;
@@ -114,6 +130,7 @@ class Events final : public Service {
 
   EventGate gate;
   EventStore store;
+  EventRates rates;
   Deliveries deliveries;
   Inbox inbox;
   EventGaps gaps;
@@ -127,8 +144,7 @@ class Events final : public Service {
  private:
   using Signer = Shared<HeldCredential>;
 
-  Rate own_rate() const;
-  void send(std::string_view name, Bytes payload, bool is_large, std::chrono::milliseconds ttl, EventPolicy policy);
+  bool is_excess(const HeldCredential& signer, const Member* origin) const;
   void withdraw(const NodeId& origin);
   void on_payload(const EventKey& key);
   void on_payload_lost(const EventKey& key);
@@ -163,10 +179,10 @@ class Events final : public Service {
   EventHandover handover_;
   AbsenceCheck absence_;
   Gcra loss_notices_;
-  bool has_restored_own_ = false;  // until resume_own
-  Gcra own_;                       // this node's own events
-  EventDemand demand_;
-  EventPosition own_restored_;  // the last event of the former processes
+  bool has_restored_own_ = false;      // until resume_own
+  Sequence core_names_;                // the next event, as the own core states it
+  std::uint64_t sent_since_core_ = 0;  // records
+  EventPosition own_restored_;         // the last event of the former processes
   Instant warn_at_;
   WallTime highest_reading_;  // of the wall clock; counts until `reading_expires_at_`
   Instant reading_expires_at_;

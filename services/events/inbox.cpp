@@ -27,6 +27,15 @@ std::size_t item_bytes(const Delivery& item) noexcept {
   return std::max<std::size_t>(item.data().size(), item.manifest.size);
 }
 
+std::vector<std::pair<EventKey, EventPosition>> ranges_of_record(const DeliveryRecord& record) {
+  std::vector<std::pair<EventKey, EventPosition>> out;
+  for (const EventRange& part : record.packed)
+    out.push_back({{record.positions.front().origin, part.first}, part.last});
+  if (!out.empty()) return out;
+  for (const EventKey& key : record.positions) out.emplace_back(key, key.at);
+  return out;
+}
+
 }  // namespace
 
 void TakeDeliveries::apply(const Services& services) const { services.get<Events>().inbox.take(*this); }
@@ -72,11 +81,12 @@ void Inbox::offer_message(Delivery message) {
 }
 
 void Inbox::add_event(Delivery event, DeliveryRecord record) {
-  if (!awaits_take()) return s_.out.push(std::move(event));
+  if (!awaits_take()) return record.packed.empty() ? s_.out.push(std::move(event)) : on_pack(event, record.packed);
   if (record.positions.empty()) record.positions.push_back({event.id, {event.generation, event.sequence}});
   withhold(record);
   const Line line = line_of(event);
-  if (first_of(line) == waiting_.end() && has_room(event)) return offer(line, std::move(event), std::move(record));
+  if (is_splitting_ || (first_of(line) == waiting_.end() && has_room(event)))
+    return offer(line, std::move(event), std::move(record));
   const std::optional<EventKey> source = longest_lived(record);
   if (!source) return expire(std::move(event), record);
   event.large = nullptr;
@@ -86,6 +96,12 @@ void Inbox::add_event(Delivery event, DeliveryRecord record) {
 }
 
 void Inbox::offer(const Line& line, Delivery item, DeliveryRecord record) {
+  if (!record.packed.empty()) {
+    is_splitting_ = true;
+    on_pack(item, record.packed);
+    is_splitting_ = false;
+    return release(record);
+  }
   const std::size_t bytes = item_bytes(item);
   for (Load* const load : {&windows_[line], line.is_message ? &messages_ : &events_}) {
     ++load->items;
@@ -138,11 +154,11 @@ Inbox::Queue::iterator Inbox::first_of(const Line& line) {
 std::optional<EventKey> Inbox::longest_lived(const DeliveryRecord& record) const {
   std::optional<EventKey> out;
   Instant until = Instant::min();
-  for (const EventKey& key : record.positions) {
-    const EventStore::Held* const held = store_.find(key);
-    if (held == nullptr || held->until <= until) continue;
+  for (const EventKey& position : record.positions) {
+    const auto key = store_.find(position) != nullptr ? position : store_.covering(position);
+    if (!key || store_.find(*key)->until <= until) continue;
     out = key;
-    until = held->until;
+    until = store_.find(*key)->until;
   }
   return out;
 }
@@ -166,7 +182,7 @@ void Inbox::advance() {
 bool Inbox::try_offer(Queue::iterator first) {
   if (!has_room(first->second.event)) return false;
   Delivery judged = first->second.event;
-  if (!access_.judge_senders(judged) || !access_.admits(judged)) {
+  if (!access_.judge_senders(judged) || (first->second.record.packed.empty() && !access_.admits(judged))) {
     release(remove(first).record);
     return true;
   }
@@ -201,7 +217,7 @@ void Inbox::on_drop(const EventKey& key) {
 
 void Inbox::expire(Delivery event, const DeliveryRecord& record) {
   release(record);
-  if (on_expired && access_.review(event)) on_expired(event);
+  if (on_expired && (!record.packed.empty() || access_.review(event))) on_expired(event);
 }
 
 void Inbox::on_timer() {
@@ -211,14 +227,14 @@ void Inbox::on_timer() {
 // --- the snapshot ---
 
 void Inbox::withhold(const DeliveryRecord& record) {
-  withheld_.insert(record.positions.begin(), record.positions.end());
+  for (const auto& range : ranges_of_record(record)) withheld_.insert(range);
   if (record.agreed) withheld_agreed_.emplace(record.agreed->content, record.agreed->ends);
 }
 
 void Inbox::release(const DeliveryRecord& record) {
-  for (const EventKey& key : record.positions) {
-    withheld_.erase(withheld_.find(key));
-    deliveries_.touch(key.origin);
+  for (const auto& range : ranges_of_record(record)) {
+    withheld_.erase(withheld_.find(range));
+    deliveries_.touch(range.first.origin);
   }
   if (!record.agreed) return;
   withheld_agreed_.erase(withheld_agreed_.find({record.agreed->content, record.agreed->ends}));
@@ -229,10 +245,12 @@ std::vector<EventRange> Inbox::without_withheld(const EventSnapshot::Delivered& 
   std::vector<EventRange> out;
   for (const EventRange& range : entry.ranges) {
     std::optional<EventPosition> first = range.first;  // of the part that is not yet in `out`
-    const auto end = withheld_.upper_bound({entry.origin, range.last});
-    for (auto hole = withheld_.lower_bound({entry.origin, range.first}); first && hole != end; ++hole) {
-      if (*first < hole->at) out.push_back({*first, position_below(hole->at)});
-      first = hole->at < range.last ? std::optional(position_above(hole->at)) : std::nullopt;
+    const EventKey end{entry.origin, range.last};
+    auto hole = withheld_.lower_bound({{entry.origin, range.first}, {}});
+    for (; first && hole != withheld_.end() && hole->first <= end; ++hole) {
+      const auto& [from, last] = *hole;
+      if (*first < from.at) out.push_back({*first, position_below(from.at)});
+      first = last < range.last ? std::optional(std::max(*first, position_above(last))) : std::nullopt;
     }
     if (first) out.push_back({*first, range.last});
   }

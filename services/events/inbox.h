@@ -13,6 +13,7 @@
 // * A message without room is not kept here. It stays pending, and its sender repeats it (services/messages).
 // * An event without room waits behind its sender's earlier events, for as long as the store holds it. So the store's
 //   limits apply. A waiting event does not keep its large payload, which is fetched again if it was evicted.
+// * A pack waits as one item. It is split when it has room, and its events may then exceed the window.
 // * The sender's rights are judged again after a wait.
 // * The snapshot leaves out the events that are waiting or untaken, so a sync brings them again after a restart.
 //
@@ -40,6 +41,8 @@ namespace quorumor {
 struct DeliveryRecord {
   std::vector<EventKey> positions{};              // in Deliveries; at least one of them is held in the store
   std::optional<EventSnapshot::Agreed> agreed{};  // in QuorumEvents, if the event has several signers
+  // Of a pack: the positions to deliver (unpacking.h). `positions` then only names the stored record.
+  std::vector<EventRange> packed{};
 };
 
 class Inbox {
@@ -82,6 +85,8 @@ class Inbox {
 
   // The store has dropped an event that waited, and whose sender still has the right. Must not change the store.
   std::function<void(const Delivery& event)> on_expired;
+  // A pack has room. The listener adds its events at these positions, which are then offered at once.
+  std::function<void(const Delivery& pack, const std::vector<EventRange>& parts)> on_pack;
   // The application has confirmed the message that `sender` has numbered with `id`.
   std::function<void(const NodeId& sender, EventPosition id, Outcome outcome)> on_message_end;
 
@@ -135,12 +140,13 @@ class Inbox {
   std::map<Line, Load> windows_;              // none is empty
   Load events_, messages_;                    // the totals of `windows_`
   Queue waiting_;
-  std::set<std::pair<EventKey, Place>> by_source_;  // an index of `waiting_`
-  std::multiset<EventKey> withheld_;
+  std::set<std::pair<EventKey, Place>> by_source_;              // an index of `waiting_`
+  std::multiset<std::pair<EventKey, EventPosition>> withheld_;  // ranges, by their first and last positions
   std::multiset<std::pair<Digest, WallTime>> withheld_agreed_;
   std::vector<EventSnapshot::Agreed> unwritten_agreed_;  // released since note_written
   std::uint64_t offers_ = 0, arrivals_ = 0;
   std::optional<Instant> due_;
+  bool is_splitting_ = false;
 };
 
 }  // namespace quorumor

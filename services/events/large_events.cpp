@@ -6,8 +6,8 @@
 namespace quorumor {
 
 LargeEvents::LargeEvents(const Needs<ReadsClock, ReadsSelf>& needs, Payloads& payloads, const EventStore& store,
-                         std::function<void(const EventKey&)> on_ready)
-    : s_(needs), payloads_(payloads), store_(store), on_ready_(std::move(on_ready)) {
+                         EventRates& rates, std::function<void(const EventKey&)> on_ready)
+    : s_(needs), payloads_(payloads), store_(store), rates_(rates), on_ready_(std::move(on_ready)) {
   payloads_.listen([this](const Manifest& manifest, const Payload&) { on_payload(manifest.root); });
 }
 
@@ -32,7 +32,9 @@ Payload LargeEvents::await(const Delivery& delivery, const Manifest& manifest) {
   if (held == nullptr) return nullptr;
   const bool awaits_turn = held->turn == EventStore::Turn::waiting;
   const Instant until = awaits_turn ? std::max(held->until, s_.now + kKeptWhileWaiting) : held->until;
-  if (Payload payload = payloads_.fetch(manifest, {key.origin, /*peer=*/std::nullopt, until})) return payload;
+  if (rates_.may_fetch(key, manifest)) {
+    if (Payload payload = payloads_.fetch(manifest, {key.origin, /*peer=*/std::nullopt, until})) return payload;
+  }
   if (waiting_.empty()) recheck_at_ = s_.now + kRecheckEvery;
   waiting_.emplace(manifest.root, key);
   return nullptr;

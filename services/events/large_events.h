@@ -5,9 +5,11 @@
 // Every member that takes an event fetches its payload, also if it has delivered the event before a restart, or is not
 // in the event's zone. So a payload has as many holders as a small event, and survives the same failures.
 //
-// Only events of the store wait here, so the store's limits apply.
+// Only events of the store wait here, so the store's limits apply. A download begins only within its origin's share of
+// bytes (event_rates.h).
 #pragma once
 
+#include "services/events/event_rates.h"
 #include "services/events/event_store.h"
 #include "services/payloads/payloads.h"
 
@@ -23,7 +25,7 @@ class LargeEvents {
 
   // `on_ready` gets a waiting event when its payload may be there, and calls `complete` again. It also gets a waiting
   // event that has ended, once.
-  LargeEvents(const Needs<ReadsClock, ReadsSelf>& needs, Payloads& payloads, const EventStore& store,
+  LargeEvents(const Needs<ReadsClock, ReadsSelf>& needs, Payloads& payloads, const EventStore& store, EventRates& rates,
               std::function<void(const EventKey&)> on_ready);
   LargeEvents(const LargeEvents&) = delete;  // the payload service refers to this object
   LargeEvents& operator=(const LargeEvents&) = delete;
@@ -50,6 +52,7 @@ class LargeEvents {
   Needs<ReadsClock, ReadsSelf> s_;
   Payloads& payloads_;
   const EventStore& store_;
+  EventRates& rates_;
   std::function<void(const EventKey&)> on_ready_;
   std::set<std::pair<Digest, EventKey>> waiting_;  // by the payload's root
   std::map<NodeId, Progress> progress_;            // of the origins in `waiting_`, at the last recheck

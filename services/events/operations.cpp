@@ -51,18 +51,14 @@ Fallible<void> check_zone_exists(const RouteContext& context, const std::string&
       (known.empty() ? "no credential names a zone, see `quorumor authority admit --help`" : "use one of " + known));
 }
 
-Failure event_failure(const Services& services, BroadcastError error, std::size_t payload) {
-  if (error == BroadcastError::too_fast) return fail(ErrorCode::busy, services.get<Events>().refuse_too_fast());
-  Failure out = to_failure(error);
-  if (error == BroadcastError::too_large) out.message += "; this one has " + std::to_string(payload);
-  return out;
+UnsentEvent to_unsent(const SendUserEvent& event) {
+  return {event.name, event.zone.value_or(""), event.payload, event.ttl_ms.value_or(kEventTtlDefault),
+          event.quorum ? EventPolicy::corroborated : EventPolicy::origin_signed};
 }
 
-// The result refers to `event`.
-BroadcastEvent to_command(const SendUserEvent& event) {
-  return {event.name, event.payload, event.ttl_ms.value_or(kEventTtlDefault),
-          event.quorum ? EventPolicy::corroborated : EventPolicy::origin_signed,
-          event.zone ? std::string_view(*event.zone) : std::string_view()};
+Fallible<void> check_rules_and_clock(const Services& services, const UnsentEvent& event) {
+  BOOST_OUTCOME_TRYV(check_own_event(services.get<Events>().gate.rules, event.name, event.policy));
+  return check_own_clock(services, event.ttl);
 }
 
 // Names the rule of this node that refuses its own event.
@@ -129,6 +125,7 @@ class EventAnswer {
     if (!sent) return respond_(sent.error());
     remarks_->size = sent.value().size;
     remarks_->root = sent.value().root;
+    remarks_->delay_ms = sent.value().delay_ms;
     respond_(answer_of(*remarks_));
   }
 
@@ -171,17 +168,15 @@ Fallible<void> SendUserEvent::validate() {
 }
 
 Fallible<void> SendUserEvent::check(const Services& services) const {
-  const BroadcastEvent command = to_command(*this);
-  BOOST_OUTCOME_TRYV(check_own_event(services.get<Events>().gate.rules, name, command.policy));
-  if (const auto error = command.check(services)) return event_failure(services, *error, bytes_of(payload).size());
-  return check_own_clock(services, command.ttl);
+  const UnsentEvent event = to_unsent(*this);
+  BOOST_OUTCOME_TRYV(check_rules_and_clock(services, event));
+  return services.get<Outbox>().check(event);
 }
 
 Fallible<void> SendUserEvent::begin(const Services& services, Ticket ticket) const {
-  BOOST_OUTCOME_TRYV(check(services));
-  const BroadcastEvent command = to_command(*this);
-  services.get<Outbox>().add({name, std::string(command.zone), payload, command.ttl, command.policy}, ticket);
-  return success();
+  UnsentEvent event = to_unsent(*this);
+  BOOST_OUTCOME_TRYV(check_rules_and_clock(services, event));
+  return services.get<Outbox>().add(std::move(event), ticket);
 }
 
 void SendUserEvent::serve(const RouteContext& context, const Respond& respond) const {
@@ -196,7 +191,8 @@ void SendUserEvent::serve(const RouteContext& context, const Respond& respond) c
   api::EventSent remarks{/*accepted=*/true};
   if (refusal) remarks.refused_by = *refusal;
   if (events.gate.access.is_own_untrusted(AllowKind::user, name)) remarks.untrusted = true;
-  if (needs_signers) remarks.signers = count_signers(context.services(), *this, waited);
+  const bool is_sent = context.services().get<Outbox>().size() == 0;
+  if (needs_signers && is_sent) remarks.signers = count_signers(context.services(), *this, waited);
   answer->on_judged(std::move(remarks));
 }
 
@@ -255,7 +251,9 @@ Fallible<void> SendQuery::begin(const Services& services, Ticket ticket) const {
   asked.ticket = ticket;
   const auto error = AskQuery{asked}.apply(services);
   if (!error) return success();
-  if (*error != BroadcastError::too_large) return event_failure(services, *error, question.payload.size());
+  if (*error == BroadcastError::too_fast || *error == BroadcastError::store_full)
+    return services.get<Outbox>().refusal_of_query(*error);
+  if (*error != BroadcastError::too_large) return to_failure(*error);
   return misuse("the payload, the names and the tags' values of a query have " + std::to_string(limits::kEventPayload) +
                 " bytes together at most");
 }

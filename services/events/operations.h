@@ -27,9 +27,10 @@ QUORUMOR_JSON_OBJECT(WaitingEvent, (Text, name), (Text, zone), (Texts, signers),
                      (Omittable<Text>, root));
 
 // The answer to an event. `refused_by` and `signers` follow this node's own rules. Only a large payload has `size` and
-// `root`.
+// `root`. Only an event that waits in the outbox has `delay_ms`, an estimate.
 QUORUMOR_JSON_OBJECT(EventSent, (bool, accepted), (Omittable<Count>, size), (Omittable<Text>, root),
-                     (Omittable<Text>, refused_by), (Omittable<SignerCount>, signers), (Omittable<bool>, untrusted));
+                     (Omittable<Text>, refused_by), (Omittable<SignerCount>, signers), (Omittable<bool>, untrusted),
+                     (Omittable<Count>, delay_ms));
 
 }  // namespace api
 
@@ -38,7 +39,7 @@ Fallible<std::string> parse_zone(std::string_view text);
 
 inline constexpr std::chrono::milliseconds kEventTtlDefault{60'000};
 
-// Sends an event to every member's application, as BroadcastEvent does, unless its name is reserved or needs a quorum.
+// Sends an event to every member's application, through the outbox, unless its name is reserved or needs a quorum.
 // The result comes when the event is on disk (outbox.h). The code `invalid` means that no node could send it.
 struct SendUserEvent {
   QUORUMOR_FIELDS(SendUserEvent, (api::Text, name), (api::Omittable<std::chrono::milliseconds>, ttl_ms), (bool, quorum),
@@ -79,7 +80,8 @@ struct SendJsonEvent {
           R"(than 512 bytes, the answer has its `size` and `root`. With `zone`, only the members of that zone get )"
           R"(the event. If this node's own rules refuse the event, the answer has `refused_by`. If they need several )"
           R"(signers, it has `signers`, with `found`, `needed` and `repeated`. If no rule covers the event, and )"
-          R"(this node is not trusted, it has `untrusted`. The answer comes when the event is on this node's disk.)",
+          R"(this node is not trusted, it has `untrusted`. If the event waits in the outbox, it has the estimate )"
+          R"(`delay_ms`. The answer comes when the event is on this node's disk.)",
       .status = 202,
       .not_found_status = 409,
       .wait = OperationInfo::Wait::disk};

@@ -11,11 +11,10 @@ namespace quorumor {
 
 void Federation::on_held_again(const EventHeader& event) {
   if (event.policy == EventPolicy::question) return;
-  const bool is_exported = is_own_name(event.name) ? event.name == kCarrierName && !exported_names_.empty()
-                                                   : matches_any_pattern(exported_names_, event.name);
+  const bool is_wanted = event.name == kCarrierName ? !exported_names_.empty() : is_exported(event.name);
   // The operator may have pinned a root since this node delivered the orders.
   const bool may_have_orders = event.name == kRevokedName && pools_.all().size() > 1;
-  if ((!is_exported && !may_have_orders) || backlog_.size() >= events_.store.capacity()) return;
+  if ((!is_wanted && !may_have_orders) || backlog_.size() >= events_.store.capacity()) return;
   backlog_.insert(key_in_store(event));
   backlog_at_ = s_.now;
   if (!has_synced_) hold_until_ = s_.now + kCatchUpMax;

@@ -83,8 +83,14 @@ void Federation::add_record(Envelope& envelope, const EventKey& key, const Event
   envelope.payload = held.payload;
 }
 
+// The forwarder decides which events of a pack it takes.
+bool Federation::is_exported(std::string_view name) const noexcept {
+  return name == kPackName ? !exported_names_.empty()
+                           : !is_own_name(name) && matches_any_pattern(exported_names_, name);
+}
+
 void Federation::on_local_event(const Delivery& event, std::span<const EventKey> statements) {
-  if (!event.zone.empty() || is_own_name(event.topic) || !matches_any_pattern(exported_names_, event.topic)) return;
+  if (!event.zone.empty() || !is_exported(event.topic)) return;
   const EventKey key{event.id, {event.generation, event.sequence}};
   const EventStore::Held* const held = events_.store.find(key);
   if (held == nullptr) return note_lost();
@@ -104,7 +110,10 @@ void Federation::on_local_event(const Delivery& event, std::span<const EventKey>
   }
   Envelope envelope{tag(), /*via=*/tag(), s_.authorities.endorsements()};
   add_record(envelope, key, *held);
-  export_event(std::move(envelope), event.large);
+  if (event.topic != kPackName) return export_event(std::move(envelope), event.large);
+  if (held->count == 1) return;  // it only has the name of a pack
+  envelope.payload.insert(envelope.payload.end(), bytes_of(event.large).begin(), bytes_of(event.large).end());
+  export_event(std::move(envelope), /*large=*/nullptr);
 }
 
 // Returns true if the statement's signer is new. Of one signer's statements, the one that lasts longest stays.
@@ -166,7 +175,7 @@ std::optional<Instant> Federation::next_deadline() const {
 // Requires: the envelope is verified.
 void Federation::export_event(Envelope envelope, const Payload& large) {
   const EventHeader first = decode_event(content_of(envelope.records.front().record)).value();
-  if (!matches_any_pattern(exported_names_, first.name)) return;
+  if (!is_exported(first.name)) return;
   Export item{.name = first.name, .origin = first.origin, .at = key_in_store(first).at, .attached = large};
   WallTime first_end = WallTime::max();
   for (const Envelope::Signed& each : envelope.records) {
@@ -213,11 +222,15 @@ std::optional<BroadcastError> Federation::carry(const Export& item) {
     return has_room ? std::nullopt : std::optional(BroadcastError::payloads_full);
   }
   if (const auto error = check(envelope.size(), ttl)) return error;
+  const std::size_t attached = bytes_of(item.attached).size();
+  if (attached > 0 && events_.rates.bytes_ready_at(attached + envelope.size()) > s_.now)
+    return BroadcastError::too_fast;
   // The second check is needed because the attached payload may have taken the room for the envelope.
   if (item.attached && (!offer(item.attached) || check(envelope.size(), ttl))) return BroadcastError::payloads_full;
   // This node need not accept the origin's pool here, so it may ignore its own carrier.
   if (item.kind == Export::Kind::query) routes_.open(item.id, instant_of(item.ends + Events::kSkew), s_.id());
   events_.broadcast(kCarrierName, envelope, ttl);
+  events_.rates.on_offered(attached);
   ++counters_["forwarded_sent"];
   return std::nullopt;
 }

@@ -137,6 +137,7 @@ void Federation::on_carrier(const Delivery& carrier) {
     if (wake_) send_roster(query, envelope->payload);
   }
   export_event(*envelope, carrier.large);
+  if (header.name == kPackName) return deliver_pack(carrier, *envelope, opened.value());
   if (!is_undelivered(envelope->pool, opened.value())) return void(++counters_["forwarded_copies"]);
   Delivery event =
       delivery_of(opened.value(), *envelope, carrier.large, *pools_.find(envelope->pool), events_.gate.access);
@@ -152,6 +153,27 @@ void Federation::on_carrier(const Delivery& carrier) {
   // `open_query` removes the selection of members from the payload, and returns false if this node is not selected.
   if (is_query && (!open_query(event, *s_.self) || !event.zone.empty())) return;
   events_.gate.deliver(std::move(event), std::move(record));
+}
+
+// Gateways may bring different excerpts, so each event is recorded alone.
+void Federation::deliver_pack(const Delivery& carrier, const Envelope& envelope, const ForwardedEvent& forwarded) {
+  const ForwardedEvent::Statement& statement = forwarded.statements.front();
+  const NodeId origin = delivery_id(envelope.pool, statement.signer);
+  Delivery pack = delivery_of(forwarded, envelope, nullptr, *pools_.find(envelope.pool), events_.gate.access);
+  pack.gateway = carrier.name;
+  pack.payload = {};
+  const std::vector<PackedEvent> events = open_joined_pack(envelope.payload).value();
+  for (const PackedEvent& packed : events) {
+    Delivery event = unpacked(pack, packed);
+    const EventKey key{origin, {event.generation, event.sequence}};
+    const bool is_copy = events_.deliveries.has(origin, key.at);
+    counters_["forwarded_copies"] += is_copy ? 1 : 0;
+    const bool may_improve = statement.signer.serial != statement.event.serial;
+    if (is_copy || !event.zone.empty() || (may_improve && !events_.gate.access.admits(event))) continue;
+    events_.deliveries.add(origin, key.at);
+    ++counters_["forwarded_delivered"];
+    events_.gate.deliver(std::move(event), {{key, {carrier.id, {carrier.generation, carrier.sequence}}}});
+  }
 }
 
 // False if the event was delivered before. Gateways may bring different statements of one quorum event, so a delivered

@@ -19,6 +19,7 @@
 // * A forwarded event enters the same stored record of deliveries as local ones, under an id that is derived from the
 //   origin's pool, id and key. So copies, replays and restarts deliver nothing twice.
 // * A large payload travels under its own manifest. The carrier counts as delivered only with that payload.
+// * Of a pack, a gateway forwards an excerpt with the names of its rules (services/events/event_pack.h).
 // * Receivers may need more signers than the origin's pool does. So a gateway exports a quorum event with all its
 //   statements, and again when more members sign.
 // * Answers are signed, and return to each gateway that has brought the query (answer_routes.h).
@@ -37,6 +38,7 @@
 // and forward_rule.h are the configuration. site_view.h and operations.h serve `quorumor sites`.
 #pragma once
 
+#include "services/events/event_pack.h"
 #include "services/events/forwarding.h"
 #include "services/events/queries.h"
 #include "services/federation/answer_routes.h"
@@ -60,8 +62,11 @@ struct Export {
   WallTime ends{};         // when its TTL is over
   std::uint32_t term = 1;  // of the envelope's credentials
 
-  // An estimate of its memory: 512 bytes for itself and for each record, and the attached payload.
-  std::size_t bytes() const noexcept { return 512 * (envelope.records.size() + 1) + bytes_of(attached).size(); }
+  // An estimate of its memory: 512 bytes for itself and for each record, and the attached payload or the pack.
+  std::size_t bytes() const noexcept {
+    return 512 * (envelope.records.size() + 1) +
+           (name == kPackName ? envelope.payload.size() : bytes_of(attached).size());
+  }
 };
 
 // Summarizes what a node knows about one pool's authority. A gateway sends that pool's revocations and orders again
@@ -165,6 +170,7 @@ class Federation final : public Service, private Forwarding, private ForeignOrde
   bool complete_carrier(Delivery& delivery) override;
   void on_reserved_event(const Delivery& event) override;
   void on_carrier(const Delivery& carrier);
+  void deliver_pack(const Delivery& carrier, const Envelope& envelope, const ForwardedEvent& forwarded);
   bool is_undelivered(PoolTag pool, const ForwardedEvent& forwarded) const;
   DeliveryRecord record_delivery(PoolTag pool, const ForwardedEvent& forwarded);
   Instant instant_of(WallTime time) const noexcept { return s_.now + (time - s_.wall_now()); }
@@ -188,6 +194,7 @@ class Federation final : public Service, private Forwarding, private ForeignOrde
   void export_quorum_event(QuorumExport& quorum_export);
   void export_statement(const EventKey& statement, const Payload& large);
   void add_record(Envelope& envelope, const EventKey& key, const EventStore::Held& held) const;
+  bool is_exported(std::string_view name) const noexcept;
   void export_event(Envelope envelope, const Payload& large);
   void add_export(Export item);
   void note_lost() noexcept;

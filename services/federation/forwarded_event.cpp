@@ -1,10 +1,23 @@
 #include "services/federation/forwarded_event.h"
 
 #include "base/codec.h"
+#include "services/events/event_pack.h"
 #include "services/events/event_rules.h"
 #include "wire/manifest.h"
 
 namespace quorumor {
+namespace {
+
+// The payload that the first record signs. In a pack, an excerpt of the body follows it.
+Bytes signed_part_of(const Envelope& envelope) {
+  const Bytes payload = envelope.payload;
+  if (envelope.records.empty()) return payload;
+  const auto first = decode_event(content_of(envelope.records.front().record));
+  const auto head = first && first.value().name == kPackName ? decode_pack_head(payload) : std::nullopt;
+  return head ? payload.first(head->size) : payload;
+}
+
+}  // namespace
 
 Digest query_digest(PoolTag pool, const EventKey& key) noexcept {
   ByteArray<24> numbers{};
@@ -26,8 +39,9 @@ Digest quorum_content_digest(PoolTag pool, const EventHeader& event) noexcept {
 Result<ForwardedEvent, EnvelopeFault> open_envelope(TrustedPools& pools, Envelope& envelope, WallTime now) {
   const TrustedPools::Pool* const pool = pools.find(envelope.pool);
   if (pool == nullptr) return EnvelopeFault::unaccepted;
-  if (envelope.pool == pools.own() || envelope.payload.size() > limits::kEventPayload) return EnvelopeFault::invalid;
-  const Digest payload = event_payload_digest(envelope.payload);
+  const Bytes signed_payload = signed_part_of(envelope);
+  if (envelope.pool == pools.own() || signed_payload.size() > limits::kEventPayload) return EnvelopeFault::invalid;
+  const Digest payload = event_payload_digest(signed_payload);
   ForwardedEvent out;
   std::vector<Envelope::Signed> verified;
   std::optional<EventHeader> last;
@@ -36,7 +50,9 @@ Result<ForwardedEvent, EnvelopeFault> open_envelope(TrustedPools& pools, Envelop
     const auto decoded = decode_event(content_of(each.record));
     if (!decoded) return EnvelopeFault::invalid;
     const EventHeader& event = decoded.value();
-    if (is_own_name(event.name) || event.payload_digest != payload) return EnvelopeFault::invalid;
+    if (event.payload_digest != payload) return EnvelopeFault::invalid;
+    if (is_own_name(event.name) && !(pack_head_of(event, signed_payload) && open_joined_pack(envelope.payload)))
+      return EnvelopeFault::invalid;
     if (event.is_large && !decode_manifest(envelope.payload)) return EnvelopeFault::invalid;
     const bool is_quorum = event.policy == EventPolicy::corroborated;
     if (is_quorum) needed = pool->given.signers_needed();

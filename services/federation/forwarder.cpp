@@ -78,16 +78,35 @@ void Forwarder::route(std::size_t from, const Export& item) {
   for (const Rule& rule : rules_) {
     Side& to = sides_[rule.to];
     if (rule.from != from || to.tag == item.envelope.pool || to.tag == item.envelope.via) continue;
-    if (!matches_any_pattern(item.kind == Export::Kind::query ? rule.queries : rule.events, item.name)) continue;
-    const auto [seen, is_new] = seen_.try_emplace(item.id);
-    if (is_new) seen_order_.push_back(item.id);
+    std::optional<Export> copy = copy_for(rule, item);
+    if (!copy) continue;
+    const auto [seen, is_new] = seen_.try_emplace(copy->id);
+    if (is_new) seen_order_.push_back(copy->id);
     seen->second.sources.insert(from);
     if (!seen->second.targets.insert(rule.to).second) continue;
-    Export copy = item;
-    copy.envelope.via = sides_[from].tag;
-    enqueue(to, std::move(copy));
+    copy->envelope.via = sides_[from].tag;
+    enqueue(to, std::move(*copy));
   }
   for (; seen_order_.size() > kRememberedMax; seen_order_.pop_front()) seen_.erase(seen_order_.front());
+}
+
+// Empty if the rule names nothing of the item. All rules between two pools make the same excerpt of a pack, so that its
+// events stay in order.
+std::optional<Export> Forwarder::copy_for(const Rule& rule, const Export& item) const {
+  if (item.name != kPackName) {
+    const auto& patterns = item.kind == Export::Kind::query ? rule.queries : rule.events;
+    return matches_any_pattern(patterns, item.name) ? std::optional(item) : std::nullopt;
+  }
+  auto excerpt = pack_excerpt(item.envelope.payload, [&](std::string_view name) {
+    return std::ranges::any_of(rules_, [&](const Rule& one) {
+      return one.from == rule.from && one.to == rule.to && matches_any_pattern(one.events, name);
+    });
+  });
+  if (!excerpt) return std::nullopt;
+  Export out = item;
+  out.id = hash("quorumor forwarded excerpt", {item.id, *excerpt});
+  out.envelope.payload = std::move(*excerpt);
+  return out;
 }
 
 void Forwarder::enqueue(Side& to, Export item) {

@@ -19,6 +19,7 @@
 #include "services/federation/forward_rule.h"
 
 #include <deque>
+#include <optional>
 
 namespace quorumor {
 
@@ -76,6 +77,7 @@ class Forwarder {
   };
 
   void route(std::size_t from, const Export& item);
+  std::optional<Export> copy_for(const Rule& rule, const Export& item) const;
   void enqueue(Side& to, Export item);
   void drain(Side& to, Federation& pool, WallTime now);
   static void pop(Side& side, NodeId origin, std::size_t index = 0);

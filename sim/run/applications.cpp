@@ -1,8 +1,9 @@
 #include "sim/run/applications.h"
 
-#include "services/events/operations.h"
+#include "services/events/outbox.h"
 #include "services/messages/operations.h"
 #include "services/state/operations.h"
+#include "sim/cast/guards.h"
 #include "sim/cast/inspect.h"
 #include "wire/tags.h"
 
@@ -21,6 +22,10 @@ Applications::Applications(const Stage& stage, Audience& audience, std::uint64_t
     : stage_(stage), world_(stage.world), audience_(audience), far_pool_(far_pool), draw_(seed, "workload") {}
 
 void Applications::edit_options(Index machine, CoreOptions& options) const {
+  options.service_options.emplace_back(OutboxObserver{[this, machine](const UnsentEvent& event, EventPosition at) {
+    audience_.tell_event({machine, at.generation, at.sequence, event.ttl, bytes_of(event.payload).size(), event.zone,
+                          guard_of(event.name) != Guard::none ? event.name : ""});
+  }});
   if (const auto tags = tags_.find(machine); tags != tags_.end()) options.metadata = tags->second;
   if (far_pool_ != nullptr) options.service_options.emplace_back(ForeignPools{far_pool_->as_foreign()});
 }
@@ -36,7 +41,7 @@ void Applications::send_event(Index from, const std::string& name, const std::st
   const SentEvent event{from, state.generation, state.next_event, ttl, payload.size(), zone};
   world_.act(from, [&](NodeCore& core) {
     const auto sent = core.call(world_.now_of(from), SendUserEvent{name, ttl, false, zone, make_payload(payload)});
-    if (sent) audience_.tell_event(event);
+    if (sent && state.next_event != event.sequence) audience_.tell_event(event);  // otherwise it waits in the outbox
     return outputs_or_none(sent);
   });
 }

@@ -148,7 +148,7 @@ void GuardedTraffic::send_event(Index from, const std::string& name) {
   stage_.world.act(from, [&](NodeCore& core) {
     const auto sent = core.call(stage_.world.now_of(from),
                                 SendUserEvent{.name = name, .ttl_ms = kGuardedTtl, .payload = make_payload(name)});
-    if (sent) audience_.tell_event(event);
+    if (sent && state.next_event != event.sequence) audience_.tell_event(event);  // otherwise it waits in the outbox
     return sent ? sent.value() : std::span<const Output>();
   });
 }

@@ -12,6 +12,7 @@ namespace {
 // These limits keep a run cheap. After kWorkloadBytesMax, all data fits in a few datagrams.
 constexpr std::size_t kWorkloadStepsMax = 120;
 constexpr std::size_t kWorkloadBytesMax = 3'000'000;  // times the members that get them
+constexpr std::size_t kBurstWithPacksMin = 27;        // twice as many exceed the sender's burst
 
 // The largest sizes that still travel in a datagram: in a zone's event, an event, a state's rumor and an answer.
 constexpr std::array<std::size_t, 4> kInlineSizes{495, limits::kEventPayload, 690, limits::kAnswer};
@@ -55,10 +56,13 @@ void Applications::draw_events(Index member) {
                                                                                  : draw_.between(2s, 60s));
   if (far_pool_ != nullptr && draw_.chance(30)) return far_pool_->send_event(new_data(draw_size()), ttl);
   const std::string zone = draw_zone();
-  for (std::size_t left = draw_burst(60); left > 0; --left) {
+  const std::size_t burst = draw_burst(60);
+  for (std::size_t left = burst; left > 0; --left) {
     if (!last_event_ || !draw_.chance(5)) last_event_ = new_data(draw_size());
     send_event(member, *last_event_, ttl, zone);
   }
+  // Small events follow a long burst, so that packs form. They take no draw.
+  for (std::size_t i = 0; burst >= kBurstWithPacksMin && i < burst; ++i) send_event(member, new_data(i * 7), ttl, zone);
 }
 
 void Applications::draw_messages(Index member) {

@@ -405,12 +405,35 @@ class LostDisk(Case):
                 self.assertEqual(len(c.told(name, topic)), 1, (name, topic))
 
 
+class SenderCrash(Case):
+    AGENTS = 2
+
+    def test_sent_and_waiting_events_survive_while_no_other_member_runs(self):
+        c = self.c
+        c.kill("n2")
+        payloads = [b"first", noise(100_000), *(b"%d" % number for number in range(100))]
+        for payload in payloads:
+            self.assertEqual(c.request("n1", "POST", "/v1/event/raw?name=kept&ttl_ms=600000", payload)[0], 202)
+        c.kill("n1")
+        for name in c.names:
+            c.launch(name)
+        c.follow("n2")
+        wait(lambda: len(c.told("n2", "kept")) >= len(payloads), PATIENCE)
+        got = [c.ok("n2", "payloads", "--get", event["root"]) if event.get("root") else event["payload"].encode()
+               for _, event in c.told("n2", "kept")]
+        self.assertTrue(got == payloads)
+
+
 class DefaultRate(Case):
     AGENTS = 5
 
-    def test_a_refusal_names_an_order(self):
-        _, refused = self.c.send_steadily(200, 1)
-        self.assertRegex(refused[0], rb"50 at once and 8 a second; .*`quorumor authority enable event-rate-\d+`")
+    def test_senders_above_their_rate_are_slowed_and_not_refused(self):
+        c = self.c
+        sent, refused = c.send_steadily(200, 1)
+        self.assertEqual((len(sent), refused[:1]), (1000, []))
+        for name in c.names:
+            wait(lambda n=name: len(c.told(n, "tick")) >= len(sent), PATIENCE)
+            self.assertTrue(sorted(e["payload"] for _, e in c.told(name, "tick")) == sorted(sent), name)
 
 
 class Rate(Case):

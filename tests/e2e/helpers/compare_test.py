@@ -122,26 +122,37 @@ class Timeouts(unittest.TestCase):
         self.assertIn("| 1000 events: sent to arrived, ms, median | 2000 | 1000 | 0.50 |", lines)
         self.assertIn("| 1000 events: deliveries that are missing | 1 | 0 | 0 |", lines)
 
-    def test_one_sender_is_limited_by_losses_and_by_refusals(self):
+    def test_one_sender_is_limited_by_losses_refusals_and_a_growing_delay(self):
         class Limited(Scripted):
-            limit, sent_at = 30, 0.0
+            NUMBERED = None
 
-            def enable(self, order):
-                self.limit = 200
+            def form(self):
+                self.agents = {name: mock.Mock(pid=os.getpid()) for name in self.names}
+                self.sent_at = 0.0
 
-            def send(self, name, topic):
+            def stop(self):
+                pass
+
+            def send_numbered(self, name, topic, number):
                 pause, self.sent_at = time.monotonic() - self.sent_at, time.monotonic()
-                if pause > 0.99 / self.limit:
-                    self.report("event", topic, self.names)
-                elif self.system == "quorumor":
+                delay = 0.1
+                if self.system == "serf" and pause < 0.99 / 10:
+                    return
+                if name == "n4" and pause < 0.99 / 4:
                     raise EventRefused()
+                if topic == "compare" and pause < 0.99 / 30:
+                    return
+                if topic != "compare":  # above 20 a second, the delay grows too slowly to show in a short run
+                    delay += max(0.0, number / 20 - number * pause) / 20
+                for reader in self.names:
+                    self.lines.numbers[reader].append((time.monotonic() + delay, [number]))
 
-        ours = Limited("quorumor", 0)
-        ours.limit = 4
-        _, lines = self.run_main("sender", Limited("serf", 0), ours)
-        row = "| one sender: highest rate at which all get every event, 1/s, "
-        self.assertIn(row + "defaults | 30.0 | 4.0 | 0.13 |", lines)
-        self.assertIn(row + "event-rate-2000 | 30.0 | 200.0 | 6.67 |", lines)
+        _, lines = self.run_main("sender", Limited("serf", 0), Limited("quorumor", 0))
+        row = ": highest rate at which all get every event, 1/s | 10.0 | "
+        self.assertIn("| one sender" + row + "30.0 | 3.00 |", lines)
+        self.assertIn("| one sender without a role" + row + "4.0 | 0.40 |", lines)
+        self.assertIn("| one sender of three names in turn" + row + "20.0 | 2.00 |", lines)
+        self.assertIn("| one sender at that rate: sent to arrived, ms, p99 | 100 | 100 | 1.00 |", lines)
 
     def test_a_missing_etcd_skips_its_row(self):
         self.assertEqual(self.run_main("leader"), (0, [

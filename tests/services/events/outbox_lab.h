@@ -6,15 +6,19 @@
 #include "sim/world/formed.h"
 #include "support/labs/support.h"
 
+#include <functional>
 #include <string>
 #include <vector>
 
 namespace quorumor::test {
 
-// Member 0 is a keymaster, and so trusted. The others have no role.
+// The first members are keymasters, and so trusted. The others have no role.
 struct OutboxLab {
-  explicit OutboxLab(std::size_t members, std::uint64_t seed = 1) : world(seed) {
-    sim::start_formed(world, members);
+  using EditOptions = std::function<void(sim::World::Index, CoreOptions&)>;
+
+  explicit OutboxLab(std::size_t members, EditOptions edit = {}, std::size_t keymasters = 1) : world(1) {
+    world.set_edit_options(std::move(edit));
+    sim::start_formed(world, members, {}, /*zones=*/0, keymasters);
     world.set_operation_listener([this](sim::World::Index, const OperationNews& news) { results.push_back(news); });
     world.run_for(2s);
   }

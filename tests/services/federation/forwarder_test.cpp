@@ -1,6 +1,7 @@
 // Honest gateways between simulated pools.
 #include "services/access/access.h"
 #include "services/events/commands.h"
+#include "services/events/operations.h"
 #include "services/federation/pool_lab.h"
 #include "services/payloads/payloads.h"
 #include "services/revocation/commands.h"
@@ -167,6 +168,28 @@ TEST_CASE("above the gateway's event rate, events wait and origins take turns") 
   REQUIRE(lab.b.all_heard(91));
   const std::vector<Delivery> heard = lab.b.heard(3);
   CHECK(std::ranges::find(heard, "n3", &Event::name) - heard.begin() < 70);
+}
+
+TEST_CASE("of a pack, gateways forward exactly the events that their rules name") {
+  PoolLab lab;
+  std::vector<std::string> expected;
+  for (int i = 0; i < 150; ++i) {
+    const std::string name = i < 50 || i % 3 == 0 ? "secret" : "deploy-" + std::to_string(i % 3);
+    const SendUserEvent event{.name = name, .payload = make_payload(name + std::to_string(i))};
+    lab.a.world.act(3, [&](NodeCore& core) { return core.call(lab.a.world.now(), event).value(); });
+    if (name != "secret") expected.push_back(*event.payload);
+  }
+  lab.run(3s);
+  CHECK(lab.a.all_heard(150));
+  CHECK(lab.b.all_heard(expected.size()));
+  std::vector<std::string> heard;
+  for (const Delivery& event : lab.b.heard(3)) heard.emplace_back(as_text(event.payload));
+  CHECK(heard == expected);
+  CHECK(lab.b.count(0, "forwarded_sent") == 1);
+  const Payloads& payloads = lab.wan.state(2).services.get<Payloads>();
+  REQUIRE_FALSE(payloads.views().empty());
+  for (const PayloadView& view : payloads.views())
+    CHECK(payloads.find(view.manifest.root)->find("secret") == std::string::npos);
 }
 
 TEST_CASE("a forwarded query ends when the members of all pools have answered") {
