@@ -9,7 +9,6 @@
 
 #include <cstdio>
 #include <deque>
-#include <limits>
 #include <map>
 #include <memory>
 #include <optional>
@@ -26,7 +25,7 @@ std::optional<LogLevel> parse_log_level(std::string_view text) noexcept;
 
 class Log {
  public:
-  static constexpr unsigned kAnyBurst = std::numeric_limits<unsigned>::max();
+  static constexpr unsigned kGuardedBurst = 1000;  // for one sender's events that a rule guards
 
   // Requires: `out` outlives this. Entries below `least` are dropped and do not count towards the rate limit.
   // Unless `pool` is empty, each line names it.

@@ -547,7 +547,7 @@ void PoolNode::note_report(const Report& event, Sentence sentence) {
   const std::string source = event.is_delivery() ? source_of(event.delivery()) : member;
   const bool is_guarded = event.is_delivery() && is_guarded_event(event.delivery());
   log_.write_from(source.empty() ? "the cluster" : source, key, clock_.now(), sentence.level, key, sentence.text,
-                  member, is_guarded ? Log::kAnyBurst : RateLimiter::kLogLines.burst);
+                  member, is_guarded ? Log::kGuardedBurst : RateLimiter::kLogLines.burst);
   remember(sentence.level, key, sentence.text, member);
   arm_limit_timer();
 }

@@ -141,10 +141,11 @@ TEST_CASE("many sources stay below the limits of journald and rsyslog, and only 
                     })
         .size();
   };
-  CHECK(count(LogFormat::journal, 1, Log::kAnyBurst, 600s) < 16'000);
+  CHECK(count(LogFormat::journal, 1, Log::kGuardedBurst, 600s) < 16'000);
   CHECK(count(LogFormat::journal, 1000, 10, 600s) < 17'000);
   CHECK(count(LogFormat::journal, 1000, 10, 30s) < 5000);
-  CHECK(count(LogFormat::text, 1, Log::kAnyBurst, 600s) == 24'000);
+  CHECK(count(LogFormat::text, 1, Log::kGuardedBurst, 600s) == 24'000);
+  CHECK(count(LogFormat::text, 1, Log::kGuardedBurst, 9s) <= Log::kGuardedBurst + 1);
 }
 
 TEST_CASE("members that fill the journal's share hide neither a quiet member nor a guarded event") {
@@ -154,7 +155,7 @@ TEST_CASE("members that fill the journal's share hide neither a quiet member nor
     log.write_from("quiet", "query", at(1s), LogLevel::info, "query", "first");
     log.write_from("quiet", "query", at(1s), LogLevel::info, "query", "second");
     for (int i = 0; i < 20; ++i)
-      log.write_from("ops", "event", at(1s), LogLevel::info, "event", "guarded", {}, Log::kAnyBurst);
+      log.write_from("ops", "event", at(1s), LogLevel::info, "event", "guarded", {}, Log::kGuardedBurst);
   });
   CHECK(std::ranges::count(lines, "<6>first") == 1);
   CHECK(std::ranges::count(lines, "<6>guarded") == 20);
