@@ -63,6 +63,10 @@ std::optional<std::string> HandlerReader::set(Table& table, const TomlEntry& ent
   Handler& handler = table.handler;
   if (entry.key == "on") return set_on(handler, entry.value);
   if (entry.key == "timeout") return read_timeout(entry.value, handler.timeout);
+  if (entry.key == "repeat") {
+    handler.repeats = entry.value.flag;
+    return entry.value.kind == Kind::flag ? std::nullopt : std::optional<std::string>("takes true or false");
+  }
   if (entry.key == "pool") {
     for (const std::string& text : entry.value.list()) handler.pools.push_back(word_from(text));
     if (handler.pools.empty()) return "takes the name of a pool, an array of names, or \"*\" for all pools";
@@ -72,7 +76,7 @@ std::optional<std::string> HandlerReader::set(Table& table, const TomlEntry& ent
     if (!handler.command.empty()) return "cannot be combined with command; set one of the two";
     return read_command(entry, handler.command);
   }
-  const auto near = suggest(entry.key, {"on", "command", "shell", "timeout", "pool"});
+  const auto near = suggest(entry.key, {"on", "command", "shell", "timeout", "repeat", "pool"});
   return "unknown key" +
          (near ? "; did you mean '" + *near + "'?" : std::string("; a handler has on, command (or shell) and timeout"));
 }
@@ -113,6 +117,7 @@ std::string handlers_text(const std::vector<Handler>& handlers) {
     for (const Trigger& trigger : handler.on) on.push_back(trigger.text());
     out += "\n[[handler]]\non = " + toml_array(on) + "\ncommand = " + toml_array(handler.command) +
            "\ntimeout = " + toml_quote(to_text(handler.timeout)) + "\n";
+    if (!handler.repeats) out += "repeat = false\n";
     if (!handler.pools.empty()) out += "pool = " + toml_array(handler.pools) + "\n";
   }
   return out;
@@ -120,12 +125,14 @@ std::string handlers_text(const std::vector<Handler>& handlers) {
 
 std::string_view handlers_doc() noexcept {
   return "Programs that the agent runs when something happens, a [[handler]] for each, 16 at most; scripts that were "
-         "written for Serf run unchanged. docs/reference/handlers.md describes what a program gets, and when events "
-         "are dropped. `on`: member-join, member-leave, member-failed, member-update, member-reap, user, user:NAME, * "
+         "written for Serf run unchanged. docs/reference/handlers.md describes what a program gets, and how events "
+         "wait. `on`: member-join, member-leave, member-failed, member-update, member-reap, user, user:NAME, * "
          "for all of these, quorum:NAME for events that no member can cause alone, message:NAME, state:PREFIX, "
          "call:NAME, view, "
          "leader, or any word that `quorumor events` prints. `command`: a program and its arguments; `shell` in its "
-         "place: a line for /bin/sh. `timeout`: after it the program is killed, from 100ms to 1h. `pool`: the pools "
+         "place: a line for /bin/sh. `timeout`: after it the program is killed, from 100ms to 1h. `repeat`: false if a "
+         "run that "
+         "a stop or a crash has interrupted must not start again, as for a reboot. `pool`: the pools "
          "whose events it gets, or \"*\"; by default the first. SIGHUP applies changes.";
 }
 

@@ -13,6 +13,7 @@
 #include "quorumor/version.h"
 #include "services/access/access.h"
 #include "services/admission/operations.h"
+#include "services/events/inbox_commands.h"
 #include "services/events/operations.h"
 #include "services/federation/operations.h"
 #include "services/keys/protection/protection_watch.h"
@@ -193,6 +194,7 @@ RuntimeOptions PoolNode::options_to_start() const {
   RuntimeOptions out = runtime_options(settings_, bootstrap_);
   out.release = release_;
   out.system_of = system_of_;
+  out.service_options.push_back(InboxOptions{.awaits_take = true});
   return out;
 }
 
@@ -413,11 +415,9 @@ void PoolNode::reload(const AgentSettings& now) {
   settings_.log_level = now.log_level;
   settings_.allow = now.allow;
   if (news.has_new_rules && runtime_) runtime_->call(SetAllowRules{settings_.allow});
-  if (news.has_new_rules && handlers_) handlers_->drop_refused();
   const bool have_moved = !std::ranges::equal(settings_.handlers, now.handlers, {}, &Handler::origin, &Handler::origin);
   settings_.handlers = now.handlers;
-  if ((news.has_new_handlers || have_moved) && handlers_) handlers_->replace(settings_.handlers);
-  if (news.has_new_rules && handlers_) handlers_->on_new_rules();
+  if ((news.has_new_rules || news.has_new_handlers || have_moved) && handlers_) handlers_->reload(settings_.handlers);
   settings_.health_checks = now.health_checks;
   if (news.has_new_checks && checks_) {
     checks_->replace(settings_.health_checks);
@@ -453,6 +453,7 @@ void PoolNode::begin_leave(const char* why) {
     end(kExitLeft);
     return hooks_.on_waiting();
   }
+  handlers_->expect_stop();
   if (runtime_->core().asks_for_term()) return end(kExitLeft);  // no member would hear its leave
   leave_timer_.expires_after(settings_.config.leave_linger + kLeaveSlack);
   leave_timer_.async_wait([this](boost::system::error_code error) {

@@ -13,10 +13,12 @@ ByteVector records_of(const PendingFile& file) {
   ByteVector out = encode_pending_handlers(file.handlers);
   const auto append = [&out](const ByteVector& record) { out.insert(out.end(), record.begin(), record.end()); };
   for (const auto& [number, payload] : file.payloads) append(encode_pending_payload(number, bytes_of(payload)));
-  for (const auto& [number, run] : file.runs) {
-    append(encode_pending_run(number, run.handler, run.event, run.payload));
-    if (run.is_done) append(encode_pending_done(number));
+  for (const auto& [number, item] : file.events) {
+    append(encode_pending_event(number, item.runs.begin()->first, item.event, item.payload));
+    for (const auto& [handler, attempts] : item.runs) append(encode_pending_mark(number, handler, attempts));
   }
+  for (const auto& [id, key] : file.keys) append(encode_pending_key(id, &key));
+  for (const auto& [identity, end] : file.finished) append(encode_pending_finished(identity, end));
   return out;
 }
 
@@ -31,7 +33,7 @@ FUZZ_TARGET(pending) {
   const auto file = decode_pending(kKey, bytes);
   if (!file) return;
   QUORUMOR_ASSERT(file->torn_bytes == 0 && file->handlers.size() <= Handler::kMost);
-  for (const auto& run : file->runs) {
+  for (const auto& run : file->events) {
     for (const std::string& variable : occasion_of(run.second.event, std::nullopt).environment) {
       QUORUMOR_ASSERT(variable.find('\0') == std::string::npos);
     }

@@ -50,7 +50,9 @@ struct Handler {
   Duration timeout = 30s;            // then the program is killed with its process group
   std::vector<std::string> pools{};  // names, or "*" for all; empty: the agent's first pool
   std::string origin{};              // such as "agent.toml:3", for the log; may be empty
+  bool repeats = true;               // a run for an event or a message that a stop or a crash has interrupted
 
+  std::uint8_t attempts_max() const noexcept { return repeats ? 3 : 1; }
   bool serves(std::string_view pool, bool is_first) const;
   bool wants(const Report& event, Vocabulary vocabulary = Vocabulary::both) const;
   // How closely its triggers name this call: from 1 for "*" over "query", "call" and "query:NAME" to 5 for "call:NAME".
@@ -58,7 +60,8 @@ struct Handler {
   int specificity(const Report& call) const;
   // A handler stays the same when it moves to another line or file.
   bool operator==(const Handler& other) const {
-    return on == other.on && command == other.command && timeout == other.timeout && pools == other.pools;
+    return on == other.on && command == other.command && timeout == other.timeout && pools == other.pools &&
+           repeats == other.repeats;
   }
 };
 

@@ -7,6 +7,7 @@
 #include "base/duration_text.h"
 #include "node/io/start_thread.h"
 #include "services/access/signatory.h"
+#include "services/state/state_change.h"
 
 #include <poll.h>
 #include <sys/eventfd.h>
@@ -45,9 +46,13 @@ std::string_view input_for(const Handler& handler, const Occasion& occasion) {
 // Waiting calls are limited by their callers' slots. They do not count here, and neither do the queries of other
 // members, or one member could fill the queue.
 bool is_full_for(const Lane& lane, const Report& event) {
-  if (event->kind == kCallNotice) return false;
+  if (event->kind == kCallNotice || backlog_of(event->kind) == Backlog::stored) return false;
   const std::size_t events = lane.queue.ordered().size();
-  if (event->kind != Delivery::Kind::query) return events - lane.topic_runs.size() >= HandlerRunner::kWaiting;
+  if (event->kind != Delivery::Kind::query) {
+    const auto is_notice = [](const Lane::Queue::Entry& one) { return !one.item.event.is_delivery(); };
+    return events >= HandlerRunner::kWaiting &&
+           std::ranges::count_if(lane.queue.ordered(), is_notice) >= std::ptrdiff_t{HandlerRunner::kWaiting};
+  }
   const auto is_query = [](const Lane::Waiting& one) { return one.event->kind == Delivery::Kind::query; };
   const std::size_t own = lane.queue.count_requests_of(event->id, is_query);
   return events + own >= HandlerRunner::kWaitingBeforeQuery ||
@@ -68,10 +73,24 @@ int keep_most_specific(std::vector<Lane*>& takers, const Report& call) {
   return most;
 }
 
-// Null if a handler that answers this call may still start.
+// Null if a handler that answers this query or call may still start. A query's time counts from its arrival, so that a
+// wrong clock cannot shorten it.
 const char* why_withdrawn(const Lane::Query& call) {
+  if (!call.served) return SteadyClock::now() >= call.deadline ? "the sender no longer waits" : nullptr;
   if (call.served->is_abandoned() || SteadyClock::now() >= call.deadline) return "the caller no longer waits";
   return call.not_run && call.served->is_withdrawn() ? "the agent leaves" : nullptr;
+}
+
+bool is_in_audience(const Lane& lane, const Occasion& occasion) {
+  if (!lane.handler.wants(occasion.event, occasion.vocabulary)) return false;
+  return occasion.audience == Audience::all ||
+         lane.is_new_to(occasion.event, occasion.vocabulary) == (occasion.audience == Audience::new_handlers);
+}
+
+Report key_deletion(const PendingKeyId& key) {
+  Delivery owner;
+  owner.id = key.first;
+  return state_key_event(owner, {key.second});
 }
 
 }  // namespace
@@ -91,8 +110,9 @@ struct HandlerRunner::Shared {
     std::unique_ptr<ChildProcess> process;
     SteadyClock::time_point began;
     Part part;
-    Payload payload;            // keeps its share of the budget
-    std::string source, facts;  // as in HandlerReport
+    Payload payload;             // keeps its share of the budget
+    std::string source, facts;   // as in HandlerReport
+    std::string if_interrupted;  // for the log: what becomes of a stored run
   };
 
   explicit Shared(Tell to_tell) : tell(std::move(to_tell)), wake(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {}
@@ -101,24 +121,32 @@ struct HandlerRunner::Shared {
   void loop();
   void start_what_waits();
   Lane* member_turn();
+  std::optional<Lane::Waiting> next_run(Lane& lane);
+  void put_back(Lane& lane) const;
   void start_one(const std::shared_ptr<Lane>& lane, const Handler& handler, const Job& job);
+  void close_journal_if_done();
   void report(HandlerReport out, const Part& part, std::string output = {});
   void skip(const std::string& what, const char* why, const Part& part);
-  void skip_calls(const char* (*why)(const Query& call));
+  void skip_requests(const char* (*why)(const Query& call));
   void add_followers(const Job& first);
   void release(Lane& lane);
-  void drop(Lane& lane, const char* why);
-  void forget(std::optional<std::uint64_t>& number) const {
-    if (number) journal->remove(*std::exchange(number, std::nullopt));
+  std::size_t drop(Lane& lane, const char* why);
+  void give_up_spent_runs(Lane& lane);
+  void forget(const Lane& lane, std::optional<std::uint64_t> number) const {
+    if (number) journal->mark(*number, lane.id, kRunDone);
   }
-  void configure(std::vector<Handler> handlers);
+  void forget_key_if_handled(const Lane::Topic& topic) const;
+  void match_keys() const;
+  bool configure(std::vector<Handler> handlers);
+  void enqueue_topic(const std::vector<Lane*>& takers, const Occasion& occasion);
   void enqueue(std::vector<Lane*>& takers, const Occasion& occasion, const std::shared_ptr<Query>& query);
+  bool offer(const Occasion& occasion, std::shared_ptr<ServedCall> served);
+  std::shared_ptr<Lane::Arrival> next_arrival(const std::vector<Lane*>& takers);
   void wait_for_news();
   bool look_after(Running& run);  // true: it has ended
   void notify() const noexcept { static_cast<void>(!::eventfd_write(wake.get(), 1)); }
   bool is_idle() const {
-    const auto has_work = [](const auto& lane) { return !lane->queue.empty() || lane->member_run || lane->is_running; };
-    return members.empty() && std::none_of(lanes.begin(), lanes.end(), has_work);
+    return members.empty() && stored_running == 0 && std::ranges::none_of(lanes, &Lane::has_work);
   }
 
   const Tell tell;
@@ -130,6 +158,11 @@ struct HandlerRunner::Shared {
   PayloadBudget budget;
   MemberQueue members;
   bool is_member_running = false;
+  std::uint64_t last_lane_id = 0, last_serial = 0;
+  std::size_t stored_running = 0;  // programs whose end the journal has to record
+  bool is_delaying = false;        // the journal's delay has been reported
+  bool expects_stop = false;
+  bool is_suspended = false;
   HandlerCounters counters;
   std::thread thread;
   bool stopping = false;
@@ -159,16 +192,26 @@ void HandlerRunner::Shared::loop() {
     start_what_waits();
     wait_for_news();
     std::erase_if(running, [this](Running& run) { return look_after(run); });
+    close_journal_if_done();
   }
   for (const Running& run : running) {
     run.process->stop();
     const std::lock_guard lock{mutex};
     report({.end = HandlerReport::End::failed,
-            .text = run.what + ": killed, because the agent ends",
+            .text = run.what + ": killed, because the agent ends" + run.if_interrupted,
             .facts = run.facts},
            run.part);
   }
   running.clear();  // which waits for them
+}
+
+// The next agent waits for the journal, so it does not stay open for the programs of other events.
+void HandlerRunner::Shared::close_journal_if_done() {
+  std::unique_lock lock{mutex};
+  if (!journal || !is_suspended || stored_running > 0) return;
+  lock.unlock();
+  const Fallible<void> closed = journal->close();
+  if (!closed) tell({HandlerReport::End::failed, "queue: finished runs may be repeated: " + closed.error().message});
 }
 
 // Reports the end of one run, with the answer if that is now known. Requires: `mutex` is held.
@@ -193,40 +236,81 @@ void HandlerRunner::Shared::report(HandlerReport out, const Part& part, std::str
 // The lane's program has ended, or did not start. Requires: `mutex` is held.
 void HandlerRunner::Shared::release(Lane& lane) {
   lane.is_running = false;
-  forget(lane.running_number);
+  if (lane.running_number) --stored_running;
+  forget(lane, std::exchange(lane.running_number, std::nullopt));
+  if (const auto topic = std::exchange(lane.running_topic, std::nullopt)) forget_key_if_handled(*topic);
   if (lane.ran_member_last) is_member_running = false;
   notify();
   idle.notify_all();
 }
 
 // Events that no program will be run for: one report names them, and whoever has sent a query gets an answer.
-// Requires: `mutex` is held, and the lane is not in `lanes`.
-void HandlerRunner::Shared::drop(Lane& lane, const char* why) {
+// Returns their number. Requires: `mutex` is held, and the lane is not in `lanes`.
+std::size_t HandlerRunner::Shared::drop(Lane& lane, const char* why) {
   std::deque<Job> lost;
-  forget(lane.running_number);
   lane.topic_runs.clear();
-  for (auto& entry : lane.queue.extract_all()) {
-    forget(entry.item.number);
-    lost.push_back(entry.item.to_job());
+  for (const Lane::Waiting& run : lane.extract_if([](Lane::Waiting& /*any*/) { return true; })) {
+    forget(lane, run.number);
+    lost.push_back(run.to_job());
   }
   if (lane.member_run) lost.push_back({*std::exchange(lane.member_run, std::nullopt)});
   for (const MemberQueue::Batch& batch : members.batches()) {
-    const auto takes_it = [&batch](const auto& other) { return MemberQueue::is_for(other->handler, batch); };
-    auto run = MemberQueue::run_for(lane.handler, batch);
+    const auto takes_it = [&batch](const auto& other) { return MemberQueue::is_for(other->handler, batch, other->id); };
+    auto run = MemberQueue::run_for(lane.handler, batch, lane.id);
     if (run && std::none_of(lanes.begin(), lanes.end(), takes_it)) lost.push_back({std::move(*run)});
   }
-  if (lost.empty()) return;
+  if (lost.empty()) return 0;
   RunCounts counts;
-  for (const auto& [occasion, query, is_follower] : lost) {
-    ++counts[occasion.description()];
-    if (query)
-      report({HandlerReport::End::failed, what_of(lane.handler, occasion) + ": not run, because " + why},
-             {query, is_follower});
+  for (const Job& job : lost) {
+    ++counts[job.occasion.description()];
+    if (job.query)
+      report({HandlerReport::End::failed, what_of(lane.handler, job.occasion) + ": not run, because " + why},
+             {job.query, job.is_follower});
   }
   counters.events_dropped += lost.size();
   tell({HandlerReport::End::failed, name_of(lane.handler) + ": " + std::to_string(lost.size()) +
                                         " waiting runs are dropped, because " + why + ": " +
                                         counted_runs_text(counts)});
+  return lost.size();
+}
+
+// Requires: `mutex` is held.
+void HandlerRunner::Shared::give_up_spent_runs(Lane& lane) {
+  const auto is_spent = [&lane](Lane::Waiting& run) { return run.attempts >= lane.handler.attempts_max(); };
+  for (const Lane::Waiting& run : lane.extract_if(is_spent)) {
+    const std::string why = lane.handler.repeats ? std::to_string(run.attempts) + " attempts were interrupted"
+                                                 : "it was interrupted, and the handler has `repeat = false`";
+    tell({.end = HandlerReport::End::failed,
+          .text = what_of(lane.handler, run.to_job().occasion) + ": given up, because " + why,
+          .log_key = "runs that handler " + std::to_string(lane.id) + " has given up",
+          .facts = run.event.is_delivery() ? use_facts(run.event.delivery(), Hashing::any_size) : ""});
+    ++counters.events_dropped;
+    forget(lane, run.number);
+  }
+}
+
+// The journal keeps a deleted key until the last handler has finished its deletion. Requires: `mutex` is held.
+void HandlerRunner::Shared::forget_key_if_handled(const Lane::Topic& topic) const {
+  const PendingKeyId key{std::get<NodeId>(topic), std::get<std::string>(topic)};
+  if (!journal || std::get<Event::Kind>(topic) != kStateNotice || !journal->is_key_deleted(key)) return;
+  const auto has_run = [&topic](const auto& lane) {
+    return lane->topic_runs.contains(topic) || lane->running_topic == topic;
+  };
+  if (std::ranges::none_of(lanes, has_run)) journal->forget_key(key);
+}
+
+// Each handler that wants a stored key may have seen it. Other keys are forgotten. Requires: `mutex` is held.
+void HandlerRunner::Shared::match_keys() const {
+  for (const PendingKeyId& key : journal->keys()) {
+    const Report deletion = key_deletion(key);
+    bool is_wanted = false;
+    for (const auto& lane : lanes) {
+      if (!lane->handler.wants(deletion)) continue;
+      lane->topics_seen.insert(topic_of(deletion));
+      is_wanted = true;
+    }
+    if (!is_wanted) journal->forget_key(key);
+  }
 }
 
 // The lane that runs the next member event, if one may start. Requires: `mutex` is held.
@@ -238,13 +322,39 @@ Lane* HandlerRunner::Shared::member_turn() {
     if (members.empty()) break;
     // The batch stays in the queue, where it can grow, until its first handler is free.
     const auto first = std::find_if(lanes.begin(), lanes.end(), [this](const auto& lane) {
-      return MemberQueue::is_for(lane->handler, members.batches().front());
+      return MemberQueue::is_for(lane->handler, members.batches().front(), lane->id);
     });
     if (first != lanes.end() && !(*first)->is_free_for_members()) break;
     const MemberQueue::Batch batch = members.take();
-    for (const auto& lane : lanes) lane->member_run = MemberQueue::run_for(lane->handler, batch);
+    for (const auto& lane : lanes) lane->member_run = MemberQueue::run_for(lane->handler, batch, lane->id);
   }
   return nullptr;
+}
+
+// Takes the lane's next run, and returns it once the journal has written what a restart needs to know of it.
+// Requires: `mutex` is held.
+std::optional<Lane::Waiting> HandlerRunner::Shared::next_run(Lane& lane) {
+  using Storage = EventJournal::Storage;
+  const auto is_delayed = [this](std::uint64_t number) { return journal->storage_of(number) == Storage::delayed; };
+  if (lane.starting && lane.starting->number && is_delayed(*lane.starting->number)) put_back(lane);
+  if (!lane.starting) {
+    lane.starting = lane.take(is_delayed);
+    if (!lane.starting) return std::nullopt;
+    const Lane::Waiting& run = *lane.starting;
+    if (run.number) journal->mark(*run.number, lane.id, static_cast<std::uint8_t>(run.attempts + 1));
+  }
+  const Lane::Waiting& run = *lane.starting;
+  if (run.number && journal->storage_of(*run.number) != Storage::written) return std::nullopt;
+  if (run.key_ticket != 0 && !journal->has_tried(run.key_ticket)) return std::nullopt;
+  return std::exchange(lane.starting, std::nullopt);
+}
+
+// Undoes the first step of `next_run`. Requires: `mutex` is held.
+void HandlerRunner::Shared::put_back(Lane& lane) const {
+  std::optional<Lane::Waiting> run = std::exchange(lane.starting, std::nullopt);
+  if (!run) return;
+  if (run->number) journal->mark(*run->number, lane.id, run->attempts);
+  lane.put_back(std::move(*run));
 }
 
 void HandlerRunner::Shared::start_what_waits() {
@@ -260,7 +370,9 @@ void HandlerRunner::Shared::start_what_waits() {
     for (const auto& lane : lanes) {
       const bool has_turn = lane.get() == turn;
       if (lane->is_running) continue;
-      const std::optional<Lane::Waiting> next = has_turn ? std::nullopt : lane->take();
+      const bool was_free = lane->is_free_for_members();
+      const std::optional<Lane::Waiting> next = has_turn ? std::nullopt : next_run(*lane);
+      if (!was_free && !next && lane->is_free_for_members()) notify();  // its runs are delayed
       if (!has_turn && !next) continue;
       lane->is_running = true;
       lane->ran_member_last = has_turn;
@@ -270,6 +382,16 @@ void HandlerRunner::Shared::start_what_waits() {
       } else {
         due.push_back({lane, lane->handler, next->to_job()});
         lane->running_number = next->number;
+        if (next->number) ++stored_running;
+      }
+    }
+    if (journal) {
+      journal->write_soon();  // one write for new events, ended runs and the next attempts
+      const std::string reason = journal->delay_reason();
+      if (!std::exchange(is_delaying, !reason.empty()) && is_delaying) {
+        tell({.end = HandlerReport::End::failed,
+              .text = "queue: events and messages wait, because " + reason,
+              .log_key = "queue"});
       }
     }
     idle.notify_all();  // the last batches may have been for a handler that is gone
@@ -277,17 +399,17 @@ void HandlerRunner::Shared::start_what_waits() {
   for (const Due& one : due) start_one(one.lane, one.handler, one.job);
 }
 
-// A withdrawn call is no failure of the handler, so it has its own limit in the log. Requires: `mutex` is held.
+// A withdrawn request is no failure of the handler, so it has its own limit in the log. Requires: `mutex` is held.
 void HandlerRunner::Shared::skip(const std::string& what, const char* why, const Part& part) {
   ++counters.events_dropped;
-  report({.end = HandlerReport::End::failed, .text = what + ": not run, because " + why, .log_key = "skipped calls"},
+  report({.end = HandlerReport::End::failed, .text = what + ": not run, because " + why, .log_key = "skipped requests"},
          part);
 }
 
-// Skips the waiting calls for which `why` gives a reason. Followers stay. Requires: `mutex` is held.
-void HandlerRunner::Shared::skip_calls(const char* (*why)(const Query& call)) {
+// Skips the waiting queries and calls for which `why` gives a reason. Followers stay. Requires: `mutex` is held.
+void HandlerRunner::Shared::skip_requests(const char* (*why)(const Query& call)) {
   const auto is_skipped = [why](const Lane::Waiting& one) {
-    return one.query && one.query->served && !one.is_follower && why(*one.query) != nullptr;
+    return one.query && !one.is_follower && why(*one.query) != nullptr;
   };
   for (const auto& lane : lanes) {
     for (const auto& entry : lane->queue.extract_requests_if(is_skipped)) {
@@ -303,9 +425,12 @@ void HandlerRunner::Shared::add_followers(const Job& first) {
   for (const auto& lane : lanes) {
     const int specificity = lane->handler.specificity(call.event);
     if (specificity == 0 || specificity >= first.query->specificity) continue;
-    if (std::ranges::count(first.query->answering, lane->id) > 0) continue;
-    lane->add(
-        {.event = call.event, .own_environment = call.own_environment, .query = first.query, .is_follower = true});
+    if (std::ranges::count(first.arrival->lanes, lane->id) > 0) continue;
+    lane->add({.event = call.event,
+               .own_environment = call.own_environment,
+               .query = first.query,
+               .is_follower = true,
+               .arrival = next_arrival({})});
     ++first.query->runs_left;
     notify();
   }
@@ -314,15 +439,17 @@ void HandlerRunner::Shared::add_followers(const Job& first) {
 void HandlerRunner::Shared::start_one(const std::shared_ptr<Lane>& lane, const Handler& handler, const Job& job) {
   std::string what = what_of(handler, job.occasion);
   const Part part{job.query, job.is_follower};
-  if (job.query && job.query->served && !job.is_follower) {
+  if (job.query && !job.is_follower) {
     const std::lock_guard lock{mutex};
     if (const char* const why = why_withdrawn(*job.query)) {
       skip(what, why, part);
       return release(*lane);
     }
-    if (std::exchange(job.query->not_run, std::nullopt)) add_followers(job);
+    if (job.query->served && std::exchange(job.query->not_run, std::nullopt)) add_followers(job);
   }
   std::vector<std::string> environment = job.occasion.environment;
+  environment.push_back("QUORUMOR_ATTEMPT=" + std::to_string(job.attempt));
+  if (job.attempt > 1) what += " (attempt " + std::to_string(job.attempt) + ")";
   if (const auto& own = job.occasion.own_environment) environment.insert(environment.end(), own->begin(), own->end());
   const Launch launch{.command = handler.command,
                       .environment = std::move(environment),
@@ -347,14 +474,16 @@ void HandlerRunner::Shared::start_one(const std::shared_ptr<Lane>& lane, const H
     return release(*lane);
   }
   ++counters.runs;
+  const char* const fate =
+      job.attempt < handler.attempts_max() ? "; it runs again after the next start" : "; it is given up";
   running.push_back({lane, handler.timeout, std::move(what), std::move(process).value(), SteadyClock::now(), part,
-                     event.large(), std::move(source), std::move(facts)});
+                     event.large(), std::move(source), std::move(facts), lane->running_number ? fate : ""});
 }
 
 void HandlerRunner::Shared::wait_for_news() {
   std::vector<pollfd> watched{{wake.get(), POLLIN, 0}};
   for (const Running& run : running) std::ranges::copy(run.process->sources(), std::back_inserter(watched));
-  ::poll(watched.data(), watched.size(), -1);
+  ::poll(watched.data(), watched.size(), is_delaying ? static_cast<int>(EventJournal::kRetryPause.count()) : -1);
   eventfd_t ignored = 0;
   static_cast<void>(!::eventfd_read(wake.get(), &ignored));
 }
@@ -374,6 +503,13 @@ bool HandlerRunner::Shared::look_after(Running& run) {
   using End = HandlerReport::End;
   const End end = is_well ? End::done : has_timed_out ? End::timed_out : End::failed;
   const std::lock_guard lock{mutex};
+  // A shell exits with 128 plus the signal that has ended its command.
+  if (expects_stop && !has_timed_out && process.exit_code() > 128) {
+    if (std::exchange(run.lane->running_number, std::nullopt)) --stored_running;
+    run.lane->running_topic.reset();
+    run.lane->is_held = !is_suspended;  // no later event may pass it
+    text += run.if_interrupted;
+  }
   report({.end = end,
           .text = std::move(text),
           .log_key = log_key_of(*run.lane, end),
@@ -387,26 +523,62 @@ bool HandlerRunner::Shared::look_after(Running& run) {
   return true;
 }
 
-// Requires: `mutex` is held.
-void HandlerRunner::Shared::configure(std::vector<Handler> handlers) {
-  const Lanes gone = inherit_lanes(lanes, std::move(handlers));
-  if (journal) journal->set_handlers(handlers_to_store(lanes));
-  for (const auto& lane : gone) drop(*lane, "the handler is no longer configured for them");
+// Returns true if it has dropped a run. Requires: `mutex` is held.
+bool HandlerRunner::Shared::configure(std::vector<Handler> handlers) {
+  for (const auto& lane : lanes) put_back(*lane);
+  const Inheritance inheritance = inherit_lanes(lanes, std::move(handlers), last_lane_id);
+  std::size_t dropped = 0;
+  for (const auto& lane : inheritance.dropped) dropped += drop(*lane, "the handler is no longer configured for them");
+  for (const Inheritance::Mark& move : inheritance.moves) journal->mark(move.number, move.handler, move.attempts);
+  Event join;
+  join.kind = Event::Kind::member_alive;
+  for (const auto& lane : lanes) {
+    give_up_spent_runs(*lane);
+    if (!lane->is_new_to(join, Vocabulary::serf)) continue;
+    members.skip_joins_for(lane->id);
+    if (lane->member_run && MemberQueue::is_join_or_update(*lane->member_run)) lane->member_run.reset();
+  }
+  if (journal) {
+    journal->set_handlers(handlers_to_store(lanes));
+    match_keys();
+    journal->write_soon();
+  }
   notify();  // the turn may have passed to another handler
+  return dropped > 0;
+}
+
+std::shared_ptr<Lane::Arrival> HandlerRunner::Shared::next_arrival(const std::vector<Lane*>& takers) {
+  auto out = std::make_shared<Lane::Arrival>(Lane::Arrival{++last_serial});
+  for (const Lane* const lane : takers) out->lanes.push_back(lane->id);
+  return out;
+}
+
+// These runs need no room (lane.h), and the core holds their values anyway. Requires: `mutex` is held.
+void HandlerRunner::Shared::enqueue_topic(const std::vector<Lane*>& takers, const Occasion& occasion) {
+  const Report& event = occasion.event;
+  Lane::Waiting run{.event = event, .own_environment = occasion.own_environment, .arrival = next_arrival(takers)};
+  if (journal && event->kind == kStateNotice && !takers.empty()) {
+    if (event.large()) {
+      run.key_ticket = journal->set_key({event->id, event.topic()}, {event->name, occasion.mark});
+    } else {
+      journal->delete_key({event->id, event.topic()});
+    }
+  }
+  for (Lane* const lane : takers) lane->add(run);
+  if (!event.large()) forget_key_if_handled(topic_of(event));
 }
 
 // Removes from `takers` the lanes that have no room. Requires: `mutex` is held.
 void HandlerRunner::Shared::enqueue(std::vector<Lane*>& takers, const Occasion& occasion,
                                     const std::shared_ptr<Query>& query) {
   Report event = occasion.event;
-  if (backlog_of(event->kind) ==
-      Backlog::newest_by_topic) {  // needs no room: see lane.h; the core holds the value anyway
-    for (Lane* const lane : takers) lane->add({event, occasion.own_environment});
-    return;
-  }
-  std::erase_if(takers, [&event](const Lane* lane) { return is_full_for(*lane, event); });
+  const Backlog backlog = backlog_of(event->kind);
+  if (backlog == Backlog::newest_by_topic) return enqueue_topic(takers, occasion);
+  const auto is_full = [&event](const Lane* lane) { return is_full_for(*lane, event); };
+  if (query && std::ranges::any_of(takers, is_full)) skip_requests(why_withdrawn);
+  std::erase_if(takers, is_full);
   if (takers.empty()) return;
-  if (!budget.has_room(event->id, event.large())) {
+  if (query && !budget.has_room(event->id, event.large())) {
     tell({HandlerReport::End::failed, "queue: " + occasion.name() + ":" + event.topic() + " of " + event->name +
                                           " is dropped, because that member's waiting payloads would exceed its share "
                                           "of " +
@@ -414,18 +586,46 @@ void HandlerRunner::Shared::enqueue(std::vector<Lane*>& takers, const Occasion& 
                                           " MiB; make the handlers faster, or send less"});
     return takers.clear();
   }
-  if (event.is_delivery()) event.delivery().large = budget.charge(event->id, event.large());
-  std::optional<std::uint64_t> number;
-  if (journal && backlog_of(event->kind) == Backlog::stored) {
-    std::vector<std::uint64_t> ids;
-    for (const Lane* const lane : takers) ids.push_back(lane->id);
-    number = journal->add(ids, event.delivery());
-    if (!number) takers.clear();
+  if (query) event.delivery().large = budget.charge(event->id, event.large());
+  Lane::Waiting run{event, occasion.own_environment, query, std::nullopt, /*is_follower=*/false, next_arrival(takers)};
+  if (journal && backlog == Backlog::stored) run.number = journal->add(run.arrival->lanes, event);
+  for (Lane* const lane : takers) lane->add(run);
+}
+
+// Requires: `mutex` is held.
+bool HandlerRunner::Shared::offer(const Occasion& occasion, std::shared_ptr<ServedCall> served) {
+  std::vector<Lane*> takers;
+  for (const auto& lane : lanes) {
+    if (is_in_audience(*lane, occasion)) takers.push_back(lane.get());
   }
-  for (Lane* const lane : takers) {
-    lane->add({event, occasion.own_environment, query, number});
-    if (number) ++*number;
+  if (!occasion.event.is_delivery() && backlog_of(occasion.event->kind) == Backlog::stored) {
+    // A waiting notice about the same member stands for this one too, which bounds these runs.
+    std::erase_if(takers, [&](const Lane* lane) { return lane->has_waiting(EventJournal::source_of(occasion.event)); });
   }
+  const int specificity = served ? keep_most_specific(takers, occasion.event) : 0;
+  const std::size_t wanted = takers.size();
+  if (!occasion.is_about_member) {
+    std::shared_ptr<Lane::Query> query;
+    if (is_request(occasion.event->kind)) {
+      const Delivery& asked = occasion.event.delivery();
+      query = std::make_shared<Lane::Query>(Lane::Query{asked, QueryAnswer(wanted, asked.kind == kCallNotice),
+                                                        SteadyClock::now() + asked.ttl, CallEnding::not_sent,
+                                                        std::move(served), specificity, wanted});
+    }
+    enqueue(takers, occasion, query);
+    for (std::size_t i = takers.size(); query && i < wanted; ++i) query->answer.on_end(false, {});  // these had no room
+  } else if (wanted > 0) {
+    Occasion line = occasion;
+    for (const auto& lane : lanes) {
+      if (line.audience != Audience::all && !is_in_audience(*lane, line)) line.not_for.push_back(lane->id);
+    }
+    if (!members.add(line)) takers.clear();
+  }
+  counters.events_dropped += wanted - takers.size();
+  if (takers.empty()) return false;
+  start_thread();
+  notify();
+  return true;
 }
 
 HandlerRunner::HandlerRunner(Tell tell) : shared_(std::make_unique<Shared>(std::move(tell))) {}
@@ -442,14 +642,16 @@ void HandlerRunner::drop_refused(FunctionRef<bool(Delivery&)> admits) {
   const std::lock_guard lock{shared_->mutex};
   for (const auto& lane : shared_->lanes) {
     Lane refused;
+    refused.id = lane->id;
     refused.handler = lane->handler;
     const auto is_refused = [&admits](Lane::Waiting& waiting) {
       if (!waiting.event.is_delivery()) return false;
       Delivery& event = waiting.event.delivery();
       return signatures_of(event) != nullptr && !admits(event);
     };
-    for (auto& entry : lane->queue.extract_if(is_refused)) {
-      Lane::Waiting& waiting = entry.item;
+    shared_->put_back(*lane);
+    for (Lane::Waiting& waiting : lane->extract_if(is_refused)) {
+      if (waiting.number) shared_->journal->refuse(*waiting.number);
       if (waiting.query && waiting.query->not_run) waiting.query->not_run = CallEnding::refused;
       refused.queue.push_ordered(std::move(waiting));
     }
@@ -460,20 +662,17 @@ void HandlerRunner::drop_refused(FunctionRef<bool(Delivery&)> admits) {
   shared_->notify();
 }
 
-void HandlerRunner::resume(std::shared_ptr<EventJournal> journal, PendingFile stored, const SharedEnvironment& own) {
+bool HandlerRunner::resume(std::shared_ptr<EventJournal> journal, PendingFile stored, const SharedEnvironment& own) {
   const std::lock_guard lock{shared_->mutex};
   std::vector<Handler> handlers;
   for (const auto& lane : shared_->lanes) handlers.push_back(lane->handler);
   shared_->journal = std::move(journal);
-  std::map<Payload, Payload> charged;  // several runs may share a payload
-  for (auto& entry : stored.runs) {
-    Payload& payload = entry.second.event.large;
-    if (!charged.contains(payload)) charged[payload] = shared_->budget.charge(entry.second.event.id, payload);
-    payload = charged[payload];
-  }
-  shared_->lanes = stored_lanes(std::move(stored), own);
-  shared_->configure(std::move(handlers));
+  shared_->journal->watch([shared = shared_.get()] { shared->notify(); });
+  shared_->last_lane_id = 0;
+  shared_->lanes = stored_lanes(std::move(stored), own, shared_->last_lane_id, shared_->last_serial);
+  const bool has_dropped = shared_->configure(std::move(handlers));
   if (!shared_->is_idle()) shared_->start_thread();
+  return has_dropped;
 }
 
 void HandlerRunner::release_stored() {
@@ -482,21 +681,35 @@ void HandlerRunner::release_stored() {
   shared_->notify();
 }
 
+void HandlerRunner::expect_stop() {
+  const std::lock_guard lock{shared_->mutex};
+  shared_->expects_stop = true;
+}
+
 Fallible<std::size_t> HandlerRunner::suspend() {
   std::unique_lock lock{shared_->mutex};
-  shared_->skip_calls([](const Lane::Query& call) { return call.not_run ? "the agent ends" : nullptr; });
-  std::size_t kept = 0;
+  if (std::exchange(shared_->is_suspended, true)) return 0;
+  shared_->expects_stop = true;
+  shared_->skip_requests(
+      [](const Lane::Query& call) { return call.served && call.not_run ? "the agent ends" : nullptr; });
+  std::vector<std::uint64_t> kept;
   for (const auto& lane : shared_->lanes) {
-    shared_->forget(lane->running_number);
+    shared_->put_back(*lane);
     lane->is_held = false;
-    kept += lane->queue.extract_if([](const Lane::Waiting& waiting) { return waiting.number.has_value(); }).size();
+    for (const auto& run : lane->extract_if([](Lane::Waiting& one) { return one.number.has_value(); }))
+      kept.push_back(*run.number);
   }
   const std::shared_ptr<EventJournal> journal = shared_->journal;
   shared_->notify();  // member events may have the next turn now
   lock.unlock();
-  const Fallible<void> closed = journal ? journal->close() : success();
-  if (!closed) return fail(std::to_string(kept) + " waiting runs may be lost: " + closed.error().message);
-  return kept;
+  if (!journal) return 0;
+  const Fallible<void> written = journal->flush();
+  shared_->close_journal_if_done();
+  if (!written) return fail("finished runs may be repeated: " + written.error().message);
+  const auto is_stored = [&journal](std::uint64_t number) {
+    return journal->storage_of(number) == EventJournal::Storage::written;
+  };
+  return static_cast<std::size_t>(std::ranges::count_if(kept, is_stored));
 }
 
 bool HandlerRunner::is_wanted(const Report& event) const {
@@ -505,20 +718,10 @@ bool HandlerRunner::is_wanted(const Report& event) const {
                      [&event](const auto& lane) { return lane->handler.wants(event); });
 }
 
-bool HandlerRunner::has_room(const Delivery& message, std::size_t count) const {
-  const Report report = message;
+bool HandlerRunner::is_new(const Report& event) const {
   const std::lock_guard lock{shared_->mutex};
-  std::size_t takers = 0;
-  for (const auto& lane : shared_->lanes) {
-    if (!lane->handler.wants(report)) continue;
-    const std::size_t ahead =
-        lane->queue.has_requests_of(message.id) ? lane->queue.size() : lane->queue.ordered().size();
-    if (ahead - lane->topic_runs.size() + count > kWaiting) return false;
-    ++takers;
-  }
-  if (takers == 0) return true;
-  return shared_->budget.has_room(message.id, message.large, count) &&
-         (!shared_->journal || shared_->journal->has_room(takers, message, count));
+  return std::ranges::any_of(shared_->lanes,
+                             [&event](const auto& lane) { return lane->is_new_to(event, Vocabulary::both); });
 }
 
 bool HandlerRunner::is_backed_up() const {
@@ -528,37 +731,18 @@ bool HandlerRunner::is_backed_up() const {
 
 bool HandlerRunner::offer(const Occasion& occasion, std::shared_ptr<ServedCall> served) {
   const std::lock_guard lock{shared_->mutex};
-  std::vector<Lane*> takers;
-  for (const auto& lane : shared_->lanes) {
-    if (lane->handler.wants(occasion.event, occasion.vocabulary)) takers.push_back(lane.get());
-  }
-  const int specificity = served ? keep_most_specific(takers, occasion.event) : 0;
-  const std::size_t wanted = takers.size();
-  if (!occasion.is_about_member) {
-    std::shared_ptr<Lane::Query> query;
-    if (is_request(occasion.event->kind)) {
-      const Delivery& asked = occasion.event.delivery();
-      query = std::make_shared<Lane::Query>(Lane::Query{asked, QueryAnswer(wanted, asked.kind == kCallNotice),
-                                                        SteadyClock::now() + asked.ttl, CallEnding::not_sent,
-                                                        std::move(served), specificity, wanted});
-      for (const Lane* const lane : takers) query->answering.push_back(lane->id);
-    }
-    shared_->enqueue(takers, occasion, query);
-    for (std::size_t i = takers.size(); query && i < wanted; ++i) query->answer.on_end(false, {});  // these had no room
-  } else if (wanted > 0 && !shared_->members.add(occasion)) {
-    takers.clear();
-  }
-  shared_->counters.events_dropped += wanted - takers.size();
-  if (takers.empty()) return false;
-  shared_->start_thread();
-  shared_->notify();
-  return true;
+  return shared_->offer(occasion, std::move(served));
+}
+
+void HandlerRunner::offer_together(const std::vector<Occasion>& occasions) {
+  const std::lock_guard lock{shared_->mutex};
+  for (const Occasion& occasion : occasions) shared_->offer(occasion, nullptr);
 }
 
 void HandlerRunner::on_calls_changed(WatchCalls::Change change) {
   const std::lock_guard lock{shared_->mutex};
   shared_->notify();
-  if (change == WatchCalls::Change::withdrawn) shared_->skip_calls(why_withdrawn);
+  if (change == WatchCalls::Change::withdrawn) shared_->skip_requests(why_withdrawn);
 }
 
 HandlerCounters HandlerRunner::counters() const {
@@ -576,7 +760,14 @@ void HandlerRunner::finish(Duration patience) {
   static_cast<void>(suspend());  // a caller that wants the result has called it before
   if (thread.joinable()) thread.join();
   lock.lock();
-  for (const auto& lane : std::exchange(shared_->lanes, {})) shared_->drop(*lane, "the agent ends");
+  shared_->stored_running = 0;  // the killed runs stay in the journal
+  lock.unlock();
+  shared_->close_journal_if_done();
+  lock.lock();
+  for (const auto& lane : std::exchange(shared_->lanes, {})) {
+    shared_->put_back(*lane);
+    shared_->drop(*lane, "the agent ends");
+  }
   shared_->members = {};
 }
 

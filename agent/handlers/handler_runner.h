@@ -3,10 +3,13 @@
 // handlers, in the order of the configuration. Other events wait only for their own handler, where calls and queries
 // take turns by sender (base/fair_queue.h).
 //
-// Bounds: the member queue (member_queue.h), and kWaiting other events for each handler, about 1 KiB each, plus their
-// large payloads (payload_budget.h). Overflow is dropped and counted. Runs for member state are bounded by the number
-// of keys instead (lane.h). Of a program's output the last kOutputKept bytes are reported. A running program has a copy
-// of its input, and a query's program collects up to 16 MiB of output.
+// A run for a user event or a message starts only after the journal has written its attempt (event_journal.h). If a
+// stop or a crash interrupts it, the next process starts it again, until Handler::attempts_max.
+//
+// Bounds: the journal limits user events and messages, and the number of keys limits runs for member state (lane.h).
+// Neither is ever dropped. Beyond the member queue (member_queue.h) and kWaiting other notices for each handler,
+// overflow is dropped and counted. Of a program's output the last kOutputKept bytes are reported. A running program has
+// a copy of its input, and a query's program collects up to 16 MiB of output.
 //
 // The answer to a query is both output streams, as in Serf. The answer to a call is standard output, and after a
 // failure standard error too. An answer is private, so a report's `output` never repeats it.
@@ -42,7 +45,7 @@ struct HandlerReport {
 class HandlerRunner {
  public:
   static constexpr std::size_t kOutputKept = ProgramOutput::kTailKept;
-  static constexpr std::size_t kWaiting = 16'384;  // a node that returns gets its whole backlog of events at once
+  static constexpr std::size_t kWaiting = 16'384;
   static constexpr std::size_t kWaitingBeforeQuery = 64;  // events and own queries; behind more, a query fails at once
 
   // Called on the runner's thread, and by the methods that drop runs; must not call this object.
@@ -53,28 +56,32 @@ class HandlerRunner {
   HandlerRunner(const HandlerRunner&) = delete;
   HandlerRunner& operator=(const HandlerRunner&) = delete;
 
-  // Handlers that stay, or have a successor (lane.h), keep their queues. Programs of those that go may end as they
-  // would have; what waits for them is dropped, and reported.
+  // The waiting runs go to the new handlers (lane.h). Those that no handler takes are dropped, and reported. Running
+  // programs continue.
   void replace(std::vector<Handler> handlers);
   // Drops and reports the waiting events, queries and messages that `admits` refuses. It may change their senders.
   void drop_refused(FunctionRef<bool(Delivery&)> admits);
   // Queues the runs that `journal` has loaded, and keeps user events and messages in it from now on until their
-  // programs end. Requires: called after the first `replace` and before the first `offer`.
-  void resume(std::shared_ptr<EventJournal> journal, PendingFile stored, const SharedEnvironment& own);
+  // programs end. Gives up those that have no attempt left. Returns true if it has dropped others, for lack of a
+  // handler. Requires: called after the first `replace` and before the first `offer`.
+  bool resume(std::shared_ptr<EventJournal> journal, PendingFile stored, const SharedEnvironment& own);
   // Starts the runs of `resume`. Until then, their handlers run only for member events.
   void release_stored();
-  // Leaves the waiting user events and messages to the next process, closes the journal, and returns their number.
-  // Blocks for the last write. A run that has started counts as done: otherwise a handler that restarts the agent would
-  // do so forever. Calls that have not started are dropped.
+  // From now on, a program that a signal ends counts as interrupted: the machine's shutdown may stop it too.
+  void expect_stop();
+  // Leaves the waiting user events and messages to the next process, and returns their number. Blocks for a write. The
+  // journal closes when the last of its running programs ends. Calls that have not started are dropped.
   Fallible<std::size_t> suspend();
   // Never blocks. Starts the thread with the first event that a handler wants. False: no handler has room for it.
-  // Requires: `served` is set exactly for a call.
+  // A user event or a message always has room, and the journal confirms it. Requires: `served` is set exactly for a
+  // call.
   bool offer(const Occasion& occasion, std::shared_ptr<ServedCall> served = nullptr);
+  // No run starts in between, so member events of one kind become one run.
+  void offer_together(const std::vector<Occasion>& occasions);
   void on_calls_changed(WatchCalls::Change change);
   bool is_wanted(const Report& event) const;
-  // True if each handler that wants the message can queue it `count` times.
-  bool has_room(const Delivery& message, std::size_t count) const;
-  bool is_backed_up() const;  // see MemberQueue
+  bool is_new(const Report& event) const;  // to a handler that wants it (Audience)
+  bool is_backed_up() const;               // see MemberQueue
   HandlerCounters counters() const;
   bool is_idle() const;  // no program runs, and no event waits
   // Waits until every program has ended and no event waits, for `patience` at most; then stops those that run. Reports

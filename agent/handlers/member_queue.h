@@ -43,15 +43,30 @@ class MemberQueue {
     return out;
   }
 
-  static bool is_for(const Handler& handler, const Batch& batch) {
-    const auto is_wanted = [&handler](const Occasion& line) { return handler.wants(line.event, line.vocabulary); };
-    return std::any_of(batch.begin(), batch.end(), is_wanted);
+  // The handler is about to get the present members, which replace the waiting joins and updates.
+  void skip_joins_for(std::uint64_t id) {
+    for (Batch& batch : batches_) {
+      for (Occasion& line : batch) {
+        if (is_join_or_update(line)) line.not_for.push_back(id);
+      }
+    }
+  }
+  static bool is_join_or_update(const Occasion& line) {
+    return line.vocabulary != Vocabulary::own && (line.name() == "member-join" || line.name() == "member-update");
+  }
+
+  // In these three, `id` is that of the handler's lane.
+  static bool is_for(const Handler& handler, const Occasion& line, std::uint64_t id) {
+    return handler.wants(line.event, line.vocabulary) && std::ranges::count(line.not_for, id) == 0;
+  }
+  static bool is_for(const Handler& handler, const Batch& batch, std::uint64_t id) {
+    return std::ranges::any_of(batch, [&](const Occasion& line) { return is_for(handler, line, id); });
   }
   // One run with all lines of the batch that the handler wants; empty if it wants none.
-  static std::optional<Occasion> run_for(const Handler& handler, const Batch& batch) {
+  static std::optional<Occasion> run_for(const Handler& handler, const Batch& batch, std::uint64_t id) {
     std::optional<Occasion> out;
     for (const Occasion& line : batch) {
-      if (!handler.wants(line.event, line.vocabulary)) continue;
+      if (!is_for(handler, line, id)) continue;
       if (out) {
         out->input += line.input;
       } else {

@@ -71,6 +71,14 @@ std::vector<MemberRoster::Change> MemberRoster::update(const Table& table) {
   return out;
 }
 
+std::vector<MemberRoster::Change> MemberRoster::joins() const {
+  std::vector<Change> out;
+  for (const auto& [name, told] : told_) {
+    if (told.is_up) out.insert(told.is_self ? out.begin() : out.end(), {EventKind::member_alive, told.member});
+  }
+  return out;
+}
+
 void MemberRoster::compare(const Present& present, std::vector<Change>& out) {
   const MemberView& view = present.view;
   auto entry = told_.find(view.name);
@@ -84,6 +92,7 @@ void MemberRoster::compare(const Present& present, std::vector<Change>& out) {
   if (entry == told_.end()) entry = told_.emplace(view.name, Told{}).first;
   Told& told = entry->second;
   told.id = view.id;
+  told.is_self = view.self;
   const bool is_proven = has_proven_claim(view);
   const bool keeps_address = told.is_up && !view.self && std::ranges::count(*view.endpoints, told.endpoint) > 0 &&
                              (told.is_proven || !is_proven);

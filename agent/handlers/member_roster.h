@@ -40,6 +40,8 @@ class MemberRoster {
   void on_notice(const Event& notice);
   // The changes since the last update. Departures come first, so a new member can take over an address.
   std::vector<Change> update(const Table& table);
+  // A join for each member that was up at the last update, beginning with this node.
+  std::vector<Change> joins() const;
   // The last update saw a member that may join without a further notice: it is unconfirmed or has no address yet.
   bool expects_join() const noexcept { return expects_join_; }
 
@@ -48,6 +50,7 @@ class MemberRoster {
   using Present = PresentMember;
   struct Told {
     bool is_up = false;
+    bool is_self = false;
     NodeId id{};
     HandlerMember member;
     ByteVector metadata;

@@ -74,9 +74,9 @@ Occasion occasion_of(const Report& event, const std::optional<HandlerMember>& me
     out.environment.push_back("QUORUMOR_ORIGIN_POOL=" + delivery.origin_pool);
     out.environment.push_back("QUORUMOR_GATEWAY=" + delivery.gateway);
     out.environment.push_back("QUORUMOR_ZONE=" + delivery.zone);
-    if (event->kind == kCallNotice) {
-      out.environment.push_back("QUORUMOR_DEADLINE=" + std::to_string(unix_millis(delivery.sent_at + delivery.ttl)));
-    }
+    const std::string end = std::to_string(unix_millis(delivery.sent_at + delivery.ttl));
+    if (event->kind == kCallNotice) out.environment.push_back("QUORUMOR_DEADLINE=" + end);
+    if (!is_query) out.environment.push_back("QUORUMOR_EXPIRES=" + end);
     if (!out.input.empty() && out.input.back() != '\n') out.input += '\n';
   } else if (notice != nullptr && notice->fill_input != nullptr) {
     notice->fill_input(event, {out.environment, out.input});

@@ -10,6 +10,8 @@
 //  * QUORUMOR_FROM, QUORUMOR_FROM_ID: the sender of the user event, query or message, or the owner of the state
 //  * QUORUMOR_FROM_ROLES, QUORUMOR_FROM_ZONE: from that member's credential; the roles have commas between them
 //  * QUORUMOR_DEADLINE: only for a call: when its caller stops waiting (ms since 1970)
+//  * QUORUMOR_EXPIRES: only for a user event: the end of its TTL (ms since 1970)
+//  * QUORUMOR_ATTEMPT: 1, or 2 or 3 if a stop or a crash has interrupted this run before
 //  * QUORUMOR_MESSAGE: the name of a message
 //  * QUORUMOR_STATE_KEY, QUORUMOR_STATE_CHANGE: a key of member state, and "set" or "delete"
 //  * QUORUMOR_PAYLOAD_SIZE: the bytes of the payload or value, without the newline that standard input may add
@@ -28,6 +30,7 @@
 
 #include "agent/handlers/handler.h"
 #include "membership/parts/stats.h"
+#include "services/state/state_mark.h"
 #include "wire/tags.h"
 
 #include <map>
@@ -38,6 +41,10 @@ namespace quorumor {
 
 using SharedEnvironment = std::shared_ptr<const std::vector<std::string>>;
 
+// After a reload, an occasion is *new* to a handler if the handler is new, has a new command, or did not want it
+// before.
+enum class Audience : std::uint8_t { all, new_handlers, other_handlers };
+
 struct Occasion {
   Report event;                          // by which triggers match
   std::vector<std::string> environment;  // "NAME=VALUE"
@@ -45,6 +52,9 @@ struct Occasion {
   std::string input;                     // empty if the event has a shared payload
   bool is_about_member = false;          // it goes through the member queue (member_queue.h)
   Vocabulary vocabulary = Vocabulary::both;
+  Audience audience = Audience::all;
+  std::vector<std::uint64_t> not_for;  // in the member queue: the ids of handlers that skip it
+  StateMark mark;                      // for a key of member state
 
   std::string name() const;         // the word in SERF_EVENT
   std::string description() const;  // for the log: "user:deploy from n2"

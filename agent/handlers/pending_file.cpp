@@ -8,6 +8,7 @@
 #include "services/access/allow_rules.h"
 #include "services/access/signatory.h"
 #include "services/messages/operations.h"
+#include "services/state/state_image.h"
 #include "wire/event_names.h"
 #include "wire/records.h"
 
@@ -15,6 +16,7 @@ namespace quorumor {
 namespace {
 
 constexpr std::size_t kFixedFieldsMost = 128;  // bytes of a record, without its names and payload
+constexpr std::size_t kNoticeReasonMax = 1024;
 
 enum class Record : std::uint8_t {
   handler = 1,
@@ -24,7 +26,12 @@ enum class Record : std::uint8_t {
   data_run = 5,
   route = 6,
   senders = 7,
-  signatures = 8
+  signatures = 8,
+  mark = 9,
+  no_handlers = 10,
+  key = 11,
+  finished = 12,
+  notice = 13
 };
 
 template <class Write>
@@ -141,19 +148,61 @@ void append_signatures(ByteVector& out, std::uint64_t number, const Signatures& 
 }
 
 // The fields that record 5 adds to a run.
-bool read_data(Reader& r, const PendingFile& file, PendingRun& run) {
-  if (r.u8() != 0) run.event.kind = kMessageNotice;
+bool read_data(Reader& r, const PendingFile& file, PendingEvent& run) {
+  Delivery& event = run.event.delivery();
+  if (r.u8() != 0) event.kind = kMessageNotice;
   run.payload = r.u64();
   const Digest root = r.array<sizeof(Digest)>();
   if (run.payload == 0) return true;
   const auto payload = file.payloads.find(run.payload);
   if (payload == file.payloads.end()) return false;
-  run.event.large = payload->second;
-  run.event.manifest = {static_cast<std::uint32_t>(payload->second->size()), root};
-  return run.event.payload.empty();
+  event.large = payload->second;
+  event.manifest = {static_cast<std::uint32_t>(payload->second->size()), root};
+  return event.payload.empty();
 }
 
-bool read_record(Reader& r, PendingFile& out) {
+bool read_notice(Reader& r, std::uint64_t number, PendingFile& out) {
+  const std::uint64_t handler = r.u64();
+  Event notice;
+  notice.kind = static_cast<Event::Kind>(r.u8());
+  notice.id = r.array<16>();
+  if (!read_name(r, notice.name)) return false;
+  notice.reason = as_text(r.bytes16());
+  const bool is_data = notice.kind == Delivery::Kind::user_event || notice.kind == kMessageNotice;
+  if (is_data || backlog_of(notice.kind) != Backlog::stored) return false;
+  if (notice.reason.size() > kNoticeReasonMax || notice.reason.find('\0') != std::string::npos) return false;
+  return out.events.emplace(number, PendingEvent{notice, {{handler, 0}}}).second;
+}
+
+ByteVector encode_notice(std::uint64_t number, std::uint64_t handler, const Event& notice) {
+  ByteVector out;
+  append_record(out, Record::notice, kMemberNameMax + notice.reason.size(), [&](Writer& w) {
+    w.u64(number);
+    w.u64(handler);
+    w.u8(static_cast<std::uint8_t>(notice.kind));
+    w.raw(notice.id);
+    w.bytes8(as_bytes(is_valid_member_name(notice.name) ? notice.name : to_hex(notice.id)));
+    w.bytes16(as_bytes(std::string_view(notice.reason).substr(0, kNoticeReasonMax)));
+  });
+  return out;
+}
+
+// Null if the file has no event or message with this number.
+Delivery* find_delivery(PendingFile& file, std::uint64_t number) {
+  const auto found = file.events.find(number);
+  return found != file.events.end() && found->second.event.is_delivery() ? &found->second.event.delivery() : nullptr;
+}
+
+bool read_state_key(Reader& r, std::uint64_t version, PendingFile& out) {
+  const StateMark mark{Generation{r.u64()}, version, Serial{r.u64()}, r.array<32>()};
+  const PendingKeyId id{r.array<16>(), std::string(as_text(r.bytes8()))};
+  const std::uint8_t status = r.u8();
+  if (!is_state_key(id.second) || status > 2) return false;
+  out.keys.erase(id);
+  return status == 0 || read_name(r, (out.keys[id] = {"", mark, status == 2}).owner_name);
+}
+
+bool read_record(Reader& r, bool& is_first_version, PendingFile& out) {
   const auto kind = static_cast<Record>(r.u8());
   const std::uint64_t number = r.u64();
   switch (kind) {
@@ -163,10 +212,13 @@ bool read_record(Reader& r, PendingFile& out) {
     }
     case Record::run:
     case Record::data_run: {
-      PendingRun run;
-      run.handler = r.u64();
-      if (!read_event(r, run.event) || (kind == Record::data_run && !read_data(r, out, run))) return false;
-      return out.runs.emplace(number, std::move(run)).second;
+      PendingEvent run{Delivery{}};
+      run.runs[r.u64()] = 0;
+      if (is_first_version) {  // the other handlers had items of their own, if they wanted this event
+        for (const auto& handler : out.handlers) run.runs.try_emplace(handler.first, kRunDone);
+      }
+      if (!read_event(r, run.event.delivery()) || (kind == Record::data_run && !read_data(r, out, run))) return false;
+      return out.events.emplace(number, std::move(run)).second;
     }
     case Record::payload: {
       const Bytes bytes = r.raw(r.u32());
@@ -174,27 +226,46 @@ bool read_record(Reader& r, PendingFile& out) {
       return out.payloads.emplace(number, make_payload(bytes)).second;
     }
     case Record::route: {
-      const auto run = out.runs.find(number);
-      if (run == out.runs.end()) return false;
-      Delivery& event = run->second.event;
-      for (std::string* const name : {&event.zone, &event.origin_pool, &event.gateway}) {
+      Delivery* const event = find_delivery(out, number);
+      if (event == nullptr) return false;
+      for (std::string* const name : {&event->zone, &event->origin_pool, &event->gateway}) {
         if (!read_name(r, *name) && !name->empty()) return false;
       }
-      event.senders.front().pool = event.origin_pool;
+      event->senders.front().pool = event->origin_pool;
       return true;
     }
     case Record::senders: {
-      const auto run = out.runs.find(number);
-      return run != out.runs.end() && read_senders(r, run->second.event);
+      Delivery* const event = find_delivery(out, number);
+      return event != nullptr && read_senders(r, *event);
     }
     case Record::signatures: {
-      const auto run = out.runs.find(number);
-      return run != out.runs.end() && read_signatures(r, run->second.event);
+      Delivery* const event = find_delivery(out, number);
+      return event != nullptr && read_signatures(r, *event);
     }
     case Record::done: {
-      const auto run = out.runs.find(number);
-      if (run != out.runs.end()) run->second.is_done = true;
-      return run != out.runs.end();
+      const auto run = out.events.find(number);
+      if (run == out.events.end()) return false;
+      for (auto& entry : run->second.runs) entry.second = kRunDone;
+      return true;
+    }
+    case Record::mark: {
+      const std::uint64_t handler = r.u64();
+      const std::uint8_t attempts = r.u8();
+      const auto run = out.events.find(number);  // a rewrite may have removed it
+      if (run != out.events.end()) run->second.runs[handler] = attempts;
+      return true;
+    }
+    case Record::no_handlers:
+      out.handlers.clear();
+      is_first_version = false;
+      return true;
+    case Record::notice: return read_notice(r, number, out);
+    case Record::key: return read_state_key(r, number, out);
+    case Record::finished: {
+      const auto end = static_cast<std::int64_t>(
+          std::min<std::uint64_t>(number, static_cast<std::uint64_t>(unix_millis(kRecordTimeMax))));
+      out.finished.emplace_back(r.array<sizeof(Digest)>(), wall_from_millis(end));
+      return true;
     }
   }
   return false;
@@ -216,6 +287,10 @@ std::optional<ByteVector> open_frame(const AeadKey& key, Bytes& file) {
 
 }  // namespace
 
+std::size_t open_runs(const PendingRuns& runs) {
+  return static_cast<std::size_t>(std::ranges::count_if(runs, [](const auto& run) { return run.second != kRunDone; }));
+}
+
 HandlerKey key_of(const Handler& handler) {
   std::string triggers;
   for (const Trigger& trigger : handler.on) triggers += trigger.text() + '\0';
@@ -227,6 +302,7 @@ HandlerKey key_of(const Handler& handler) {
 
 ByteVector encode_pending_handlers(const PendingHandlers& handlers) {
   ByteVector out;
+  append_record(out, Record::no_handlers, 0, [](Writer& w) { w.u64(0); });
   for (const auto& entry : handlers) {
     const std::string program = entry.second.program.substr(0, 255);
     append_record(out, Record::handler, program.size(), [&](Writer& w) {
@@ -239,8 +315,10 @@ ByteVector encode_pending_handlers(const PendingHandlers& handlers) {
   return out;
 }
 
-ByteVector encode_pending_run(std::uint64_t number, std::uint64_t handler, const Delivery& event,
-                              std::uint64_t payload) {
+ByteVector encode_pending_event(std::uint64_t number, std::uint64_t handler, const Report& report,
+                                std::uint64_t payload) {
+  if (!report.is_delivery()) return encode_notice(number, handler, report.notice());
+  const Delivery& event = report.delivery();
   const bool is_message = event.kind == kMessageNotice;
   const Record kind = is_message || payload != 0 ? Record::data_run : Record::run;
   ByteVector out;
@@ -280,9 +358,39 @@ ByteVector encode_pending_payload(std::uint64_t number, Bytes payload) {
   return out;
 }
 
-ByteVector encode_pending_done(std::uint64_t number) {
+ByteVector encode_pending_mark(std::uint64_t number, std::uint64_t handler, std::uint8_t attempts) {
   ByteVector out;
-  append_record(out, Record::done, 0, [number](Writer& w) { w.u64(number); });
+  append_record(out, Record::mark, 0, [&](Writer& w) {
+    w.u64(number);
+    w.u64(handler);
+    w.u8(attempts);
+  });
+  return out;
+}
+
+ByteVector encode_pending_key(const PendingKeyId& id, const PendingKey* key) {
+  const StateMark mark = key != nullptr ? key->mark : StateMark{};
+  ByteVector out;
+  append_record(out, Record::key, id.second.size() + kMemberNameMax, [&](Writer& w) {
+    w.u64(mark.version);
+    w.u64(mark.generation.value);
+    w.u64(mark.serial.value);
+    w.raw(mark.signer);
+    w.raw(id.first);
+    w.bytes8(as_bytes(id.second));
+    if (key == nullptr) return w.u8(0);
+    w.u8(key->is_deleted ? 2 : 1);
+    w.bytes8(as_bytes(key->owner_name));
+  });
+  return out;
+}
+
+ByteVector encode_pending_finished(const Digest& identity, WallTime end) {
+  ByteVector out;
+  append_record(out, Record::finished, 0, [&](Writer& w) {
+    w.i64(unix_millis(end));
+    w.raw(identity);
+  });
   return out;
 }
 
@@ -308,9 +416,10 @@ ByteVector seal_pending_frame(const AeadKey& key, Bytes records, Rng& rng) {
 std::optional<PendingFile> decode_pending(const AeadKey& key, Bytes file) {
   PendingFile out;
   Bytes left = file;
+  bool is_first_version = true;
   while (const auto records = open_frame(key, left)) {
     for (Reader r(*records); r.left() > 0;) {
-      if (!read_record(r, out) || r.failed()) return std::nullopt;
+      if (!read_record(r, is_first_version, out) || r.failed()) return std::nullopt;
     }
   }
   if (left.size() == file.size()) return std::nullopt;

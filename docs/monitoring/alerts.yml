@@ -158,7 +158,7 @@ groups:
         expr: increase(quorumor_handler_events_dropped_total[10m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "A handler of {{ $labels.instance }} is too slow for the events that it wants"
+          summary: "A handler of {{ $labels.instance }} has not run for an event; the log there says why"
       - alert: QuorumorHandlerFailed
         expr: increase(quorumor_handler_failures_total[10m]) > 0
         labels: {severity: warning}

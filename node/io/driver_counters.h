@@ -25,7 +25,7 @@ namespace quorumor {
   ONE(runs, "Programs that handlers have started.") \
   ONE(failures, "Programs that did not start, or ended with an error.") \
   ONE(timeouts, "Programs that were killed after their time limit.") \
-  ONE(events_dropped, "Events dropped because a handler's queue was full.")
+  ONE(events_dropped, "Runs of handlers that were given up, or dropped before they started.")
 // clang-format on
 
 struct DriverCounters {

@@ -41,6 +41,7 @@ NoticeType missed_notice_type() {
           .text =
               "Events of this member can no longer be delivered here. The reason starts with `perhaps` if the node "
               "cannot know. At most one notice for each member in 10 s.",
+          .backlog = Backlog::stored,
           .fill_input = fill_input};
 }
 

@@ -40,7 +40,7 @@ struct NoticeTrigger {
 // What happens to the runs that wait for a slow handler.
 enum class Backlog : std::uint8_t {
   bounded,          // new ones are dropped when the queue is full
-  stored,           // the same, and they survive a restart; only for notices that agent/handlers/pending_file.h knows
+  stored,           // none is dropped, and they survive a restart (agent/handlers/event_journal.h)
   newest_few,       // the oldest one is skipped
   newest_by_topic,  // one for each member and topic, with the newest `large`; a null `large` deletes the topic
   member            // merged with other changes of the same member; the input is a line about that member

@@ -100,6 +100,28 @@ std::vector<StateView> MemberStates::views(std::string_view member, std::string_
   return views;
 }
 
+bool MemberStates::is_deleted(const NodeId& owner, std::string_view key, const StateMark& mark) const {
+  if (owner == s_.id()) return s_.self->superseded || !own_.image().find(key);
+  if (s_.verdicts.is_evicted(owner, mark.signer, mark.serial)) return true;
+  const Member* const member = s_.table.find(owner);
+  if (member == nullptr) return s_.floors.find(owner) != nullptr;
+  const auto& credential = member->credential->credential;
+  const bool has_new_key = credential.serial > mark.serial && credential.identity != mark.signer;
+  if (member->state == MemberState::evicted || member->superseded || has_new_key) return true;
+  const StateStore::Held* const held = store_.find(owner);
+  return held != nullptr && held->rank >= StateRank{mark.generation, mark.version} && !held->image.find(key);
+}
+
+StateMark ReadStateMark::read(const Services& services) const {
+  const StateStore::Held* const held = services.get<MemberStates>().store().find(owner);
+  if (held == nullptr) return {};
+  return {held->head.generation, held->head.version, held->head.serial, held->signer};
+}
+
+bool ReadIsKeyDeleted::read(const Services& services) const {
+  return services.get<MemberStates>().is_deleted(owner, key, mark);
+}
+
 Fallible<void> MemberStates::set_checks(const CheckResults& results) {
   const auto is_valid = [](const auto& result) { return is_check_name(result.first); };
   if (results.size() > kChecksMax || !std::ranges::all_of(results, is_valid)) {

@@ -30,6 +30,7 @@
 #include "services/state/member_checks.h"
 #include "services/state/own_state.h"
 #include "services/state/state_change.h"
+#include "services/state/state_mark.h"
 #include "services/state/state_pulls.h"
 #include "services/state/state_repair.h"
 #include "services/state/state_server.h"
@@ -50,6 +51,7 @@ class MemberStates final : public Service {
   Fallible<void> change(std::span<const StateChange> changes, Ticket ticket = kNoTicket);
   Fallible<void> check(std::span<const StateChange> changes) const;  // a dry run of `change`
   std::vector<StateView> views(std::string_view member, std::string_view prefix) const;
+  bool is_deleted(const NodeId& owner, std::string_view key, const StateMark& mark) const;  // see ReadIsKeyDeleted
   // See SetChecks and ReadChecks.
   Fallible<void> set_checks(const CheckResults& results);
   CheckResults checks(const NodeId& member) const;
@@ -93,7 +95,7 @@ class MemberStates final : public Service {
   void review_access(const Member& owner);
   void end_answer(const NodeId& peer, bool is_complete = false);
 
-  Needs<ReadsClock, ReadsSelf, ReadsTable, ReadsLeaving, UsesQuotas, UsesOutputs> s_;
+  Needs<ReadsClock, ReadsSelf, ReadsTable, ReadsFloors, ReadsVerdicts, ReadsLeaving, UsesQuotas, UsesOutputs> s_;
   Channel budget_;  // the rate limit for each owner's heads
   Broadcast& broadcast_;
   const Access& access_;

@@ -8,6 +8,8 @@
 #include "services/messages/operations.h"
 
 #include <algorithm>
+#include <ctime>
+#include <mutex>
 #include <thread>
 
 using namespace quorumor;
@@ -26,21 +28,33 @@ Delivery event(std::uint64_t sequence, const char* topic = "deploy") {
   Delivery out = user_news(topic, std::to_string(sequence).c_str());
   out.sequence = Sequence{sequence};
   out.ttl = 60s;
+  out.inbox_number = sequence;
   return out;
 }
 
 struct Opened {
+  std::mutex mutex;
+  std::vector<std::uint64_t> confirmed;  // read after a flush
   EventJournal journal;
   std::string note;
   PendingFile stored;
 
   explicit Opened(const fs::path& file, unsigned char seed = 1)
-      : journal(file, identity(seed)), stored(journal.load(note).value()) {}
+      : journal(file, identity(seed), [this](const auto& items) { on_confirmed(items); }),
+        stored(journal.load(note).value()) {}
+  void on_confirmed(const std::vector<EventJournal::Confirmation>& items) {
+    const std::lock_guard lock{mutex};
+    for (const auto& item : items) confirmed.push_back(item.inbox_number);
+  }
+  // One for each unfinished run.
   PayloadList payloads() const {
     PayloadList out;
-    for (const auto& run : stored.runs) out.emplace_back(as_text(run.second.event.data()));
+    for (const auto& [number, item] : stored.events) {
+      out.insert(out.end(), open_runs(item.runs), std::string(as_text(item.event.delivery().data())));
+    }
     return out;
   }
+  const Delivery& first_event() const { return stored.events.begin()->second.event.delivery(); }
 };
 
 struct Disk {
@@ -50,6 +64,7 @@ struct Disk {
   EventJournal& journal = first.journal;
 
   Disk() { journal.set_handlers({{1, {{7, 8}, "sh"}}}); }
+  void finish(std::uint64_t number, std::uint64_t handler = 1) { journal.mark(number, handler, kRunDone); }
   fs::path crash() {
     REQUIRE(journal.flush().has_value());
     fs::copy_file(file, folder / "copy", fs::copy_options::overwrite_existing);
@@ -64,7 +79,7 @@ struct Process {
   HandlerRunner runner{[this](const HandlerReport& report) { reports.push_back(report.text); }};
 
   Process(const fs::path& file, std::vector<Handler> handlers)
-      : journal(std::make_shared<EventJournal>(file, identity())) {
+      : journal(std::make_shared<EventJournal>(file, identity(), [](const auto& /*items*/) {})) {
     std::string note;
     runner.replace(std::move(handlers));
     runner.resume(journal, journal->load(note).value(), nullptr);
@@ -114,11 +129,11 @@ TEST_CASE("journal: unfinished runs return in order, with all that a handler see
   disk.journal.add({1}, signed_by_two);
   disk.crash();  // later changes are appended
   disk.journal.add({1}, event(3));
-  disk.journal.remove(first.value());
+  disk.finish(first);
   const Opened next(disk.crash());
   CHECK(next.note.empty());
   REQUIRE(next.payloads() == PayloadList{"2", "3"});
-  const Delivery& loaded = next.stored.runs.begin()->second.event;
+  const Delivery& loaded = next.first_event();
   CHECK(loaded.needs_quorum);
   CHECK(occasion_of(loaded, std::nullopt).environment == occasion_of(signed_by_two, std::nullopt).environment);
   CHECK(next.stored.handlers.at(1).key == HandlerKey{7, 8});
@@ -152,7 +167,7 @@ TEST_CASE("journal: a damaged file, or that of another node, is set aside") {
   for (const bool is_foreign : {false, true}) {
     const fs::path copy = disk.crash();
     std::string bytes = test::slurp(copy);
-    if (!is_foreign) bytes.back() ^= 1;
+    if (!is_foreign) bytes[kPendingFrameOverhead] ^= 1;
     test::spill(copy, bytes);
     const Opened next(copy, is_foreign ? 2 : 1);
     CHECK(next.payloads().empty());
@@ -169,7 +184,7 @@ TEST_CASE("journal: events that the core delivers again after a crash are recogn
   disk.journal.add({1}, event(2));
   disk.journal.add({1}, agreed);
   disk.crash();
-  disk.journal.remove(done.value());
+  disk.finish(done);
   const Opened next(disk.crash());
   CHECK(next.journal.is_repeat(event(1)));
   CHECK(next.journal.is_repeat(event(2)));
@@ -188,37 +203,135 @@ TEST_CASE("journal: the file stays small, and is deleted with its last run") {
   const auto kept = disk.journal.add({1}, event(0));
   Delivery large = event(1);
   large.payload.resize(limits::kEventPayload);
-  for (int i = 0; i < 1000; ++i) disk.journal.remove(disk.journal.add({1}, large).value());
+  for (int i = 0; i < 1000; ++i) {
+    const std::uint64_t number = disk.journal.add({1}, large);
+    if (i % 10 == 0) REQUIRE(disk.journal.flush().has_value());
+    disk.finish(number);
+  }
+  const std::uint64_t big = disk.journal.add({1}, large_news("file", std::string(1 << 20, 'x')));
+  CHECK(fs::file_size(disk.crash()) > 1 << 20);
+  disk.finish(big);
   CHECK(fs::file_size(disk.crash()) < 2 * EventJournal::kObsoleteBytesLeast);
   CHECK(Opened(disk.crash()).payloads() == PayloadList{"0"});
-  disk.journal.remove(kept.value());
+  disk.finish(kept);
   CHECK(disk.journal.close().has_value());
-  CHECK_FALSE(disk.journal.add({1}, large));
   CHECK_FALSE(fs::exists(disk.file));
 }
 
-TEST_CASE("journal: a full disk fails the flush and loses nothing") {
+TEST_CASE("journal: a finished event is recognized until its TTL ends, also after a rewrite and a stop") {
+  Disk disk;
+  Delivery live = event(1);
+  live.sent_at = WallTime{std::chrono::seconds{std::time(nullptr)}};
+  live.ttl = 1h;
+  for (const Delivery& one : {live, event(2)}) disk.finish(disk.journal.add({1}, one));
+  REQUIRE(disk.journal.close().has_value());
+  const Opened next(disk.file);
+  CHECK(next.journal.is_repeat(live));
+  CHECK_FALSE(next.journal.is_repeat(event(2)));
+}
+
+TEST_CASE("journal: a failed write confirms nothing, loses nothing, and causes no rewrite") {
+  using Storage = EventJournal::Storage;
   Disk disk;
   disk.journal.add({1}, event(1));
   disk.crash();
+  fs::create_hard_link(disk.file, disk.folder / "before");
+  const std::uint64_t second = disk.journal.add({1}, event(2));
+  CHECK(disk.journal.storage_of(second) == Storage::queued);
   {
     const test::FileSizeLimit full(fs::file_size(disk.file) + 10);
-    disk.journal.add({1}, event(2));
     test::check_message(test::message_of(disk.journal.flush()), {"cannot write", disk.file.string()});
   }
+  CHECK(disk.journal.storage_of(second) == Storage::delayed);
+  CHECK(disk.first.confirmed == std::vector<std::uint64_t>{1});
+  disk.crash();  // the first write after a failure is a smaller one
   CHECK(Opened(disk.crash()).payloads() == PayloadList{"1", "2"});
+  CHECK(disk.first.confirmed == std::vector<std::uint64_t>{1, 2});
+  CHECK(disk.journal.delay_reason().empty());
+  CHECK(fs::equivalent(disk.file, disk.folder / "before"));
 }
 
-TEST_CASE("journal: after a stop, each handler continues with the first event that it has not started") {
+TEST_CASE("journal: a sender over its share waits in order, and delays no other sender") {
+  Disk disk;
+  constexpr std::uint64_t kShare = EventJournal::kEventsMax / 2;
+  for (std::uint64_t i = 1; i <= kShare + 2; ++i) disk.journal.add({1}, event(i));
+  REQUIRE(disk.journal.flush().has_value());
+  CHECK(disk.first.confirmed.size() == kShare);
+  test::check_message(disk.journal.delay_reason(), {"share"});
+  Delivery other = event(99'999);
+  other.id[0] = std::byte{2};
+  disk.journal.add({1}, other);
+  REQUIRE(disk.journal.flush().has_value());
+  CHECK(disk.first.confirmed.back() == 99'999);
+  for (std::uint64_t number = 1; number <= 2; ++number) disk.finish(number);
+  REQUIRE(disk.journal.flush().has_value());
+  CHECK(disk.first.confirmed.back() == kShare + 1);
+  CHECK(disk.journal.storage_of(kShare + 2) == EventJournal::Storage::delayed);
+}
+
+TEST_CASE("journal: the next agent waits until the last one has closed it") {
+  Disk disk;
+  REQUIRE(disk.journal.lock(Duration{}).has_value());
+  Opened next(disk.file);
+  test::check_message(test::message_of(next.journal.lock(Duration{})), {"still runs a handler"});
+  REQUIRE(disk.journal.close().has_value());
+  CHECK(next.journal.lock(Duration{}).has_value());
+}
+
+TEST_CASE("journal: a key of member state stays until it is forgotten") {
+  Disk disk;
+  const StateMark mark{Generation{2}, 3, Serial{4}, identity().public_key()};
+  for (const char* key : {"kept", "deleted", "forgotten"}) disk.journal.set_key({NodeId{}, key}, {"n1", mark});
+  disk.crash();
+  disk.journal.delete_key({NodeId{}, "deleted"});
+  disk.journal.forget_key({NodeId{}, "forgotten"});
+  REQUIRE(disk.journal.flush().has_value());
+  for (const bool is_rewritten : {false, true}) {
+    if (is_rewritten) REQUIRE(disk.journal.close().has_value());
+    const Opened next(disk.file);
+    REQUIRE(next.stored.keys.size() == 2);
+    CHECK(next.stored.keys.at({NodeId{}, "kept"}).mark == mark);
+    CHECK_FALSE(next.journal.is_key_deleted({NodeId{}, "kept"}));
+    CHECK(next.journal.is_key_deleted({NodeId{}, "deleted"}));
+  }
+}
+
+TEST_CASE("journal: after a stop, each handler repeats the event that was running, and continues") {
   const JournalNode node;
   const std::vector handlers{node.handler({"user"}, "a"), node.handler({"user:other"}, "b")};
   node.stop_with(handlers, {event(1), event(2, "other"), event(3), event(4, "other")});
   Process next(node.file, handlers);
   next.offer(event(5, "other"));
   next.runner.finish(30s);
-  CHECK(node.log("a") == "2\n3\n4\n5\n");
-  CHECK(node.log("b") == "4\n5\n");
+  CHECK(node.log("a") == "1\n2\n3\n4\n5\n");
+  CHECK(node.log("b") == "2\n4\n5\n");
   CHECK_FALSE(fs::exists(node.file));
+}
+
+TEST_CASE("journal: a run is given up after its last attempt, and the next run starts") {
+  for (const bool repeats : {true, false}) {
+    const JournalNode node;
+    Handler handler = node.handler({"user"}, "a");
+    handler.repeats = repeats;
+    node.stop_with({handler}, {event(1), event(2)});
+    for (int again = 0; repeats && again < 2; ++again) node.stop_with({handler}, {});
+    Process next(node.file, {handler});
+    next.runner.finish(30s);
+    CHECK(node.log("a") == "2\n");
+    CHECK(test::contains(next.reports.front(), "user:deploy from n2: given up"));
+    CHECK(next.runner.counters().events_dropped == 1);
+  }
+}
+
+TEST_CASE("journal: a program that a signal ends counts as interrupted only during a stop") {
+  for (const bool is_stopping : {true, false}) {
+    const JournalNode node;
+    Process process(node.file, {{{parse_trigger("user").value()}, {"/bin/sh", "-c", "kill $$"}, 30s}});
+    if (is_stopping) process.runner.expect_stop();
+    process.offer(event(1));
+    process.runner.finish(30s);
+    CHECK(Opened(node.file).payloads().size() == (is_stopping ? 1 : 0));
+  }
 }
 
 TEST_CASE("journal: a crash repeats the running event, and no finished one") {
@@ -232,7 +345,7 @@ TEST_CASE("journal: a crash repeats the running event, and no finished one") {
   CHECK(Opened(node.folder / "copy").payloads() == PayloadList{"2", "3"});
 }
 
-TEST_CASE("journal: an edited handler inherits the stored runs that it still wants") {
+TEST_CASE("journal: stored runs go to the handlers that now match") {
   struct Row {
     std::vector<const char*> on;
     const char* log;
@@ -240,11 +353,11 @@ TEST_CASE("journal: an edited handler inherits the stored runs that it still wan
     std::uint64_t dropped;
   };
   const Row rows[] = {
-      {{"user"}, "b", "2\n3\n", 0},          // another command
-      {{"user", "dead"}, "a", "2\n3\n", 0},  // more triggers
-      {{"user:other"}, "a", "3\n", 1},       // fewer events
-      {{"quorum"}, "a", "", 2},              // no stored event may bypass the quorum
-      {{"*"}, "b", "", 2},                   // another handler
+      {{"user"}, "b", "1\n2\n3\n", 0},          // another command
+      {{"user", "dead"}, "a", "1\n2\n3\n", 0},  // more triggers
+      {{"user:other"}, "a", "3\n", 2},          // fewer events
+      {{"quorum"}, "a", "", 3},                 // no stored event may bypass the quorum
+      {{"*"}, "b", "1\n2\n3\n", 0},             // another handler
   };
   for (const Row& row : rows) {
     CAPTURE(row.on.back());
@@ -277,7 +390,20 @@ TEST_CASE("journal: it follows a reload, and holds neither queries nor member ev
   }
   Process next(node.file, {node.handler({"user"}, "a")});
   next.runner.finish(30s);
-  CHECK(node.log("a") == "2\n");
+  CHECK(node.log("a") == "1\n2\n");
+}
+
+TEST_CASE("journal: the runs of two removed handlers merge in order, and none gets an event twice") {
+  const JournalNode node;
+  node.stop_with({node.handler({"user:a", "user:both"}, "a"), node.handler({"user:b", "user:both"}, "b")},
+                 {event(1, "a"), event(2, "b"), event(3, "both"), event(4, "a")});
+  const Handler merged = node.handler({"user"}, "c");
+  test::spill(node.folder / "hang-c", "");
+  node.stop_with({merged}, {});  // the journal has to follow
+  fs::remove(node.folder / "hang-c");
+  Process next(node.file, {merged});
+  next.runner.finish(30s);
+  CHECK(node.log("c") == "1\n2\n3\n4\n");
 }
 
 TEST_CASE("journal: a torn file has all runs of an event, or none") {
@@ -291,14 +417,14 @@ TEST_CASE("journal: a torn file has all runs of an event, or none") {
   disk.journal.set_handlers(handlers);
   constexpr std::uint64_t kEvents = 20;
   for (std::uint64_t i = 0; i < kEvents; ++i) {
-    REQUIRE(disk.journal.add(ids, event(i)));
+    disk.journal.add(ids, event(i));
     REQUIRE(disk.journal.flush().has_value());
   }
   const fs::path copy = disk.crash();
-  CHECK(Opened(copy).stored.runs.size() == kEvents * ids.size());
+  CHECK(Opened(copy).payloads().size() == kEvents * ids.size());
   while (fs::exists(copy) && fs::file_size(copy) > 100) {
     fs::resize_file(copy, fs::file_size(copy) - 100);
-    CHECK(Opened(copy).stored.runs.size() % ids.size() == 0);
+    CHECK(Opened(copy).payloads().size() % ids.size() == 0);
   }
 }
 
@@ -312,22 +438,16 @@ TEST_CASE("journal: a large payload is written once, stays in place for small ev
   const auto first = disk.journal.add({1, 2}, large_news("file", bytes));
   const fs::path copy = disk.crash();
   CHECK(fs::file_size(copy) < kSize + 1000);
-  {
-    Opened next(copy);
-    CHECK(next.payloads() == PayloadList{"1", bytes, bytes});
-    REQUIRE(next.journal.close().has_value());  // a rewrite
-  }
-  CHECK(fs::file_size(copy) < kSize + 1000);
   CHECK(Opened(copy).payloads() == PayloadList{"1", bytes, bytes});
   fs::resize_file(disk.crash(), kSize / 2);
   CHECK(Opened(copy).payloads() == PayloadList{"1"});
 
   fs::create_hard_link(disk.file, disk.folder / "before");
-  for (int i = 0; i < 1000; ++i) disk.journal.remove(disk.journal.add({1}, event(2)).value());
-  disk.journal.remove(first.value());
+  for (int i = 0; i < 1000; ++i) disk.finish(disk.journal.add({1}, event(2)));
+  disk.finish(first);
   CHECK(Opened(disk.crash()).payloads() == PayloadList{"1", bytes});
   CHECK(fs::equivalent(disk.file, disk.folder / "before"));
-  disk.journal.remove(first.value() + 1);
+  disk.finish(first, 2);
   CHECK(fs::file_size(disk.crash()) < 1000);
 }
 
@@ -361,8 +481,8 @@ TEST_CASE("journal: messages and large payloads wait across a stop") {
                             large_news("file", bytes + "y")});
   Process next(node.file, handlers);
   next.runner.finish(30s);
-  CHECK(node.log("a") == "3" + bytes);
-  CHECK(node.log("b") == bytes + "y");
+  CHECK(node.log("a") == "13" + bytes);
+  CHECK(node.log("b") == "2\n" + bytes + "y");
   CHECK_FALSE(fs::exists(node.file));
 }
 
@@ -372,10 +492,10 @@ TEST_CASE("a stored event keeps its zone, its pool and its gateway") {
   forwarded.zone = "eu";
   forwarded.origin_pool = "dc2";
   forwarded.gateway = "g1";
-  REQUIRE(disk.journal.add({1}, forwarded).has_value());
+  disk.journal.add({1}, forwarded);
   const Opened after(disk.crash());
-  REQUIRE(after.stored.runs.size() == 1);
-  const Occasion o = occasion_of(after.stored.runs.begin()->second.event, std::nullopt);
+  REQUIRE(after.stored.events.size() == 1);
+  const Occasion o = occasion_of(after.first_event(), std::nullopt);
   for (const char* variable : {"QUORUMOR_ZONE=eu", "QUORUMOR_ORIGIN_POOL=dc2", "QUORUMOR_GATEWAY=g1"}) {
     CHECK(std::count(o.environment.begin(), o.environment.end(), variable) == 1);
   }
@@ -390,8 +510,8 @@ TEST_CASE("a stored run keeps the credentials that signed it") {
                               2};
   news.senders = {{.name = "a"}, {.name = "b"}};
   news.detail = signatures;
-  REQUIRE(disk.journal.add({1}, news));
+  disk.journal.add({1}, news);
   const Opened again(disk.crash());
-  REQUIRE(again.stored.runs.size() == 1);
-  CHECK(again.stored.runs.begin()->second.event.details<Signatures>() == signatures);
+  REQUIRE(again.stored.events.size() == 1);
+  CHECK(again.first_event().details<Signatures>() == signatures);
 }

@@ -143,17 +143,16 @@ TEST_CASE("of ten megabytes of output the end is kept") {
   CHECK(output.substr(output.size() - 7) == "x | end");
 }
 
-TEST_CASE("a flood of events into a program that hangs: the caller never waits, and what is dropped is counted") {
+TEST_CASE("a flood of events into a program that hangs: the caller never waits, and only a query is dropped") {
   Lab lab({shell("*", "sleep 1000")});
   const auto began = std::chrono::steady_clock::now();
   lab.offer(user_news("deploy", "v1"));
   while (lab.runner.counters().runs == 0) std::this_thread::yield();
   for (std::size_t i = 0; i < HandlerRunner::kWaitingBeforeQuery; ++i) lab.offer(user_news("deploy", "v1"));
-  Delivery query = user_news("load", "");
-  query.kind = Event::Kind::query;
+  Delivery query = query_news("load");
   CHECK_FALSE(lab.offer(query));
   for (std::size_t i = 0; i < HandlerRunner::kWaiting; ++i) lab.offer(user_news("deploy", "v1"));
-  CHECK(lab.runner.counters().events_dropped == 1 + HandlerRunner::kWaitingBeforeQuery);
+  CHECK(lab.runner.counters().events_dropped == 1);
   CHECK(lab.offer(member_news(Event::Kind::member_dead, "n5"), "n5"));
   lab.runner.finish(Duration{});  // kills it
   CHECK(std::chrono::steady_clock::now() - began < 20s);
@@ -162,8 +161,7 @@ TEST_CASE("a flood of events into a program that hangs: the caller never waits, 
 TEST_CASE("waiting calls, and the queries of another member, leave room for a query") {
   Lab lab({shell("query", "sleep 1000")});
   for (std::size_t i = 0; i < 2 * HandlerRunner::kWaitingBeforeQuery; ++i) lab.call("load");
-  Delivery asked = user_news("load", "");
-  asked.kind = Event::Kind::query;
+  Delivery asked = query_news("load");
   for (std::size_t i = 0; i < HandlerRunner::kWaitingBeforeQuery; ++i) CHECK(lab.offer(asked));
   CHECK_FALSE(lab.offer(asked));
   asked.id[0] = std::byte{2};
@@ -171,7 +169,7 @@ TEST_CASE("waiting calls, and the queries of another member, leave room for a qu
   lab.runner.finish(Duration{});
 }
 
-TEST_CASE("one sender's messages neither delay another's nor take its room") {
+TEST_CASE("one sender's messages do not delay another's") {
   const std::string go = (fresh_directory() / "go").string();
   Lab lab({shell("message", "until [ -e " + go + " ]; do sleep 0.01; done; ! grep -q quiet")});
   Delivery busy = user_news("m", "busy"), quiet = user_news("m", "quiet");
@@ -179,13 +177,80 @@ TEST_CASE("one sender's messages neither delay another's nor take its room") {
   quiet.id[0] = std::byte{2};
   REQUIRE(lab.offer(busy));
   lab.wait_for_runs(1);
-  while (lab.runner.has_room(busy, 1)) REQUIRE(lab.offer(busy));
-  REQUIRE(lab.runner.has_room(quiet, 1));
+  for (int i = 0; i < 1000; ++i) REQUIRE(lab.offer(busy));
   REQUIRE(lab.offer(quiet));
   std::ofstream(go) << "now";
   lab.wait_for_runs(Lane::Queue::kOrderedBeforeMessageMax + 5);
   CHECK(lab.runner.counters().failures == 1);
   lab.runner.finish(Duration{});
+}
+
+TEST_CASE("a query does not start after its timeout, and such queries leave room for a new one") {
+  const std::string go = (fresh_directory() / "go").string();
+  Lab lab({shell("query", "until [ -e " + go + " ]; do sleep 0.01; done; printf $SERF_QUERY_NAME")});
+  lab.offer(query_news("a"));
+  lab.wait_for_runs(1);
+  for (std::size_t i = 0; i < HandlerRunner::kWaitingBeforeQuery; ++i) CHECK(lab.offer(query_news("late", 0ms)));
+  CHECK(lab.offer(query_news("b")));
+  CHECK(lab.offer(query_news("late", 0ms)));
+  std::ofstream(go) << "now";
+  lab.runner.finish(kHandlerWait);
+  CHECK(lab.runner.counters().runs == 2);
+  CHECK(lab.runner.counters().events_dropped == HandlerRunner::kWaitingBeforeQuery + 1);
+}
+
+TEST_CASE("a waiting call goes to the most specific handler that a reload has added") {
+  const std::string go = (fresh_directory() / "go").string();
+  Lab lab({shell("call:pay", "until [ -e " + go + " ]; do sleep 0.01; done")});
+  lab.call("pay");
+  lab.wait_for_runs(1);
+  lab.call("pay");
+  lab.runner.replace({shell("*", "true"), shell("call", "printf new")});
+  lab.wait_for_runs(3);
+  std::ofstream(go) << "now";
+  CHECK(lab.answers() == "new");
+}
+
+TEST_CASE("a new handler gets the present members in place of the joins that wait") {
+  const auto directory = fresh_directory();
+  const std::string go = (directory / "go").string(), log = (directory / "log").string();
+  const Handler old = shell("member-join", "until [ -e " + go + " ]; do sleep 0.01; done; cut -f1 >> " + log + ".old");
+  Lab lab({old});
+  lab.offer(member_news(Event::Kind::member_alive, "a"), "a");
+  lab.wait_for_runs(1);
+  lab.offer(member_news(Event::Kind::member_alive, "b"), "b");
+  lab.runner.replace({old, shell("*", "cut -f1 >> " + log + ".new")});
+  for (const char* name : {"a", "b"}) {
+    Occasion join = occasion_of(member_news(Event::Kind::member_alive, name), HandlerMember{name, "192.0.2.1"});
+    join.audience = Audience::new_handlers;
+    lab.runner.offer(join);
+  }
+  std::ofstream(go) << "now";
+  lab.runner.finish(kHandlerWait);
+  for (const char* suffix : {".old", ".new"}) {
+    std::string seen;
+    std::getline(std::ifstream(log + suffix), seen, '\0');
+    CHECK(seen == "a\nb\n");
+  }
+  std::filesystem::remove_all(directory);
+}
+
+TEST_CASE("a delayed event lets other runs pass, but no later event of its sender") {
+  Lane lane;
+  std::set<std::uint64_t> delayed{1};
+  const auto take = [&] {
+    const auto run = lane.take([&delayed](std::uint64_t number) { return delayed.contains(number); });
+    return run ? run->event.topic() : "";
+  };
+  Delivery other = user_news("other", "");
+  other.id[0] = std::byte{2};
+  lane.add({user_news("first", ""), nullptr, nullptr, 1});
+  lane.add({user_news("second", ""), nullptr, nullptr, 2});
+  lane.add({other, nullptr, nullptr, 3});
+  lane.add({query_news("query"), nullptr});
+  for (const char* topic : {"other", "query", ""}) CHECK(take() == topic);
+  delayed.clear();
+  for (const char* topic : {"first", "second", ""}) CHECK(take() == topic);
 }
 
 TEST_CASE("callers take turns at a handler, and calls that are withdrawn or over their share do not start") {
@@ -335,8 +400,7 @@ TEST_CASE("an edited handler takes over what waits, and never runs beside the pr
 TEST_CASE("what is killed at the end or never run is reported, and who asked gets an answer") {
   Lab lab({shell("user", "sleep 1000"), shell("query", "sleep 1000")});
   for (int i = 0; i < 3; ++i) lab.offer(user_news("deploy", ""));
-  Delivery query = user_news("load", "");
-  query.kind = Event::Kind::query;
+  Delivery query = query_news("load");
   for (int i = 0; i < 2; ++i) lab.offer(query);
   while (lab.runner.counters().runs < 2) std::this_thread::yield();
   lab.runner.finish(Duration{});
@@ -388,8 +452,7 @@ TEST_CASE("a query that several handlers want has one answer") {
     std::vector<Handler> handlers;
     for (const char* program : row.programs) handlers.push_back(shell("query", program));
     Lab lab(handlers);
-    Delivery query = user_news("load", "");
-    query.kind = Event::Kind::query;
+    Delivery query = query_news("load");
     lab.offer(query);
     lab.runner.finish(kHandlerWait);
     std::erase_if(lab.reports, [](const HandlerReport& report) { return !report.query; });
@@ -437,29 +500,19 @@ TEST_CASE("a large payload is the exact input, and a program need not read it") 
   CHECK(lab.output() == "16777216 16777216");
 }
 
-TEST_CASE("large payloads wait within a budget, which their handlers share and give back") {
-  Lab lab({shell("user", "sleep 1000"), shell("user:file", "sleep 1000")});
-  const Delivery large = large_news("file", std::string(limits::kLargePayload, 'x'));
-  for (int i = 0; i < 4; ++i) CHECK(lab.offer(large));
-  CHECK_FALSE(lab.offer(large_news("file", std::string(513, 'x'))));
-  CHECK(lab.runner.counters().events_dropped == 2);
-  CHECK(lab.reports.at(0).text.starts_with("queue: user:file of n2 is dropped"));
-  CHECK(lab.offer(user_news("file", "small")));
-  lab.runner.replace({shell("user:other", "true")});
-  CHECK(lab.offer(large_news("other", *large.large)));
-}
-
-TEST_CASE("a sender gets half of the payload budget that the others leave free") {
-  Lab lab({shell("user", "sleep 1000")});
-  Delivery large = large_news("file", std::string(limits::kLargePayload, 'x'));
+TEST_CASE("a sender gets half of the payload budget that the others leave free, until its payloads are released") {
+  PayloadBudget budget;
+  const Payload large = make_payload(std::string(limits::kLargePayload, 'x'));
+  std::vector<Payload> held;
   for (const int share : {4, 2, 1, 0}) {
-    large.id[0] = static_cast<std::byte>(share);
-    CHECK(lab.runner.has_room(large, static_cast<std::size_t>(share)));
-    CHECK_FALSE(lab.runner.has_room(large, static_cast<std::size_t>(share) + 1));
+    const NodeId sender{static_cast<std::byte>(share)};
     int taken = 0;
-    for (int i = 0; i < 8; ++i) taken += lab.offer(large) ? 1 : 0;
+    for (; budget.has_room(sender, large); ++taken) held.push_back(budget.charge(sender, large));
     CHECK(taken == share);
+    CHECK(budget.has_room(sender, make_payload(std::string(limits::kEventPayload, 'x'))));
   }
+  held.clear();
+  CHECK(budget.has_room(NodeId{}, large));
 }
 
 TEST_CASE("runs for state are never dropped, and take no room from events") {
@@ -475,18 +528,20 @@ TEST_CASE("runs for state are never dropped, and take no room from events") {
 
 TEST_CASE("a deletion cancels a waiting run only if the handler has not seen the key") {
   Lanes lanes;
-  inherit_lanes(lanes, {shell("state", "true")});
+  std::uint64_t last_id = 0;
+  const auto never = [](std::uint64_t /*number*/) { return false; };
+  inherit_lanes(lanes, {shell("state", "true")}, last_id);
   Lane& lane = *lanes.at(0);
   const auto set_and_delete = [&lane] {
     lane.add({state_key_event({}, {"key", make_payload(std::string("2"))}), nullptr});
     lane.add({state_key_event({}, {"key", nullptr}), nullptr});
   };
   lane.add({state_key_event({}, {"key", make_payload(std::string("1"))}), nullptr});
-  CHECK(lane.take()->event.large());
-  inherit_lanes(lanes, {shell("state:k", "true")});
+  CHECK(lane.take(never)->event.large());
+  inherit_lanes(lanes, {shell("state:k", "true")}, last_id);
   set_and_delete();
   REQUIRE(lane.queue.size() == 1);
-  CHECK_FALSE(lane.take()->event.large());
+  CHECK_FALSE(lane.take(never)->event.large());
   set_and_delete();
   CHECK(lane.queue.empty());
   CHECK(lane.topic_runs.empty());

@@ -25,7 +25,7 @@ TEST_CASE("member queue: a handler gets only its own lines of a batch") {
   queue.add(line(Kind::member_alive, "c", Vocabulary::both));
   const MemberQueue::Batch batch = queue.take();
   CHECK(queue.empty());
-  const auto run = [&](const char* on) { return MemberQueue::run_for({{parse_trigger(on).value()}, {"x"}}, batch); };
+  const auto run = [&](const char* on) { return MemberQueue::run_for({{parse_trigger(on).value()}, {"x"}}, batch, 1); };
   CHECK(run("member-join").value().input == "a\t\t\t\nc\t\t\t\n");
   CHECK(run("alive").value().input == "b\t\t\t\nc\t\t\t\n");
   CHECK_FALSE(run("dead").has_value());

@@ -20,6 +20,13 @@ inline Delivery user_news(const char* topic, const char* payload) {
   return out;
 }
 
+inline Delivery query_news(const char* topic, std::chrono::milliseconds timeout = 1h) {
+  Delivery out = user_news(topic, "");
+  out.kind = Event::Kind::query;
+  out.ttl = timeout;
+  return out;
+}
+
 inline Delivery large_news(const char* topic, std::string payload) {
   Delivery out = user_news(topic, "");
   out.large = make_payload(std::move(payload));

@@ -59,12 +59,13 @@ class Handlers(unittest.TestCase):
         c.ok("n1", "event", "file", "--file", "-", given=event)
         wait(lambda: len(self.read("n2/pending")) > len(message + event), PATIENCE)
         c.kill("n2")
-        hold.unlink()
         c.launch("n2")
         c.ok("n2", "wait")
+        hold.unlink()  # by now the guard has killed the first attempt
         c.ok("n2", "event", "file", "end")
         wait(lambda: b"end\n" in self.read("n2.files")[len(message + event):], PATIENCE)
-        self.assertTrue(self.read("n2.files") == message + event + b"end\n")
+        got = self.read("n2.files")
+        self.assertTrue(got == message + event + b"end\n", (len(got), got.find(message), got.find(event), c.log("n2")))
 
 
 if __name__ == "__main__":

@@ -65,7 +65,7 @@ def orders_end_waiting_runs_without_any_rule(p):
     pathlib.Path(p.path("go")).touch()
     start(p, "web", handler, "k1")
     wait(lambda: "last/k1" in runs(p), PATIENCE)
-    assert runs(p) == ["first/k1", "last/k1"], runs(p)
+    assert runs(p) == ["first/k1", "first/k1", "last/k1"], runs(p)  # the stop has interrupted the first
     assert "2 stored runs are dropped" in p.log("web")
 
 

@@ -109,7 +109,6 @@ def check_refused(trial):
     trial.place.agents["n2"].wait(LIMIT)
     assert "[events] or [[allow]] refuses them" in trial.place.log("n2")
     assert trial.seen() == ["first"], trial.seen()
-    assert not pathlib.Path(trial.place.path("n2"), "pending").exists()
     print("ok    a stored event does not bypass a new rule")
 
 

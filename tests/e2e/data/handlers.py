@@ -125,19 +125,19 @@ def check_tags(place):
 
 
 def check_reload(place, out):
-    """A node without handlers gets some. They see later changes only, and a handler with both words runs once."""
+    """A node without handlers gets some. They get the present members, and a handler with both words runs once."""
     seen, file = os.path.join(out, "seen"), os.path.join(out, "n3.toml")
     wait(lambda: place.states("n3")["n2"]["tags"] == {"role": "db"}, 10)  # n3 has n2's last change before the reload
     with open(file, "a", encoding="utf-8") as to:
         to.write(f"[[handler]]\non = ['*', 'updated']\nshell = 'echo $SERF_EVENT $(cut -f1) >> {seen}'\n")
     place.agents["n3"].send_signal(signal.SIGHUP)
-    wait(lambda: "handler" in place.log("n3"), 10)
-    place.run("tags", "--set", "rack=1", "--dir", place.path("n2"))
     wait(lambda: content(seen), 10)
+    place.run("tags", "--set", "rack=1", "--dir", place.path("n2"))
+    wait(lambda: "update n2" in content(seen), 10)
     place.run("tags", "--set", "rack=2", "--dir", place.path("n3"))
-    wait(lambda: "n3" in content(seen), 10)
-    assert content(seen) == "member-update n2\nmember-update n3\n", content(seen)
-    print("ok    handlers that a reload adds see later changes only")
+    wait(lambda: "update n3" in content(seen), 10)
+    assert content(seen) == "member-join n3 n1 n2\nmember-update n2\nmember-update n3\n", content(seen)
+    print("ok    handlers that a reload adds get the present members, and later changes")
 
 
 def check_worst_handlers(place):
