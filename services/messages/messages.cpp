@@ -37,8 +37,6 @@ Messages::Messages(const ServiceHost& host)
   };
 }
 
-void LimitMessages::apply(const Services& services) const { services.get<Messages>().limit(has_room); }
-
 bool Messages::send_letter(Member& to, Bytes letter, const Sender::Options& options) {
   Message& message = sender_.blank(kLetterMessage);
   message.payload = letter;
@@ -139,14 +137,11 @@ Letter::Status Messages::deliver(const Member& from, Signatory sender, const Let
     event.payload = to_vector(bytes_of(payload));
   }
   // A message that will be refused need not wait for room.
-  if (has_room_ && !has_room_(event, delivered_in_call_ + 1) && would_accept(from, name))
-    return Letter::Status::pending;
   if (!gate_.inbox.has_room(event) && would_accept(from, name)) return Letter::Status::pending;
   // The payload is complete, so this only extends its lease.
   if (event.large && &from != s_.self)
     payloads_.fetch(manifest, {/*owner=*/from.id(), /*peer=*/from.id(), s_.now + kKeptFor});
   if (!gate_.deliver(std::move(event))) return Letter::Status::refused;
-  ++delivered_in_call_;
   if (gate_.inbox.awaits_take()) {
     untaken_[{from.id(), id}] = reply;
     return Letter::Status::pending;
@@ -207,7 +202,6 @@ void Messages::on_timer() {
 // Fails all open messages once they cannot end otherwise. A node that has stopped sending (`silent`) runs no timers,
 // and members close their channels to a node once its claim says that it leaves.
 void Messages::on_call_end() {
-  delivered_in_call_ = 0;
   if (open_.empty() || (!s_.silent && !s_.self->core->core.leaving)) return;
   if (!s_.silent) {
     counters_["direct_messages_abandoned"] += open_.size();

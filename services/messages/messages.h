@@ -9,7 +9,7 @@
 //   knock     a short letter that only asks for a receipt (the glossary's address knock)
 //
 // This is the file to start with. sending.cpp is the sending side, messages.cpp the receiving side, letter.h has the
-// wire format, operations.h has what applications can ask, and commands.h lets them apply backpressure.
+// wire format, and operations.h has what applications can ask.
 //
 //  * A message is one datagram, which is repeated until a final receipt comes or the timeout ends. Messages are not
 //    ordered.
@@ -35,7 +35,6 @@
 #include "base/backoff.h"
 #include "membership/spread/sender.h"
 #include "services/events/event_gate.h"
-#include "services/messages/commands.h"
 #include "services/messages/letter.h"
 #include "services/messages/operations.h"
 #include "services/payloads/payloads.h"
@@ -74,7 +73,6 @@ class Messages final : public Service {
   // OperationNews follows. Returns false if there is no room now.
   bool send_forwarded_answer(const NodeId& to, const Payload& payload, std::chrono::milliseconds timeout);
   std::size_t open() const noexcept { return open_.size(); }
-  void limit(LimitMessages::HasRoom has_room) { has_room_ = std::move(has_room); }
 
   MessageResult on_message(Member& sender, const Endpoint& from, const Message& message) override;
   void on_term(const Succession& succession) override;
@@ -168,8 +166,6 @@ class Messages final : public Service {
   Sender& sender_;
   Payloads& payloads_;
   EventGate& gate_;  // applies the rules for event names and senders, and passes deliveries to the application
-  LimitMessages::HasRoom has_room_;    // empty: the application takes every message
-  std::size_t delivered_in_call_ = 0;  // in the present call into the core (commands.h)
   OpenMap open_;
   std::uint64_t next_number_ = 1;
   PerMember<Outbox> outboxes_{s_.table};

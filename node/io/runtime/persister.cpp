@@ -62,13 +62,11 @@ struct Persister::Disk {
   StateDirectory directory;
   bool is_remote = is_served_remotely(directory.path());
   std::vector<std::uint64_t> written = std::vector<std::uint64_t>(file_slots());
-  std::vector<std::function<Fallible<void>()>> before{file_slots()};
 
   Fallible<void> write_in_order(std::size_t kind, std::uint64_t order, Bytes bytes) {
     const std::lock_guard lock{mutexes[kind]};
     if (order <= written[kind]) return success();
-    Fallible<void> result = before[kind] ? before[kind]() : success();
-    if (result) result = write(directory, static_cast<Persist::What>(kind), bytes);
+    Fallible<void> result = write(directory, static_cast<Persist::What>(kind), bytes);
     if (result) written[kind] = order;
     return result;
   }
@@ -102,12 +100,6 @@ Fallible<void> Persister::write_now(Persist::What what, Bytes bytes) {
   slots_[kind].order = 0;
   tell_waiters(kind, order_, result);
   return result;
-}
-
-void Persister::write_before(Persist::What what, std::function<Fallible<void>()> first) {
-  const auto kind = static_cast<std::size_t>(what);
-  const std::lock_guard lock{disk_->mutexes[kind]};
-  disk_->before[kind] = std::move(first);
 }
 
 void Persister::note(std::size_t kind, const Fallible<void>& result) {

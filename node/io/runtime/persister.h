@@ -37,8 +37,6 @@ class Persister : public std::enable_shared_from_this<Persister> {
   // nothing is queued, or if kWaitersMost calls already wait.
   using Done = std::function<void(const Fallible<void>& result)>;
   void when_written(Persist::What what, Done done);
-  // Calls `first` before each write of this kind, on the writing thread. If `first` fails, so does that write.
-  void write_before(Persist::What what, std::function<Fallible<void>()> first);
   // Writes what is still queued and stops the helper thread; nothing is written afterwards.
   void close();
   const DiskTrouble& trouble() const noexcept { return trouble_; }

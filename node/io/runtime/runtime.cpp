@@ -456,10 +456,6 @@ void Runtime::tell_tags() {
   });
 }
 
-void Runtime::write_before_members(std::function<Fallible<void>()> write) {
-  persister_->write_before(Persist::What::members, std::move(write));
-}
-
 DriverCounters Runtime::counters() const {
   DriverCounters out = counters_;
   out.events_refused = core_->services().get<Events>().gate.refused();

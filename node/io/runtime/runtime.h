@@ -99,10 +99,6 @@ class Runtime final : public Driver {
   // Takes effect when the change is on disk. On error nothing has changed. Do not call from a sink.
   // `done` is called once, on the loop's thread, perhaps before the function returns.
   void change_tags(const TagChanges& changes, Completion done);
-  // The `members` file records which events were delivered. A sink that queues events can store its queue first:
-  // `write` is called before each write of that file, on any thread, until `close` returns. Its failure fails that
-  // write.
-  void write_before_members(std::function<Fallible<void>()> write);
   // Stops sockets, streams and timers, writes the last snapshot, releases the lock. Idempotent. Queries still work.
   void close();
 

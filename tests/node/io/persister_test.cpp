@@ -2,7 +2,6 @@
 
 #include "helpers.h"
 
-#include <atomic>
 #include <boost/asio/post.hpp>
 #include <future>
 
@@ -185,25 +184,6 @@ TEST_CASE("when_written waits for the write that includes the newest content, an
   persister->when_written(What::verdicts, done);
   REQUIRE(run_until(p.loop, [&] { return told.size() == 3; }));
   CHECK(told == std::vector<std::string>{"two", "two", "failed"});
-  persister->close();
-}
-
-TEST_CASE("the members file is written only after the write that must come before it has succeeded") {
-  Persisting p;
-  const auto persister = p.make(10ms);
-  std::atomic<bool> is_stored = false;
-  persister->write_before(What::members, [&]() -> Fallible<void> {
-    if (is_stored) return success();
-    return fail("the queue is not stored");
-  });
-  persister->queue(What::members, as_bytes("delivered"));
-  REQUIRE(run_until(p.loop, [&] { return !p.notes.empty() || !p.content("members").empty(); }));
-  CHECK_FALSE(persister->write_now(What::members, as_bytes("at the end")).has_value());
-  CHECK(p.content("members").empty());
-  CHECK(persister->trouble().failing);
-  CHECK(persister->write_now(What::ring, as_bytes("one")).has_value());
-  is_stored = true;
-  CHECK(run_until(p.loop, [&] { return p.content("members") == "delivered"; }));
   persister->close();
 }
 
