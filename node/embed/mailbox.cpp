@@ -37,6 +37,14 @@ bool is_member_call(const Other& /*argument*/) {
 
 bool is_member_call(const UserEvent& event) { return event.is_call; }
 
+// The notice `missed` has its own lane: unlike the news of other notices, a program cannot read it again.
+template <class Other>
+bool is_missed_notice(const Other& /*argument*/) {
+  return false;
+}
+
+bool is_missed_notice(const Notice& notice) { return notice.type == NoticeKind::missed; }
+
 // A callback's argument, without what a review has removed from its source.
 template <class Other>
 const Other& as_reviewed(const Other& argument, const Delivery& /*source*/) {
@@ -78,8 +86,10 @@ std::function<void(Arguments...)> Mailbox::queueing(Lane lane, const std::functi
       if (source == nullptr || !source->is_reviewed) return callback(held...);
       callback(as_reviewed(held, source->event)...);
     };
-    push(
-        {(is_member_call(arguments) || ...) ? Lane::member_call : lane, (held_bytes(arguments) + ...), std::move(run)});
+    Lane chosen = lane;
+    if ((is_member_call(arguments) || ...)) chosen = Lane::member_call;
+    if ((is_missed_notice(arguments) || ...)) chosen = Lane::missed;
+    push({chosen, (held_bytes(arguments) + ...), std::move(run)});
   };
 }
 

@@ -70,7 +70,7 @@ class Mailbox {
   void take(std::uint64_t number);
 
  private:
-  enum class Lane : std::uint8_t { notice, log, event, message, query, member_call, state, view, result, gap };
+  enum class Lane : std::uint8_t { notice, missed, log, event, message, query, member_call, state, view, result, gap };
   struct Call {
     Lane lane = Lane::gap;
     std::size_t bytes = 0;

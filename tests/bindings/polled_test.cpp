@@ -86,6 +86,18 @@ TEST_CASE("without on_overflow, a gap is an error notice") {
   CHECK(last.reason.starts_with("7 callbacks"));
 }
 
+TEST_CASE("a flood of other notices does not displace the notice `missed`") {
+  Notice last;
+  Mailbox mailbox({.on_notice = [&](const Notice& notice) { last = notice; }});
+  const Callbacks node = mailbox.queueing();
+  for (std::size_t i = 0; i < Mailbox::kCallsMax; ++i) node.on_notice({});
+  Notice missed;
+  missed.type = NoticeKind::missed;
+  node.on_notice(missed);
+  mailbox.dispatch(2 * Mailbox::kCallsMax);
+  CHECK(last.type == NoticeKind::missed);
+}
+
 TEST_CASE("settings replace the preset's values") {
   Config config = Config::lan();
   REQUIRE(apply_settings({{"probe_interval", " 1.5 s"}, {"members_max", "1_000"}, {"stream_probe", "No"}}, config));
