@@ -16,7 +16,7 @@ CONFIG = '[[handler]]\non = ["call:get", "query:get"]\nshell = \'cat "$QUORUMOR_
 # They run in this order, in the cluster's directory.
 COMMANDS = (
     "status", "metrics", "check", "members", "members --name played-42", "members --near played-1", "why played-42",
-    "peers", "sites", "reachability", "access", "keys", "debug bundle --out bundle",
+    "peers", "sites", "reachability", "access", "keys list", "debug bundle --out bundle",
     "send agent note --file payload", "call agent get", "query get --node agent",
     "render hosts --trust-address .*",
     "export --out export", "authority learn --from export", "authority list", "authority log",
