@@ -238,6 +238,7 @@ void EventSequencer::advance() {
     if (turn == Turn::now && !yields) {
       pass(EventKey(first->first));
     } else if (turn == Turn::stalled && is_in_the_way(first->first)) {
+      on_stalled(first->first);
       miss(first);
     } else {
       continue;

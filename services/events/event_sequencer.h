@@ -75,6 +75,9 @@ class EventSequencer {
   std::optional<Instant> next_deadline() const;
   std::size_t size() const noexcept;  // the number of complete events that wait
 
+  // An event was missed before its TTL ended, because its download had stalled.
+  std::function<void(const EventKey&)> on_stalled;
+
  private:
   enum class State : std::uint8_t { incomplete, complete, placeholder };
   struct Waiting {

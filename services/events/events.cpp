@@ -199,6 +199,7 @@ Events::Events(const ServiceHost& host)
     order.on_drop(key);
     inbox.on_drop(key);
   });
+  order.on_stalled = [this](const EventKey& key) { report_undeliverable(key); };
   inbox.on_expired = [this](const Delivery& event) {
     if (!event.origin_pool.empty()) return missed.report(event.id, event.origin_pool + "/" + event.name, Loss::no_room);
     if (missed.concerns(event)) missed.report(event.id, event.name, Loss::no_room);
@@ -517,7 +518,10 @@ void Events::on_payload(const EventKey& key) {
 }
 
 void Events::on_payload_lost(const EventKey& key) {
-  if (!order.lose(key)) return;
+  if (order.lose(key)) report_undeliverable(key);
+}
+
+void Events::report_undeliverable(const EventKey& key) {
   ++counters_["events_without_payload"];
   if (!loss_notices_.take(s_.now, kLossNotices)) return;
   const Member* const origin = s_.table.find(key.origin);

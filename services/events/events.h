@@ -148,6 +148,7 @@ class Events final : public Service {
   void withdraw(const NodeId& origin);
   void on_payload(const EventKey& key);
   void on_payload_lost(const EventKey& key);
+  void report_undeliverable(const EventKey& key);
   bool gather(Delivery& delivery);
   void keep_payload(const EventKey& key);
   void resume_own();

@@ -171,6 +171,7 @@ TEST_CASE("an old event of a former process waits for its predecessor") {
   CHECK(lab.say(3, second));
   lab.run(OrderLab::kWait - 100ms);
   CHECK(lab.say(3, first));
+  lab.run(OrderLab::kWait + 1s);  // the node's sync is still under way
   CHECK(lab.sequences() == OrderLab::Numbers{1, 2});
 }
 

@@ -106,19 +106,27 @@ TEST_CASE("a late joiner gets a backlog of mixed sizes in order, also from a sen
 
 TEST_CASE("payloads that nobody holds use no memory, delay later events once, and are reported") {
   SizeLab lab(1);
-  for (int i = 0; i < 150; ++i) lab.send_event(0, 1000, 60s);
-  lab.stop(0);
-  CHECK(lab.losses() == 1);
+  lab.world.set_disk_fault(0, sim::Disk::Fault::fail);
+  for (int i = 0; i < 150; ++i) lab.send_event(0, 1000, 10min);
+  // Up to release 0.7, the snapshot had a node's own events, without their payloads.
+  Snapshot snapshot = lab.world.peek(0).snapshot();
+  for (const auto& [at, held] : CoreAccess::impl(lab.world.peek(0)).event_store.origin(lab.world.id(0))->events) {
+    snapshot.events->own.push_back({held.record, held.payload});
+  }
+  lab.world.crash(0);
+  lab.world.set_disk_fault(0, sim::Disk::Fault::none);
+  lab.world.put_file(0, Persist::What::members, encode_members(lab.world.cluster(), snapshot));
   lab.start_again(0);
   lab.add(std::nullopt);
   lab.world.run_for(3s);
   CHECK(lab.swarm(1).memory().used() == 0);
   lab.send_event(0, 1000);
-  CHECK(lab.gets(1, 1, 5s));
+  CHECK_FALSE(lab.gets(1, 1, 20s));
+  CHECK(lab.gets(1, 1, 20s));
   lab.send_event(0, 1000);
   CHECK(lab.gets(1, 2, 500ms));
-  lab.world.run_for(70s);
   CHECK(lab.count(1, "events_without_payload") == 150);
+  CHECK(lab.world.count(kMissedNotice) == 1);
   CHECK(lab.losses() > 1);
   CHECK(lab.losses() < 10);
 }
