@@ -251,8 +251,11 @@ class EventsMissed final : public Checker {
   }
 
   std::string object_to_doubt(const Stage& stage, Index reader, Index sender) const {
-    const bool has_cause = has_been_absent(stage, reader) || pairs_.at({reader, sender}).were_apart ||
-                           machines_[sender].has_repeated_numbers;
+    const Pair& pair = pairs_.at({reader, sender});
+    const bool are_apart =
+        stage.world.is_running(sender) && pair.failed_in == look_into(stage.world, sender).generation;
+    const bool has_cause =
+        has_been_absent(stage, reader) || pair.were_apart || are_apart || machines_[sender].has_repeated_numbers;
     return has_cause ? "" : "it has never been absent, and the two have never been apart";
   }
 
@@ -266,7 +269,7 @@ class EventsMissed final : public Checker {
       const bool is_kept =
           pair.delivered.contains(position) && !(machines_[reader].has_restarted && at < started_at(stage, reader));
       if (is_kept || is_history(stage, reader, {sender, position}, at)) continue;
-      if (!is_in_touch || position < pair.newest || !is_served(stage, sender, position)) return {};
+      if (!is_in_touch || position < pair.newest || !is_served(stage, sender, position, at)) return {};
       objection = "it could get event " + std::to_string(position.sequence.value) + ", which was sent " +
                   seconds_ago(stage, at) + ": the sender holds it, and the two are in touch";
     }
@@ -282,11 +285,14 @@ class EventsMissed final : public Checker {
     return at + sent->second.ttl + 3 * EventStore::kSkew < machines_[reader].joined_at;
   }
 
-  // True if the sender holds the event and its payload, and the TTL leaves time for the transfer.
-  static bool is_served(const Stage& stage, Index sender, EventPosition position) {
+  // True if the sender holds the event and its payload, and has signed it with the right time.
+  static bool is_served(const Stage& stage, Index sender, EventPosition position, Instant sent_at) {
     const auto& core = CoreAccess::impl(stage.world.peek(sender));
     const auto key = core.events.store.covering({core.state.id(), position});
-    if (!key || core.events.store.find(*key)->ends < stage.world.wall_of(sender)) return false;
+    const EventStore::Held* const held = key ? core.events.store.find(*key) : nullptr;
+    if (!key || held == nullptr) return false;
+    const WallTime now = stage.world.wall_of(sender);
+    if (held->ends < now || held->at > now - (stage.world.now() - sent_at) + 1s) return false;
     const Manifest manifest = core.events.store.delivery_of(*key).manifest;
     return manifest.size == 0 || core.state.services.get<Payloads>().find(manifest.root) != nullptr;
   }

@@ -131,6 +131,18 @@ TEST_CASE("missed: nothing is reported while the member keeps up, whatever the s
   CHECK(lab.told == MissedLab::Lines{"v1", "v2", "v3"});
 }
 
+TEST_CASE("missed: an event from a clock that was ahead never runs after the sender's next one") {
+  MissedLab lab;
+  lab.world.set_wall_offset_now(MissedLab::kSender, 25s);
+  lab.send("v1", 60s);
+  lab.world.set_wall_offset_now(MissedLab::kSender, 0s);
+  lab.world.run_for(3s);
+  lab.send("v2", 60s);
+  lab.world.run_for(70s);
+  REQUIRE(lab.told.size() == 2);  // the first is that event, or its notice
+  CHECK(lab.told.back() == "v2");
+}
+
 TEST_CASE("missed: events from before the join are not reported, also after a restart") {
   MissedLab lab;
   lab.leave(MissedLab::kReader);
