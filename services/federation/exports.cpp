@@ -94,6 +94,7 @@ void Federation::on_local_event(const Delivery& event, std::span<const EventKey>
   const EventKey key{event.id, {event.generation, event.sequence}};
   const EventStore::Held* const held = events_.store.find(key);
   if (held == nullptr) return note_lost();
+  if (event.topic == kPackName && held->count == 1) return;  // it only has the name of a pack
   if (event.needs_quorum) {
     QuorumExport quorum_export{.large = event.large};
     for (const EventKey& statement : statements) add_statement(quorum_export, statement);
@@ -111,7 +112,6 @@ void Federation::on_local_event(const Delivery& event, std::span<const EventKey>
   Envelope envelope{tag(), /*via=*/tag(), s_.authorities.endorsements()};
   add_record(envelope, key, *held);
   if (event.topic != kPackName) return export_event(std::move(envelope), event.large);
-  if (held->count == 1) return;  // it only has the name of a pack
   envelope.payload.insert(envelope.payload.end(), bytes_of(event.large).begin(), bytes_of(event.large).end());
   export_event(std::move(envelope), /*large=*/nullptr);
 }

@@ -13,8 +13,8 @@ using namespace quorumor::test;
 namespace {
 
 // Sends events of 64 bytes that begin with their number, and checks each delivery as it happens.
-struct StreamLab : OutboxLab {
-  explicit StreamLab(std::size_t members) : OutboxLab(members), next(members), last_sequence(members) {
+struct SenderLab : OutboxLab {
+  explicit SenderLab(std::size_t members) : OutboxLab(members), next(members), last_sequence(members) {
     world.set_recording(false);
     world.set_operation_listener({});
     world.set_listener([this](const sim::Recorded& record) { on_report(record); });
@@ -71,14 +71,14 @@ void spend_own_burst(OutboxLab& lab, std::size_t node) {
   }
 }
 
-bool mentions(const Fallible<void>& result, const std::string& part) {
+bool is_busy_with(const Fallible<void>& result, const std::string& part) {
   return !result && result.error().code == ErrorCode::busy && result.error().message.find(part) != std::string::npos;
 }
 
 }  // namespace
 
 TEST_CASE("stream: 1,000 events a second reach 10 members for longer than their TTL") {
-  StreamLab lab(10);
+  SenderLab lab(10);
   lab.ttl = 1s;
   lab.stream(0, 1000, 10s);
   CHECK(lab.all_get_all(1s));
@@ -88,7 +88,7 @@ TEST_CASE("stream: 1,000 events a second reach 10 members for longer than their 
 }
 
 TEST_CASE("stream: 300 events a second of three names in turn reach 100 members") {
-  StreamLab lab(100);
+  SenderLab lab(100);
   lab.names = {"a", "b", "c"};
   lab.stream(0, 300, 2s);
   CHECK(lab.all_get_all(1s));
@@ -97,7 +97,7 @@ TEST_CASE("stream: 300 events a second of three names in turn reach 100 members"
 
 TEST_CASE("stream: a burst of 500 reaches 100 members within 1 s, or within 4 s from a member without a role") {
   for (const auto& [sender, limit] : std::map<std::size_t, Duration>{{0, 1s}, {7, 4s}}) {
-    StreamLab lab(100);
+    SenderLab lab(100);
     for (int i = 0; i < 500; ++i) lab.send_next(sender);
     CHECK(lab.all_get_all(limit));
     CHECK(lab.counted(sender, "events_packed") == 450);
@@ -105,14 +105,14 @@ TEST_CASE("stream: a burst of 500 reaches 100 members within 1 s, or within 4 s 
 }
 
 TEST_CASE("stream: lost packs are recovered in order") {
-  StreamLab lab(6);
+  SenderLab lab(6);
   lab.world.set_loss(200'000);
   lab.stream(0, 200, 10s);
   CHECK(lab.all_get_all(45s));
 }
 
 TEST_CASE("stream: within the burst and the equal share, nothing is packed or delayed") {
-  StreamLab lab(10);
+  SenderLab lab(10);
   for (int i = 0; i < 50 + 40; ++i) {
     if (i >= 50) lab.world.run_for(250ms);
     lab.send_next(3);
@@ -228,7 +228,7 @@ TEST_CASE("stream: a refusal names the limit and when to try again, and the stat
   OutboxLab lab(20);
   spend_own_burst(lab, 1);
   CHECK_FALSE(outbox_of(lab, 1).problem());
-  CHECK(mentions(lab.send(1, "deploy", "", 100ms), "may sign 50 at once and 2 a second; try again in 400ms"));
+  CHECK(is_busy_with(lab.send(1, "deploy", "", 100ms), "may sign 50 at once and 2 a second; try again in 400ms"));
   CHECK(outbox_of(lab, 1).problem());
   lab.world.run_for(400ms);
   CHECK(lab.send(1, "deploy", "", 100ms));
@@ -237,9 +237,9 @@ TEST_CASE("stream: a refusal names the limit and when to try again, and the stat
 
   Fallible<void> last = success();
   for (std::size_t i = 0; last; ++i) last = lab.send(0, "deploy", "", 1h - i % 2 * 1ms);
-  CHECK(mentions(last, "room for 4096 live events or packs, and holds 4096 events; try again in 3606s"));
+  CHECK(is_busy_with(last, "room for 4096 live events or packs, and holds 4096 events; try again in 3606s"));
 
   lab.world.set_operation_listener({});
   for (last = success(); last;) last = lab.send(2, "deploy", "", 1h);
-  CHECK(mentions(last, "the outbox is full (65536 events); try again in 500ms"));
+  CHECK(is_busy_with(last, "the outbox is full (65536 events); try again in 500ms"));
 }

@@ -1,7 +1,8 @@
 // Honest gateways between simulated pools.
+#include "node/core/services.h"
 #include "services/access/access.h"
 #include "services/events/commands.h"
-#include "services/events/operations.h"
+#include "services/events/outbox.h"
 #include "services/federation/pool_lab.h"
 #include "services/payloads/payloads.h"
 #include "services/revocation/commands.h"
@@ -353,6 +354,12 @@ TEST_CASE("a gateway logs and counts an event whose payload it does not get agai
   lab.run(3s);
   for (const Site::Index gateway : {0U, 1U}) lab.stop_gateway(gateway);
   lab.a.world.crash(2);
+  // The origin returns with the event, and without its payload.
+  const Persist::What slot = slot_of(*Outbox::kDeclaration.file);
+  const StoredOutbox stored = decode_outbox(lab.a.world.cluster(), lab.a.world.disk(3).file(slot)).value();
+  OutboxPiece without_payload;
+  without_payload.add_signed(stored.sent.at(0).event.record, stored.sent.at(0).event.payload, {});
+  lab.a.world.put_file(3, slot, without_payload.encode(lab.a.world.cluster(), /*is_whole=*/true));
   lab.a.restart(3);
   lab.start_gateway(0);
   lab.run(30s);
