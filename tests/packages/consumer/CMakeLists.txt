@@ -17,6 +17,9 @@ if(GIT_URL)
 else()
   find_package(quorumor 0.1 REQUIRED)
 endif()
+if(WITH_FUZZ)
+  find_package(CapnProto REQUIRED)  # as a project that uses it too
+endif()
 
 add_library(plugin SHARED plugin.cpp)
 target_link_libraries(plugin PRIVATE quorumor::quorumor)
