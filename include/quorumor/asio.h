@@ -8,7 +8,8 @@
 //
 // The protocol keeps its own thread. Callbacks run on the executor, one at a time, by the rules of
 // NodeOptions::polled. A callback's exception leaves the executor's `run`. Use a strand if several threads run it.
-// Completion handlers are posted, so a later callback may run before one.
+// A completion handler is posted to its own executor, so a later callback may run before it. The node's thread posts to
+// the executor, so the context must have its locks.
 //
 // Each operation takes the arguments of the Node method with its name, and a completion token. The signature is
 // void(error_code) or void(error_code, Result). The code is an ErrorCode, except that a cancellation gives
@@ -66,8 +67,8 @@ class BasicAsioNode {
     using other = BasicAsioNode<Other>;  // NOLINT(readability-identifier-naming): and for this one
   };
 
-  // Starts a node, and throws as Node::start does. It sets NodeOptions::polled and Callbacks::on_ready itself. A test
-  // may pass a `start` that returns a test double.
+  // Starts a node, and throws as Node::start does, or if the context has no locks. It sets NodeOptions::polled and
+  // Callbacks::on_ready itself. A test may pass a `start` that returns a test double.
   BasicAsioNode(const Executor& executor, NodeOptions options, Callbacks callbacks = {},
                 const Start& start = &Node::start)
       : executor_(executor), dispatcher_(std::make_shared<asio_detail::Dispatcher>(executor)) {

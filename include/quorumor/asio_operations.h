@@ -7,6 +7,7 @@
 #include "quorumor/asio_error.h"
 #include "quorumor/node.h"
 
+#include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/associated_allocator.hpp>
 #include <boost/asio/associated_cancellation_slot.hpp>
 #include <boost/asio/associated_executor.hpp>
@@ -15,10 +16,22 @@
 #include <boost/asio/error.hpp>
 #include <boost/asio/execution_context.hpp>
 #include <boost/asio/executor_work_guard.hpp>
+#include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
+#include <boost/asio/strand.hpp>
+#include <boost/asio/use_future.hpp>
+#include <boost/version.hpp>
 
 #include <map>
 #include <mutex>
+#include <typeinfo>
+
+#if BOOST_VERSION >= 108700
+#include <boost/asio/config.hpp>
+#endif
+#if !defined(BOOST_ASIO_HAS_THREADS)
+#error "quorumor/asio.h needs Asio's locks, because a node posts from its own thread; remove BOOST_ASIO_DISABLE_THREADS"
+#endif
 
 namespace quorumor::asio_detail {
 
@@ -30,6 +43,38 @@ template <>
 struct Signature<void> {
   using Type = void(boost::system::error_code);
 };
+
+// True for the executor of asio::use_future. A post to it would start Asio's system threads, which a simulation does
+// not control.
+template <class Executor>
+inline constexpr bool kSetsFuture = false;
+template <class... Arguments>
+inline constexpr bool kSetsFuture<boost::asio::detail::promise_executor<Arguments...>> = true;
+
+// False for the executor of asio::any_completion_handler, which can only dispatch.
+template <class Executor>
+inline constexpr bool kTakesPosts =
+    !boost::asio::execution::is_executor<Executor>::value ||
+    boost::asio::can_require<const Executor&, boost::asio::execution::blocking_t::never_t>::value;
+
+// Posts to the executor on which a strand runs, or to `executor` itself if it is no strand.
+template <class Executor, class Work>
+void post_beside_strand(const Executor& executor, Work work) {
+  if constexpr (requires { executor.get_inner_executor(); }) {
+    boost::asio::post(executor.get_inner_executor(), std::move(work));
+  } else {
+#if !defined(BOOST_ASIO_NO_TYPEID)
+    if constexpr (std::is_same_v<Executor, boost::asio::any_io_executor>) {
+      using OnContext = boost::asio::strand<boost::asio::io_context::executor_type>;
+      using OnAny = boost::asio::strand<boost::asio::any_io_executor>;
+      const std::type_info& type = executor.target_type();
+      if (type == typeid(OnContext)) return post_beside_strand(*executor.template target<OnContext>(), std::move(work));
+      if (type == typeid(OnAny)) return post_beside_strand(*executor.template target<OnAny>(), std::move(work));
+    }
+#endif
+    boost::asio::post(executor, std::move(work));
+  }
+}
 
 class AnyOpenHandler {
  public:
@@ -47,12 +92,23 @@ class OpenHandler final : public AnyOpenHandler {
         handler_(std::move(handler)),
         reason_(reason) {}
 
-  // The handler does not run inside Node::dispatch, where it would hold back the handlers of other threads.
+  // The handler goes straight to its own executor. If it passed through the node's, it could run inside the node's
+  // strand, and hold up the callbacks and all other handlers.
   void complete(Expected<T> result) {
-    boost::asio::post(executor_, boost::asio::bind_executor(work_.get_executor(), bind(std::move(result))));
+    if constexpr (kSetsFuture<HandlerExecutor>) {
+      dispatch_from_context(std::move(result));
+    } else {
+      post(std::move(result));
+    }
   }
-  // These two do not need the node's executor, which may no longer run.
-  void post(Expected<T> result) { boost::asio::post(work_.get_executor(), bind(std::move(result))); }
+  // These two avoid the node's executor if they can, because it may no longer run.
+  void post(Expected<T> result) {
+    if constexpr (kTakesPosts<HandlerExecutor>) {
+      boost::asio::post(work_.get_executor(), bind(std::move(result)));
+    } else {
+      dispatch_from_context(std::move(result));
+    }
+  }
   void fail(const Error& error, [[maybe_unused]] CallInfo::Status status) override {
     if constexpr (std::is_same_v<T, CallInfo>) {
       CallInfo result{status, std::make_shared<const std::string>(), error.code(), error.what()};
@@ -63,6 +119,12 @@ class OpenHandler final : public AnyOpenHandler {
   }
 
  private:
+  using HandlerExecutor = boost::asio::associated_executor_t<Handler, Executor>;
+
+  void dispatch_from_context(Expected<T> result) {
+    post_beside_strand(executor_, boost::asio::bind_executor(work_.get_executor(), bind(std::move(result))));
+  }
+
   auto bind(Expected<T> result) {
     const auto allocator = boost::asio::get_associated_allocator(handler_);
     auto run = [handler = std::move(handler_), held = std::move(result), reason = reason_]() mutable {
@@ -85,7 +147,7 @@ class OpenHandler final : public AnyOpenHandler {
   }
 
   Executor executor_;
-  boost::asio::executor_work_guard<boost::asio::associated_executor_t<Handler, Executor>> work_;
+  boost::asio::executor_work_guard<HandlerExecutor> work_;
   Handler handler_;
   std::string* reason_;
 };
@@ -230,6 +292,11 @@ class NodeService final : public boost::asio::execution_context::service {
     }
   }
   static void add(boost::asio::execution_context& owner, const std::shared_ptr<Dispatcher>& dispatcher) {
+    if (!has_locks(owner)) {
+      throw UsageError(ErrorCode::invalid,
+                       "a node posts from its own thread, so its context needs locks; remove "
+                       "BOOST_ASIO_CONCURRENCY_HINT_UNSAFE, or use the concurrency hint 1");
+    }
     auto& self = boost::asio::use_service<NodeService>(owner);
     const std::lock_guard lock{self.mutex_};
     std::erase_if(self.dispatchers_, [](const auto& other) { return other.expired(); });
@@ -237,6 +304,17 @@ class NodeService final : public boost::asio::execution_context::service {
   }
 
  private:
+  static bool has_locks(boost::asio::execution_context& owner) {
+#if BOOST_VERSION >= 108700
+    return boost::asio::config(owner).get("scheduler", "locking", true);
+#else
+    using Scheduler = boost::asio::detail::io_context_impl;
+    if (!boost::asio::has_service<Scheduler>(owner)) return true;
+    const int hint = boost::asio::use_service<Scheduler>(owner).concurrency_hint();
+    return BOOST_ASIO_CONCURRENCY_HINT_IS_LOCKING(SCHEDULER, static_cast<unsigned>(hint));
+#endif
+  }
+
   void shutdown() override {
     for (const auto& weak : std::exchange(dispatchers_, {})) {
       if (const auto dispatcher = weak.lock()) dispatcher->shut_down();

@@ -12,6 +12,7 @@
 #include <boost/asio/associated_cancellation_slot.hpp>
 #include <boost/asio/associated_executor.hpp>
 #include <boost/asio/async_result.hpp>
+#include <boost/asio/bind_executor.hpp>
 #include <boost/asio/consign.hpp>
 #include <boost/asio/error.hpp>
 #include <boost/asio/execution_context.hpp>
@@ -51,10 +52,12 @@ void end_sleep(std::optional<Handler>& waiting, const boost::asio::any_io_execut
                boost::system::error_code code) {
   if (!waiting) return;
   const auto executor = boost::asio::get_associated_executor(*waiting, fallback);
-  boost::asio::post(executor, [handler = std::move(*waiting), code]() mutable {
+  auto run = [handler = std::move(*waiting), code]() mutable {
     boost::asio::get_associated_cancellation_slot(handler).clear();
     std::move(handler)(code);
-  });
+  };
+  // As after a real timer. A post to the executor of asio::use_future would leave the simulation for another thread.
+  boost::asio::post(fallback, boost::asio::bind_executor(executor, std::move(run)));
   waiting.reset();
 }
 

@@ -2,6 +2,7 @@
 
 #include "node/embed/test_nodes.h"
 
+#include <boost/asio/any_completion_handler.hpp>
 #include <boost/asio/bind_cancellation_slot.hpp>
 #include <boost/asio/bind_executor.hpp>
 #include <boost/asio/co_spawn.hpp>
@@ -89,6 +90,28 @@ TEST_CASE("a handler runs on its own executor after a cancellation, or after the
   loop.run_for(kPatience);
   CHECK(loop.stopped());
   CHECK(codes == std::vector<error_code>{asio::error::operation_aborted, ErrorCode::closed, ErrorCode::closed});
+}
+
+TEST_CASE("a handler on another strand does not occupy the node's strand") {
+  asio::io_context loop;
+  const auto own = asio::make_strand(loop), other = asio::make_strand(loop);
+  AsioNode node(own, in_test_cluster("strands"));
+  int calls = 0;
+  const auto handler = asio::bind_executor(other, [&](error_code /*code*/) {
+    CHECK(other.running_in_this_thread());
+    CHECK_FALSE(own.running_in_this_thread());
+    ++calls;
+  });
+  auto plain = handler;
+  node.async_wait_joined(60s, std::move(plain));
+  while (calls < 1) REQUIRE(loop.run_one_for(kPatience) == 1);
+  node.async_wait_joined(60s, asio::any_completion_handler<void(error_code)>(handler));
+  while (calls < 2) REQUIRE(loop.run_one_for(kPatience) == 1);
+}
+
+TEST_CASE("a context without locks is refused") {
+  asio::io_context loop(BOOST_ASIO_CONCURRENCY_HINT_UNSAFE);
+  CHECK_THROWS_AS(AsioNode(loop, in_test_cluster("unlocked")), UsageError);
 }
 
 TEST_CASE("a callback may use its node while another thread destroys it") {
