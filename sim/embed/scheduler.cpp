@@ -63,6 +63,17 @@ bool SimulatedThread::run_one() {
   return has_run;
 }
 
+void SimulatedThread::catch_up() {
+  const auto alive = shared_from_this();  // a task may end the process
+  for (std::size_t left = ready_.size(); left > 0 && !ready_.empty(); --left) {
+    try {
+      if (!run_one()) return;
+    } catch (...) {
+      fail_run();
+    }
+  }
+}
+
 void SimulatedThread::fail_run() {
   if (!has_ended_) scheduler_.keep_failure(process_.name);
 }

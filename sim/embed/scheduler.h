@@ -39,6 +39,8 @@ class SimulatedThread : public std::enable_shared_from_this<SimulatedThread> {
   void post(Work task);
   Cancellation after(Duration delay, Work task);
   void run_now(FunctionRef<void()> task);
+  // Runs the tasks that are ready now, unless the thread is busy or paused.
+  void catch_up();
   void fail_run();  // with the exception that is being handled
   // Destroys all tasks and timers, also later ones. The object may then outlive its scheduler and its process.
   void end();

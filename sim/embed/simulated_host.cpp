@@ -85,7 +85,10 @@ bool SimulatedHost::guard(const char* /*callback*/, const Work& work) {
   }
 }
 
+// On a real node, a close from outside a callback waits behind the work that was posted before it, such as an answer.
 void SimulatedHost::close() {
+  const auto alive = shared_from_this();  // a callback may destroy the node
+  if (!closed_ && !is_in_callback()) thread_->catch_up();
   if (closed_) return;
   stop_taking();
   confirm_last();

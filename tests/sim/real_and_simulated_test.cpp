@@ -95,5 +95,44 @@ TEST_CASE("simulated nodes run the operations") {
   });
 }
 
+// Its callbacks are not polled, so that an answer from the test's thread has to wait for the node's.
+struct Stopper {
+  explicit Stopper(const NodeOptions& options)
+      : node(Node::start(options, {.on_call = [this](auto&, auto&, const Reply& reply) { asked.set_value(reply); }})) {}
+  std::promise<Reply> asked;
+  std::unique_ptr<Node> node;
+};
+
+template <class WaitFor>
+void answer_and_close(Stopper& server, Stopper& client, const WaitFor& wait_for) {
+  auto reply = server.asked.get_future();
+  const auto ended = std::make_shared<std::promise<Status>>();
+  client.node->wait_joined();
+  client.node->begin_call("n1", "stop", {}, 30s,
+                          [ended](const Expected<CallInfo>& result) { ended->set_value(result.value().status); });
+  wait_for(reply).answer("stopping");
+  server.node->close();
+  auto status = ended->get_future();
+  CHECK(wait_for(status) == Status::answered);
+}
+
+TEST_CASE("an answer that precedes the close arrives, on real and on simulated nodes") {
+  NodeOptions options;
+  options.test_cluster = "answer-and-close";
+  Stopper server(options), client(options);
+  answer_and_close(server, client, [](auto& future) { return future.get(); });
+
+  simulation::simulate([](simulation::Cluster& cluster) {
+    for (const char* name : {"n1", "n2"}) {
+      cluster.start(name, [](auto& /*process*/) { return std::make_unique<Stopper>(NodeOptions{}); });
+    }
+    answer_and_close(cluster.program<Stopper>("n1"), cluster.program<Stopper>("n2"), [&cluster](auto& future) {
+      cluster.run_until(
+          "a result", [&future] { return future.wait_for(0s) == std::future_status::ready; }, 60s);
+      return future.get();
+    });
+  });
+}
+
 }  // namespace
 }  // namespace quorumor::both_worlds
