@@ -401,9 +401,15 @@ void Agent::reload() {
     for (const std::string& problem : now.error()) note(LogLevel::error, "reload", problem);
     return note(LogLevel::error, "reload", "the configuration is wrong; the agent keeps its settings");
   }
-  log_.set_least(parse_log_level(now.value().log_level).value_or(LogLevel::info));
-  warn_of_rules(now.value());
-  const std::vector<AgentSettings> all = nodes_of(now.value());
+  if (!now.value().overridden.empty()) {
+    log_.set_least(LogLevel::warning);
+    note(LogLevel::warning, "reload",
+         "not applied, because a flag or a variable overrides them: " + comma_list(now.value().overridden));
+  }
+  const AgentSettings& settings = now.value().settings;
+  log_.set_least(parse_log_level(settings.log_level).value_or(LogLevel::info));
+  warn_of_rules(settings);
+  const std::vector<AgentSettings> all = nodes_of(settings);
   std::size_t kept = 0;
   for (const auto& node : nodes_) {
     const auto own =

@@ -25,7 +25,7 @@ struct AgentOptions {
   AgentSettings settings;
   bool bootstrap = false;
   // Reads the configuration file again, with the same flags; empty: there is no file.
-  std::function<Result<AgentSettings, Problems>()> reread;
+  std::function<Result<EffectiveSettings, Problems>()> reread;
   std::string release{};                       // RuntimeOptions::release
   std::vector<std::string> bootstrap_pools{};  // with `bootstrap`: the pools to start; empty: the only one
 };

@@ -35,7 +35,8 @@ struct EffectiveSettings {
   // are defaults.
   using Origins = std::map<std::string, std::string, std::less<>>;
   Origins origins;
-  std::vector<Origins> pool_origins;  // one for each of settings.pools
+  std::vector<Origins> pool_origins;      // one for each of settings.pools
+  std::vector<std::string> overridden{};  // the file's settings to which a flag or a variable gives another value
 };
 
 // A regular file of at most kConfigFileMax bytes; symbolic links are followed.

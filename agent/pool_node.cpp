@@ -423,6 +423,7 @@ void PoolNode::reload(const AgentSettings& now) {
     checks_->replace(settings_.health_checks);
     publish_checks();
   }
+  const Tags tags_before = settings_.tags;
   if (news.has_new_tags) {
     const Fallible<void> changed = runtime_ ? runtime_->configure_tags(now.tags) : check_tags(now.tags);
     news.has_new_tags = changed.has_value();
@@ -434,6 +435,11 @@ void PoolNode::reload(const AgentSettings& now) {
   }
   log_.set_least(LogLevel::info);  // said whatever the old level and the new one are
   note(LogLevel::info, "reload", to_sentence(news, now));
+  if (runtime_) {
+    for (const std::string& line : overridden_tag_lines(settings_.tags, runtime_->tags(), tags_before)) {
+      note(LogLevel::warning, "reload", line);
+    }
+  }
   log_.set_least(log_level_of(settings_));
   if (admin_ && !news.join.empty()) return admin_->join(news.join);
   for (const std::string& address : news.join) {

@@ -1,6 +1,8 @@
 #include "agent/reload.h"
 
 #include "base/text.h"
+#include "node/io/address_problem.h"
+#include "pki/files/file.h"
 
 #include <algorithm>
 
@@ -20,15 +22,21 @@ std::vector<std::string> missing_in(const std::vector<std::string>& all, const s
 Reload compare_settings(const AgentSettings& running, const AgentSettings& now) {
   Reload out;
   out.join = missing_in(running.join, now.join);
+  const std::size_t room = kSeedsMax - std::min(kSeedsMax, running.join.size());
+  const bool do_seeds_fit = out.join.size() <= room;
+  if (!do_seeds_fit) out.join.resize(room);
   out.has_new_tags = running.tags != now.tags;
   out.has_new_handlers = running.handlers != now.handlers;
   out.has_new_rules = running.allow != now.allow;
   out.has_new_checks = running.health_checks != now.health_checks;
   for (const Setting& setting : all_settings()) {
-    const bool is_of_cluster = setting.table() == "bootstrap";  // counts where a cluster is started, and nowhere else
     const bool is_applied = setting.key() == "log_level" || setting.key() == "config_dir";
-    if (is_of_cluster || is_applied || setting.text(running) == setting.text(now)) continue;
-    if (setting.key() == "join" && missing_in(now.join, running.join).empty()) continue;  // none was taken out
+    if (is_applied || setting.text(running) == setting.text(now)) continue;
+    if (setting.table() == "bootstrap") {
+      out.of_cluster.push_back("bootstrap." + std::string(setting.key()));
+      continue;
+    }
+    if (setting.key() == "join" && do_seeds_fit && missing_in(now.join, running.join).empty()) continue;
     const bool is_minimum = setting.table() == kMinimumTable;
     out.deferred.push_back((is_minimum ? "minimum." : "") + std::string(setting.key()));
   }
@@ -46,6 +54,26 @@ std::string to_sentence(const Reload& reload, const AgentSettings& now) {
   if (reload.has_new_checks) out += "; health checks: " + std::to_string(now.health_checks.size());
   if (!reload.deferred.empty()) {
     out += "; restart the agent to apply the other changes: " + comma_list(reload.deferred);
+  }
+  if (!reload.of_cluster.empty()) {
+    out += "; not applied, because they count only for a new cluster: " + comma_list(reload.of_cluster);
+  }
+  return out;
+}
+
+std::vector<std::string> overridden_tag_lines(const Tags& configured, const Tags& in_force, const Tags& before) {
+  std::vector<std::string> out;
+  const auto add = [&out](const std::string& key, const std::string& option) {
+    out.push_back("the tag " + key +
+                  " is not as configured, because `quorumor tags` overrides it; run `quorumor tags " + option +
+                  " --dir NODEDIR`");
+  };
+  for (const auto& [key, value] : configured) {
+    const auto held = in_force.find(key);
+    if (held == in_force.end() || held->second != value) add(key, "--set " + shell_word(key + "=" + value));
+  }
+  for (const auto& [key, value] : before) {
+    if (!configured.contains(key) && in_force.contains(key)) add(key, "--delete " + key);
   }
   return out;
 }

@@ -84,10 +84,7 @@ int run(const AgentFlags& o, const std::string& release) {
   }
   AgentOptions options{loaded.value().settings, o.bootstrap, {}, release, o.pools};
   if (!o.config.empty() || !options.settings.config_dir.empty()) {
-    options.reread = [&o]() -> Result<AgentSettings, Problems> {
-      BOOST_OUTCOME_TRY(auto again, load_agent(o));
-      return std::move(again.settings);
-    };
+    options.reread = [&o] { return load_agent(o); };
   }
   return run_agent(options);
 }

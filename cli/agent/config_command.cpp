@@ -91,7 +91,20 @@ Result<EffectiveSettings, Problems> load_settings(const std::string& file, const
   };
   if (std::any_of(given.begin(), given.end(), is_dir)) std::erase_if(overrides, is_dir);
   overrides.insert(overrides.end(), flags.begin(), flags.end());
-  return resolve_with_directory(given, overrides);
+  BOOST_OUTCOME_TRY(auto out, resolve_with_directory(given, overrides));
+  for (const GivenSetting& one : given) {
+    const TomlEntry& e = one.entry;
+    const auto is_same_key = [&e](const GivenSetting& other) {
+      return other.entry.table == e.table && other.entry.key == e.key;
+    };
+    const auto last = std::find_if(overrides.rbegin(), overrides.rend(), is_same_key);
+    if (last == overrides.rend()) continue;
+    const TomlValue& value = last->entry.value;
+    if (value.is_list() ? value.list() == e.value.list() : value.text == e.value.text && value.flag == e.value.flag)
+      continue;
+    out.overridden.push_back(e.key + " (" + one.file_and_line() + ")");
+  }
+  return out;
 }
 
 int report_all(const Problems& problems) {
