@@ -7,6 +7,7 @@
 #include "pki/authority_key.h"
 #include "pki/authority_log.h"
 #include "pki/files/later_format.h"
+#include "pki/files/turn.h"
 #include "pki/member_names.h"
 #include "pki/own_ledger.h"
 #include "wire/features.h"
@@ -29,9 +30,11 @@ constexpr const char* kBadClock = "the clock is outside 1970 to 2200; set the cl
 constexpr const char* kNeedsNewTerm = "; begin a new term, which starts afresh: see `quorumor root --help`";
 constexpr std::size_t kSmallFileMax = 4096;  // the description and the era
 
-// A new authority's directory, or why there cannot be one here.
-Fallible<void> make_place(const fs::path& path) {
+// Makes a new authority's directory. The caller keeps the returned turn until it has written all files, so that two
+// commands at once cannot overwrite each other's key.
+Fallible<Descriptor> make_place(const fs::path& path) {
   BOOST_OUTCOME_TRYV(make_private_directory(path));
+  BOOST_OUTCOME_TRY(Descriptor turn, wait_for_turn(path));
   if (may_exist(path / "identity")) {
     return fail(path.string() + " holds a node's identity; an authority belongs offline, in a directory of its own");
   }
@@ -44,7 +47,7 @@ Fallible<void> make_place(const fs::path& path) {
                                 "); its file 'authority' is missing: if a command that made it was cut off, remove the "
                                 "directory, else restore it from a backup"));
   }
-  return success();
+  return turn;
 }
 
 const Revocation* find_replaced_by(const Ledger& ledger, const NodeId& successor) {
@@ -102,17 +105,18 @@ Fallible<std::set<NodeId>> choose_renewed(Ledger& ledger, const RenewalRequest& 
   return ids;
 }
 
-// `decided`: the entry in the own ledger, or nullptr. It still has a role whose removal was only learnt.
-Fallible<std::vector<std::string>> roles_without(const LedgerEntry& entry, const LedgerEntry* decided,
-                                                 const std::vector<std::string>& removed) {
+// `decided`: the entry in the own ledger, or nullptr. It still has a role whose removal was only learnt. A role that an
+// earlier credential had is no typing mistake, so a removal can be repeated.
+Fallible<std::vector<std::string>> roles_without(const Ledger& ledger, const LedgerEntry& entry,
+                                                 const LedgerEntry* decided, const std::vector<std::string>& removed) {
   std::vector<std::string> roles = entry.roles;
   for (const std::string& role : removed) {
     if (role == kSharedSecretRole)
       return misuse("the role " + role + " ends only with a new term; see `quorumor root --help`");
-    if (!entry.has_role(role) && (decided == nullptr || !decided->has_role(role))) {
+    if (!ledger.has_had_role(entry.id, role) && (decided == nullptr || !decided->has_role(role))) {
       return fail("'" + entry.name + "' does not have the role '" + role + "' (it has " +
                   (entry.roles.empty() ? "none" : comma_list(entry.roles)) +
-                  "); if you removed it earlier, leave --remove-role out to write that renewal again");
+                  "); correct --remove-role, or leave it out");
     }
     std::erase(roles, role);
   }
@@ -177,7 +181,7 @@ Fallible<AuthorityDirectory> AuthorityDirectory::create(const fs::path& path, co
                                                         std::optional<SigningKey> given) {
   if (!given) return create_with(path, label, {}, passphrase, secret_rng);
   BOOST_OUTCOME_TRYV(check_label(label));
-  BOOST_OUTCOME_TRYV(make_place(path));
+  BOOST_OUTCOME_TRY(const auto turn, make_place(path));
   BOOST_OUTCOME_TRY(const auto stored, seal_key(*given, KeyRole::authority, passphrase, secret_rng));
   const PublicKey& root = given->public_key();
   AuthorityDirectory out(path, {label, root, Authorities(root, make_cluster_id(root, label)), true});
@@ -189,7 +193,7 @@ Fallible<AuthorityDirectory> AuthorityDirectory::create_with(const fs::path& pat
                                                              const std::string& key_uri, const Passphrase& passphrase,
                                                              Rng& secret_rng) {
   BOOST_OUTCOME_TRYV(check_label(label));
-  BOOST_OUTCOME_TRYV(make_place(path));
+  BOOST_OUTCOME_TRY(const auto turn, make_place(path));
   BOOST_OUTCOME_TRY(const NewKey made, make_key(key_uri, KeyRole::authority, passphrase, secret_rng));
   const PublicKey& root = made.key.public_key();
   AuthorityDirectory out(path, {label, root, Authorities(root, make_cluster_id(root, label)), false});
@@ -218,7 +222,7 @@ Fallible<AuthorityDirectory> AuthorityDirectory::create_from(const fs::path& pat
       BOOST_OUTCOME_TRY(stored, seal_key(key, KeyRole::authority, passphrase, secret_rng));
     }
   }
-  BOOST_OUTCOME_TRYV(make_place(path));
+  BOOST_OUTCOME_TRY(const auto turn, make_place(path));
   const PublicKey& root = from.own_.key;
   AuthorityDirectory out(path,
                          {label, root, Authorities(root, make_cluster_id(root, label)), from.own_.has_shared_secret});
@@ -240,7 +244,7 @@ Fallible<AuthorityDirectory> AuthorityDirectory::endorse(const fs::path& path, c
   BOOST_OUTCOME_TRY(const auto known, ledger());
   BOOST_OUTCOME_TRY(const auto own, read_own_ledger(path_, cluster()));
   BOOST_OUTCOME_TRY(const auto mark, read_restore_mark(path_));
-  BOOST_OUTCOME_TRYV(make_place(path));
+  BOOST_OUTCOME_TRY(const auto turn, make_place(path));
   BOOST_OUTCOME_TRY(const NewKey made, make_key(key_uri, KeyRole::authority, passphrase, secret_rng));
   const PublicKey& fresh = made.key.public_key();
   if (chain.holds(fresh)) return fail("that key is already an authority of this cluster; name another token or object");
@@ -261,7 +265,7 @@ Fallible<AuthorityDirectory> AuthorityDirectory::create_successor(const fs::path
                                                                   const std::string& key_uri,
                                                                   const Passphrase& passphrase, Rng& secret_rng,
                                                                   const Handover<SuccessionPtr>& hand_over) {
-  BOOST_OUTCOME_TRYV(make_place(path));
+  BOOST_OUTCOME_TRY(const auto turn, make_place(path));
   const fs::path attempt = path / "attempt";
   BOOST_OUTCOME_TRY(const NewKey made, make_key(key_uri, KeyRole::authority, passphrase, secret_rng, attempt));
   if (made.existed && !plan.takes_existing_key) {
@@ -333,7 +337,7 @@ Fallible<AuthorityDirectory> AuthorityDirectory::open(const fs::path& path) {
 }
 
 Fallible<FileLock> AuthorityDirectory::lock() const {
-  auto lock = FileLock::acquire(path_ / "lock", path_.string() + " is in use by another command; try again");
+  auto lock = wait_for_lock(path_ / "lock", still_in_use(path_));
   if (lock) remove_leftovers(path_);
   return lock;
 }
@@ -428,7 +432,7 @@ Fallible<AuthorityDirectory> AuthorityDirectory::restore(const fs::path& path, B
                                                          WallTime now) {
   BOOST_OUTCOME_TRY(const auto read, decode_backup(backup, file));
   AuthorityDirectory out(path, read.description);
-  BOOST_OUTCOME_TRYV(make_place(path));
+  BOOST_OUTCOME_TRY(const auto turn, make_place(path));
   const std::string log =
       with_log_lines(read.log,
                      {plain_line("restored", now, "from a backup; what came after it is missing unless it is learnt")});
@@ -679,8 +683,8 @@ Fallible<RenewalResult> AuthorityDirectory::renew(const RenewalRequest& request,
     admission.not_after = request.not_after;
     admission.known_until = known_until;
     if (!request.removed_roles.empty()) {
-      BOOST_OUTCOME_TRY(admission.roles,
-                        roles_without(entry, decided ? decided->find_id(entry.id) : nullptr, request.removed_roles));
+      BOOST_OUTCOME_TRY(admission.roles, roles_without(own, entry, decided ? decided->find_id(entry.id) : nullptr,
+                                                       request.removed_roles));
     }
     BOOST_OUTCOME_TRY(LedgerEntry renewed, plan(own, admission, now, rng));
     const SignedCredential issued = issue_credential(key, cluster(), credential_of(renewed));

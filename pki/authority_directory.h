@@ -8,7 +8,7 @@
 //   log          what it has signed and learnt; older lines are in log-archive (authority_log.h)
 //   restored     present from a restore until the ledger is up to date again (restore_mark.h)
 //   era          the latest era of agreed views that it has signed or learnt; missing if there is none
-//   lock         held while the ledger changes
+//   lock         held while the ledger changes; other commands wait for it
 //
 // Anybody who can read the key controls the cluster; without the key or the ledger, no node can be admitted any more.
 // So creating or restoring an authority never overwrites anything here, and a backup contains all but the last three. A

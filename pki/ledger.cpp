@@ -257,6 +257,12 @@ WallTime Ledger::narrowed_until(const Credential& next) const {
   return until;
 }
 
+bool Ledger::has_had_role(const NodeId& id, std::string_view role) const {
+  if (const LedgerEntry* const entry = find_id(id); entry != nullptr && entry->has_role(role)) return true;
+  const auto [first, end] = others_.equal_range(id);
+  return std::any_of(first, end, [role](const auto& earlier) { return earlier.second.has_role(role); });
+}
+
 Ledger Ledger::part_for(const LedgerEntry& entry) const {
   Ledger out(cluster_);
   out.put(entry);

@@ -64,6 +64,8 @@ class Ledger {
   std::vector<Credential> namesakes(std::string_view name = {}) const;
   // The latest expiry of this id's unrevoked credentials that have a role or zone which `next` lacks; zero if none has.
   WallTime narrowed_until(const Credential& next) const;
+  // True if the entry of this id, or an earlier credential that the ledger remembers, has the role.
+  bool has_had_role(const NodeId& id, std::string_view role) const;
   // A ledger with only the lines of this entry's id.
   Ledger part_for(const LedgerEntry& entry) const;
   // The newest revocation of each id, pardoned or not, in the order of first revocation.

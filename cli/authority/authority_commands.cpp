@@ -6,9 +6,11 @@
 #include "cli/common/suggestions.h"
 #include "cli/common/weak_passphrase.h"
 #include "cli/root/root_commands.h"
+#include "pki/authority_log.h"
 #include "pki/files/carried.h"
 #include "pki/files/file_kind.h"
 #include "pki/files/system_rng.h"
+#include "pki/files/turn.h"
 #include "pki/shared_secret.h"
 #include "pki/token/token_uri.h"
 
@@ -29,23 +31,43 @@ struct AuthorityOptions {
 
 // --- init ---
 
-Fallible<AuthorityDirectory> make_authority(const AuthorityOptions& o) {
-  if (!o.key.empty() && !(o.from.empty() && o.secret_file.empty())) {
-    return misuse("--key excludes --from and --shared-secret-file; give one of them");
-  }
-  BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase({o.passphrase_file, {}}));
+Failure other_authority(const std::filesystem::path& directory, const std::string& difference) {
+  return fail(directory.string() + " already holds an authority " + difference +
+              "; repeat the options that made it, or use another directory");
+}
+
+// `wanted` gets the public key, if the options determine it.
+Fallible<AuthorityDirectory> make_authority(const AuthorityOptions& o, const Passphrase& passphrase,
+                                            std::optional<PublicKey>& wanted) {
   SystemRng rng;
   if (!o.secret_file.empty()) {
-    if (!o.from.empty()) return misuse("--shared-secret-file and --from exclude each other; give one of them");
     warn_if_weak(passphrase);
     BOOST_OUTCOME_TRY(auto key, authority_from_file(o.secret_file, o.label));
+    wanted = key.public_key();
     return AuthorityDirectory::create(o.out, o.label, passphrase, rng, std::move(key));
   }
   if (o.from.empty()) return create_authority(o.out, o.label, o.key, passphrase, rng);
   BOOST_OUTCOME_TRY(const auto from, AuthorityDirectory::open(o.from));
   BOOST_OUTCOME_TRY(const std::string uri, from.key_uri());
   if (uri.empty()) warn_if_weak(passphrase);
+  wanted = from.public_key();
   return AuthorityDirectory::create_from(o.out, o.label, from, passphrase, rng);
+}
+
+// The authority in --out, if the same options have made it.
+Fallible<AuthorityDirectory> keep_authority(const AuthorityOptions& o, const Passphrase& passphrase,
+                                            const std::optional<PublicKey>& wanted) {
+  BOOST_OUTCOME_TRY(auto held, AuthorityDirectory::open(o.out));
+  if (held.label() != o.label) return other_authority(o.out, "with the label '" + held.label() + "'");
+  if (held.public_key() != held.root()) return other_authority(o.out, "that is a standby or a successor");
+  if (wanted && *wanted != held.public_key()) return other_authority(o.out, "with another key");
+  BOOST_OUTCOME_TRYV(check_kept_authority(held, o.key, passphrase));
+  if (!o.from.empty()) return held;  // --from copies the key in any form
+  BOOST_OUTCOME_TRY(const std::string uri, held.key_uri());
+  BOOST_OUTCOME_TRY(const bool is_sealed, held.is_sealed());
+  if (!uri.empty() && o.key.empty()) return other_authority(o.out, "whose key is in a token");
+  if (is_sealed && !passphrase) return other_authority(o.out, "whose key is sealed");
+  return held;
 }
 
 std::string next_steps(const AuthorityOptions& o) {
@@ -64,15 +86,31 @@ std::string next_steps(const AuthorityOptions& o) {
 }
 
 Fallible<int> init(const AuthorityOptions& o) {
-  BOOST_OUTCOME_TRY(const auto made, make_authority(o));
+  if (!o.key.empty() && !(o.from.empty() && o.secret_file.empty())) {
+    return misuse("--key excludes --from and --shared-secret-file; give one of them");
+  }
+  if (!o.secret_file.empty() && !o.from.empty()) {
+    return misuse("--shared-secret-file and --from exclude each other; give one of them");
+  }
+  BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase({o.passphrase_file, {}}));
+  std::optional<PublicKey> wanted;
+  auto tried = make_authority(o, passphrase, wanted);
+  const bool is_new = tried.has_value();
+  const bool has_read_options = wanted || (o.from.empty() && o.secret_file.empty());
+  if (!is_new && !tried.error().is_usage() && has_read_options && holds_authority(o.out)) {
+    tried = keep_authority(o, passphrase, wanted);
+  }
+  BOOST_OUTCOME_TRY(const auto made, std::move(tried));
   json::object out;
   describe(out, made);
   out["dir"] = o.out;
+  out["created"] = is_new;
   BOOST_OUTCOME_TRY(const std::string key, describe_key(out, made));
   BOOST_OUTCOME_TRY(const bool sealed, made.is_sealed());
   return print_answer(o.json,
-                      "Made the authority '" + o.label + "' in " + o.out + ", its key " + key +
-                          (sealed ? " with the passphrase" : "") + ".\nCluster id " + to_hex(made.cluster()) + "\n" +
+                      (is_new ? "Made the authority '" : "Kept the authority '") + o.label + "' in " + o.out +
+                          ", its key " + key + (sealed ? " with the passphrase" : "") + ".\nCluster id " +
+                          to_hex(made.cluster()) + "\n" +
                           (!out.contains("key_uri")
                                ? "Keep this directory offline and backed up: anyone who has it controls the cluster."
                                : kTokenAdvice) +
@@ -82,19 +120,36 @@ Fallible<int> init(const AuthorityOptions& o) {
 
 // --- backup, restore ---
 
+// True if `file` differs from a new backup only in its time.
+bool is_current_backup(const AuthorityDirectory& authority, const std::string& file) {
+  const auto content = read_existing_file(file, kBackupBytesMax, Privacy::secret);
+  if (!content) return false;
+  const auto held = decode_backup(content.value().view(), file);
+  if (!held) return false;
+  const auto fresh = authority.backup(held.value().time);
+  return fresh && equal(fresh.value().view(), content.value().view());
+}
+
 Fallible<int> back_up(const AuthorityOptions& o) {
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
   BOOST_OUTCOME_TRYV(check_may_create(o.out));
-  if (may_exist(o.out)) return fail(o.out + " exists, and a backup overwrites no file; give --out another name");
-  BOOST_OUTCOME_TRY(const bool sealed, authority.is_sealed());
-  BOOST_OUTCOME_TRY(const auto content, authority.backup());
   const std::filesystem::path file(o.out);
-  // An interrupted backup has left the key there.
-  remove_leftovers(folder_of(file), file.filename().string());
-  BOOST_OUTCOME_TRYV(write_file_atomically(file, content.view(), Privacy::secret));
+  BOOST_OUTCOME_TRY(const auto turn, wait_for_turn(folder_of(file)));
+  const bool is_new = !may_exist(file);
+  if (!is_new && !is_current_backup(authority, o.out)) {
+    return fail(o.out + " exists with other content, and a backup overwrites no file; give --out another name");
+  }
+  BOOST_OUTCOME_TRY(const bool sealed, authority.is_sealed());
+  if (is_new) {
+    BOOST_OUTCOME_TRY(const auto content, authority.backup());
+    // An interrupted backup has left the key there.
+    remove_leftovers(folder_of(file), file.filename().string());
+    BOOST_OUTCOME_TRYV(write_file_atomically(file, content.view(), Privacy::secret));
+  }
   json::object out;
   describe(out, authority);
   out["backup"] = o.out;
+  out["created"] = is_new;
   BOOST_OUTCOME_TRYV(describe_key(out, authority));
   const bool is_in_token = out.contains("key_uri");
   const char* const advice = is_in_token ? "The key stays in its token, and this file cannot replace a lost token.\n"
@@ -102,23 +157,52 @@ Fallible<int> back_up(const AuthorityOptions& o) {
                                  ? "It opens with the same passphrase.\n"
                                  : "The key in it is not sealed: anyone who reads this file controls the cluster.\n";
   return print_answer(o.json,
-                      "Wrote " + o.out + (is_in_token ? ": key URI" : ": key") + ", label, ledger and log of '" +
-                          authority.label() + "'.\n" + advice +
+                      (is_new ? "Wrote " : "Kept ") + o.out + (is_in_token ? ": key URI" : ": key") +
+                          ", label, ledger and log of '" + authority.label() + "'.\n" + advice +
                           "Make a new backup after every change. To restore it:\n"
                           "  quorumor authority restore --from " +
                           shell_word(o.out) + " --out DIR\n",
                       out);
 }
 
-Fallible<int> restore(const AuthorityOptions& o) {
-  if (const auto mistake = wrong_kind_at(o.from, FileKind::backup)) return *mistake;
-  BOOST_OUTCOME_TRY(const auto content, read_existing_file(o.from, kBackupBytesMax, Privacy::secret));
-  BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::restore(o.out, content.view(), o.from));
+// True if the authority's log is that of the backup, followed by the line of a restore.
+bool is_restored_from(const AuthorityDirectory& authority, const AuthorityBackup& backup) {
+  const auto log = read_log_text(authority.path());
+  if (!log || !log.value().starts_with(backup.log)) return false;
+  const std::string_view rest = std::string_view(log.value()).substr(backup.log.size());
+  return authority.public_key() == backup.description.key && authority.label() == backup.description.label &&
+         rest.substr(0, rest.find('\n', 1)).find(R"("did":"restored")") != std::string_view::npos;
+}
+
+Fallible<int> keep_restored(const AuthorityOptions& o, Bytes content) {
+  BOOST_OUTCOME_TRY(const auto backup, decode_backup(content, o.from));
+  BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.out));
+  if (!is_restored_from(authority, backup)) return other_authority(o.out, "that was not restored from this backup");
+  BOOST_OUTCOME_TRYV(check_kept_authority(authority, {}, std::nullopt));
   BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
   json::object out;
   describe(out, authority);
   out["dir"] = o.out;
   out["members"] = ledger.entries().size();
+  out["created"] = false;
+  return print_answer(o.json,
+                      "Kept the authority '" + authority.label() + "' in " + o.out + ", which was restored from " +
+                          o.from + " earlier.\n",
+                      out);
+}
+
+Fallible<int> restore(const AuthorityOptions& o) {
+  if (const auto mistake = wrong_kind_at(o.from, FileKind::backup)) return *mistake;
+  BOOST_OUTCOME_TRY(const auto content, read_existing_file(o.from, kBackupBytesMax, Privacy::secret));
+  auto tried = AuthorityDirectory::restore(o.out, content.view(), o.from);
+  if (!tried && holds_authority(o.out)) return keep_restored(o, content.view());
+  BOOST_OUTCOME_TRY(const auto authority, std::move(tried));
+  BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
+  json::object out;
+  describe(out, authority);
+  out["dir"] = o.out;
+  out["members"] = ledger.entries().size();
+  out["created"] = true;
   return print_answer(o.json,
                       "Restored the authority '" + authority.label() + "' with " +
                           std::to_string(ledger.entries().size()) + " members into " + o.out + ".\n" +
@@ -176,6 +260,28 @@ Fallible<AuthorityDirectory> create_authority(const std::string& path, const std
   BOOST_OUTCOME_TRY(auto made, AuthorityDirectory::create_with(path, label, key_uri, passphrase, rng));
   if (!made.key_warning().empty()) warn(made.key_warning());
   return made;
+}
+
+bool holds_authority(const std::filesystem::path& directory) {
+  std::error_code ignored;
+  return std::filesystem::is_regular_file(directory / "authority", ignored);
+}
+
+Fallible<void> check_kept_authority(const AuthorityDirectory& authority, const std::string& key_uri,
+                                    const Passphrase& passphrase) {
+  BOOST_OUTCOME_TRY(const std::string held_uri, authority.key_uri());
+  BOOST_OUTCOME_TRY(const bool is_sealed, authority.is_sealed());
+  if (!key_uri.empty()) {
+    BOOST_OUTCOME_TRY(const std::string uri, check_token_uri(key_uri));
+    if (uri != held_uri) return other_authority(authority.path(), "and keeps its key");
+  }
+  const bool is_plain = held_uri.empty() && !is_sealed;
+  if (is_plain && passphrase) return other_authority(authority.path(), "whose key is not sealed");
+  if (is_plain || passphrase) {
+    BOOST_OUTCOME_TRYV(authority.key(passphrase));
+  }
+  BOOST_OUTCOME_TRYV(authority.ledger());
+  return success();
 }
 
 void add_key_uri(CLI::App* command, const std::string& name, std::string& into, const std::string& key) {

@@ -82,6 +82,13 @@ Fallible<SigningKey> key_of(const AuthorityDirectory& authority, const std::stri
 // As AuthorityDirectory::create_with, with warnings about the passphrase and the key.
 Fallible<AuthorityDirectory> create_authority(const std::string& path, const std::string& label,
                                               const std::string& key_uri, const Passphrase& passphrase, Rng& rng);
+// True if the directory is known to hold a whole authority. A command that has failed to make one checks this, because
+// an earlier or a simultaneous run may have made it.
+bool holds_authority(const std::filesystem::path& directory);
+// Checks an authority that a repeated command keeps: its files must be usable, and its key must be at `key_uri` and
+// open with `passphrase`, as far as these are given.
+Fallible<void> check_kept_authority(const AuthorityDirectory& authority, const std::string& key_uri,
+                                    const Passphrase& passphrase);
 // An option that takes the PKCS#11 URI of a new key. `key` names that key in the help.
 void add_key_uri(CLI::App* command, const std::string& name, std::string& into, const std::string& key);
 inline constexpr const char* kTokenAdvice =

@@ -190,6 +190,19 @@ Fallible<int> list_invitations(const CloseOptions& o) {
   return print_answer(o.json, text, out);
 }
 
+// True if an earlier closure has voided an admission with this name. The ledger keeps only its number.
+bool is_left_out(const std::string& name, const LedgerInvitation& invitation, const NodeEvidence& node) {
+  const auto shows_it = [&](const ByteVector& record) {
+    if (!is_signed_record(record)) return false;
+    const auto member = decode_credential(content_of(record));
+    if (!member || member.value().name != name) return false;
+    return std::ranges::any_of(invitation.admitted, [&](const auto& use) {
+      return use.second.is_void() && invited_id(invitation.key, use.first) == member.value().id;
+    });
+  };
+  return std::ranges::any_of(node.credentials, shows_it) || std::ranges::any_of(node.issued, shows_it);
+}
+
 Fallible<int> write_closure(const CloseOptions& o) {
   if (o.from.empty() && !o.voiding.all) {
     return misuse("give --from EXPORT, so that the members that this invitation has admitted stay; or --keep-none");
@@ -199,8 +212,15 @@ Fallible<int> write_closure(const CloseOptions& o) {
   BOOST_OUTCOME_TRY(const auto key, key_of(authority, o.passphrase_file));
   Voiding voiding = o.voiding;
   if (!o.from.empty()) {
-    BOOST_OUTCOME_TRY(const auto learned, learn_from(authority, o.from, {true, voiding.all, {}, voiding.members}));
-    std::erase_if(voiding.members, [&learned](const std::string& word) { return learned.choices.contains(word); });
+    BOOST_OUTCOME_TRY(const auto node, read_evidence(authority.cluster(), o.from));
+    BOOST_OUTCOME_TRY(const auto learned,
+                      learn_from(authority, o.from, node, {true, voiding.all, {}, voiding.members}));
+    BOOST_OUTCOME_TRY(const auto known, authority.ledger());
+    BOOST_OUTCOME_TRY(const std::size_t index, find_invitation(known, o.invitation));
+    std::erase_if(voiding.members, [&](const std::string& word) {
+      if (learned.choices.contains(word)) return true;
+      return known.find_name(word) == nullptr && is_left_out(word, known.invitations()[index], node);
+    });
   }
   const auto hand_over = [&o](const AuthorityRecord& order) {
     return stage_carried(o.out, "ORDER", encode_record(order));

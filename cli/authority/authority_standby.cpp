@@ -48,13 +48,11 @@ Fallible<int> tell(const StandbyOptions& o, const AuthorityDirectory& standby, b
                       out);
 }
 
-Fallible<int> refresh(const StandbyOptions& o, const AuthorityDirectory& authority) {
-  if (!o.out_passphrase_file.empty()) {
-    return misuse(o.out +
-                  " exists and keeps its key and passphrase; leave --out-passphrase-file out to refresh its ledger");
-  }
-  if (!o.out_key.empty()) return misuse(o.out + " exists and keeps its key; leave --out-key out to refresh its ledger");
+Fallible<int> refresh(const StandbyOptions& o, const AuthorityDirectory& authority, const Passphrase& sealing) {
   BOOST_OUTCOME_TRY(const auto standby, AuthorityDirectory::open(o.out));
+  if (sealing || !o.out_key.empty()) {
+    BOOST_OUTCOME_TRYV(check_kept_authority(standby, o.out_key, sealing));
+  }
   BOOST_OUTCOME_TRYV(standby.refresh(authority, wall_now()));
   BOOST_OUTCOME_TRY(const auto refreshed, AuthorityDirectory::open(o.out));
   return tell(o, refreshed, true);
@@ -65,12 +63,14 @@ Fallible<int> endorse(const StandbyOptions& o) {
     return misuse("only one of --passphrase-file and --out-passphrase-file can be '-', standard input");
   }
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
-  if (may_exist(std::filesystem::path(o.out) / "authority")) return refresh(o, authority);
-  BOOST_OUTCOME_TRY(const auto key, key_of(authority, o.passphrase_file));
   BOOST_OUTCOME_TRY(const auto sealing, read_passphrase({o.out_passphrase_file, {}}));
+  if (holds_authority(o.out)) return refresh(o, authority, sealing);
+  BOOST_OUTCOME_TRY(const auto key, key_of(authority, o.passphrase_file));
   if (o.out_key.empty()) warn_if_weak(sealing);
   SystemRng rng;
-  BOOST_OUTCOME_TRY(const auto standby, authority.endorse(o.out, key, sealing, wall_now(), rng, o.out_key));
+  auto tried = authority.endorse(o.out, key, sealing, wall_now(), rng, o.out_key);
+  if (!tried && holds_authority(o.out)) return refresh(o, authority, sealing);
+  BOOST_OUTCOME_TRY(const auto standby, std::move(tried));
   if (!standby.key_warning().empty()) warn(standby.key_warning());
   return tell(o, standby, false);
 }

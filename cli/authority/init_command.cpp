@@ -11,6 +11,7 @@
 #include "node/io/store/host_port.h"
 #include "node/io/store/state_directory.h"
 #include "pki/files/system_rng.h"
+#include "pki/files/turn.h"
 #include "pki/times.h"
 
 #include <boost/json/value.hpp>
@@ -48,14 +49,12 @@ Fallible<std::optional<Bundle>> earlier_bundle(const InitOptions& o) {
 }
 
 Fallible<AuthorityDirectory> open_or_make_authority(const InitOptions& o, const Passphrase& passphrase, Rng& rng) {
-  if (!may_exist(std::filesystem::path(o.authority) / "authority")) {
-    return create_authority(o.authority, o.label.empty() ? "cluster" : o.label, o.key, passphrase, rng);
+  if (!holds_authority(o.authority)) {
+    auto made = create_authority(o.authority, o.label.empty() ? "cluster" : o.label, o.key, passphrase, rng);
+    if (made || !holds_authority(o.authority)) return made;
   }
   BOOST_OUTCOME_TRY(auto authority, AuthorityDirectory::open(o.authority));
-  BOOST_OUTCOME_TRY(const std::string uri, authority.key_uri());
-  if (!o.key.empty() && trim(o.key) != uri) {
-    return fail(o.authority + " exists and keeps its key; leave --key out, or give another --authority");
-  }
+  BOOST_OUTCOME_TRYV(check_kept_authority(authority, o.key, passphrase));
   if (o.label.empty() || o.label == authority.label()) return authority;
   return fail(o.authority + " is the authority of '" + authority.label() + "'; leave --label out, or give another one");
 }
@@ -135,17 +134,19 @@ Fallible<int> init_cluster(const InitOptions& o) {
   }
   BOOST_OUTCOME_TRY(const std::string flags, address_flags(o));
   BOOST_OUTCOME_TRY(auto bundle, earlier_bundle(o));
-  const bool is_new = !bundle;
   const std::string name = bundle           ? bundle->credential.credential.name
                            : o.name.empty() ? own_host_name()
                                             : member_name_from(o.name);
-  if (is_new && !is_valid_member_name(name)) {
+  if (!bundle && !is_valid_member_name(name)) {
     return misuse("'" + name +
                   "' is not a valid name; give --name with 1 to 253 characters of a-z, 0-9, '.', '_', '-'");
   }
   BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase({o.passphrase_file, {}}));
   SystemRng rng;
   BOOST_OUTCOME_TRY(const auto authority, open_or_make_authority(o, passphrase, rng));
+  BOOST_OUTCOME_TRY(const auto turn, wait_for_turn(o.authority));
+  BOOST_OUTCOME_TRY(bundle, earlier_bundle(o));  // a simultaneous run may have admitted the node
+  const bool is_new = !bundle;
   if (is_new) {
     BOOST_OUTCOME_TRY(bundle, admit_first_node(o, name, authority, passphrase, rng));
   }
@@ -156,7 +157,7 @@ Fallible<int> init_cluster(const InitOptions& o) {
   describe(out, authority);
   out["authority_dir"] = o.authority;
   out["dir"] = o.dir;
-  out["name"] = name;
+  out["name"] = bundle->credential.credential.name;
   out["id"] = to_hex(bundle->credential.credential.id);
   out["created"] = is_new;
   out["agent"] = agent;

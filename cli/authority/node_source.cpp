@@ -191,8 +191,7 @@ Fallible<int> export_node(const ExportOptions& o) {
   BOOST_OUTCOME_TRYV(strip_waiting_signatures(bundle.authorities().term(), node));
   BOOST_OUTCOME_TRYV(add_epoch_part(node, passphrase));
   const CarriedOut place{o.out, true};
-  BOOST_OUTCOME_TRY(const Finish finish, stage_carried(place, "EXPORT", encode_export(node)));
-  BOOST_OUTCOME_TRYV(finish());
+  BOOST_OUTCOME_TRYV(write_carried(place, "EXPORT", encode_export(node)));
   const bool is_running = node.find("agent") != nullptr;
   return print_answer_beside(place, o.json,
                              "Wrote " + (place.is_standard() ? "the export" : o.out) +

@@ -1,6 +1,7 @@
 #include "cli/client/admin_client.h"
 #include "cli/client/admin_views.h"
 #include "cli/client/asking.h"
+#include "cli/client/embedded_node.h"
 #include "cli/client/voters.h"
 #include "cli/client/waiting_agent.h"
 #include "cli/cluster/peers_view.h"
@@ -8,6 +9,7 @@
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"
 #include "pki/files/file.h"
+#include "pki/files/turn.h"
 
 #include "agent/pool_list.h"
 #include "base/names.h"
@@ -98,11 +100,20 @@ Fallible<int> events(const ClientOptions& o) {
   return 0;
 }
 
-enum class LeaveEnd { told, not_told, not_joined };
+enum class LeaveEnd { told, not_told, not_joined, not_running };
+
+// True for a node whose agent has ended in order, or has never run. An agent that was killed leaves its socket behind.
+bool is_stopped(const std::filesystem::path& dir) {
+  return holds_identity(dir) && !may_exist(dir / "agent.sock") && !is_held(dir);
+}
 
 // Follows the events first, so that the leave's end cannot be missed; the stream ends when the agent has given its
 // directory back, so that another can be started the moment this command returns.
 Fallible<LeaveEnd> leave_node(const std::filesystem::path& dir, const ClientOptions& o) {
+  if (is_stopped(dir)) {
+    if (o.retire) warn("only a running agent can give up its vote; `quorumor view` at a member lists the voters");
+    return LeaveEnd::not_running;
+  }
   BOOST_OUTCOME_TRY(const bool was_waiting, stop_if_waiting(dir.string()));
   if (was_waiting) return LeaveEnd::not_joined;
   if (o.retire) {
@@ -131,7 +142,7 @@ Fallible<int> leave_pools(const std::vector<PoolPlace>& pools, const ClientOptio
     BOOST_OUTCOME_TRY(const LeaveEnd end, leave_node(pool.directory, o));
     each[pool.name] = end == LeaveEnd::told;
     told_all = told_all && end == LeaveEnd::told;
-    text += "Left the pool " + pool.name;
+    text += (end == LeaveEnd::not_running ? "No agent runs in the pool " : "Left the pool ") + pool.name;
     if (end == LeaveEnd::not_joined) text += ", which it had not joined";
     if (end == LeaveEnd::not_told) text += ", but could not tell the others in time: they will see a failure";
     text += ".\n";
@@ -140,17 +151,20 @@ Fallible<int> leave_pools(const std::vector<PoolPlace>& pools, const ClientOptio
 }
 
 Fallible<int> leave(const ClientOptions& o) {
-  if (!o.pool.empty()) {
+  BOOST_OUTCOME_TRY(const auto turn, wait_for_turn(o.dir));
+  auto pools = read_pool_list(o.dir);
+  if (!o.pool.empty() && (pools || !is_stopped(o.dir))) {
     BOOST_OUTCOME_TRY(const auto directory, find_pool(o.dir, o.pool));
     return leave_pools({{word_from(o.pool), directory}}, o);
   }
-  if (auto pools = read_pool_list(o.dir)) {
+  if (pools) {
     std::erase_if(pools.value(), [](const PoolPlace& pool) { return !AdminClient::connect(pool.directory); });
     if (!pools.value().empty()) return leave_pools(pools.value(), o);
   }
   BOOST_OUTCOME_TRY(const LeaveEnd end, leave_node(o.dir, o));
   json::object out;
   out["left"] = end == LeaveEnd::told;
+  if (end == LeaveEnd::not_running) return print_answer(o.json, "No agent runs in " + o.dir + ".\n", out);
   if (end == LeaveEnd::not_joined)
     return print_answer(o.json, "The agent has ended; it had not joined a cluster.\n", out);
   return print_answer(o.json,

@@ -6,6 +6,7 @@
 #include "cli/common/answer.h"
 #include "cli/common/table.h"
 #include "cli/common/value_options.h"
+#include "membership/state/forget_member.h"
 #include "node/api/operations.h"
 #include "services/state/check_results.h"
 
@@ -99,9 +100,12 @@ struct ForgetOptions {
 
 Fallible<int> forget(const ForgetOptions& o) {
   BOOST_OUTCOME_TRYV(check_member_name(o.name));
-  BOOST_OUTCOME_TRYV(call_agent(o.dir, api::Forget{o.name}));
   boost::json::object out;
   out["forgotten"] = o.name;
+  if (const auto forgotten = call_agent(o.dir, api::Forget{o.name}); !forgotten) {
+    if (!forgotten.error().message.ends_with(to_string(NotForgotten{o.name}))) return forgotten.error();
+    return print_answer(o.json, "This node lists no member " + o.name + ", so there is nothing to forget.\n", out);
+  }
   return print_answer(o.json, "Forgot " + o.name + " at this node; it is listed again if its agent returns.\n", out);
 }
 

@@ -139,7 +139,11 @@ Fallible<int> adopt(const KeyOptions& o) {
                   "' is not a chain's name; give the 16 hexadecimal digits that `quorumor keys list` shows");
   }
   BOOST_OUTCOME_TRY(const auto before, ask_keys(o.dir));
-  BOOST_OUTCOME_TRYV(call_agent(o.dir, AdoptKeys{o.chain}));
+  if (const auto asked = call_agent(o.dir, AdoptKeys{o.chain}); !asked) {
+    BOOST_OUTCOME_TRY(const auto keys, ask_keys(o.dir));
+    if (keys.chain != o.chain) return asked.error();
+    return print_answer(o.json, "This node is on chain " + text(keys.chain) + " already.\n", keys.source);
+  }
   const auto timeout = parse_duration(o.timeout).value_or(60s);
   for (const auto end = std::chrono::steady_clock::now() + timeout; std::chrono::steady_clock::now() < end;) {
     std::this_thread::sleep_for(std::chrono::milliseconds{200});
@@ -283,7 +287,8 @@ void add_rotation(CLI::App* c, KeyOptions& o) {
   c->add_option("--epoch-interval-min", o.interval,
                 "The shortest time to the next rotation, from half to twice the current one (default: unchanged)");
   c->add_flag("--keep", o.keep, "Leave the older epochs to automatic retirement");
-  c->add_option("--timeout", o.timeout, "How long to wait until all members hold the new key (60s)")
+  c->add_option("--timeout", o.timeout,
+                "How long to wait for the minimum interval, and then until all members hold the new key (60s)")
       ->check(duration_between(1s, 24h));
 }
 
@@ -303,6 +308,7 @@ void add_key_commands(CLI::App& app, Chosen& chosen) {
   add_rotation(c, *add(c, chosen, rotate));
   c->footer(
       "Needs a node whose credential has the role keymaster. Ending this command does not end the rotation. "
+      "Commands that run at the same time share a rotation if their options agree. "
       "A rotation also restores the protection that a revoked keymaster has lowered, and never goes below this node's "
       "minimum.");
   c = group->add_subcommand("list", "List epochs, and which members hold and use them; prints no key");

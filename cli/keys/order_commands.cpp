@@ -19,6 +19,7 @@
 #include "pki/files/carried.h"
 #include "pki/files/file_kind.h"
 #include "pki/files/later_format.h"
+#include "pki/files/turn.h"
 #include "pki/succession/root_order.h"
 #include "pki/succession/term_plan.h"
 #include "services/revocation/operations.h"
@@ -383,6 +384,7 @@ Fallible<int> apply_orders(const OrderOptions& given) {
     return fail("a forced succession could overtake and undo the other orders in " + name +
                 "; apply those first, and the succession alone once every member has them");
   }
+  BOOST_OUTCOME_TRY(const auto turn, wait_for_turn(given.dir));
   OrderOptions o = given;
   std::vector<AuthorityRecord> revocations;  // published, but not yet their closures
   std::optional<Failure> withheld;

@@ -58,6 +58,16 @@ api::Texts rotation_notes(const api::Keys& before, const api::Keys& after) {
   return out;
 }
 
+bool has_parameters(const api::Keys& keys, const RotateOptions& wanted) {
+  const auto held = newest_values(keys);
+  const auto has = [&held](Parameter parameter, const auto& value) {
+    return !value || (*held)[parameter] == static_cast<std::uint32_t>(*value);
+  };
+  return held && has(Parameter::suite, wanted.suite) && has(Parameter::defense, wanted.defense) &&
+         has(Parameter::path_attacker, wanted.path_attacker) && has(Parameter::beta, wanted.beta_ppm) &&
+         has(Parameter::epsilon, wanted.epsilon_exponent) && has(Parameter::interval, wanted.min_interval_s);
+}
+
 std::optional<std::string> unstorable_note(const Protection& protection) {
   const auto size = least_unstorable_size(protection);
   if (!size) return std::nullopt;

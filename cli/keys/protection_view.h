@@ -11,6 +11,8 @@ namespace quorumor {
 api::Texts protection_notes(const api::Keys& keys, bool lists_all);
 // What a rotation has changed, and what is left for the operator to do.
 api::Texts rotation_notes(const api::Keys& before, const api::Keys& after);
+// True if the newest epoch has every parameter that the request sets.
+bool has_parameters(const api::Keys& keys, const RotateOptions& wanted);
 // The size from which a node cannot store the quorum of this protection, as a sentence; empty if there is none.
 std::optional<std::string> unstorable_note(const Protection& protection);
 

@@ -13,6 +13,7 @@
 #include <cstdio>
 #include <optional>
 #include <thread>
+#include <utility>
 
 namespace quorumor {
 namespace {
@@ -21,13 +22,8 @@ using Steady = std::chrono::steady_clock;
 
 constexpr std::chrono::milliseconds kPollFirst{10}, kPollMost{100};  // the pause doubles
 constexpr std::chrono::milliseconds kClockStep{5};
-
-const api::KeyEpoch* find_epoch(const api::Keys& keys, const std::string& epoch) {
-  for (const api::KeyEpoch& e : keys.epochs) {
-    if (e.epoch == epoch) return &e;
-  }
-  return nullptr;
-}
+constexpr std::chrono::milliseconds kIntervalPoll{250};
+constexpr std::chrono::seconds kWaitSlack{1};  // the default timeout is just the default interval
 
 // The names between two texts; nothing if there are no names.
 std::string naming(const char* before, const api::Texts& names, const char* after = "") {
@@ -48,15 +44,21 @@ std::string waits_for(const api::Keys& keys) {
 
 class Rotation {
  public:
-  explicit Rotation(const RotationOrder& order) : o_(order) {}
+  explicit Rotation(const RotationOrder& order) : o_(order), request_(order.request) {}
 
   Fallible<RotationResult> run() {
-    BOOST_OUTCOME_TRYV(wait_for_interval());
+    BOOST_OUTCOME_TRYV(request_.validate());
     BOOST_OUTCOME_TRY(const auto before, ask_keys(o_.dir));
-    begun_ = Steady::now();
-    BOOST_OUTCOME_TRY(const auto begun, call_agent(o_.dir, o_.request));
-    out_.epoch = begun.epoch;
-    BOOST_OUTCOME_TRYV(wait_for_holders());
+    for (const api::KeyEpoch& epoch : before.epochs) {
+      if (epoch.state != "announced") old_keys_.push_back(epoch.commitment);
+    }
+    BOOST_OUTCOME_TRY(const auto status, ask_status(o_.dir));
+    own_name_ = status.name;
+    for (bool is_held = false; !is_held;) {
+      BOOST_OUTCOME_TRYV(begin_or_follow());
+      begun_ = Steady::now();
+      BOOST_OUTCOME_TRY(is_held, wait_for_holders());
+    }
     out_.seconds = std::chrono::duration<double>(Steady::now() - begun_).count();
     if (!o_.keep) {
       BOOST_OUTCOME_TRYV(retire());
@@ -69,28 +71,54 @@ class Rotation {
  private:
   std::string hint() const { return "; see `quorumor keys status --dir " + shell_word(o_.dir) + "`"; }
 
+  // The epoch that is the result of this rotation; nullptr if there is none yet, or if it has lost a fork.
+  const api::KeyEpoch* find_result(const api::Keys& keys) const {
+    const api::KeyEpoch *newest = nullptr, *winner = nullptr;  // of a fork, the winner is listed last
+    for (const api::KeyEpoch& epoch : keys.epochs) {
+      if (epoch.state == "announced" || std::ranges::count(old_keys_, epoch.commitment) != 0) continue;
+      if (epoch.state == "newest") newest = &epoch;
+      if (epoch.epoch.value() == own_epoch_) winner = &epoch;
+    }
+    if (newest == nullptr) return nullptr;
+    if (winner != nullptr && winner->signer == own_name_) return winner;
+    return keys.excludes_revoked && has_parameters(keys, request_.options) ? newest : nullptr;
+  }
+
   Fallible<api::Received<api::Keys>> look() {
     BOOST_OUTCOME_TRY(auto keys, ask_keys(o_.dir));
-    const api::KeyEpoch* own = find_epoch(keys, out_.epoch);
+    const api::KeyEpoch* own = find_result(keys);
     if (own != nullptr && !o_.quiet) {
-      live_.show(keys_text(keys), "epoch " + out_.epoch + ": " + text(own->holders) + " of " + text(keys.alive) +
+      live_.show(keys_text(keys), "epoch " + own->epoch + ": " + text(own->holders) + " of " + text(keys.alive) +
                                       " hold it, " + text(own->users) + " others use it" + waits_for(keys) + "\n");
     }
     return keys;
   }
 
-  Fallible<void> wait_for_interval() {
-    for (bool said = false;; said = true) {
+  Fallible<void> begin_or_follow() {
+    for (bool said = false;;) {
       BOOST_OUTCOME_TRY(const auto keys, ask_keys(o_.dir));
+      if (keys.keymaster && find_result(keys) != nullptr) return success();
       const auto wait = std::chrono::milliseconds(keys.rotation_allowed_in_ms);
-      if (wait.count() <= 0 || !keys.keymaster) return success();  // the agent says why it refuses
-      const std::string in = format_age(wait.count() + 999);
-      if (!o_.patient) {
-        return fail("the newest epoch is younger than the cluster's minimum interval; rotate in " + in);
+      if (wait.count() <= 0 || !keys.keymaster) {  // the agent says why it refuses
+        const auto begun = call_agent(o_.dir, o_.request);
+        if (begun) {
+          own_epoch_ = begun.value().epoch.value();
+          return success();
+        }
+        BOOST_OUTCOME_TRY(const auto then, ask_keys(o_.dir));
+        if (then.chain == keys.chain) return begun.error();
+        continue;  // another rotation was faster
       }
-      if (!said) tell_of_interval(in);
+      const std::string in = format_age(wait.count() + 999);
+      if (!o_.patient && waited_ + wait > o_.timeout + kWaitSlack) {
+        return fail("the newest epoch is younger than the cluster's minimum interval; rotate in " + in +
+                    ", or give a longer --timeout");
+      }
+      if (!std::exchange(said, true)) tell_of_interval(in);
       // A little longer: clocks are set back by a millisecond now and then.
-      std::this_thread::sleep_for(std::min<std::chrono::milliseconds>(wait + kClockStep, std::chrono::seconds{1}));
+      const auto pause = std::min<std::chrono::milliseconds>(wait + kClockStep, kIntervalPoll);
+      std::this_thread::sleep_for(pause);
+      waited_ += pause;
     }
   }
 
@@ -103,16 +131,18 @@ class Rotation {
     static_cast<void>(std::fflush(stdout));
   }
 
-  Fallible<void> wait_for_holders() {
+  // Returns false if an epoch that does not meet the request has displaced this rotation's.
+  Fallible<bool> wait_for_holders() {
     const auto give_up = Steady::now() + o_.timeout;
     for (auto pause = kPollFirst;; pause = std::min(2 * pause, kPollMost)) {
       std::this_thread::sleep_for(pause);
       BOOST_OUTCOME_TRY(const auto keys, look());
-      const api::KeyEpoch* own = find_epoch(keys, out_.epoch);
-      if (own == nullptr) return fail("epoch " + out_.epoch + " was replaced by another rotation's epoch" + hint());
+      const api::KeyEpoch* const own = find_result(keys);
+      if (own == nullptr) return false;
+      out_.epoch = own->epoch;
       out_.holders = own->holders;
       out_.alive = keys.alive;
-      if (own->holders >= keys.alive) return success();
+      if (own->holders >= keys.alive) return true;
       if (Steady::now() < give_up) continue;
       return fail("not every alive member holds epoch " + out_.epoch + " in time: " + text(own->holders) + " of " +
                   text(keys.alive) + waits_for(keys) +
@@ -133,6 +163,11 @@ class Rotation {
   }
 
   const RotationOrder& o_;
+  RotateKeys request_;  // with its options parsed
+  std::string own_name_;
+  api::Texts old_keys_;                     // commitments of the keys that the node held at the start
+  std::optional<std::uint64_t> own_epoch_;  // the last one that this command has begun
+  Duration waited_{};                       // for the minimum interval
   LiveText live_;
   Steady::time_point begun_;
   RotationResult out_;

@@ -1,5 +1,9 @@
 // Runs a rotation for an operator: announces the new epoch, shows progress until every alive member holds it, then
 // retires the old epochs. The cluster completes all of this by itself, even if this process is interrupted.
+//
+// Rotations may cross, at one keymaster or at several. A command follows another command's epoch, and begins none, if
+// this node took that epoch after the command began, and if it has the requested parameters and excludes all revoked
+// members. Otherwise the command waits for the cluster's minimum interval, and begins its own epoch.
 #pragma once
 
 #include "base/failure.h"
@@ -18,8 +22,8 @@ struct RotationOrder {
   RotateKeys request;
   bool keep = false;       // do not retire the older epochs
   bool quiet = false;      // show no progress, because the answer is JSON
-  bool patient = false;    // wait for the cluster's minimum interval, however long, instead of failing
-  Duration timeout = 60s;  // until all members hold the key
+  bool patient = false;    // wait for the cluster's minimum interval even if that is longer than `timeout`
+  Duration timeout = 60s;  // for the minimum interval, and again until all members hold the key
 };
 QUORUMOR_JSON_OBJECT(RotationResult, (api::U64, epoch), (api::Count, holders), (api::Count, alive), (double, seconds),
                      (api::Omittable<api::U64>, retired_through), (api::Omittable<api::Texts>, notes));

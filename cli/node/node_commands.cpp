@@ -9,6 +9,7 @@
 #include "crypto/identity/record.h"
 #include "pki/files/pem_identity.h"
 #include "pki/files/system_rng.h"
+#include "pki/files/turn.h"
 #include "pki/shared_secret.h"
 #include "pki/times.h"
 
@@ -111,6 +112,15 @@ Fallible<Present> look_into(const std::string& dir, const Passphrase& passphrase
   return out;
 }
 
+// Returns false if an earlier or a simultaneous run has made an identity, which stays.
+Fallible<bool> create_unless_present(const std::string& dir, const SigningKey& identity, const Passphrase& passphrase,
+                                     Rng& rng) {
+  const auto made = StateDirectory::create(dir, identity, passphrase, rng);
+  if (made) warn_if_weak(passphrase);
+  if (made || holds_identity(dir)) return made.has_value();
+  return made.error();
+}
+
 // A start script may still run `node init` with the secret, whose file may be gone by now.
 int keep_after_succession(const NodeDirOptions& o, const Bundle& bundle) {
   json::object out;
@@ -134,14 +144,19 @@ Fallible<int> init_by_secret(const NodeDirOptions& o) {
   const auto known = before.bundle ? std::optional(before.bundle->cluster()) : std::nullopt;
   BOOST_OUTCOME_TRY(const auto authority, authority_from_file(o.secret_file, o.label, {o.exact_secret, known}));
   SystemRng rng;
-  const SigningKey identity = before.identity ? std::move(*before.identity) : SigningKey::generate(rng);
-  const SelfAdmission wanted{o.label, name, o.zone, o.days, o.pardon, before.revocation};
-  BOOST_OUTCOME_TRY(const Bundle bundle, admit_self(authority, identity, wanted, before.bundle, wall_now(), rng));
-  // Nothing is made before it is known that the node can be admitted.
+  SelfAdmission wanted{o.label, name, o.zone, o.days, o.pardon, {}};
   if (!before.identity) {
-    warn_if_weak(passphrase);
-    BOOST_OUTCOME_TRYV(StateDirectory::create(o.dir, identity, passphrase, rng));
+    // Nothing is made before it is known that the node can be admitted.
+    const SigningKey fresh = SigningKey::generate(rng);
+    BOOST_OUTCOME_TRYV(admit_self(authority, fresh, wanted, std::nullopt, wall_now(), rng));
+    BOOST_OUTCOME_TRYV(create_unless_present(o.dir, fresh, passphrase, rng));
   }
+  BOOST_OUTCOME_TRY(const auto turn, wait_for_turn(o.dir));
+  BOOST_OUTCOME_TRY(before, look_into(o.dir, passphrase));  // a simultaneous run may have admitted the node
+  if (!before.identity) return fail(o.dir + " was removed while this command ran; run it again");
+  wanted.revocation = before.revocation;
+  BOOST_OUTCOME_TRY(const Bundle bundle,
+                    admit_self(authority, *before.identity, wanted, before.bundle, wall_now(), rng));
   BOOST_OUTCOME_TRY(const auto directory, StateDirectory::open(o.dir));
   BOOST_OUTCOME_TRYV(directory.install_bundle(bundle));
   const Credential& c = bundle.credential.credential;
@@ -170,6 +185,29 @@ Fallible<SigningKey> first_identity(const NodeDirOptions& o, Rng& rng) {
   return read_pem_identity(o.identity_pem, passphrase);
 }
 
+// `node seal` may have followed the first `node init`, so a sealed identity needs no passphrase here.
+Fallible<int> keep_identity(const NodeDirOptions& o, const PublicKey& given, const Passphrase& passphrase) {
+  BOOST_OUTCOME_TRY(auto directory, StateDirectory::open(o.dir));
+  BOOST_OUTCOME_TRY(const auto turn, wait_for_turn(o.dir));
+  BOOST_OUTCOME_TRY(const auto key, directory.public_key());
+  if (!o.identity_pem.empty() && key != given) {
+    return fail(o.dir + " already has an identity, which is not that of " + o.identity_pem +
+                "; for another node, use another directory");
+  }
+  BOOST_OUTCOME_TRY(const bool sealed, directory.is_sealed());
+  if (passphrase) {
+    BOOST_OUTCOME_TRYV(directory.unlock(passphrase));
+  }
+  BOOST_OUTCOME_TRY(const auto request, own_request(directory, sealed && !passphrase));
+  if (!request) return fail(o.dir + " already has a sealed identity; give --passphrase-file FILE to print its request");
+  const json::object out{
+      {"dir", o.dir}, {"sealed", sealed}, {"key", to_hex(key)}, {"request", request->token}, {"created", false}};
+  return print_answer(o.json,
+                      "Kept the identity in " + o.dir + ". Its request for admission (no secret):\n\n" +
+                          request->token + "\n\nFor another node, use another directory.\n",
+                      out);
+}
+
 Fallible<int> init_node(const NodeDirOptions& o) {
   if (may_exist(std::filesystem::path(o.dir) / "authority")) {
     return fail(o.dir + " holds an authority, which belongs offline; give the node a directory of its own");
@@ -184,14 +222,15 @@ Fallible<int> init_node(const NodeDirOptions& o) {
   SystemRng rng;
   BOOST_OUTCOME_TRY(const auto identity, first_identity(o, rng));
   BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase(o.passphrase));
-  warn_if_weak(passphrase);
-  BOOST_OUTCOME_TRYV(StateDirectory::create(o.dir, identity, passphrase, rng));
+  BOOST_OUTCOME_TRY(const bool is_new, create_unless_present(o.dir, identity, passphrase, rng));
+  if (!is_new) return keep_identity(o, identity.public_key(), passphrase);
   const std::string token = make_own_request(o.dir, identity);
   json::object out;
   out["dir"] = o.dir;
   out["sealed"] = passphrase.has_value();
   out["key"] = to_hex(identity.public_key());
   out["request"] = token;
+  out["created"] = true;
   const std::string dir = shell_word(o.dir);
   return print_answer(o.json,
                       (o.identity_pem.empty() ? "Made an identity in "
@@ -226,6 +265,7 @@ Fallible<Bundle> read_bundle(const std::string& place) {
 Fallible<int> install(const NodeDirOptions& o) {
   BOOST_OUTCOME_TRY(const auto directory, StateDirectory::open(o.dir));
   BOOST_OUTCOME_TRY(const auto bundle, read_bundle(o.file));
+  BOOST_OUTCOME_TRY(const auto turn, wait_for_turn(o.dir));
   BOOST_OUTCOME_TRYV(directory.install_bundle(bundle));
   const Credential& c = bundle.credential.credential;
   const WallTime now = wall_now();
@@ -326,6 +366,9 @@ Fallible<int> seal(const NodeDirOptions& o) {
   if (!passphrase) return misuse("give --passphrase-file FILE or --passphrase-credential NAME");
   warn_if_weak(passphrase);
   BOOST_OUTCOME_TRY(auto directory, StateDirectory::open(o.dir));
+  BOOST_OUTCOME_TRY(const auto turn, wait_for_turn(o.dir));
+  // With another passphrase, `seal` below says how to change it.
+  if (directory.unlock(passphrase)) return answer_sealed(o, true, o.dir + " is sealed with this passphrase already.\n");
   BOOST_OUTCOME_TRY(const auto guard, directory.lock());
   SystemRng rng;
   BOOST_OUTCOME_TRYV(directory.seal(*passphrase, rng));
@@ -340,6 +383,9 @@ Fallible<int> seal(const NodeDirOptions& o) {
 Fallible<int> unseal(const NodeDirOptions& o) {
   BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase(o.passphrase));
   BOOST_OUTCOME_TRY(auto directory, StateDirectory::open(o.dir));
+  BOOST_OUTCOME_TRY(const auto turn, wait_for_turn(o.dir));
+  BOOST_OUTCOME_TRY(const bool is_sealed, directory.is_sealed());
+  if (!is_sealed) return answer_sealed(o, false, o.dir + " is not sealed.\n");
   BOOST_OUTCOME_TRY(const auto guard, directory.lock());
   BOOST_OUTCOME_TRYV(directory.unseal(passphrase));
   return answer_sealed(o, false, "Unsealed: identity and ring in " + o.dir + " are plain files of mode 0600 again.\n");

@@ -1,6 +1,7 @@
 #include "cli/render/output_file.h"
 
 #include "cli/common/answer.h"
+#include "pki/files/turn.h"
 
 #include <fcntl.h>
 #include <linux/limits.h>
@@ -80,7 +81,7 @@ std::filesystem::path OutputFile::beside(const std::filesystem::path& path, cons
   return folder_of(path) / ("." + path.filename().string() + "." + suffix);
 }
 
-Fallible<OutputFile> OutputFile::open(const std::filesystem::path& path) {
+Fallible<OutputFile> OutputFile::open(const std::filesystem::path& path, std::chrono::seconds patience) {
   std::error_code error;
   std::filesystem::path whole = std::filesystem::absolute(path, error);  // a command may change its directory
   if (error) return fail(path.string() + ": " + error.message());
@@ -96,7 +97,7 @@ Fallible<OutputFile> OutputFile::open(const std::filesystem::path& path) {
     warn(path.string() + " has other hard links, which will keep the old content; make them symbolic links");
   }
   const std::string busy = "another process renders " + path.string() + "; stop that one first";
-  BOOST_OUTCOME_TRY(FileLock lock, FileLock::acquire(beside(whole, "lock"), busy));
+  BOOST_OUTCOME_TRY(FileLock lock, wait_for_lock(beside(whole, "lock"), busy, patience));
   return OutputFile(std::move(whole), std::move(lock));
 }
 

@@ -9,6 +9,7 @@
 #include "base/failure.h"
 #include "pki/files/file.h"
 
+#include <chrono>
 #include <filesystem>
 #include <string_view>
 #include <utility>
@@ -17,7 +18,8 @@ namespace quorumor::render {
 
 class OutputFile {
  public:
-  static Fallible<OutputFile> open(const std::filesystem::path& path);
+  // Waits for `patience` if another process renders the file.
+  static Fallible<OutputFile> open(const std::filesystem::path& path, std::chrono::seconds patience = {});
 
   const std::filesystem::path& path() const noexcept { return path_; }
   std::filesystem::path staged_path() const { return beside(path_, "new"); }

@@ -124,7 +124,9 @@ Fallible<int> run(const Flags& o) {
   if (!find_built_in(o.source) && std::filesystem::equivalent(o.source, o.out, ignored)) {
     return misuse("--out is the template; give another file");
   }
-  BOOST_OUTCOME_TRY(OutputFile file, OutputFile::open(o.out));
+  // The other process may be a --once, which ends soon, or a follower, which never ends.
+  const std::chrono::seconds patience{o.once ? 30 : 0};
+  BOOST_OUTCOME_TRY(OutputFile file, OutputFile::open(o.out, patience));
   if (may_exist(file.path())) reader.protect_old_file();
   Publisher publisher(form, selection.options, std::move(file), o.commands, o.min);
   Follower follower(reader, lister, publisher, o.pacing);

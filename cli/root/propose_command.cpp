@@ -187,9 +187,42 @@ Fallible<int> show_dry_run(const ProposeOptions& o, const TermPlan& plan, Rng& r
                       out);
 }
 
+// What an order decides, without the times, keys and signatures that differ between two runs.
+boost::json::object decisions_of(const Succession& order) {
+  boost::json::object out = succession_json(order);
+  for (const char* const field : {"at", "digest", "authority", "signed_by", "next_signed_by"}) out.erase(field);
+  for (boost::json::value& member : out["members"].as_array()) {
+    for (const char* const field : {"serial", "not_before", "not_after", "first_draw"}) member.as_object().erase(field);
+  }
+  return out;
+}
+
+// Keeps the authority and the order of an earlier run, with the order's signatures, if this run would decide the same.
+Fallible<int> keep_proposal(const ProposeOptions& o, const TermPlan& plan, const Passphrase& passphrase, Rng& rng) {
+  BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.new_authority));
+  BOOST_OUTCOME_TRY(const SuccessionPtr trial, sign_term_plan(plan, SigningKey::generate(rng)));
+  const auto held = read_succession(o.out);
+  if (!held || held.value()->term().authority != authority.public_key() ||
+      decisions_of(*held.value()) != decisions_of(*trial)) {
+    return fail(o.new_authority + " already holds an authority, but " + o.out +
+                " is not its order with these members and options; give --new-authority another directory");
+  }
+  BOOST_OUTCOME_TRYV(check_kept_authority(authority, o.key, passphrase));
+  const Succession& order = *held.value();
+  boost::json::object out = proposal_json(order, plan);
+  out["dir"] = o.new_authority;
+  out["order"] = o.out;
+  out["created"] = false;
+  BOOST_OUTCOME_TRYV(describe_key(out, authority));
+  return print_answer(o.json,
+                      succession_text(order) + "\nKept the new authority in " + o.new_authority + ", and its order " +
+                          o.out + ".\n" + succession_next_step(order, o.out),
+                      out);
+}
+
 Fallible<int> propose_term(const ProposeOptions& o) {
   BOOST_OUTCOME_TRYV(check_propose_usage(o));
-  if (!o.dry_run) {
+  if (!o.dry_run && !holds_authority(o.new_authority)) {
     BOOST_OUTCOME_TRYV(check_succession_place(o.out, nullptr));
   }
   SystemRng rng;
@@ -207,12 +240,15 @@ Fallible<int> propose_term(const ProposeOptions& o) {
     order = made;
     return stage_succession(o.out, *made, proposed_changes(*node, *made, plan));
   };
-  BOOST_OUTCOME_TRY(const auto authority,
-                    AuthorityDirectory::create_successor(o.new_authority, plan, o.key, passphrase, rng, hand_over));
+  auto tried = AuthorityDirectory::create_successor(o.new_authority, plan, o.key, passphrase, rng, hand_over);
+  if (!tried && !place.is_standard() && holds_authority(o.new_authority))
+    return keep_proposal(o, plan, passphrase, rng);
+  BOOST_OUTCOME_TRY(const auto authority, std::move(tried));
   if (!authority.key_warning().empty()) warn(authority.key_warning());
   boost::json::object out = proposal_json(*order, plan);
   out["dir"] = o.new_authority;
   out["order"] = o.out;
+  out["created"] = true;
   BOOST_OUTCOME_TRY(const std::string key, describe_key(out, authority));
   return print_answer_beside(
       place, o.json,

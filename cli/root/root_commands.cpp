@@ -9,6 +9,7 @@
 #include "cli/root/node_report.h"
 #include "cli/root/succession_view.h"
 #include "pki/authority_key.h"
+#include "pki/files/turn.h"
 #include "pki/handover.h"
 #include "pki/succession/term_plan.h"
 #include "services/succession/order/root_change.h"
@@ -105,10 +106,16 @@ Fallible<int> sign_succession(const RootSignOptions& o) {
   BOOST_OUTCOME_TRYV(confirm_succession(o, *before, read.shown));
   BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase({o.passphrase_file, {}}));
   BOOST_OUTCOME_TRY(const SigningKey key, open_key_at(o.key, KeyRole::root, passphrase));
-  const SuccessionPtr order = add_root_signature(*before, key);
+  SuccessionPtr order = add_root_signature(*before, key);
   if (!order) {
     return fail("the key " + to_hex(key.public_key()) + " is not in the root that must sign " + input_name(o.file) +
                 "; `quorumor root show FILE` lists that root's keys");
+  }
+  const bool is_new = !equal(order->encoded_head(), before->encoded_head());
+  BOOST_OUTCOME_TRY(const auto turn, wait_for_turn(place.is_standard() ? "" : folder_of(place.place)));
+  if (!place.is_standard() && place.place == o.file) {  // another key may have signed the file meanwhile
+    BOOST_OUTCOME_TRY(const SuccessionPtr present, read_succession(o.file));
+    BOOST_OUTCOME_TRY(order, join_copies(*order, *present, o.file));
   }
   BOOST_OUTCOME_TRYV(check_succession_place(place.place, order.get()));
   BOOST_OUTCOME_TRY(const Finish finish, stage_succession(place.place, *order, read.note));
@@ -118,7 +125,6 @@ Fallible<int> sign_succession(const RootSignOptions& o) {
         "signed without asking, because there is no terminal; compare the digest with the proposer's before you pass "
         "the order on, and give --digest in scripts");
   }
-  const bool is_new = !equal(order->encoded_head(), before->encoded_head());
   boost::json::object out = succession_json(*order);
   out["order"] = place.place;
   out["changes"] = changes_json(read.shown);

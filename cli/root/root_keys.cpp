@@ -6,6 +6,7 @@
 #include "cli/root/root_commands.h"
 #include "pki/authority_key.h"
 #include "pki/files/system_rng.h"
+#include "pki/files/turn.h"
 
 #include <boost/json/value.hpp>
 
@@ -19,6 +20,26 @@ struct RootKeyOptions {
   bool json = false;
 };
 
+// The key that an earlier run has made. Writes its public key if that run was cut off before.
+Fallible<int> keep_root_key(const RootKeyOptions& o, const std::string& out, const Passphrase& passphrase) {
+  const bool is_in_token = is_token_uri(o.key);
+  const Failure taken = fail((may_exist(o.key) ? o.key : out) + " exists, and a new key overwrites no file; " +
+                             "repeat the options that made it, or give another name");
+  const auto key = open_key_at(o.key, KeyRole::root, passphrase);
+  if (!key || (!is_in_token && passphrase && open_key_at(o.key, KeyRole::root, std::nullopt))) return taken;
+  const std::string hex = to_hex(key.value().public_key());
+  if (!may_exist(out)) {
+    BOOST_OUTCOME_TRYV(write_file_atomically(out, as_bytes(hex + "\n"), Privacy::open));
+  } else if (const auto held = read_public_key(out); !held || held.value() != key.value().public_key()) {
+    return fail(out + " exists and is not this key's public key; give --out another name");
+  }
+  return print_answer(
+      o.json,
+      "Kept the root key in " + (is_in_token ? "its token" : o.key) + ". Its public key is in " + out + ":\n" + hex +
+          "\n",
+      {{"key", hex}, {"file", out}, {"sealed", !is_in_token && passphrase.has_value()}, {"created", false}});
+}
+
 Fallible<int> make_root_key(const RootKeyOptions& o) {
   const bool is_in_token = is_token_uri(o.key);
   if (is_in_token && o.out.empty()) return misuse("a key in a token needs --out FILE for its public key");
@@ -28,8 +49,12 @@ Fallible<int> make_root_key(const RootKeyOptions& o) {
     return misuse("--key and --out name the same file; leave --out out");
   }
   BOOST_OUTCOME_TRYV(check_may_create(out));
-  if (may_exist(out)) return fail(out + " exists, and a new key overwrites no file; give another name");
   BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase({o.passphrase_file, {}}));
+  if (!is_in_token) {
+    BOOST_OUTCOME_TRYV(check_may_create(o.key));
+  }
+  BOOST_OUTCOME_TRY(const auto turn, wait_for_turn(folder_of(is_in_token ? out : o.key)));
+  if (may_exist(out) || (!is_in_token && may_exist(o.key))) return keep_root_key(o, out, passphrase);
   if (!is_in_token) warn_if_weak(passphrase);
   SystemRng rng;
   BOOST_OUTCOME_TRY(const NewKey made, create_key_at(o.key, KeyRole::root, passphrase, rng));
@@ -39,11 +64,11 @@ Fallible<int> make_root_key(const RootKeyOptions& o) {
     return fail(written.error().message + "; the key was made, so save its public key yourself: " + key);
   }
   const std::string where = is_in_token ? "its token" : o.key + (passphrase ? ", sealed" : ", not sealed");
-  return print_answer(o.json,
-                      "Made a root key in " + where +
-                          ". Keep it offline, apart from the authority and the other root " +
-                          "keys.\nWrote its public key to " + out + ":\n" + key + "\n",
-                      {{"key", key}, {"file", out}, {"sealed", !is_in_token && passphrase.has_value()}});
+  return print_answer(
+      o.json,
+      "Made a root key in " + where + ". Keep it offline, apart from the authority and the other root " +
+          "keys.\nWrote its public key to " + out + ":\n" + key + "\n",
+      {{"key", key}, {"file", out}, {"sealed", !is_in_token && passphrase.has_value()}, {"created", true}});
 }
 
 Fallible<int> print_root_fingerprint(const RootKeyOptions& o) {

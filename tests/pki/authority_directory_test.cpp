@@ -134,15 +134,10 @@ TEST_CASE("admit: the bundle verifies, the ledger remembers, a full disk admits 
   CHECK(slurp(a.path() / "ledger") == before);
 }
 
-TEST_CASE("admit: one at a time, and not with a damaged ledger") {
+TEST_CASE("admit: not with a damaged ledger") {
   Fixture f;
   const AuthorityDirectory a = f.make("a");
   REQUIRE(f.admit(a, "n1").has_value());
-  {
-    const auto lock = FileLock::acquire(a.path() / "lock", "busy");
-    REQUIRE(lock.has_value());
-    check_message(message_of(f.admit(a, "n2")), {"in use", "try again"});
-  }
   const std::string ledger = slurp(a.path() / "ledger");
   spill(a.path() / "ledger", flipped(ledger, ledger.size() - 40));
   check_message(message_of(f.admit(a, "n2")), {(a.path() / "ledger").string() + " line 2"});

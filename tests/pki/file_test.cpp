@@ -1,6 +1,7 @@
 #include "pki/files/file.h"
 
 #include "node/io/store/helpers.h"
+#include "pki/files/turn.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -271,6 +272,8 @@ TEST_CASE("a lock is held once, until it goes") {
   again.value() = std::move(other).value();  // releases what it held
   CHECK(FileLock::acquire(folder / "lock", "busy here").has_value());
   CHECK(message_of(FileLock::acquire(folder / "other", "busy there")) == "busy there");
+  CHECK(message_of(wait_for_lock(folder / "other", "still busy", std::chrono::milliseconds{30})) == "still busy");
+  check_message(message_of(wait_for_lock(folder / "no" / "lock", "busy")), {"cannot lock"});
   check_message(message_of(FileLock::acquire(folder / "no" / "lock", "busy")), {"cannot lock"});
   fs::create_symlink(folder / "target", folder / "link");
   check_message(message_of(FileLock::acquire(folder / "link", "busy")), {"cannot lock"});

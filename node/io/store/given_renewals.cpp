@@ -2,6 +2,7 @@
 
 #include "crypto/identity/record.h"
 #include "pki/files/file.h"
+#include "pki/files/turn.h"
 
 #include <algorithm>
 #include <map>
@@ -15,8 +16,7 @@ Fallible<ByteVector> read_given_renewals(const std::filesystem::path& directory)
 }
 
 Fallible<void> add_given_renewals(const std::filesystem::path& directory, const RenewalList& list, WallTime now) {
-  BOOST_OUTCOME_TRY(const auto guard, FileLock::acquire(directory / "renewals.lock",
-                                                        "another `quorumor apply` runs on this node; try again"));
+  BOOST_OUTCOME_TRY(const auto guard, wait_for_lock(directory / "renewals.lock", still_in_use(directory)));
   BOOST_OUTCOME_TRY(const ByteVector file, read_given_renewals(directory));
   RenewalList stored = decode_renewals(file).value_or(RenewalList{});
   // `cluster` holds the term id, so this also drops the renewals of a former term.

@@ -11,6 +11,7 @@
 #include "node/io/store/verdict_store.h"
 #include "node/io/store/votes_stamp.h"
 #include "pki/files/later_format.h"
+#include "pki/files/turn.h"
 #include "services/events/outbox_file.h"
 #include "services/views/vote_file.h"
 
@@ -56,11 +57,12 @@ Fallible<StateDirectory> StateDirectory::create(const fs::path& path, const Sign
     BOOST_OUTCOME_TRYV(make_private_directory(path));
   }
   StateDirectory out(path);
+  BOOST_OUTCOME_TRY(const auto turn, wait_for_turn(path));  // two at once must not overwrite each other's identity
   if (may_exist(path / kIdentity)) {
     return fail(path.string() + " already has an identity; `quorumor node show --dir " + shell_word(path) +
                 "` shows it; for another node, use another directory");
   }
-  BOOST_OUTCOME_TRY(const auto guard, out.lock());  // two at once must not overwrite each other's identity
+  BOOST_OUTCOME_TRY(const auto guard, out.lock());
   static_cast<void>(guard);
   for (const char* name : {kIdentity, kCredential, kRing, kGeneration, kMembers}) {
     if (!may_exist(path / name)) continue;

@@ -4,11 +4,13 @@
 #include "base/duration_text.h"
 #include "membership/parts/stats.h"
 #include "services/keys/cluster_options.h"
+#include "services/keys/key_service.h"
 #include "services/keys/keymaster/commands.h"
 #include "services/keys/protection/protection_watch.h"
 #include "services/operations/described.h"
 
 #include <algorithm>
+#include <set>
 
 namespace quorumor {
 namespace {
@@ -42,6 +44,21 @@ api::KeyEpoch epoch_of(const EpochView& e, const KeysReport& report) {
           .users = e.users};
 }
 
+// A member takes an epoch only when it holds the revocations that the epoch names. A revocation that only the losing
+// branch of a fork has named does not count.
+bool excludes_revoked(const Keyring& ring, const Verdicts& verdicts) {
+  const Keyring::Entry* const newest = ring.newest_with_key();
+  if (newest == nullptr || !verdicts.unannounced(1).empty()) return false;
+  std::set<Digest> named;
+  for (const Announcement* a = &newest->announcement.announcement; a != nullptr; a = ring.predecessor_of(*a)) {
+    named.insert(a->revocations.begin(), a->revocations.end());
+  }
+  return std::ranges::all_of(ring.entries(), [&named](const Keyring::Entry& entry) {
+    return std::ranges::all_of(entry.announcement.announcement.revocations,
+                               [&named](const Digest& revocation) { return named.contains(revocation); });
+  });
+}
+
 }  // namespace
 
 KeysReport keys_report(const RouteContext& context) {
@@ -59,6 +76,8 @@ KeysReport keys_report(const RouteContext& context) {
   };
   out.now = context.wall_now();
   out.protection = context.services().get<ProtectionWatch>().report();
+  const KeyService::Needs& state = context.services().get<KeyService>().state();
+  out.excludes_revoked = excludes_revoked(state.ring, state.verdicts);
   const auto holds = [](const std::vector<std::string>& names, std::string_view name) {
     return std::find(names.begin(), names.end(), name) != names.end();
   };
@@ -79,7 +98,8 @@ std::string keys_json(const KeysReport& report) {
                 .rotation_allowed_in_ms = api::to_ms(view.rotation_allowed_in),
                 .laggards = report.laggards.lacking,
                 .unheard = report.laggards.unheard,
-                .expired = report.expired};
+                .expired = report.expired,
+                .excludes_revoked = report.excludes_revoked};
   if (report.protection) out.protection = *report.protection;
   for (const EpochView& e : view.epochs) out.epochs.push_back(epoch_of(e, report));
   if (const auto& r = view.retirement) {

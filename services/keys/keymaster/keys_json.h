@@ -24,11 +24,13 @@ QUORUMOR_JSON_OBJECT(Retirement, (U64, through), (Text, signer), (bool, newer_ke
 // A chain of epochs under the same authority that does not meet this node's own.
 QUORUMOR_JSON_OBJECT(ForeignChain, (Text, chain), (U64, epoch), (Texts, shown_by));
 // `laggards` state an older epoch, `unheard` have stated none to this node, and `expired` are those of both lists whose
-// credential has expired.
+// credential has expired. `excludes_revoked` is true if the newest key was made after every revocation that this node
+// holds, so that no revoked member can have been given it.
 QUORUMOR_JSON_OBJECT(Keys, (vector<KeyEpoch>, epochs), (Count, alive), (bool, keymaster), (U64, retired_floor),
                      (optional<Retirement>, retirement), (Text, chain), (vector<ForeignChain>, foreign_chains),
                      (optional<Integer>, rotates_in_ms), (Integer, rotation_allowed_in_ms), (Texts, laggards),
-                     (Texts, unheard), (Texts, expired), (Omittable<ProtectionReport>, protection));
+                     (Texts, unheard), (Texts, expired), (bool, excludes_revoked),
+                     (Omittable<ProtectionReport>, protection));
 QUORUMOR_JSON_OBJECT(Rotated, (bool, accepted), (U64, epoch));
 
 }  // namespace api
@@ -41,6 +43,7 @@ struct KeysReport {
   std::function<std::string(const NodeId&)> name_of;  // empty: unknown
   WallTime now;
   std::optional<api::ProtectionReport> protection{};
+  bool excludes_revoked = false;
 };
 // The result refers to `context`.
 KeysReport keys_report(const RouteContext& context);

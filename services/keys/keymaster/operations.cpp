@@ -76,7 +76,11 @@ Fallible<void> RetireKeys::set_up(const Services& services) {
   return success();
 }
 
-Fallible<NoResult> RetireKeys::run(const Services& services) const { return apply_command(Retire{epoch}, services); }
+Fallible<NoResult> RetireKeys::run(const Services& services) const {
+  const auto error = Retire{epoch}.apply(services);
+  if (error && error != KeysError::is_retired) return to_failure(*error);
+  return NoResult{};
+}
 
 Fallible<void> AdoptKeys::validate() {
   const std::string digits = chain.value_or("");

@@ -6,7 +6,6 @@
 Checks exit codes (0 done, 1 it failed, 2 it was asked wrongly), one clear line for each error, --json on every
 command, file modes, and what survives a full disk. Needs nothing but the standard library, and not root.
 """
-import fcntl
 import json
 import os
 import pathlib
@@ -227,7 +226,6 @@ class Authority(Offline):
 
         self.node("n2")
         self.admit("n2", "--dir", "n2")
-        self.fails(2, "--out-passphrase-file", *endorse, "--out-passphrase-file", "pass")
         again = self.json(*endorse)
         self.assertEqual((again["key"], again["members"], again["refreshed"]), (made["key"], 2, True))
         renewed = self.json("authority", "admit", "--authority", "standby", "--renew", "n2", "--dir", "n2",
@@ -280,7 +278,7 @@ class Authority(Offline):
         first = self.admit("n1", "--dir", "n1")
         self.ok("authority", "backup", "--authority", "auth", "--out", "b")
         self.assertEqual(self.mode("b"), 0o600)
-        self.fails(1, "b exists", "authority", "backup", "--authority", "auth", "--out", "b")
+        self.fails(1, "auth/key exists", "authority", "backup", "--authority", "auth", "--out", "auth/key")
         self.fails(1, "already holds", "authority", "restore", "--from", "b", "--out", "auth")
         restored = self.json("authority", "restore", "--from", "b", "--out", "again")
         self.assertEqual(restored["members"], 1)
@@ -409,13 +407,6 @@ class Admit(Offline):
         self.assertFalse((self.at / "n2/credential").exists())
         self.admit("n2", "--dir", "n2")
 
-    def test_one_admission_at_a_time(self):
-        self.admit("n1", "--dir", "n1")
-        with open(self.at / "auth/lock", "r+b") as lock:
-            fcntl.flock(lock, fcntl.LOCK_EX)
-            self.refused(1, "in use", "--name", "n1", "--dir", "n1")
-        self.admit("n1", "--dir", "n1")
-
 
 class Node(Offline):
     def test_init(self):
@@ -423,7 +414,6 @@ class Node(Offline):
         self.assertRegex(made["request"], "^qreq2-[0-9a-f]{264}$")
         self.assertEqual((self.mode("deep"), self.mode("deep/er/n1")), (0o700, 0o700))
         self.assertEqual(self.mode("deep/er/n1/identity"), 0o600)
-        self.fails(1, "already has an identity", "node", "init", "--dir", "deep/er/n1")
         self.assertEqual(self.json("node", "show", "--dir", "deep/er/n1")["request"], made["request"])
         self.assertIn(made["request"], self.ok("node", "show", "--dir", "deep/er/n1").out)
         self.fails(1, "does not exist", "node", "show", "--dir", "nothing")

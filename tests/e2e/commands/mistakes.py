@@ -69,7 +69,6 @@ class Mistakes(Desk):
             (1, "auth is an authority's directory", ["node", "install", "--dir", "auth", "n2.bundle"]),
             (1, "another node ('n2')", ["node", "install", "--dir", "n1", "n2.bundle"]),
             (1, "thesis is damaged or not a bundle", ["node", "install", "--dir", "n1", "thesis"]),
-            (1, "already has an identity", ["node", "init", "--dir", "n1"]),
             (1, "is open to others", ["node", "init", "--dir", "folder"]),
             (1, "auth holds an authority", ["node", "init", "--dir", "auth"]),
             (1, "n1 holds a node's identity", ["authority", "init", "--label", "x", "--out", "n1"]),

@@ -387,7 +387,7 @@ class Render(RenderTest):
         command = ["--exec", "echo >> runs; test -e allowed"]
         first = self.follow_names(*command)
         wait(lambda: len(self.read("runs")) >= 2, 20)
-        self.assertIn("another process renders", self.call(NAMES, "--out", "out", "--once").stderr)
+        self.assertIn("another process renders", self.call(NAMES, "--out", "out").stderr)
         self.stop(first)
         self.write("allowed", "")
         self.follow_names("--exec", "echo >> later")

@@ -146,9 +146,11 @@ class Commands(Tokens):
         for name, more in (("file", []), ("beside", ["--out-key", self.uri("token=first;object=standby")]),
                            ("apart", ["--out-key", self.uri("token=second;id=%01")])):
             self.assertEqual("key_uri" in self.json(*endorse, name, *more), bool(more))
+            self.assertTrue(self.json(*endorse, name, *more)["refreshed"])
             self.node(name + "-node")
             self.admit("n1", "--dir", name + "-node", authority=name)
-        self.fails(2, "leave --out-key out", *endorse, "apart", "--out-key", self.uri())
+        self.fails(1, "keeps its key", *endorse, "apart", "--out-key", self.uri())
+        self.assertFalse(self.json(*init(self.uri()))["created"])
 
     def test_keys_of_other_tools(self):
         generate({ID: b"\1", LABEL: b"public"}, {ID: b"\1", LABEL: b"card", ALWAYS_AUTHENTICATE: YES})
@@ -184,6 +186,7 @@ class Commands(Tokens):
         root, standby = self.uri("object=root"), self.uri("object=standby")
         self.ok(*init(self.uri()))
         self.ok("root", "keygen", "--key", root, "--out", "root.pub")
+        self.assertFalse(self.json("root", "keygen", "--key", root, "--out", "root.pub")["created"])
         self.fails(1, "has the role root", *endorse, root)
         self.fails(1, "has the role root", *init(root, "other"))
         # A card that stores no data objects does not know the role, but the authority knows its root.

@@ -98,9 +98,9 @@ class Keys(unittest.TestCase):
                    code=2)
         for interval in ("2s", "4s", "8s"):
             self.rotate("--epoch-interval-min", interval)
-        self.fails(["minimum interval", "rotate in "], "keys", "rotate", "--dir", p.path("n1"))
+        self.fails(["minimum interval", "rotate in "], "keys", "rotate", "--timeout", "1s", "--dir", p.path("n1"))
         self.fails(["newest epoch"], "keys", "retire", "4", "--dir", p.path("n1"))
-        self.fails(["announced already"], "keys", "retire", "1", "--dir", p.path("n1"))
+        p.run("keys", "retire", "1", "--dir", p.path("n1"))
         done = p.call("keys", "rotate", "--dir", p.path("n1"), "--suite", "rot13")
         self.assertNotEqual(done.returncode, 0)
 
@@ -218,7 +218,7 @@ class Keys(unittest.TestCase):
             self.assertIn("warning", p.run("status", "--dir", p.path(n)))
             self.assertIn("quorumor_foreign_chains 1\n", p.run("metrics", "--dir", p.path(n)))
             self.assertIn(kept, p.run("keys", "adopt", kept, "--dir", p.path(n)))
-        self.fails(["on that chain already"], "keys", "adopt", kept, "--dir", p.path("n5"))
+        self.assertIn("already", p.run("keys", "adopt", kept, "--dir", p.path("n5")))
         self.assertEqual(p.call("keys", "adopt", "short", "--dir", p.path("n5")).returncode, 2)
         wait(lambda: p.all_alive(names) and [newest(p, n) for n in names] == [1] * 5, 30)
         done = self.rotate(at="n1")

@@ -45,7 +45,7 @@ class Sealed(Offline):
         self.assertTrue(self.json("node", "seal", "--dir", "n1", "--passphrase-file", "pw")["sealed"])
         sealed = (self.at / "n1/identity").read_bytes()
         self.assertNotIn(plain[6:38], sealed)
-        self.fails(1, "sealed already", "node", "seal", "--dir", "n1", "--passphrase-file", "pw")
+        self.fails(1, "sealed already", "node", "seal", "--dir", "n1", "--passphrase-file", "bad")
         self.fails(1, ["n1/identity is sealed", "--passphrase-file"], "node", "unseal", "--dir", "n1")
         self.fails(1, "does not open", "node", "unseal", "--dir", "n1", "--passphrase-file", "bad")
         self.assertEqual((self.at / "n1/identity").read_bytes(), sealed)
@@ -53,7 +53,7 @@ class Sealed(Offline):
         self.assertFalse(self.json("node", "unseal", "--dir", "n1", "--passphrase-file", "pw")["sealed"])
         self.assertEqual((self.at / "n1/identity").read_bytes(), plain)
         self.assertEqual(self.json("node", "show", "--dir", "n1")["request"], made["request"])
-        self.fails(1, "not sealed", "node", "unseal", "--dir", "n1", "--passphrase-file", "pw")
+        self.assertIn("not sealed", self.ok("node", "unseal", "--dir", "n1", "--passphrase-file", "pw").out)
         self.fails(1, ["not sealed", "quorumor node seal"], "node", "show", "--dir", "n1", "--passphrase-file", "pw")
 
     def test_systemd_credential(self):

@@ -474,7 +474,7 @@ class Commands(cli_offline.Offline):
     def test_public_keys(self):
         key = self.json("root", "keygen", "--key", "alice")["key"]
         self.assertEqual((self.mode("alice"), (self.at / "alice.pub").read_text()), (0o600, key + "\n"))
-        self.fails(1, "overwrites no file", "root", "keygen", "--key", "alice", "--out", "other.pub")
+        self.fails(1, "overwrites no file", "root", "keygen", "--key", "other", "--out", "alice.pub")
         fingerprint = ["root", "fingerprint", "--threshold", "1"]
         expected = self.ok(*fingerprint, key).out
         for encoding in ("utf-8-sig", "utf-16"):

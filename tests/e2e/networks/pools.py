@@ -104,7 +104,7 @@ bind = "{p.address("gw")}"
         self.refused(2, "no pool 'wna'; the pools are lan, wan", "members", "--dir", p.path("g"), "--pool", "wna")
         self.refused(1, "no agent with pools", "members", "--dir", p.path("a"), "--pool", "wan")
         shutil.copytree(p.path("g"), p.path("copy"), ignore=shutil.ignore_patterns("agent.sock", "*.tmp-*"))
-        self.refused(1, "no agent runs", "leave", "--dir", p.path("copy"))
+        self.assertIn("No agent runs", p.run("leave", "--dir", p.path("copy")))
 
         self.assertRegex(p.log("g"), r"\[lan\] member a is alive")
         self.assertRegex(p.log("g"), r"\[wan\] member w is alive")
