@@ -92,6 +92,7 @@ void SimulatedHost::close() {
   if (closed_) return;
   stop_taking();
   confirm_last();
+  world_.close_streams(machine_);
   stop(Ending::process);
 }
 

@@ -370,6 +370,15 @@ void World::Streams::sever(Index node, bool keeps_local) {
 
 // --- the end of a process ------------------------------------------------------------------------------------------
 
+void World::close_streams(Index node) {
+  std::vector<StreamId> open;
+  const auto& ends = streams_->ends;
+  for (auto at = ends.lower_bound({node, 0}); at != ends.end() && at->first.first == node; ++at) {
+    open.push_back(at->first.second);
+  }
+  for (const StreamId stream : open) streams_->close({node, stream});
+}
+
 void World::Streams::reset(Index node) {
   std::vector<std::pair<std::uint64_t, Key>> others;
   std::set<Key> unaware;

@@ -88,6 +88,8 @@ class World {
   void put_file(Index node, Disk::What what, Bytes content);  // the same for any file
   void set_keep_snapshots(bool on) { keep_snapshots_ = on; }  // off: none is kept (n of them are n * n * 600 bytes)
   std::unique_ptr<NodeCore> crash_keeping_core(Index node, Ending ending);  // the caller may still read the core
+  // Closes the node's streams behind the data that is on its way. The reset after a crash may overtake that data.
+  void close_streams(Index node);
   // Disks, and crashes in the middle of a call (disk.h). To start a node its disk must not fail.
   void set_disk_fault(Index node, Disk::Fault fault);
   const Disk& disk(Index node) const;
