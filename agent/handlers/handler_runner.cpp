@@ -73,8 +73,7 @@ int keep_most_specific(std::vector<Lane*>& takers, const Report& call) {
   return most;
 }
 
-// Null if a handler that answers this query or call may still start. A query's time counts from its arrival, so that a
-// wrong clock cannot shorten it.
+// Null if a handler that answers this query or call may still start.
 const char* why_withdrawn(const Lane::Query& call) {
   if (!call.served) return SteadyClock::now() >= call.deadline ? "the sender no longer waits" : nullptr;
   if (call.served->is_abandoned() || SteadyClock::now() >= call.deadline) return "the caller no longer waits";
@@ -608,9 +607,10 @@ bool HandlerRunner::Shared::offer(const Occasion& occasion, std::shared_ptr<Serv
     std::shared_ptr<Lane::Query> query;
     if (is_request(occasion.event->kind)) {
       const Delivery& asked = occasion.event.delivery();
-      query = std::make_shared<Lane::Query>(Lane::Query{asked, QueryAnswer(wanted, asked.kind == kCallNotice),
-                                                        SteadyClock::now() + asked.ttl, CallEnding::not_sent,
-                                                        std::move(served), specificity, wanted});
+      query = std::make_shared<Lane::Query>(
+          Lane::Query{asked, QueryAnswer(wanted, asked.kind == kCallNotice),
+                      SteadyClock::now() + std::min<Duration>(asked.ttl, occasion.time_left), CallEnding::not_sent,
+                      std::move(served), specificity, wanted});
     }
     enqueue(takers, occasion, query);
     for (std::size_t i = takers.size(); query && i < wanted; ++i) query->answer.on_end(false, {});  // these had no room

@@ -3,6 +3,7 @@
 #include "agent/handlers/lane.h"
 #include "node/core/services.h"
 #include "services/access/access.h"
+#include "services/events/event_store.h"
 #include "services/state/operations.h"
 #include "services/state/state_change.h"
 
@@ -302,7 +303,10 @@ void Handlers::on_event(const Report& event) {
   }
   const bool is_wanted = runner_.is_wanted(event);
   if (event->kind == Delivery::Kind::query) {
-    const bool has_room = is_wanted && offer(occasion_of(event, std::nullopt));
+    Occasion query = occasion_of(event, std::nullopt);
+    // This clock may be ahead of the sender's, and that must not shorten the timeout.
+    query.time_left = event.delivery().sent_at + event.delivery().ttl + EventStore::kSkew - runtime_.wall_now();
+    const bool has_room = is_wanted && offer(std::move(query));
     const AnswerStatus begun = has_room ? AnswerStatus::working : AnswerStatus::failed;
     return answer_(event.delivery(), is_wanted ? begun : AnswerStatus::received, {});
   }

@@ -53,8 +53,9 @@ struct Occasion {
   bool is_about_member = false;          // it goes through the member queue (member_queue.h)
   Vocabulary vocabulary = Vocabulary::both;
   Audience audience = Audience::all;
-  std::vector<std::uint64_t> not_for;  // in the member queue: the ids of handlers that skip it
-  StateMark mark;                      // for a key of member state
+  std::vector<std::uint64_t> not_for;    // in the member queue: the ids of handlers that skip it
+  Duration time_left = Duration::max();  // for a query that has arrived late, less than its timeout
+  StateMark mark;                        // for a key of member state
 
   std::string name() const;         // the word in SERF_EVENT
   std::string description() const;  // for the log: "user:deploy from n2"

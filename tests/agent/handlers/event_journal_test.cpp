@@ -5,6 +5,7 @@
 #include "node/io/store/helpers.h"
 #include "samples.h"
 #include "services/access/signatory.h"
+#include "services/events/missed_events.h"
 #include "services/messages/operations.h"
 
 #include <algorithm>
@@ -484,6 +485,24 @@ TEST_CASE("journal: messages and large payloads wait across a stop") {
   CHECK(node.log("a") == "13" + bytes);
   CHECK(node.log("b") == "2\n" + bytes + "y");
   CHECK_FALSE(fs::exists(node.file));
+}
+
+TEST_CASE("journal: a notice of missed events waits across a stop, and absorbs a later one") {
+  const JournalNode node;
+  const Handler handler{{parse_trigger("missed").value()}, {"sleep", "1000"}, 30s};
+  Event notice = member_news(kMissedNotice, "n2");
+  notice.reason = "perhaps";
+  {
+    Process process(node.file, {handler});
+    process.offer(notice);
+    process.wait_for_runs(1);
+    process.offer(notice);
+    process.runner.offer(occasion_of(notice, std::nullopt));
+  }
+  const Opened next(node.file);
+  REQUIRE(next.stored.events.size() == 2);
+  CHECK(occasion_of(next.stored.events.begin()->second.event, std::nullopt).environment ==
+        occasion_of(notice, std::nullopt).environment);
 }
 
 TEST_CASE("a stored event keeps its zone, its pool and its gateway") {
