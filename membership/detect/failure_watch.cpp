@@ -1,8 +1,8 @@
 #include "membership/detect/failure_watch.h"
 
 #include "membership/parts/sampler.h"
-#include "membership/spread/overload.h"
 #include "membership/spread/triage.h"
+#include "membership/spread/waits.h"
 
 #include <algorithm>
 #include <utility>
@@ -29,7 +29,7 @@ bool FailureWatch::is_unheard(const Member& member) const {
 // A member's addresses are in its body, which can come later than its core. A node that is cut off never gets it.
 bool FailureWatch::is_address_overdue(const Member& member) const {
   constexpr int kWaits = 4;
-  const Duration wait = transitions_.window_min() + s_.services.get<Overload>().patience_with(member);
+  const Duration wait = transitions_.window_min() + s_.services.get<Waits>().for_member(member);
   return !member.body && s_.now >= member.state_since + kWaits * wait;
 }
 

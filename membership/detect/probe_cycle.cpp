@@ -1,22 +1,13 @@
 #include "membership/detect/probe_cycle.h"
 
 #include "membership/parts/sampler.h"
-#include "membership/spread/overload.h"
 #include "membership/spread/triage.h"
+#include "membership/spread/waits.h"
 #include "membership/spread/zones.h"
 
 #include <algorithm>
 
 namespace quorumor {
-namespace {
-
-// A late node sends its proving pings in bursts, because a wake-up costs more than a ping.
-constexpr int kProvingBurst = 8;
-// Once in a process, it may send those of some seconds early, because a crowd learns of a newcomer by its pings.
-constexpr std::uint64_t kUnpacedSeconds = 3;
-constexpr int kUnpacedBurst = 32;
-
-}  // namespace
 
 // The first period begins at a random moment of it, so that a mass start does not beat in step.
 void ProbeCycle::start() {
@@ -171,13 +162,9 @@ void ProbeCycle::prove(const NodeId& id) {
 }
 
 void ProbeCycle::prove_some() {
-  const Overload& overload = s_.services.get<Overload>();
-  const bool is_late = overload.is_on() || overload.is_crowded();
-  const Duration pause = Duration{1s} / s_.config.proving_pings;
-  const bool is_unpaced = is_late && s_.counters.introductions_out < kUnpacedSeconds * s_.config.proving_pings;
-  const int count = is_unpaced ? kUnpacedBurst : is_late ? kProvingBurst : 1;
-  prove_at_ = s_.now + (is_unpaced ? pause : pause * count + overload.patience() / 4);
-  for (int i = 0; i < count; ++i) prove_one(is_late);
+  const Waits::Burst burst = s_.services.get<Waits>().first_pings(s_.counters.introductions_out);
+  prove_at_ = s_.now + burst.pause;
+  for (int i = 0; i < burst.count; ++i) prove_one(/*is_shuffled=*/burst.count > 1);
 }
 
 void ProbeCycle::prove_one(bool is_shuffled) {

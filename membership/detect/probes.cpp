@@ -3,8 +3,8 @@
 #include "membership/parts/detour.h"
 #include "membership/parts/reserve_relays.h"
 #include "membership/parts/sampler.h"
-#include "membership/spread/overload.h"
 #include "membership/spread/triage.h"
+#include "membership/spread/waits.h"
 #include "membership/spread/zones.h"
 #include "membership/state/local_health.h"
 
@@ -50,14 +50,6 @@ bool Probes::may_introduce(const Member& to) const noexcept {
   if (!contact.introduced_at) return true;
   const auto path = path_to(s_, to);
   return (path && is_validated(s_, to, *path)) || s_.now - *contact.introduced_at >= 10s;
-}
-
-Duration Probes::stretch(Duration timeout, const Member& target, ProbeKind kind) const noexcept {
-  if (is_urgent(kind)) return timeout;
-  const Duration own = kind == ProbeKind::cycle ? s_.health.scale(timeout) : timeout;
-  if (!target.core) return own;
-  const auto age = s_.wall_now() - began_at(target.core->core.at.generation);
-  return std::chrono::abs(age) < kBeginning ? std::max<Duration>(own, kBeginnersPatience * timeout) : own;
 }
 
 bool Probes::ping(Member& to, const Sender::Options& options) {
@@ -110,7 +102,8 @@ bool Probes::begin(Member& target, ProbeKind kind) {
 
   const Duration timeout = zones.probe_timeout(target);
   const Duration usual = round_trips_[target].timeout(s_.config.probe_timeout_min, timeout);
-  const Duration fixed = stretch(timeout, target, kind);
+  const Waits& waits = s_.services.get<Waits>();
+  const Duration fixed = waits.for_ack(target, kind, timeout, s_.health.score());
   Flight probe;
   probe.kind = kind;
   probe.target = target.id();
@@ -118,7 +111,7 @@ bool Probes::begin(Member& target, ProbeKind kind) {
   probe.address = *address;
   probe.sequence = sequence;
   probe.sent_at = probe.asked_at = s_.now;
-  probe.second_at = s_.now + stretch(usual, target, kind);
+  probe.second_at = s_.now + waits.for_ack(target, kind, usual, s_.health.score());
   probe.fails_at = s_.now + (is_urgent(kind) ? fixed : 2 * fixed);
   // Relays come first; a handshake is dear, and has what is left of the time.
   probe.stream_at = probe.second_at + (probe.fails_at - probe.second_at) / 3;
@@ -155,7 +148,7 @@ void Probes::try_all_paths(Member& target, Flight& probe) {
 }
 
 void Probes::third_try(Flight& probe) {
-  probe.fails_at += s_.services.get<Overload>().patience() / 3;
+  probe.fails_at += s_.services.get<Waits>().for_last_paths();
   try_elsewhere(probe);
   try_reserve_relays(probe);
   try_stream(probe);
@@ -382,18 +375,11 @@ Instant Probes::Flight::due() const noexcept {
   return !second_sent ? second_at : !stream_tried ? stream_at : fails_at;
 }
 
-// Postpones the remaining steps, by a period at a time because the patience may shrink. A crash probe rests on a
-// refusal, which no delay causes.
+// Postpones the remaining steps, by a period at a time because the patience may shrink.
 bool Probes::outwaits_overload(Flight& probe) {
   const Member* const target = s_.table.find(probe.target);
-  if (target == nullptr || probe.kind == ProbeKind::crash) return false;
-  // A queue may hold the first ping and the second. It does not explain a longer silence. A cycle probe always waits,
-  // because the last unanswered ping may be long ago.
-  const Duration queued = s_.services.get<Overload>().congestion_patience();
-  const Instant silent_since = s_.contacts[*target].unanswered_since.value_or(s_.now);
-  const bool may_be_queued = probe.kind == ProbeKind::cycle || s_.now < silent_since + 2 * queued;
-  const Duration patience =
-      std::max(s_.services.get<Triage>().patience_with(*target), may_be_queued ? queued : Duration::zero());
+  if (target == nullptr) return false;
+  const Duration patience = s_.services.get<Waits>().after_ping(*target, probe.kind, s_.services.get<Triage>().is_on());
   if (patience == Duration::zero()) return false;
   const Instant until = std::clamp(probe.asked_at + patience, s_.now, s_.now + s_.config.probe_interval);
   // A step that is taken late keeps its time. A last probe repeats its step, so it would never end that way.

@@ -24,12 +24,9 @@
 // A relay for which the pace has no room (membership/spread/pacer.h) is not asked, so its silence counts for nothing.
 //
 // Any authenticated answer of the target to the probe's sequence ends the probe, over whatever path. The first timeout
-// follows from the target's measured round trips (round_trips.h), scaled by local health; the end is fixed, so that
-// answers over relays have enough time. Both come later for a process that has just begun: it verifies the whole list
-// and answers everybody's first ping, so on a busy machine it is silent for seconds, and accusations would only give
-// all members more to do. Its own signed generation says when it began, so nobody can say that of another.
-// Timeouts also grow with the round trip to the zone of the target, and of each relay (zones.h), and with this node's
-// own lag (overload.h).
+// follows from the target's measured round trips (round_trips.h); the end is fixed, so that answers over relays have
+// enough time. Timeouts grow with the round trip to the zone of the target and of each relay (zones.h), and with load
+// (waits.h).
 #pragma once
 
 #include "membership/detect/address_conflicts.h"
@@ -53,9 +50,6 @@ class Probes {
   static constexpr std::size_t kProbesMost = 128;
   static constexpr std::size_t kLastMost = 96;  // of them last probes, so that the cycle always continues
   static constexpr unsigned kLastPatience = 8;  // probe timeouts, but at most a stream_deadline
-  // In a unit that holds every time which a generation can state: nanoseconds overflow after 292 years.
-  static constexpr std::chrono::seconds kBeginning{5};  // of a process
-  static constexpr int kBeginnersPatience = 4;          // times the usual timeouts
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, UsesSampler, UsesTable,
                                 UsesContacts, UsesHealth, UsesPolicy, UsesCounters, UsesLinks, UsesOutputs, UsesEffects,
@@ -165,7 +159,6 @@ class Probes {
   bool is_urgent_probe_over(Flight& probe);
   bool says_enough(const Member& target, const Flight& probe) const noexcept;
   void probe_again(Member& target, Flight& probe);
-  Duration stretch(Duration timeout, const Member& target, ProbeKind kind) const noexcept;
   void fail(const Flight& probe);
   void end(std::size_t at, bool answered);
 

@@ -1,7 +1,7 @@
 #include "membership/paths/exposure.h"
 
 #include "membership/parts/detour.h"
-#include "membership/spread/overload.h"
+#include "membership/spread/waits.h"
 
 #include <algorithm>
 #include <utility>
@@ -313,7 +313,7 @@ void Exposure::on_timer() {
   judge_transport(is_final);
   judge_translation(is_final);
   judge_filter();
-  due_ = s_.now + s_.services.get<Overload>().patience(s_.config.probe_timeout);
+  due_ = s_.now + s_.services.get<Waits>().for_peer(s_.config.probe_timeout);
   if (is_final) return conclude_check();
   for (const Witness& witness : witnesses_) challenge_witness(witness);
   for (const FilterTest& each : filter_tests_) send_filter_test(each);

@@ -1,7 +1,7 @@
 #include "membership/paths/own_relays.h"
 
 #include "membership/parts/reserve_relays.h"
-#include "membership/spread/overload.h"
+#include "membership/spread/waits.h"
 
 #include <algorithm>
 #include <utility>
@@ -283,7 +283,7 @@ void OwnRelays::send_next_try(Entry& entry, const Member& relay) {
   if (entry.tries++ == kTriesMax) return become_idle(entry, /*has_failed=*/true);
   const Duration usual = s_.config.probe_timeout;
   // The last try decides on failure, so it waits longer under overload.
-  entry.due = s_.now + (entry.tries == kTriesMax ? s_.services.get<Overload>().patience(usual) : usual);
+  entry.due = s_.now + (entry.tries == kTriesMax ? s_.services.get<Waits>().for_peer(usual) : usual);
   if (entry.step == Step::testing) return test(entry, relay);
   const bool has_udp = !found_.lacks_udp && !reach_of(relay).lacks_udp;
   if (const auto path = has_udp ? endpoint_of(s_, relay) : by_stream(relay.id()))

@@ -2,7 +2,7 @@
 
 #include "membership/parts/detour.h"
 #include "membership/parts/service.h"
-#include "membership/spread/overload.h"
+#include "membership/spread/waits.h"
 
 #include <algorithm>
 
@@ -138,7 +138,7 @@ bool PathFinder::run_round(const Member& member, Search& search) {
   try_relays(member, search);
   // The last responses get more time.
   const Duration usual = s_.config.probe_timeout / (++search.round == kRoundsMax ? 1 : 2);
-  search.due = s_.now + (search.round > kDirectRounds ? s_.services.get<Overload>().patience(usual) : usual);
+  search.due = s_.now + (search.round > kDirectRounds ? s_.services.get<Waits>().for_peer(usual) : usual);
   return true;
 }
 

@@ -1,7 +1,7 @@
 #include "membership/paths/tunnels.h"
 
 #include "membership/parts/service.h"
-#include "membership/spread/overload.h"
+#include "membership/spread/waits.h"
 #include "membership/streams/channels.h"
 
 #include <algorithm>
@@ -36,7 +36,7 @@ void Tunnels::stand_by(StreamId id, const Endpoint& to) {
     if (!m->is_live() || !s_.contacts[*m].proven || is_stream(*s_.contacts[*m].proven)) continue;
     if (endpoint_of(s_, *m) != to) continue;
     // TCP gets at most half of `stream_deadline`, so that the tunnel has time to finish the exchange.
-    const Duration patience = std::min(s_.services.get<Overload>().patience_with(*m), s_.config.stream_deadline / 2);
+    const Duration patience = std::min(s_.services.get<Waits>().for_member(*m), s_.config.stream_deadline / 2);
     add(id, m->id(), s_.public_rng.next_u64(), s_.now + std::max(kTcpHeadStart, patience)).races_tcp = true;
     return;
   }
@@ -112,15 +112,15 @@ bool Tunnels::make_room_for(const NodeId& peer) {
   if (of_peer >= kPerPeerMax || held >= s_.config.streams_max) return false;
   // A peer that has a tunnel gets extra room, because the new one may be its replacement.
   if (inbound < s_.config.streams_max / 4 + (of_peer > 0 ? s_.config.streams_max / 8 : 0)) return true;
-  const Overload& overload = s_.services.get<Overload>();
+  const Waits& waits = s_.services.get<Waits>();
   std::vector<FairShare<NodeId>::Place> places;
   for (const auto& [id, tunnel] : tunnels_) {
     if (is_client(id) || tunnel.is_closed || tunnel.is_broken) continue;
     if (tunnel.is_lasting && s_.services.channels().is_kept_for_calls(tunnel.peer)) continue;
-    const bool is_silent = !tunnel.is_authenticated && s_.now >= tunnel.start_at + overload.patience(kTunnelHelloWait);
+    const bool is_silent = !tunnel.is_authenticated && s_.now >= tunnel.start_at + waits.for_peer(kTunnelHelloWait);
     places.push_back({id, tunnel.peer, tunnel.start_at, is_silent});
   }
-  const auto displaced = use_.displace(s_.now, peer, places, overload.patience(Channels::kTurn));
+  const auto displaced = use_.displace(s_.now, peer, places, waits.for_peer(Channels::kTurn));
   if (!displaced) return false;
   Tunnel& evicted = tunnels_.at(displaced->id);
   evicted.is_broken = true;
@@ -208,13 +208,13 @@ void Tunnels::transmit(StreamId id, Tunnel& tunnel) {
 }
 
 std::optional<Instant> Tunnels::gives_up_at(const Tunnel& tunnel) const noexcept {
-  const Overload& overload = s_.services.get<Overload>();
-  if (!tunnel.is_connected) return tunnel.start_at + overload.patience(kOpenProbeTimeouts * s_.config.probe_timeout);
+  const Waits& waits = s_.services.get<Waits>();
+  if (!tunnel.is_connected) return tunnel.start_at + waits.for_peer(kOpenProbeTimeouts * s_.config.probe_timeout);
   const auto since = tunnel.stream.stalled_since();
   if (!since) return std::nullopt;
   const Member* const peer = s_.table.find(tunnel.peer);
   const bool outlasts = tunnel.is_lasting && !tunnel.is_closed && peer != nullptr && !peer->is_failed();
-  return *since + overload.patience((outlasts ? kOutageDeadlines : 1) * s_.config.stream_deadline);
+  return *since + waits.for_peer((outlasts ? kOutageDeadlines : 1) * s_.config.stream_deadline);
 }
 
 std::optional<Instant> Tunnels::keepalive_at(const Tunnel& tunnel) noexcept {

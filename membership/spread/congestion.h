@@ -1,4 +1,4 @@
-// Decides from late acks whether this node's traffic waits in a queue. overload.h says what the node does about it.
+// Decides from late acks whether this node's traffic waits in a queue. waits.h says what the node does about it.
 //
 // A queue on this node's own link delays the acks of all members, so a probe that is answered in time ends such a
 // congestion. Late acks are a sign only if a few liars cannot have sent them all. They must come directly, and from

@@ -1,8 +1,8 @@
 #include "membership/spread/gossiper.h"
 
-#include "membership/spread/overload.h"
 #include "membership/spread/rumor_queue.h"
 #include "membership/spread/triage.h"
+#include "membership/spread/waits.h"
 #include "membership/spread/zones.h"
 
 #include <algorithm>
@@ -55,14 +55,12 @@ Duration Gossiper::interval() const noexcept {
   if (vain_at_ == s_.queue.pushes()) return slow;
   const bool is_flooded = s_.quotas.is_flooded(s_.now);
   const bool is_behind = is_backlog(s_.queue.hurried_bytes() / (is_flooded ? kFloodBacklog : 1));
-  const Overload& overload = s_.services.get<Overload>();
-  const Duration congestion = overload.congestion_patience();
-  if (is_behind && !overload.is_on() && !overload.is_crowded() && congestion == Duration::zero())
-    return s_.config.gossip_interval_min;
+  const Waits& waits = s_.services.get<Waits>();
+  if (is_behind && waits.may_hurry_gossip()) return s_.config.gossip_interval_min;
   if (s_.queue.has(RumorQueue::Class::orders)) return s_.config.gossip_interval;
   const bool is_hurried =
       is_flooded ? s_.queue.news_bytes() > 0 : s_.queue.hurried_bytes() > 0 || is_backlog(s_.queue.bytes());
-  return std::max(congestion, overload.patience(is_hurried && !is_behind ? s_.config.gossip_interval : slow));
+  return waits.between_gossip(is_hurried && !is_behind ? s_.config.gossip_interval : slow);
 }
 
 std::optional<Instant> Gossiper::next_deadline() const {

@@ -10,7 +10,7 @@
 // * While members flood this node (Quotas::is_flooded), refutations wait for the probe interval too, except for a
 //   backlog of kFloodBacklog ticks. Why: flooders that accuse everybody cause several refutations a second, and a
 //   refutation has several seconds before any window ends. The news of other members keeps its pace.
-// * An overloaded node never hurries for a backlog, and waits its patience between ticks (overload.h). Pings and acks
+// * An overloaded node never hurries for a backlog, and waits its patience between ticks (waits.h). Pings and acks
 //   still carry rumors, and orders keep their pace.
 // * Never more than gossip_bandwidth over any second, backlog or not; a tick that this limit cuts short continues
 //   later.

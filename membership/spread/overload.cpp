@@ -70,14 +70,8 @@ Duration Overload::patience_for(Duration length) const noexcept {
   return std::min(lags * length, periods(kPatienceMax));
 }
 
-Duration Overload::patience(Duration usual) const noexcept { return std::max(usual, patience_for(lag())); }
-
 bool Overload::was_slowed() const noexcept {
   return is_saturated() || patience_for(recent_lag()) > s_.config.probe_timeout;
-}
-
-Duration Overload::patience_with(const Member& member) const noexcept {
-  return is_crowded() && is_young(member) ? periods(kPatienceMax) : patience();
 }
 
 // A node that has not joined cannot count the new processes. A single stall may be a pause, so it counts only briefly.

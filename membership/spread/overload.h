@@ -1,31 +1,21 @@
-// Overload control: measures how late this node runs, so that it does less and blames nobody for its own delay. Without
-// it, late answers cause second pings, relays, TLS probes and accusations, and that load never ends.
+// Measures this node's load, so that it does less and blames nobody for its own delay. Otherwise late answers cause
+// second pings, relays, TLS probes and accusations, and that load never ends. waits.h turns the results into waits.
 //
 // The *lag* is the length of this node's repeated stalls. One stall in kMemory periods is a pause, and no lag. The lag
-// halves in every kHalfLife periods that the node runs. A node is *overloaded* while it has a lag.
+// halves in every kHalfLife periods that the node runs. A node is *overloaded* while it has a lag. A stall of
+// kPatienceMax periods or more always counts as a pause of the process, after which detection starts again.
 //
-//  * Timeouts that blame a member or a path last at least the *patience*: a lag for each kMembersPerLag members, at
-//    least kLagsMin, and at most kPatienceMax periods. Another member on the same overloaded host gets the CPU about
-//    once in each lag. The number of such turns that it needs, as for a join, grows with the cluster.
-//  * Work that can wait is paced by the patience: first pings, gossip and anti-entropy syncs.
-//  * Acks, votes, lease rounds and the gossip of orders never wait.
+// The *patience* is a lag for each kMembersPerLag members, at least kLagsMin, and at most kPatienceMax periods. Another
+// member on the same host gets the CPU about once in each lag, and needs more such turns in a larger cluster. The delay
+// of a queue on this node's link (congestion.h) gives a patience in the same way.
 //
 // A node is *crowded* if its patience is a period or more, or during a mass start if it has stalled in the last kMemory
 // periods or is younger than kUnmeasured periods. A single stall counts for kPause periods. A mass start is a series of
-// starts of kStartsMin different members, less than kPause periods apart. In a crowd, new processes get the most
-// patience, because they have the most work. Their records spread by introductions and syncs, not by costlier gossip.
-//
-// A node is *congested* if its own link or those of many members have a queue (congestion.h), which second pings,
-// relays and accusations would keep full. So probes, gossip and a voter's checks wait as if the queue's delay were a
-// lag, and a relay carries less. A path that stays slow counts as long, because waiting would not shorten it.
+// starts of kStartsMin different members, less than kPause periods apart. In a crowd, the records of new processes
+// spread by introductions and syncs, not by costlier gossip.
 //
 // A node is *saturated* after stalls in kSaturation periods in quick succession, and until kSaturationMemory periods
 // have passed without two such stalls.
-//
-// Outside triage (triage.h), an attacker that uses up this node's CPU can delay its detection of a crash by at most 120
-// periods. A probe waits the patience once for the member and once for its relays: 24 periods at most, or 28 with its
-// usual timeouts. No verdict needs more than four probes in a row, and the bound rounds their 112 periods up. A stall
-// of kPatienceMax periods or more always counts as a pause of the process, after which detection starts again.
 #pragma once
 
 #include "membership/parts/service.h"
@@ -57,9 +47,7 @@ class Overload final : public Service {
   bool was_slowed() const noexcept;
   std::uint64_t stalls() const noexcept { return s_.counters.stalls; }
   bool is_on() const noexcept { return lag() > Duration::zero(); }
-  // The usual timeout, or the patience if that is longer.
-  Duration patience(Duration usual = {}) const noexcept;
-  Duration patience_with(const Member& member) const noexcept;
+  Duration patience() const noexcept { return patience_for(lag()); }
   bool is_mass_start() const noexcept { return starters_.size() == kStartsMin && !has_paused(); }
   bool is_crowded() const noexcept;
   bool is_young(const Member& member) const noexcept;  // its process is less than kYouth periods old

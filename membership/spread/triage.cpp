@@ -1,10 +1,9 @@
 #include "membership/spread/triage.h"
 
-#include "membership/spread/overload.h"
+#include "membership/spread/waits.h"
 #include "membership/table/suspicion.h"
 
 #include <algorithm>
-#include <chrono>
 #include <cstddef>
 
 namespace quorumor {
@@ -15,7 +14,6 @@ constexpr std::size_t kMembersPerLoss = 16, kLossThresholdMin = 3, kLossThreshol
 // Losses can continue, so a member is called again after this many shortest suspicion windows without a frame.
 constexpr int kRollCallWindows = 12, kSubjectCallWindows = 1;
 constexpr int kVerifiedWindows = 2;
-constexpr std::chrono::seconds kSameAge{5};  // processes whose starts are this close
 
 }  // namespace
 
@@ -50,23 +48,10 @@ bool Triage::avoids_relay(const Member& relay, ProbeKind kind) const noexcept {
   return avoids(relay) && (kind != ProbeKind::last || relay.is_failed() || miss_of(relay) != nullptr);
 }
 
-// A new process gets more patience because its join gives it more work than this node has. That reason does not hold
-// for a member that has run for as long as this node.
-Duration Triage::patience_in_triage(const Member& member) const noexcept {
-  const Overload& overload = s_.services.get<Overload>();
-  const auto start_of = [](const Member& m) { return began_at(m.core->core.at.generation); };
-  const bool may_be_joining =
-      overload.is_mass_start() || !member.met || !member.core || start_of(member) > start_of(*s_.self) + kSameAge;
-  return may_be_joining ? overload.patience_with(member) : overload.patience();
-}
-
-Duration Triage::patience_with(const Member& member) const noexcept {
-  return is_on() ? patience_in_triage(member) : s_.services.get<Overload>().patience_with(member);
-}
-
 bool Triage::has_outlasted_patience(const Member& member) const noexcept {
   const auto since = unanswered_since(member);
-  return since && s_.now >= *since + std::max(s_.config.probe_timeout, patience_in_triage(member));
+  return since && s_.now >= *since + std::max(s_.config.probe_timeout,
+                                              s_.services.get<Waits>().for_member(member, /*is_triage=*/true));
 }
 
 bool Triage::is_overdue(const Member& member) const noexcept { return is_on() && has_outlasted_patience(member); }

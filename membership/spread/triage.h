@@ -37,8 +37,6 @@ class Triage final : public Service {
   explicit Triage(const ServiceHost& host) : s_(host) {}
 
   bool is_on() const noexcept { return since_.has_value(); }
-  // How long a probe of this member waits because of this node's lag.
-  Duration patience_with(const Member& member) const noexcept;
   // True if a verification or a check of the member may begin, which is then charged. Always true outside triage.
   bool admit_probe(const Member& member) noexcept;
 
@@ -71,7 +69,6 @@ class Triage final : public Service {
     std::optional<Instant> dialled_at{};  // the end of the last probe of this silence that dialled
   };
   std::optional<Instant> unanswered_since(const Member& member) const noexcept;
-  Duration patience_in_triage(const Member& member) const noexcept;
   bool has_outlasted_patience(const Member& member) const noexcept;
   bool is_answering(const Member& member) const noexcept;
   bool is_silent(const Member& member) const noexcept;

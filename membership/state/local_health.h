@@ -1,12 +1,11 @@
 // Local health (Lifeguard's awareness): a node that misses answers suspects itself first and waits longer.
-// 0 is healthy, 7 the worst; the timeouts of cycle probes (membership/detect/probes.h) scale by score + 1.
+// 0 is healthy, 7 the worst; the timeouts of cycle probes (membership/spread/waits.h) scale by score + 1.
 //
 // Points are taken back: a missed ack or nack says something about this node only while its target, or the relay, is
 // there. When another member's accusation confirms that it is gone, the points that it cost are returned; otherwise a
 // mass failure would slow its own detection. Bound: the kBlames latest points.
 #pragma once
 
-#include "base/time.h"
 #include "crypto/identity/cluster.h"
 
 #include <algorithm>
@@ -32,7 +31,6 @@ class LocalHealth {
   // Another member has confirmed that `gone` does not answer: returns the points that it cost.
   void forgive(const NodeId& gone) noexcept;
   int score() const noexcept { return score_; }
-  Duration scale(Duration timeout) const noexcept { return timeout * (score_ + 1); }
 
  private:
   struct Blame {

@@ -1,7 +1,7 @@
 #include "membership/streams/channels.h"
 
 #include "membership/parts/frame_streams.h"
-#include "membership/spread/overload.h"
+#include "membership/spread/waits.h"
 
 #include <algorithm>
 
@@ -241,7 +241,7 @@ std::optional<NodeId> Channels::displace(Share share, const NodeId& asker) {
     places.push_back({held.id, id, held.began});
   }
   const Duration turn = share == Share::dialled ? kDialledTurn : kTurn;
-  const auto place = use_.displace(s_.now, asker, places, s_.services.get<Overload>().patience(turn));
+  const auto place = use_.displace(s_.now, asker, places, s_.services.get<Waits>().for_peer(turn));
   return place ? std::optional(place->holder) : std::nullopt;
 }
 

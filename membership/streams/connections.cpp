@@ -1,7 +1,7 @@
 #include "membership/streams/connections.h"
 
 #include "membership/parts/cluster_features.h"
-#include "membership/spread/overload.h"
+#include "membership/spread/waits.h"
 #include "membership/spread/zones.h"
 
 #include <algorithm>
@@ -94,7 +94,7 @@ void Connections::on_connected(Connection& connection, const StreamEvent& event)
 }
 
 // An overloaded node does not blame its clients for its own delay.
-Duration Connections::turn() const { return s_.services.get<Overload>().patience(kConnectionTurn); }
+Duration Connections::turn() const { return s_.services.get<Waits>().for_peer(kConnectionTurn); }
 
 // The driver cannot tell which connections carry frames, so a quarter of `streams_max` is kept here for this node's
 // own dials.

@@ -1,6 +1,6 @@
 // The services of this program. The constructor of each may use the ones before it.
-#include "membership/spread/overload.h"
 #include "membership/spread/triage.h"
+#include "membership/spread/waits.h"
 #include "membership/spread/zones.h"
 #include "membership/state/tag_pacer.h"
 #include "node/core/services.h"
@@ -40,42 +40,25 @@ namespace quorumor {
 
 std::span<const ServiceDeclaration* const> declared_services() noexcept {
   static constexpr std::array kServices{
-      &Access::kDeclaration,
-      &Zones::kDeclaration,
-      &Revocations::kDeclaration,
-      &AdmissionVerdicts::kDeclaration,
-      &Broadcast::kDeclaration,
-      &Payloads::kDeclaration,
+      &Access::kDeclaration,        &Zones::kDeclaration,
+      &Revocations::kDeclaration,   &AdmissionVerdicts::kDeclaration,
+      &Broadcast::kDeclaration,     &Payloads::kDeclaration,
       &SyncProgress::kDeclaration,  // it must hear of a frame before Events does
-      &Events::kDeclaration,
-      &Queries::kDeclaration,
-      &Messages::kDeclaration,
-      &Renewals::kDeclaration,
-      &Issued::kDeclaration,
-      &Admissions::kDeclaration,
-      &MemberStates::kDeclaration,
-      &Coordinates::kDeclaration,
-      &Crashes::kDeclaration,
-      &Votes::kDeclaration,
-      &Views::kDeclaration,
-      &Terms::kDeclaration,
-      &Federation::kDeclaration,
-      &TagPacer::kDeclaration,
-      &FailureDigest::kDeclaration,
-      &Overload::kDeclaration,
-      &Triage::kDeclaration,
-      &CrashHints::kDeclaration,
-      &Leases::kDeclaration,
-      &Addresses::kDeclaration,
-      &Bans::kDeclaration,
-      &Isolation::kDeclaration,
-      &RotationWatch::kDeclaration,
-      &ClockWatch::kDeclaration,
-      &RootEndorsements::kDeclaration,
-      &Calls::kDeclaration,
-      &ProtectionWatch::kDeclaration,
-      &Witnesses::kDeclaration,
-      &Offenders::kDeclaration,
+      &Events::kDeclaration,        &Queries::kDeclaration,
+      &Messages::kDeclaration,      &Renewals::kDeclaration,
+      &Issued::kDeclaration,        &Admissions::kDeclaration,
+      &MemberStates::kDeclaration,  &Coordinates::kDeclaration,
+      &Crashes::kDeclaration,       &Votes::kDeclaration,
+      &Views::kDeclaration,         &Terms::kDeclaration,
+      &Federation::kDeclaration,    &TagPacer::kDeclaration,
+      &FailureDigest::kDeclaration, &Overload::kDeclaration,
+      &Waits::kDeclaration,         &Triage::kDeclaration,
+      &CrashHints::kDeclaration,    &Leases::kDeclaration,
+      &Addresses::kDeclaration,     &Bans::kDeclaration,
+      &Isolation::kDeclaration,     &RotationWatch::kDeclaration,
+      &ClockWatch::kDeclaration,    &RootEndorsements::kDeclaration,
+      &Calls::kDeclaration,         &ProtectionWatch::kDeclaration,
+      &Witnesses::kDeclaration,     &Offenders::kDeclaration,
       &Outbox::kDeclaration,
   };
   return kServices;

@@ -1,8 +1,8 @@
 #include "services/joining/joiner.h"
 
 #include "membership/parts/sampler.h"
-#include "membership/spread/overload.h"
 #include "membership/spread/triage.h"
+#include "membership/spread/waits.h"
 #include "membership/spread/zones.h"
 #include "membership/table/suspicion.h"
 #include "services/keys/foreign_chains.h"
@@ -313,20 +313,14 @@ bool Joiner::needs_syncs() const noexcept {
 
 std::optional<Instant> Joiner::sync_at() const {
   if (!s_.joined) return std::nullopt;
-  const Overload& overload = s_.services.get<Overload>();
-  // These syncs show what a seed has hidden, so even a crowd postpones them only briefly.
-  const Duration unit = s_.config.sync_patience / 4;
-  const Duration pause = overload.is_crowded() ? std::min(3 * unit + 2 * overload.patience(), 8 * unit) : unit;
-  if (needs_syncs()) return last_sync_ ? *last_sync_ + pause : s_.now;
+  const Waits& waits = s_.services.get<Waits>();
+  if (needs_syncs()) return last_sync_ ? *last_sync_ + waits.between_first_syncs() : s_.now;
   const auto differs_since = frames_.differs_since();
   if (!differs_since) return std::nullopt;
   const Duration usual = s_.config.sync_patience * sync_scale(s_.live), most = usual * kFloodPatience;
-  // In a crowd, digests differ until the newcomers have introduced themselves.
-  const Duration introductions = Duration{1s} * static_cast<std::int64_t>(s_.live) / s_.config.proving_pings;
-  const Duration wait = usual + (overload.is_crowded() ? introductions : Duration{}) + 2 * overload.patience();
   const Instant since = last_sync_ ? std::max(*differs_since, *last_sync_) : *differs_since;
   const bool is_flooded = s_.quotas.is_flooded(s_.now) || frames_.has_restless_member();
-  return since + (is_flooded || s_.services.get<Triage>().is_on() ? most : std::min(wait, most));
+  return since + (is_flooded || s_.services.get<Triage>().is_on() ? most : std::min(waits.before_sync(usual), most));
 }
 
 // With a member that chance picks, not with whoever showed the difference, and with each at most once an interval.

@@ -2,7 +2,7 @@
 
 #include "base/backoff.h"
 #include "membership/parts/names.h"
-#include "membership/spread/overload.h"
+#include "membership/spread/waits.h"
 #include "membership/state/transitions.h"
 #include "services/access/access.h"
 #include "services/crashes/crashes.h"
@@ -124,7 +124,7 @@ void ViewEvidence::on_change(const ViewChange& change) {
 // A reply may have been lost while this process was paused, so the open checks do not count. Short stalls of an
 // overloaded voter are exempt: its checks wait longer anyway, and it would otherwise never remove a member.
 void ViewEvidence::on_gap() {
-  if (s_.now < checked_at_ + 2 * s_.services.get<Overload>().patience()) return;
+  if (s_.now < checked_at_ + 2 * s_.services.get<Waits>().for_peer()) return;
   for (auto& entry : records_) entry.second.is_checked = false;
 }
 
@@ -219,8 +219,7 @@ bool ViewEvidence::is_open(const NodeId& id, const Record& record, const Member*
 void ViewEvidence::on_period(bool is_voter, bool in_touch) {
   // Under overload replies take longer, so the period of the checks is extended while any is open.
   const auto is_awaited = [](const auto& entry) { return entry.second.is_checked && !entry.second.has_replied; };
-  const Overload& overload = s_.services.get<Overload>();
-  const Duration patience = overload.patience(overload.congestion_patience());
+  const Duration patience = s_.services.get<Waits>().for_view_reply();
   if (s_.now < checked_at_ + patience && std::ranges::any_of(records_, is_awaited)) return;
   checked_at_ = s_.now;
   const bool is_named_voter = is_voter && view_->voting == Voting::named;

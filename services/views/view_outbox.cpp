@@ -1,8 +1,8 @@
 #include "services/views/view_outbox.h"
 
 #include "crypto/primitives/hash.h"
-#include "membership/spread/overload.h"
 #include "membership/spread/sender.h"
+#include "membership/spread/waits.h"
 #include "services/views/view_roles.h"
 
 namespace quorumor {
@@ -58,15 +58,10 @@ void ViewOutbox::flush() {
   }
 }
 
-Duration ViewOutbox::repeat_pause() const {
-  const Overload& overload = s_.services.get<Overload>();
-  return std::min(kRepeatDelays * overload.congestion_delay(), overload.congestion_patience() / 2);
-}
-
 void ViewOutbox::transmit(const Queued& queued) {
   Member* const to = s_.table.find(queued.to);
   if (to == nullptr || to == s_.self) return;
-  const Duration pause = repeat_pause();
+  const Duration pause = s_.services.get<Waits>().between_view_repeats();
   if (pause == Duration::zero() || sent_at_.size() == kCopiesMax) sent_at_.clear();
   std::optional<Copy> copy;
   if (pause > Duration::zero() && queued.is_limited) copy.emplace(queued.to, siphash({}, *queued.bytes));

@@ -1,9 +1,8 @@
 // Queues the datagrams of agreed views. One vote may go to more voters than a call into the core has room for.
 // A message that cannot be sent is lost, as any datagram may be.
 //
-// While this node's link is congested (membership/spread/overload.h), the first copy of a message probably still waits
-// in a queue. So a member gets the same message again only after kRepeatDelays times the queue's delay, or half of the
-// congestion's patience if that is less. Replies and requests for parts are exempt, because their tries are counted.
+// While this node's link is congested, a member gets the same message again only after a pause
+// (membership/spread/waits.h). Replies and requests for parts are exempt, because their tries are counted.
 #pragma once
 
 #include "membership/spread/pacer.h"
@@ -23,7 +22,6 @@ class ViewOutbox {
   static constexpr std::size_t kQueuedMax = 4 * kViewMembersMax;
   static constexpr std::size_t kBatch = 128;  // datagrams in one call
   static constexpr std::size_t kCopiesMax = 4096;
-  static constexpr int kRepeatDelays = 2;
   using Filter = std::function<bool(const NodeId& to, const ViewMessage&)>;
 
   // `view`: the view that this node holds, which each message states. It must outlive the outbox.
@@ -53,7 +51,6 @@ class ViewOutbox {
   using Copy = std::pair<NodeId, std::uint64_t>;  // a receiver, and a hash of the message
   void enqueue(std::span<const NodeId> to, const ViewMessage& message);
   void transmit(const Queued& queued);
-  Duration repeat_pause() const;  // zero without a congestion
 
   Needs<ReadsClock, ReadsSelf, UsesTable, ReadsContacts, ReadsLeaving, ReadsServices, UsesOutputs> s_;
   Sender& sender_;

@@ -18,7 +18,6 @@ TEST_CASE("local health: memberlist's awareness table") {
   for (const auto& row : table) {
     health.apply(row.delta);
     CHECK(health.score() == row.score);
-    CHECK(health.scale(500ms) == 500ms * (row.score + 1));
   }
 }
 
@@ -29,7 +28,6 @@ TEST_CASE("local health: no delta overflows it") {
   CHECK(health.score() == LocalHealth::kWorst);
   health.apply(std::numeric_limits<int>::min());
   CHECK(health.score() == 0);
-  CHECK(health.scale(1s) == 1s);
 }
 
 NodeId id(unsigned n) {
