@@ -416,7 +416,8 @@ bool Probes::is_urgent_probe_over(Flight& probe) {
 bool Probes::says_enough(const Member& target, const Flight& probe) const noexcept {
   if (std::popcount(first_pings_) < (probe.extended ? kFairPaths : kGoodPaths)) return false;
   const Doubt* const doubt = transitions_.doubt(target);
-  if (doubt != nullptr && s_.contacts[target].last_heard > doubt->since) return false;
+  const bool was_heard = doubt != nullptr && s_.contacts[target].last_heard > doubt->since;
+  if (was_heard && !(probe.extended && may_be_heard_late(s_, target))) return false;
   std::size_t in_vain = 0;
   const Asked* first = nullptr;
   bool by_two = false;

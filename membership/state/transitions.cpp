@@ -1,5 +1,6 @@
 #include "membership/state/transitions.h"
 
+#include "membership/parts/paths.h"
 #include "membership/parts/service.h"
 #include "membership/table/precedence.h"
 #include "membership/table/suspicion.h"
@@ -269,7 +270,8 @@ void Transitions::end_window(Member& member, const Tally& tally) {
   // It spoke since enough have accused it: they may be wrong, or its refutation is still on its way.
   const bool spoke =
       d.condemned_at && s_.contacts[member].last_heard > std::max(*d.condemned_at, d.deferred_at.value_or(d.since));
-  if (s_.policy->probes_itself() && spoke && d.deferrals < Doubt::kDeferralsMost) {
+  const bool is_fresh = d.probe == LastProbe::answered || !may_be_heard_late(s_, member);
+  if (s_.policy->probes_itself() && spoke && is_fresh && d.deferrals < Doubt::kDeferralsMost) {
     ++d.deferrals;
     d.deferred_at = s_.now;
     d.until = s_.now + window_min();
