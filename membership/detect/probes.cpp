@@ -275,7 +275,9 @@ bool Probes::on_ack(Member& from, Sequence sequence, bool direct, bool agrees) {
   const Duration timeout = s_.services.get<Zones>().probe_timeout(from);
   Overload& overload = s_.services.get<Overload>();
   const bool is_by_udp = path == PathKind::direct || path == PathKind::punched;
-  if (const auto ping = ping_times_.take(from.id(), sequence); ping && s_.now - ping->sent_at > timeout) {
+  const auto ping = ping_times_.take(from.id(), sequence);
+  if (ping && ping->is_cycle && is_by_udp) overload.on_cycle_ack(/*is_late=*/s_.now - ping->sent_at > timeout);
+  if (ping && s_.now - ping->sent_at > timeout) {
     const Congestion::LateAck ack{from.id(), ping->sent_at, s_.now - ping->sent_at, ping->is_cycle, contact.was_prompt};
     if (is_by_udp) overload.on_late_ack(ack);
     if (ping->is_first_hand && contact.late_acks < Congestion::kLongPathAcks) {

@@ -23,7 +23,9 @@
 
 #include <boost/container/static_vector.hpp>
 
+#include <bit>
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 
 namespace quorumor {
@@ -57,6 +59,8 @@ class Overload final : public Service {
   Duration congestion_delay() const noexcept { return congestion_.delay(s_.now); }
   std::optional<Instant> congestion_confirmed_at() const noexcept { return congestion_.confirmed_at(); }
   bool was_congested() const noexcept { return congestion_.seen_at() > s_.now - periods(kMemory); }
+  // There was a congestion, or half of the last 16 answers to the probe cycle were late, as on a path that stays slow.
+  bool has_late_answers() const noexcept { return was_congested() || std::popcount(late_cycle_acks_) >= 8; }
 
   // The core was called this long after its deadline.
   void on_late(Duration delay) noexcept;
@@ -64,6 +68,9 @@ class Overload final : public Service {
   void on_timely_ack(Instant asked_at) noexcept { congestion_.on_timely_ack(asked_at); }
   void on_late_ack(const Congestion::LateAck& ack) { congestion_.on_late_ack(ack, s_.live); }
   void on_first_hand_ack(const Congestion::LateAck& ack) { congestion_.on_first_hand_ack(ack, s_.live); }
+  void on_cycle_ack(bool is_late) noexcept {
+    late_cycle_acks_ = static_cast<std::uint16_t>(late_cycle_acks_ << 1 | (is_late ? 1 : 0));
+  }
   void on_member(const Member& member) override;
   void on_restart(const Member& member) override { count_start(member); }
 
@@ -90,6 +97,7 @@ class Overload final : public Service {
   Instant stalled_period_at_;  // the stall that was counted last
   std::optional<Instant> saturated_until_;
   Congestion congestion_{periods(kMemory), periods(kCongestionSpan)};
+  std::uint16_t late_cycle_acks_ = 0;  // one bit for each ack
 };
 
 }  // namespace quorumor

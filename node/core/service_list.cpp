@@ -19,6 +19,7 @@
 #include "services/events/queries.h"
 #include "services/events/sync_progress.h"
 #include "services/failures/failure_digest.h"
+#include "services/failures/late_answers.h"
 #include "services/federation/federation.h"
 #include "services/keys/keymaster/isolation.h"
 #include "services/keys/keymaster/rotation_watch.h"
@@ -53,6 +54,7 @@ std::span<const ServiceDeclaration* const> declared_services() noexcept {
       &Federation::kDeclaration,    &TagPacer::kDeclaration,
       &FailureDigest::kDeclaration, &Overload::kDeclaration,
       &Waits::kDeclaration,         &Triage::kDeclaration,
+      &LateAnswers::kDeclaration,
       &CrashHints::kDeclaration,    &Leases::kDeclaration,
       &Addresses::kDeclaration,     &Bans::kDeclaration,
       &Isolation::kDeclaration,     &RotationWatch::kDeclaration,

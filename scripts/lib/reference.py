@@ -241,7 +241,8 @@ def http_api(node: Path) -> str:
         "[metrics](metrics.md) of the same name. [Concepts](../guide/concepts.md) explains the terms.",
         table(["Route", "Fields"], [[f"`{path}`", fields(shape)] for path, shape in shapes.items()]),
         "The status has these further fields while there is something to report: "
-        "[`invitations`](../protocol/identity.md#invitations), [`lost_roles`](../protocol/identity.md#renewal), "
+        "[`invitations`](../protocol/identity.md#invitations), "
+        "[`late_answers`](../protocol/overload.md#reports), [`lost_roles`](../protocol/identity.md#renewal), "
         "[`member_clock_warning`](../protocol/detection.md), [`newer_chain`](../protocol/keys.md), "
         "[`offenders`](../protocol/overload.md#rate-limits), [`revoked_key`](../protocol/keys.md#automatic-rotation) "
         "and [`views`](../protocol/views.md).",

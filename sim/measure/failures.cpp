@@ -4,10 +4,12 @@
 // A crash of the measured time gives one sample: the time until the last report among the honest members that ran at
 // the crash and have not been restarted since. It gives none if its member starts again first.
 #include "services/crashes/crashes.h"
+#include "services/failures/late_answers.h"
 #include "sim/cast/inspect.h"
 #include "sim/measure/parts.h"
 
 #include <map>
+#include <set>
 
 namespace quorumor::sim {
 namespace {
@@ -45,6 +47,10 @@ class Failures final : public Measure {
     for (auto& [subject, crash] : open_) {
       if (crash.last && !crash.is_complete) crash.is_complete = is_reported(stage, subject, crash);
     }
+    for (World::Index i = 0; i < stage.cast.size(); ++i) {
+      if (!stage.cast.is_reader(i) || !stage.world.is_running(i)) continue;
+      if (stage.world.peek(i).services().get<LateAnswers>().warning()) warned_.insert(i);
+    }
   }
 
   void report(const Stage& stage, RunResult& out) override {
@@ -58,6 +64,7 @@ class Failures final : public Measure {
     if (has_crashes_) out.figures["unreported"] = static_cast<double>(unreported);
     out.figures["false_failures"] = static_cast<double>(false_failures_);
     out.figures["early_failures"] = static_cast<double>(early_failures_);
+    if (!warned_.empty()) out.figures["latency_warned"] = static_cast<double>(warned_.size());
     put_samples(out, "failed_s", std::move(samples_));
   }
 
@@ -86,6 +93,7 @@ class Failures final : public Measure {
     open_.erase(found);
   }
 
+  std::set<World::Index> warned_;
   Phase phase_ = Phase::warm_up;
   std::map<World::Index, Crash> open_;  // by the member that crashed
   std::vector<double> samples_;

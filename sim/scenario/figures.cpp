@@ -27,6 +27,7 @@ constexpr Figure kFigures[] = {
     {"suspect_share", "", false,
      "share of the time that ordered pairs of honest running members spent not Alive; sampled once a second"},
     {"flaps", "", false, "changes of a member's state at a reader beyond the first of each pair"},
+    {"latency_warned", "", false, "honest members whose `check` has warned of late answers; only if there are any"},
     {"violations", "", false, "broken promises that the checkers found"},
     {"honest_refused", "", false,
      "requests and rumors of honest members that honest members refused above a budget; counted by those that run at "
