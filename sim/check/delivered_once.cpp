@@ -24,6 +24,7 @@
 // With [[allow]] rules, an event is due at a node whose rules have admitted its origin since it was sent.
 //
 // With a far pool, the same holds between the two pools for events without a zone, if a gateway runs in the end.
+#include "services/clocks/clock_watch.h"
 #include "sim/cast/application.h"
 #include "sim/cast/guards.h"
 #include "sim/cast/inspect.h"
@@ -60,7 +61,7 @@ class DeliveredOnce final : public Checker {
     sent.term = stage.world.term_of(event.from);
     sent.holders[event.from] = stage.world.now() + stage.world.clock(event.from).world_duration_of(event.ttl);
     const Duration transfer = transfer_time(stage, event.size);
-    if (event.ttl < kExchangeTime + transfer) return void(in_force(false));
+    if (event.ttl - reported_clock_lag(stage, event.from) < kExchangeTime + transfer) return void(in_force(false));
     const Instant due = stage.world.now() + std::min<Duration>(event.ttl, patience(stage) + transfer);
     deadlines_.emplace(due, std::pair{key, InTouch(stage, event.from)});
   }
@@ -177,6 +178,18 @@ class DeliveredOnce final : public Checker {
   // The longest pause between two repairs, the time until a summary covers an event, and the probes and the sync.
   static Duration patience(const Stage& stage) {
     return EventRepair::kPauseMax + 15s + 15 * stage.scenario.cluster.config.probe_interval;
+  }
+
+  // Forwarders judge a TTL by their own clocks, and the manual rules out a difference of over 5 s. So the time by which
+  // an origin's clock is behind shortens the TTL, but only while that origin's `check` reports a wrong clock.
+  static Duration reported_clock_lag(const Stage& stage, World::Index origin) {
+    const ClockWatch& clocks = stage.world.peek(origin).services().get<ClockWatch>();
+    if (!clocks.problem() && !clocks.problem_of_others()) return {};
+    Duration lag{};
+    for (World::Index i = 0; i < stage.cast.size(); ++i) {
+      if (is_member(stage, i)) lag = std::max<Duration>(lag, stage.world.wall_of(i) - stage.world.wall_of(origin));
+    }
+    return lag;
   }
 
   // The part of `leave_linger` that the manual grants for passing data on.
