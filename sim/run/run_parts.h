@@ -104,6 +104,7 @@ class Run : private Watcher {
   void on_order_views(const Action& action);
   void enable_features(Index by, Features features);
   void order_views(const std::vector<Index>& told);
+  void remove_unverifiable_views();
 
   // network_actions.cpp
   void on_roam(const Action& action);

@@ -166,9 +166,10 @@ void Run::heal() {
   if (settled_) settle_time_ = world_.now() - healed_at_;
   if (!settled_) return;
   const auto is_waiting = [this](const auto& checker) { return checker->is_waiting(stage_); };
-  const Instant waits_until = world_.now() + limit;
+  const Instant waits_until = world_.now() + limit, step_at = world_.now() + limit / 2;
   while (world_.now() < waits_until && !is_stopped() && std::any_of(checkers_.begin(), checkers_.end(), is_waiting)) {
     audience_.run_for(1s);
+    if (world_.now() >= step_at && world_.now() < step_at + 1s) remove_unverifiable_views();
   }
   prove_rotation();
 }

@@ -1,13 +1,34 @@
-// The authority's orders for agreed views and other features.
+// The authority's orders for agreed views and other features, and the operator's repair of a node's views.
 #include "services/revocation/operations.h"
 #include "services/views/chain/view_order.h"
 #include "services/views/operations.h"
+#include "services/views/views.h"
+#include "sim/cast/view_watch.h"
 #include "sim/run/run_parts.h"
 #include "sim/world/authority.h"
 
+#include <algorithm>
 #include <numeric>
 
 namespace quorumor::sim {
+
+// A node that returns after most voters of its view have gone cannot verify the later views, and only an operator can
+// repair that. The step is taken only if `check` names it and those voters are really gone, so it hides no other fault.
+void Run::remove_unverifiable_views() {
+  for (Index i = 0; i < cast_.size(); ++i) {
+    const ViewPtr view = cast_.is_reader(i) ? view_of(world_, i) : nullptr;
+    if (!view || world_.peek(i).read(ReadViewStatus{}).reason.find("remove the file `views`") == std::string::npos)
+      continue;
+    const auto runs = [this](const ViewVoter& voter) {
+      const auto machine = world_.find(voter.id);
+      return machine && world_.is_running(*machine);
+    };
+    if (static_cast<std::size_t>(std::ranges::count_if(view->voters, runs)) >= least_safe_quorum(*view)) continue;
+    stop_member(i, Fault::crash);
+    world_.put_file(i, slot_of(*quorumor::Views::kDeclaration.file), {});
+    start_member(i);
+  }
+}
 
 void Run::begin_views() {
   std::vector<Index> all(cast_.size());
