@@ -135,6 +135,7 @@ class NoFalseRemoval final : public ViewChecker {
 
  private:
   static constexpr int kEvidencePeriods = 60;
+  static constexpr std::uint64_t kSlowUplinkKbit = 1000;
 
   // Ever since its entry in `in_touch_`.
   bool is_with_quorum(const Stage& stage, const AgreedView& view, World::Index member) const {
@@ -155,6 +156,7 @@ class NoFalseRemoval final : public ViewChecker {
   bool is_reachable(const Stage& stage, const AgreedView& view, World::Index member) const {
     const Instant evidence_from = stage.world.now() - kEvidencePeriods * stage.scenario.cluster.config.probe_interval;
     if (is_with_quorum(stage, view, member) && in_touch_.at(member).since() <= evidence_from) return true;
+    if (is_on_ruled_out_link(stage, member, evidence_from)) return false;
     const auto attacks_paths = [](const AdversaryPart& part) { return part.behaviour.starts_with("path-"); };
     if (std::ranges::any_of(stage.scenario.adversaries, attacks_paths)) return false;
     if (!is_untouched(stage, member) || std::ranges::count(leavers_, member) > 0) return false;
@@ -163,6 +165,15 @@ class NoFalseRemoval final : public ViewChecker {
       return !machine || !is_untouched(stage, *machine) || !is_good_link(stage, *machine, member);
     };
     return static_cast<std::size_t>(std::ranges::count_if(view.voters, may_accuse)) < least_safe_quorum(view);
+  }
+
+  // The manual rules out the preset `local` on a slow uplink. A member counts as reachable there unless the queue of
+  // its own uplink has really delayed its answers by more than a probe timeout.
+  static bool is_on_ruled_out_link(const Stage& stage, World::Index member, Instant since) {
+    const Scenario& s = stage.scenario;
+    return s.uplink_queue && s.uplink_kbit <= kSlowUplinkKbit &&
+           s.cluster.config.probe_interval <= Config::local().probe_interval &&
+           stage.world.congested_until(member) > since;
   }
 
   static bool is_direct(const World& world, World::Index node) {
