@@ -183,15 +183,19 @@ class NoFalseDeath final : public Checker {
              shared_->trace.window(stage, r.node, subject));
   }
 
-  // A last probe begins within one period and one probe timeout of the declaration, and ends after a probe timeout. Who
-  // is on the path may drop what he likes without the network model knowing, and who holds few peers' keys does not
-  // open frames that were overtaken: then nothing is said.
+  // A last probe begins within one period and one probe timeout of the declaration, and ends after a probe timeout.
+  // Nothing is said of the targets of an on-path attacker, whose drops the network model does not know, or of a node
+  // that holds few peers' keys and so does not open overtaken frames.
   bool could_read_frames(const Stage& stage, World::Index reader, World::Index subject, Instant since) const {
     const World& world = stage.world;
     if (stage.scenario.cluster.links_active != 0) return false;
     const Cast::Role& role = stage.cast[subject];
     const bool ran = role.started_at.value_or(world.now()) < since && role.resumed_at.value_or(since) <= since;
-    if (!ran || changed_at_ > since || world.has_paths()) return false;
+    if (!ran || changed_at_ > since) return false;
+    // The paths of tests and fuzzers have no declared targets.
+    const bool is_attacked = stage.scenario.adversaries.empty() || stage.cast.is_attacked_since(reader, since) ||
+                             stage.cast.is_attacked_since(subject, since);
+    if (world.has_paths() && is_attacked) return false;
     if (world.overflowed_at(reader) >= since || world.overflowed_at(subject) >= since) return false;
     if (!shares_epoch(stage, reader, subject, since)) return false;
     // A restored keymaster has given the reader's id to another key, so the subject cannot open the reader's frames.
@@ -205,8 +209,8 @@ class NoFalseDeath final : public Checker {
     const Config& config = state.config;
     const Instant now = world.now();
     const Member* member = state.table.find(world.id(subject));
-    const auto proven = member != nullptr ? state.contacts[*member].proven : std::nullopt;
-    if (!proven || world.destination(reader, *proven) != subject || !is_unfiltered(world, reader, subject))
+    if (member == nullptr || !knows_address(world, reader, subject, *member, since) ||
+        !is_unfiltered(world, reader, subject))
       return false;
     const Duration timeout = world.clock(reader).world_duration_of(config.probe_timeout);
     if (worst(world, reader, subject) + worst(world, subject, reader) >= timeout) return false;
@@ -214,6 +218,17 @@ class NoFalseDeath final : public Checker {
       if (!is_clear_both_ways(world, at, reader, subject)) return false;
     }
     return is_clear_both_ways(world, now, reader, subject);
+  }
+
+  // A claimed address counts without the reader's proof if the network leads from it to the subject, and no queue on
+  // either uplink can have held that proof up.
+  static bool knows_address(const World& world, World::Index reader, World::Index subject, const Member& member,
+                            Instant since) {
+    const auto leads_there = [&](const Endpoint& address) { return world.destination(reader, address) == subject; };
+    const auto& proven = look_into(world, reader).contacts[member].proven;
+    if (proven && leads_there(*proven)) return true;
+    if (world.congested_until(reader) > since || world.congested_until(subject) > since) return false;
+    return member.body && std::ranges::any_of(member.body->endpoints, leads_there);
   }
 
   bool was_connected(const Stage& stage, World::Index reader, World::Index subject, Instant since) const {
