@@ -99,12 +99,13 @@ bool FailureWatch::may_probe() const {
          probes_.running() < Probes::kProbesMost * 3 / 4;
 }
 
-// True if a last probe is about to decide: one is due, or the suspect has its quorum of accusers (`condemned_at`). If
-// it brings no death, the member becomes Unreachable and checks resume.
+// True if a last probe is about to decide: one is due, or the suspect has its quorum of accusers (`condemned_at`) and
+// its timeout ends within W. If it brings no death, the member becomes Unreachable and checks resume.
 bool FailureWatch::is_death_near(const Member& member) const {
   const Doubt* const doubt = transitions_.doubt(member);
   if (doubt == nullptr) return false;
-  return doubt->probe == LastProbe::due || (member.state == MemberState::suspect && doubt->condemned_at);
+  const bool ends_soon = doubt->condemned_at && doubt->until <= s_.now + transitions_.window_min();
+  return doubt->probe == LastProbe::due || (member.state == MemberState::suspect && ends_soon);
 }
 
 // A member without an address or a key cannot be probed, which counts as a miss.
