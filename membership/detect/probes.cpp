@@ -276,7 +276,10 @@ bool Probes::on_ack(Member& from, Sequence sequence, bool direct, bool agrees) {
   Overload& overload = s_.services.get<Overload>();
   const bool is_by_udp = path == PathKind::direct || path == PathKind::punched;
   const auto ping = ping_times_.take(from.id(), sequence);
-  if (ping && ping->is_cycle && is_by_udp) overload.on_cycle_ack(/*is_late=*/s_.now - ping->sent_at > timeout);
+  if (ping && ping->is_cycle && is_by_udp) {
+    const auto running = std::ranges::find(probes_, sequence, &Flight::sequence);  // it knows the first copy's time
+    overload.on_cycle_ack(/*is_late=*/s_.now - (running != probes_.end() ? running->sent_at : ping->sent_at) > timeout);
+  }
   if (ping && s_.now - ping->sent_at > timeout) {
     const Congestion::LateAck ack{from.id(), ping->sent_at, s_.now - ping->sent_at, ping->is_cycle, contact.was_prompt};
     if (is_by_udp) overload.on_late_ack(ack);
