@@ -13,6 +13,8 @@
 #include "services/keys/cluster_options.h"
 #include "services/succession/order/root_text.h"
 
+#include <boost/pfr/tuple_size.hpp>
+
 #include <array>
 #include <charconv>
 
@@ -157,8 +159,10 @@ constexpr Setting kClusterSettings[] = {
      "Needs views, and that role for the first node."},
 };
 // The floor of the interval follows from epoch_interval_min (NodeCore::bootstrap), and the features have two entries.
-static_assert(std::size(kClusterSettings) == field_count<ClusterParameters>(),
+static_assert(std::size(kClusterSettings) == boost::pfr::tuple_size_v<ClusterParameters>,
               "a member of ClusterParameters has no entry in kClusterSettings");
+static_assert(std::size(kConfigKeys) + 1 == boost::pfr::tuple_size_v<Config>,
+              "a member of Config has no entry in kConfigKeys");
 
 std::vector<Setting> make_all() {
   std::vector<Setting> all(std::begin(kAgentSettings), std::end(kAgentSettings));

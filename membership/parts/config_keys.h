@@ -3,7 +3,6 @@
 // setting is checked, documented and read. If a member of Config is missing here, the build fails.
 #pragma once
 
-#include "base/field_count.h"
 #include "membership/parts/config.h"
 
 #include <span>
@@ -140,7 +139,5 @@ inline constexpr ConfigKey kConfigKeys[] = {
     {"relay_members", &Config::relay_members, 1, 16'384,
      "The most members that may use this node as their relay. Each sends it a datagram every 20 seconds."},
 };
-
-static_assert(std::size(kConfigKeys) + 1 == field_count<Config>(), "a member of Config has no entry in kConfigKeys");
 
 }  // namespace quorumor
