@@ -7,8 +7,8 @@
 // No notice reports a new source. So the table is read soon after each notice about a member, and every kInterval.
 #pragma once
 
-#include "membership/parts/report.h"
-#include "membership/parts/stats.h"
+#include "membership/parts/results/report.h"
+#include "membership/parts/results/stats.h"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>

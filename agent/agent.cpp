@@ -12,7 +12,7 @@
 #include "agent/wrong_pool.h"
 #include "base/text.h"
 #include "base/utf8.h"
-#include "membership/parts/frame_streams.h"
+#include "membership/parts/limits/frame_streams.h"
 #include "node/api/admin_socket.h"
 #include "node/api/http_port.h"
 #include "node/api/metrics.h"

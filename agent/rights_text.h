@@ -1,7 +1,7 @@
 // The facts that the agent's log adds to a line about the use of a right (docs/reference/agent.md).
 #pragma once
 
-#include "membership/parts/report.h"
+#include "membership/parts/results/report.h"
 
 #include <cstdint>
 #include <string>

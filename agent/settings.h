@@ -1,13 +1,13 @@
 // All settings of an agent in one table: name, type, range, default and reason to change it. The table is used to read
 // files and flags, and to print the example and `quorumor config show`. The core's settings come from the core's table
-// (membership/parts/config_keys.h); a new entry there needs no change here.
+// (membership/parts/settings/config_keys.h); a new entry there needs no change here.
 #pragma once
 
 #include "agent/handlers/handler.h"
 #include "agent/health/health_check.h"
 #include "agent/toml/toml_document.h"
 #include "crypto/keys/announcement.h"
-#include "membership/parts/config_keys.h"
+#include "membership/parts/settings/config_keys.h"
 #include "services/access/allow_rules.h"
 #include "services/federation/forward_rule.h"
 #include "services/keys/protection/minimum_setting.h"

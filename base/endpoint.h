@@ -13,7 +13,7 @@
 namespace quorumor {
 
 struct Endpoint {
-  // `relayed` and `stream` are paths inside the core (membership/parts/paths.h). No driver sees them.
+  // `relayed` and `stream` are paths inside the core (membership/parts/routing/paths.h). No driver sees them.
   enum class Family : std::uint8_t { none = 0, relayed = 1, stream = 2, v4 = 4, v6 = 6 };
 
   Family family = Family::none;

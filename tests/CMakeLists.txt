@@ -26,7 +26,7 @@ quorumor_unit_test(membership_streams membership/streams/*.cpp FAST_CRYPTO)
 quorumor_unit_test(node_core node/core/*.cpp FAST_CRYPTO)
 quorumor_test_program(counting APART support/allocations.cpp LINKS quorumor_test_labs FIRST ${cluster_libraries})
 
-foreach(folder detect intake paths spread state)
+foreach(folder detect intake load paths spread state)
   quorumor_unit_test(membership_${folder} membership/${folder}/*.cpp FAST_CRYPTO)
 endforeach()
 quorumor_unit_test(defense_sampling defense/sampling/*.cpp FAST_CRYPTO)

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "base/failure.h"
-#include "membership/parts/output.h"
+#include "membership/parts/results/output.h"
 #include "node/io/driver_counters.h"
 #include "services/operations/notice.h"
 

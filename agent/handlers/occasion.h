@@ -29,7 +29,7 @@
 #pragma once
 
 #include "agent/handlers/handler.h"
-#include "membership/parts/stats.h"
+#include "membership/parts/results/stats.h"
 #include "services/state/state_mark.h"
 #include "wire/tags.h"
 

@@ -3,7 +3,7 @@
 
 #include "agent/serf/message_pack.h"
 #include "base/failure.h"
-#include "membership/parts/stats.h"
+#include "membership/parts/results/stats.h"
 #include "services/events/selection.h"
 
 #include <map>

@@ -9,7 +9,7 @@
 #include "cli/common/suggestions.h"
 #include "cli/common/value_options.h"
 #include "cli/node/own_request.h"
-#include "membership/parts/census.h"
+#include "membership/parts/peers/census.h"
 #include "node/io/store/host_port.h"
 #include "node/io/store/state_directory.h"
 #include "pki/files/system_rng.h"

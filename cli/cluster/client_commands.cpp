@@ -15,7 +15,7 @@
 #include "base/names.h"
 #include "base/typed_text.h"
 #include "cli/common/value_options.h"
-#include "membership/parts/output.h"
+#include "membership/parts/results/output.h"
 #include "node/api/operations.h"
 #include "node/api/readings.h"
 

@@ -4,7 +4,7 @@
 #include "cli/authority/node_source.h"
 #include "crypto/identity/record.h"
 #include "defense/proof/equivocation.h"
-#include "membership/parts/cluster_features.h"
+#include "membership/parts/services/cluster_features.h"
 #include "node/core/core.h"
 #include "services/succession/bans.h"
 #include "services/succession/terms.h"

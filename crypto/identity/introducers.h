@@ -1,6 +1,6 @@
 // What the authority tells a new node of its cluster, in its bundle (authority.h), so that the first join does not rest
 // on one typed address: members' addresses, HOST:PORT, in the authority's order of preference; and about how many
-// members live, by which the node notices that others hide them from it (membership/parts/census.h).
+// members live, by which the node notices that others hide them from it (membership/parts/peers/census.h).
 //
 // Record: id 16 | count u8 | {address str8} ... | members u32 and told_at u32, left out if 0 | signature 64, under
 // SignDomain::introducers by the key that signed the node's credential. Signed, because a bundle is no secret and

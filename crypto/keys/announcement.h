@@ -99,7 +99,7 @@ struct Announcement : AnnouncementHead {
   Commitment commitment{};
   ClusterParameters parameters;
   // How many live members the signer knew, itself included; 0: not stated. Newcomers compare it with what they see
-  // (membership/parts/census.h).
+  // (membership/parts/peers/census.h).
   std::uint32_t census = 0;
   std::vector<Digest> revocations;
 

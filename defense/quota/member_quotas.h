@@ -24,8 +24,8 @@
 
 #include "base/gcra.h"
 #include "crypto/identity/authorities.h"
-#include "membership/parts/budgets.h"
-#include "membership/parts/quotas.h"
+#include "membership/parts/limits/budgets.h"
+#include "membership/parts/limits/quotas.h"
 #include "membership/table/per_member.h"
 
 #include <memory>

@@ -20,9 +20,9 @@
 #include "defense/sampling/draw_by_network.h"
 #include "defense/sampling/groups.h"
 #include "defense/sampling/partial_view.h"
-#include "membership/parts/budgets.h"
+#include "membership/parts/limits/budgets.h"
 #include "membership/parts/needs.h"
-#include "membership/parts/sampler.h"
+#include "membership/parts/peers/sampler.h"
 
 namespace quorumor {
 

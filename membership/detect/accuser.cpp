@@ -1,7 +1,7 @@
 #include "membership/detect/accuser.h"
 
-#include "membership/parts/budgets.h"
-#include "membership/spread/triage.h"
+#include "membership/load/triage.h"
+#include "membership/parts/limits/budgets.h"
 #include "membership/table/suspicion.h"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "membership/detect/address_conflicts.h"
 
-#include "membership/parts/paths.h"
+#include "membership/parts/routing/paths.h"
 
 #include <algorithm>
 

@@ -1,8 +1,8 @@
 #include "membership/detect/failure_watch.h"
 
-#include "membership/parts/sampler.h"
-#include "membership/spread/triage.h"
-#include "membership/spread/waits.h"
+#include "membership/load/triage.h"
+#include "membership/load/waits.h"
+#include "membership/parts/peers/sampler.h"
 
 #include <algorithm>
 #include <utility>

@@ -25,7 +25,7 @@
 //
 // An attacker can still: make a member fail at this node by blocking all paths between the two, or by flooding either.
 // Bound: one entry per member; kProbesPerPeriod probes and kRecalls pings per period. In triage
-// (membership/spread/triage.h) these probes have a smaller budget, and also serve as verifications.
+// (membership/load/triage.h) these probes have a smaller budget, and also serve as verifications.
 #pragma once
 
 #include "membership/detect/probes.h"

@@ -1,7 +1,7 @@
 #include "membership/detect/own_leave.h"
 
-#include "membership/parts/leave_confirmations.h"
-#include "membership/parts/sampler.h"
+#include "membership/parts/peers/sampler.h"
+#include "membership/parts/services/leave_confirmations.h"
 
 #include <algorithm>
 

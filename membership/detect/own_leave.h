@@ -6,7 +6,7 @@
 //  2. The process may end (Event::left) once three members, or all, have acknowledged that claim, or leave_linger is
 //     over. Until then some members are pinged with the claim every kPingAgain.
 //
-// membership/parts/leave_confirmations.h says when a handover is confirmed.
+// membership/parts/services/leave_confirmations.h says when a handover is confirmed.
 //
 // An attacker can still: confirm data that it drops, and so end the wait.
 #pragma once

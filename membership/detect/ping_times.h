@@ -1,5 +1,5 @@
 // Remembers when the pings of recent probes were sent. A queue can hold an ack for longer than its probe lasts, and
-// such an ack is the sign of a congested link (membership/spread/congestion.h).
+// such an ack is the sign of a congested link (membership/load/congestion.h).
 //
 // Bound: kKept pings. A ping replaces the one whose sequence is kKept older.
 #pragma once

@@ -1,10 +1,10 @@
 #include "membership/detect/probes.h"
 
-#include "membership/parts/detour.h"
-#include "membership/parts/reserve_relays.h"
-#include "membership/parts/sampler.h"
-#include "membership/spread/triage.h"
-#include "membership/spread/waits.h"
+#include "membership/load/triage.h"
+#include "membership/load/waits.h"
+#include "membership/parts/peers/sampler.h"
+#include "membership/parts/routing/detour.h"
+#include "membership/parts/routing/reserve_relays.h"
 #include "membership/spread/zones.h"
 #include "membership/state/local_health.h"
 

@@ -1,6 +1,6 @@
 #include "membership/detect/relay_budget.h"
 
-#include "membership/parts/budgets.h"
+#include "membership/parts/limits/budgets.h"
 
 #include <algorithm>
 #include <tuple>

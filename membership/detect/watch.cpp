@@ -1,6 +1,6 @@
 #include "membership/detect/watch.h"
 
-#include "membership/spread/triage.h"
+#include "membership/load/triage.h"
 
 #include <algorithm>
 #include <bit>

@@ -12,7 +12,7 @@
 //
 // Liars can discredit honest observers, by ignoring them and then refuting, and so does a partition that heals. The
 // probes limit the harm: news of a real crash then takes one probe longer for each hop. A node in triage
-// (membership/spread/triage.h) cannot afford the probes, and withholds nothing.
+// (membership/load/triage.h) cannot afford the probes, and withholds nothing.
 //
 // An attacker can still have one accusation forwarded for each that is forgiven.
 // Bound: 8 bytes for each refuted accuser. For each subject, one record of each observer that counts, and at most

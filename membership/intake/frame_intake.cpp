@@ -1,6 +1,6 @@
 #include "membership/intake/frame_intake.h"
 
-#include "membership/parts/cluster_features.h"
+#include "membership/parts/services/cluster_features.h"
 #include "membership/spread/rumor_queue.h"
 
 #include <algorithm>

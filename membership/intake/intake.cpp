@@ -1,9 +1,9 @@
 #include "membership/intake/intake.h"
 
+#include "membership/load/overload.h"
+#include "membership/load/triage.h"
 #include "membership/parts/twins.h"
-#include "membership/spread/overload.h"
 #include "membership/spread/purpose.h"
-#include "membership/spread/triage.h"
 #include "membership/state/local_health.h"
 #include "membership/state/signed_by.h"
 #include "membership/table/precedence.h"

@@ -6,7 +6,7 @@
 #include "membership/intake/discredit.h"
 #include "membership/intake/late_claims.h"
 #include "membership/intake/rankings.h"
-#include "membership/parts/intake_result.h"
+#include "membership/parts/results/intake_result.h"
 #include "membership/parts/service.h"
 #include "membership/state/own_renewal.h"
 #include "membership/state/self_claim.h"

@@ -1,7 +1,7 @@
 #include "membership/intake/late_claims.h"
 
-#include "membership/parts/budgets.h"
-#include "membership/parts/sampler.h"
+#include "membership/parts/limits/budgets.h"
+#include "membership/parts/peers/sampler.h"
 
 #include <algorithm>
 

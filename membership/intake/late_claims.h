@@ -1,5 +1,5 @@
 // Claims that this node has not taken, because their origin had used up its budget of claims
-// (membership/parts/budgets.h).
+// (membership/parts/limits/budgets.h).
 // Why: a member can sign a new claim as often as it likes, and every member would verify each and pass it on.
 //
 // Nothing true is lost: this node keeps no claim above the budget, only a note that there is one. As soon as the budget

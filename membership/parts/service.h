@@ -5,10 +5,10 @@
 
 #include "base/failure.h"
 #include "base/function_ref.h"
-#include "membership/parts/budgets.h"
-#include "membership/parts/config_keys.h"
-#include "membership/parts/intake_result.h"
+#include "membership/parts/limits/budgets.h"
 #include "membership/parts/needs.h"
+#include "membership/parts/results/intake_result.h"
+#include "membership/parts/settings/config_keys.h"
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #include "membership/paths/carrier.h"
 
-#include "membership/spread/overload.h"
+#include "membership/load/overload.h"
 
 #include <algorithm>
 #include <utility>

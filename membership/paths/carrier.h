@@ -6,7 +6,8 @@
 //    by delivering copies of requests early.
 //  * A frame goes on only along a validated path, or back to the address that its receiver has just sent from. That
 //    address gets three bytes for each byte that came from it.
-//  * Any hidden member may count on this node as a reserve relay (membership/parts/reserve_relays.h). So this node
+//  * Any hidden member may count on this node as a reserve relay (membership/parts/routing/reserve_relays.h). So this
+//  node
 //    remembers the source of that member's last keepalive. It challenges that address when a frame for the member
 //    arrives, and after the response uses it without a limit on bytes.
 //  * Only keepalives and carry messages change that address, because they never pass through a relay. A lying relay

@@ -1,7 +1,7 @@
 #include "membership/paths/exposure.h"
 
-#include "membership/parts/detour.h"
-#include "membership/spread/waits.h"
+#include "membership/load/waits.h"
+#include "membership/parts/routing/detour.h"
 
 #include <algorithm>
 #include <utility>

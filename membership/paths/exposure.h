@@ -17,7 +17,7 @@
 
 #include "base/backoff.h"
 #include "membership/detect/return_path.h"
-#include "membership/parts/sampler.h"
+#include "membership/parts/peers/sampler.h"
 #include "membership/paths/routes.h"
 #include "membership/spread/sender.h"
 

@@ -3,7 +3,7 @@
 // node's reach in its claim.
 //
 // Terms:
-//  * A *path* is an IP address, a relay or a stream by which frames reach a member (membership/parts/paths.h).
+//  * A *path* is an IP address, a relay or a stream by which frames reach a member (membership/parts/routing/paths.h).
 //  * A *challenge* carries an unguessable token. A *response* that repeats the token *validates*, or proves, the path.
 //  * A *hidden* member is behind NAT or a firewall. A *narrow* one has a small MTU.
 //  * A member's *reach* states whether it is hidden, narrow or without UDP, and names its relays.

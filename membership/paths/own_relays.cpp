@@ -1,7 +1,7 @@
 #include "membership/paths/own_relays.h"
 
-#include "membership/parts/reserve_relays.h"
-#include "membership/spread/waits.h"
+#include "membership/load/waits.h"
+#include "membership/parts/routing/reserve_relays.h"
 
 #include <algorithm>
 #include <utility>

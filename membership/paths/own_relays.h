@@ -11,7 +11,8 @@
 //  * A relay with the role `relay` is *designated*. Designated relays come first in every draw, and replace the others.
 //    A node with two working ones takes no other relay, or a false accusation would bring in a liar. It then changes
 //    its relays at a limited rate, because each change is a claim that all members must get.
-//  * The node keeps a mapping open to each reserve relay (membership/parts/reserve_relays.h). If probes come only
+//  * The node keeps a mapping open to each reserve relay (membership/parts/routing/reserve_relays.h). If probes come
+//  only
 //    through one of those, it becomes the temporary relay.
 //  * A node that lacks relays, or is accused, also sends holds to members that call themselves hidden. Lying witnesses
 //    may have misled such a member, and this *appeal* shows it that it is reachable (exposure.h).
@@ -23,7 +24,7 @@
 
 #include "base/gcra.h"
 #include "membership/detect/return_path.h"
-#include "membership/parts/sampler.h"
+#include "membership/parts/peers/sampler.h"
 #include "membership/paths/exposure.h"
 
 namespace quorumor {

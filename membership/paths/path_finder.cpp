@@ -1,8 +1,8 @@
 #include "membership/paths/path_finder.h"
 
-#include "membership/parts/detour.h"
+#include "membership/load/waits.h"
+#include "membership/parts/routing/detour.h"
 #include "membership/parts/service.h"
-#include "membership/spread/waits.h"
 
 #include <algorithm>
 

@@ -5,7 +5,8 @@
 //
 //  * A response from an address ends the search, and that address is used. The candidates are the claimed addresses,
 //    and the address at which this node has dialled the member as a seed.
-//  * Otherwise the first relay that brings a response becomes the pair's *detour* (membership/parts/detour.h). A direct
+//  * Otherwise the first relay that brings a response becomes the pair's *detour* (membership/parts/routing/detour.h).
+//  A direct
 //    path gives way only after round kDirectRounds, so that neither a lost datagram nor a quick liar diverts a pair.
 //  * A search starts only on evidence, so a healthy pair has none: a probe that only a relay answers, a frame that
 //    comes through a relay without need, a failed dial, or a message that has no validated path.
@@ -20,7 +21,7 @@
 
 #include "base/gcra.h"
 #include "membership/detect/return_path.h"
-#include "membership/parts/sampler.h"
+#include "membership/parts/peers/sampler.h"
 #include "membership/paths/routes.h"
 #include "membership/spread/sender.h"
 

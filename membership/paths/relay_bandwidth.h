@@ -1,7 +1,7 @@
 // Finds how much a relay can carry without filling its own uplink, which may be slower than `relay_bandwidth`. A relay
 // with a full uplink answers probes late, and so do all members that depend on it.
 //
-// Each sign of a confirmed congestion (membership/spread/congestion.h) sets the bandwidth to half of what the relay was
+// Each sign of a confirmed congestion (membership/load/congestion.h) sets the bandwidth to half of what the relay was
 // carrying. The bandwidth then grows by 1 / kGrowthDivisor in each probe period, and so doubles in 28 periods. It
 // returns to the setting after kCalmPeriods without a sign. A relay that carries less than twice kBandwidthMin is not
 // the cause of the congestion, and keeps its bandwidth.

@@ -11,7 +11,7 @@
 #pragma once
 
 #include "base/function_ref.h"
-#include "membership/parts/paths.h"
+#include "membership/parts/routing/paths.h"
 
 #include <map>
 

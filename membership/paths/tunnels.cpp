@@ -1,7 +1,7 @@
 #include "membership/paths/tunnels.h"
 
+#include "membership/load/waits.h"
 #include "membership/parts/service.h"
-#include "membership/spread/waits.h"
 #include "membership/streams/channels.h"
 
 #include <algorithm>

@@ -1,8 +1,8 @@
 #include "membership/spread/gossiper.h"
 
+#include "membership/load/triage.h"
+#include "membership/load/waits.h"
 #include "membership/spread/rumor_queue.h"
-#include "membership/spread/triage.h"
-#include "membership/spread/waits.h"
 #include "membership/spread/zones.h"
 
 #include <algorithm>

@@ -1,9 +1,10 @@
 // Keeps this node's datagrams within each receiver's rate limits, which would otherwise take this node for a flooder.
 // Sender::send applies it to every message, so a service is paced without code of its own.
 //
-// A *mirror* is a token bucket at the sender that stands for one budget at one receiver (membership/parts/budgets.h). A
-// message is charged to the mirror of the budget that its kind declares, and to the mirror of all frames. A message
-// that finds no room is *held back*: it is not sent and costs nothing, and its protocol sees a lost datagram.
+// A *mirror* is a token bucket at the sender that stands for one budget at one receiver
+// (membership/parts/limits/budgets.h). A message is charged to the mirror of the budget that its kind declares, and to
+// the mirror of all frames. A message that finds no room is *held back*: it is not sent and costs nothing, and its
+// protocol sees a lost datagram.
 //
 //  * A mirror refills at 80 % of the budget's rate, because this node's clock may run 20 % faster than the receiver's.
 //  * A mirror holds 75 % of the burst. The rest covers datagrams that the network or a relay delays and bunches.
@@ -19,7 +20,7 @@
 // Memory: 8 bytes for each budget that this node has used at a member. Not thread-safe.
 #pragma once
 
-#include "membership/parts/budgets.h"
+#include "membership/parts/limits/budgets.h"
 #include "membership/parts/needs.h"
 #include "membership/table/per_member.h"
 #include "wire/message.h"

@@ -1,6 +1,6 @@
 // The purpose under which this node queues what another member has signed: `excess` if that member floods, or has used
-// most of its budget for this (membership/parts/budgets.h), so that what a flooder may say does not hurry everybody's
-// gossip. A claim that ends a doubt is a refutation, whoever has signed it.
+// most of its budget for this (membership/parts/limits/budgets.h), so that what a flooder may say does not hurry
+// everybody's gossip. A claim that ends a doubt is a refutation, whoever has signed it.
 #pragma once
 
 #include "membership/parts/needs.h"

@@ -1,10 +1,10 @@
 #include "membership/spread/sender.h"
 
-#include "membership/parts/cluster_features.h"
+#include "membership/load/overload.h"
+#include "membership/load/triage.h"
 #include "membership/parts/service.h"
-#include "membership/spread/overload.h"
+#include "membership/parts/services/cluster_features.h"
 #include "membership/spread/rumor_queue.h"
-#include "membership/spread/triage.h"
 #include "membership/spread/zones.h"
 #include "membership/table/suspicion.h"
 

@@ -10,7 +10,7 @@
 // A message that would exceed its receiver's rate limits is not sent either (pacer.h).
 #pragma once
 
-#include "membership/parts/paths.h"
+#include "membership/parts/routing/paths.h"
 #include "membership/spread/pacer.h"
 #include "membership/spread/rumor_key.h"
 #include "wire/path_message.h"

@@ -22,7 +22,7 @@
 // Cost: one pass over the members after a change, and none in a cluster without zones.
 #pragma once
 
-#include "membership/parts/sampler.h"
+#include "membership/parts/peers/sampler.h"
 #include "membership/parts/service.h"
 
 #include <map>

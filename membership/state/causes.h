@@ -1,5 +1,5 @@
 // Finds out what a change of a member's state rests on, while it still can be found out: accusations lapse with their
-// epochs, and ranks change with the members. Each such event carries its cause (membership/parts/output.h).
+// epochs, and ranks change with the members. Each such event carries its cause (membership/parts/results/output.h).
 //
 // Of a death by a quorum this class keeps the evidence, as it was counted: the signed records and the ranks. So a
 // certificate can be made later, also of a member that is back (node/core/certify.h).

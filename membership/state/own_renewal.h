@@ -8,8 +8,8 @@
 // restart such a node gets the credential again, like one that was restored from a backup.
 #pragma once
 
-#include "membership/parts/authority_errors.h"
-#include "membership/parts/intake_result.h"
+#include "membership/parts/results/authority_errors.h"
+#include "membership/parts/results/intake_result.h"
 #include "membership/state/self_claim.h"
 
 namespace quorumor {

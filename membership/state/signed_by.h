@@ -9,8 +9,8 @@
 // The same holds for an invited id with two keys, of which an honest member may hold the other.
 #pragma once
 
-#include "membership/parts/intake_result.h"
 #include "membership/parts/needs.h"
+#include "membership/parts/results/intake_result.h"
 
 namespace quorumor {
 

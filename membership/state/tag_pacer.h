@@ -1,5 +1,5 @@
 // Decides when changed tags become a claim. Other members limit the rate of this node's claims
-// (membership/parts/budgets.h), and treat a member above the limit as a flooder.
+// (membership/parts/limits/budgets.h), and treat a member above the limit as a flooder.
 //
 // Two token buckets mirror the limits of the other members: kRecent for short bursts, and kSustained for the long run.
 // Those limits are budgets::kRefutations and budgets::kClaims, in that order.
@@ -13,7 +13,7 @@
 // * Changes that arrive meanwhile share one claim. Any other claim carries the newest tags, and ends the wait.
 #pragma once
 
-#include "membership/parts/budgets.h"
+#include "membership/parts/limits/budgets.h"
 #include "membership/parts/service.h"
 #include "membership/state/self_claim.h"
 

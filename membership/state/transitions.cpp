@@ -1,6 +1,6 @@
 #include "membership/state/transitions.h"
 
-#include "membership/parts/paths.h"
+#include "membership/parts/routing/paths.h"
 #include "membership/parts/service.h"
 #include "membership/table/precedence.h"
 #include "membership/table/suspicion.h"

@@ -12,7 +12,7 @@
 // (membership/detect/failure_watch.h). It ends with a frame from the member; a dead member also needs a newer claim.
 #pragma once
 
-#include "membership/parts/hindrance.h"
+#include "membership/parts/results/hindrance.h"
 #include "membership/state/causes.h"
 #include "membership/state/doubt.h"
 #include "membership/state/name_holders.h"

@@ -1,7 +1,7 @@
 #include "membership/streams/channels.h"
 
-#include "membership/parts/frame_streams.h"
-#include "membership/spread/waits.h"
+#include "membership/load/waits.h"
+#include "membership/parts/limits/frame_streams.h"
 
 #include <algorithm>
 

@@ -1,7 +1,7 @@
 #include "membership/streams/connections.h"
 
-#include "membership/parts/cluster_features.h"
-#include "membership/spread/waits.h"
+#include "membership/load/waits.h"
+#include "membership/parts/services/cluster_features.h"
 #include "membership/spread/zones.h"
 
 #include <algorithm>

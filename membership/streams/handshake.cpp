@@ -1,7 +1,7 @@
 #include "membership/streams/handshake.h"
 
 #include "base/duration_text.h"
-#include "membership/parts/cluster_features.h"
+#include "membership/parts/services/cluster_features.h"
 #include "membership/parts/twins.h"
 
 #include <algorithm>

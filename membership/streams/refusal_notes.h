@@ -3,7 +3,7 @@
 // flood of one reason hides no other, and reports fill neither the log nor the list of events.
 #pragma once
 
-#include "membership/parts/budgets.h"
+#include "membership/parts/limits/budgets.h"
 #include "wire/stream.h"
 
 #include <array>

@@ -1,7 +1,7 @@
 #include "membership/streams/visits.h"
 
 #include "crypto/primitives/hash.h"
-#include "membership/parts/cluster_features.h"
+#include "membership/parts/services/cluster_features.h"
 
 #include <algorithm>
 

@@ -5,8 +5,8 @@
 //
 // Also stored: the record of delivered events (membership/table/event_snapshot.h);
 // the live peak: the most members held live at once, from which quorums are computed; the heard
-// peak: the most that this node has ever heard itself (membership/parts/census.h); and the anchors: the members to dial
-// first (services/joining/anchors.h).
+// peak: the most that this node has ever heard itself (membership/parts/peers/census.h); and the anchors: the members
+// to dial first (services/joining/anchors.h).
 //
 // Layout: "QSNAP4" | cluster id 32 | live peak u32 | heard peak u32 | anchor count u8 | id 16 ... | member count u32 |
 // {credential bytes16 | core bytes16 | body bytes16 | state u8 | since u64} ... | floor count u32 | {id 16 | serial u64

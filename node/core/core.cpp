@@ -1,5 +1,5 @@
-#include "membership/parts/cluster_features.h"
-#include "membership/spread/overload.h"
+#include "membership/load/overload.h"
+#include "membership/parts/services/cluster_features.h"
 #include "membership/state/tag_pacer.h"
 #include "membership/table/floor_record.h"
 #include "node/core/certify.h"

@@ -1,7 +1,7 @@
 // Counters as a list of named values, for the status, the metrics, the library's stats() and the simulator.
 #pragma once
 
-#include "membership/parts/counters.h"
+#include "membership/parts/results/counters.h"
 
 #include <cstdint>
 #include <map>

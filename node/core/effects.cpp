@@ -1,5 +1,5 @@
-// Dispatches each effect that a machine has posted (membership/parts/effects.h): first to the membership protocol, then
-// to the other machines and the services, through their hooks.
+// Dispatches each effect that a machine has posted (membership/parts/results/effects.h): first to the membership
+// protocol, then to the other machines and the services, through their hooks.
 #include "node/core/impl.h"
 
 namespace quorumor {

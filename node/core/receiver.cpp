@@ -1,8 +1,8 @@
 #include "node/core/receiver.h"
 
-#include "membership/parts/cluster_features.h"
-#include "membership/parts/detour.h"
-#include "membership/spread/overload.h"
+#include "membership/load/overload.h"
+#include "membership/parts/routing/detour.h"
+#include "membership/parts/services/cluster_features.h"
 #include "services/offenders/offenders.h"
 
 #include <algorithm>

@@ -2,7 +2,8 @@
 // disk while the protocol goes on.
 //
 //  * Each write gets one result: that of the first attempt at its content, or at newer content. A retry gets none.
-//  * A service that needs the results has one write at a time (membership/parts/durable_file.h). If writes pile up, the
+//  * A service that needs the results has one write at a time (membership/parts/services/durable_file.h). If writes
+//  pile up, the
 //    driver reports the excess as failed at once, and stores the newest content all the same.
 //  * Other inputs may reach the core before the result.
 #pragma once

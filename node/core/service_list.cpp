@@ -1,6 +1,6 @@
 // The services of this program. The constructor of each may use the ones before it.
-#include "membership/spread/triage.h"
-#include "membership/spread/waits.h"
+#include "membership/load/triage.h"
+#include "membership/load/waits.h"
 #include "membership/spread/zones.h"
 #include "membership/state/tag_pacer.h"
 #include "node/core/services.h"

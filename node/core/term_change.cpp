@@ -8,7 +8,7 @@
 // `terms.present()` is the order of this term, and `terms.next()` is one that this node holds and has not entered yet.
 #include "node/core/impl.h"
 
-#include "membership/parts/cluster_features.h"
+#include "membership/parts/services/cluster_features.h"
 #include "membership/table/floor_record.h"
 #include "services/succession/bans.h"
 

@@ -3,7 +3,7 @@
 
 #include "base/failure.h"
 #include "crypto/keys/protection.h"
-#include "membership/parts/config.h"
+#include "membership/parts/settings/config.h"
 #include "quorumor/options.h"
 #include "services/access/allow_rules.h"
 

@@ -1,5 +1,6 @@
 // The counters of the driver and of the agent's handlers: events caused by the operating system or by strangers. The
-// tables work like the core's (membership/parts/counters.h); their metrics have the prefixes driver_ and handler_.
+// tables work like the core's (membership/parts/results/counters.h); their metrics have the prefixes driver_ and
+// handler_.
 #pragma once
 
 #include "node/core/counter_list.h"

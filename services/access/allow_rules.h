@@ -5,7 +5,7 @@
 #pragma once
 
 #include "base/failure.h"
-#include "membership/parts/output.h"
+#include "membership/parts/results/output.h"
 
 #include <bitset>
 #include <memory>

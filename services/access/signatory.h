@@ -3,7 +3,7 @@
 #pragma once
 
 #include "crypto/identity/credential.h"
-#include "membership/parts/output.h"
+#include "membership/parts/results/output.h"
 
 #include <algorithm>
 #include <optional>

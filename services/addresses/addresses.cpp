@@ -3,7 +3,7 @@
 #include "base/backoff.h"
 #include "base/magics.h"
 #include "membership/detect/probes.h"
-#include "membership/parts/paths.h"
+#include "membership/parts/routing/paths.h"
 #include "membership/spread/zones.h"
 #include "services/operations/route_of.h"
 

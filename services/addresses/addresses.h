@@ -17,8 +17,8 @@
 
 #include "base/gcra.h"
 #include "crypto/primitives/container.h"
-#include "membership/parts/durable_file.h"
 #include "membership/parts/service.h"
+#include "membership/parts/services/durable_file.h"
 #include "membership/table/per_member.h"
 #include "services/operations/fields.h"
 #include "services/operations/operation.h"

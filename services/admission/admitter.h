@@ -4,8 +4,8 @@
 // this keymaster's share.
 #pragma once
 
-#include "membership/parts/durable_file.h"
 #include "membership/parts/needs.h"
+#include "membership/parts/services/durable_file.h"
 #include "services/admission/admission_book.h"
 #include "services/admission/decision.h"
 #include "services/admission/issued.h"

@@ -6,8 +6,8 @@
 #pragma once
 
 #include "crypto/primitives/container.h"
-#include "membership/parts/durable_file.h"
 #include "membership/parts/service.h"
+#include "membership/parts/services/durable_file.h"
 #include "wire/admission_records.h"
 
 #include <cstddef>

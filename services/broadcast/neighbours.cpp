@@ -1,7 +1,7 @@
 #include "services/broadcast/neighbours.h"
 
-#include "membership/parts/cluster_features.h"
-#include "membership/parts/sampler.h"
+#include "membership/parts/peers/sampler.h"
+#include "membership/parts/services/cluster_features.h"
 
 #include <algorithm>
 

@@ -2,9 +2,9 @@
 
 #include "base/backoff.h"
 #include "membership/detect/probes.h"
-#include "membership/parts/sampler.h"
-#include "membership/spread/overload.h"
-#include "membership/spread/triage.h"
+#include "membership/load/overload.h"
+#include "membership/load/triage.h"
+#include "membership/parts/peers/sampler.h"
 #include "membership/spread/zones.h"
 #include "membership/streams/channels.h"
 #include "services/crashes/crash_hint.h"

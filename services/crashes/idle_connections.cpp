@@ -1,6 +1,6 @@
 #include "services/crashes/idle_connections.h"
 
-#include "membership/parts/paths.h"
+#include "membership/parts/routing/paths.h"
 
 #include <algorithm>
 #include <utility>

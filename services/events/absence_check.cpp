@@ -1,6 +1,6 @@
 #include "services/events/absence_check.h"
 
-#include "membership/parts/sampler.h"
+#include "membership/parts/peers/sampler.h"
 
 #include <utility>
 

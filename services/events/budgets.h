@@ -17,7 +17,7 @@
 //    limit bounds reflection: 1,000 members that answer a liar's queries send its victim 16 KB a second.
 #pragma once
 
-#include "membership/parts/budgets.h"
+#include "membership/parts/limits/budgets.h"
 
 namespace quorumor {
 

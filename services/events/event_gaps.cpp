@@ -1,6 +1,6 @@
 #include "services/events/event_gaps.h"
 
-#include "membership/parts/sampler.h"
+#include "membership/parts/peers/sampler.h"
 
 #include <algorithm>
 #include <limits>

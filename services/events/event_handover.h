@@ -6,8 +6,8 @@
 // If a peer brings its events by a sync during the leave, it may be leaving too. Those are handed over again.
 #pragma once
 
-#include "membership/parts/leave_confirmations.h"
 #include "membership/parts/service.h"
+#include "membership/parts/services/leave_confirmations.h"
 #include "services/events/counters.h"
 #include "services/events/event_store.h"
 

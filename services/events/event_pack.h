@@ -19,7 +19,7 @@
 
 #include "base/function_ref.h"
 #include "base/rng.h"
-#include "membership/parts/report.h"
+#include "membership/parts/results/report.h"
 #include "wire/manifest.h"
 #include "wire/records.h"
 

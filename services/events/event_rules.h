@@ -8,7 +8,7 @@
 #pragma once
 
 #include "base/failure.h"
-#include "membership/parts/output.h"
+#include "membership/parts/results/output.h"
 #include "wire/records.h"
 
 #include <string>

@@ -1,7 +1,7 @@
 // An application's event, query or message in the event stream and in the log.
 #pragma once
 
-#include "membership/parts/output.h"
+#include "membership/parts/results/output.h"
 #include "services/operations/fields.h"
 
 namespace quorumor {

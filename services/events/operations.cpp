@@ -3,7 +3,7 @@
 #include "base/duration_text.h"
 #include "base/names.h"
 #include "base/typed_text.h"
-#include "membership/parts/stats.h"
+#include "membership/parts/results/stats.h"
 #include "services/clocks/clock_watch.h"
 #include "services/events/commands.h"
 #include "services/events/outbox.h"

@@ -7,7 +7,7 @@
 // * The file is removed when nothing in it is live, so that no payload stays on disk.
 #pragma once
 
-#include "membership/parts/durable_file.h"
+#include "membership/parts/services/durable_file.h"
 #include "services/events/outbox_file.h"
 
 #include <optional>

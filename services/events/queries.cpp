@@ -2,7 +2,7 @@
 
 #include "base/utf8.h"
 #include "membership/parts/names.h"
-#include "membership/parts/paths.h"
+#include "membership/parts/routing/paths.h"
 #include "services/events/budgets.h"
 #include "services/events/forwarding.h"
 #include "services/payloads/chunk_set.h"

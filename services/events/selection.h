@@ -9,7 +9,7 @@
 // hours. The asker's own program finds the values that its expression matches (cli/cluster/query_command.cpp).
 #pragma once
 
-#include "membership/parts/output.h"
+#include "membership/parts/results/output.h"
 #include "membership/table/member_table.h"
 #include "wire/tags.h"
 

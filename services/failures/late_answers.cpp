@@ -1,7 +1,7 @@
 #include "services/failures/late_answers.h"
 
 #include "base/duration_text.h"
-#include "membership/spread/overload.h"
+#include "membership/load/overload.h"
 #include "services/operations/interface.h"
 
 #include <boost/json/value.hpp>

@@ -1,8 +1,8 @@
 #include "services/joining/joiner.h"
 
-#include "membership/parts/sampler.h"
-#include "membership/spread/triage.h"
-#include "membership/spread/waits.h"
+#include "membership/load/triage.h"
+#include "membership/load/waits.h"
+#include "membership/parts/peers/sampler.h"
 #include "membership/spread/zones.h"
 #include "membership/table/suspicion.h"
 #include "services/keys/foreign_chains.h"

@@ -8,7 +8,8 @@
 //   side only, so until then it declares no death.
 // * Every rejoin_interval, dials a member that has shown a chain of epochs that does not meet this node's: operators
 //   need to know whether the chain still exists, and its name. More often while an operator has named a chain to adopt.
-// * While this node knows far fewer members than its cluster has (membership/parts/census.h), goes on dialling the
+// * While this node knows far fewer members than its cluster has (membership/parts/peers/census.h), goes on dialling
+// the
 //   members that it remembers from before its start, and reports that it is probably eclipsed.
 // * Every rejoin_interval, dials some members held dead or unreachable. Why: members whose epochs have diverged cannot
 //   open each other's datagrams, and the seeds of a member that was left behind may be gone.

@@ -1,6 +1,6 @@
 #include "services/joining/second_look.h"
 
-#include "membership/parts/sampler.h"
+#include "membership/parts/peers/sampler.h"
 #include "membership/table/suspicion.h"
 
 namespace quorumor {

@@ -11,7 +11,7 @@
 //
 // Cost: 2 * kLooks pings for each sync that this node begins, and at most as many further syncs, with each member one
 // in a sync_interval. What remains: if all members that this node knows lie, no look helps; the census tells it then
-// (membership/parts/census.h).
+// (membership/parts/peers/census.h).
 #pragma once
 
 #include "membership/detect/probes.h"

@@ -31,7 +31,7 @@
 // wiped.
 #pragma once
 
-#include "membership/parts/intake_result.h"
+#include "membership/parts/results/intake_result.h"
 #include "membership/state/transitions.h"
 #include "membership/table/per_member.h"
 #include "services/keys/epoch_rules.h"

@@ -1,6 +1,6 @@
 #include "services/keys/retirement_probes.h"
 
-#include "membership/parts/sampler.h"
+#include "membership/parts/peers/sampler.h"
 
 #include <algorithm>
 

@@ -1,7 +1,7 @@
 // The sending side of direct messages. messages.h has the rules.
 #include "base/backoff.h"
 #include "membership/parts/names.h"
-#include "membership/parts/paths.h"
+#include "membership/parts/routing/paths.h"
 #include "services/events/commands.h"
 #include "services/events/forwarding.h"
 #include "services/messages/messages.h"

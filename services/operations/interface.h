@@ -13,7 +13,7 @@
 namespace quorumor {
 
 class LineRing;     // node/api/log_ring.h
-struct MemberView;  // membership/parts/stats.h
+struct MemberView;  // membership/parts/results/stats.h
 struct Stats;       // the node's counters, sizes and features, also in stats.h
 
 // The answer to a request that has succeeded. One of the four forms is set.

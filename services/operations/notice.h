@@ -1,10 +1,11 @@
-// A service can declare its own kinds of notices and deliveries (membership/parts/report.h). Each has a NoticeType,
-// which tells the log, the event stream, handlers and the reference what they need, so none of them knows the service.
+// A service can declare its own kinds of notices and deliveries (membership/parts/results/report.h). Each has a
+// NoticeType, which tells the log, the event stream, handlers and the reference what they need, so none of them knows
+// the service.
 #pragma once
 
 #include "base/failure.h"
 #include "base/function_ref.h"
-#include "membership/parts/output.h"
+#include "membership/parts/results/output.h"
 
 #include <string>
 #include <string_view>

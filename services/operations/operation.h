@@ -25,7 +25,7 @@
 #pragma once
 
 #include "base/failure.h"
-#include "membership/parts/output.h"
+#include "membership/parts/results/output.h"
 
 #include <any>
 #include <functional>

@@ -2,7 +2,7 @@
 // swarm.h has the terms and the rules.
 #include "services/payloads/swarm.h"
 
-#include "membership/parts/sampler.h"
+#include "membership/parts/peers/sampler.h"
 #include "services/payloads/operations.h"
 
 namespace quorumor {

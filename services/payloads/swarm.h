@@ -44,7 +44,7 @@
 // payload twice a minute with each identity; and, as an origin, keep its own share of memory and the links busy.
 #pragma once
 
-#include "membership/parts/leave_confirmations.h"
+#include "membership/parts/services/leave_confirmations.h"
 #include "membership/spread/zones.h"
 #include "membership/streams/channels.h"
 #include "services/broadcast/broadcast.h"

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "crypto/identity/credential.h"
-#include "membership/parts/authority_errors.h"
+#include "membership/parts/results/authority_errors.h"
 #include "services/operations/operation.h"
 
 namespace quorumor {

@@ -1,8 +1,8 @@
 #include "services/renewal/renewals.h"
 
 #include "crypto/identity/record.h"
-#include "membership/parts/paths.h"
-#include "membership/parts/sampler.h"
+#include "membership/parts/peers/sampler.h"
+#include "membership/parts/routing/paths.h"
 #include "membership/spread/sender.h"
 #include "membership/streams/channels.h"
 

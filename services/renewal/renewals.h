@@ -21,8 +21,8 @@
 #pragma once
 
 #include "base/gcra.h"
-#include "membership/parts/durable_file.h"
 #include "membership/parts/service.h"
+#include "membership/parts/services/durable_file.h"
 #include "services/access/access.h"
 #include "services/renewal/lost_roles.h"
 #include "services/renewal/renewal_store.h"

@@ -1,7 +1,7 @@
 // The commands by which an operator brings records of the authority.
 #pragma once
 
-#include "membership/parts/authority_errors.h"
+#include "membership/parts/results/authority_errors.h"
 #include "services/operations/operation.h"
 #include "wire/records.h"
 

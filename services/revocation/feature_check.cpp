@@ -1,7 +1,7 @@
 #include "services/revocation/feature_check.h"
 
 #include "crypto/identity/record.h"
-#include "membership/parts/stats.h"
+#include "membership/parts/results/stats.h"
 
 #include <algorithm>
 

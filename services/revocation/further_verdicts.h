@@ -4,8 +4,8 @@
 // AdmissionVerdicts (services/admission) implements this interface for the closures and repeats of invitations.
 #pragma once
 
-#include "membership/parts/authority_errors.h"
-#include "membership/parts/intake_result.h"
+#include "membership/parts/results/authority_errors.h"
+#include "membership/parts/results/intake_result.h"
 #include "membership/spread/rumor_queue.h"
 #include "membership/table/member_table.h"
 

@@ -39,10 +39,10 @@
 #pragma once
 
 #include "base/gcra.h"
-#include "membership/parts/authority_errors.h"
-#include "membership/parts/durable_file.h"
-#include "membership/parts/intake_result.h"
+#include "membership/parts/results/authority_errors.h"
+#include "membership/parts/results/intake_result.h"
 #include "membership/parts/service.h"
+#include "membership/parts/services/durable_file.h"
 #include "membership/state/self_claim.h"
 #include "membership/state/transitions.h"
 #include "membership/table/per_member.h"

@@ -3,7 +3,7 @@
 
 #include "base/names.h"
 #include "base/payload.h"
-#include "membership/parts/report.h"
+#include "membership/parts/results/report.h"
 
 #include <map>
 #include <optional>

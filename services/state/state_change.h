@@ -1,7 +1,7 @@
 // Member state (member_state.h) as applications see it: its changes, and the notices that report them.
 #pragma once
 
-#include "membership/parts/output.h"
+#include "membership/parts/results/output.h"
 
 #include <map>
 

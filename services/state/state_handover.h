@@ -4,13 +4,13 @@
 //  * An offer is a request for this node's own head. The answer shows whether the member holds that head, and a member
 //    that lacks it pulls it over the same connection.
 //  * A leave (membership/detect/own_leave.h) offers the state to its heirs. An answer with the newest head is the
-//    confirmation (membership/parts/leave_confirmations.h).
+//    confirmation (membership/parts/services/leave_confirmations.h).
 //  * A node that is leaving itself confirms nothing: it answers offers without the head, and sends no summary.
 //  * While all accepted connections are in use, perhaps by liars, no other member can dial this node. It then offers
 //    the state to each member that acks a probe.
 #pragma once
 
-#include "membership/parts/leave_confirmations.h"
+#include "membership/parts/services/leave_confirmations.h"
 #include "services/state/own_state.h"
 #include "services/state/state_requests.h"
 

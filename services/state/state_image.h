@@ -11,7 +11,7 @@
 
 #include "crypto/identity/cluster.h"
 #include "crypto/primitives/hash.h"
-#include "membership/parts/output.h"
+#include "membership/parts/results/output.h"
 #include "services/state/check_results.h"
 #include "services/state/state_change.h"
 

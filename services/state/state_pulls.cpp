@@ -1,6 +1,6 @@
 #include "services/state/state_pulls.h"
 
-#include "membership/parts/sampler.h"
+#include "membership/parts/peers/sampler.h"
 
 #include <algorithm>
 

@@ -60,7 +60,7 @@ IntakeResult StateStore::screen(const StateHead& head, const StateRank& rank, Wa
   drop_if_invalid(*owner);
   const StateRank held = this->rank(head.owner);
   // A second head for the same version is verified even if it ranks lower, so that the conflict is counted. Only an
-  // experiment switches that off (membership/parts/ablation.h).
+  // experiment switches that off (membership/parts/settings/ablation.h).
   const bool is_rival = has_same_generation_and_version(rank, held);
   if (rank == held || (is_rival ? s_.without.state_tie_break : rank < held)) return IntakeResult::known;
   return IntakeResult::accepted;

@@ -1,7 +1,7 @@
 #include "services/succession/term_courier.h"
 
-#include "membership/parts/paths.h"
-#include "membership/parts/sampler.h"
+#include "membership/parts/peers/sampler.h"
+#include "membership/parts/routing/paths.h"
 
 #include <algorithm>
 

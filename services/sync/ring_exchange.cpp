@@ -1,6 +1,6 @@
 #include "services/sync/ring_exchange.h"
 
-#include "membership/parts/cluster_features.h"
+#include "membership/parts/services/cluster_features.h"
 #include "membership/spread/rumor_queue.h"
 #include "services/keys/epoch_pace.h"
 #include "services/keys/epoch_rules.h"

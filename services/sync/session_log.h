@@ -8,7 +8,7 @@
 #include "base/endpoint.h"
 #include "base/time.h"
 #include "crypto/identity/credential.h"
-#include "membership/parts/output.h"
+#include "membership/parts/results/output.h"
 
 #include <deque>
 #include <optional>

@@ -1,6 +1,6 @@
 #include "services/sync/sessions.h"
 
-#include "membership/spread/overload.h"
+#include "membership/load/overload.h"
 #include "services/events/sync_progress.h"
 #include "services/sync/own_part.h"
 #include "services/sync/ring_exchange.h"

@@ -1,6 +1,6 @@
 #include "services/sync/witnesses.h"
 
-#include "membership/parts/sampler.h"
+#include "membership/parts/peers/sampler.h"
 #include "membership/spread/sender.h"
 #include "membership/streams/handshake.h"
 #include "services/keys/epoch_rules.h"

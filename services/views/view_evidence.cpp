@@ -1,8 +1,8 @@
 #include "services/views/view_evidence.h"
 
 #include "base/backoff.h"
+#include "membership/load/waits.h"
 #include "membership/parts/names.h"
-#include "membership/spread/waits.h"
 #include "membership/state/transitions.h"
 #include "services/access/access.h"
 #include "services/crashes/crashes.h"

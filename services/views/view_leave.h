@@ -12,7 +12,7 @@
 // time that the setting `leave_linger` allows.
 #pragma once
 
-#include "membership/parts/leave_confirmations.h"
+#include "membership/parts/services/leave_confirmations.h"
 #include "services/views/view_outbox.h"
 
 namespace quorumor {

@@ -1,7 +1,7 @@
 // The notices of agreed views. view_reports.cpp describes them for the log, the event stream and handlers.
 #pragma once
 
-#include "membership/parts/output.h"
+#include "membership/parts/results/output.h"
 #include "services/views/chain/view.h"
 
 namespace quorumor {

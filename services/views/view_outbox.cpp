@@ -1,8 +1,8 @@
 #include "services/views/view_outbox.h"
 
 #include "crypto/primitives/hash.h"
+#include "membership/load/waits.h"
 #include "membership/spread/sender.h"
-#include "membership/spread/waits.h"
 #include "services/views/view_roles.h"
 
 namespace quorumor {

@@ -2,7 +2,7 @@
 // A message that cannot be sent is lost, as any datagram may be.
 //
 // While this node's link is congested, a member gets the same message again only after a pause
-// (membership/spread/waits.h). Replies and requests for parts are exempt, because their tries are counted.
+// (membership/load/waits.h). Replies and requests for parts are exempt, because their tries are counted.
 #pragma once
 
 #include "membership/spread/pacer.h"

@@ -2,7 +2,7 @@
 
 #include "base/backoff.h"
 #include "defense/quorum/committee.h"
-#include "membership/parts/cluster_features.h"
+#include "membership/parts/services/cluster_features.h"
 #include "services/views/view_roles.h"
 
 #include <algorithm>

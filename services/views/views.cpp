@@ -1,7 +1,7 @@
 #include "services/views/views.h"
 
-#include "membership/parts/cluster_features.h"
-#include "membership/parts/sampler.h"
+#include "membership/parts/peers/sampler.h"
+#include "membership/parts/services/cluster_features.h"
 #include "membership/state/transitions.h"
 #include "services/succession/order/succession.h"
 #include "services/views/chain/ownership.h"

@@ -10,7 +10,7 @@
 //  * A voter that contradicts itself raises an alarm. It may have been restored from a backup, so it is not evicted.
 #pragma once
 
-#include "membership/parts/durable_file.h"
+#include "membership/parts/services/durable_file.h"
 #include "services/views/parcels.h"
 #include "services/views/view_planner.h"
 #include "services/views/vote_file.h"

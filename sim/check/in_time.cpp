@@ -5,7 +5,7 @@
 // rounds-end: a voter becomes idle again, although its change is refused.
 // scopes-led: each role and zone of a member that is in touch with the voters has a leader.
 // one-holder: members that are in touch with two of one name agree which of them holds it.
-#include "membership/parts/cluster_features.h"
+#include "membership/parts/services/cluster_features.h"
 #include "services/crashes/crashes.h"
 #include "services/views/chain/ownership.h"
 #include "services/views/view_roles.h"

@@ -1,4 +1,4 @@
-// The two promises to members that share a host which is short of CPU (membership/spread/overload.h):
+// The two promises to members that share a host which is short of CPU (membership/load/overload.h):
 //  * None of them reports another running one as failed.
 //  * With kEnough times their idle cost, they return to that cost within kRecovery periods, and suspect no running
 //    member. The time starts again with each action. After a start, it is at least a period for each member.

@@ -1,7 +1,7 @@
 // The promises of a succession (docs/protocol/authority.md). `liveness` checks that every listed member enters the new
 // term.
 #include "services/succession/terms.h"
-#include "membership/parts/cluster_features.h"
+#include "membership/parts/services/cluster_features.h"
 #include "services/succession/operations.h"
 #include "services/succession/order/succession.h"
 #include "services/views/chain/ownership.h"

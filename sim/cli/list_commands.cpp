@@ -1,6 +1,6 @@
 // list, show, keys: what there is to run and to write.
 #include "cli/common/table.h"
-#include "membership/parts/config_keys.h"
+#include "membership/parts/settings/config_keys.h"
 #include "node/core/services.h"
 #include "sim/adversary/adversary.h"
 #include "sim/cli/commands.h"

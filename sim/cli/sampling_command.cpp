@@ -1,6 +1,6 @@
 // sampling: what attackers get of members' partial views, in the setting of Basalt's paper.
 #include "cli/common/table.h"
-#include "membership/parts/config.h"
+#include "membership/parts/settings/config.h"
 #include "membership/table/suspicion.h"
 #include "pki/files/file.h"
 #include "sim/cli/commands.h"

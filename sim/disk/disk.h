@@ -8,7 +8,7 @@
 // disk that lies about fsync is not modelled: no order of writes helps against it.)
 #pragma once
 
-#include "membership/parts/output.h"
+#include "membership/parts/results/output.h"
 
 #include <optional>
 #include <utility>

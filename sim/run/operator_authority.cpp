@@ -1,5 +1,5 @@
 // The operations that need the authority: invitations, renewals and features; and backups, which depend on them.
-#include "membership/parts/cluster_features.h"
+#include "membership/parts/services/cluster_features.h"
 #include "node/core/services.h"
 #include "services/admission/operations.h"
 #include "services/renewal/commands.h"

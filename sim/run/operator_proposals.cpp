@@ -1,6 +1,6 @@
 // A planned order of the root: its proposal, the decisions that the authority makes while it is being signed, and the
 // guards of `root propose` and `apply`.
-#include "membership/parts/cluster_features.h"
+#include "membership/parts/services/cluster_features.h"
 #include "services/succession/order/planned_order.h"
 #include "services/views/chain/view_order.h"
 #include "sim/cast/guards.h"

@@ -24,7 +24,7 @@ bool is_array_table(std::string_view table) noexcept;
 // Makes sure that `element` (from 1) exists; remembers the line where it begins.
 void ensure_element(Scenario& scenario, std::string_view table, unsigned element, unsigned line);
 
-// Tables whose keys are names of something else: [config] (membership/parts/config_keys.h), [expect] and
+// Tables whose keys are names of something else: [config] (membership/parts/settings/config_keys.h), [expect] and
 // [expect_undefended] (measure/figures.h).
 bool is_free_table(std::string_view table) noexcept;
 std::vector<std::string> scenario_tables();

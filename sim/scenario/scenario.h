@@ -4,7 +4,7 @@
 #pragma once
 
 #include "crypto/keys/announcement.h"
-#include "membership/parts/config.h"
+#include "membership/parts/settings/config.h"
 #include "sim/disk/disk.h"
 #include "sim/net/ending.h"
 #include "sim/net/network_model.h"
@@ -34,8 +34,8 @@ struct Lifeguard {
   friend bool operator==(const Lifeguard&, const Lifeguard&) = default;
 };
 
-// The mechanisms that a scenario can switch off one by one (membership/parts/ablation.h). Only protocol quorumor has
-// them, except `zone_preference`, which the attacks on zones need in every arm.
+// The mechanisms that a scenario can switch off one by one (membership/parts/settings/ablation.h). Only protocol
+// quorumor has them, except `zone_preference`, which the attacks on zones need in every arm.
 struct Defenses {
   bool lazy_repair = true;
   bool chunk_timeouts = true;

@@ -1,7 +1,7 @@
 #include "sim/scenario/scenario_file.h"
 
 #include "base/suggest.h"
-#include "membership/parts/config_keys.h"
+#include "membership/parts/settings/config_keys.h"
 #include "node/core/services.h"
 #include "sim/scenario/figures.h"
 #include "sim/scenario/keys.h"

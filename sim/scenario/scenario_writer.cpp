@@ -1,6 +1,6 @@
 #include "sim/scenario/scenario_writer.h"
 
-#include "membership/parts/config_keys.h"
+#include "membership/parts/settings/config_keys.h"
 #include "node/core/services.h"
 #include "sim/scenario/words.h"
 

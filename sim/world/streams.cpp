@@ -1,6 +1,6 @@
 #include "sim/world/streams.h"
 
-#include "membership/parts/frame_streams.h"
+#include "membership/parts/limits/frame_streams.h"
 #include "node/io/tls/delay_pacing.h"
 #include "sim/world/process.h"
 #include "sim/world/world_parts.h"

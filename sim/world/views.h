@@ -5,7 +5,7 @@
 // Memory: n * n bytes. Not thread-safe.
 #pragma once
 
-#include "membership/parts/output.h"
+#include "membership/parts/results/output.h"
 
 #include <array>
 #include <boost/unordered/unordered_flat_map.hpp>

@@ -10,7 +10,7 @@
 #pragma once
 
 #include "crypto/primitives/drbg.h"
-#include "membership/parts/authority_errors.h"
+#include "membership/parts/results/authority_errors.h"
 #include "node/core/core.h"
 #include "services/events/selection.h"
 #include "services/keys/keys.h"

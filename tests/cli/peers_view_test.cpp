@@ -1,7 +1,7 @@
 // What each member uses of a node: the API's answer, and the tables that people read.
 #include "cli/cluster/peers_view.h"
 
-#include "membership/parts/budgets.h"
+#include "membership/parts/limits/budgets.h"
 #include "node/api/json/answers.h"
 
 #include <doctest/doctest.h>

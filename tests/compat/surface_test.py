@@ -61,7 +61,7 @@ class Surface(unittest.TestCase):
                        "cli/keys/rotation.h", "node/api/operations.h", "services/**/operations.h",
                        "services/keys/keymaster/keys_json.h")
         words |= found(r'field\("(\w+)"', "wire/*.h")  # as `decode` prints records
-        words |= found(r"\b(?:ONE|BY)\((\w+),", "membership/parts/counters.h", "node/io/driver_counters.h")
+        words |= found(r"\b(?:ONE|BY)\((\w+),", "membership/parts/results/counters.h", "node/io/driver_counters.h")
         words |= found(r'"(QUORUMOR_\w+=)"', "services/**/*.cpp")
         words |= found(r'\{"(\w+)",\s+"', "services/**/*.h")  # declared counters
         self.keeps(promised("word"), words)

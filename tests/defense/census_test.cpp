@@ -1,4 +1,4 @@
-#include "membership/parts/census.h"
+#include "membership/parts/peers/census.h"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "membership/parts/durable_file.h"
+#include "membership/parts/services/durable_file.h"
 
 #include <doctest/doctest.h>
 

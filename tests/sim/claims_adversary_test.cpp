@@ -1,6 +1,6 @@
 // Members that lie about themselves, that let the dead speak, that repeat what others said; and who is caught by those
 // that tell of nobody but themselves.
-#include "membership/parts/budgets.h"
+#include "membership/parts/limits/budgets.h"
 #include "sim/adversary_lab.h"
 
 using namespace quorumor;

@@ -1,6 +1,6 @@
 // Members that send more than anybody should have to take. Where a limit stands against it, it is seen; where none
 // does, the work that it makes is.
-#include "membership/parts/budgets.h"
+#include "membership/parts/limits/budgets.h"
 #include "sim/adversary_lab.h"
 #include "support/counter.h"
 

@@ -1,5 +1,5 @@
 // Members that do less than they should; and those that lie in joins and syncs.
-#include "membership/parts/budgets.h"
+#include "membership/parts/limits/budgets.h"
 #include "sim/adversary_lab.h"
 #include "sim/world/authority.h"
 

@@ -3,7 +3,7 @@
 
 #include "crypto/identity/credential.h"
 #include "crypto/primitives/secret_memory.h"
-#include "membership/parts/stats.h"
+#include "membership/parts/results/stats.h"
 #include "node/api/json/objects.h"
 #include "node/api/log_ring.h"
 #include "node/core/core.h"
@@ -97,7 +97,7 @@ class MembersJson {
   std::string out_ = "[";
 };
 
-// Each member's use of this node's rate limits (membership/parts/budgets.h), most refusals first.
+// Each member's use of this node's rate limits (membership/parts/limits/budgets.h), most refusals first.
 class PeersJson {
  public:
   void add(const PeerView& peer);

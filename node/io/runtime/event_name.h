@@ -1,7 +1,7 @@
 // The names of events, the same in the admin API, in logs, on the command line and in the embedding library.
 #pragma once
 
-#include "membership/parts/output.h"
+#include "membership/parts/results/output.h"
 
 #include <string>
 

@@ -1,6 +1,6 @@
 // Tells operators who floods this node: once a minute, a line for each member that was refused kMany requests or more
 // within that minute. Why: a member above its budgets is dropped silently, and people should know that it misbehaves.
-// An honest member is refused nothing, unless it restarts without end (membership/parts/budgets.h).
+// An honest member is refused nothing, unless it restarts without end (membership/parts/limits/budgets.h).
 #pragma once
 
 #include "node/core/core.h"

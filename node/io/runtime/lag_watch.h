@@ -1,7 +1,7 @@
-// Logs that this node is overloaded (membership/spread/overload.h), at most once a minute.
+// Logs that this node is overloaded (membership/load/overload.h), at most once a minute.
 #pragma once
 
-#include "membership/spread/overload.h"
+#include "membership/load/overload.h"
 
 #include <chrono>
 #include <optional>

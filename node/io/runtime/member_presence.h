@@ -3,7 +3,7 @@
 // so they agree. agent/handlers/member_roster.h has the rules.
 #pragma once
 
-#include "membership/parts/stats.h"
+#include "membership/parts/results/stats.h"
 
 #include <algorithm>
 #include <map>

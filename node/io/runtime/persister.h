@@ -9,7 +9,7 @@
 #pragma once
 
 #include "base/time.h"
-#include "membership/parts/output.h"
+#include "membership/parts/results/output.h"
 #include "node/io/driver_counters.h"
 #include "node/io/helper_thread.h"
 #include "node/io/runtime/disk_trouble.h"

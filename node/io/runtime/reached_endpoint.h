@@ -1,7 +1,7 @@
 // Chooses one of a member's addresses for programs that take only one: handlers, and Serf's clients.
 #pragma once
 
-#include "membership/parts/stats.h"
+#include "membership/parts/results/stats.h"
 #include "node/io/udp/own_addresses.h"
 
 #include <algorithm>

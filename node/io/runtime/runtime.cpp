@@ -1,7 +1,7 @@
 #include "node/io/runtime/runtime.h"
 
 #include "base/assert.h"
-#include "membership/parts/frame_streams.h"
+#include "membership/parts/limits/frame_streams.h"
 #include "node/core/reported_files.h"
 #include "node/io/runtime/boot.h"
 #include "node/io/store/given_renewals.h"
@@ -197,7 +197,8 @@ void Runtime::perform(const Call& call) {
   arm();
 }
 
-// The core gets the result of each write with before_sending (membership/parts/output.h) before any other input.
+// The core gets the result of each write with before_sending (membership/parts/results/output.h) before any other
+// input.
 void Runtime::carry_out(std::span<const Output> outputs) {
   Written written;
   write_failure_.reset();

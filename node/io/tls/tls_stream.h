@@ -14,7 +14,7 @@
 //    never opened, since the core does not know it.
 #pragma once
 
-#include "membership/parts/output.h"
+#include "membership/parts/results/output.h"
 #include "node/io/tls/delay_pacing.h"
 #include "node/io/tls/record_socket.h"
 

@@ -12,11 +12,11 @@
 // (own_announcements.h).
 //
 // Each announcement states a census, by which newcomers notice that liars hide most of the cluster from them
-// (membership/parts/census.h). A cluster that has outgrown its census rotates early, after kOutgrownAfter. A process
-// states a lower census only when it has held a key for kShrunkAfter: a new keymaster cannot tell a small cluster from
-// an eclipse. Leaves that it has heard first-hand lower the census at once (membership/state/absences.h); when they
-// lower it by a quarter, the keymaster rotates early, so that newcomers can declare deaths in the smaller cluster.
-// It also rotates early after the order for post-quantum, until the newest epoch is a post-quantum one.
+// (membership/parts/peers/census.h). A cluster that has outgrown its census rotates early, after kOutgrownAfter. A
+// process states a lower census only when it has held a key for kShrunkAfter: a new keymaster cannot tell a small
+// cluster from an eclipse. Leaves that it has heard first-hand lower the census at once (membership/state/absences.h);
+// when they lower it by a quarter, the keymaster rotates early, so that newcomers can declare deaths in the smaller
+// cluster. It also rotates early after the order for post-quantum, until the newest epoch is a post-quantum one.
 //
 // The rotation after a revocation is the operator's, and an automatic one would make that command fail as too soon. But
 // a revoked keymaster's key can arrive later, when a partition heals, and displace the operator's. A keymaster replaces

@@ -2,7 +2,7 @@
 #include "services/keys/keymaster/keys_json.h"
 
 #include "base/duration_text.h"
-#include "membership/parts/stats.h"
+#include "membership/parts/results/stats.h"
 #include "services/keys/cluster_options.h"
 #include "services/keys/key_service.h"
 #include "services/keys/keymaster/commands.h"

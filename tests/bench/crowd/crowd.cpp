@@ -1,6 +1,6 @@
 #include "bench/crowd/crowd.h"
 
-#include "membership/parts/config.h"
+#include "membership/parts/settings/config.h"
 #include "membership/table/suspicion.h"
 
 #include <algorithm>

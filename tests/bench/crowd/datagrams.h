@@ -10,7 +10,7 @@
 #pragma once
 
 #include "bench/crowd/crowd.h"
-#include "membership/parts/config.h"
+#include "membership/parts/settings/config.h"
 #include "services/coordinates/coordinate_note.h"
 
 #include <deque>

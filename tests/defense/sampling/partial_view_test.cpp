@@ -1,5 +1,5 @@
 // Whom a node with a view contacts, and that it judges all members as before.
-#include "membership/parts/sampler.h"
+#include "membership/parts/peers/sampler.h"
 #include "services/events/commands.h"
 #include "support/labs/detector_lab.h"
 

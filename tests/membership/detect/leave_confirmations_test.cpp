@@ -1,4 +1,4 @@
-#include "membership/parts/leave_confirmations.h"
+#include "membership/parts/services/leave_confirmations.h"
 
 #include "membership/paths/site.h"
 

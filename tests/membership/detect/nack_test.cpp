@@ -1,5 +1,5 @@
 // A relay's side of an indirect probe: whom it tells that no answer came, and when.
-#include "membership/spread/overload.h"
+#include "membership/load/overload.h"
 #include "support/labs/detector_lab.h"
 
 #include <functional>

@@ -1,5 +1,5 @@
 // Whom a relay carries for, when many ask: no asker can drain what others need.
-#include "membership/parts/budgets.h"
+#include "membership/parts/limits/budgets.h"
 #include "support/labs/detector_lab.h"
 
 using namespace quorumor;

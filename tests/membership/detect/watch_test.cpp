@@ -1,5 +1,5 @@
 // What follows from probes: who is hinted, who obeys a hint, how much of that anybody can cause.
-#include "membership/parts/budgets.h"
+#include "membership/parts/limits/budgets.h"
 #include "support/labs/detector_lab.h"
 
 using namespace quorumor;

@@ -1,6 +1,6 @@
 // What a node believes, rumor by rumor: only what its owner, or an entitled accuser, has signed, about exactly the
 // claim that is held. An authenticated peer that lies is the attacker here.
-#include "membership/parts/budgets.h"
+#include "membership/parts/limits/budgets.h"
 #include "node/core/receiver.h"
 #include "support/labs/fixture.h"
 

@@ -1,5 +1,5 @@
 // A member that signs new claims of itself without end, and what others of its own do not lose by that.
-#include "membership/parts/budgets.h"
+#include "membership/parts/limits/budgets.h"
 #include "support/labs/detector_lab.h"
 
 using namespace quorumor;

@@ -1,5 +1,5 @@
 // Pairs of members without a direct path, in simulated clusters.
-#include "membership/parts/detour.h"
+#include "membership/parts/routing/detour.h"
 
 #include "site.h"
 

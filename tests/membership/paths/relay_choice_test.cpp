@@ -1,5 +1,5 @@
 // Which relays a hidden member depends on: designated ones if there are any, and never only those that it names.
-#include "membership/parts/reserve_relays.h"
+#include "membership/parts/routing/reserve_relays.h"
 #include "site.h"
 
 using namespace quorumor;

@@ -1,4 +1,4 @@
-#include "membership/spread/overload.h"
+#include "membership/load/overload.h"
 #include "membership/spread/zone_lab.h"
 
 namespace quorumor::test {

@@ -1,5 +1,5 @@
 // Every setting has a range; a bad one names its key; nothing is clamped.
-#include "membership/parts/config_keys.h"
+#include "membership/parts/settings/config_keys.h"
 
 #include <doctest/doctest.h>
 #include <functional>

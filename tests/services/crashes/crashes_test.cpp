@@ -1,6 +1,6 @@
 // Early failure (services/crashes/crashes.h), in whole clusters.
 #include "services/crashes/crashes.h"
-#include "membership/spread/overload.h"
+#include "membership/load/overload.h"
 #include "services/crashes/crash_hint.h"
 #include "services/views/views_lab.h"
 #include "sim/world/process.h"

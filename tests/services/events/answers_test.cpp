@@ -1,6 +1,6 @@
 // What a node answers to one datagram, output by output: the test plays the peer and seals whatever it likes.
 #include "membership/detect/relayer.h"
-#include "membership/parts/budgets.h"
+#include "membership/parts/limits/budgets.h"
 #include "support/labs/fixture.h"
 
 #include <doctest/doctest.h>

@@ -1,5 +1,5 @@
 // A member that is reachable during an event's TTL gets it exactly once, whatever happens to the origin or the member.
-#include "membership/parts/budgets.h"
+#include "membership/parts/limits/budgets.h"
 #include "membership/state/forget_member.h"
 #include "services/events/events.h"
 #include "services/revocation/commands.h"

@@ -1,6 +1,6 @@
 // Queries in a cluster: whoever is asked answers once, the asker says who has not, and liars are not counted.
 #include "services/events/queries.h"
-#include "membership/parts/budgets.h"
+#include "membership/parts/limits/budgets.h"
 #include "services/events/commands.h"
 #include "support/counter.h"
 #include "support/labs/support.h"

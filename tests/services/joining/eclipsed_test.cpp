@@ -1,4 +1,4 @@
-// The census in announcements, and what a node does that knows a small part of it (membership/parts/census.h).
+// The census in announcements, and what a node does that knows a small part of it (membership/parts/peers/census.h).
 #include "support/labs/rotation_lab.h"
 
 #include <doctest/doctest.h>

@@ -1,5 +1,5 @@
 // Who gets in, and what the others are told: each refusal by name, and nothing changes inside.
-#include "membership/parts/budgets.h"
+#include "membership/parts/limits/budgets.h"
 #include "services/joining/commands.h"
 #include "support/labs/detector_lab.h"
 #include "support/labs/support.h"

@@ -1,7 +1,7 @@
 // The leader's lease (services/lease/leases.h).
 #include "services/lease/leases.h"
 
-#include "membership/spread/overload.h"
+#include "membership/load/overload.h"
 #include "services/keys/keymaster/commands.h"
 #include "services/operations/interface.h"
 #include "services/renewal/commands.h"

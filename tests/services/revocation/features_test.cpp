@@ -1,5 +1,5 @@
 // Cluster features: how they are switched on, whom they reach, and whom they cut off.
-#include "membership/parts/cluster_features.h"
+#include "membership/parts/services/cluster_features.h"
 #include "membership/state/forget_member.h"
 #include "services/keys/keymaster/commands.h"
 #include "services/revocation/commands.h"

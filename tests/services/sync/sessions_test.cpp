@@ -1,5 +1,5 @@
 // Sessions, with the test at the other end: who may say what, and when.
-#include "membership/parts/budgets.h"
+#include "membership/parts/limits/budgets.h"
 #include "services/sync/reconciliation.h"
 #include "support/labs/stream_lab.h"
 

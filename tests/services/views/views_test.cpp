@@ -1,7 +1,7 @@
 // Agreed views among honest members that join, leave, crash and lose packets.
 #include "views_lab.h"
 
-#include "membership/spread/overload.h"
+#include "membership/load/overload.h"
 #include "node/core/services.h"
 #include "support/counter.h"
 

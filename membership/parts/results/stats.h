@@ -1,11 +1,11 @@
 // What one core reports: its counters and gauges, and views of its members.
 #pragma once
 
-#include "membership/parts/channel.h"
-#include "membership/parts/contacts.h"
-#include "membership/parts/counters.h"
-#include "membership/parts/hindrance.h"
-#include "membership/parts/output.h"
+#include "membership/parts/limits/channel.h"
+#include "membership/parts/peers/contacts.h"
+#include "membership/parts/results/counters.h"
+#include "membership/parts/results/hindrance.h"
+#include "membership/parts/results/output.h"
 #include "membership/table/policy.h"
 #include "wire/frame.h"
 
@@ -57,18 +57,19 @@ struct Stats {
   std::size_t keymasters = 0;             // Alive or Suspect and not failed, this node included
   Hindrance hindrance = Hindrance::none;  // why this node may not act on a quorum
   QuorumView quorum;
-  std::size_t census = 0;      // how many live members the newest epoch's keymaster knew; 0: not stated
-  bool knows_enough = true;    // this node knows enough of them; false: possibly eclipsed (membership/parts/census.h)
-  bool may_judge = true;       // it knows enough of them, or once did, to declare members dead
-  bool holds_all = true;       // false: a member was refused for want of room, so this node declares nobody dead
-  std::size_t view = 0;        // members that this node probes in turn and gossips to; 0: all (partial_view.h)
+  std::size_t census = 0;  // how many live members the newest epoch's keymaster knew; 0: not stated
+  bool knows_enough =
+      true;               // this node knows enough of them; false: possibly eclipsed (membership/parts/peers/census.h)
+  bool may_judge = true;  // it knows enough of them, or once did, to declare members dead
+  bool holds_all = true;  // false: a member was refused for want of room, so this node declares nobody dead
+  std::size_t view = 0;   // members that this node probes in turn and gossips to; 0: all (partial_view.h)
   bool often_accused = false;  // others find this node silent again and again (membership/state/self_claim.h)
   bool joined = false;
   Generation generation;
   Incarnation incarnation;
   std::uint64_t clones_outbid = 0;  // earlier processes with this identity (membership/state/self_claim.h)
   std::size_t queued_rumors = 0;
-  Duration lag{}, recent_lag{};                    // see membership/spread/overload.h
+  Duration lag{}, recent_lag{};                    // see membership/load/overload.h
   Serial serial;                                   // of this node's own credential
   WallTime not_after;                              // when it expires
   std::size_t revocations = 0, force_leaves = 0;   // held

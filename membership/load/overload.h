@@ -18,8 +18,8 @@
 // have passed without two such stalls.
 #pragma once
 
+#include "membership/load/congestion.h"
 #include "membership/parts/service.h"
-#include "membership/spread/congestion.h"
 
 #include <boost/container/static_vector.hpp>
 

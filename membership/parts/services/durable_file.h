@@ -43,7 +43,7 @@ class DurableFile {
   std::optional<Instant> next_deadline() const noexcept { return is_due() ? std::nullopt : due_at(); }
 
   // May be called before the file is due. With `before_sending`, the driver writes the file before it sends the outputs
-  // that follow (membership/parts/output.h).
+  // that follow (membership/parts/results/output.h).
   void write(ByteVector content, bool before_sending = false) {
     is_changed_ = false;
     is_writing_ = rules_.is_awaited;

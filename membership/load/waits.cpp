@@ -1,4 +1,4 @@
-#include "membership/spread/waits.h"
+#include "membership/load/waits.h"
 
 #include <algorithm>
 #include <chrono>

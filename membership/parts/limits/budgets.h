@@ -37,7 +37,7 @@
 #pragma once
 
 #include "base/gcra.h"
-#include "membership/parts/channel.h"
+#include "membership/parts/limits/channel.h"
 #include "wire/features.h"
 
 namespace quorumor {

@@ -1,5 +1,5 @@
 // Which late acks show that a node's own link has a queue.
-#include "membership/spread/congestion.h"
+#include "membership/load/congestion.h"
 
 #include "membership/detect/ping_times.h"
 

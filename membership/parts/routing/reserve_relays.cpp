@@ -1,4 +1,4 @@
-#include "membership/parts/reserve_relays.h"
+#include "membership/parts/routing/reserve_relays.h"
 
 #include <algorithm>
 

@@ -1,5 +1,5 @@
 // Too few cores: every timer runs late, and some processes do not run for many seconds.
-#include "membership/spread/overload.h"
+#include "membership/load/overload.h"
 
 #include "membership/paths/site.h"
 #include "node/io/runtime/lag_watch.h"

@@ -10,7 +10,7 @@
 // Cost: one pass over the members. No allocation.
 #pragma once
 
-#include "membership/parts/paths.h"
+#include "membership/parts/routing/paths.h"
 
 namespace quorumor {
 

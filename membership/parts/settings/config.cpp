@@ -1,7 +1,7 @@
-#include "membership/parts/config.h"
+#include "membership/parts/settings/config.h"
 
 #include "base/duration_text.h"
-#include "membership/parts/config_keys.h"
+#include "membership/parts/settings/config_keys.h"
 
 #include <algorithm>
 #include <limits>

@@ -1,4 +1,4 @@
-#include "membership/parts/contacts.h"
+#include "membership/parts/peers/contacts.h"
 
 namespace quorumor {
 

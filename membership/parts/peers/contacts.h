@@ -35,7 +35,7 @@ struct Contact {
   EntryName used;                           // the newest epoch under which it sent a frame
   EntryName last_frame;                     // the epoch of its last frame
   bool answered_last_ping = false;
-  bool was_prompt = false;     // one of its acks has come in time (membership/spread/congestion.h)
+  bool was_prompt = false;     // one of its acks has come in time (membership/load/congestion.h)
   std::uint8_t late_acks = 0;  // first-hand ones since then, up to Congestion::kLongPathAcks
   AnswerPath answers = AnswerPath::none;
 };

@@ -1,4 +1,4 @@
-#include "membership/spread/congestion.h"
+#include "membership/load/congestion.h"
 
 #include <algorithm>
 #include <utility>

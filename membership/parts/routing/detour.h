@@ -2,7 +2,7 @@
 // membership/paths/path_finder.h finds it.
 #pragma once
 
-#include "membership/parts/paths.h"
+#include "membership/parts/routing/paths.h"
 
 namespace quorumor {
 

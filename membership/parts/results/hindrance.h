@@ -10,7 +10,7 @@ namespace quorumor {
 enum class Hindrance : std::uint8_t {
   none,
   not_joined,
-  too_few_heard,  // it has heard too few of the members that the census states (membership/parts/census.h)
+  too_few_heard,  // it has heard too few of the members that the census states (membership/parts/peers/census.h)
   table_full,     // this node ranks other observers than the others do
   too_few_syncs   // its list comes from too few members, which could all lie
 };

@@ -12,7 +12,7 @@
 #include "base/failure.h"
 #include "base/payload.h"
 #include "base/time.h"
-#include "membership/parts/report.h"
+#include "membership/parts/results/report.h"
 #include "wire/message.h"
 #include "wire/stream.h"
 

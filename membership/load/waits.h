@@ -10,7 +10,7 @@
 // timeouts. No verdict needs more than four probes in a row.
 #pragma once
 
-#include "membership/spread/overload.h"
+#include "membership/load/overload.h"
 
 #include <algorithm>
 

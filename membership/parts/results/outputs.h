@@ -5,7 +5,7 @@
 // between any two outputs never loses what other members have already received.
 #pragma once
 
-#include "membership/parts/output.h"
+#include "membership/parts/results/output.h"
 
 #include <memory>
 #include <vector>

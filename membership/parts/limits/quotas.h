@@ -4,7 +4,7 @@
 // that has recently exceeded a budget. A *check* is the verification of one signature.
 #pragma once
 
-#include "membership/parts/budgets.h"
+#include "membership/parts/limits/budgets.h"
 #include "membership/table/member_table.h"
 
 namespace quorumor {

@@ -1,6 +1,6 @@
-#include "membership/spread/triage.h"
+#include "membership/load/triage.h"
 
-#include "membership/spread/waits.h"
+#include "membership/load/waits.h"
 #include "membership/table/suspicion.h"
 
 #include <algorithm>

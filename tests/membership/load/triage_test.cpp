@@ -1,7 +1,7 @@
 // An overloaded node that loses most of its cluster.
-#include "membership/spread/triage.h"
+#include "membership/load/triage.h"
 
-#include "membership/spread/overload.h"
+#include "membership/load/overload.h"
 #include "support/labs/detector_lab.h"
 
 #include <algorithm>

@@ -3,7 +3,7 @@
 // setting is checked, documented and read. If a member of Config is missing here, the build fails.
 #pragma once
 
-#include "membership/parts/config.h"
+#include "membership/parts/settings/config.h"
 
 #include <span>
 #include <string_view>

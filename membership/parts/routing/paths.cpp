@@ -1,6 +1,6 @@
-#include "membership/parts/paths.h"
+#include "membership/parts/routing/paths.h"
 
-#include "membership/parts/detour.h"
+#include "membership/parts/routing/detour.h"
 
 #include <algorithm>
 
