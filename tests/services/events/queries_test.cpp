@@ -358,6 +358,7 @@ TEST_CASE("a query: a restarted asker gets no answer that was meant for its earl
   lab.respond = [&](auto node, const Delivery& query) {
     if (node == 1) queries.push_back(query);
   };
+  CoreAccess::impl(world.core(0)).writes_snapshots = false;  // so the next process uses the number again
   Question slow = question();
   slow.timeout = 60s;
   REQUIRE_FALSE(lab.ask(0, slow));
