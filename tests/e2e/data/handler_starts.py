@@ -146,6 +146,7 @@ class Starts(unittest.TestCase):
     def test_a_state_handler_hears_that_the_last_key_was_deleted(self):
         self.set_keys_and_stop()
         self.c.ok("n2", "state", "delete", "gone")
+        wait(lambda: b"gone" not in self.c.ok("n1", "state", "list"), PATIENCE)  # so that `web` never gets the value
         self.start()
         self.expect_one_deletion()
 
