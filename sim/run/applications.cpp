@@ -23,8 +23,8 @@ Applications::Applications(const Stage& stage, Audience& audience, std::uint64_t
 
 void Applications::edit_options(Index machine, CoreOptions& options) const {
   options.service_options.emplace_back(OutboxObserver{[this, machine](const UnsentEvent& event, EventPosition at) {
-    audience_.tell_event({machine, at.generation, at.sequence, event.ttl, bytes_of(event.payload).size(), event.zone,
-                          guard_of(event.name) != Guard::none ? event.name : ""});
+    audience_.tell_event({machine, at.generation, at.sequence, event.ttl, quorumor::bytes_of(event.payload).size(),
+                          event.zone, guard_of(event.name) != Guard::none ? event.name : ""});
   }});
   if (const auto tags = tags_.find(machine); tags != tags_.end()) options.metadata = tags->second;
   if (far_pool_ != nullptr) options.service_options.emplace_back(ForeignPools{far_pool_->as_foreign()});
