@@ -65,9 +65,10 @@ bool CosignedEvents::find_statements(const NodeId& origin, const EventHeader& li
   return out.size() > before;
 }
 
+// A liar can sign a single event at a position inside its pack, and that event may outlive the pack.
 EventKey CosignedEvents::record_of(const EventKey& statement) const {
   const auto found = packed_.find(statement);
-  return found != packed_.end() ? found->second.pack : statement;
+  return found != packed_.end() && store_.signatory_of(found->second.pack) ? found->second.pack : statement;
 }
 
 void CosignedEvents::take_packed(const EventKey& pack, Delivery event) {
