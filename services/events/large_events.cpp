@@ -44,6 +44,8 @@ void LargeEvents::on_payload(const Digest& root) {
   std::vector<EventKey> ready;
   for (auto at = waiting_.lower_bound({root, {}}); at != waiting_.end() && at->first == root; at = waiting_.erase(at)) {
     ready.push_back(at->second);
+    // A small download can begin and end between two rechecks, so `note_progress` does not see it.
+    if (const auto found = progress_.find(at->second.origin); found != progress_.end()) found->second.at = s_.now;
   }
   for (const EventKey& key : ready) on_ready_(key);
 }

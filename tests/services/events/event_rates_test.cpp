@@ -100,3 +100,18 @@ TEST_CASE("event rates: trusted senders divide the cluster's rate, and receivers
   const NodeParts& victim = CoreAccess::impl(lab.world.core(kTrusted)).state;
   for (const Member* const member : victim.table.all()) CHECK_FALSE(victim.quotas.floods(victim.now, *member));
 }
+
+TEST_CASE("event rates: a backlog of small payloads on a slow link does not count as stalled") {
+  OutboxLab lab(2);
+  lab.world.crash(1);
+  constexpr std::size_t kPayloads = 150;  // of one chunk each, and about a minute together
+  for (std::size_t i = 0; i < kPayloads; ++i) {
+    REQUIRE(lab.send(0, "file", std::to_string(i) + std::string(12'000, '.'), 1h));
+  }
+  REQUIRE(lab.send(0, "done", "", 1h));
+  lab.world.run_for(20s);
+  lab.world.set_uplink(256'000);
+  lab.world.start(1);
+  lab.world.run_for(4min);
+  CHECK(lab.got(1).size() == kPayloads + 1);
+}
