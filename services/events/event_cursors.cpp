@@ -3,6 +3,7 @@
 #include "membership/parts/peers/sampler.h"
 
 #include <algorithm>
+#include <iterator>
 #include <limits>
 #include <utility>
 
@@ -344,6 +345,10 @@ EventPosition EventCursors::stored_end(const Cursor& cursor, const EventSnapshot
     while (range != record.ranges.end() && range->last < held->first) ++range;
     if (range != record.ranges.end() && range->first <= held->first) {
       held = origin->events.upper_bound(range->last);
+      // A pack may have an open statement after its first event.
+      const auto& [at, pack] = *std::prev(held);
+      if (store_.range_of({record.origin, at}).last > range->last && !pack.has_ended(s_.now))
+        return std::min(end, range->last);
     } else if (held->second.policy == EventPolicy::question || held->second.has_ended(s_.now)) {
       ++held;
     } else {

@@ -164,7 +164,8 @@ bool EventSequencer::give_up(const EventKey& key) {
 // An incomplete event stays until `lose`, so that its loss is reported. A liar may use its position again before that,
 // so each arrival first removes its key from `incomplete_orders_`.
 void EventSequencer::on_drop(const EventKey& key) {
-  if (!deliveries_.has(key.origin, key.at)) deliveries_.touch(key.origin);  // the stored cursor may have waited for it
+  // The stored cursor may have waited for this event.
+  if (!deliveries_.has(key.origin, store_.range_of(key))) deliveries_.touch(key.origin);
   const auto found = waiting_.find(key);
   if (found == waiting_.end() || found->second.state == State::incomplete) return;
   cursors_.note_dropped(key.origin, found->second.last);

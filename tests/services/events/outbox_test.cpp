@@ -155,6 +155,22 @@ TEST_CASE("stream: the rules apply to each event of a pack, also those that need
   CHECK(lab.got(3) == std::vector<std::string>{"deploy", "deploy", "reboot"});
 }
 
+TEST_CASE("stream: a packed event still waits for its second signer after the receiver's restart") {
+  const auto needs_two = [](sim::World::Index node, CoreOptions& options) {
+    const std::vector<AllowText> rules{{{"user:reboot"}, {"role:keymaster"}, /*signers=*/2}};
+    if (node == 3) options.allow_rules = AllowRules::parse(rules).value();
+  };
+  OutboxLab lab(4, needs_two, /*keymasters=*/2);
+  spend_own_burst(lab, 0);
+  for (const char* name : {"deploy", "reboot"}) REQUIRE(lab.send(0, name, name));
+  lab.world.run_for(3s);
+  lab.world.restart(3);
+  lab.world.run_for(10s);
+  REQUIRE(lab.send(1, "reboot", "reboot"));
+  lab.world.run_for(5s);
+  CHECK(lab.got(3) == std::vector<std::string>{"deploy", "reboot"});
+}
+
 TEST_CASE("stream: a program that ends gets exactly the untaken part of a pack again") {
   OutboxLab lab(3, [](sim::World::Index node, CoreOptions& options) {
     if (node == 2) options.service_options.emplace_back(InboxOptions{.awaits_take = true, .items_of_sender_max = 4});
