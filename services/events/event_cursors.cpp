@@ -329,7 +329,8 @@ void EventCursors::restore(const EventSnapshot::Delivered& record) {
   // The record also has origins of other pools.
   if ((!has_cursor && s_.table.find(record.origin) == nullptr) || settled.generation == Generation{}) return;
   Cursor& cursor = open(record.origin);
-  cursor.settled = cursor.ordered = cursor.reported = settled;
+  cursor.settled = cursor.ordered = settled;
+  if (has_cursor) cursor.reported = settled;
   cursor.knows_history = true;
   if (record.origin != s_.id()) add_mark(record.origin, cursor, {record.ranges.back().last, s_.now});
 }

@@ -404,3 +404,11 @@ TEST_CASE("no event is delivered out of turn, however many wait") {
   CHECK(lab.heard.size() == 90);
   CHECK(std::ranges::is_sorted(lab.sequences()));
 }
+
+TEST_CASE("a live event in a hole of a record without a cursor is reported as missed") {
+  OrderLab lab;
+  const EventPosition second = key_in_store(lab.header(3, 2)).at;
+  lab.cursors().restore({lab.id(3), {{second, second}}});
+  CHECK_FALSE(lab.say(3, lab.header(3, 1)));
+  CHECK(lab.missed.size() == 1);
+}
