@@ -590,7 +590,9 @@ void Events::restore(const Snapshot& snapshot) {
 void Events::continue_after(EventPosition last) {
   if (last <= own_restored_ || last.generation == Generation{} || last.generation >= s_.generation) return;
   own_restored_ = last;
-  s_.next_event = last.sequence.next().value_or(Sequence{1});
+  // Only a thief of the key signs such a number. Continuing from it could leave none, even under a new key.
+  const bool is_huge = last.sequence.value > std::numeric_limits<std::uint64_t>::max() / 2;
+  s_.next_event = Sequence{is_huge ? 1 : last.sequence.value + 1};
   cursors.pass(s_.id(), last, /*is_ordered=*/false);
 }
 

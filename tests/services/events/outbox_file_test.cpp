@@ -2,6 +2,7 @@
 #include "services/events/outbox_file.h"
 
 #include "services/events/outbox_lab.h"
+#include "sim/world/process.h"
 
 #include <algorithm>
 
@@ -125,4 +126,15 @@ TEST_CASE("outbox: the own events in a snapshot of release 0.7 move to the file"
   lab.world.start(1);
   lab.world.run_for(20s);
   CHECK(lab.got(1) == std::vector<std::string>{"v2"});
+}
+
+TEST_CASE("outbox: a stored event with one of the last numbers does not silence the next process") {
+  OutboxLab lab(2);
+  sim::with_core(lab.world, 0, [](auto& core) { core.state.next_event = Sequence{~std::uint64_t{0} - 1025}; });
+  REQUIRE(lab.send(0, "deploy", "v1"));
+  lab.world.run_for(2s);
+  lab.world.restart(0);
+  lab.world.run_for(10s);
+  REQUIRE(lab.send(0, "deploy", "v2"));
+  CHECK(lab.got(0) == std::vector<std::string>{"v1", "v2"});
 }
