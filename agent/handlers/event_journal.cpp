@@ -82,9 +82,11 @@ EventJournal::EventJournal(std::filesystem::path file, const SigningKey& identit
 
 // --- the start ---
 
-// The lock is on the folder, because a rewrite replaces the file. A file system without such locks is no obstacle.
+// The lock has its own file, because a rewrite replaces the journal, and commands lock the folder. A file system
+// without such locks is no obstacle.
 Fallible<void> EventJournal::lock(Duration patience) {
-  lock_ = Descriptor(::open(folder_of(file_).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  lock_ =
+      Descriptor(::open((folder_of(file_) / "handlers.lock").c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
   const auto until = SteadyClock::now() + patience;
   while (::flock(lock_.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
     if (SteadyClock::now() >= until) {
