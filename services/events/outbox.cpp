@@ -22,6 +22,14 @@ std::optional<Manifest> application_manifest(const EventHeader& event, Bytes pay
   return event.is_large && !is_own_name(event.name) ? decode_manifest(payload) : std::nullopt;
 }
 
+// Frames already state the numbers of a signed record, so members would soon report its events as missed.
+constexpr std::chrono::milliseconds kWriteWaitMax = 1s;
+
+// How much longer these records may wait for the disk. Requires: there is one.
+std::chrono::milliseconds write_wait_left(const std::vector<Events::Signed>& records, WallTime now) {
+  return std::clamp(records.front().header.at + kWriteWaitMax - now, 0ms, kWriteWaitMax);
+}
+
 }  // namespace
 
 // The file grows with payload_memory, so it has no fixed limit.
@@ -117,7 +125,11 @@ Instant Outbox::next_departure() const {
 
 std::optional<Instant> Outbox::next_deadline() const {
   std::optional<Instant> earliest = log_.next_deadline();
-  if (queue_.empty() || s_.silent || has_left(s_)) return earliest;
+  if (s_.silent || has_left(s_)) return earliest;
+  for (const auto* const records : {&signed_writing_, &signed_}) {
+    if (!records->empty()) keep_earlier(earliest, s_.now + write_wait_left(*records, s_.wall_now()));
+  }
+  if (queue_.empty()) return earliest;
   keep_earlier(earliest, next_departure());
   keep_earlier(earliest, queue_.batches().front().events.front().until);
   return earliest;
@@ -128,7 +140,12 @@ void Outbox::on_timer() {
   for (drop_expired(); !queue_.empty() && next_departure() <= s_.now; drop_expired()) {
     if (!sign_first_batch()) retry_at_ = s_.now + kRetry;
   }
-  if (log_.is_failing() && signed_writing_.empty()) send(signed_);  // a full disk must not silence this node
+  // A full or stalled disk must not silence this node.
+  const auto is_overdue = [this](const std::vector<Events::Signed>& records) {
+    return !records.empty() && write_wait_left(records, s_.wall_now()) == 0ms;
+  };
+  if (is_overdue(signed_writing_) || is_overdue(signed_)) send(signed_writing_);
+  if ((log_.is_failing() || is_overdue(signed_)) && signed_writing_.empty()) send(signed_);
 }
 
 void Outbox::drop_expired() {
