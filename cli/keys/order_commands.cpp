@@ -384,11 +384,17 @@ Fallible<int> apply_orders(const OrderOptions& given) {
     return fail("a forced succession could overtake and undo the other orders in " + name +
                 "; apply those first, and the succession alone once every member has them");
   }
-  BOOST_OUTCOME_TRY(const auto turn, wait_for_turn(given.dir));
+  Descriptor turn;
   OrderOptions o = given;
   std::vector<AuthorityRecord> revocations;  // published, but not yet their closures
   std::optional<Failure> withheld;
   for (std::size_t i = 0; i < orders.size(); ++i) {
+    // These wait for other members, which must not hold up a revocation. A succession takes the turn by itself.
+    if (orders[i].kind->carry_out == apply_succession || orders[i].kind->carry_out == apply_root_order) {
+      turn = Descriptor();
+    } else if (!turn.is_open()) {
+      BOOST_OUTCOME_TRY(turn, wait_for_turn(o.dir));
+    }
     const std::string which = "order " + text(i + 1) + " of " + text(orders.size());
     if (!o.json) print_now((orders.size() > 1 ? which + " in " : "") + name + " is " + orders[i].kind->noun + ".\n");
     o.content = std::move(orders[i].content);

@@ -7,6 +7,7 @@
 #include "cli/root/node_report.h"
 #include "cli/root/planned_guard.h"
 #include "cli/root/root_commands.h"
+#include "pki/files/turn.h"
 #include "pki/times.h"
 #include "services/succession/bans.h"
 #include "services/succession/operations.h"
@@ -110,7 +111,7 @@ std::string open_bans_text(const api::Texts& ids) {
   return out;
 }
 
-Fallible<int> succeed_at_agent(const OrderOptions& o, const Succession& order) {
+Fallible<int> succeed_at_agent(const OrderOptions& o, const Succession& order, Descriptor turn) {
   if (order.order().is_planned && !o.force) {
     BOOST_OUTCOME_TRYV(check_order_is_current(o, order));
   }
@@ -122,6 +123,7 @@ Fallible<int> succeed_at_agent(const OrderOptions& o, const Succession& order) {
     BOOST_OUTCOME_TRY(term, call_agent(o.dir, GetTerm{}));
     BOOST_OUTCOME_TRY(absent, absent_from_term(o.dir, order, term));
     if ((absent.empty() && !term.reason) || std::chrono::steady_clock::now() >= until) break;
+    turn = Descriptor();  // other commands need not wait for the members
   }
   if (term.reason) warn(*term.reason);
   std::string said = "Term " + text(term.number) + " has begun here, with the authority " + term.authority + ".\n";
@@ -208,10 +210,11 @@ Fallible<int> carry_out_succession(const OrderOptions& o, const Succession& orde
   if (!o.root.empty() && !parse_root_fingerprint(o.root)) {
     return misuse(std::string("--root takes ") + kRootTextRule);
   }
+  BOOST_OUTCOME_TRY(Descriptor turn, wait_for_turn(o.dir));
   if (o.force || !order.order().is_planned) warn_of_expired_members(order);
   if (order.order().is_planned) warn_of_lead_moves(o.dir, order);
   const bool is_running = AdminClient::connect(o.dir).has_value() || is_held(o.dir);
-  return is_running ? succeed_at_agent(o, order) : succeed_at_next_start(o, order);
+  return is_running ? succeed_at_agent(o, order, std::move(turn)) : succeed_at_next_start(o, order);
 }
 
 }  // namespace quorumor

@@ -206,6 +206,22 @@ class Running(Playbook):
         self.assertEqual(len(self.once(*propose)["signed_by"]), len(signers))
         self.assertEqual({answer["term"] for answer in self.often("apply", "order", "--dir", "n1")}, {2})
 
+    def test_an_order_that_waits_for_members_holds_up_no_other(self):
+        p = self.place
+        self.config.write_text("suspicion_mult = 15\n" + SETTINGS)
+        self.form(2)
+        self.once("root", "keygen", "--key", "alice")
+        self.once("authority", "root", "--threshold", "1", "alice.pub", *AUTHORITY, "--out", "root")
+        self.once("authority", "enable", "event-rate-200", *AUTHORITY, "--out", "other")
+        p.agents["n2"].kill()
+        p.agents["n2"].wait()
+        waiting = self.spawn("apply", "root", "--timeout", "1h", "--dir", "n1")
+        self.addCleanup(waiting.communicate)
+        self.addCleanup(waiting.kill)
+        wait(lambda: self.once("status", "--dir", "n1")["term"]["root"], 20)
+        self.once("apply", "other", "--force", "--dir", "n1")
+        self.assertIsNone(waiting.poll())
+
     def test_reload_names_what_it_has_not_applied(self):
         p = self.place
         self.config.write_text("[tags]\npool = 'blue'\nrack = '7'\nold = '1'\n")
