@@ -1,5 +1,6 @@
 #include "cli/node/node_commands.h"
 
+#include "base/magics.h"
 #include "base/text.h"
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"
@@ -361,6 +362,16 @@ int answer_sealed(const NodeDirOptions& o, bool sealed, const std::string& text)
   return print_answer(o.json, text, out);
 }
 
+// Both `seal` and `unseal` change the ring first, so an interrupted one leaves it in another form than the identity.
+Fallible<int> keep_seal(const NodeDirOptions& o, bool is_sealed, const std::string& text) {
+  BOOST_OUTCOME_TRY(auto bytes, read_file(std::filesystem::path(o.dir) / "ring", 2 * kRingBytesMax, Privacy::secret));
+  if (!bytes) return answer_sealed(o, is_sealed, text);
+  const WipedBytes ring(std::move(*bytes));
+  if (as_text(ring.view()).starts_with(kSealedRingMagic) == is_sealed) return answer_sealed(o, is_sealed, text);
+  return fail(std::string("`quorumor node ") + (is_sealed ? "unseal" : "seal") + " --dir " + shell_word(o.dir) +
+              " --passphrase-file FILE` was interrupted; run it again with the same passphrase, and then this command");
+}
+
 Fallible<int> seal(const NodeDirOptions& o) {
   BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase(o.passphrase));
   if (!passphrase) return misuse("give --passphrase-file FILE or --passphrase-credential NAME");
@@ -368,7 +379,7 @@ Fallible<int> seal(const NodeDirOptions& o) {
   BOOST_OUTCOME_TRY(auto directory, StateDirectory::open(o.dir));
   BOOST_OUTCOME_TRY(const auto turn, wait_for_turn(o.dir));
   // With another passphrase, `seal` below says how to change it.
-  if (directory.unlock(passphrase)) return answer_sealed(o, true, o.dir + " is sealed with this passphrase already.\n");
+  if (directory.unlock(passphrase)) return keep_seal(o, true, o.dir + " is sealed with this passphrase already.\n");
   BOOST_OUTCOME_TRY(const auto guard, directory.lock());
   SystemRng rng;
   BOOST_OUTCOME_TRYV(directory.seal(*passphrase, rng));
@@ -385,7 +396,7 @@ Fallible<int> unseal(const NodeDirOptions& o) {
   BOOST_OUTCOME_TRY(auto directory, StateDirectory::open(o.dir));
   BOOST_OUTCOME_TRY(const auto turn, wait_for_turn(o.dir));
   BOOST_OUTCOME_TRY(const bool is_sealed, directory.is_sealed());
-  if (!is_sealed) return answer_sealed(o, false, o.dir + " is not sealed.\n");
+  if (!is_sealed) return keep_seal(o, false, o.dir + " is not sealed.\n");
   BOOST_OUTCOME_TRY(const auto guard, directory.lock());
   BOOST_OUTCOME_TRYV(directory.unseal(passphrase));
   return answer_sealed(o, false, "Unsealed: identity and ring in " + o.dir + " are plain files of mode 0600 again.\n");

@@ -222,6 +222,20 @@ class Running(Playbook):
         self.once("apply", "other", "--force", "--dir", "n1")
         self.assertIsNone(waiting.poll())
 
+    def test_an_interrupted_change_of_the_seal_is_no_success(self):
+        self.form(1)
+        self.once("leave", "--dir", "n1")
+        ring, identity = self.at / "n1/ring", self.at / "n1/identity"
+        seal, unseal = (("node", verb, "--dir", "n1", "--passphrase-file", "pass") for verb in ("seal", "unseal"))
+        plain_ring, plain_identity = ring.read_bytes(), identity.read_bytes()
+        self.once(*seal)
+        identity.write_bytes(plain_identity)
+        self.refused("was interrupted", *unseal)
+        self.once(*seal)
+        ring.write_bytes(plain_ring)
+        self.refused("was interrupted", *seal)
+        self.once(*unseal)
+
     def test_reload_names_what_it_has_not_applied(self):
         p = self.place
         self.config.write_text("[tags]\npool = 'blue'\nrack = '7'\nold = '1'\n")
