@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 # C as well as CXX: CapnProto's package looks for libatomic with the C compiler.
 project(quorumor VERSION 0.7.0 LANGUAGES C CXX
   DESCRIPTION "Secure, Byzantine-hardened gossip membership")
@@ -66,7 +66,7 @@ quorumor_library(core HOT SOURCES services node/core
   LINKS quorumor_membership)
 quorumor_library(node HOT SOURCES pki/files node/io node/api node/enrolment
   LINKS quorumor_core OpenSSL::SSL Cares::cares Threads::Threads)
-if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 16)
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   target_compile_options(quorumor_core PRIVATE -Wno-array-bounds)  # it warns falsely of std::sort on 16 elements
 endif()
 quorumor_library(embed HOT SOURCES node/embed

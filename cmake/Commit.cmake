@@ -1,6 +1,6 @@
 # cmake -DSOURCE=<checkout> -DOUT=<file> -P Commit.cmake
 # Writes the definition of build_commit(). Every build runs this script, and the file changes only when the commit does.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 set(commit "$Format:%h$")  # `git archive` fills this in; see .gitattributes
 if(EXISTS "${SOURCE}/.git")
   execute_process(COMMAND git -C "${SOURCE}" rev-parse --short=8 HEAD

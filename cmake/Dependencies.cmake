@@ -35,9 +35,7 @@ if(QUORUMOR_STATIC)
     find_library(CapnProto_${library}_IMPORTED_LOCATION NAMES lib${library}.a)
   endforeach()
 endif()
-if(POLICY CMP0167)
-  cmake_policy(SET CMP0167 OLD)  # FindBoost also finds headers that come without a CMake package
-endif()
+cmake_policy(SET CMP0167 OLD)  # FindBoost also finds headers that come without a CMake package
 find_package(Boost 1.81 QUIET)
 if(NOT Boost_FOUND)
   list(APPEND missing "Boost 1.81")

@@ -9,6 +9,7 @@ capnp_generate_cpp(schema_sources schema_headers wire/quorumor.capnp)
 add_library(quorumor_schema STATIC ${schema_sources})
 set_target_properties(quorumor_schema PROPERTIES EXPORT_NAME schema)
 target_include_directories(quorumor_schema SYSTEM PUBLIC $<BUILD_INTERFACE:${generated}>)
+target_compile_options(quorumor_schema PRIVATE -include ${PROJECT_SOURCE_DIR}/wire/old_capnp.h)
 target_link_libraries(quorumor_schema PUBLIC CapnProto::capnp)
 
 # CMake wants a source file also for a target whose code all comes from archives.

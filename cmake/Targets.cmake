@@ -123,14 +123,3 @@ function(quorumor_program name)
     target_link_options(${name} PRIVATE -static-libstdc++ -static-libgcc)
   endif()
 endfunction()
-
-# quorumor_uses_coroutines(<target>...): before version 15, clang cannot compile a coroutine with UBSan's check of
-# function types. The option is set on the sources, because it must follow those of quorumor_flags.
-function(quorumor_uses_coroutines)
-  if(QUORUMOR_SANITIZE MATCHES undefined AND CMAKE_CXX_COMPILER_ID STREQUAL Clang AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 15)
-    foreach(target IN LISTS ARGN)
-      get_target_property(sources ${target} SOURCES)
-      set_property(SOURCE ${sources} APPEND PROPERTY COMPILE_OPTIONS -fno-sanitize=function)
-    endforeach()
-  endif()
-endfunction()

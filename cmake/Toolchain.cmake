@@ -1,5 +1,11 @@
 # Language, warnings, sanitizers: the same for every target of the project.
-set(CMAKE_CXX_STANDARD 20)
+if((CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16) OR
+   (CMAKE_CXX_COMPILER_ID STREQUAL Clang AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 22))
+  message(FATAL_ERROR " quorumor needs g++ 16 or clang 22, not version ${CMAKE_CXX_COMPILER_VERSION}. Install one, and set CXX")
+endif()
+set(CMAKE_C_STANDARD 23)
+set(CMAKE_CXX_STANDARD 23)  # the public headers need only C++20 and C99, so that users' programs keep their standard
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # there are none
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 if(PROJECT_IS_TOP_LEVEL)
@@ -42,16 +48,12 @@ endif()
 set(QUORUMOR_COLD_FLAGS "${cold_flags}" CACHE STRING "The optimisation of code that runs seldom")
 
 add_library(quorumor_flags INTERFACE)
-target_compile_features(quorumor_flags INTERFACE cxx_std_20)
+target_compile_features(quorumor_flags INTERFACE $<BUILD_INTERFACE:cxx_std_23>)
 target_include_directories(quorumor_flags INTERFACE
   $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}> $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>)
 # No fused multiply-add: thresholds must agree between nodes of different builds.
 target_compile_options(quorumor_flags INTERFACE
   $<BUILD_INTERFACE:-Wall;-Wextra;-Wconversion;-Wshadow;-ffp-contract=off>)
-if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-  # g++ 12 warns falsely at -O3 about std::string's operator+ (its bug 105651).
-  target_compile_options(quorumor_flags INTERFACE $<BUILD_INTERFACE:-Wno-restrict>)
-endif()
 if(QUORUMOR_WERROR)
   target_compile_options(quorumor_flags INTERFACE $<BUILD_INTERFACE:-Werror>)
 endif()

@@ -120,7 +120,6 @@ endforeach()
 quorumor_program(example_cache_test COLD SOURCES ${PROJECT_SOURCE_DIR}/examples/cache/test.cpp LINKS quorumor_simulation
   FIRST ${cluster_libraries})
 add_dependencies(products example_cache_test)
-quorumor_uses_coroutines(node_tests sim_tests example_cache_test)
 quorumor_sim_test(cache_example COMMAND sim/cache_example.py $<TARGET_FILE:example_cache_test>)
 # A sample of scripts/siege. Without the defense, it must find members that are wrongly declared dead.
 foreach(protocol quorumor swim+lifeguard)

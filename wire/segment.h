@@ -13,6 +13,8 @@
 #include "base/assert.h"
 #include "wire/message.h"
 
+#include "wire/old_capnp.h"
+
 #include <capnp/any.h>
 #include <capnp/message.h>
 #include <kj/exception.h>

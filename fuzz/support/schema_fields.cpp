@@ -1,5 +1,7 @@
 #include "schema_fields.h"
 
+#include "wire/old_capnp.h"
+
 #include <capnp/dynamic.h>
 #include <capnp/message.h>
 
