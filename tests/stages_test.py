@@ -16,7 +16,7 @@ import stages  # noqa: E402
 from agents import wait  # noqa: E402
 
 PROJECT = """
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(small NONE)
 enable_testing()
 add_custom_target(good COMMAND touch built)

@@ -23,13 +23,13 @@ def replay(names, seeds_only):
         subprocess.run([program, name, *folders], check=True,
                        stdout=subprocess.DEVNULL, env=dict(os.environ, LLVM_PROFILE_FILE=f"{profiles}/{name}.profraw"))
     merged = f"{FOLDER}/fuzz.profdata"
-    subprocess.run(["llvm-profdata", "merge", "-o", merged, profiles], check=True)
+    subprocess.run(["llvm-profdata-22", "merge", "-o", merged, profiles], check=True)
     objects = [word for program in programs[1:] for word in ("-object", program)]
     return [programs[0], *objects, f"-instr-profile={merged}", ELSEWHERE]
 
 
 def exported(common, form):
-    return subprocess.run(["llvm-cov", "export", *common, f"-format={form}"], check=True, capture_output=True,
+    return subprocess.run(["llvm-cov-22", "export", *common, f"-format={form}"], check=True, capture_output=True,
                           text=True).stdout
 
 
@@ -168,13 +168,13 @@ def report_core(lines):
 def cover(names, seeds_only):
     build("coverage", [f"fuzz_{name}" for name in names])
     common = replay(names, seeds_only)
-    subprocess.run(["llvm-cov", "show", *common, "-format=html", f"-output-dir={FOLDER}/html",
+    subprocess.run(["llvm-cov-22", "show", *common, "-format=html", f"-output-dir={FOLDER}/html",
                     "-show-line-counts-or-regions"], check=True, capture_output=True)
     lines = lines_of(common)
     report_measured(lines, branches_of(common))
     if "core" in names or "liar" in names:
         report_services(lines)
         report_core(lines)
-    report = subprocess.run(["llvm-cov", "report", *common], check=True, capture_output=True, text=True).stdout
+    report = subprocess.run(["llvm-cov-22", "report", *common], check=True, capture_output=True, text=True).stdout
     total = report.strip().splitlines()[-1].split()
     print(f"{'all':48} lines {total[9]}, functions {total[6]}, branches {total[12]}; file by file: {FOLDER}/html/index.html")

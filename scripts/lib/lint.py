@@ -55,7 +55,7 @@ def tidy_c(path: str) -> list[str]:
     # One check demands C11's optional functions such as snprintf_s, which glibc lacks.
     config = "{Checks: '-clang-analyzer-security.insecureAPI.DeprecatedOrUnsafeBufferHandling'}"
     return [lint_tidy.llvm_tool("clang-tidy"), "--quiet", f"--config={config}", "--warnings-as-errors=*", path, "--",
-            "-std=c99", "-Iinclude", "-Wall", "-Wextra"]
+            "-std=c23", "-Iinclude", "-Wall", "-Wextra"]
 
 
 def changed_since(commit: str, paths: list[str]) -> list[str]:

@@ -22,7 +22,7 @@ import time
 from typing import Callable
 
 SUFFIXES = (".cpp", ".h")
-COMPILE = ["-xc++", "-std=c++20", "-I.", "-Iinclude", "-Itests", "-Ifuzz/support", "-isystem", "/usr/include/p11-kit-1",
+COMPILE = ["-xc++", "-std=c++23", "-I.", "-Iinclude", "-Itests", "-Ifuzz/support", "-isystem", "/usr/include/p11-kit-1",
            "-isystem", "build/lint", "-DSPDLOG_FMT_EXTERNAL", '-DQUORUMOR_SOURCE_DIR="."',
            "-Wno-pragma-once-outside-header"]
 COMPILE_ERROR = "[clang-diagnostic-error]"
@@ -46,8 +46,9 @@ class Batch:
 
 
 def llvm_tool(name: str) -> str:
-    """Version 14 where it is installed, because findings and formatting differ between versions."""
-    return f"{name}-14" if shutil.which(f"{name}-14") else name
+    """A fixed version where it is installed, because findings and formatting differ between versions."""
+    versioned = f"{name}-{14 if name == 'clang-format' else 22}"
+    return versioned if shutil.which(versioned) else name
 
 
 @functools.cache

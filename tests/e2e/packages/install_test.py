@@ -184,13 +184,13 @@ def main():
         check_first_example(prefix, tool, folder)
         check_simulation(prefix, tool, folder)
         check_cluster(folder / "embed" / "embed", prefix / "bin" / "quorumor", folder)
-        if shutil.which("clang++"):  # scripts/test --ci installs it
+        if shutil.which("clang++-22"):  # scripts/test --ci installs it
             run("cmake", *tool, "-S", SOURCE / "examples" / "fuzz", "-B", folder / "fuzz", f"-DCMAKE_PREFIX_PATH={prefix}",
-                "-DCMAKE_CXX_COMPILER=clang++")
+                "-DCMAKE_CXX_COMPILER=clang++-22")
             run("cmake", "--build", folder / "fuzz")
             check_fuzzing(folder / "fuzz" / "fuzz_balancer", folder / "fuzz")
         else:
-            print("no clang++: examples/fuzz was not tried")
+            print("no clang++-22: examples/fuzz was not tried")
     print("install test: ok")
     return 0
 
