@@ -88,7 +88,9 @@ void Inbox::add_event(Delivery event, DeliveryRecord record) {
   if (is_splitting_ || (first_of(line) == waiting_.end() && has_room(event)))
     return offer(line, std::move(event), std::move(record));
   const std::optional<EventKey> source = longest_lived(record);
-  if (!source) return expire(std::move(event), record);
+  // One stored carrier can bring a whole pack of another pool, so the store alone does not limit those events.
+  const bool is_beyond_limit = !event.origin_pool.empty() && waiting_.size() >= store_.capacity();
+  if (!source || is_beyond_limit) return expire(std::move(event), record);
   event.large = nullptr;
   const Place place{line, ++arrivals_};
   by_source_.emplace(*source, place);

@@ -34,6 +34,8 @@ Payload LargeEvents::await(const Delivery& delivery, const Manifest& manifest) {
   const Instant until = awaits_turn ? std::max(held->until, s_.now + kKeptWhileWaiting) : held->until;
   if (rates_.may_fetch(key, manifest)) {
     if (Payload payload = payloads_.fetch(manifest, {key.origin, /*peer=*/std::nullopt, until})) return payload;
+  } else {
+    progress_[key.origin].at = s_.now;  // this node holds the download back, so it has not stalled
   }
   if (waiting_.empty()) recheck_at_ = s_.now + kRecheckEvery;
   waiting_.emplace(manifest.root, key);

@@ -115,3 +115,20 @@ TEST_CASE("event rates: a backlog of small payloads on a slow link does not coun
   lab.world.run_for(4min);
   CHECK(lab.got(1).size() == kPayloads + 1);
 }
+
+TEST_CASE("event rates: a payload that waits for its sender's share of bytes does not count as stalled") {
+  OutboxLab lab(4);
+  constexpr std::size_t kSender = 2, kBytes = 2'000'000;  // about a minute of that share
+  sim::with_core(lab.world, kSender, [](auto& core) {
+    for (std::uint8_t i = 0; i < 4; ++i) {
+      const auto manifest = encode_manifest({limits::kLargePayload, {std::byte{i}}});
+      core.events.send(core.events.sign("burst", manifest, /*is_large=*/true, 1s, EventPolicy::origin_signed));
+    }
+  });
+  lab.world.run_for(1s);
+  send_unpaced(lab.world, kSender, sample_payload(kBytes, 'a'), 10min);
+  send_unpaced(lab.world, kSender, sample_payload(1, 'b'), 10min);
+  lab.world.run_for(40s);
+  CHECK(bytes_got(lab, 0) == 0);
+  CHECK(lab.world.run_until([&] { return bytes_got(lab, 0) == kBytes + 1; }, 2min));
+}

@@ -265,4 +265,18 @@ TEST_CASE("inbox: the sender of a message that is never taken gets an error") {
   }
 }
 
+TEST_CASE("inbox: no more events of other pools wait than the store can hold") {
+  InboxLab lab;
+  lab.send(0, "a");
+  const EventStore& store = CoreAccess::impl(lab.world.core(InboxLab::kSlow)).events.store;
+  const EventKey carrier = store.keys().front();
+  Delivery forwarded;
+  forwarded.kind = Delivery::Kind::user_event;
+  forwarded.origin_pool = "far";
+  sim::with_core(lab.world, InboxLab::kSlow, [&](auto& core) {
+    for (std::size_t i = 0; i < store.capacity() + 10; ++i) core.events.inbox.add_event(forwarded, {{carrier}});
+  });
+  CHECK(lab.inbox().waiting() == store.capacity());
+}
+
 }  // namespace quorumor::test
