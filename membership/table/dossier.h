@@ -16,10 +16,9 @@ namespace quorumor {
 struct EventsTaken {
   Sequence noticed;  // missing events below it have been noticed (services/events/event_gaps.h)
   Sequence shown;    // the same, but only as far as signed events show: a statement of the origin does not count
-  Sequence told;     // the next to deliver to the application (services/events/event_sequencer.h)
 
   // Events below `next` are neither asked for nor waited for. A sync brings those that are still live.
-  void begin(Sequence next) noexcept { noticed = shown = told = next; }
+  void begin(Sequence next) noexcept { noticed = shown = next; }
 };
 
 struct Dossier {
