@@ -473,8 +473,9 @@ void HandlerRunner::Shared::start_one(const std::shared_ptr<Lane>& lane, const H
     return release(*lane);
   }
   ++counters.runs;
+  // Only the next start reports and counts a run as given up, after a stop as after a crash.
   const char* const fate =
-      job.attempt < handler.attempts_max() ? "; it runs again after the next start" : "; it is given up";
+      job.attempt < handler.attempts_max() ? "; it runs again after the next start" : "; it has no attempt left";
   running.push_back({lane, handler.timeout, std::move(what), std::move(process).value(), SteadyClock::now(), part,
                      event.large(), std::move(source), std::move(facts), lane->running_number ? fate : ""});
 }

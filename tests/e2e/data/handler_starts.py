@@ -91,6 +91,17 @@ class Starts(unittest.TestCase):
         self.assertEqual(self.seen(), ["reboot", "last"])
         self.assertIn("given up, because it was interrupted", self.c.log("web"))
 
+    def test_a_run_that_a_stop_interrupts_is_given_up_once(self):
+        self.hold.touch()
+        self.start(handler("message", JOB, more="repeat = false"))
+        self.c.ok("n1", "send", "web", "reboot", "")
+        self.expect("reboot")
+        for dropped in 1, 0:
+            self.stop()
+            self.start()
+            self.assertEqual(int(self.c.ask("web", "status")["handlers"]["events_dropped"]), dropped)
+        self.assertEqual(self.c.log("web").count("given up"), 1)
+
     def test_a_run_that_ends_after_the_directory_is_released_is_not_repeated(self):
         self.start(handler("user", JOB, f"[ {JOB} = last ] || {PROGRAM} leave"))
         self.c.ok("n1", "event", "retire")
