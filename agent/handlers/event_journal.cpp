@@ -181,6 +181,7 @@ EventJournal::Items::iterator EventJournal::insert(std::uint64_t number, const P
   const Report& event = stored.event;
   Item item;
   item.source = source_of(event);
+  item.is_notice = !event.is_delivery();
   item.record = encode_pending_event(number, stored.runs.begin()->first, event, stored.payload);
   item.payload = event.large();
   item.payload_number = stored.payload;
@@ -410,7 +411,7 @@ EventJournal::Batch EventJournal::next_batch(std::size_t room) {
     const auto at = items_.find(*unstored_.at(turns.front()).begin());
     const Item& item = at->second;
     const NodeId& sender = std::get<NodeId>(item.source);
-    const bool has_share = event_shares_.used_by(sender) == 0 || event_shares_.has_room(sender, 1);
+    const bool has_share = item.is_notice || event_shares_.used_by(sender) == 0 || event_shares_.has_room(sender, 1);
     if (!has_share || !payload_shares_.has_room(sender, bytes_of(item.payload).size())) {
       out.delay_reason = "a sender has filled its share of the queue; make the handlers faster, or send less";
     } else if (takes_space(item.file_bytes(), open_runs(item.runs))) {

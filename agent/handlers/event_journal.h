@@ -11,6 +11,7 @@
 // Rules:
 // * A change never waits for the disk. The journal's own thread appends all changes in one write (pending_file.h).
 // * Nothing is dropped. A delayed item stays in memory, and holds back only its own source.
+// * A notice needs no share of the queue, because `missed` is due exactly when its sender's share is full.
 // * An item is stored only together with disk space for the marks of its runs. So the stored runs can finish on a full
 //   disk, even if the journal itself has filled it.
 // * The file is rewritten only when more than half of it is obsolete, so the cost of a write does not depend on the
@@ -20,7 +21,8 @@
 // * The journal also holds the keys of member state that handlers have got, until their deletion is handled.
 //
 // Bounds: kEventsMax stored items and one more for each sender, kPayloadBytesMax of their payloads, and kKeysMax keys.
-// The core limits the unconfirmed items. A rewrite needs a second copy in memory. All functions are thread-safe.
+// The core limits the unconfirmed items, and the runner limits the notices. A rewrite needs a second copy in memory.
+// All functions are thread-safe.
 #pragma once
 
 #include "agent/handlers/pending_file.h"
@@ -106,6 +108,7 @@ class EventJournal {
   struct Item {
     enum class Place : std::uint8_t { memory, writing, disk } place = Place::memory;
     Source source;
+    bool is_notice = false;
     ByteVector record;
     Payload payload;  // may be null
     std::uint64_t payload_number = 0;

@@ -270,6 +270,17 @@ TEST_CASE("journal: a sender over its share waits in order, and delays no other 
   CHECK(disk.journal.storage_of(kShare + 2) == EventJournal::Storage::delayed);
 }
 
+TEST_CASE("journal: a notice of missed events does not wait for its sender's share") {
+  Disk disk;
+  for (std::uint64_t i = 0; i <= EventJournal::kEventsMax / 2; ++i) disk.journal.add({1}, event(i));
+  Event notice = member_news(kMissedNotice, "n2");
+  notice.id = event(0).id;
+  const std::uint64_t number = disk.journal.add({1}, notice);
+  REQUIRE(disk.journal.flush().has_value());
+  CHECK(disk.journal.storage_of(number) == EventJournal::Storage::written);
+  test::check_message(disk.journal.delay_reason(), {"share"});
+}
+
 TEST_CASE("journal: the next agent waits until the last one has closed it") {
   Disk disk;
   REQUIRE(disk.journal.lock(Duration{}).has_value());
