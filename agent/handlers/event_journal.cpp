@@ -404,9 +404,11 @@ EventJournal::Batch EventJournal::next_batch(std::size_t room) {
     append_bytes(out.records, record);
     out.keys.insert(unwritten_keys_.extract(unwritten_keys_.begin()));
   }
-  // The sources take turns, so that they share the last free space.
+  // The sources take turns, so that they share the last free space. The oldest item is first, because there is often
+  // room for only one.
   std::deque<Source> turns;
   for (const auto& entry : unstored_) turns.push_back(entry.first);
+  std::ranges::sort(turns, {}, [this](const Source& source) { return *unstored_.at(source).begin(); });
   for (; !turns.empty(); turns.pop_front()) {
     const auto at = items_.find(*unstored_.at(turns.front()).begin());
     const Item& item = at->second;

@@ -270,6 +270,20 @@ TEST_CASE("journal: a sender over its share waits in order, and delays no other 
   CHECK(disk.journal.storage_of(kShare + 2) == EventJournal::Storage::delayed);
 }
 
+TEST_CASE("journal: later events do not keep their sender's message from a free place") {
+  Disk disk;
+  constexpr std::uint64_t kShare = EventJournal::kEventsMax / 2;
+  for (std::uint64_t i = 1; i <= kShare; ++i) disk.journal.add({1}, event(i));
+  REQUIRE(disk.journal.flush().has_value());
+  Delivery message = event(99'999);
+  message.kind = kMessageNotice;
+  disk.journal.add({1}, message);
+  disk.journal.add({1}, event(kShare + 1));
+  disk.finish(1);
+  REQUIRE(disk.journal.flush().has_value());
+  CHECK(disk.first.confirmed.back() == 99'999);
+}
+
 TEST_CASE("journal: a notice of missed events does not wait for its sender's share") {
   Disk disk;
   for (std::uint64_t i = 0; i <= EventJournal::kEventsMax / 2; ++i) disk.journal.add({1}, event(i));
