@@ -357,26 +357,42 @@ Fallible<void> EventJournal::flush() {
   return result;
 }
 
-Fallible<void> EventJournal::append() {
+bool EventJournal::is_intact() const {
   std::error_code error;
-  const bool is_intact = std::filesystem::file_size(file_, error) == file_bytes_;
-  Fallible<void> result = is_intact ? success() : rewrite();  // which also creates the file
+  return std::filesystem::file_size(file_, error) == file_bytes_;
+}
+
+Fallible<void> EventJournal::append() {
+  Fallible<void> result = is_intact() ? success() : rewrite();  // which also creates the file
   const std::size_t limit = kFileBytesMax - std::min(file_bytes_, kFileBytesMax);
   const std::size_t room = std::min(allocated_bytes_ - file_bytes_ + free_bytes_near(file_, limit), limit);
   std::unique_lock guard{mutex_};
   Batch batch = next_batch(result ? room : 0);
   guard.unlock();
   const std::size_t bytes = batch.file_bytes();
-  if (result && batch.records.size() > batch.mark_bytes) result = reserve(bytes + batch.reserve);
-  if (result && !batch.records.empty()) {
-    result = append_to_file(file_, seal(batch));
-    if (result) file_bytes_ += bytes;
-    allocated_bytes_ = result ? std::max(allocated_bytes_, file_bytes_) : file_bytes_;  // a failure truncates the file
-  }
+  const bool has_items = batch.records.size() > batch.mark_bytes;
+  if (result && has_items) result = reserve(bytes + batch.reserve);
+  if (result && !batch.records.empty()) result = write(batch);
   batch_bytes_max_ = result ? std::nullopt : std::optional(bytes / 2);
+  // A quota refuses items although the disk has room. Marks that failed with those items would stop the stored runs.
+  const bool retries_marks = !result && has_items && batch.mark_bytes > 0 && is_intact();
+  Fallible<void> of_marks = retries_marks ? write_marks(batch) : result;
   guard.lock();
-  end_batch(std::move(batch), result);
+  end_batch(std::move(batch), result, of_marks.has_value());
+  return of_marks;
+}
+
+Fallible<void> EventJournal::write(const Batch& batch) {
+  Fallible<void> result = append_to_file(file_, seal(batch));
+  if (result) file_bytes_ += batch.file_bytes();
+  allocated_bytes_ = result ? std::max(allocated_bytes_, file_bytes_) : file_bytes_;  // a failure truncates the file
   return result;
+}
+
+Fallible<void> EventJournal::write_marks(const Batch& batch) {
+  Batch marks;
+  marks.records = to_vector(Bytes(batch.records).first(batch.mark_bytes));
+  return write(marks);
 }
 
 // Marks always fit, because they have a reserve. Items and keys need `room`, which includes that reserve.
@@ -426,24 +442,24 @@ EventJournal::Batch EventJournal::next_batch(std::size_t room) {
   return out;
 }
 
-void EventJournal::end_batch(Batch batch, const Fallible<void>& result) {
+void EventJournal::end_batch(Batch batch, const Fallible<void>& of_items, bool has_written_marks) {
   for (const std::uint64_t number : batch.items) {
     const auto at = items_.find(number);
-    if (at != items_.end()) place(at, result ? Item::Place::disk : Item::Place::memory);
+    if (at != items_.end()) place(at, of_items ? Item::Place::disk : Item::Place::memory);
   }
   tried_ticket_ = batch.ticket;
   last_tried_number_ = batch.last_item;
-  has_failed_ = !result;
-  delay_reason_ = result ? std::move(batch.delay_reason) : result.error().message;
+  has_failed_ = !has_written_marks;
+  delay_reason_ = of_items ? std::move(batch.delay_reason) : of_items.error().message;
   retry_at_ = SteadyClock::now() + kRetryPause;
-  if (result) {
+  if (!of_items) unwritten_keys_.merge(batch.keys);
+  if (has_written_marks) {
     written_ticket_ = batch.ticket;
     return;
   }
   batch.records.resize(batch.mark_bytes);
   append_bytes(batch.records, marks_);
   marks_ = std::move(batch.records);
-  unwritten_keys_.merge(batch.keys);
 }
 
 // A file system that cannot allocate in advance gives no reserve.

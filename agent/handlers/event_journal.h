@@ -144,11 +144,14 @@ class EventJournal {
   void note_key(const PendingKeyId& id);
   std::size_t needed_bytes() const;  // of a rewritten file
   Batch next_batch(std::size_t room);
-  void end_batch(Batch batch, const Fallible<void>& result);
+  void end_batch(Batch batch, const Fallible<void>& of_items, bool has_written_marks);
   Batch all_stored();
 
   // These require that `write_mutex_` is held.
+  bool is_intact() const;  // the file has the size that the last write has left
   Fallible<void> append();
+  Fallible<void> write(const Batch& batch);
+  Fallible<void> write_marks(const Batch& batch);
   Fallible<void> rewrite();
   void rewrite_if_due();
   Fallible<void> reserve(std::size_t bytes);  // after the end of the file
@@ -186,7 +189,7 @@ class EventJournal {
   std::uint64_t ticket_ = 0, tried_ticket_ = 0, written_ticket_ = 0;  // each change gets the next ticket
   std::string delay_reason_;
   SteadyClock::time_point retry_at_;
-  bool has_failed_ = false;  // the last write
+  bool has_failed_ = false;  // the last write has stored not even its marks
   bool is_write_queued_ = false;
   bool is_closed_ = false;
   HelperThread writer_;  // last, because its jobs use the other members

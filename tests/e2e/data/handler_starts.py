@@ -4,6 +4,7 @@
     handler_starts.py PATH_TO_QUORUMOR [unittest's words]
 """
 import os
+import resource
 import signal
 import subprocess
 import sys
@@ -216,6 +217,23 @@ class Starts(unittest.TestCase):
         self.c.ok("n1", "query", "load", "--node", "web", "--timeout", "50s")
         self.assertEqual(self.seen(), [*stored, "load"])
         (self.web / "filler").unlink()
+        self.expect("late")
+
+    def test_a_message_above_a_quota_does_not_stop_the_stored_runs(self):
+        self.hold.touch()
+        self.start(handler("message", JOB))
+        stored = [f"job{number}" for number in range(5)]
+        for name in stored:
+            self.c.ok("n1", "send", "web", name, "")
+        agent = self.c.agents["web"].pid
+        before = resource.prlimit(agent, resource.RLIMIT_FSIZE)
+        resource.prlimit(agent, resource.RLIMIT_FSIZE, (200_000, before[1]))  # as a quota, it leaves the disk free
+        sent = self.c.at("n1", "send", "web", "late", "--file", "-", "--timeout", "2s", given=bytes(250_000))
+        self.assertEqual(sent.returncode, 1)
+        wait(lambda: "events and messages wait" in self.c.log("web"), PATIENCE)
+        self.hold.unlink()
+        self.expect(*stored)
+        resource.prlimit(agent, resource.RLIMIT_FSIZE, before)
         self.expect("late")
 
 
