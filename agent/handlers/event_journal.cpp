@@ -25,16 +25,18 @@ constexpr std::chrono::seconds kFailedRewritePause{10};
 
 // A second delivery of a quorum event may name another signer as its origin, so only its content identifies it. The
 // same content is a new event if it was signed after the first one's TTL (services/events/quorum_events.h).
+// The pool counts too, because another pool chooses its own ids and may agree on the same content.
 Digest identity_of(const Delivery& event) {
+  const std::string full_name = event.origin_pool + '/' + event.zone + '/' + event.topic;
+  const Digest name = hash("quorumor pending name", {as_bytes(full_name)});
   if (event.needs_quorum || !event.signers.empty()) {
-    const Digest name = hash("quorumor pending name", {as_bytes(event.topic)});
     if (event.large) return hash("quorumor pending large content", {name, event.manifest.root});
     return hash("quorumor pending content", {name, event.payload});
   }
   ByteArray<16> position;
   store_le(position.data(), event.generation.value);
   store_le(position.data() + 8, event.sequence.value);
-  return hash("quorumor pending position", {event.id, position});
+  return hash("quorumor pending position", {name, event.id, position});
 }
 
 std::size_t stored_size(const Payload& payload) { return payload ? kPendingPayloadOverhead + payload->size() : 0; }

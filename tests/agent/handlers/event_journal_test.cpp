@@ -192,6 +192,13 @@ TEST_CASE("journal: events that the core delivers again after a crash are recogn
   Delivery same_content = event(2);
   same_content.sequence = Sequence{9};
   CHECK_FALSE(next.journal.is_repeat(same_content));
+  for (const Delivery& stored : {event(2), agreed}) {
+    Delivery forwarded = stored, zoned = stored;
+    forwarded.origin_pool = "dc2";
+    zoned.zone = "eu";
+    CHECK_FALSE(next.journal.is_repeat(forwarded));
+    CHECK_FALSE(next.journal.is_repeat(zoned));
+  }
   agreed.id[0] = std::byte{9};  // another signer
   agreed.sent_at += 59s;
   CHECK(next.journal.is_repeat(agreed));
