@@ -678,6 +678,7 @@ bool HandlerRunner::resume(std::shared_ptr<EventJournal> journal, PendingFile st
 
 void HandlerRunner::release_stored() {
   const std::lock_guard lock{shared_->mutex};
+  if (shared_->expects_stop) return;  // a lane may now be held behind an interrupted run
   for (const auto& lane : shared_->lanes) lane->is_held = false;
   shared_->notify();
 }

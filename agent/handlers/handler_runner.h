@@ -65,7 +65,7 @@ class HandlerRunner {
   // programs end. Gives up those that have no attempt left. Returns true if it has dropped others, for lack of a
   // handler. Requires: called after the first `replace` and before the first `offer`.
   bool resume(std::shared_ptr<EventJournal> journal, PendingFile stored, const SharedEnvironment& own);
-  // Starts the runs of `resume`. Until then, their handlers run only for member events.
+  // Starts the runs of `resume`, unless a stop has begun. Until then, their handlers run only for member events.
   void release_stored();
   // From now on, a program that a signal ends counts as interrupted: the machine's shutdown may stop it too.
   void expect_stop();

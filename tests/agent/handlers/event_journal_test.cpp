@@ -367,6 +367,18 @@ TEST_CASE("journal: a program that a signal ends counts as interrupted only duri
   }
 }
 
+TEST_CASE("journal: no event passes an interrupted run if the stored runs are released during the stop") {
+  const JournalNode node;
+  Process process(node.file, {{{parse_trigger("user").value()}, {"/bin/sh", "-c", "kill $$"}, 30s}});
+  process.runner.expect_stop();
+  for (std::uint64_t i = 1; i <= 2; ++i) process.offer(event(i));
+  const auto until = std::chrono::steady_clock::now() + 30s;
+  while (process.runner.counters().failures == 0 && std::chrono::steady_clock::now() < until) std::this_thread::yield();
+  process.runner.release_stored();
+  process.runner.finish(500ms);
+  CHECK(process.runner.counters().runs == 1);
+}
+
 TEST_CASE("journal: a crash repeats the running event, and no finished one") {
   const JournalNode node;
   const Handler handler{{parse_trigger("user").value()}, {"/bin/sh", "-c", "read n; [ $n = 1 ] || sleep 1000"}, 30s};
