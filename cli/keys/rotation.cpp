@@ -71,17 +71,12 @@ class Rotation {
  private:
   std::string hint() const { return "; see `quorumor keys status --dir " + shell_word(o_.dir) + "`"; }
 
-  // The epoch that is the result of this rotation; nullptr if there is none yet, or if it has lost a fork.
+  // The newest epoch, if it meets the request. An older one is never the result: it may have lost a fork.
   const api::KeyEpoch* find_result(const api::Keys& keys) const {
-    const api::KeyEpoch *newest = nullptr, *winner = nullptr;  // of a fork, the winner is listed last
-    for (const api::KeyEpoch& epoch : keys.epochs) {
-      if (epoch.state == "announced" || std::ranges::count(old_keys_, epoch.commitment) != 0) continue;
-      if (epoch.state == "newest") newest = &epoch;
-      if (epoch.epoch.value() == own_epoch_) winner = &epoch;
-    }
-    if (newest == nullptr) return nullptr;
-    if (winner != nullptr && winner->signer == own_name_) return winner;
-    return keys.excludes_revoked && has_parameters(keys, request_.options) ? newest : nullptr;
+    const auto newest = std::ranges::find(keys.epochs, "newest", &api::KeyEpoch::state);
+    if (newest == keys.epochs.end() || std::ranges::contains(old_keys_, newest->commitment)) return nullptr;
+    const bool is_own = newest->epoch.value() == own_epoch_ && newest->signer == own_name_;
+    return is_own || (keys.excludes_revoked && has_parameters(keys, request_.options)) ? &*newest : nullptr;
   }
 
   Fallible<api::Received<api::Keys>> look() {
@@ -142,7 +137,7 @@ class Rotation {
       out_.epoch = own->epoch;
       out_.holders = own->holders;
       out_.alive = keys.alive;
-      if (own->holders >= keys.alive) return true;
+      if (own->holders >= keys.alive && keys.laggards.empty() && keys.unheard.empty()) return true;
       if (Steady::now() < give_up) continue;
       return fail("not every alive member holds epoch " + out_.epoch + " in time: " + text(own->holders) + " of " +
                   text(keys.alive) + waits_for(keys) +

@@ -3,7 +3,8 @@
 //
 // Rotations may cross, at one keymaster or at several. A command follows another command's epoch, and begins none, if
 // this node took that epoch after the command began, and if it has the requested parameters and excludes all revoked
-// members. Otherwise the command waits for the cluster's minimum interval, and begins its own epoch.
+// members. Otherwise the command waits for the cluster's minimum interval, and begins its own epoch. The same
+// rule applies when another epoch displaces the command's own before every member holds it.
 #pragma once
 
 #include "base/failure.h"

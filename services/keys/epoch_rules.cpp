@@ -4,6 +4,8 @@
 #include "services/keys/epoch_pace.h"
 
 #include <algorithm>
+#include <limits>
+#include <set>
 
 namespace quorumor {
 namespace {
@@ -35,6 +37,32 @@ std::optional<Instant> taken_from_the_future(const Needs<ReadsClock, ReadsPace>&
   const auto taken = state.pace.taken_at(digest);
   const bool was_ahead = taken && state.wall_now() - (state.now - *taken) + kClockGrain < before.signed_at;
   return was_ahead ? taken : std::nullopt;
+}
+
+// A remembered link that is older than the traceable chain may be part of that chain, so it does not count. A held
+// epoch beyond such a gap counts, because a long partition leaves the same gap.
+std::vector<Digest> named_off_chain(const Keyring& ring, const Verdicts& verdicts, Epoch through) {
+  const Keyring::Entry* const newest = ring.newest_with_key();
+  if (newest == nullptr || verdicts.revocations() == 0) return {};
+  std::set<Digest> seen;
+  Epoch oldest_traced;
+  for (const Announcement* a = &newest->announcement.announcement; a != nullptr; a = ring.predecessor_of(*a)) {
+    seen.insert(a->revocations.begin(), a->revocations.end());
+    oldest_traced = a->epoch;
+  }
+  std::vector<Digest> out;
+  const auto collect = [&](const Announcement& a) {
+    for (const Digest& revocation : a.revocations) {
+      if (a.epoch <= through && verdicts.knows(revocation) && seen.insert(revocation).second) out.push_back(revocation);
+    }
+  };
+  for (const Keyring::Entry& entry : ring.entries()) collect(entry.announcement.announcement);
+  for (const Keyring::Entry& entry : ring.retired()) collect(entry.announcement.announcement);
+  for (const Bytes content : ring.remembered()) {
+    const auto link = decode_announcement(content);
+    if (link && oldest_traced <= link.value().epoch) collect(link.value());
+  }
+  return out;
 }
 
 }  // namespace
@@ -120,8 +148,24 @@ void note_taken(const Needs<ReadsClock, ReadsRing, UsesQueue, UsesCounters, Uses
   state.queue.push(announcement_key(digest), {RumorKind::announcement, record, {}});
 }
 
-std::vector<Digest> revocations_to_announce(const Verdicts& verdicts, const Announcement& before) {
-  std::vector<Digest> out = verdicts.unannounced(kAnnouncedRevocationsMax);
+std::vector<Digest> revocations_off_chain(const Keyring& ring, const Verdicts& verdicts) {
+  return named_off_chain(ring, verdicts, Epoch{std::numeric_limits<std::uint64_t>::max()});
+}
+
+bool has_missed_revocation(const Keyring& ring, const Verdicts& verdicts) {
+  const Keyring::Entry* const newest = ring.newest_with_key();
+  return newest != nullptr && !named_off_chain(ring, verdicts, newest->epoch()).empty();
+}
+
+// Each kind gets at least half of the places, so that neither can crowd the other out.
+std::vector<Digest> revocations_to_announce(const Keyring& ring, const Verdicts& verdicts) {
+  const Announcement& before = ring.newest_with_key()->announcement.announcement;
+  const std::vector<Digest> off_chain = revocations_off_chain(ring, verdicts);
+  const std::size_t reserved = std::min(off_chain.size(), kAnnouncedRevocationsMax / 2);
+  std::vector<Digest> out = verdicts.unannounced(kAnnouncedRevocationsMax - reserved);
+  for (const Digest& revocation : off_chain) {
+    if (out.size() < kAnnouncedRevocationsMax && !std::ranges::contains(out, revocation)) out.push_back(revocation);
+  }
   if (!is_signer_revoked(verdicts, before)) return out;
   const Digest of_signer = digest_of(verdicts.revocation_of(before.signer));
   if (std::find(out.begin(), out.end(), of_signer) != out.end()) return out;

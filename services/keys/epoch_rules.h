@@ -50,8 +50,14 @@ Duration pace_left(const Needs<ReadsClock, ReadsRing, ReadsPace>& state, const A
 // no epoch circulates for ever.
 void note_taken(const Needs<ReadsClock, ReadsRing, UsesQueue, UsesCounters, UsesPace>& state,
                 const SignedAnnouncement& taken);
-// The revocations that the next epoch after `before` names: that of the signer of `before`, if it is revoked, and the
-// newest ones.
-std::vector<Digest> revocations_to_announce(const Verdicts& verdicts, const Announcement& before);
+// The held revocations that known epochs have named, but no epoch in the chain of the newest key. They exclude nobody
+// from that key.
+std::vector<Digest> revocations_off_chain(const Keyring& ring, const Verdicts& verdicts);
+// True if an epoch that named one of those has lost a fork against the newest key. Later epochs do not count, because
+// their keys may be on the way.
+bool has_missed_revocation(const Keyring& ring, const Verdicts& verdicts);
+// The revocations that the next epoch names: the newest ones, those off the chain, and that of the newest key's signer.
+// Requires: the ring has a key.
+std::vector<Digest> revocations_to_announce(const Keyring& ring, const Verdicts& verdicts);
 
 }  // namespace quorumor

@@ -61,7 +61,7 @@ struct EpochView {
 // epoch is still needed.
 struct Laggards {
   std::vector<std::string> lacking;  // have stated an older epoch
-  std::vector<std::string> unheard;  // have stated no epoch to this node yet: unknown
+  std::vector<std::string> unheard;  // have stated no epoch yet, or a later one whose key this node lacks
   bool empty() const noexcept { return lacking.empty() && unheard.empty(); }
 };
 

@@ -147,7 +147,7 @@ std::optional<KeysError> Keymaster::rotate(const RotateOptions& options) {
   if (options.beta_ppm) a.parameters.beta_ppm = *options.beta_ppm;
   if (options.epsilon_exponent) a.parameters.epsilon_exponent = *options.epsilon_exponent;
   if (options.min_interval_s) a.parameters.min_interval_s = *options.min_interval_s;
-  a.revocations = revocations_to_announce(s_.verdicts, before);
+  a.revocations = revocations_to_announce(s_.ring, s_.verdicts);
   a.signed_at = signing_time(before);
   const bool recounts = next.needs_new_census || is_signer_out(s_.verdicts, before);
   a.census = recounts ? static_cast<std::uint32_t>(known_members()) : census();
@@ -262,9 +262,12 @@ void Keymaster::on_ring() {
   outlive_signed();
   const Keyring::Entry* newest = s_.ring.newest_with_key();
   const std::uint64_t commitment = newest != nullptr ? commitment_prefix(newest->commitment()) : 0;
+  if (commitment != newest_) {
+    is_key_exposed_ = keyed_at_ && newest != nullptr && is_signer_out(s_.verdicts, newest->announcement.announcement);
+  }
+  // The losing branch of a fork may arrive after the winning one.
+  is_key_exposed_ = is_key_exposed_ || has_missed_revocation(s_.ring, s_.verdicts);
   if (commitment == newest_) return;
-  came_after_revocation_ =
-      keyed_at_ && newest != nullptr && is_signer_out(s_.verdicts, newest->announcement.announcement);
   if (!keyed_at_) keyed_at_ = s_.now;
   newest_ = commitment;
   taken_at_ = s_.now;
@@ -306,7 +309,7 @@ void Keymaster::rotate_early() {
   const bool have_many_left = stated >= Census::kLeast && 4 * census_after_leaves() <= 3 * stated;
   const bool is_key_classical =
       has_all(s_.verdicts.features(), kPostQuantum) && !s_.ring.newest_with_key()->is_post_quantum();
-  if (!have_many_left && !is_key_classical && !came_after_revocation_ && !is_overdue()) return early_at_.reset();
+  if (!have_many_left && !is_key_classical && !is_key_exposed_ && !is_overdue()) return early_at_.reset();
   if (!early_at_) early_at_ = s_.now + kLeftStep * (1 + rank());
   if (s_.now < *early_at_) return;
   early_at_.reset();

@@ -19,8 +19,10 @@
 // cluster. It also rotates early after the order for post-quantum, until the newest epoch is a post-quantum one.
 //
 // The rotation after a revocation is the operator's, and an automatic one would make that command fail as too soon. But
-// a revoked keymaster's key can arrive later, when a partition heals, and displace the operator's. A keymaster replaces
-// such a key early.
+// a key that the revoked node holds can arrive later, when a partition heals, and displace the operator's. A keymaster
+// replaces such an *exposed* key early: one that arrives after its signer's eviction, or one whose chain lacks a
+// revocation that a losing branch has named. The new epoch names that revocation, so each further early rotation needs
+// another announcement, which only a keymaster can sign.
 //
 // A rotation never goes below this node's minimum protection, and undoes what revoked keymasters have done to the
 // parameters and the census (services/keys/protection/restoration.h).
@@ -101,10 +103,10 @@ class Keymaster {
   std::optional<Instant> look_at_;
   Instant strands_at_;  // when to look for epochs that nobody else takes
   Instant newest_since_;
-  std::optional<Instant> keyed_at_;     // when this process first held a key
-  Instant taken_at_;                    // when this process took the newest key, by its own clock
-  std::uint64_t newest_ = 0;            // the newest epoch's commitment
-  bool came_after_revocation_ = false;  // the newest key's signer was already out when that key replaced another
+  std::optional<Instant> keyed_at_;  // when this process first held a key
+  Instant taken_at_;                 // when this process took the newest key, by its own clock
+  std::uint64_t newest_ = 0;         // the newest epoch's commitment
+  bool is_key_exposed_ = false;      // the newest key has won against a revocation; see above
   std::string_view obstacle_;
 };
 

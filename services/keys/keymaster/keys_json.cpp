@@ -10,7 +10,6 @@
 #include "services/operations/described.h"
 
 #include <algorithm>
-#include <set>
 
 namespace quorumor {
 namespace {
@@ -44,19 +43,10 @@ api::KeyEpoch epoch_of(const EpochView& e, const KeysReport& report) {
           .users = e.users};
 }
 
-// A member takes an epoch only when it holds the revocations that the epoch names. A revocation that only the losing
-// branch of a fork has named does not count.
+// A member takes an epoch only when it holds the revocations that the epoch's chain names.
 bool excludes_revoked(const Keyring& ring, const Verdicts& verdicts) {
-  const Keyring::Entry* const newest = ring.newest_with_key();
-  if (newest == nullptr || !verdicts.unannounced(1).empty()) return false;
-  std::set<Digest> named;
-  for (const Announcement* a = &newest->announcement.announcement; a != nullptr; a = ring.predecessor_of(*a)) {
-    named.insert(a->revocations.begin(), a->revocations.end());
-  }
-  return std::ranges::all_of(ring.entries(), [&named](const Keyring::Entry& entry) {
-    return std::ranges::all_of(entry.announcement.announcement.revocations,
-                               [&named](const Digest& revocation) { return named.contains(revocation); });
-  });
+  return ring.newest_with_key() != nullptr && verdicts.unannounced(1).empty() &&
+         revocations_off_chain(ring, verdicts).empty();
 }
 
 }  // namespace

@@ -23,9 +23,10 @@ QUORUMOR_JSON_OBJECT(KeyEpoch, (U64, epoch), (Text, commitment), (Text, state), 
 QUORUMOR_JSON_OBJECT(Retirement, (U64, through), (Text, signer), (bool, newer_key), (Count, acked), (Count, needed));
 // A chain of epochs under the same authority that does not meet this node's own.
 QUORUMOR_JSON_OBJECT(ForeignChain, (Text, chain), (U64, epoch), (Texts, shown_by));
-// `laggards` state an older epoch, `unheard` have stated none to this node, and `expired` are those of both lists whose
-// credential has expired. `excludes_revoked` is true if the newest key was made after every revocation that this node
-// holds, so that no revoked member can have been given it.
+// Of the alive members and the suspect keymasters, `laggards` state an older epoch, `unheard` have stated none or a
+// later one that this node lacks, and `expired` are those of both lists whose credential has expired.
+// `excludes_revoked` is true if the newest key was made after every revocation that this node holds, so that no revoked
+// member can have been given it.
 QUORUMOR_JSON_OBJECT(Keys, (vector<KeyEpoch>, epochs), (Count, alive), (bool, keymaster), (U64, retired_floor),
                      (optional<Retirement>, retirement), (Text, chain), (vector<ForeignChain>, foreign_chains),
                      (optional<Integer>, rotates_in_ms), (Integer, rotation_allowed_in_ms), (Texts, laggards),

@@ -4,6 +4,12 @@
 namespace quorumor {
 namespace {
 
+// A later epoch whose key this node lacks may be of another branch, so it shows nothing about the keys of this ring.
+bool is_ahead_of_ring(const Keyring& ring, const EntryName& stated, Epoch epoch) {
+  const Keyring::Entry* const live = ring.find(stated.epoch, stated.commitment);
+  return epoch < stated.epoch && (live == nullptr || !live->has_key());
+}
+
 EpochView view_of(const Needs<ReadsClock, ReadsSelf, ReadsRing, ReadsTable, ReadsContacts, ReadsForeign>& state,
                   const Keyring::Entry& entry, bool retired) {
   const Announcement& a = entry.announcement.announcement;
@@ -18,9 +24,10 @@ EpochView view_of(const Needs<ReadsClock, ReadsSelf, ReadsRing, ReadsTable, Read
   out.is_retired = retired;
   out.holders = holders_of(state, entry);
   for (const auto& m : state.table.all()) {
-    const bool counts =
-        m != state.self && m->state == MemberState::alive && state.contacts[*m].last_frame.epoch == a.epoch;
-    out.users += counts ? 1 : 0;
+    if (m == state.self || m->state != MemberState::alive) continue;
+    const Contact& contact = state.contacts[*m];
+    out.users += contact.last_frame.epoch == a.epoch ? 1 : 0;
+    out.holders -= out.is_newest && !m->lapsed && is_ahead_of_ring(state.ring, contact.stated, a.epoch) ? 1 : 0;
   }
   return out;
 }
@@ -52,10 +59,14 @@ Laggards laggards_of(const Needs<ReadsSelf, ReadsRing, ReadsTable, ReadsContacts
   Laggards out;
   const Keyring::Entry* const own = state.ring.newest_with_key();
   for (const auto& m : state.table.all()) {
-    if (m->state != MemberState::alive || m->lapsed) continue;
+    // A suspect keymaster may be about to return with a key that wins a fork.
+    const bool may_rotate = m->state == MemberState::suspect && m->credential->credential.is_keymaster;
+    if ((m->state != MemberState::alive && !may_rotate) || m->lapsed) continue;
     const Epoch stated = m != state.self ? state.contacts[*m].stated.epoch : own != nullptr ? own->epoch() : Epoch{};
-    if (stated >= epoch) continue;
-    std::vector<std::string>& names = stated == Epoch{} && m != state.self ? out.unheard : out.lacking;
+    const bool is_unknown =
+        m != state.self && (stated == Epoch{} || is_ahead_of_ring(state.ring, state.contacts[*m].stated, epoch));
+    if (stated >= epoch && !is_unknown) continue;
+    std::vector<std::string>& names = is_unknown ? out.unheard : out.lacking;
     if (names.size() < most) names.emplace_back(m->credential->credential.name);
   }
   return out;

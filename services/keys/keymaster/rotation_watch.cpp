@@ -13,7 +13,8 @@ std::vector<Gauge> rotation_gauges(const Services& services) {
            seconds(services.get<Keymaster>().key_age())},
           {"rotate_interval_seconds", "This keymaster's rotate_interval; 0: this node does not rotate by itself.",
            services.get<Keymaster>().is_keymaster() ? seconds(services.get<RotationWatch>().interval()) : 0},
-          {"revoked_key", "1 if the newest key was made by a keymaster that is now evicted.",
+          {"revoked_key",
+           "1 if an evicted keymaster made the newest key, or if that key displaced the rotation after a revocation.",
            services.get<RotationWatch>().revoked_key() ? 1U : 0U}};
 }
 
@@ -23,8 +24,11 @@ boost::json::value revoked_key_section(const Services& services) {
 
 std::string revoked_key_line(const boost::json::value& section) {
   const auto key = api::from_json<api::RevokedKey>(section);
-  return "the newest key (epoch " + key.epoch + ") was made under a credential of " + key.signer +
-         " that is evicted; run `quorumor keys rotate --dir KEYMASTERDIR`";
+  const std::string cause = key.missed_revocation
+                                ? "by " + key.signer + " without a revocation, so the revoked member may have it"
+                                : "under a credential of " + key.signer + " that is evicted";
+  return "the newest key (epoch " + key.epoch + ") was made " + cause +
+         "; run `quorumor keys rotate --dir KEYMASTERDIR`";
 }
 
 CheckResult check_revoked_key(const boost::json::value& section) {
@@ -58,11 +62,13 @@ std::optional<std::string> RotationWatch::problem() const {
 
 std::optional<api::RevokedKey> RotationWatch::revoked_key() const {
   const Keyring::Entry* const newest = s_.ring.newest_with_key();
-  if (newest == nullptr || !is_signer_out(s_.verdicts, newest->announcement.announcement)) return std::nullopt;
+  if (newest == nullptr) return std::nullopt;
+  const bool is_out = is_signer_out(s_.verdicts, newest->announcement.announcement);
+  if (!is_out && !has_missed_revocation(s_.ring, s_.verdicts)) return std::nullopt;
   const NodeId& id = newest->announcement.announcement.signer;
   const Member* const signer = s_.table.find(id);
   return api::RevokedKey{api::U64(newest->epoch().value),
-                         signer != nullptr ? std::string(signer->credential->credential.name) : to_hex(id)};
+                         signer != nullptr ? std::string(signer->credential->credential.name) : to_hex(id), !is_out};
 }
 
 void RotationWatch::on_timer() {

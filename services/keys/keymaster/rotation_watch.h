@@ -4,7 +4,8 @@
 // The notice waits for a failed attempt, which gives the reason. A keymaster that returns after a long stop and rotates
 // at its first attempt therefore logs nothing.
 //
-// Every node also reports a newest key that a revoked keymaster has made, until a rotation replaces it.
+// Every node also reports a newest key that a revoked keymaster has made, or that has displaced the rotation after a
+// revocation, until a rotation replaces it.
 #pragma once
 
 #include "membership/parts/service.h"
@@ -21,7 +22,8 @@ inline constexpr Event::Kind kRotationOverdueNotice{60};
 namespace api {
 
 // The section `revoked_key` of GET /v1/status. `signer` is a name, or an id if this node does not list that member.
-QUORUMOR_JSON_OBJECT(RevokedKey, (U64, epoch), (Text, signer));
+// `missed_revocation` is true if the signer is in good standing, but made the key without a revocation.
+QUORUMOR_JSON_OBJECT(RevokedKey, (U64, epoch), (Text, signer), (bool, missed_revocation));
 
 }  // namespace api
 

@@ -289,6 +289,32 @@ class Rotations(Playbook):
         self.cross(revoke)
         self.assertEqual((self.newest("n1")["signer"], self.keys("n1")["excludes_revoked"]), ("n1", True))
 
+    def test_a_rotation_is_repeated_if_a_key_from_before_the_revocation_wins(self):
+        self.form(2, roles=["keymaster"])
+        self.place.node("thief")
+        self.once("authority", "revoke", "thief", "--reason", "stolen", *AUTHORITY, "--out", "order")
+        self.network.cut({"n1"}, {"n2"})
+        for epoch in ("2", "3"):
+            wait(lambda: self.keys("n2").get("rotation_allowed_in_ms") == 0, 20)
+            interrupted = self.spawn("keys", "rotate", "--keep", "--dir", "n2")
+            wait(lambda epoch=epoch: self.newest("n2").get("epoch") == epoch, 20)
+            interrupted.kill()
+            interrupted.communicate()
+        self.once("apply", "order", "--dir", "n1")
+        command = self.spawn("keys", "rotate", "--json", "--dir", "n1")
+        wait(lambda: self.newest("n1").get("epoch") == "2", 20)
+        self.network.heal(None)
+        self.assertEqual(self.answers([command])[0]["epoch"], "4")
+        self.assertEqual([self.newest(name)["epoch"] for name in ("n1", "n2")], ["4"] * 2)
+        self.assertTrue(self.keys("n1")["excludes_revoked"])
+
+    def test_a_rotation_waits_for_a_suspect_keymaster(self):
+        self.form(2, roles=["keymaster"])
+        wait(lambda: self.keys("n1").get("rotation_allowed_in_ms") == 0, 20)
+        self.network.cut({"n1"}, {"n2"})
+        wait(lambda: self.place.states("n1")["n2"]["state"] == "suspect", 30)
+        self.refused("waits for n2", "keys", "rotate", "--timeout", "1s", "--dir", "n1")
+
     def test_ten_at_once_on_three_keymasters(self):
         names = self.form(3, roles=["keymaster"])
         wait(lambda: all(self.keys(name).get("rotation_allowed_in_ms") == 0 for name in names), 20)

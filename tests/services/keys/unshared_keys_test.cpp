@@ -149,6 +149,43 @@ TEST_CASE("a revoked keymaster's key that displaces the operator's is replaced, 
   }
 }
 
+TEST_CASE("a key from before a revocation that displaces the operator's is replaced once, or else reported") {
+  constexpr std::size_t kOtherKeymaster = 1, kRevoked = 2;
+  for (const bool is_automatic : {true, false}) {
+    CAPTURE(is_automatic);
+    RotationLab lab(69, 7, 2, is_automatic ? rotating_daily() : RotationLab::by_command());
+    const auto is_inside = [](std::size_t node) { return node >= kOtherKeymaster && node <= 3; };
+    lab.world.set_reachable([is_inside](std::size_t a, std::size_t b) { return is_inside(a) == is_inside(b); });
+    for (int i = 0; i < 2; ++i) {
+      REQUIRE_FALSE(lab.rotate(kOtherKeymaster));
+      lab.world.run_for(1500ms);
+    }
+    REQUIRE(lab.epoch_of(kRevoked) == Epoch{3});
+    REQUIRE_FALSE(sim::revoke(lab.world, kRevoked, 0, "stolen"));
+    lab.world.crash(kRevoked);
+    REQUIRE_FALSE(lab.rotate(0));
+    lab.world.run_for(1s);
+    CHECK(revoked_signer_at(lab, 0).empty());
+    lab.world.set_reachable(nullptr);
+    REQUIRE(lab.world.run_until([&] { return lab.epoch_of(0) == Epoch{3}; }, 2min));
+    CHECK(revoked_signer_at(lab, 0) == "n1");
+
+    lab.world.run_for(3min);
+    CHECK(lab.all_hold(is_automatic ? 4 : 3));
+    if (!is_automatic) {
+      // The report and the revocation outlast the key of the losing epoch.
+      REQUIRE_FALSE(lab.retire(0, 2));
+      lab.world.run_for(3min);
+      CHECK(lab.world.peek(0).ring().retired().empty());
+      CHECK(revoked_signer_at(lab, 0) == "n1");
+      REQUIRE_FALSE(lab.rotate(0));
+      REQUIRE(lab.world.run_until([&] { return lab.all_hold(4); }, 10s));
+    }
+    CHECK(lab.world.peek(0).ring().newest_with_key()->announcement.announcement.revocations.size() == 1);
+    CHECK(revoked_signer_at(lab, 0).empty());
+  }
+}
+
 TEST_CASE("the rotation after a keymaster's revocation is left to the operator, also after a restart") {
   RotationLab lab(68, 5, 2, rotating_daily());
   REQUIRE_FALSE(lab.rotate(kStolenKeymaster));
