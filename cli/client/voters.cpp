@@ -2,10 +2,12 @@
 
 #include "cli/client/asking.h"
 #include "cli/common/table.h"
+#include "node/io/store/state_directory.h"
 #include "pki/files/file.h"
 #include "services/keys/cluster_options.h"
 #include "services/views/chain/view.h"
 #include "services/views/operations.h"
+#include "services/views/view_log.h"
 #include "services/views/view_reasons.h"
 
 #include <algorithm>
@@ -57,6 +59,20 @@ Fallible<bool> retire_vote_of(const std::string& dir, bool is_forced) {
   return fail("this node keeps running and voting, because voters are missing; see `quorumor view --dir " +
               shell_word(dir) +
               "`. It loses its vote when they return, unless you restart it. Then run this command again");
+}
+
+Fallible<void> check_vote_retired(const std::filesystem::path& dir) {
+  BOOST_OUTCOME_TRY(const auto node, StateDirectory::open(dir));
+  BOOST_OUTCOME_TRY(const auto bundle, node.bundle());
+  if (!bundle) return success();
+  const Credential& own = bundle->credential.credential;
+  BOOST_OUTCOME_TRY(const auto stored, read_file(dir / "views", kViewChainBytesMax, Privacy::secret));
+  const auto log = stored ? ViewLog::decode(bundle->cluster(), *stored) : std::nullopt;
+  const bool may_vote =
+      log ? log->view()->voting == Voting::named && log->view()->voter_index(own.id) : own.has_role(kVoterRole);
+  if (!may_vote) return success();
+  return fail(own.name + " may still be a voter, and only a running agent can give up its vote; start the agent of " +
+              dir.string() + " and run this command again, or revoke the node");
 }
 
 }  // namespace quorumor

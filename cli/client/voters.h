@@ -4,6 +4,7 @@
 #include "base/failure.h"
 #include "crypto/identity/credential.h"
 
+#include <filesystem>
 #include <span>
 #include <string>
 
@@ -21,5 +22,7 @@ Fallible<void> check_voters_remain(const std::string& dir, std::span<const NodeI
 
 // Asks the agent to give up its vote, and waits until it has. Returns false if that was forced and did not happen.
 Fallible<bool> retire_vote_of(const std::string& dir, bool is_forced);
+// For a node without an agent. Fails unless its files show that it is no named voter.
+Fallible<void> check_vote_retired(const std::filesystem::path& dir);
 
 }  // namespace quorumor

@@ -111,7 +111,9 @@ bool is_stopped(const std::filesystem::path& dir) {
 // directory back, so that another can be started the moment this command returns.
 Fallible<LeaveEnd> leave_node(const std::filesystem::path& dir, const ClientOptions& o) {
   if (is_stopped(dir)) {
-    if (o.retire) warn("only a running agent can give up its vote; `quorumor view` at a member lists the voters");
+    if (o.retire) {
+      BOOST_OUTCOME_TRYV(check_vote_retired(dir));
+    }
     return LeaveEnd::not_running;
   }
   BOOST_OUTCOME_TRY(const bool was_waiting, stop_if_waiting(dir.string()));
@@ -158,8 +160,15 @@ Fallible<int> leave(const ClientOptions& o) {
     return leave_pools({{word_from(o.pool), directory}}, o);
   }
   if (pools) {
-    std::erase_if(pools.value(), [](const PoolPlace& pool) { return !AdminClient::connect(pool.directory); });
-    if (!pools.value().empty()) return leave_pools(pools.value(), o);
+    std::vector<PoolPlace> running;
+    for (const PoolPlace& pool : pools.value()) {
+      if (AdminClient::connect(pool.directory)) {
+        running.push_back(pool);
+      } else if (o.retire && holds_identity(pool.directory)) {
+        BOOST_OUTCOME_TRYV(check_vote_retired(pool.directory));
+      }
+    }
+    if (!running.empty()) return leave_pools(running, o);
   }
   BOOST_OUTCOME_TRY(const LeaveEnd end, leave_node(o.dir, o));
   json::object out;

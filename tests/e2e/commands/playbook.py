@@ -173,6 +173,30 @@ class Running(Playbook):
         p.agents["n1"].wait()
         self.refused("has ended", "leave", "--dir", "n1")
 
+    def test_a_stopped_voter_is_not_retired(self):
+        p = self.place
+        p.authority()
+        p.node("n1", roles=["keymaster", "voter"])
+        p.node("n2", roles=["voter"])
+        p.node("plain")
+        retire = ("leave", "--retire", "--dir")
+        self.once(*retire, "plain")
+        self.refused("may still be a voter", *retire, "n2")
+        p.start("n1", bootstrap=True, more=["--views", "--voters"])
+        wait(lambda: p.ask("n1", "status"), 10)
+
+        def start_voter():
+            p.start("n2", join=["n1"])
+            wait(lambda: all([voter["reachable"] for voter in (p.ask(name, "view") or {}).get("named_voters", [])]
+                             == [True] * 2 for name in ("n1", "n2")) and p.all_alive(["n1", "n2"]), 60)
+
+        start_voter()
+        self.once("leave", "--dir", "n2")
+        p.agents["n2"].wait(30)
+        self.refused("may still be a voter", *retire, "n2")
+        start_voter()
+        self.assertEqual([self.once(*retire, "n2")["left"] for _ in range(2)], [True, False])
+
     def test_orders(self):
         p = self.place
         self.form(2)
