@@ -10,9 +10,11 @@
 #include "node/enrolment/enrolment.h"
 #include "node/io/store/host_port.h"
 #include "node/io/store/state_directory.h"
+#include "pki/files/carried.h"
 #include "pki/files/system_rng.h"
 #include "pki/files/turn.h"
 #include "pki/times.h"
+#include "services/admission/token/invitation_token.h"
 
 #include <boost/json/value.hpp>
 
@@ -109,6 +111,13 @@ Fallible<void> invite_others(const InitOptions& o, const AuthorityDirectory& aut
   return success();
 }
 
+Fallible<void> check_kept_invitation(const std::string& file, const AuthorityDirectory& authority) {
+  const auto line = read_token_line(kInvitationPrefix, file, kInvitationTokenMax, Privacy::open);
+  const auto token = line ? decode_invitation(line.value().view()) : std::nullopt;
+  if (token && token->cluster() == authority.cluster()) return success();
+  return fail(file + " exists and is not an invitation of this cluster; give --invitation another name");
+}
+
 std::string invite_command(const InitOptions& o) {
   return "  quorumor authority invite --authority " + shell_word(o.authority) + authority_passphrase_option() +
          " --introduce " + (o.address.empty() ? "HOST:PORT" : shell_word(o.address)) + " --out " +
@@ -174,6 +183,7 @@ Fallible<int> init_cluster(const InitOptions& o) {
   }
   out["invitation"] = o.invitation;
   if (!is_new && may_exist(o.invitation)) {
+    BOOST_OUTCOME_TRYV(check_kept_invitation(o.invitation, authority));
     return print_answer(o.json,
                         text + "Kept the invitation '" + o.invitation + "'. To write a new one:\n" + invite_command(o),
                         out);

@@ -101,6 +101,14 @@ class Offline(Playbook):
         self.refused("is the member 'n1'", *init, "n2")
         self.refused("is not sealed", *init, "n1", "--passphrase-file", "pass")
 
+    def test_init_keeps_only_an_invitation_of_its_cluster(self):
+        init = ("init", "--address", "127.0.0.1:1", "--name", "n1", "--dir")
+        self.once(*init, "n1", *AUTHORITY, "--invitation", "invitation")
+        self.once(*init, "other", "--authority", "other-authority", "--invitation", "foreign")
+        self.once("root", "keygen", "--key", "alice")
+        for file in ("alice", "foreign"):
+            self.refused("not an invitation of this cluster", *init, "n1", *AUTHORITY, "--invitation", file)
+
     def test_identity(self):
         request = self.made_once("request", "node", "init", "--dir", "n1")
         self.refused("is not sealed", "node", "init", "--dir", "n1", "--passphrase-file", "pass")
