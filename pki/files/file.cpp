@@ -97,12 +97,18 @@ int put_in_place(const fs::path& temporary, const fs::path& path) {
   return error;
 }
 
-// Ensures: at most `limit` + 1 bytes; the extra one tells that there were more. The buffer never moves, so
-// that no copy of a secret stays behind in freed memory.
+// Reads to the end, also if the file has grown beyond `expected`. Ensures: at most `limit` + 1 bytes; the extra one
+// tells that there were more. No copy of a secret stays behind in freed memory.
 int read_all(int fd, std::size_t expected, std::size_t limit, ByteVector& out) {
   out.resize(std::min(expected, limit) + 1);
   std::size_t used = 0;
-  while (used < out.size()) {
+  while (used <= limit) {
+    if (used == out.size()) {
+      ByteVector larger(std::min(2 * used, limit) + 1);
+      std::ranges::copy(out, larger.begin());
+      wipe(out);
+      out = std::move(larger);
+    }
     const ssize_t got = ::read(fd, out.data() + used, out.size() - used);
     if (got < 0 && errno == EINTR) continue;
     if (got < 0) return errno;
@@ -222,11 +228,7 @@ Fallible<ByteVector> read_opened(const Descriptor& file, const fs::path& path, c
   ByteVector out;
   const auto expected = static_cast<std::size_t>(status.st_size);
   if (const int error = read_all(file.get(), expected, limit, out); error != 0) return os_failure("read", path, error);
-  // More than it was a moment ago: somebody is writing to it. More than the limit: it is not what it should
-  // be.
-  if (out.size() > std::min(expected, limit)) {
-    return fail(path.string() + " is too large (more than " + std::to_string(limit) + " bytes) or is being written");
-  }
+  if (out.size() > limit) return fail(path.string() + " is too large (more than " + std::to_string(limit) + " bytes)");
   return out;
 }
 

@@ -100,6 +100,17 @@ TEST_CASE("reading: absent is nothing, too large and not a file are failures") {
   check_message(message_of(read_file(folder / "pipe", 9, Privacy::secret)), {"not a regular file"});
 }
 
+// The kernel states the size 0 for this file, so to a reader it always looks as if it had just grown.
+TEST_CASE("reading: a file that is longer than its stated size is read to its end, within the limit") {
+  const fs::path file = "/proc/self/limits";
+  REQUIRE(fs::file_size(file) == 0);
+  const std::string whole = read_text(file, 1 << 16, Privacy::open);
+  CHECK(whole.starts_with("Limit"));
+  CHECK(whole.contains("Max open files"));
+  CHECK(read_text(file, whole.size(), Privacy::open) == whole);
+  check_message(message_of(read_file(file, whole.size() - 1, Privacy::open)), {"too large"});
+}
+
 TEST_CASE("a secret that others may touch is refused, with the command that mends it") {
   TemporaryFolder folder;
   const fs::path file = folder / "a secret";
