@@ -16,6 +16,7 @@
 
 #include <boost/json/value.hpp>
 
+#include <algorithm>
 #include <memory>
 
 namespace quorumor {
@@ -120,14 +121,39 @@ Fallible<int> init(const AuthorityOptions& o) {
 
 // --- backup, restore ---
 
-// True if `file` differs from a new backup only in its time.
-bool is_current_backup(const AuthorityDirectory& authority, const std::string& file) {
+// The later one may have further records, such as the one that names a root.
+bool extends_description(const AuthorityDescription& later, const AuthorityDescription& earlier) {
+  const std::vector<ByteVector> records = later.authorities.chain();
+  const auto is_kept = [&records](const ByteVector& record) { return std::ranges::contains(records, record); };
+  return later.key == earlier.key && later.label == earlier.label &&
+         later.has_shared_secret == earlier.has_shared_secret &&
+         later.authorities.term().is_same_term(earlier.authorities.term()) &&
+         std::ranges::all_of(earlier.authorities.chain(), is_kept);
+}
+
+// True if nothing is lost with `earlier`. That includes the form of the key: another seal opens with another
+// passphrase.
+bool extends_backup(const AuthorityBackup& later, const AuthorityBackup& earlier) {
+  const auto own = [](const AuthorityBackup& b) -> const Ledger& { return b.own_ledger ? *b.own_ledger : b.ledger; };
+  return extends_description(later.description, earlier.description) &&
+         equal(later.key_file.view(), earlier.key_file.view()) && later.log.starts_with(earlier.log) &&
+         !later.ledger.first_lacking(earlier.ledger) && !own(later).first_lacking(own(earlier));
+}
+
+// False if `file` differs from a new backup only in its time. Fails if a new backup must not replace it.
+Fallible<bool> needs_new_backup(const AuthorityDirectory& authority, const std::string& file) {
+  if (!may_exist(file)) return true;
+  const Failure other = fail(file + " exists with other content, and a backup replaces only an earlier state of this " +
+                             "authority; give --out another name");
   const auto content = read_existing_file(file, kBackupBytesMax, Privacy::secret);
-  if (!content) return false;
+  if (!content) return other;
   const auto held = decode_backup(content.value().view(), file);
-  if (!held) return false;
-  const auto fresh = authority.backup(held.value().time);
-  return fresh && equal(fresh.value().view(), content.value().view());
+  if (!held) return other;
+  BOOST_OUTCOME_TRY(const auto fresh, authority.backup(held.value().time));
+  if (equal(fresh.view(), content.value().view())) return false;
+  BOOST_OUTCOME_TRY(const auto present, decode_backup(fresh.view(), file));
+  if (!extends_backup(present, held.value())) return other;
+  return true;
 }
 
 Fallible<int> back_up(const AuthorityOptions& o) {
@@ -135,10 +161,7 @@ Fallible<int> back_up(const AuthorityOptions& o) {
   BOOST_OUTCOME_TRYV(check_may_create(o.out));
   const std::filesystem::path file(o.out);
   BOOST_OUTCOME_TRY(const auto turn, wait_for_turn(folder_of(file)));
-  const bool is_new = !may_exist(file);
-  if (!is_new && !is_current_backup(authority, o.out)) {
-    return fail(o.out + " exists with other content, and a backup overwrites no file; give --out another name");
-  }
+  BOOST_OUTCOME_TRY(const bool is_new, needs_new_backup(authority, o.out));
   BOOST_OUTCOME_TRY(const bool sealed, authority.is_sealed());
   if (is_new) {
     BOOST_OUTCOME_TRY(const auto content, authority.backup());

@@ -8,6 +8,7 @@ import fcntl
 import hashlib
 import json
 import pathlib
+import shutil
 import signal
 import subprocess
 import sys
@@ -156,10 +157,37 @@ class Offline(Playbook):
         self.made_once("backup", *backup, "first")
         self.made_once("cluster", "authority", "restore", "--from", "first", "--out", "restored")
         self.place.node("n1")
-        self.refused("other content", *backup, "first")
         self.once(*backup, "second")
         self.refused("not restored from this backup", "authority", "restore", "--from", "second", "--out", "restored")
         self.refused("not restored from this backup", "authority", "restore", "--from", "first", "--out", "authority")
+
+    def test_a_backup_replaces_only_an_earlier_state_of_its_authority(self):
+        def refuse(authority):
+            before = (self.at / "backup").read_bytes()
+            self.refused("other content", "authority", "backup", "--authority", authority, "--out", "backup")
+            self.assertEqual((self.at / "backup").read_bytes(), before)
+
+        p = self.place
+        p.authority()
+        p.node("n1", roles=["keymaster"])
+        backup = ("authority", "backup", *AUTHORITY, "--out", "backup")
+        self.once(*backup)
+        shutil.copytree(self.at / "authority", self.at / "copy")
+        p.node("n1", roles=["keymaster"])
+        p.node("n2")
+        self.once("authority", "invite", *AUTHORITY, "--introduce", "127.0.0.1:1", "--out", "invitation")
+        self.once("root", "keygen", "--key", "alice")
+        self.once("authority", "root", "--threshold", "1", "alice.pub", *AUTHORITY, "--out", "root")
+        self.made_once("backup", *backup)
+        self.assertEqual(self.once("authority", "restore", "--from", "backup", "--out", "restored")["members"], 2)
+
+        refuse("copy")
+        p.node("n3", authority="copy")
+        refuse("copy")
+        self.once("authority", "init", "--label", "e2e", "--out", "stranger")
+        refuse("stranger")
+        self.once("authority", "endorse", *AUTHORITY, "--out", "standby")
+        refuse("standby")
 
 
 class Running(Playbook):
