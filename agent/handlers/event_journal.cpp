@@ -143,11 +143,21 @@ Fallible<PendingFile> EventJournal::load(std::string& note) {
 }
 
 Fallible<std::filesystem::path> EventJournal::end_load(bool has_dropped) {
-  const ByteVector bytes = std::exchange(as_loaded_, {});
-  if (!has_dropped || bytes.empty()) return std::filesystem::path{};
-  std::filesystem::path copy = file_;
-  copy += ".dropped";
-  BOOST_OUTCOME_TRYV(write_file_atomically(copy, bytes, Privacy::secret));
+  std::filesystem::path copy;
+  {
+    const std::scoped_lock locks{close_mutex_, mutex_};
+    const ByteVector bytes = std::exchange(as_loaded_, {});
+    if (has_dropped && !bytes.empty()) {
+      copy = file_.string() + ".dropped";
+      if (const auto kept = write_file_atomically(copy, bytes, Privacy::secret); !kept) {
+        is_closed_ = true;
+        lock_ = Descriptor();
+        return fail(kept.error().message + "; the stored runs stay in " + file_.string() +
+                    ", which you can delete to start without them");
+      }
+    }
+  }
+  write_soon();
   return copy;
 }
 
@@ -336,7 +346,7 @@ void EventJournal::write_soon() {
   const std::lock_guard guard{mutex_};
   const bool is_retry_due = !delay_reason_.empty() && SteadyClock::now() >= retry_at_;
   const bool is_due = is_retry_due || (ticket_ > tried_ticket_ && !has_failed_);
-  if (is_closed_ || !is_due || std::exchange(is_write_queued_, true)) return;
+  if (is_closed_ || !as_loaded_.empty() || !is_due || std::exchange(is_write_queued_, true)) return;
   writer_.run([this] { static_cast<void>(flush()); });  // `delay_reason` reports a failure
 }
 

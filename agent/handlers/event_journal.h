@@ -68,7 +68,8 @@ class EventJournal {
   // and a torn end is cut off; `note` then says so. Requires: called once, before any change.
   Fallible<PendingFile> load(std::string& note);
   // Ends the start. If it dropped loaded runs, perhaps because of a wrong configuration, the file as it was loaded is
-  // kept under the name that this returns. Otherwise the name is empty.
+  // kept under the name that this returns. Otherwise the name is empty. A loaded file is not written in the background
+  // before this call. After a failure, the journal is closed and the file has all its runs.
   Fallible<std::filesystem::path> end_load(bool has_dropped);
   // True if the loaded file had this event, whether its runs were done or not.
   bool is_repeat(const Delivery& event) const;
@@ -161,7 +162,6 @@ class EventJournal {
   const AeadKey key_;
   const Confirm confirm_;
   std::function<void()> on_write_;
-  ByteVector as_loaded_;  // the file, between `load` and `end_load`
 
   std::mutex close_mutex_;  // taken before `write_mutex_`
   Descriptor lock_;
@@ -172,7 +172,8 @@ class EventJournal {
   std::optional<std::size_t> batch_bytes_max_;  // after a failed write: a quota may admit a smaller one
   SteadyClock::time_point rewrite_not_before_;
 
-  mutable std::mutex mutex_;  // guards the members below; never held during a write
+  mutable std::mutex mutex_;  // guards the members below; never held during a write after the start
+  ByteVector as_loaded_;      // the file, between `load` and `end_load`
   ByteVector handlers_;
   Items items_;
   std::map<Source, std::set<std::uint64_t>> unstored_;  // no set is empty

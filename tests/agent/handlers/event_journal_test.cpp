@@ -84,6 +84,7 @@ struct Process {
     std::string note;
     runner.replace(std::move(handlers));
     runner.resume(journal, journal->load(note).value(), nullptr);
+    REQUIRE(journal->end_load(/*has_dropped=*/false).has_value());
     runner.release_stored();
   }
   void offer(const Report& news) { REQUIRE(runner.offer(occasion_of(news, std::nullopt))); }

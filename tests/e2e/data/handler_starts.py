@@ -103,6 +103,20 @@ class Starts(unittest.TestCase):
             self.assertEqual(int(self.c.ask("web", "status")["handlers"]["events_dropped"]), dropped)
         self.assertEqual(self.c.log("web").count("given up"), 1)
 
+    def test_a_start_that_cannot_keep_its_dropped_runs_drops_none(self):
+        self.hold.touch()
+        self.start(handler("message", JOB))
+        for name in "first", "second":
+            self.c.ok("n1", "send", "web", name, "")
+        self.stop(signal.SIGKILL)
+        self.hold.unlink()
+        (self.web / "pending.dropped").mkdir()  # the copy cannot take its name
+        self.configure(handler("user", JOB))
+        self.c.start("web", more=["--preset", "local", "--config", self.c.path("web.toml")])
+        self.assertEqual(self.c.agents["web"].wait(PATIENCE), 1)
+        self.start(handler("message", JOB))
+        self.expect("second")
+
     def test_a_run_that_ends_after_the_directory_is_released_is_not_repeated(self):
         self.start(handler("user", JOB, f"[ {JOB} = last ] || {PROGRAM} leave"))
         self.c.ok("n1", "event", "retire")
