@@ -207,7 +207,7 @@ void Persister::on_written(std::size_t kind, std::uint64_t order, const Fallible
   }
   if (result) {
     wipe(slot.bytes);
-    slot.bytes.clear();
+    slot.bytes = ByteVector();  // frees it: the outbox writes large payloads
     slot.order = 0;
   }
 }
