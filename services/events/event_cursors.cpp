@@ -139,7 +139,9 @@ void EventCursors::on_restart(const Member& origin) {
   if (!origin.core->core.leaving) restarting_until_.own(origin) = s_.now + kRestartWait;
 }
 
+// A restarted member keeps the flag `failed` until it answers. That says nothing of its new process.
 void EventCursors::on_member(const Member& origin) {
+  if (origin.is_live() && s_.now < restarting_until_[origin]) return;
   const bool is_out_of_reach = origin.is_failed() || origin.state == MemberState::unreachable;
   if (is_out_of_reach && starts_[origin] == Start::unknown) starts_.own(origin) = Start::out_of_reach;
 }

@@ -75,7 +75,7 @@ class EventsMissed final : public Checker {
     if (!sender || !stage.cast.is_honest(r.node)) return;
     const Event::Kind kind = r.event.kind;
     if (kind == Event::Kind::user_event || kind == Event::Kind::query) {
-      if (r.delivery.origin_pool.empty()) on_delivered(r, pairs_[{r.node, *sender}]);
+      if (r.delivery.origin_pool.empty()) note_delivery(r, pairs_[{r.node, *sender}]);
     } else if (kind == kMissedNotice) {
       if (stage.cast.is_honest(*sender) && !stage.cast[*sender].is_victim) on_missed(stage, r, *sender);
     } else if (kind == Event::Kind::member_failed || kind == Event::Kind::member_unreachable) {
@@ -202,7 +202,7 @@ class EventsMissed final : public Checker {
     return machine.restored.contains(sender) || state.contacts[*member].last_heard > *machine.joined_reading;
   }
 
-  static void on_delivered(const Recorded& r, Pair& pair) {
+  static void note_delivery(const Recorded& r, Pair& pair) {
     if (r.delivery.needs_quorum || r.delivery.senders.size() > 1) return;
     const EventPosition position{r.delivery.generation, r.delivery.sequence};
     pair.debts.erase(position);
