@@ -421,8 +421,8 @@ bool Probes::is_urgent_probe_over(Flight& probe) {
 bool Probes::says_enough(const Member& target, const Flight& probe) const noexcept {
   if (std::popcount(first_pings_) < (probe.extended ? kFairPaths : kGoodPaths)) return false;
   const Doubt* const doubt = transitions_.doubt(target);
-  const bool was_heard = doubt != nullptr && s_.contacts[target].last_heard > doubt->since;
-  if (was_heard && !(probe.extended && may_be_heard_late(s_, target))) return false;
+  const Instant heard = probe.extended ? last_sign_of_life(s_, target) : s_.contacts[target].last_heard;
+  if (doubt != nullptr && heard > doubt->since) return false;
   std::size_t in_vain = 0;
   const Asked* first = nullptr;
   bool by_two = false;

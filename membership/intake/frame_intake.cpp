@@ -27,7 +27,11 @@ WayBack::Answer FrameIntake::take(const Opened& frame, const Message& message, c
   s_.counters.unknown_messages += message.is_unknown ? 1 : 0;
   s_.counters.unknown_rumors += message.skipped;
   note_sender(frame, message);
-  if (frame.is_newest && from && from->is_ip()) s_.contacts.own(sender).source = *from;
+  if (frame.is_newest && from && from->is_ip()) {
+    Contact& contact = s_.contacts.own(sender);
+    contact.source = *from;
+    if (contact.proven == from) contact.last_heard_directly = s_.now;
+  }
   if (frame.is_newest || !sender.heard) intake_.on_heard(sender);
   // Rumors first: an accusation of this node among them is refuted in the very answer.
   Wants missing;

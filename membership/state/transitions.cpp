@@ -268,10 +268,9 @@ std::string Transitions::missing(const Member& member, const Tally& tally) const
 void Transitions::end_window(Member& member, const Tally& tally) {
   Doubt& d = *doubt_of(member);
   // It spoke since enough have accused it: they may be wrong, or its refutation is still on its way.
-  const bool spoke =
-      d.condemned_at && s_.contacts[member].last_heard > std::max(*d.condemned_at, d.deferred_at.value_or(d.since));
-  const bool is_fresh = d.probe == LastProbe::answered || !may_be_heard_late(s_, member);
-  if (s_.policy->probes_itself() && spoke && is_fresh && d.deferrals < Doubt::kDeferralsMost) {
+  const Instant heard = d.probe == LastProbe::answered ? s_.contacts[member].last_heard : last_sign_of_life(s_, member);
+  const bool spoke = d.condemned_at && heard > std::max(*d.condemned_at, d.deferred_at.value_or(d.since));
+  if (s_.policy->probes_itself() && spoke && d.deferrals < Doubt::kDeferralsMost) {
     ++d.deferrals;
     d.deferred_at = s_.now;
     d.until = s_.now + window_min();

@@ -39,11 +39,12 @@ using Paths = boost::container::static_vector<Endpoint, 1 + Reach::kRelaysMax + 
 bool is_neighbor(const Needs<ReadsAddresses>& node, const Endpoint& address) noexcept;
 // True if the path in use reaches the member without a relay.
 bool has_direct_path(const Needs<ReadsContacts>& own, const Member& member) noexcept;
-// True if this node or the member names relays. A lying relay can keep the last frames of a crashed member and release
-// them at any time, also without its own wrapping. So such a frame does not show that its sender still runs. A detour
-// does not count: a congestion causes detours too, and late frames then save running members.
-inline bool may_be_heard_late(const Needs<ReadsSelf>& own, const Member& member) noexcept {
-  return has_relays(member) || has_relays(*own.self);
+// When the member was last heard in a way that shows that it runs. If either side names relays, only frames from its
+// proven address count: a lying relay can keep the last frames of a crashed member, and release them at any time.
+// A detour does not matter, because a congestion causes detours too, and late frames then save running members.
+inline Instant last_sign_of_life(const Needs<ReadsSelf, ReadsContacts>& own, const Member& member) noexcept {
+  const Contact& contact = own.contacts[member];
+  return has_relays(member) || has_relays(*own.self) ? contact.last_heard_directly : contact.last_heard;
 }
 // The streams and relays that lead to the member now, best first. If it is plainly reached: at most
 // the detour in use (detour.h).
