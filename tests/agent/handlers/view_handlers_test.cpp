@@ -57,6 +57,7 @@ TEST_CASE("a slow handler skips the oldest views, and no other event") {
   lane.add({user_news("deploy", ""), nullptr});
   for (std::uint32_t era = 1; era <= 20; ++era) lane.add({view_news(nullptr, view_of("a", era)), nullptr});
   REQUIRE(lane.queue.size() == 17);
-  CHECK(lane.take()->event.topic() == "deploy");
-  CHECK(lane.take()->event.notice().details<NewView>().view->number.era == 5);
+  const auto is_delayed = [](std::uint64_t /*number*/) { return false; };
+  CHECK(lane.take(is_delayed)->event.topic() == "deploy");
+  CHECK(lane.take(is_delayed)->event.notice().details<NewView>().view->number.era == 5);
 }
