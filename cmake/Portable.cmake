@@ -1,3 +1,28 @@
+# What scripts/package adds to a build, so that its results run on other machines.
+set(QUORUMOR_SYSTEM_LIBSTDCXX "" CACHE FILEPATH "The distribution's libstdc++.so.6, if it is older than the compiler's")
+
+# quorumor_use_system_libstdcxx(<target>): links the distribution's libstdc++, and takes only the functions that it lacks
+# from the compiler's archive. Linking all of the archive would give the process a second runtime: Cap'n Proto's shared
+# library uses the distribution's, and an exception must be thrown and caught by the same one.
+function(quorumor_use_system_libstdcxx target)
+  target_sources(${target} PRIVATE packaging/portable/older_libstdcxx.cpp)
+  target_link_libraries(${target} PRIVATE ${QUORUMOR_SYSTEM_LIBSTDCXX})
+  target_link_options(${target} PRIVATE -static-libstdc++ LINKER:--exclude-libs,libstdc++.a)
+endfunction()
+
+if(QUORUMOR_SYSTEM_LIBSTDCXX)
+  # For the bill of materials. Also with clang, the folder of libstdc++.a is named after GCC's version.
+  find_file(libstdcxx_archive libstdc++.a PATHS ${CMAKE_CXX_IMPLICIT_LINK_DIRECTORIES} NO_DEFAULT_PATH NO_CACHE REQUIRED)
+  cmake_path(GET libstdcxx_archive PARENT_PATH gcc_folder)
+  cmake_path(GET gcc_folder FILENAME gcc_version)
+  file(WRITE ${PROJECT_BINARY_DIR}/gcc_version.txt ${gcc_version})
+endif()
+if(QUORUMOR_SYSTEM_LIBSTDCXX AND QUORUMOR_SHARED)
+  foreach(target quorumor quorumor-sim quorumor_quorumor quorumor_c)
+    quorumor_use_system_libstdcxx(${target})
+  endforeach()
+endif()
+
 # Three targets that run on other distributions. scripts/package builds them on Debian 12.
 #   quorumor_static  portable/quorumor, the fully static program
 #   quorumor_pkcs11  portable/quorumor-pkcs11, the same with the system's glibc, so that it can load a token's module
@@ -38,6 +63,12 @@ set_target_properties(quorumor_static PROPERTIES OUTPUT_NAME quorumor)
 set_property(TARGET quorumor_static PROPERTY POSITION_INDEPENDENT_CODE)
 target_compile_options(quorumor_static PRIVATE -fPIE)
 target_link_options(quorumor_static PRIVATE -static-pie)
+# conda-forge's libstdc++ is built for an old glibc, and refers to these weakly. A static link would leave them null.
+foreach(function __pthread_key_create pthread_cond_broadcast pthread_cond_destroy pthread_cond_signal pthread_cond_wait
+                 pthread_create pthread_detach pthread_getspecific pthread_join pthread_key_delete pthread_once
+                 pthread_setspecific pthread_sigmask sched_yield __cxa_thread_atexit_impl)
+  target_link_options(quorumor_static PRIVATE LINKER:--undefined=${function})
+endforeach()
 if(QUORUMOR_PORTABLE_GLIBC)
   set(glibc ${QUORUMOR_PORTABLE_GLIBC}/${archive_folder})
   target_link_options(quorumor_static PRIVATE --sysroot=${QUORUMOR_PORTABLE_GLIBC} -B${glibc} -L${glibc})
@@ -53,7 +84,8 @@ set_target_properties(quorumor_pkcs11 PROPERTIES OUTPUT_NAME quorumor-pkcs11)
 target_link_options(quorumor_pkcs11 PRIVATE -static-libstdc++ LINKER:--as-needed)
 
 add_library(quorumor_wheel SHARED)
-quorumor_portable(quorumor_wheel quorumor_bindings packaging/portable/older_libstdcxx.cpp)
+quorumor_portable(quorumor_wheel quorumor_bindings)
+quorumor_use_system_libstdcxx(quorumor_wheel)
 quorumor_link_first(quorumor_wheel quorumor_bindings)
 target_link_libraries(quorumor_wheel PRIVATE -lcapnp -lkj -lsodium -lcares)
 # The version script also hides this OpenSSL from the one that Python loads.

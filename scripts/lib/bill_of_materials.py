@@ -5,6 +5,7 @@
 
 It lists each package with its hash, the shared libraries that it needs, and the libraries that are compiled into it.
 Their versions are those of this system, or of the unpacked packages that notices.py describes.
+QUORUMOR_GCC_VERSION is the version of the compiler's libstdc++, which need not come from a Debian package.
 The output depends only on these and on SOURCE_DATE_EPOCH.
 """
 import datetime
@@ -19,7 +20,7 @@ import sys
 import urllib.parse
 import uuid
 
-from notices import CONTENTS, UNPACKED, package_of
+from notices import CONTENTS, LIBSTDCXX, UNPACKED, package_of
 
 Component = dict[str, object]
 DISTRIBUTIONS = {"bookworm": "debian-12", "trixie": "debian-13"}
@@ -69,9 +70,15 @@ def installed(package: str) -> Component:
     return {"type": "library", "bom-ref": name, "name": name, "version": version, "purl": url}
 
 
+def compilers_libstdcxx() -> Component:
+    version = os.environ["QUORUMOR_GCC_VERSION"]
+    return {"type": "library", "bom-ref": "libstdc++", "name": "libstdc++", "version": version,
+            "purl": f"pkg:generic/gcc@{version}"}
+
+
 def compiled_in(header: str, spdx_license: str) -> Component:
-    owner = package_of(header)
-    return installed(owner) | {"description": "Compiled in", "licenses": [{"license": {"id": spdx_license}}]}
+    library = compilers_libstdcxx() if header == LIBSTDCXX else installed(package_of(header))
+    return library | {"description": "Compiled in", "licenses": [{"license": {"id": spdx_license}}]}
 
 
 def contents(path: str) -> list[Component]:

@@ -4,6 +4,7 @@
     notices.py libraries|programs|wheel|manylinux|image|static [--debian]
 
 The texts come from this system's Debian packages, so they match the code that was built. A missing text is an error.
+The compiler's libstdc++ may be newer than Debian's, and has the same license.
 The package must also have the Apache License, to which some of them only refer.
 With --debian, the GNU licenses are references to the system's copies, as Debian's policy requires.
 QUORUMOR_UNPACKED lists folders of scripts/lib/sysroot.sh, separated by colons, whose packages take precedence.
@@ -15,13 +16,14 @@ import subprocess
 import sys
 
 # Each library is named by one of its headers, as a pattern for dpkg-query, and has its SPDX license.
-IN_ALL = {"boost/version.hpp": "BSL-1.0", "capnp/common.h": "MIT"}
+LIBSTDCXX = "c++/*/cstddef"
+IN_ALL = {"boost/version.hpp": "BSL-1.0", "capnp/common.h": "MIT", LIBSTDCXX: "GPL-3.0-with-GCC-exception"}
 IN_PROGRAMS = {"CLI/CLI.hpp": "BSD-3-Clause", "fmt/core.h": "MIT", "kainjow/mustache.hpp": "BSL-1.0",
                "msgpuck.h": "BSD-2-Clause", "re2/re2.h": "BSD-3-Clause", "spdlog/spdlog.h": "MIT",
                "toml++/toml.h": "MIT"}
 IN_WHEEL = {"ares.h": "MIT", "sodium.h": "ISC"}
 OPENSSL = {"openssl/ssl.h": "Apache-2.0"}
-IN_IMAGE = {"*maxminddb.h": "Apache-2.0", "c++/*/cstddef": "GPL-3.0-with-GCC-exception"}
+IN_IMAGE = {"*maxminddb.h": "Apache-2.0"}
 WITH_BUNDLED_OPENSSL = {"zlib.h": "Zlib", "zstd.h": "BSD-3-Clause"}
 CONTENTS = {"libraries": IN_ALL, "programs": IN_ALL | IN_PROGRAMS, "wheel": IN_ALL | IN_WHEEL,
             "manylinux": IN_ALL | IN_WHEEL | OPENSSL | WITH_BUNDLED_OPENSSL,
@@ -58,7 +60,8 @@ def notice(header: str, spdx_license: str, is_debian: bool) -> str:
         if spdx_license.startswith(name):
             common = pathlib.Path("/usr/share/common-licenses", name)
             text += "\n" + (f"The license is in {common}.\n" if is_debian else common.read_text(encoding="utf-8"))
-    return f"\n======== {package} ({spdx_license}) ========\n\n{text}"
+    name = "libstdc++" if header == LIBSTDCXX else package
+    return f"\n======== {name} ({spdx_license}) ========\n\n{text}"
 
 
 def main(arguments: list[str]) -> None:
