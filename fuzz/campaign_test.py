@@ -142,11 +142,11 @@ class CampaignTest(FolderTest):
                 install(a=f'case "$1" in -timeout=*) {again};; *) echo >build/fuzz/findings/a/{name}; exit {code};; esac')
                 self.assertEqual(run(Once("a", 100, Run)), findings, (name, again))
 
-    @unittest.skipUnless(shutil.which("clang"), "needs libFuzzer")
+    @unittest.skipUnless(shutil.which("clang-22"), "needs libFuzzer")
     def test_a_leak_is_a_finding(self):
         os.makedirs("fuzz/corpus/a")
         for late in (0, 1):
-            subprocess.run(["clang", "-fsanitize=fuzzer,address", f"-DLATE={late}", "-xc", "-", "-o", Run.program_of("a")],
+            subprocess.run(["clang-22", "-fsanitize=fuzzer,address", f"-DLATE={late}", "-xc", "-", "-o", Run.program_of("a")],
                            input=LEAKING, text=True, check=True)
             leaking = Run("a", 0.3)
             leaking.wait()

@@ -4,7 +4,7 @@
 
 # From its sources: the packaged library has no instruments, and is made for another C++ runtime.
 cmake -S "$SRC/capnproto" -B "$WORK/capnproto" -G Ninja -DCMAKE_BUILD_TYPE=None -DBUILD_TESTING=OFF \
-  -DWITH_OPENSSL=OFF -DWITH_ZLIB=OFF
+  -DWITH_OPENSSL=OFF -DWITH_ZLIB=OFF -DCMAKE_POLICY_VERSION_MINIMUM=3.5
 cmake --build "$WORK/capnproto" --target kj capnp
 
 re2=()

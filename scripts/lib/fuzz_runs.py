@@ -80,7 +80,7 @@ def build(preset, names, settings=()):
 
 def environment():
     out = dict(os.environ)
-    symbolizer = shutil.which("llvm-symbolizer")
+    symbolizer = shutil.which("llvm-symbolizer-22") or shutil.which("llvm-symbolizer")
     if symbolizer:
         out.setdefault("ASAN_SYMBOLIZER_PATH", symbolizer)
     return out
