@@ -7,10 +7,14 @@ permissions:
   contents: read
 jobs:
   build:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 120
     container:
       image: debian:12
+      # The runner's conda installs the toolchain.
+      volumes: ["/usr/share/miniconda:/usr/share/miniconda"]
+    env:
+      QUORUMOR_CONDA: /usr/share/miniconda/bin/conda
     steps:
       # With git installed, the next step makes a clone, from which the packages take their version.
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
@@ -18,6 +22,7 @@ jobs:
         with:
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: scripts/install-toolchain /
       - run: scripts/package
       - run: ls build/packages/quorumor_"${GITHUB_REF_NAME#v}"+git*.deb # fails unless the tag is the version
       - run: scripts/package --static arm64

@@ -26,7 +26,7 @@ jobs:
       options: --privileged --init
     steps:
       # With git installed, the next step makes a clone. The linters and the compatibility tests need one.
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git libatomic1
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0
@@ -36,6 +36,10 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
+      - run: scripts/install-toolchain /
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
       - uses: actions/cache@v4
         with:
           path: |

@@ -5,10 +5,16 @@
 # With podman, add --format docker, or the image has no health check.
 ARG BASE=debian:12-slim
 
+# Debian 12's compiler and CMake are too old.
+FROM docker.io/condaforge/miniforge3 AS toolchain
+COPY scripts/install-toolchain /
+RUN QUORUMOR_CONDA=conda /install-toolchain /toolchain
+
 FROM ${BASE} AS build
+COPY --from=toolchain /toolchain /
 WORKDIR /src
 COPY scripts/prepare scripts/prepare
-RUN scripts/prepare
+RUN ldconfig && scripts/prepare
 COPY . .
 RUN cmake --preset release -DQUORUMOR_TESTS=OFF -DQUORUMOR_BENCH=OFF && \
     cmake --build --preset release --target quorumor && strip build/release/bin/quorumor && \

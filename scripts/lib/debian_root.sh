@@ -54,8 +54,8 @@ in_root() {
     shift
   fi
   [ ! -d "$1/src" ] || folder=/src
-  isolated --mount-proc="$1/proc" "${network[@]}" chroot "$1" env -i -C "$folder" PATH=/usr/sbin:/usr/bin HOME=/root \
-    DEBIAN_FRONTEND=noninteractive http_proxy="${http_proxy:-}" "${@:2}"
+  isolated --mount-proc="$1/proc" "${network[@]}" chroot "$1" env -i -C "$folder" PATH=/usr/local/bin:/usr/sbin:/usr/bin \
+    HOME=/root DEBIAN_FRONTEND=noninteractive http_proxy="${http_proxy:-}" "${@:2}"
 }
 
 # make_build_root DIRECTORY SUITE: a system with this repository's HEAD in /src. It is kept, so later builds are incremental.
@@ -66,6 +66,7 @@ make_build_root() {
     make_apt_root "$1" "$2"
     git init --quiet "$1/src"
   fi
+  scripts/install-toolchain "$1"
   git -C "$1/src" fetch --quiet --depth 1 "file://$PWD" HEAD
   git -C "$1/src" checkout --quiet --force --detach FETCH_HEAD
 }

@@ -75,10 +75,23 @@ unpack_openssl() { unpack_packages "$sysroots/$1/openssl" trixie "$1" libssl-dev
 # gnu_triplet ARCHITECTURE: such as aarch64-linux-gnu for arm64.
 gnu_triplet() { dpkg-architecture "-A$1" -qDEB_TARGET_GNU_TYPE; }
 
+# cross_libstdcxx ARCHITECTURE: prints the folder of GCC 16's libstdc++. conda-forge has none for 32-bit ARM, so that
+# build takes Debian's.
+cross_libstdcxx() {
+  local -A platforms=([arm64]=aarch64 [amd64]=64)
+  local prefix=$sysroots/$1/libstdcxx
+  [ "$1" != armhf ] || return 0
+  [ -d "$prefix/lib/gcc" ] || "${QUORUMOR_CONDA:-micromamba}" create -y -q -p "$prefix" --override-channels -c conda-forge \
+    --no-deps "libstdcxx-devel_linux-${platforms[$1]}=16" >&2 || return
+  echo "$prefix"/lib/gcc/*/16*
+}
+
 # configure_cross_build ARCHITECTURE CMAKE_ARGUMENT...
 configure_cross_build() {
-  scripts/prepare "--with-cross-$1"
+  local libstdcxx_folder
+  scripts/prepare --with-clang "--with-cross-$1"
   unpack_cross_libraries "$1"
+  libstdcxx_folder=$(cross_libstdcxx "$1")
   cmake --no-warn-unused-cli --toolchain "$PWD/cmake/CrossToolchain.cmake" "-DQUORUMOR_TRIPLET=$(gnu_triplet "$1")" \
-    "-DQUORUMOR_SYSROOT=$sysroots/$1/libraries" "${@:2}" >/dev/null
+    "-DQUORUMOR_SYSROOT=$sysroots/$1/libraries" "-DQUORUMOR_LIBSTDCXX=$libstdcxx_folder" "${@:2}" >/dev/null
 }
