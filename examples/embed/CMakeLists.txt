@@ -1,5 +1,5 @@
 # Against an installed quorumor: cmake -S . -B build -DCMAKE_PREFIX_PATH=PREFIX
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 # C as well as CXX: Cap'n Proto's package looks for libatomic with the C compiler.
 project(embed LANGUAGES C CXX)
 

@@ -7,7 +7,7 @@
 //   void on_event(const quorumor::UserEvent& event) { ... }         // yours, or a call of it
 //   QUORUMOR_FUZZ_EVENTS(on_event, "deploy", "inventory")           // the names that it knows
 //
-//   clang++-14 -std=c++20 -g -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all my_*.cpp -o my_fuzz
+//   clang++-22 -std=c++23 -g -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all my_*.cpp -o my_fuzz
 //   mkdir -p grown && ./my_fuzz grown seeds                         // `seeds` has a few payloads, one a file
 //
 // It needs this header and <quorumor/node.h> alone: no library, no cluster, no socket.

@@ -1,5 +1,5 @@
 # A project that uses quorumor from inside a shared object. It finds an installed quorumor, or fetches GIT_URL.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(consumer LANGUAGES CXX)
 
 option(WITH_FUZZ "Also use quorumor::fuzz" ON)
