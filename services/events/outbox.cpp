@@ -155,6 +155,7 @@ void Outbox::drop_expired() {
     log_.change().add_departure(expired.back().event.number);
     dropped += expired.size();
   }
+  if (dropped == 0) return;
   counters_["events_unsent"] += dropped;
   report_unsent(dropped, "could not be sent within their TTL; send them again if they are still needed");
 }
