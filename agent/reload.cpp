@@ -63,17 +63,17 @@ std::string to_sentence(const Reload& reload, const AgentSettings& now) {
 
 std::vector<std::string> overridden_tag_lines(const Tags& configured, const Tags& in_force, const Tags& before) {
   std::vector<std::string> out;
-  const auto add = [&out](const std::string& key, const std::string& option) {
-    out.push_back("the tag " + key +
-                  " is not as configured, because `quorumor tags` overrides it; run `quorumor tags " + option +
-                  " --dir NODEDIR`");
+  const auto add = [&out](const std::string& key, const std::string& remedy) {
+    out.push_back("the tag " + key + " is not as configured, because a command overrides it; run " + remedy);
   };
   for (const auto& [key, value] : configured) {
     const auto held = in_force.find(key);
-    if (held == in_force.end() || held->second != value) add(key, "--set " + shell_word(key + "=" + value));
+    if (held != in_force.end() && held->second == value) continue;
+    add(key, "`quorumor tags --set " + shell_word(key + "=" + value) + " --dir NODEDIR`");
   }
   for (const auto& [key, value] : before) {
-    if (!configured.contains(key) && in_force.contains(key)) add(key, "--delete " + key);
+    if (!configured.contains(key) && in_force.contains(key))
+      add(key, "`quorumor tags --delete " + key + " --dir NODEDIR`");
   }
   return out;
 }

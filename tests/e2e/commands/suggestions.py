@@ -101,6 +101,7 @@ class Suggestions(unittest.TestCase):
                      "--out": "blocked/out", "--config": "blocked/config", "--bind": "127.0.0.1:1",
                      "--introduce": "127.0.0.1:1", "--join": "127.0.0.1:1", "--invitation": "blocked/invitation"}
         by_word = {"EPOCH": "1", "CHAIN": "0" * 16, "HOST:PORT": "127.0.0.1:1", "FILE": "blocked/file", VALUE: "1"}
+        words = [word.replace("~/", "blocked/") for word in words]  # a shell would expand it
         return [by_option.get(before) or by_word.get(word, word.lower().replace(VALUE, "1000"))
                 for before, word in zip(["", *words], words)]
 
