@@ -100,7 +100,7 @@ class Export(Case):
         wait(lambda: self.p.states("k1")["web-1"]["tags"], PATIENCE)
         self.stop("k1")
         self.assertIn(b"private-tag", read("k1/members"))
-        self.assertIn(b"private-payload", read("k1/members"))
+        self.assertIn(b"private-payload", read("k1/outbox"))
         self.assertIn("out of date", self.run_words("export --dir k1 --out stopped"))
         self.p.start("k1", join=["web-1"])
         wait(lambda: self.state("web-1") == "alive", PATIENCE)

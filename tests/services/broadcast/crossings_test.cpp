@@ -66,7 +66,7 @@ TEST_CASE("crossings: ids in pings repair an event of which no copy has crossed"
     if (!repairs) lab.switch_off(&Ablation::zone_repair);
     withhold(lab, [&](Index from, Index to) { return from == 0 && lab.crosses(from, to); });
     REQUIRE_FALSE(lab.world.broadcast(0, "news", std::string(400, 'x')));
-    lab.world.run_for(Tree::kPingIdAgeMax);
+    lab.world.run_for(2900ms);  // after 3 s, a member that has noticed the gap syncs with the origin
     CHECK(lab.delivered() == (repairs ? 16 : 8));
   }
 }

@@ -36,7 +36,7 @@ TEST_CASE("event rates: after its burst, a liar among 100 costs a member at most
       core.events.send(core.events.sign("flood", manifest, /*is_large=*/true, 1s, EventPolicy::origin_signed));
     }
   });
-  lab.world.run_for(1s);
+  lab.world.run_for(1s + Events::kSkew);  // until the downloads of that burst have ended
   std::size_t received = 0;
   lab.world.set_delivery(
       [&](std::size_t, std::size_t to, Bytes bytes) { received += to == kVictim ? bytes.size() : 0; });

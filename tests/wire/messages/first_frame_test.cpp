@@ -20,6 +20,7 @@ struct Sample {
     cluster.fill(std::byte{0xcc});
     exporter.fill(std::byte{0xe7});
     message.kind = StreamKind::hello;
+    message.hello.version_min = 1;
     message.hello.version_max = 2;
     message.hello.credential = credential;
     message.hello.proof.fill(std::byte{0x99});
