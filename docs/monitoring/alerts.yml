@@ -181,4 +181,4 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "An evicted keymaster made the newest key of {{ $labels.instance }}; run quorumor keys rotate on a keymaster"
+          summary: "A revoked member may hold the newest key of {{ $labels.instance }}; run quorumor keys rotate on a keymaster"
