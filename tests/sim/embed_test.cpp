@@ -162,7 +162,7 @@ TEST_CASE("fuzzed cluster: a callback's events leave after it has returned, so i
     };
     return fuzz::Program{{.on_event = on_event}};
   });
-  CHECK(echoes == 50);  // a node's burst
+  CHECK(echoes == 60);  // ten more than a node's burst
 }
 
 TEST_CASE("fuzzed cluster: what a callback throws is a finding") {
