@@ -94,24 +94,14 @@ class EqualIncarnation final : public Checker {
     const NodeParts& state = look_into(stage.world, r.node);
     const Member* member = state.table.find(r.event.id);
     if (member == nullptr) return false;
-    // The same call may have brought another accusation, of somebody else; then it is doubted again.
+    // The same call may have brought another accusation, which need not raise a new suspicion.
     const bool doubted_again = member->state == MemberState::suspect && member->state_since == state.now;
-    const auto still_counts = [&](const Witness& witness) { return has_drawn_accuser(state, *member, witness); };
-    if (std::ranges::any_of(member->evidence().witnesses(), still_counts) && !doubted_again) return false;
+    const auto is_earlier = [&](const Witness& witness) { return witness.heard_at < state.now; };
+    if (std::ranges::any_of(member->evidence().witnesses(), is_earlier) && !doubted_again) return false;
     const auto& all = state.table.all();
     return has_lost_an_epoch(state.ring) || std::any_of(all.begin(), all.end(), [&](const auto& m) {
              return m->state == MemberState::left || m->state == MemberState::evicted;
            });
-  }
-
-  // An accusation can name two epochs, and outlast the only one in which its accuser was an observer.
-  static bool has_drawn_accuser(const NodeParts& state, const Member& subject, const Witness& witness) {
-    const auto is_retired = [&](Epoch epoch) { return epoch <= state.ring.retired_floor(); };
-    if (std::ranges::none_of(witness.epochs, is_retired)) return true;
-    return std::ranges::any_of(witness.epochs, [&](Epoch epoch) {
-      const auto rank = is_retired(epoch) ? std::nullopt : state.policy->rank_of(subject.id(), witness.accuser, epoch);
-      return rank && *rank < state.policy->quorum().observers;
-    });
   }
 
   // By a retirement, because a fifth epoch has begun, or because its signer withheld the key and announced another.
