@@ -7,6 +7,8 @@
 #include "node/embed/told_views.h"
 #include "pki/files/carried.h"
 #include "services/events/operations.h"
+#include "services/keys/epoch_rules.h"
+#include "services/keys/key_service.h"
 #include "services/keys/keymaster/commands.h"
 #include "services/keys/keymaster/operations.h"
 #include "services/lease/operations.h"
@@ -172,12 +174,27 @@ class RotationTask final : public TaskOf<std::uint64_t> {
   // The core reports no event when a member states a new epoch, so this asks repeatedly.
   void await_holders(Duration deadline) {
     const KeysInfo keys = keys_of(driver().core());
+    const bool is_result = is_newest_the_result();
     // `holders` counts the live members that hold the newest epoch, and `laggards` names the others.
-    if (keys.epoch >= epoch_ && keys.holders >= keys.alive) return retire(Epoch{epoch_ - 1});
+    if (is_result && keys.holders >= keys.alive && keys.laggards.empty()) {
+      epoch_ = keys.epoch;
+      return retire(Epoch{epoch_ - 1});
+    }
     if (now() < deadline) return after(kPause, [this, deadline] { await_holders(deadline); });
-    end(Error(ErrorCode::timed_out, "epoch " + std::to_string(epoch_) + " has not reached " +
-                                        comma_list(keys.laggards) +
-                                        " in time; it keeps spreading, and the older keys stay valid"));
+    const std::string epoch = "epoch " + std::to_string(keys.epoch);
+    end(Error(ErrorCode::timed_out,
+              is_result ? epoch + " has not reached " + comma_list(keys.laggards) +
+                              " in time; it keeps spreading, and the older keys stay valid"
+                        : epoch + " has displaced the new key, and a revoked member may hold it; rotate again"));
+  }
+
+  // Another keymaster's epoch can win a fork against this task's. It counts only if it names every revocation.
+  bool is_newest_the_result() {
+    const KeyService::Needs& node = driver().core().services().get<KeyService>().state();
+    const Keyring::Entry* const newest = node.ring.newest_with_key();
+    if (newest == nullptr || newest->epoch() < Epoch{epoch_}) return false;
+    if (newest->epoch() == Epoch{epoch_} && newest->announcement.announcement.signer == node.id()) return true;
+    return node.verdicts.unannounced(1).empty() && revocations_off_chain(node.ring, node.verdicts).empty();
   }
 
   // The node also retires epochs by itself.
