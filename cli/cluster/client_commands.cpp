@@ -107,13 +107,20 @@ bool is_stopped(const std::filesystem::path& dir) {
   return holds_identity(dir) && !may_exist(dir / "agent.sock") && !is_held(dir);
 }
 
+// As at a running agent, --force turns a vote that stays into a warning.
+Fallible<void> check_stopped_voter(const std::filesystem::path& dir, const ClientOptions& o) {
+  if (!o.retire) return success();
+  Fallible<void> retired = check_vote_retired(dir);
+  if (retired || !o.force) return retired;
+  warn(retired.error().message);
+  return success();
+}
+
 // Follows the events first, so that the leave's end cannot be missed; the stream ends when the agent has given its
 // directory back, so that another can be started the moment this command returns.
 Fallible<LeaveEnd> leave_node(const std::filesystem::path& dir, const ClientOptions& o) {
   if (is_stopped(dir)) {
-    if (o.retire) {
-      BOOST_OUTCOME_TRYV(check_vote_retired(dir));
-    }
+    BOOST_OUTCOME_TRYV(check_stopped_voter(dir, o));
     return LeaveEnd::not_running;
   }
   BOOST_OUTCOME_TRY(const bool was_waiting, stop_if_waiting(dir.string()));
@@ -164,8 +171,8 @@ Fallible<int> leave(const ClientOptions& o) {
     for (const PoolPlace& pool : pools.value()) {
       if (AdminClient::connect(pool.directory)) {
         running.push_back(pool);
-      } else if (o.retire && holds_identity(pool.directory)) {
-        BOOST_OUTCOME_TRYV(check_vote_retired(pool.directory));
+      } else if (holds_identity(pool.directory)) {
+        BOOST_OUTCOME_TRYV(check_stopped_voter(pool.directory, o));
       }
     }
     if (!running.empty()) return leave_pools(running, o);
