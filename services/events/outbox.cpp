@@ -113,6 +113,14 @@ void Outbox::answer(std::vector<Caller>& callers, bool on_disk) {
   }
 }
 
+std::vector<OperationNews> Outbox::unanswered() const {
+  std::vector<OperationNews> out;
+  for (const auto* const callers : {&callers_writing_, &callers_}) {
+    for (const Caller& caller : *callers) out.push_back({.ticket = caller.ticket, .result = caller.result});
+  }
+  return out;
+}
+
 // --- leaving the queue ---
 
 // Requires: the queue is not empty.

@@ -66,6 +66,8 @@ class Outbox final : public Service, private OutboxLog::Content {
   void restore();
   // For a driver that closes: the content of the file, if the core has not output all changes yet.
   std::optional<ByteVector> unwritten() const { return log_.unwritten(); }
+  // For that driver: the results of the callers that wait for the disk. They hold once it has written the file.
+  std::vector<OperationNews> unanswered() const;
 
   void on_timer() override;
   std::optional<Instant> next_deadline() const override;

@@ -106,9 +106,11 @@ void Driver::run_as_sink(FunctionRef<void()> work) {
   work();
 }
 
-void Driver::mark_closed() {
+void Driver::mark_closed(std::span<const OperationNews> spared) {
   closed_ = true;
-  for (const auto& [ticket, pending] : std::exchange(pending_, {})) {
+  auto ended = std::exchange(pending_, {});
+  for (const OperationNews& news : spared) pending_.insert(ended.extract(news.ticket));
+  for (const auto& [ticket, pending] : ended) {
     pending.sink({.ticket = ticket, .failure = fail(ErrorCode::closed, std::string(pending.info.if_ended))});
   }
 }

@@ -105,7 +105,8 @@ class Driver {
   void tell_caller(const OperationNews& news);
   // Gives the core the waiting confirmations before an orderly end. A sink may run and close this node meanwhile.
   void confirm_last();
-  void mark_closed();
+  // The callers of the `spared` results wait on, until `tell_caller` or the next call of this function.
+  void mark_closed(std::span<const OperationNews> spared = {});
 
   bool in_sink_ = false;  // a sink may be running, so the core must not be called
   bool closed_ = false;

@@ -471,7 +471,9 @@ std::size_t Runtime::open_streams() const { return streams_->open(); }
 void Runtime::close() {
   if (!closed_) confirm_last();
   if (closed_) return;
-  mark_closed();
+  const bool has_outbox = persister_ && core_ && started_;
+  const auto senders = has_outbox ? core_->services().get<Outbox>().unanswered() : std::vector<OperationNews>();
+  mark_closed(senders);
   timer_.cancel();
   if (address_watch_) address_watch_->close();
   for (const auto& socket : sockets_.all()) socket->close();
@@ -489,6 +491,10 @@ void Runtime::close() {
   }
   helper_.stop();
   lock_.reset();
+  if (has_outbox && !persister_->trouble().failing) {
+    for (const OperationNews& news : senders) tell_caller(news);
+  }
+  mark_closed();
 }
 
 }  // namespace quorumor

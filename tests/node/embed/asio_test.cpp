@@ -140,8 +140,8 @@ TEST_CASE("a callback's exception leaves the loop, and later callbacks still run
                       {.on_event = [](const UserEvent& event) { throw std::runtime_error(event.name); }});
   node->wait_joined();
   for (const char* name : {"first", "second"}) node->broadcast(name, "");
-  node->close();
   for (const char* name : {"first", "second"}) CHECK_THROWS_WITH(loop.run_for(kPatience), name);
+  node->close();
   loop.run_for(kPatience);
   CHECK(loop.stopped());
 }

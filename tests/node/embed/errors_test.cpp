@@ -25,7 +25,7 @@ TEST_CASE("an error of the library has the code of the operation's failure") {
   CHECK(code_and_message([&] { first->send("nobody", "job", ""); }).starts_with("not_found: "));
   CHECK(code_and_message([&] { first->rotate_key(); }).starts_with("busy: "));
   first->close();
-  CHECK(code_and_message([&] { first->broadcast("late", ""); }) == "closed: this node is about to end");
+  CHECK(code_and_message([&] { first->broadcast("late", ""); }) == "closed: this node has ended");
   CHECK(code_and_message([&] { first->query("late", ""); }) == "closed: this node has ended");
 
   const auto alone = e.start_second(*first, {});
