@@ -152,6 +152,7 @@ void make_syncs() {
 StreamMessage hello_with(Bytes credential) {
   StreamMessage out;
   out.kind = StreamKind::hello;
+  out.hello.features = kBaseFeatures;
   out.hello.credential = credential;
   return out;
 }

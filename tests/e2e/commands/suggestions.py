@@ -97,7 +97,8 @@ class Suggestions(unittest.TestCase):
     def filled(self, words, token):
         """The words with a value of the right kind for each placeholder."""
         by_option = {"--members": "3", "--generation": "3", "--request": token, "--name": "n1", "--renew": "n1",
-                     "--member": "n1", "--dir": "blocked/node", "--authority": "blocked/authority",
+                     "--member": "n1", "--set": "a=1",
+                     "--dir": "blocked/node", "--authority": "blocked/authority",
                      "--out": "blocked/out", "--config": "blocked/config", "--bind": "127.0.0.1:1",
                      "--introduce": "127.0.0.1:1", "--join": "127.0.0.1:1", "--invitation": "blocked/invitation"}
         by_word = {"EPOCH": "1", "CHAIN": "0" * 16, "HOST:PORT": "127.0.0.1:1", "FILE": "blocked/file", VALUE: "1"}

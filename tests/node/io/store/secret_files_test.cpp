@@ -100,7 +100,8 @@ TEST_CASE("without the passphrase, or with a wrong one: one line, nothing change
   check_message(message_of(directory.identity()), {"identity is sealed", "--passphrase-credential"});
   check_message(message_of(directory.ring(n.cluster)), {"ring is sealed"});
   for (const char* wrong : {"word", "words ", ""}) {
-    check_message(message_of(directory.unlock(wiped_phrase(wrong))), {"does not open", "identity", "right one"});
+    const char* const advice = std::string_view(wrong).ends_with(' ') ? "white space" : "right one";
+    check_message(message_of(directory.unlock(wiped_phrase(wrong))), {"does not open", "identity", advice});
     check_message(message_of(directory.unseal(wiped_phrase(wrong))), {"does not open"});
     CHECK(!directory.identity().has_value());  // a failed unlock leaves it locked
   }
