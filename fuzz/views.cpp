@@ -24,6 +24,7 @@ ViewPtr view_held_by(const sim::World& world, sim::World::Index node) {
 
 void order_views(sim::World& world) {
   std::vector<ViewMember> members;
+  members.reserve(world.size());
   for (sim::World::Index i = 0; i < world.size(); ++i)
     members.push_back(ViewMember::of(world.credential(i).credential));
   const ViewPtr first = first_view(kOrderedEraMin, 100'000, {}, members);

@@ -462,7 +462,7 @@ void EventJournal::end_batch(Batch batch, const Fallible<void>& of_items, bool h
   tried_ticket_ = batch.ticket;
   last_tried_number_ = batch.last_item;
   has_failed_ = !has_written_marks;
-  delay_reason_ = of_items ? std::move(batch.delay_reason) : of_items.error().message;
+  delay_reason_ = of_items ? batch.delay_reason : of_items.error().message;
   retry_at_ = SteadyClock::now() + kRetryPause;
   if (!of_items) unwritten_keys_.merge(batch.keys);
   if (has_written_marks) {

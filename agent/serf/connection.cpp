@@ -67,7 +67,7 @@ void Connection::serve() {
 void Connection::reply(const std::string& error, std::optional<Packed> body) {
   if (!body && has_reply_body_) body = pack_map({});
   has_replied_ = true;
-  send(seq_, error, body ? make_payload(std::move(body->bytes)) : nullptr);
+  send(seq_, error, body ? make_payload(body->bytes) : nullptr);
 }
 
 void Connection::send_record(std::uint64_t seq, const Payload& packed) { send(seq, "", packed); }

@@ -132,6 +132,7 @@ class Cache {
   // Ends early if a later hand-over has begun, because that one covers all keys again.
   asio::awaitable<void> hand_over(std::uint64_t number) {
     std::vector<std::string> keys;
+    keys.reserve(entries_.size());
     for (const auto& entry : entries_) keys.push_back(entry.first);
     while (!keys.empty() && number == latest_hand_over_) {
       const std::string key = keys.back();

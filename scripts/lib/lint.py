@@ -53,7 +53,7 @@ def fast_commands(paths: list[str]) -> list[list[str]]:
 
 def tidy_c(path: str) -> list[str]:
     # One check demands C11's optional functions such as snprintf_s, which glibc lacks.
-    config = "{Checks: '-clang-analyzer-security.insecureAPI.DeprecatedOrUnsafeBufferHandling'}"
+    config = "{Checks: 'clang-analyzer-*,-clang-analyzer-security.insecureAPI.DeprecatedOrUnsafeBufferHandling'}"
     return [lint_tidy.llvm_tool("clang-tidy"), "--quiet", f"--config={config}", "--warnings-as-errors=*", path, "--",
             "-std=c23", "-Iinclude", "-Wall", "-Wextra"]
 

@@ -29,6 +29,7 @@ std::size_t item_bytes(const Delivery& item) noexcept {
 
 std::vector<std::pair<EventKey, EventPosition>> ranges_of_record(const DeliveryRecord& record) {
   std::vector<std::pair<EventKey, EventPosition>> out;
+  out.reserve(record.packed.size());
   for (const EventRange& part : record.packed)
     out.push_back({{record.positions.front().origin, part.first}, part.last});
   if (!out.empty()) return out;
