@@ -52,7 +52,7 @@ class Host::OpenQuery {
   ~OpenQuery() {
     try {
       end(AnswerStatus::failed, {});
-    } catch (const std::exception&) {
+    } catch (const std::exception&) {  // NOLINT(bugprone-empty-catch)
       // Out of memory: the asker's timeout ends the query.
     }
   }
@@ -89,7 +89,7 @@ class Host::OpenCall {
       // Only the first `end` of a call has an effect.
       if (source_ && source_->is_skipped) end(CallEnding::not_sent, {});
       end(source_ && source_->is_dropped ? CallEnding::refused : CallEnding::failed, {});
-    } catch (const std::exception&) {
+    } catch (const std::exception&) {  // NOLINT(bugprone-empty-catch)
       // Out of memory: the caller's timeout ends the call.
     }
   }

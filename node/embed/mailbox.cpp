@@ -48,7 +48,7 @@ bool is_missed_notice(const Notice& notice) { return notice.type == NoticeKind::
 // A callback's argument, without what a review has removed from its source.
 template <class Other>
 const Other& as_reviewed(const Other& argument, const Delivery& /*source*/) {
-  return argument;
+  return argument;  // NOLINT(bugprone-return-const-ref-from-parameter): it is used within the same expression
 }
 
 StateUpdate as_reviewed(const StateUpdate& /*update*/, const Delivery& source) { return to_state_update(source); }

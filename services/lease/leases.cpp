@@ -372,6 +372,7 @@ void Leases::on_age(Scope& scope, const LeaseLeader& voter, Duration age) {
   if (scope.stated_ends.size() < previous_view_->quorum()) return;
   // Any quorum has an honest voter of the predecessor's last round, so the quorum with the earliest ends is enough.
   std::vector<Instant> sorted;
+  sorted.reserve(scope.stated_ends.size());
   for (const auto& stated : scope.stated_ends) sorted.push_back(stated.second);
   std::ranges::sort(sorted);
   scope.on_end_known(sorted[previous_view_->quorum() - 1]);

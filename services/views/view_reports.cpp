@@ -150,6 +150,7 @@ void fill_view_handler_input(const Report& event, const HandlerInput& out) {
   out.environment.push_back("QUORUMOR_PREVIOUS_LEADER=" + (news.before ? leader_of(*news.before)->name : ""));
   out.environment.emplace_back(news.is_leader ? "QUORUMOR_IS_LEADER=true" : "QUORUMOR_IS_LEADER=false");
   std::vector<const ViewMember*> members;
+  members.reserve(view.members.size());
   for (const ViewMember& member : view.members) members.push_back(&member);
   std::sort(members.begin(), members.end(), [](const ViewMember* a, const ViewMember* b) { return a->rank < b->rank; });
   for (const ViewMember* member : members) {

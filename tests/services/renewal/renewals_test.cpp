@@ -55,6 +55,7 @@ struct RenewalLab {
   }
   void renew_all(World::Index by) {
     std::vector<ByteVector> records;
+    records.reserve(world.size());
     for (World::Index i = 0; i < world.size(); ++i) records.push_back(renewal(i));
     give(by, records);
   }
