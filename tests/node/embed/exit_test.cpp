@@ -14,8 +14,8 @@ TEST_CASE("exit closes the nodes that are open, also from a callback") {
     const pid_t child = ::fork();
     if (child == 0) {
       // NOLINTBEGIN(concurrency-mt-unsafe)
-      static Node* const exiting =
-          Embedded().start_first({.on_event = [](const UserEvent&) { std::exit(0); }}).release();
+      static Embedded cluster;
+      static Node* const exiting = cluster.start_first({.on_event = [](const UserEvent&) { std::exit(0); }}).release();
       ::setenv("TMPDIR", folder.path().c_str(), 1);
       static Node* const open[] = {start_joined("exit").release(), start_joined("exit").release()};
       open[1]->send("n1", "m", "");
@@ -25,8 +25,12 @@ TEST_CASE("exit closes the nodes that are open, also from a callback") {
                                   }})
           .release()
           ->begin_query("q", "", {.timeout = 1h}, [](const auto& /*answers*/) { ::_exit(2); });
-      if (from_callback) exiting->broadcast("e", "");
-      std::exit(0);
+      if (!from_callback) std::exit(0);
+      try {
+        exiting->broadcast("e", "");
+      } catch (const Error&) {  // NOLINT(bugprone-empty-catch): `exit` may close the node before this call returns
+      }
+      while (true) ::pause();  // a second `exit` would end the process before the first has closed the nodes
       // NOLINTEND(concurrency-mt-unsafe)
     }
     int status = -1;
