@@ -74,7 +74,7 @@ class FolderTest(unittest.TestCase):
 class CampaignTest(FolderTest):
     def setUp(self):
         super().setUp()
-        for path in ("docs/figures", "build/fuzz/fuzz", "fuzz", "wire"):
+        for path in ("build/fuzz/fuzz", "fuzz", "wire"):
             os.makedirs(path)
         for path in ("fuzz/b.cpp", "wire/frame.h", "wire/decode.cpp"):
             write(path, "int x;")
@@ -98,10 +98,11 @@ class CampaignTest(FolderTest):
         for target in "ab":
             run(Campaign(target, PART, None, "v"))
         write("wire/decode.cpp", "// A comment.\nint  x;")
-        self.assertEqual(fuzz_campaign.record_unchanged("ab"), ["a", "b"])
+        self.assertEqual(fuzz_campaign.unchanged_targets("ab"), ["a", "b"])
         write("wire/decode.cpp", "int y;")
-        rows = summary(read_points(), "abc", fuzz_campaign.record_unchanged("ab"))[1]
+        rows = summary(read_points(), "abc", fuzz_campaign.unchanged_targets("ab"))[1]
         self.assertEqual([row[-1] for row in rows], ["changed", "unchanged", None])
+        self.assertRegex(fuzz_campaign.report("ab"), r"\na +0\.0 +9 +11 +0 +v +changed\n")
         for target in "ab":
             run(Campaign(target, PART, None, "v"))
         self.assertEqual((order(), seconds_of(read_points(), "a")), ("aba", read_points()[-1]["cpu"]))
@@ -125,7 +126,7 @@ class CampaignTest(FolderTest):
         install(a=CRASH)
         self.assertEqual(run(Campaign("ab", 100, 20 * PART, "v")), 1)
         self.assertEqual(order().count("a"), 2)
-        self.assertEqual(summary(read_points(), "ab", "a")[1][0], ["`a`", 0, 0, 11, 1, "v", "unchanged"])
+        self.assertEqual(summary(read_points(), "ab", "a")[1][0], ["a", 0, 0, 11, 1, "v", "unchanged"])
 
     def test_a_finding_that_recurs_and_a_bare_failure_count(self):
         install(a=CRASH, b="exit 3")

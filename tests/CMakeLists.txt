@@ -106,7 +106,6 @@ set(sim $<TARGET_FILE:quorumor-sim>)
 set(scripts ${PROJECT_SOURCE_DIR}/scripts/lib)
 add_dependencies(unit_tests committee_table quorumor-sim)
 quorumor_command_test(sim_cli COMPUTES LABELS slow COMMAND sim/cli_test.py ${sim})
-quorumor_command_test(sim_attack_book COMPUTES COMMAND ${scripts}/attacks.py check ${sim})
 quorumor_command_test(sim_swarm_small COMPUTES LABELS slow COMMAND ${sim} swarm --seeds 6)
 
 function(quorumor_sim_test name)
@@ -121,7 +120,8 @@ quorumor_program(example_cache_test COLD SOURCES ${PROJECT_SOURCE_DIR}/examples/
   FIRST ${cluster_libraries})
 add_dependencies(products example_cache_test)
 quorumor_sim_test(cache_example COMMAND sim/cache_example.py $<TARGET_FILE:example_cache_test>)
-# A sample of scripts/siege. Without the defense, it must find members that are wrongly declared dead.
+# A sample of scripts/siege, which also fails if a behaviour has no scenario in sim/scenarios/attacks.
+# Without the defense, it must find members that are wrongly declared dead.
 foreach(protocol quorumor swim+lifeguard)
   quorumor_sim_test(siege_${protocol} COMMAND ${scripts}/siege.py ${sim} --members 30 --periods 2600 --seconds 20
     --protocol ${protocol} --anew --results ${CMAKE_CURRENT_BINARY_DIR}/siege-${protocol}.json victim-accuser)

@@ -11,7 +11,6 @@ import re
 import subprocess
 import sys
 
-import figures
 import fuzz_campaign
 import fuzz_runs
 import fuzz_sources
@@ -48,9 +47,7 @@ def campaign(names, options, version, digests):
     known = fuzz_runs.targets()
     budget = None if options.minutes is None else 60 * options.minutes
     code = drive(fuzz_campaign.Campaign(names, fuzz_campaign.aim_of(known), budget, version, digests), options.jobs)
-    total = fuzz_campaign.summary(fuzz_campaign.read_points(), known, fuzz_campaign.record_unchanged(known))[2]
-    figures.write_tables()
-    print(f"\n{total} The table is in docs/reference/results.md.")
+    print("\n" + fuzz_campaign.report(known))
     return code
 
 
@@ -78,7 +75,7 @@ def read_arguments():
                         help="do not fuzz: add what was found to the committed corpora")
     parser.add_argument("--seeds", action="store_true", help="do not fuzz: write the committed seeds again")
     parser.add_argument("--changed", action="store_true",
-                        help="do not fuzz: record and list the targets whose present code has had no campaign")
+                        help="do not fuzz: list the targets whose present code has had no campaign")
     parser.add_argument("--packaged-capnp", action="store_true",
                         help="use the build of the sanitized tests, which has instruments only in the rooms of the wire's "
                              "decoders, and none in Cap'n Proto: quicker, and sees less")
@@ -103,8 +100,7 @@ def main():
     if options.packaged_capnp and options.engine != "libfuzzer":
         fail("--packaged-capnp goes with libFuzzer only", 2)
     if options.changed:
-        unchanged = fuzz_campaign.record_unchanged(known)
-        figures.write_tables()
+        unchanged = fuzz_campaign.unchanged_targets(known)
         sys.stdout.write("".join(f"{target}\n" for target in options.target or known if target not in unchanged))
         return 0
     if options.seeds:

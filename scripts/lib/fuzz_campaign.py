@@ -1,6 +1,6 @@
 """`scripts/fuzz --campaign`: hours of fuzzing in parts, over many calls, machines and checkouts.
 
-docs/figures/fuzzing.json has a point for each part that ran. Only a target's time on its present code and after its
+fuzz/campaign.json has a point for each part that ran. Only a target's time on its present code and after its
 last finding counts. The targets share the time by how many new edges each still finds.
 """
 import json
@@ -11,7 +11,7 @@ import time
 import fuzz_sources
 from fuzz_runs import FOLDER, Run
 
-RESULTS = "docs/figures/fuzzing.json"
+RESULTS = "fuzz/campaign.json"
 AIM_HOURS = 4  # for all targets together
 # A target's parts grow from the first length to the second. Each replays the corpus, so shorter ones would waste time.
 FIRST_PART_SECONDS, PART_SECONDS = 60, 900
@@ -47,13 +47,13 @@ def seconds_of(points, target):
 
 
 def summary(points, known, unchanged=()):
-    """The header and the rows of the table in docs/reference/results.md, and the sentence below the table."""
+    """The header and the rows of the campaign's table, and the sentence below the table."""
     rows = []
     for target in known:
         parts = [point for point in points if point["target"] == target]
         last = next((point for point in reversed(parts) if point["line"]), {})  # a part may end before its first line
         code = ("unchanged" if target in unchanged else "changed") if parts else None
-        rows.append([f"`{target}`", round(seconds_of(points, target) / 60, 1),
+        rows.append([target, round(seconds_of(points, target) / 60, 1),
                      sum(point["runs"] for point in counted(points, target)), last.get("edges"),
                      sum(point["findings"] for point in parts), last.get("version"), code])
     hours = {target: seconds_of(points, target) / 3600 for target in known}
@@ -71,22 +71,24 @@ def read_points():
         return []
 
 
-def write_points(points, unchanged=()):
+def write_points(points):
     with open(f"{RESULTS}.new", "w", encoding="utf-8") as file:
         lines = ",\n  ".join(json.dumps(point, sort_keys=True) for point in points)
-        file.write('{"command": "scripts/fuzz --campaign", "unchanged": %s, "points": [\n  %s\n]}\n'
-                   % (json.dumps(unchanged), lines))
+        file.write('{"points": [\n  %s\n]}\n' % lines)
     os.replace(f"{RESULTS}.new", RESULTS)
 
 
-def record_unchanged(known):
-    """Records and returns the targets whose last part ran on their present code. The results page shows this record, so
-    that a change of code does not make the check of the generated pages fail."""
-    points = read_points()
-    last_code = {point["target"]: point.get("code") for point in points}
-    unchanged = [target for target, code in fuzz_sources.digests(known).items() if last_code.get(target) == code]
-    write_points(points, unchanged)
-    return unchanged
+def unchanged_targets(known):
+    """The targets whose last part ran on their present code."""
+    last_code = {point["target"]: point.get("code") for point in read_points()}
+    return [target for target, code in fuzz_sources.digests(known).items() if last_code.get(target) == code]
+
+
+def report(known):
+    """The campaign's table and its total, for a terminal."""
+    header, rows, total = summary(read_points(), known, unchanged_targets(known))
+    lines = ["".join(f"{'-' if cell is None else cell:<15}" for cell in row).rstrip() for row in [header, *rows]]
+    return "\n".join([*lines, "", total])
 
 
 class Campaign:

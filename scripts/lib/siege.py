@@ -176,7 +176,7 @@ def main():
     parser.add_argument("--jobs", type=int, default=os.cpu_count(), help="runs at once; each takes up to 5 GB")
     parser.add_argument("--anew", action="store_true", help="forget what was run before")
     parser.add_argument("--protocol", choices=["quorumor", "swim+lifeguard"], default="quorumor")
-    parser.add_argument("--results", default=os.path.join(ROOT, "docs", "figures", "siege.json"), help="where results are kept")
+    parser.add_argument("--results", default=os.path.join(ROOT, "build", "siege.json"), help="where results are kept")
     if sys.argv[1:] == ["--help"]:
         sys.argv.insert(1, "")
     given = parser.parse_intermixed_args()  # attacks may follow the options

@@ -192,7 +192,6 @@ quorumor_e2e(stolen_member COST 80)
 quorumor_e2e(no_settings COST 140)
 quorumor_e2e(year COST 150)
 quorumor_command_test(docs_reference LABELS e2e main COMMAND ${scripts}/reference.py check $<TARGET_FILE_DIR:quorumor>)
-quorumor_command_test(docs_results LABELS e2e main COMMAND ${scripts}/figures.py check)
 
 # The helpers of these tests and of scripts/compare
 quorumor_command_test(e2e_networks LABELS e2e COMMAND ${run} networks_test)

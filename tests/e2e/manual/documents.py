@@ -45,7 +45,7 @@ ALONE = ["README.md", *guides("getting-started", "sites", "leader", "incident"),
 AT_FIVE = [*guides("access", "deploy", "members", "keys", "data", "events", "monitoring", "troubleshooting",
                    "health", "upgrade"), "docs/reference/templates.md", "docs/reference/http-api.md"]
 # These build fuzzers or run long simulations, which have tests of their own.
-NOT_RUN = ["docs/development/fuzzing.md", "fuzz/README.md", "docs/reference/attacks.md"]
+NOT_RUN = ["docs/development/fuzzing.md", "fuzz/README.md", "docs/reference/results.md"]
 # For developers of one folder. They are checked like the manual, but are not part of it.
 FOLDER_PAGES = ["fuzz/README.md", "scripts/README.md", "services/README.md", "sim/README.md", "crypto/README.md",
                 "wire/README.md", "membership/README.md", "defense/README.md", "node/README.md"]
