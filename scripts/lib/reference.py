@@ -5,6 +5,7 @@
 
 Both fail if a command, option, setting, route, metric, notice or scenario key has no description.
 """
+import collections
 import contextlib
 import difflib
 import http.client
@@ -17,6 +18,7 @@ import tempfile
 import time
 from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
+from typing import NamedTuple
 
 sys.dont_write_bytecode = True  # a test runs this file
 
@@ -24,6 +26,8 @@ from reference_notices import NOTICES  # noqa: E402
 
 ROOT = Path(__file__).resolve().parents[2]
 Row = Sequence[str]
+COMMON_USES_MIN = 5  # of commands that have an option, for it to be described only once
+BORROWED_OPTIONS_MIN = 6  # of options that a command shares with an earlier one, for it to refer to that one
 
 
 def page(title: str, source: str, parts: Iterable[str]) -> str:
@@ -63,68 +67,124 @@ def entries(lines: str) -> list[tuple[str, str]]:
     return found
 
 
+class Argument(NamedTuple):
+    name: str
+    form: str
+    description: str
+
+    def row(self) -> Row:
+        return [f"`{self.form}`", self.description]
+
+
+def argument(form: str, text: str) -> Argument:
+    """Reads CLI11's `--ttl TEXT=60s` or `--dir TEXT REQUIRED (Env:X)`, and adds those constraints to the text."""
+    name, *rest = form.split()
+    if not text:
+        sys.exit(f"reference.py: {name} has no description; add one in the source")
+    notes = []
+    choices = found[1].split(",") if (found := re.search(r":\{(.*?)\}", form)) else []
+    if not set(choices) <= set(re.findall(r"[\w-]+", text)):
+        notes.append("One of " + ", ".join(f"`{choice}`" for choice in choices))
+    if (limits := re.search(r" in \[(\S+) - (\S+)\]", form)) and f"{limits[1]} to {limits[2]}" not in text:
+        notes.append(f"From {limits[1]} to {limits[2]}")
+    if default := re.search(r"(?:TEXT|INT|FLOAT|\}|\])=(\S+)", form):
+        notes.append(f"Default: `{default[1]}`")
+    if "REQUIRED" in form and name.startswith("-"):  # the usage line shows that for a positional argument
+        variable = re.search(r"Env:(\w+)", form)
+        notes.append(f"**Required**, unless `{variable[1]}` is set" if variable else "**Required**")
+    value = " VALUE" if name.startswith("-") and rest and rest[0] not in ("Excludes:", "Needs:") else ""
+    return Argument(name, name + value, ". ".join([text, *notes]))
+
+
 class Help:
-    """The --help of one command: its summary, its lists by heading, and the text below them."""
+    """The --help of one command: its summary, its arguments, its groups of subcommands, and the text below them."""
 
     def __init__(self, program: Path, words: Row) -> None:
         self.name = " ".join([program.name, *words])
+        self.anchor = "#" + self.name.replace(" ", "-")
         head, *blocks = output(program, *words, "--help").strip().split("\n\n")
         self.summary, _, usage = head.partition("Usage: ")
+        if not self.summary.strip():
+            sys.exit(f"reference.py: `{self.name}` has no description; add one in the source")
         self.usage = re.sub(r"^.*?(?=\[OPTIONS\])", self.name + " ", usage)
-        self.lists: dict[str, list[tuple[str, str]]] = {}
+        self.groups: dict[str, list[tuple[str, str]]] = {}
         self.footer = ""
         for block in blocks:
             heading, _, body = block.partition(":\n")
             if not re.fullmatch("[A-Z][a-z ,]+", heading) or not body or body.startswith("  " + program.name):
                 self.footer += block + "\n"
             else:
-                self.lists[heading] = entries(body)
-        self.groups = {h: rows for h, rows in self.lists.items() if h not in ("Options", "Positionals")}
+                self.groups[heading] = entries(body)
+        listed = self.groups.pop("Positionals", []) + self.groups.pop("Options", [])
+        self.arguments = [argument(form, text) for form, text in listed if "--help" not in form and not self.groups]
 
 
-def argument_row(form: str, text: str) -> Row:
-    """Turns CLI11's `--ttl TEXT=60s` or `--dir TEXT REQUIRED (Env:X)` into a name, its constraints and its text."""
-    notes = []
-    if choices := re.search(r":\{(.*?)\}", form):
-        notes.append(", ".join(f"`{choice}`" for choice in choices[1].split(",")))
-    if limits := re.search(r" in \[(\S+) - (\S+)\]", form):
-        notes.append(f"{limits[1]} to {limits[2]}")
-    if default := re.search(r"(?:TEXT|INT|FLOAT|\}|\])=(\S+)", form):
-        notes.append(f"default `{default[1]}`")
-    if "REQUIRED" in form:
-        variable = re.search(r"Env:(\w+)", form)
-        notes.append(f"required, or set `{variable[1]}`" if variable else "required")
-    name, *rest = form.split()
-    value = " VALUE" if name.startswith("-") and rest and rest[0] not in ("Excludes:", "Needs:") else ""
-    return [f"`{name}{value}`", "; ".join(notes), text]
-
-
-def command_sections(program: Path, words: Row = (), parent_footer: str = "") -> Iterator[str]:
-    about = Help(program, words)
-    yield f"{'###' if words else '##'} {about.name}"
-    if not about.summary.strip():
-        sys.exit(f"reference.py: `{about.name}` has no description; add one in the source")
-    yield sentence(about.summary.strip().removeprefix(program.name + ": "))
-    arguments = [argument_row(form, text) for heading in ("Positionals", "Options")
-                 for form, text in about.lists.get(heading, []) if "--help" not in form]
-    if arguments and not about.groups:
-        yield f"`{about.usage}`"
-        yield table(["Argument", "Values", "Description"], arguments)
-    for heading, rows in about.groups.items():
-        anchor = about.name.replace(" ", "-")
-        yield table([heading, "Description"], [[f"[`{name}`](#{anchor}-{name})", text] for name, text in rows])
-    if about.footer and about.footer != parent_footer:
-        yield f"```text\n{about.footer}```"
-    for rows in about.groups.values():
+def all_commands(program: Path, words: Row = (), parent_footer: str = "") -> Iterator[Help]:
+    command = Help(program, words)
+    footer = command.footer
+    if footer == parent_footer:  # a subcommand without a footer inherits that of its parent
+        command.footer = ""
+    yield command
+    for rows in command.groups.values():
         for name, _ in rows:
-            yield from command_sections(program, [*words, name], about.footer)
+            yield from all_commands(program, [*words, name], footer)
+
+
+def common_options(commands: Sequence[Help]) -> list[Argument]:
+    """The options that many commands share. If a name has several meanings, only the most frequent one is common."""
+    uses = collections.Counter(given for command in commands for given in command.arguments)
+    by_name: dict[str, Argument] = {}
+    for option, count in uses.most_common():
+        if count >= COMMON_USES_MIN and option.name.startswith("-"):
+            by_name.setdefault(option.name, option)
+    return list(by_name.values())
+
+
+def names_of(options: Iterable[Argument]) -> str:
+    return ", ".join(f"`{option.name}`" for option in options)
+
+
+def argument_parts(command: Help, common: Sequence[Argument], earlier: Sequence[Help]) -> Iterator[str]:
+    """Describes the command's own arguments, and names those that are described elsewhere."""
+    own = [given for given in command.arguments if given not in common]
+    references = []
+    for other in earlier:
+        borrowed = [given for given in own if given in other.arguments and given.name.startswith("-")]
+        if len(borrowed) >= BORROWED_OPTIONS_MIN:
+            references.append(f"Options shared with [`{other.name}`]({other.anchor}): {names_of(borrowed)}.")
+            own = [given for given in own if given not in borrowed]
+    if shared := [given for given in command.arguments if given in common]:
+        references.append(f"[Common options](#common-options): {names_of(shared)}.")
+    if any(not given.name.startswith("-") for given in command.arguments):
+        yield f"`{command.usage}`"
+    if own:
+        yield table(["Argument", "Description"], [given.row() for given in own])
+    yield from references
+
+
+def command_sections(commands: Sequence[Help], common: Sequence[Argument]) -> Iterator[str]:
+    """`commands` are those of one program, which comes first."""
+    for index, command in enumerate(commands):
+        yield f"{'###' if index else '##'} {command.name}"
+        yield sentence(command.summary.strip().removeprefix(commands[0].name + ": "))
+        yield from argument_parts(command, common, commands[:index])
+        for heading, rows in command.groups.items():
+            links = [[f"[`{name}`]({command.anchor}-{name})", text] for name, text in rows]
+            yield table([heading, "Description"], links)
+        if command.footer:
+            yield f"```text\n{command.footer}```"
 
 
 def commands(programs: Path) -> str:
+    of_agent, of_simulator = (list(all_commands(programs / name)) for name in ("quorumor", "quorumor-sim"))
+    common = common_options(of_agent)
     return page("Commands", "--help", [
         "Every command of [`quorumor`](#quorumor) and [`quorumor-sim`](#quorumor-sim). A value in parentheses is the "
         "default.",
-        *command_sections(programs / "quorumor"), *command_sections(programs / "quorumor-sim")])
+        "## Common options",
+        "Many commands share these options. Each command's section names the ones that it takes.",
+        table(["Option", "Description"], [option.row() for option in common]),
+        *command_sections(of_agent, common), *command_sections(of_simulator, [])])
 
 
 # --- configuration ---
@@ -260,15 +320,19 @@ def metrics(node: Path) -> str:
         rows = []
         for name, about in re.findall(rf"(?m)^# HELP (\w+) ?(.*)\n# TYPE \1 {kind}$", text):
             labels = re.findall(rf'(?m)^{name}\{{(\w+)="(.*?)"', text)
-            values = f"`{labels[0][0]}`: " + ", ".join(value for _, value in labels) if labels else ""
-            rows.append([f"`{name}`", values, about])
-        parts += [f"## {kind.capitalize()}s", table(["Metric", "Label", "Description"], rows)]
+            if labels and about:
+                about += f" The label `{labels[0][0]}` is one of " + ", ".join(value for _, value in labels) + "."
+            rows.append([f"`{name}`", about])
+        parts += [f"## {kind.capitalize()}s", table(["Metric", "Description"], rows)]
     if unlisted := set(re.findall(r"(?m)^\w+", text)) - set(re.findall(r"`(\w+)`", "".join(parts))):
         sys.exit(f"reference.py: these metrics have no help text or an unknown type: {sorted(unlisted)}")
     return page("Metrics", "a running agent", parts)
 
 
 # --- scenarios ---
+
+SWITCH_NOTE = " With false, [expect_undefended] applies."
+
 
 def scenarios(programs: Path) -> str:
     simulator = programs / "quorumor-sim"
@@ -279,6 +343,8 @@ def scenarios(programs: Path) -> str:
         title, *lines = block.split("\n")
         keys = re.findall(r"(?m)^  ([a-z0-9_]+) +(.*?)\. ?(.*)$", block)
         rows = [[f"`{name}`", takes, text] for name, takes, text in keys]
+        switches = [[name, text.removesuffix(SWITCH_NOTE)] for name, _, text in rows if text.endswith(SWITCH_NOTE)]
+        rows = [row for row in rows if not row[-1].endswith(SWITCH_NOTE)]
         if title.startswith("[config]"):
             parts += ["## `[config]`", "These [settings](configuration.md) apply to every node: "
                       + ", ".join(row[0] for row in rows) + ". Keymasters rotate by themselves only if "
@@ -289,6 +355,9 @@ def scenarios(programs: Path) -> str:
         elif lines:
             parts += [f"## `{title}`" if title.startswith("[") else "## Top level",
                       table(["Key", "Type", "Description"], rows)]
+        if switches:
+            parts += ["### Switch off one defense", "Each of these keys is true or false. If one is false, "
+                      "`[expect_undefended]` applies to the run.", table(["Key", "Description"], switches)]
     for heading, text in zip(("Behaviours of lying members", "Behaviours of outsiders"),
                              output(simulator, "list", "--behaviours").split("\nOutsiders"), strict=True):
         found = re.findall(r"(?m)^([a-z-]+)\n    (.*)\n    Against it: .*\n(?:    Takes (.*)\.)?", text)
