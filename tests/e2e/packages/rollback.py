@@ -3,6 +3,10 @@
 
     rollback.py OLD_QUORUMOR NEW_QUORUMOR
 
+Each node takes the documented step: its handlers finish, its agent stops, and its file `pending` is deleted. The old
+release must then read every other file, and handle every event. The cluster has too few revocations to need the step
+for `verdicts`.
+
 The layout is that of upgrade.py. scripts/upgrade-test builds both programs and runs this."""
 import json
 import os
@@ -71,9 +75,13 @@ def switch(c, name, program):
     """The node gets no seed, so it finds the others only in its stored member list."""
     step(f"{name} {'goes back' if program == c.old else 'is upgraded again'}")
     before = remembered(c, name)
-    c.stop(name)
+    c.stop(name)  # this first waits for the handlers
     c.end_lead(name)
+    if program == c.old:
+        Path(c.path(f"{name}/pending")).unlink(missing_ok=True)
     c.begin(name, program, seeds=[])
+    with c.traffic.paused():  # the node handles the events of its absence too
+        pass
     assert remembered(c, name) == before, (before, remembered(c, name))
     set_aside = [file.name for file in Path(c.path(name)).iterdir() if file.suffix in (".damaged", ".later")]
     assert not set_aside and "damaged" not in c.log(name), (set_aside, c.log(name))
