@@ -110,7 +110,7 @@ def scenario_text(trial: Trial) -> str:
                                        ("[cluster]", cluster), ("[check]", {"liveness": False})]
     if trial.layout == "fleet":
         cluster["relays"] = SERVERS
-        if trial.members > 100:  # as docs/guide/devices.md says for a large fleet with the preset `lan`
+        if trial.members > 100:  # as docs/guide/sites.md says for a large fleet with the preset `lan`
             tables.append(("[config]", {"relay_bandwidth": 100_000_000}))
         first_hidden = SERVERS + (0 if trial.behaviour in AS_HIDDEN else trial.liars)
         tables.append(("[[nat]]", {"who": member_range(first_hidden, trial.members - first_hidden), "kind": "mixed"}))

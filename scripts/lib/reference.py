@@ -298,7 +298,7 @@ def http_api(node: Path) -> str:
         table(["Route", "Description"], [[f"`{method} {path}`", text] for method, path, text in routes]),
         "## Response fields",
         "Fields ending in `_ms` are durations in milliseconds. Most counters in the status are also "
-        "[metrics](metrics.md) of the same name. [Concepts](../guide/concepts.md) explains the terms.",
+        "[metrics](metrics.md) of the same name. [Concepts](../guide/getting-started.md#concepts) explains the terms.",
         table(["Route", "Fields"], [[f"`{path}`", fields(shape)] for path, shape in shapes.items()]),
         "The status has these further fields while there is something to report: "
         "[`invitations`](../protocol/identity.md#invitations), "

@@ -76,6 +76,7 @@ class Fleet:
         for machine in self.members():
             until(machine, "quorumor wait --members 5 && quorumor check")
             machine.run_until_shown(self.page.check)
+            wait(machine.knows_the_servers, 120)
 
     def deploy(self):
         *self.durable, self.web, offline = map(self.install, ("k1", "k2", "k3", "k4", "web-1", "offline"))

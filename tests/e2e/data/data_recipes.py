@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The handlers of docs/recipes, through a lying member, an absence, a late joiner and a replacement.
+"""The guide's longer handlers, through a lying member, an absence, a late joiner and a replacement.
 
     data_recipes.py PATH_TO_QUORUMOR
 """
@@ -11,7 +11,7 @@ import time
 import unittest
 
 from agents import TOLERATE_STALLS, end_well_on_signals, wait
-from documents import blocks
+from documents import saved
 from view_cluster import ViewCluster
 
 PROGRAM = os.path.abspath(sys.argv.pop(1))
@@ -21,10 +21,9 @@ FIRST = ["n1", "n2", "n3", "n4"]
 class RecipeCluster(ViewCluster):
     """Four members with the handler of a recipe. The folder NAME.srv stands for /srv."""
 
-    def __init__(self, page):
+    def __init__(self, handler):
         super().__init__(PROGRAM)
-        self.handler = next(block.text for block in blocks(page) if block.language == "toml")
-        self.handler = self.handler.replace("k1 k2 k3", "n4 n1 n3").replace("quorumor call", f"{PROGRAM} call")
+        self.handler = handler.replace("k1 k2 k3", "n4 n1 n3").replace("quorumor call", f"{PROGRAM} call")
         for name in FIRST:
             self.admit(name, *([] if name == "n2" else ["--role", "keymaster", "--role", "ops"]))
             self.begin(name, *(["--bootstrap"] if name == "n1" else ["--join", self.address("n1")]))
@@ -71,13 +70,13 @@ class RecipeCluster(ViewCluster):
 
 
 class Recipes(unittest.TestCase):
-    def cluster(self, page):
-        cluster = RecipeCluster(page)
+    def cluster(self, page, file):
+        cluster = RecipeCluster(saved(page, file))
         self.addCleanup(cluster.close)
         return cluster
 
     def test_deploy(self):
-        cluster = self.cluster("docs/recipes/deploy.md")
+        cluster = self.cluster("access", "deploy.toml")
 
         def sign(payload, signers):
             for name in signers:
@@ -111,7 +110,7 @@ class Recipes(unittest.TestCase):
         expect_results("n3: 9 v3 ok", "n4: 9 v3 failed")
 
     def test_fleet_config(self):
-        cluster = self.cluster("docs/recipes/fleet-config.md")
+        cluster = self.cluster("events", "config.toml")
         servers, ttl = ["n1", "n3", "n4"], 10
 
         def publish(serial, signers=("n1", "n3")):
@@ -145,7 +144,7 @@ class Recipes(unittest.TestCase):
         expect(content, ["late"])
 
     def test_shared_file(self):
-        cluster = self.cluster("docs/recipes/shared-file.md")
+        cluster = self.cluster("events", "shared-file.toml")
 
         def publish(name, content, key="file/app.conf"):
             pathlib.Path(cluster.path("app.conf")).write_bytes(content)

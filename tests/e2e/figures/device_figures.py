@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures an idle device's traffic and disk writes, with the settings of docs/guide/devices.md.
+"""Measures an idle device's traffic and disk writes, with the settings of docs/guide/sites.md.
 
     device_figures.py PATH_TO_QUORUMOR [SECONDS]
 

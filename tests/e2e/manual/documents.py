@@ -11,7 +11,8 @@ Each user page is run as one shell script in an empty directory. The rules:
 * `<!-- not run: REASON -->` before an `sh` block: it is not run. Its commands are still checked, as are all commands in
   units and in the running text of every page: the program, its subcommand and each option exist.
 * docs/guide/recovery.md is run by runbook.py, section by section. So are blocks whose REASON names that script.
-* A page in docs/recipes/ needs no entry here. Unless it is in ALONE, it runs at a cluster of five (see `five`).
+* A page in ALONE starts its own agents. A page in AT_FIVE runs at a cluster of five (see `five`), whose first node
+  also stands for the packaged service.
 
 After a block that starts agents (`&`) the test waits until these see one another. Other background commands are not
 waited for, and end with the page. Addresses are exchanged for free ports on loopback. Links, and paths named in
@@ -40,10 +41,10 @@ def guides(*names):
 
 
 RUNBOOK = "docs/guide/recovery.md"
-ALONE = ["README.md", *guides("getting-started", "sites", "leader", "incident"), "docs/reference/agent.md",
-         "docs/development/simulator.md", "sim/README.md"]
-AT_FIVE = [*guides("access", "deploy", "members", "keys", "data", "events", "monitoring", "troubleshooting",
-                   "health", "upgrade"), "docs/reference/templates.md", "docs/reference/http-api.md"]
+ALONE = ["README.md", *guides("sites", "leader"), "docs/reference/agent.md", "docs/development/simulator.md",
+         "sim/README.md"]
+AT_FIVE = [*guides("access", "deploy", "members", "keys", "events", "monitoring", "health", "install"),
+           "docs/reference/templates.md", "docs/reference/http-api.md"]
 # These build fuzzers or run long simulations, which have tests of their own.
 NOT_RUN = ["docs/development/fuzzing.md", "fuzz/README.md", "docs/reference/results.md"]
 # For developers of one folder. They are checked like the manual, but are not part of it.
@@ -122,6 +123,12 @@ def procedure(page, section):
     return command_lines("".join(b.text for b in blocks(*guides(page)) if b.section == section and b.language == "sh"))
 
 
+def saved(page, file):
+    """The block that a guide saves as this file."""
+    found, = (b.text for b in blocks(*guides(page)) if b.kind == "saved as" and b.about == file)
+    return found
+
+
 def words_without_shell(command):
     """The words of a command, with a redirected file in place of the `-` that stands for it."""
     return shlex.split(re.sub(r" -( .*)? [<>] (\S+)$", r" \2\1", command))
@@ -176,7 +183,8 @@ def run_page(test, page, directory):
         if b.kind == "saved as":
             script.append(f"cat > {shlex.quote(b.about)} <<'END OF FILE'\n{b.text}END OF FILE\n")
             continue
-        script.append(f"exec > {out}/{b.line} 2>&1\n{ports.fill(b.text)}")
+        text = re.sub(r"sudo -u quorumor (.*)/var/lib/quorumor", r"\1NODEDIR", b.text)
+        script.append(f"exec > {out}/{b.line} 2>&1\n{ports.fill(text)}")
         if re.search(r"quorumor agent .*&\s*(#.*)?$", b.text.replace("\\\n", ""), re.M):
             script.append("settle $(jobs -r | grep -c 'quorumor agent ')\n")
     environment = dict(os.environ, PATH=os.path.dirname(PROGRAM) + ":" + os.environ["PATH"], LC_ALL="C.UTF-8",
@@ -241,7 +249,7 @@ def commands(page):
         if b.language in ("sh", "ini"):
             for offset, line in enumerate(b.text.splitlines(), 1):
                 for part in re.split(r"\s(?:&&|\||&|>)(?=\s|$)", re.sub(r"\s#.*|^#.*", "", line)):
-                    yield b.line + offset, re.sub(r"^(?:sudo |ExecStart(?:Pre)?=)", "", part.strip())
+                    yield b.line + offset, re.sub(r"^(?:sudo (?:-u quorumor )?|ExecStart(?:Pre)?=)", "", part.strip())
     plain = re.sub(r"^```.*?^```", lambda m: "\n" * m.group(0).count("\n"), text, flags=re.M | re.S)
     for found in re.finditer(r"`([^`]+)`", plain):
         yield plain.count("\n", 0, found.start()) + 1, re.split(r" \|", found.group(1))[0]
@@ -250,12 +258,6 @@ def commands(page):
 def pages():
     found = glob.glob("*.md", root_dir=ROOT) + glob.glob("docs/**/*.md", root_dir=ROOT, recursive=True)
     return sorted(found + ["model/README.md"] + FOLDER_PAGES)
-
-
-def recipes():
-    """Those that have commands to run, and start no cluster of their own."""
-    return [p for p in pages() if p.startswith("docs/recipes/") and p not in ALONE
-            and any(b.kind == "run" for b in blocks(p))]
 
 
 def prose(page):
@@ -291,7 +293,7 @@ class Documents(unittest.TestCase):
 
     def test_pages_that_need_a_cluster(self):
         # All clusters form first, so that they wait for their crashed members at the same time.
-        places = {page: self.five() for page in AT_FIVE + recipes()}
+        places = {page: self.five() for page in AT_FIVE}
         for page, place in places.items():
             with self.subTest(page):
                 wait(lambda: place.states("n1")["n5"]["state"] == "dead", 30)
@@ -301,7 +303,7 @@ class Documents(unittest.TestCase):
             place.close()
 
     def test_every_page_with_commands_is_run(self):
-        covered = ALONE + AT_FIVE + recipes() + NOT_RUN + [RUNBOOK, "docs/guide/serf.md", "model/README.md"]
+        covered = ALONE + AT_FIVE + NOT_RUN + [RUNBOOK, "docs/guide/serf.md", "model/README.md"]
         self.assertEqual([p for p in pages() if p not in covered and any(b.kind == "run" for b in blocks(p))], [])
 
     def test_configuration_examples_are_valid(self):

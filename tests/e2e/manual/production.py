@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Runs the section "Run under systemd" of docs/guide/deploy.md, with a network namespace and a shell for each machine.
+"""Runs docs/guide/deploy.md, with a network namespace and a shell for each machine.
 
     production.py PATH_TO_QUORUMOR
 
 The test does what the page leaves to the reader: it copies files, presses Ctrl-C, and repeats steps for further
-machines. Then the fleet loses a durable machine, and an invited machine loses its disk.
+machines. Then the fleet loses a server, and an invited machine loses its disk.
 
 systemd does not run here, and there is only one user. `systemctl` starts the unit's ExecStart without the sandbox, and
 each machine has its /etc, /srv and /var in a directory of its own. tests/packages/systemd.py runs the same steps from
@@ -18,7 +18,7 @@ from agents import end_well_on_signals, wait
 from documents import PRELUDE, blocks, read, same
 from three_hosts import Host, hosts_named
 
-SECTION = "Run under systemd"
+PAGE = "docs/guide/deploy.md"
 SYSTEMCTL = """
 systemctl() {
   [ "$*" = "enable --now quorumor" ]
@@ -75,6 +75,10 @@ class Machine(Host):
             print(self.run(f"cat printed; {self.LOG}"))
             raise
 
+    def knows_the_servers(self):
+        return self.succeeds("quorumor leader --dir /var/lib/quorumor && "
+                             "curl -fs 127.0.0.1:9947/metrics | grep -x 'quorumor_keymasters_alive 4'")
+
     def crash(self):
         self.run("kill -9 $!; wait $! || true")
 
@@ -83,13 +87,14 @@ class Machine(Host):
 
 
 class Page:
-    """The section's blocks, and the steps that a reader takes with them."""
+    """The page's blocks, and the steps that a reader takes with them."""
 
     def __init__(self, offline):
         self.offline = offline
-        section = [b for b in blocks("docs/guide/deploy.md") if b.section == SECTION and b.language in ("sh", "toml")]
+        steps = [b for b in blocks(PAGE) if b.section != "Install" and b.language in ("sh", "toml")]
         (self.passphrase, self.create, self.durable, self.request, self.admit, self.install, self.bootstrap, self.start,
-         self.invite, self.invited, self.join, self.delete_invitation, self.check) = section
+         self.invite, self.invited, self.join, self.delete_invitation, self.check, self.root_keys, self.name_root,
+         self.publish_root, self.back_up) = steps
 
     def start_cluster(self, k1):
         k1.run(self.bootstrap.text.rstrip() + " > agent.log 2>&1 &")
@@ -125,12 +130,21 @@ class Page:
             self.join_invited(machine)
         for machine in reversed(durable + invited):
             machine.run_until_shown(self.check)
+            wait(machine.knows_the_servers, 120, f"a leader and four keymasters at {machine.name}")
+
+    def protect_authority(self, member):
+        self.offline.run(self.root_keys.text)
+        self.offline.run_as_shown(self.name_root)
+        self.offline.give("root.order", member)
+        assert "Every member has it" in member.run_as_shown(self.publish_root)
+        self.offline.run_as_shown(self.back_up)
 
 
-def run_section(k1, k2, k3, k4, web1, web2, offline):
+def run_page(k1, k2, k3, k4, web1, web2, offline):
     page = Page(offline)
     page.deploy([k1, k2, k3, k4], [web1, web2])
-    print("ok    the page's commands give four durable and two invited machines")
+    page.protect_authority(k1)
+    print("ok    the page's commands give four servers, two invited machines, a root and a backup")
 
     assert not page.offline.succeeds(page.invite.text.replace("--passphrase-file PASSFILE", "").rstrip())
     assert not any(k2.succeeds(f"curl -fsm 5 192.0.2.{host}:9947/metrics") for host in (1, 5))
@@ -147,7 +161,7 @@ def run_section(k1, k2, k3, k4, web1, web2, offline):
 
 def main():
     with hosts_named(["k1", "k2", "k3", "k4", "web-1", "web-2", "offline"], Machine) as machines:
-        run_section(*machines)
+        run_page(*machines)
 
 
 if __name__ == "__main__":

@@ -19,7 +19,16 @@ from agents import Place, end_well_on_signals, wait
 from documents import command_lines, guides, read, same, words_without_shell, write_passphrase
 
 PROGRAM = ""
-PAGES = guides("recovery", "keys", "troubleshooting", "deploy")
+PAGES = guides("recovery", "keys", "monitoring", "deploy")
+STANDBY_TAKES_OVER = """\
+quorumor authority admit --authority standby --name n4 --request TOKEN --out n4.bundle --passphrase-file pass.txt
+quorumor node install --dir NODEDIR-4 n4.bundle
+quorumor authority admit --authority standby --renew n2 --out n2.bundle --passphrase-file pass.txt
+quorumor apply n2.bundle --dir NODEDIR-2
+quorumor authority revoke n3 --reason stolen --authority standby --out n3.revoked --passphrase-file pass.txt
+quorumor apply n3.revoked --dir NODEDIR
+quorumor authority endorse --authority standby --out standby-2 --passphrase-file pass.txt
+"""
 
 
 def shown_blocks(section):
@@ -65,20 +74,18 @@ class Runbook(unittest.TestCase):
         """The words behind `quorumor`: a command's own name is no placeholder, whatever it is called."""
         return [words[1]] + [places.get(word, word) for word in words[2:]]
 
-    def run_all(self, section, places, skip=()):
-        """Runs a section's commands but those that hold a word of `skip`; returns how many ran."""
+    def run_all(self, section, places):
+        """Runs a section's commands, and returns how many ran."""
         ran = 0
         for lines, shown in shown_blocks(section):
             printed = []
             for words in lines:
-                if any(word in words for word in skip):
-                    continue
                 filled = self.fill(words, places)
                 if "rotate" in filled or "evict" in filled:
                     self.settle()
                 printed.append(self.place.run(*filled))
             ran += len(printed)
-            if shown and len(printed) == len(lines):
+            if shown:
                 self.expect_shown(shown, "".join(printed), places)
         return ran
 
@@ -103,6 +110,7 @@ class Runbook(unittest.TestCase):
         names = self.form(3)
         self.assertEqual(self.run_all("Rotate the cluster key", self.places()), 2)
         wait(lambda: all(self.newest(n) == 2 for n in names), 5)
+        wait(lambda: all(self.keys(n)["retired_floor"] == "1" for n in names), 10)
 
     def test_a_stolen_node_in_one_step(self):
         names = self.form(5)
@@ -112,16 +120,14 @@ class Runbook(unittest.TestCase):
 
     def test_a_stolen_node_by_an_order(self):
         names = self.form(5)
-        self.assertEqual(commands("A stolen node"), commands("Revoke it step by step")[:4])
-        self.assertEqual(self.run_all("Revoke it step by step", self.places()), 5)
+        self.assertEqual(self.run_all("A stolen node", self.places()), 5)
         self.assertEqual(self.run_all("If a spare already has the name", self.places()), 2)
         wait(lambda: all(self.place.states(n)["n5"]["state"] == "evicted" for n in names[:4]), 2)
         wait(lambda: all(self.newest(n) == 2 for n in names[:4]), 5)
 
-    def test_a_leaked_epoch_key(self):
-        names = self.form(3)
-        self.assertEqual(self.run_all("A leaked cluster key", self.places(), skip=["--watch"]), 1)
-        wait(lambda: all(self.keys(n)["retired_floor"] == "1" for n in names), 10)
+    def test_the_authoritys_log(self):
+        self.form(2)
+        self.assertEqual(self.run_all("Find out who did what", self.places()), 3)
 
     def test_a_half_finished_rotation(self):
         """The command is killed once the epoch is announced, while a member does not run."""
@@ -228,12 +234,11 @@ class Runbook(unittest.TestCase):
         p.run("node", "init", "--dir", p.path("n4"))
         token = json.loads(p.run("node", "show", "--dir", p.path("n4"), "--json"))["request"]
         places = self.sealed_places(**{"NODEDIR-4": p.path("n4"), "NODEDIR-2": p.path("n2"), "TOKEN": token})
-        prepared, taken_over = blocks("Standby authorities")
-        self.run_block(prepared, places)
+        self.run_all("Standby authorities", places)
         cluster = p.ask("n1", "status")["cluster"]
         before = {n: p.ask(n, "status")["serial"] for n in names}
         shutil.rmtree(p.path("authority"))
-        self.run_block(taken_over, places)
+        self.run_block([line.split() for line in STANDBY_TAKES_OVER.splitlines()], places)
 
         wait(lambda: all(p.states(n).get("n3", {}).get("state") == "evicted" for n in ("n1", "n2")), 5)
         self.assertNotEqual(p.agents["n3"].wait(10), 0)  # it was shown the standby's word, and ended
@@ -303,7 +308,8 @@ class Runbook(unittest.TestCase):
         p.node("thief", authority="stolen")
         p.start("thief", join=["n1"], more=self.more)
         wait(lambda: p.all_alive(names + ["thief"]), 20)
-        self.assertEqual(self.run_all("A leaked authority key", places), 7)
+        self.assertEqual(self.run_all("A leaked authority key", places), 3)
+        self.run_block(commands("Replace the authority")[2:], places)
         self.expect_term_2(names)
         self.assertEqual(set(p.states("n2")), set(names))
 
@@ -321,7 +327,7 @@ class Runbook(unittest.TestCase):
             wait(lambda: p.ask(name, "status"), 10)
         wait(lambda: p.all_alive(names) and p.has_stored_members("n1", 1), 40)
         self.export()
-        self.run_block([propose] + commands("A leaked authority key")[3:], places)
+        self.run_block([propose] + commands("Replace the authority")[2:], places)
         self.expect_term_2(names)
 
 

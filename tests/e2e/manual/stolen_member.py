@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The production layout with all six recipes as the manual prints them, and a stolen build runner.
+"""The production layout with the handlers, templates and job as the manual prints them, and a stolen build runner.
 
     stolen_member.py PATH_TO_QUORUMOR
 
@@ -13,7 +13,7 @@ import re
 import shutil
 
 from agents import end_well_on_signals, wait
-from documents import blocks
+from documents import blocks, procedure, saved
 from production import Machine, Page, settings_of
 from rendering import installed, nginx_configuration
 from three_hosts import hosts_named, run_steps
@@ -48,8 +48,8 @@ class Fleet:
         *self.durable, self.backend, self.balancer, self.runner, self.offline = machines
         self.k1, self.k2 = self.durable[:2]
         self.page = Page(self.offline)
-        self.handlers = (recipe("recipes/deploy", "toml", "handler") + "\n" +
-                         recipe("recipes/shared-file", "toml", "handler").replace("name:n1", "name:k1"))
+        self.handlers = (saved("access", "deploy.toml") + "\n" +
+                         saved("events", "shared-file.toml").replace("name:n1", "name:k1"))
         self.check = recipe("guide/health", "toml", "health_check").split("\n\n")[0] + "\n"
 
     def configure_balancer(self, edit=lambda text: text):
@@ -183,8 +183,7 @@ class Fleet:
         wait(lambda: self.states_of("runner-2") == ["alive", "left"], PATIENCE)
 
     def it_cannot_return_after_the_runbook(self):
-        export, revoke, publish, rotate = (line.partition("#")[0] for line in next(
-            b.text for b in blocks("docs/guide/recovery.md") if b.section == "A stolen node").splitlines())
+        export, revoke, publish, rotate = procedure("recovery", "A stolen node")[:4]
         for name in ("runner-1", "runner-2"):
             self.k1.run(export.replace("--dir KEYMASTERDIR", NODE))
             self.k1.give("cluster.export", self.offline)

@@ -5,7 +5,7 @@ with a directory and a shell of its own.
     three_hosts.py PATH_TO_QUORUMOR
 
 Only what the section tells the reader to do by hand is done here: to copy the invitation,
-and to do the same for the third host.
+to do the same for the third host, and to crash its agent.
 """
 import contextlib
 import os
@@ -60,7 +60,7 @@ class Host:
 
 def run_section(hosts):
     first = hosts[0]
-    start, join, look = (b for b in blocks(PAGE) if b.section == SECTION and b.language == "sh")
+    start, join, look, ask_why = (b for b in blocks(PAGE) if b.section == SECTION and b.language == "sh")
     first.run(start.text)
     for number, host in enumerate(hosts[1:], 2):
         def here(text, number=number):
@@ -72,6 +72,9 @@ def run_section(hosts):
         printed = host.run(look.text)
         assert same(look.shown, printed), f"{host.name} shows:\n{printed}"
         assert len(re.findall(r"^web-[123]\*? +alive +192\.0\.2\.[123]:7947 ", printed, re.M)) == 3, printed
+    hosts[-1].run("kill -9 $!; wait $! || true")
+    printed = first.run(ask_why.text)
+    assert same(ask_why.shown, printed), f"{first.name} shows:\n{printed}"
     return len(hosts)
 
 
