@@ -447,6 +447,7 @@ void Events::apply(const EventHeader& event, const Signer& signer, Member* origi
   entry.kept_until = std::max(entry.kept_until, entry.backlog.ready_at(backlog, backlog.burst()));
   store.add(entry, event, rumor);
   handover_.on_added(event);
+  if (origin != nullptr && offer.sender != nullptr) payloads_.note_forwarder(*origin, *offer.sender);
   const bool is_above_share = is_excess(*signer, origin);
   if (is_above_share) rates.take_excess(is_fresh(event) && !is_delivered(event));
   if (is_delivered(event)) {

@@ -49,6 +49,8 @@ class Payloads : public Service {
   // Returns the payload if this node has it. Otherwise fetches it until the lease ends, and tells the listeners.
   // Calling it again extends the lease.
   virtual Payload fetch(const Manifest& manifest, const Lease& lease) = 0;
+  // Names the member that has brought this owner's latest event, and so has its payload or is fetching it.
+  virtual void note_forwarder(const Member& owner, const NodeId& forwarder) = 0;
   // Opens a connection to the peer of a private payload, if there is none. The peer's own dial may have been refused.
   virtual void knock(const Manifest& manifest, const Member& peer) = 0;
   // Ends this node's own lease of a payload that it has published for one peer.

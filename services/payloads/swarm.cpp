@@ -129,7 +129,7 @@ void PayloadSwarm::update_holding(const PayloadKey& key) {
   if (is_new) {
     wanted_[key] = &holding;
     update_has_source(key, holding);
-    return invite_first_partners(key, holding);
+    return invite_first_partners(key, holding, forwarder_of(key));
   }
   plan_crossing(key, holding);
   for (const auto& [id, partner] : holding.partners) {
@@ -143,9 +143,16 @@ void PayloadSwarm::update_has_source(const PayloadKey& key, const Holding& holdi
   if (memory_.set_source(key, holding.is_offered())) has_new_sources_ = true;
 }
 
+// Null unless the payload is small, and its forwarder is a live member of this node's zone.
+const Member* PayloadSwarm::forwarder_of(const PayloadKey& key) const {
+  if (key.manifest.size > kSmallMax) return nullptr;
+  const Member* const member = s_.table.find(forwarders_[owner_or_self(key)]);
+  return member != nullptr && member != s_.self && member->is_live() && zones_.is_near(*member) ? member : nullptr;
+}
+
 // Invites the sender of a private payload. For a public one, replays the early `have` messages and invites the
-// neighbours.
-void PayloadSwarm::invite_first_partners(const PayloadKey& key, Holding& holding) {
+// neighbours. With a forwarder, it invites that member and only the connected neighbours.
+void PayloadSwarm::invite_first_partners(const PayloadKey& key, Holding& holding, const Member* forwarder) {
   if (key.is_private()) {
     if (const Member* const sender = s_.table.find(*key.sender)) invite(key, holding, *sender);
     return;
@@ -159,7 +166,11 @@ void PayloadSwarm::invite_first_partners(const PayloadKey& key, Holding& holding
     peer.early_haves.erase(early);
     on_have(*member, have);
   }
-  for (const Member* const member : broadcast_.chosen()) invite(key, holding, *member);
+  if (forwarder != nullptr) invite(key, holding, *forwarder);
+  const bool awaits_forwarder = forwarder != nullptr && partner_of(holding, forwarder->id()).is_subscribed;
+  for (const Member* const member : broadcast_.chosen()) {
+    if (!awaits_forwarder || (member != forwarder && peers_.contains(member->id()))) invite(key, holding, *member);
+  }
 }
 
 void PayloadSwarm::forget(const PayloadKey& key) {

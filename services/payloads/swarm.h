@@ -6,6 +6,7 @@
 //   peer        a member that is connected on the payload channel
 //   partner     a member with which this node exchanges one payload
 //   neighbours  the members that this node has chosen for the broadcast tree (Broadcast::chosen)
+//   forwarder   the member that has brought the latest event of a payload's owner
 //   have        the message that lists, and so offers, its sender's chunks. It subscribes the sender to updates.
 //   invite      to start the exchange of one payload with a member, which is dialled if necessary
 //   allowance   the number of chunks of one payload that a member may still get from this node
@@ -16,6 +17,9 @@
 //  * A node sends `have` to its chosen neighbours when it publishes or starts to fetch. It exchanges the payload with
 //    them and with every member that sends `have`. A `have` may arrive before its event, so the last kEarlyHavesMax of
 //    each peer are kept for unknown payloads.
+//  * For a payload up to kSmallMax, a node dials only the forwarder until its first retry. Dialling all neighbours
+//  would
+//    cost more than such a payload does.
 //  * A new chunk is offered at once, at most every kHavePause, to the peers that lack it.
 //  * The rarest chunk is requested first, with random ties, and of one peer at a time (pacing.h has the numbers).
 //  * A peer that declines or times out is late until it delivers. A late peer has one open request at most, and that
@@ -40,8 +44,9 @@
 // A peer gets each payload kCopiesMax times at most for each lease and each kRenewAfter. Its offers are read at the
 // rate kOffers. payload_memory.h bounds the memory.
 //
-// An attacker can still: delay a download by one timeout for each identity that is a neighbour; download every public
-// payload twice a minute with each identity; and, as an origin, keep its own share of memory and the links busy.
+// An attacker can still: delay a download by one timeout for each identity that is a neighbour; as a forwarder, delay a
+// small payload by one retry pause while no neighbour is connected; download every public payload twice a minute with
+// each identity; and, as an origin, keep its own share of memory and the links busy.
 #pragma once
 
 #include "membership/parts/services/leave_confirmations.h"
@@ -68,6 +73,7 @@ class PayloadSwarm final : public Payloads {
   static constexpr Duration kRouteCheckPause = 250ms;
   static constexpr Duration kSilenceMin = 2s, kSilenceMax = 60s;
   static constexpr Duration kRedialAfter = 100ms;  // the retry pause when a source disconnects
+  static constexpr std::size_t kSmallMax = 4 * limits::kChunk;
   static constexpr std::size_t kEarlyHavesMax = 64;
   static constexpr std::size_t kPartnersKept = 64;  // of one payload; only connected peers exceed it
   static constexpr std::size_t kCopiesMax = 2;
@@ -102,6 +108,7 @@ class PayloadSwarm final : public Payloads {
   bool has_room(std::size_t size) const noexcept override { return memory_.can_pin(size); }
   std::optional<Manifest> publish(const Payload& payload, const Lease& lease) override;
   Payload fetch(const Manifest& manifest, const Lease& lease) override;
+  void note_forwarder(const Member& owner, const NodeId& forwarder) override { forwarders_.own(owner) = forwarder; }
   void knock(const Manifest& manifest, const Member& peer) override;
   void release(const Digest& root, const NodeId& peer) override;
   Payload find(const Digest& root) const override;
@@ -200,7 +207,8 @@ class PayloadSwarm final : public Payloads {
   void apply_memory_changes();
   void update_holding(const PayloadKey& key);
   void update_has_source(const PayloadKey& key, const Holding& holding);
-  void invite_first_partners(const PayloadKey& key, Holding& holding);
+  const Member* forwarder_of(const PayloadKey& key) const;
+  void invite_first_partners(const PayloadKey& key, Holding& holding, const Member* forwarder = nullptr);
   void forget(const PayloadKey& key);
   void retry(const PayloadKey& key, Holding& holding);
   void widen_search(const PayloadKey& key, Holding& holding);
@@ -258,6 +266,7 @@ class PayloadSwarm final : public Payloads {
   std::map<NodeId, Peer> peers_;                    // at most one for each channel connection
   PerMember<bool> is_late_{s_.table};               // outlives the connection
   PerMember<Gcra> search_limits_{s_.table};         // enforces kStrangers for each owner
+  PerMember<NodeId> forwarders_{s_.table};          // of owners
   PerMember<NodeId> suppliers_{s_.table};           // of owners: the peer that completed the last payload
   PerMember<Duration> silence_timeouts_{s_.table};  // how long a slow peer's connection may be silent
   RequestTimeout near_timeout_, far_timeout_;

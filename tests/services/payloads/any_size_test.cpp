@@ -5,6 +5,7 @@
 #include "services/events/events.h"
 #include "services/payloads/payload_lab.h"
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -70,6 +71,39 @@ TEST_CASE("a payload survives a rolling restart that does not wait for its trans
   for (Site::Index i = 0; i < 4; ++i) CHECK(lab.delivered(i) == lab.sent);
   CHECK(lab.world.run_until([&] { return lab.swarm(0).views().size() == 2; }, 5s));
   CHECK(lab.losses() == 0);
+}
+
+TEST_CASE("a small payload costs each member one connection, and a large one a connection to each neighbour") {
+  constexpr std::size_t kMembers = 30;
+  for (const std::size_t size : {PayloadSwarm::kSmallMax, PayloadSwarm::kSmallMax + 1}) {
+    SizeLab lab(kMembers);
+    const auto dials_before = lab.total(&Counters::streams_out);
+    lab.send_event(0, size);
+    REQUIRE(lab.world.run_until([&] { return lab.sum("payloads_fetched") == kMembers - 1; }, 900ms));
+    const auto dials = lab.total(&Counters::streams_out) - dials_before;
+    CHECK((dials < 2 * kMembers) == (size == PayloadSwarm::kSmallMax));
+  }
+}
+
+TEST_CASE("a forwarder that offers nothing delays one small payload by one retry pause") {
+  SizeLab lab(12);
+  const auto first_unchosen_by = [&lab](Site::Index chooser) {
+    const auto chosen = lab.state(chooser).services.get<Broadcast>().chosen();
+    Site::Index out = 1;
+    while (out == chooser || std::ranges::contains(chosen, &lab.member(out, chooser))) ++out;
+    return out;
+  };
+  const Site::Index reader = first_unchosen_by(0), silent = first_unchosen_by(reader);
+  for (const bool is_first : {true, false}) {
+    const Manifest manifest = lab.publish(0, sample_payload(2000, is_first ? 'a' : 'b'), lab.lease(0));
+    for (Site::Index i = 1; i < lab.world.size(); ++i) {
+      lab.swarm(i).note_forwarder(lab.member(0, i), lab.world.id(i == reader ? silent : 0));
+      if (i != silent) lab.fetch(i, manifest, lab.lease(0));
+    }
+    const auto has_it = [&] { return lab.has(reader, manifest); };
+    CHECK(lab.world.run_until(has_it, 500ms) != is_first);
+    CHECK(lab.world.run_until(has_it, 1200ms));
+  }
 }
 
 TEST_CASE("large events reach a zone of one member from all senders") {
