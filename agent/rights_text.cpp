@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "services/access/signatory.h"
 
+#include <openssl/evp.h>
 #include <openssl/sha.h>
 
 namespace quorumor {
@@ -26,7 +27,10 @@ std::string use_facts(const Delivery& data, Hashing hashing) {
   if (signatures == nullptr && payload.empty()) return out;
   if (hashing == Hashing::up_to_1_mib && payload.size() > kQuickBytesMax) return out;
   ByteArray<SHA256_DIGEST_LENGTH> digest{};
-  if (::SHA256(uchar(payload), payload.size(), uchar(MutableBytes(digest))) == nullptr) return out;
+  // Finding the algorithm takes longer than hashing a small event.
+  static const EVP_MD* const kSha256 = ::EVP_MD_fetch(nullptr, "SHA256", nullptr);
+  if (::EVP_Digest(payload.data(), payload.size(), uchar(MutableBytes(digest)), nullptr, kSha256, nullptr) != 1)
+    return out;
   return out + "; sha256 " + to_hex(digest);
 }
 

@@ -2,6 +2,7 @@
 
 #include "base/duration_text.h"
 #include "base/utf8.h"
+#include "node/api/json/line_writer.h"
 #include "node/api/json/objects.h"
 #include "node/core/services.h"
 #include "node/io/runtime/boot.h"
@@ -43,11 +44,13 @@ std::string event_json(std::uint64_t sequence, WallTime at, const Report& event)
   if (event->kind == Delivery::Kind::query) out.user_event = user_event_of(event.delivery(), "query");
   if (event->kind == Delivery::Kind::user_event)
     out.user_event = user_event_of(event.delivery(), event.delivery().needs_quorum ? "quorum" : "signed");
-  boost::json::object line = api::to_object(out);
+  std::string line;
+  api::open_object(line, out);
   for (const NoticeType& notice : declared_notices()) {
-    if (notice.json != nullptr) line[notice.name] = notice.kind == event->kind ? notice.json(event) : nullptr;
+    if (notice.json == nullptr) continue;
+    api::append_field(line, notice.name, notice.kind == event->kind ? std::optional(notice.json(event)) : std::nullopt);
   }
-  return valid_utf8(boost::json::serialize(line));
+  return valid_utf8(line + '}');
 }
 
 std::string route_text(const std::string& origin_pool, const std::string& gateway, const std::string& zone) {

@@ -2,7 +2,10 @@
 
 #include "base/duration_text.h"
 #include "base/utf8.h"
+#include "node/api/json/line_writer.h"
 #include "node/api/json/objects.h"
+
+#include <utility>
 
 namespace quorumor {
 
@@ -21,7 +24,9 @@ void LogRing::add(WallTime at, LogLevel level, std::string_view key, std::string
   api::LogLine line{api::U64(newest() + 1), to_text_ms(at),       to_string(level),
                     std::string(key),       std::string(message), api::only_if(!member.empty(), std::string(member))};
   if (!summary.empty()) line.summary = std::string(summary);
-  put(at, valid_utf8(api::json_text(line)));
+  std::string text;
+  api::append_json(text, line);
+  put(at, valid_utf8(std::move(text)));
 }
 
 }  // namespace quorumor

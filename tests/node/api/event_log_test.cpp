@@ -61,6 +61,15 @@ TEST_CASE("a death names those that accused, in JSON, in the log and in a line")
   CHECK(describe(event, kSelf).text == "member n3 is dead (no refutation)");
 }
 
+TEST_CASE("an event's line is the text that the JSON library writes, whatever characters it has") {
+  for (char c = 1; c < '\x7f'; ++c) {
+    const std::string reason{'a', c, 'z'};
+    const std::string line = event_json(7, kAt, member_event(Event::Kind::member_dead, reason));
+    CHECK(json::serialize(json::parse(line)) == line);
+    CHECK(json::parse(line).at("reason") == reason.c_str());
+  }
+}
+
 TEST_CASE("an event about an address") {
   CHECK(json::parse(event_json(1, kAt, refusal(Refusal::expired))) == json::parse(R"({
     "seq": "1", "time": "2024-02-29T12:00:00.042Z", "event": "join_refused", "member": null, "id": null,
