@@ -43,6 +43,17 @@ Delivery reviewed_delivery(const Delivery& waiting, const QueuedData& source) {
 
 }  // namespace
 
+// An answer that counts against its caller's memory until the service has it.
+struct ChargedAnswer : AnswerCall {
+  std::shared_ptr<ServedCall> served;
+
+  Fallible<Result> run(const Services& services) const {
+    Fallible<Result> result = AnswerCall::run(services);
+    served->take_charge();  // the service has forgotten an expired call
+    return result;
+  }
+};
+
 // A query that waits for its Reply. Any thread may use it, and it may outlive the host.
 class Host::OpenQuery {
  public:
@@ -98,13 +109,12 @@ class Host::OpenCall {
     if (has_ended_.exchange(true)) return;
     const std::shared_ptr<Host> host = host_.lock();
     if (!host) return;
-    const AnswerCall answer = served_->count_answer(payload.size())
-                                  ? AnswerCall{number_, ending, make_payload(std::move(payload))}
-                                  : AnswerCall{number_, CallEnding::may_have_run};
+    AnswerCall answer = served_->count_answer(payload.size())
+                            ? AnswerCall{number_, ending, make_payload(std::move(payload))}
+                            : AnswerCall{number_, CallEnding::may_have_run};
     Driver& driver = host->driver();
-    driver.post([&driver, answer, served = served_] {
-      driver.begin_if_open(answer);
-      served->take_charge();  // the service has forgotten an expired call
+    driver.post([&driver, charged = ChargedAnswer{std::move(answer), served_}]() mutable {
+      driver.begin_soon(std::move(charged));
     });
   }
   bool skip_if_withdrawn() {

@@ -92,7 +92,8 @@ class CallTask final : public TaskOf<CallInfo> {
   void start() override {
     has_started_ = true;
     call_.handle = number();  // names the call in a later CancelCall
-    submit(std::move(call_), [this](const OperationNews& news) { on_news(news); });
+    driver().begin_soon(std::move(call_),
+                        [this, kept = shared_from_this()](const OperationNews& news) { on_news(news); });
   }
 
   void on_news(const OperationNews& news) {

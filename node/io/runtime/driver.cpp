@@ -3,6 +3,7 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace quorumor {
 namespace {
@@ -17,10 +18,18 @@ struct SetUpOperation {
   }
 };
 
+// Several steps in one call of the core.
+struct StepsCommand {
+  FunctionRef<void(const Services&)> steps;
+
+  void apply(const Services& services) const { steps(services); }
+};
+
 }  // namespace
 
 void Driver::leave() {
   if (in_sink_) return post([this] { leave(); });
+  start_all_queued();
   call([](NodeCore& core, Instant now) { return core.leave(now); });
 }
 
@@ -46,7 +55,44 @@ Fallible<void> Driver::begin(AnyOperation operation, Sink sink) {
   return success();
 }
 
+void Driver::begin_soon(AnyOperation operation, Sink sink) {
+  if (closed_) {
+    if (sink) sink({.failure = fail(ErrorCode::closed, std::string(operation.info().if_closed))});
+    return;
+  }
+  const Ticket ticket = sink ? next_ticket_++ : kNoTicket;
+  if (sink) pending_.emplace_hint(pending_.end(), ticket, Pending{std::move(sink), operation.info()});
+  if (queued_.empty()) plan_queued();
+  queued_.push_back({std::move(operation), ticket});
+}
+
+void Driver::plan_queued() {
+  post([this] {
+    start_queued();
+    if (!queued_.empty()) plan_queued();
+  });
+}
+
+void Driver::start_queued() {
+  if (queued_.empty()) return;
+  std::vector<OperationNews> failures;
+  const auto steps = [&](const Services& services) {
+    for (std::size_t i = 0; i < kStartedTogetherMax && !queued_.empty(); ++i, queued_.pop_front()) {
+      const auto& [operation, ticket] = queued_.front();
+      if (const auto started = operation.start(services, ticket); !started)
+        failures.push_back({.ticket = ticket, .failure = started.error()});
+    }
+  };
+  call(StepsCommand{steps});
+  for (const OperationNews& news : failures) tell_caller(news);
+}
+
+void Driver::start_all_queued() {
+  while (!queued_.empty()) start_queued();
+}
+
 Fallible<void> Driver::start(const AnyOperation& operation, Ticket ticket) {
+  start_all_queued();
   if (operation.has_set_up()) {
     if (const auto refused = attempt(SetUpOperation{operation})) return *refused;
     if (write_failure_ && !closed_) return disk_failure(operation.info().without_disk, write_failure_->message);
@@ -64,6 +110,7 @@ void Driver::confirm(std::vector<std::uint64_t>& list, std::uint64_t number) {
 
 // Inside a sink the core must not be called, so the senders of taken messages get no receipts.
 void Driver::confirm_last() {
+  if (!in_sink_) start_all_queued();
   if (confirmed_.empty()) return;
   TakeDeliveries last = std::exchange(confirmed_, {});
   last.is_last = true;
@@ -108,6 +155,7 @@ void Driver::run_as_sink(FunctionRef<void()> work) {
 
 void Driver::mark_closed(std::span<const OperationNews> spared) {
   closed_ = true;
+  queued_.clear();
   auto ended = std::exchange(pending_, {});
   for (const OperationNews& news : spared) pending_.insert(ended.extract(news.ticket));
   for (const auto& [ticket, pending] : ended) {

@@ -17,6 +17,7 @@
 #include "services/events/inbox_commands.h"
 #include "wire/tags.h"
 
+#include <deque>
 #include <functional>
 #include <map>
 #include <vector>
@@ -39,6 +40,11 @@ class Driver {
   // The same for an operation that can fail only because this node has closed, which needs no reaction.
   void begin_if_open(AnyOperation operation) { static_cast<void>(begin(std::move(operation))); }
 
+  // Begins an operation in a later turn of the loop, in one call of the core with others, which costs less. It still
+  // precedes the operations that are begun after it. `sink` gets every error.
+  // Requires: no sink runs; the operation has no `set_up` and no `without_disk`; with a sink, it ends later (`begin`).
+  void begin_soon(AnyOperation operation, Sink sink = {});
+
   // Confirm an offered event or message by its Delivery::inbox_number (services/events/inbox.h), and ignore 0. A sink
   // may call them. The core gets all confirmations of one turn of the loop in one call.
   void take(std::uint64_t number) { confirm(confirmed_.taken, number); }
@@ -48,6 +54,7 @@ class Driver {
   // which says what holds then. Do not call from a sink.
   template <class Command>
   Fallible<void> command(std::string_view without_disk, const Command& given) {
+    start_all_queued();
     if (closed_) return fail(ErrorCode::closed, "this node has ended");
     if (const auto error = attempt(given)) return to_failure(*error);
     if (write_failure_) return disk_failure(without_disk, write_failure_->message);
@@ -118,12 +125,23 @@ class Driver {
     Sink sink;
     OperationInfo info{};
   };
+  struct Queued {
+    AnyOperation operation;
+    Ticket ticket = kNoTicket;
+  };
+  // The first operations of a long queue reach the other member while this node starts the next ones.
+  static constexpr std::size_t kStartedTogetherMax = 16;
+
+  void plan_queued();
+  void start_queued();
+  void start_all_queued();
   static Failure disk_failure(std::string_view without_disk, const std::string& reason);
   void confirm(std::vector<std::uint64_t>& list, std::uint64_t number);
   Fallible<void> start(const AnyOperation& operation, Ticket ticket);
   void tell_after_write(const Pending& pending, const OperationNews& news, const Fallible<void>& written);
 
   std::map<Ticket, Pending> pending_;  // each service limits the number of its open operations
+  std::deque<Queued> queued_;          // by `begin_soon`; bounded by the open tasks and calls
   Ticket next_ticket_ = kNoTicket + 1;
   TakeDeliveries confirmed_;  // since the last call of the core with them
 };

@@ -27,6 +27,19 @@ RuntimeOptions runtime_options_for(const std::filesystem::path& directory) {
   return out;
 }
 
+// An operation that never ends by itself. The one with the number 3 fails to begin.
+struct NotedStep {
+  std::vector<std::size_t>* started;
+  std::size_t number;
+  using Result = NoResult;
+
+  Fallible<void> begin(const Services& /*services*/, Ticket /*ticket*/) const {
+    started->push_back(number);
+    if (number == 3) return fail(ErrorCode::busy, "no room");
+    return success();
+  }
+};
+
 struct TestNode {
   std::vector<Report> events;
   std::vector<std::string> notes;
@@ -114,6 +127,34 @@ TEST_CASE("a cluster of one: events wait for the loop, the ring is on disk, clos
   c.a.runtime->join({"127.0.0.1:1"});
   run_for(c.loop, std::chrono::milliseconds{50});
   CHECK(c.a.events.size() == events);
+}
+
+TEST_CASE("operations that begin soon keep their order, precede later ones, and each reports its own end") {
+  Cluster c;
+  c.start_first();
+  REQUIRE(run_until(c.loop, [&] { return c.a.heard(Event::Kind::joined); }));
+  constexpr std::size_t kCount = 40;
+  std::vector<std::size_t> started, expected;
+  std::vector<ErrorCode> ends;
+  const auto queue_all = [&] {
+    for (std::size_t i = 0; i < kCount; ++i) {
+      expected.push_back(i);
+      c.a.runtime->begin_soon(NotedStep{&started, i},
+                              [&](const OperationNews& news) { ends.push_back(news.failure->code); });
+    }
+  };
+  queue_all();
+  CHECK(started.empty());
+  CHECK(run_until(c.loop, [&] { return started.size() == kCount; }));
+  CHECK(ends == std::vector{ErrorCode::busy});
+
+  queue_all();
+  expected.push_back(kCount);
+  CHECK(c.a.runtime->begin(NotedStep{&started, kCount}).has_value());
+  queue_all();
+  c.a.runtime->close();
+  CHECK(started == expected);
+  CHECK(ends.size() == 3 * kCount);
 }
 
 TEST_CASE("two nodes meet; one leaves; the other knows") {
