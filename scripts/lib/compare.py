@@ -10,6 +10,7 @@ machine changes both. So the ratios carry over to other machines, and the figure
 """
 import argparse
 import contextlib
+import functools
 import math
 import os
 import shutil
@@ -251,16 +252,27 @@ def measure_stream(table: Table, clusters: list[Cluster]) -> None:
     table.add(f"one sender at {rate}/s: CPU of all members for each event, ms", 2, peer.costs[0] * 1000,
               same.costs[0] * 1000)
     table.add(f"one sender at {rate}/s: bytes of all members for each event", 0, peer.costs[1], same.costs[1])
-    for sender in compare_sender.SENDERS:
+    for sender in compare_sender.SENDERS.values():
         faster = attempt_stream(table, ours, sender, 10 * rate)
         add_delays(table, f"{sender.title} at {10 * rate}/s (Serf at {rate}/s)", peer,
                    faster if faster.is_sustained else Stream())
 
 
+def measure_rate(rate: int, senders: list[str], table: Table, clusters: list[Cluster]) -> None:
+    """The part stream with --rate."""
+    for sender in map(compare_sender.SENDERS.__getitem__, senders):
+        stream = attempt_stream(table, clusters[1], sender, rate)
+        what = f"{sender.title} at {rate}/s"
+        add_delays(table, what, Stream(median=math.nan, p99=math.nan), stream if stream.is_sustained else Stream())
+        if stream.is_sustained:
+            table.add(f"{what}: CPU of all members for each event, ms", 2, math.nan, stream.costs[0] * 1000)
+            table.add(f"{what}: bytes of all members for each event", 0, math.nan, stream.costs[1])
+
+
 def measure_sender(table: Table, clusters: list[Cluster]) -> None:
     serf, ours = clusters
     peer_rate, peer = attempt_highest(table, serf, compare_sender.FIRST)
-    for sender in compare_sender.SENDERS:
+    for sender in compare_sender.SENDERS.values():
         rate, stream = attempt_highest(table, ours, sender)
         table.add(f"{sender.title}: highest rate at which all get every event, 1/s", 1, peer_rate, rate)
         add_delays(table, f"{sender.title} at that rate", peer, stream)
@@ -405,8 +417,13 @@ def parse() -> argparse.Namespace:
     parser.add_argument("members", nargs="*", default=["10", "100"], help="cluster sizes (default: 10 100)")
     parser.add_argument("--only", metavar="PART,...", type=lambda text: text.split(","), default=PARTS,
                         help="measure only these parts: " + ", ".join(PARTS) + "; ends stands for " + ", ".join(ENDS))
+    compare_sender.add_options(parser)
     compare_calls.add_options(parser)
     options = parser.parse_intermixed_args()
+    if options.rate is not None and not 1 <= options.rate <= 100_000:
+        refuse("--rate takes 1 to 100000")
+    if options.sender and options.rate is None:
+        refuse("--sender needs --rate")
     if not (1 <= options.runs <= 100 and 0.1 <= options.seconds <= 600):
         refuse("--runs takes 1 to 100, and --seconds takes 0.1 to 600")
     for word in options.members:
@@ -435,6 +452,8 @@ def main():
     end_well_on_signals()
     options = parse()
     program = options.program
+    if options.rate:
+        ALONE["stream"] = functools.partial(measure_rate, options.rate, options.sender or list(compare_sender.SENDERS))
     is_complete = True
     if set(options.only) - {"leader", "calls"}:
         version = subprocess.run(["dpkg-query", "-W", "-f", "${Version}", "serf"], capture_output=True, text=True,

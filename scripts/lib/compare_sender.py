@@ -1,5 +1,6 @@
 """The rows of scripts/compare for one sender of 64-byte events: its highest steady rate, the delay and the cost at a
 given rate, and a burst. A rate counts if every member gets each event, and the delay does not grow."""
+import argparse
 import dataclasses
 import math
 import statistics
@@ -30,7 +31,7 @@ class Sender:
 FIRST = Sender("one sender")
 WITHOUT_ROLE = Sender("one sender without a role", member=-1)
 THREE_NAMES = Sender("one sender of three names in turn", names=("compare.a", "compare.b", "compare.c"))
-SENDERS = (FIRST, WITHOUT_ROLE, THREE_NAMES)
+SENDERS = {"first": FIRST, "without-role": WITHOUT_ROLE, "three-names": THREE_NAMES}
 
 
 @dataclasses.dataclass
@@ -119,3 +120,10 @@ def highest_rate(cluster: Cluster, sender: Sender, meter: Meter) -> tuple[float,
         if stream.is_sustained:
             return rate, stream
     return 0, Stream()
+
+
+def add_options(parser: argparse.ArgumentParser) -> None:
+    group = parser.add_argument_group("the part stream")
+    group.add_argument("--rate", type=int, help="measure only quorumor, at this many events a second, 1 to 100000")
+    group.add_argument("--sender", choices=SENDERS, action="append",
+                       help="with --rate, measure only this sender; may be repeated")

@@ -2,14 +2,18 @@
 """Measures application data with real agents and the preset `lan`. Not a test: run it with an optimised build on an
 idle machine.
 
-    data_figures.py PATH_TO_QUORUMOR transfer|scaling|state|rate [--agents N] [--kib N ...] [--rounds N] [--seconds N]
+    data_figures.py PATH_TO_QUORUMOR transfer|scaling|state|rate|device|handler [--agents N] [--kib N ...]
+                    [--rounds N] [--seconds N]
 
 transfer  One payload to all agents. Each has a network namespace, and an uplink of 10 Mbit/s. Needs ip, tc and nft.
 scaling   Time and memory for payloads of several sizes, on loopback. Each size gets a new cluster.
 state     The time until every agent has reported one changed key.
 rate      Each agent sends 200 events a second, with the feature event-rate-1000.
+device    One agent sends 1,000 events a second, and another has a link of 256 kbit/s. Needs ip, tc and nft.
+handler   The time of a handler's run while events wait for it, against a shell's spawn and a disk flush.
 """
 import argparse
+import contextlib
 import json
 import os
 import random
@@ -18,17 +22,30 @@ import statistics
 import sys
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 
-from agents import Watchdog, cpu_seconds, end_well_on_signals, resident_kib, wait
+from agents import AdminConnection, Watchdog, cpu_seconds, end_well_on_signals, resident_kib, wait
 from data_cluster import PATIENCE, DataCluster
 from networks import Namespaces, Refused
 
 UPLINK = 10_000_000  # bits a second
 SETTLE = 5  # seconds before a measurement, for neighbours to be chosen; and after it, for late suspicions
+DEVICE_TTL = 10  # seconds; short, so that the device loses events within a run
+HANDLER = """[[handler]]
+on = "user"
+shell = 'if [ "$SERF_USER_EVENT" = gate ]; then : > "$QUORUMOR_DIR/gate"; fi'
+"""
 
 
 def row(what, value):
     print(f"{what:<58} {value}", flush=True)
+
+
+def mean_seconds(count, step):
+    begun = time.monotonic()
+    for _ in range(count):
+        step()
+    return (time.monotonic() - begun) / count
 
 
 def settled_cluster(options, agents, network=None):
@@ -140,20 +157,73 @@ def rate(options, _network):
     row("peak memory of an agent", f"{max(resident_kib(a.pid, 'VmHWM') for a in c.agents.values()) / 1024:.0f} MiB")
 
 
+def device(options, network):
+    c, count, threads = settled_cluster(options, 5, network), int(1000 * options.seconds), 8
+    slow = c.names[-1]
+    network.limit_link(slow, 256_000, queue_seconds=2)
+    begun = time.monotonic()
+
+    def send_share(first):
+        with contextlib.closing(AdminConnection(c.socket_path("n1"), timeout=PATIENCE)) as connection:
+            for number in range(first, count, threads):
+                time.sleep(max(0, begun + number / 1000 - time.monotonic()))
+                event = {"name": "tick", "payload": str(number).ljust(64), "ttl_ms": DEVICE_TTL * 1000}
+                connection.request("POST", "/v1/event", json.dumps(event).encode())
+                answer = connection.getresponse()
+                body = answer.read()
+                assert answer.status == 202, body
+
+    with ThreadPoolExecutor(threads) as pool:
+        list(pool.map(send_share, range(threads)))
+    row("events sent", f"{count} in {time.monotonic() - begun:.1f} s")
+    time.sleep(DEVICE_TTL + 3 * SETTLE)
+    got = [int(event["sequence"]) for _, event in c.told(slow, "tick")]
+    row("events at the device", f"{len(got)}, {'in order' if got == sorted(set(got)) else 'NOT in order'}")
+    row("events at each other member, least", min(len(c.told(name, "tick")) for name in c.names[:-1]))
+    missed = [sum(e.get("event") == "missed" for _, e in c.readers[name].events) for name in c.names]
+    row("notices `missed`, at the device and at all others", f"{missed[-1]}, {sum(missed[:-1])}")
+    row("suspicions", c.suspicions(begun))
+
+
+def handler(options, _network):
+    """The first run of each round blocks until the events of the others are on disk."""
+    runs = 500
+    c = DataCluster(options.program, preset="lan", config=HANDLER).form(1)
+    gate = os.path.join(c.path("n1"), "gate")
+    os.mkfifo(gate)
+    with open(c.path("flushed"), "ab", buffering=0) as file:
+        for _ in range(options.rounds):
+            for name in ["gate", *["run"] * (runs - 1), "gate"]:
+                status, body = c.request("n1", "POST", "/v1/event", json.dumps({"name": name}).encode())
+                assert status == 202, body
+            time.sleep(1)
+            marks = []
+            for _ in range(2):
+                with open(gate, "rb") as opened:
+                    opened.read()
+                marks.append(time.monotonic())
+                time.sleep(0.1)  # so that the second mark is not from the first run
+            run = (marks[1] - marks[0]) / runs
+            spawn = mean_seconds(runs, lambda: os.waitpid(os.posix_spawn("/bin/sh", ["sh", "-c", ":"], os.environ), 0))
+            flush = mean_seconds(runs, lambda: (file.write(bytes(80)), os.fsync(file.fileno())))
+            row("a handler's run", f"{1000 * run:.2f} ms, {run / spawn:.1f} times the spawn")
+            row("  a shell's spawn, and a disk flush", f"{1000 * spawn:.2f} ms, {1000 * flush:.2f} ms")
+
+
 def main():
-    figures = {figure.__name__: figure for figure in (transfer, scaling, state, rate)}
+    figures = {figure.__name__: figure for figure in (transfer, scaling, state, rate, device, handler)}
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("program", type=os.path.abspath)
     parser.add_argument("figure", choices=figures)
     parser.add_argument("--agents", type=int, help="30 for transfer, 100 for state, otherwise 5")
     parser.add_argument("--kib", type=int, nargs="+", help="sizes of payloads")
-    parser.add_argument("--rounds", type=int, default=3, help="for transfer and state")
+    parser.add_argument("--rounds", type=int, default=3, help="for transfer, state and handler")
     parser.add_argument("--rules", type=int, default=0, help="[[allow]] rules, of which only the last matches")
-    parser.add_argument("--seconds", type=float, default=30, help="for rate")
+    parser.add_argument("--seconds", type=float, default=30, help="for rate and device")
     options = parser.parse_args()
     end_well_on_signals()
     try:
-        network = Namespaces() if options.figure == "transfer" else None  # before any thread starts
+        network = Namespaces() if options.figure in ("transfer", "device") else None  # before any thread starts
         watchdog = Watchdog()
         figures[options.figure](options, network)
     except Refused as why:

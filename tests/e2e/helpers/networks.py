@@ -193,6 +193,12 @@ class Namespaces:
         self._run(name, "tc", "qdisc", "add", "dev", "eth0", "root", "tbf", "rate", f"{bits_per_second}bit",
                   "burst", "16k", "latency", "50ms")
 
+    def limit_link(self, name: str, bits_per_second: int, queue_seconds: int) -> None:
+        """In both directions."""
+        limit = "root", "tbf", "rate", f"{bits_per_second}bit", "burst", "3k", "latency", f"{queue_seconds}s"
+        self._run(name, "tc", "qdisc", "add", "dev", "eth0", *limit)
+        self._run(None, "tc", "qdisc", "add", "dev", f"port{self.numbers[name]}", *limit)
+
     def received_bytes(self, name):
         """With all headers."""
         return json.loads(self._run(name, "ip", "-j", "-s", "link", "show", "eth0"))[0]["stats64"]["rx"]["bytes"]
