@@ -16,11 +16,6 @@ bool can_fail(const Member& member) noexcept {
 
 }  // namespace
 
-// Misses of an earlier process do not count against a new one.
-bool FailureWatch::is_current(const Watched& watched, const Member& member) const {
-  return watched.generation == member.core->core.at.generation && s_.contacts[member].last_heard <= watched.since;
-}
-
 bool FailureWatch::is_unheard(const Member& member) const {
   const Instant heard = s_.contacts[member].last_heard;
   return heard == Instant{} || s_.now >= heard + transitions_.window_min();
@@ -33,26 +28,23 @@ bool FailureWatch::is_address_overdue(const Member& member) const {
   return !member.body && s_.now >= member.state_since + kWaits * wait;
 }
 
-FailureWatch::Watched& FailureWatch::entry_of(const Member& member) {
-  const Watched fresh{member.id(), member.core->core.at.generation, s_.now, s_.now};
-  Watched& held = watched_.try_emplace(member.number, fresh).first->second;
-  if (!is_current(held, member)) held = fresh;
-  return held;
+SilenceStep FailureWatch::step_of(const Member& member, const Silence& silence) const {
+  if (!s_.policy->probes_itself() || !member.core) return SilenceStep::wait;
+  const bool has_address = endpoint_of(s_, member).has_value();
+  return decide_step(silence, {member.state, member.is_failed(), has_address, s_.now, transitions_.window_min()});
 }
 
 void FailureWatch::watch(const Member& member) {
-  if (!s_.policy->probes_itself() || !can_fail(member) || &member == s_.self) return;
-  Watched& watched = entry_of(member);
-  if (member.is_failed()) watched.misses = 0;
+  if (can_fail(member) && &member != s_.self) s_.contacts.own_silence(member).wants_recheck = member.is_failed();
 }
 
-void FailureWatch::on_missed(Member& member, const ProbeResult& result) {
-  if (!s_.policy->probes_itself() || !can_fail(member)) return;
-  Watched& watched = entry_of(member);
+void FailureWatch::on_missed(Member& member, const ProbeResult& result, bool doubts) {
+  Silence& silence = s_.contacts.own_silence(member);
+  if (result.by_stream && result.kind != ProbeKind::first) silence.dialled_at = s_.now;
   // Without a stream the miss may only mean that UDP is blocked, which is no reason to doubt other members.
   const bool is_whole =
       result.by_stream || ((!s_.config.stream_probe || has_relays(member)) && result.kind != ProbeKind::first);
-  const bool is_first = is_whole && !std::exchange(watched.by_stream, true);
+  const bool is_first = is_whole && !std::exchange(silence.is_whole, true);
   // If not even a relay has answered, this node may be cut off, or many members may have crashed.
   const bool is_isolated = is_first && !result.relay_answered;
   // By the second miss an ordinary crash has accusers. Without them, other crashes may have gone unreported too.
@@ -60,23 +52,21 @@ void FailureWatch::on_missed(Member& member, const ProbeResult& result) {
   const auto& history = transitions_.history(member);
   const bool is_settled = history.empty() || s_.now >= history.back().at + 6 * transitions_.window_min();
   const bool is_unaccused =
-      watched.misses == 1 && watched.by_stream && is_settled && member.evidence().witnesses().empty();
-  if ((is_isolated || is_unaccused) && !member.is_failed()) {
+      silence.misses == 1 && silence.is_whole && is_settled && member.evidence().witnesses().empty();
+  if ((is_isolated || is_unaccused) && can_fail(member) && !member.is_failed()) {
     if (is_isolated && result.kind == ProbeKind::check) widen_sweep();
     sweep_left_ = std::min(sweep_left_ + kSweepEach, s_.table.size());
     sweep_until_ = s_.now + 2 * transitions_.window_min();
   }
-  count_miss(watched, member);
+  count_miss(member, doubts);
 }
 
-void FailureWatch::count_miss(Watched& watched, Member& member) {
-  const Duration window = transitions_.window_min();
-  if (watched.misses++ == 0) watched.since = s_.now;
-  watched.probe_at = s_.now + (member.is_failed() ? 2 : 1) * window;
-  const bool needs_stream = !watched.by_stream && endpoint_of(s_, member);
-  if (watched.misses >= kMisses && s_.now >= watched.since + (needs_stream ? 6 : 2) * window) {
-    transitions_.on_failed(member);
-  }
+void FailureWatch::count_miss(Member& member, bool doubts) {
+  Silence& silence = s_.contacts.own_silence(member);
+  if (silence.misses++ == 0) silence.first_miss_at = s_.now;
+  silence.last_miss_at = s_.now;
+  if (doubts && member.is_live() && !silence.doubted_since) silence.doubted_since = s_.now;
+  if (step_of(member, silence) == SilenceStep::failed) transitions_.on_failed(member);
 }
 
 void FailureWatch::widen_sweep() {
@@ -86,7 +76,12 @@ void FailureWatch::widen_sweep() {
 }
 
 void FailureWatch::on_gap() {
-  for (auto& [number, watched] : watched_) watched = {watched.id, watched.generation, s_.now, s_.now};
+  for (auto& [slot, silence] : s_.contacts.silences()) {
+    silence.misses = 0;
+    silence.is_whole = false;
+    silence.dialled_at.reset();
+    if (silence.doubted_since) silence.doubted_since = s_.now;
+  }
   // A pause of two periods may have lost gossip about crashes.
   if (s_.now < period_at_ + 2 * s_.config.probe_interval) return;
   widen_at_ = s_.now;
@@ -109,17 +104,19 @@ bool FailureWatch::is_death_near(const Member& member) const {
 }
 
 // A member without an address or a key cannot be probed, which counts as a miss.
-void FailureWatch::probe(Watched& watched, Member& member) {
-  if (probes_.is_running(watched.id, ProbeKind::check)) return;
+void FailureWatch::probe(Member& member, ProbeKind kind) {
+  if (probes_.is_running(member.id(), kind)) return;
   if ((s_.services.get<Triage>().is_on() && is_death_near(member)) || !probes_.admit(member)) return;
   ++probes_begun_;
-  if (!probes_.begin(member, ProbeKind::check)) count_miss(watched, member);
+  Silence& silence = s_.contacts.own_silence(member);
+  if (std::exchange(silence.wants_recheck, false)) silence.recheck_at = s_.now + 2 * transitions_.window_min();
+  if (!probes_.begin(member, kind)) count_miss(member, /*doubts=*/false);
 }
 
 void FailureWatch::on_period() {
   period_at_ = s_.now;
   probes_begun_ = 0;
-  if (!s_.policy->probes_itself()) return watched_.clear();
+  if (!s_.policy->probes_itself()) return;
   // An ordinary crash is a death by then, so that not every member has to probe every suspect.
   // A node whose minimum protection needs more accusers than the others provide cannot expect that death.
   const Duration patience =
@@ -128,21 +125,16 @@ void FailureWatch::on_period() {
     const bool is_overdue = m->state == MemberState::suspect && s_.now >= m->state_since + patience;
     if ((is_overdue || m->state == MemberState::unreachable) && !m->is_failed() && is_unheard(*m)) watch(*m);
   }
-  // In triage, checks go round the members, so that the first ones cannot use them all.
-  const std::uint64_t first_turn = s_.services.get<Triage>().is_on() ? next_turn_ : 0;
-  for (auto it = watched_.begin(); it != watched_.end();) {
-    Watched& watched = it->second;
-    Member* const member = s_.table.find(watched.id);
-    bool is_over = member == nullptr || !can_fail(*member) || s_.contacts[*member].last_heard > watched.since;
-    if (!is_over && s_.now >= entry_of(*member).probe_at) {
-      // A failed member gets one probe for a newer claim. Its entry stays until now, to pace those probes.
-      is_over = member->is_failed() && watched.misses > 0;
-      if (!is_over && it->first >= first_turn && may_probe()) {
-        next_turn_ = it->first + 1;
-        probe(watched, *member);
-      }
-    }
-    it = is_over ? watched_.erase(it) : std::next(it);
+  // The probes go round the members, so that the first ones cannot use them all.
+  const Member::Slot first_turn = next_turn_;
+  for (const auto& [slot, silence] : s_.contacts.silences()) {
+    Member& member = s_.table.at(slot);
+    const SilenceStep step = step_of(member, silence);
+    if (step == SilenceStep::failed) transitions_.on_failed(member);
+    if (step == SilenceStep::unreachable) transitions_.on_unheard(member);
+    if ((step != SilenceStep::check && step != SilenceStep::verify) || slot < first_turn || !may_probe()) continue;
+    next_turn_ = slot + 1;
+    probe(member, step == SilenceStep::check ? ProbeKind::check : ProbeKind::verify);
   }
   if (may_probe()) next_turn_ = 0;
   sweep();
@@ -161,7 +153,7 @@ void FailureWatch::sweep() {
   if (sweep_left_ == 0) return;
   unheard_.clear();
   for (Member* const m : s_.table.all()) {
-    const bool is_open = m != s_.self && can_fail(*m) && !m->is_failed() && !watched_.contains(m->number);
+    const bool is_open = m != s_.self && can_fail(*m) && !m->is_failed() && s_.contacts.silence(*m) == nullptr;
     if (is_open && is_unheard(*m) && (endpoint_of(s_, *m) || is_address_overdue(*m))) unheard_.push_back(m);
   }
   const auto count = static_cast<std::ptrdiff_t>(std::min({sweep_left_, kProbesPerPeriod, unheard_.size()}));
@@ -169,9 +161,9 @@ void FailureWatch::sweep() {
   std::partial_sort(unheard_.begin(), unheard_.begin() + count, unheard_.end(),
                     [&](const Member* a, const Member* b) { return key(a) < key(b); });
   for (auto m = unheard_.begin(); m != unheard_.begin() + count; ++m) {
-    Watched& watched = entry_of(**m);
+    watch(**m);
     --sweep_left_;
-    if (may_probe()) probe(watched, **m);
+    if (may_probe()) probe(**m, ProbeKind::check);
   }
 }
 

@@ -354,7 +354,7 @@ void Probes::fail(const Flight& probe) {
     ping_times_.on_failed(probe.sequence);
   }
   if (target != nullptr && std::exchange(s_.contacts.own(*target).answers, AnswerPath::none) == AnswerPath::stream)
-    s_.services.get<Triage>().on_stream_lost(*target);
+    s_.contacts.own_silence(*target).was_by_stream = true;
   if (probe.kind != ProbeKind::cycle) return;
   ++s_.counters.probes_failed;
   if (target != nullptr) conflicts_.on_silent(*target);

@@ -65,16 +65,6 @@ void Watch::on_claim(const NodeId& id) {
   if (member != nullptr && member->is_failed()) failures_.watch(*member);
 }
 
-void Watch::on_gap() {
-  silence_.on_gap();
-  failures_.on_gap();
-}
-
-void Watch::on_erase(const Member& member) {
-  silence_.on_erase(member);
-  failures_.on_erase(member);
-}
-
 // True if the member states a higher epoch than this node has a key for. Accusations under it do not count here.
 bool Watch::is_ahead(const NodeId& id) const {
   const Member* const member = s_.table.find(id);
@@ -95,18 +85,17 @@ void Watch::follow(const ProbeResult& result) {
   if (result.kind != ProbeKind::last && transitions_.awaits(*target)) return;
   if (!result.answered && target->core->core.at != result.at) return;  // it has moved on: that silence was another's
   if (!result.over) return target->is_live() ? hint_observers(*target) : void();
-  Triage& triage = s_.services.get<Triage>();
+  // In triage, checks and verifications share their probes.
+  const bool only_checks = result.kind == ProbeKind::check && !s_.services.get<Triage>().is_on();
   if (!result.answered) {
-    triage.on_missed(*target, result);
-    intake_.on_missed(*target);
-    failures_.on_missed(*target, result);
-    transitions_.on_missed(*target);
+    failures_.on_missed(*target, result, /*doubts=*/!only_checks && result.kind != ProbeKind::last);
+    intake_.release_withheld(*target);
+    // Its accusers may have waited for this node's own probe (Tally::needs_own_probe).
+    if (s_.policy->overrides_epoch() && target->state == MemberState::alive) transitions_.reconsider(*target);
   }
-  if (result.kind == ProbeKind::check && !triage.is_on()) return;
   if (result.kind == ProbeKind::last) return transitions_.on_probed(*target, result.answered);
-  if (result.answered) return;
+  if (result.answered || only_checks) return;
   transitions_.standing().on_failed_probe(*target);
-  silence_.on_failed_probe(*target);
   if (result.kind == ProbeKind::first || probes_.damps(*target)) return;
   // Who verifies for others' sake may find what the others already hold for out of reach.
   if (target->is_live() || result.kind == ProbeKind::verify) accuser_.accuse(*target);
@@ -212,7 +201,6 @@ void Watch::on_timer() {
   });
   call_roll();
   sweep();
-  silence_.on_period();
   if (!s_.leaving) failures_.on_period();
   want_accusations();
 }
@@ -231,7 +219,7 @@ bool Watch::is_swept_now(const Member& member) const {
 // Hints come from probe cycles, and a cycle that waits the patience finds only a few lost members in a minute.
 // The roll call covers the members that this node may come to observe, so its cost does not grow with the cluster.
 void Watch::call_roll() {
-  Triage& triage = s_.services.get<Triage>();
+  const Triage& triage = s_.services.get<Triage>();
   if (!triage.is_on() || !s_.policy->probes_itself() || s_.leaving) return;
   const auto& all = s_.table.all();
   const auto first = static_cast<std::size_t>(s_.secret_rng.below(all.size()));
@@ -249,7 +237,7 @@ void Watch::call_roll() {
       if (intake_.may_probe_now(m)) verify(m);
     } else if (calls < kRollCallsPerPeriod && needs_call(m) && probes_.ping(m, Sender::bare())) {
       ++calls;
-      triage.on_roll_call(m);
+      s_.contacts.own(m).unanswered_since = s_.now;
     }
   }
 }
@@ -264,8 +252,7 @@ void Watch::sweep() {
     if (due && !m.evidence().witnesses().empty() && is_swept_now(m)) transitions_.reconsider(m);
     if (has_no_address(m)) {  // what a probe would find
       transitions_.standing().on_failed_probe(m);
-      silence_.on_failed_probe(m);
-      if (!m.is_failed()) failures_.watch(m);
+      failures_.count_miss(m, /*doubts=*/true);
     }
   }
   const auto& all = s_.table.all();

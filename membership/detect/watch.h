@@ -17,7 +17,6 @@
 #include "membership/detect/accuser.h"
 #include "membership/detect/failure_watch.h"
 #include "membership/detect/probe_cycle.h"
-#include "membership/detect/silence.h"
 #include "membership/detect/verification_share.h"
 #include "membership/table/per_member.h"
 
@@ -30,7 +29,7 @@ class Watch {
   static constexpr unsigned kVerificationsPerPeriod = VerificationShare::kPlaces;
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, UsesSecretRng, UsesSampler,
-                                UsesTable, ReadsRing, ReadsContacts, UsesQuotas, UsesPolicy, UsesCounters, ReadsJoined,
+                                UsesTable, ReadsRing, UsesContacts, UsesQuotas, UsesPolicy, UsesCounters, ReadsJoined,
                                 ReadsLeaving, UsesServices>;
 
   Watch(const Needs& needs, Sender& sender, Probes& probes, ProbeCycle& probe_cycle, Accuser& accuser,
@@ -54,8 +53,7 @@ class Watch {
   void on_timer();
   // A newer claim of this member was accepted.
   void on_claim(const NodeId& id);
-  void on_gap();
-  void on_erase(const Member& member);
+  void on_gap() { failures_.on_gap(); }
   std::optional<Instant> next_deadline() const;
 
  private:
@@ -83,7 +81,6 @@ class Watch {
   Accuser& accuser_;
   Transitions& transitions_;
   Intake& intake_;
-  Silence silence_{s_, probes_, transitions_};
   FailureWatch failures_{s_, probes_, transitions_};
   VerificationShare verifications_;
   std::deque<NodeId> last_probes_;  // due, and waiting for room; at most one for each member

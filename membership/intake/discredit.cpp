@@ -12,8 +12,8 @@ bool Discredit::is_discredited(const Member& accuser) const noexcept {
 }
 
 bool Discredit::is_in_doubt(const Member& subject) const {
-  return subject.state != MemberState::alive || subject.is_failed() ||
-         subjects_[subject].missed_at > s_.contacts[subject].last_heard || s_.services.get<Triage>().is_on();
+  return subject.state != MemberState::alive || subject.is_failed() || s_.contacts.has_missed(subject) ||
+         s_.services.get<Triage>().is_on();
 }
 
 bool Discredit::applies(const Member& subject, const Member& accuser) const {
@@ -26,7 +26,7 @@ bool Discredit::is_worth_withholding(const Member& subject, const Witness& witne
 }
 
 const Witness* Discredit::find(const Member& subject, const NodeId& accuser) const noexcept {
-  for (const auto& record : subjects_[subject].withheld) {
+  for (const auto& record : withheld_[subject]) {
     if (record->witness.accuser == accuser) return &record->witness;
   }
   return nullptr;
@@ -34,7 +34,7 @@ const Witness* Discredit::find(const Member& subject, const NodeId& accuser) con
 
 // Records of former observers and of retired epochs go first, so that they cannot pile up.
 void Discredit::withhold(const Member& subject, std::shared_ptr<Bearer> record) {
-  Records& withheld = subjects_.own(subject).withheld;
+  Records& withheld = withheld_.own(subject);
   std::erase_if(withheld, [&](const auto& other) {
     return other->witness.accuser == record->witness.accuser || !is_worth_withholding(subject, other->witness);
   });
@@ -43,7 +43,7 @@ void Discredit::withhold(const Member& subject, std::shared_ptr<Bearer> record) 
 
 Discredit::Records Discredit::release(const Member& subject) {
   if (!withholds(subject)) return {};
-  Records& withheld = subjects_.own(subject).withheld;
+  Records& withheld = withheld_.own(subject);
   if (!is_in_doubt(subject)) {
     witnesses_ = subject.evidence().witnesses();
     for (const auto& record : withheld) witnesses_.push_back(record->witness);
@@ -63,9 +63,9 @@ void Discredit::on_believed(const Member& subject, const Witness& witness) {
 void Discredit::on_new_claim(const Member& subject, bool refutes) {
   if (refutes) {
     for (const Witness& witness : subject.evidence().witnesses()) charge(witness.accuser);
-    for (const auto& record : subjects_[subject].withheld) charge(record->witness.accuser);
+    for (const auto& record : withheld_[subject]) charge(record->witness.accuser);
   }
-  if (withholds(subject)) subjects_.own(subject).withheld = Records();
+  if (withholds(subject)) withheld_.own(subject) = Records();
 }
 
 }  // namespace quorumor

@@ -45,7 +45,7 @@ class Discredit {
   bool applies(const Member& subject, const Member& accuser) const;
   // False if the accuser is not among the observers that count now. Requires: they are ranked.
   bool is_worth_withholding(const Member& subject, const Witness& witness) const;
-  bool withholds(const Member& subject) const noexcept { return !subjects_[subject].withheld.empty(); }
+  bool withholds(const Member& subject) const noexcept { return !withheld_[subject].empty(); }
   // nullptr if no accusation of this pair is withheld.
   const Witness* find(const Member& subject, const NodeId& accuser) const noexcept;
   void withhold(const Member& subject, std::shared_ptr<Bearer> record);
@@ -55,22 +55,16 @@ class Discredit {
   // An accusation of a member without other doubts is charged at once if its accuser does not count. Otherwise a liar
   // could accuse all members before the first refutation arrives.
   void on_believed(const Member& subject, const Witness& witness);
-  // This node's probe of the member got no answer.
-  void on_missed(const Member& member) { subjects_.own(member).missed_at = s_.now; }
   // Call before the subject's claim is replaced. `refutes`: the same process has made the new claim.
   void on_new_claim(const Member& subject, bool refutes);
 
  private:
-  struct Subject {
-    Records withheld;
-    Instant missed_at;
-  };
   bool is_in_doubt(const Member& subject) const;
   void charge(const NodeId& accuser);
 
   Needs s_;
   PerMember<Gcra> refuted_{s_.table};
-  PerMember<Subject> subjects_{s_.table};
+  PerMember<Records> withheld_{s_.table};
   std::vector<Witness> witnesses_;  // scratch
 };
 

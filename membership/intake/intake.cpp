@@ -280,7 +280,10 @@ IntakeResult Intake::apply_core(Member& member, const Rumor& rumor, const Core& 
   // Whoever accused it at a coordinate that it itself has moved on from was refuted. A new generation refutes nobody:
   // that process did end.
   if (before && before->generation == core.at.generation && before != core.at) note_refuted(s_, member);
-  if (before != core.at) discredit_.on_new_claim(member, before && before->generation == core.at.generation);
+  if (before != core.at) {
+    discredit_.on_new_claim(member, before && before->generation == core.at.generation);
+    s_.contacts.on_claim(member);
+  }
   s_.table.set_core(member, HeldCore(rumor.record));
   if (settle_renewal(member, false, s_.wall_now())) transitions_.names().on_credential(member);
   s_.snapshot_dirty = true;
@@ -361,7 +364,7 @@ IntakeResult Intake::body(const Rumor& rumor) {
 void Intake::on_stream_of(const NodeId& peer) {
   Member* member = s_.table.find(peer);
   if (member == nullptr || !member->core || member->state == MemberState::evicted) return;
-  s_.contacts.own(*member).last_heard = s_.now;
+  s_.contacts.on_heard(s_.now, *member);
   // It proves the owner, not the process: a floor's claim may be that of an earlier one.
   if (member->state != MemberState::unknown) on_heard(*member);
 }
@@ -373,9 +376,8 @@ void Intake::on_connected_from(const NodeId& peer, const Endpoint& source) {
 void Intake::on_answer(const NodeId& peer) {
   Member* const member = s_.table.find(peer);
   if (member == nullptr || member == s_.self) return;
-  Contact& contact = s_.contacts.own(*member);
-  contact.last_heard = s_.now;
-  contact.unanswered_since.reset();
+  s_.contacts.on_heard(s_.now, *member);
+  s_.contacts.own(*member).unanswered_since.reset();
   on_heard(*member);
 }
 
@@ -515,11 +517,6 @@ void Intake::release_withheld(Member& member) {
     if (const Member* const accuser = accuser_if_news({member.id(), at.generation, at.incarnation}, bearer->witness))
       believe(member, *accuser, *bearer);
   }
-}
-
-void Intake::on_missed(Member& member) {
-  discredit_.on_missed(member);
-  release_withheld(member);
 }
 
 // Takes a verified accusation that counts into the evidence about one of its subjects. The record is kept once for all

@@ -44,8 +44,8 @@ class Intake {
   // Handles a belief about this node that an authenticated frame or stream of `peer` states (way_back.h).
   WayBack::Answer on_belief(const Member& peer, const Belief& belief, bool acks = false);
   void on_heard(Member& member) { transitions_.on_heard(member); }
-  // This node's own probe of the member got no answer.
-  void on_missed(Member& member);
+  // Believes the withheld accusations of the member if they are due (discredit.h).
+  void release_withheld(Member& member);
   bool has_restless_member() const noexcept { return late_.has_restless_member(); }
   const Discredit& discredit() const noexcept { return discredit_; }
   // The other end of a stream has authenticated as `peer`: counts as hearing a frame of it now.
@@ -95,7 +95,6 @@ class Intake {
   const Member* accuser_if_news(const AccusedSubject& subject, const Witness& witness) const;
   void hold(const AccusedSubject& subject, const std::shared_ptr<Bearer>& bearer);
   void weigh(Member& member, const Member& accuser, const std::shared_ptr<Bearer>& bearer);
-  void release_withheld(Member& member);
   void believe(Member& member, const Member& accuser, Bearer& bearer);
   void apply_to_self(const Witness& witness);
   enum class News : std::uint8_t {

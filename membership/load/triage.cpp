@@ -28,15 +28,12 @@ Duration Triage::window_min() const noexcept {
 // The time of the oldest ping that no frame has followed.
 std::optional<Instant> Triage::unanswered_since(const Member& member) const noexcept {
   const Contact& contact = s_.contacts[member];
-  std::optional<Instant> since;
-  if (called_at_[member] > contact.last_heard) since = called_at_[member];
-  if (contact.unanswered_since >= contact.last_heard) keep_earlier(since, contact.unanswered_since);
-  return since;
+  return contact.unanswered_since >= contact.last_heard ? contact.unanswered_since : std::nullopt;
 }
 
 bool Triage::is_silent(const Member& member) const noexcept {
   return member.state != MemberState::alive || member.is_failed() || has_outlasted_patience(member) ||
-         miss_of(member) != nullptr;
+         s_.contacts.has_missed(member);
 }
 
 bool Triage::is_answering(const Member& member) const noexcept {
@@ -45,7 +42,7 @@ bool Triage::is_answering(const Member& member) const noexcept {
 }
 
 bool Triage::avoids_relay(const Member& relay, ProbeKind kind) const noexcept {
-  return avoids(relay) && (kind != ProbeKind::last || relay.is_failed() || miss_of(relay) != nullptr);
+  return avoids(relay) && (kind != ProbeKind::last || relay.is_failed() || s_.contacts.has_missed(relay));
 }
 
 bool Triage::has_outlasted_patience(const Member& member) const noexcept {
@@ -100,37 +97,22 @@ void Triage::on_period(MemberTest has_last_probe) {
 
 // --- probes ---
 
-// Returns nullptr if the member was heard, or has made a new claim, since its last miss.
-const Triage::Miss* Triage::miss_of(const Member& member) const noexcept {
-  const Miss& miss = misses_[member];
-  const auto since = unanswered_since(member);
-  return since && *since < miss.at && member.core && miss.claim == member.core->core.at ? &miss : nullptr;
-}
-
-void Triage::on_missed(const Member& member, const ProbeResult& result) {
-  if (result.kind == ProbeKind::first) return;  // such a probe must not lead to an accusation
-  Miss miss{.claim = result.at, .at = s_.now, .stream_lost_at = misses_[member].stream_lost_at};
-  if (const Miss* const earlier = miss_of(member)) miss.dialled_at = earlier->dialled_at;
-  if (result.by_stream) miss.dialled_at = s_.now;
-  misses_.own(member) = miss;
-}
-
+// If the member's last answer came by stream, only a dial can reach it.
 bool Triage::has_dialled(const Member& member) const noexcept {
-  const Miss* const miss = is_on() ? miss_of(member) : nullptr;
-  if (miss == nullptr || miss->stream_lost_at > s_.contacts[member].last_heard) return false;
-  return miss->dialled_at && s_.now < *miss->dialled_at + kDialMemory * s_.config.probe_interval;
+  const Silence* const silence = is_on() ? s_.contacts.silence(member) : nullptr;
+  if (silence == nullptr || silence->was_by_stream || !silence->dialled_at) return false;
+  return s_.now < *silence->dialled_at + kDialMemory * s_.config.probe_interval;
 }
 
 bool Triage::is_verified(const Member& member) const noexcept {
-  return has_dialled(member) && s_.now < misses_[member].at + kVerifiedWindows * window_min();
+  return has_dialled(member) && s_.now < s_.contacts.silence(member)->last_miss_at + kVerifiedWindows * window_min();
 }
 
 bool Triage::admit_probe(const Member& member) noexcept {
   if (!is_on()) return true;
   if (is_budget_spent() || is_answering(member)) return false;
   if (unanswered_since(member) && !is_overdue(member)) return false;  // its answer may still come
-  const Miss* const miss = miss_of(member);
-  if (miss != nullptr && s_.now < miss->at + window_min()) return false;
+  if (s_.contacts.has_missed(member) && s_.now < s_.contacts.silence(member)->last_miss_at + window_min()) return false;
   budget_left_ -= has_dialled(member) ? 1 : kDialCost;
   return true;
 }

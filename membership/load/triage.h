@@ -15,12 +15,9 @@
 // mark a member as failed.
 // An accusation still needs this node's own probe, and a death the same quorum and the same last probe. An attacker
 // that overloads this node and silences enough members can delay verdicts, as far as the smallest budget allows.
-//
-// Bound: two entries for each member.
 #pragma once
 
 #include "membership/parts/service.h"
-#include "membership/table/per_member.h"
 
 #include <optional>
 
@@ -56,18 +53,8 @@ class Triage final : public Service {
   // Starts or ends triage, and renews the budget. `has_last_probe` tells whether that probe is due or running.
   using MemberTest = FunctionRef<bool(const Member&)>;
   void on_period(MemberTest has_last_probe);
-  void on_roll_call(const Member& member) { called_at_.own(member) = s_.now; }
-  // The member's last answer came by stream, so every probe dials until it is heard again.
-  void on_stream_lost(const Member& member) { misses_.own(member).stream_lost_at = s_.now; }
-  // A probe of the member got no answer.
-  void on_missed(const Member& member, const ProbeResult& result);
 
  private:
-  struct Miss {
-    Coordinate claim{};
-    Instant at{}, stream_lost_at{};
-    std::optional<Instant> dialled_at{};  // the end of the last probe of this silence that dialled
-  };
   std::optional<Instant> unanswered_since(const Member& member) const noexcept;
   bool has_outlasted_patience(const Member& member) const noexcept;
   bool is_answering(const Member& member) const noexcept;
@@ -75,11 +62,8 @@ class Triage final : public Service {
   bool awaits_verdict(const Member& member, MemberTest has_last_probe) const;
   bool is_mass_loss(MemberTest has_last_probe) const;
   Duration window_min() const noexcept;
-  const Miss* miss_of(const Member& member) const noexcept;
 
   Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsTable, ReadsContacts, ReadsLive, ReadsServices> s_;
-  PerMember<Miss> misses_{s_.table};
-  PerMember<Instant> called_at_{s_.table};
   std::optional<Instant> since_;
   Instant until_;
   bool has_cause_ = false;  // false while triage only outlasts its cause

@@ -38,7 +38,7 @@ Tally Transitions::judge(const Member& member) const {
   muted_.clear();
   s_.muting[member].muted(s_.now, muted_);
   Tally tally = s_.policy->judge(member.id(), member.evidence().witnesses(), muted_);
-  tally.suspected = tally.suspected || (tally.needs_own_probe && has_missed_[member]);
+  tally.suspected = tally.suspected || (tally.needs_own_probe && s_.contacts.has_missed(member));
   return tally;
 }
 
@@ -136,18 +136,12 @@ void Transitions::tell_failed(Member& member, bool was_failed, const char* reaso
 void Transitions::on_heard(Member& member) {
   const bool was_met = member.met;
   standing_.hear(member);
-  if (has_missed_[member]) has_missed_.own(member) = false;
   revive(member);
   if (!was_met) names_.on_change(member);
   if (!member.unanswering) return;
   member.unanswering = false;
   ++recoveries_;
   tell_failed(member, true, "it answers again");
-}
-
-void Transitions::on_missed(Member& member) {
-  if (!s_.policy->overrides_epoch() || std::exchange(has_missed_.own(member), true)) return;
-  if (member.state == MemberState::alive) reconsider(member);
 }
 
 void Transitions::revive(Member& member) {

@@ -55,8 +55,6 @@ class Transitions {
   // This node's own probes show that the member has failed.
   static constexpr const char* kNoAnswer = "no answer to this node's probes";
   void on_failed(Member& member, const char* reason = kNoAnswer);
-  // A probe of the member got no answer (Tally::needs_own_probe).
-  void on_missed(Member& member);
   // How often a frame came from a member that had stopped answering.
   std::uint64_t recoveries() const noexcept { return recoveries_; }
   // A member that this node drew for a probe has acknowledged it with the same digest as this node's.
@@ -143,8 +141,6 @@ class Transitions {
   Causes causes_{s_};
   PerMember<std::unique_ptr<Doubt>> doubts_{s_.table};  // from Suspect on, until the core moves
   PerMember<std::vector<Transition>> history_{s_.table};
-  // A probe has failed since the member's last frame. Set only while the policy overrides the epoch.
-  PerMember<bool> has_missed_{s_.table};
   std::priority_queue<Timer> timers_;  // stale ones are dropped when they reach the top
   mutable std::vector<NodeId> muted_;  // scratch
   UsesSyncs::List confirmed_by_;

@@ -1,7 +1,7 @@
 // No member is Alive at a reader that does not hear it: once an honest reader's probe of a member is unanswered, and
 // nothing of that member comes after it, the reader holds the member for Alive no longer than that probe takes, and a
-// longest window from then on (membership/detect/silence.h). Not demanded without the defense, of readers that have not
-// joined, or that stood still or were held up in that time.
+// longest window from then on (membership/parts/peers/silence.h). Not demanded without the defense, of readers that
+// have not joined, or that stood still or were held up in that time.
 //
 // The limit, P the probe period, W the shortest window: from when a probe of the member's present claim was seen under
 // way, the longest probe, nine W (a longest window, and probes that wait for their turn) and 2 P. Where none was seen,

@@ -15,14 +15,35 @@ const char* to_string(AnswerPath path) noexcept {
 void Contacts::on_frame(Instant now, const Member& from, const EntryName& under, bool is_newest) {
   Contact& contact = own(from);
   if (is_newest) {
-    contact.last_heard = now;
+    on_heard(now, from);
     contact.unanswered_since.reset();
   }
   contact.last_frame = under;
   if (contact.used.stands_before(under)) contact.used = under;
 }
 
+void Contacts::on_heard(Instant now, const Member& member) {
+  own(member).last_heard = now;
+  silences_.erase(member.slot);
+}
+
+void Contacts::on_claim(const Member& member) {
+  const auto found = silences_.find(member.slot);
+  if (found != silences_.end()) found->second.doubted_since = found->second.dialled_at = std::nullopt;
+}
+
+const Silence* Contacts::silence(const Member& member) const noexcept {
+  const auto found = silences_.find(member.slot);
+  return found == silences_.end() ? nullptr : &found->second;
+}
+
+bool Contacts::has_missed(const Member& member) const noexcept {
+  const Silence* const found = silence(member);
+  return found != nullptr && found->misses > 0;
+}
+
 void Contacts::on_restart(const Member& member) {
+  silences_.erase(member.slot);
   if (kept_.size() <= member.slot || !kept_[member.slot]) return;
   Contact& contact = own(member);
   contact.stated = contact.used = contact.last_frame = {};

@@ -7,9 +7,11 @@
 #include "base/endpoint.h"
 #include "base/shared.h"
 #include "crypto/keys/epoch.h"
+#include "membership/parts/peers/silence.h"
 #include "membership/table/member_table.h"
 #include "wire/links.h"
 
+#include <map>
 #include <optional>
 
 namespace quorumor {
@@ -53,8 +55,21 @@ class Contacts final : BesideTable {
   // A frame that `from` made has authenticated under the epoch `under`, directly or through a relay. `is_newest`: none
   // that it made later was there before (wire/links.h).
   void on_frame(Instant now, const Member& from, const EntryName& under, bool is_newest);
-  // The member has a new process: forgets what the previous process stated or used of epochs.
+  // The member has shown that it runs, which ends its silence.
+  void on_heard(Instant now, const Member& member);
+  // The member has a newer claim.
+  void on_claim(const Member& member);
+  // The member has a new process: forgets the silence of the previous one, and what it stated or used of epochs.
   void on_restart(const Member& member);
+
+  // nullptr unless the member is silent.
+  const Silence* silence(const Member& member) const noexcept;
+  // Begins the member's silence if it has none.
+  Silence& own_silence(const Member& member) { return silences_[member.slot]; }
+  std::map<Member::Slot, Silence>& silences() noexcept { return silences_; }
+  // True if the member has missed a probe since it was last heard.
+  bool has_missed(const Member& member) const noexcept;
+
   // For simulated clusters that start formed: all nodes share one Contact of a member.
   void share(const Member& member, const Shared<Contact>& contact) { place(member) = contact; }
   void reserve(std::size_t members) { kept_.reserve(members); }
@@ -66,9 +81,11 @@ class Contacts final : BesideTable {
   }
   void erase(Member::Slot slot) noexcept override {
     if (slot < kept_.size()) kept_[slot].reset();
+    silences_.erase(slot);
   }
 
   std::vector<Shared<Contact>> kept_;  // by slot
+  std::map<Member::Slot, Silence> silences_;
 };
 
 }  // namespace quorumor

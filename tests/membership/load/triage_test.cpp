@@ -91,7 +91,7 @@ TEST_CASE("triage: a slow member remains a relay, and for last probes until it m
   const Member& slow = lab.member(2);
   lab.f.advance(1ms);
   lab.say(1, lab.blank(MessageKind::want));
-  lab.triage().on_roll_call(slow);
+  lab.contact(2).unanswered_since = lab.f.now();
   CHECK(!lab.triage().avoids_relay(slow, ProbeKind::verify));
   lab.contact(2).last_heard = lab.f.now() - 4s;
   lab.contact(2).unanswered_since = lab.f.now() - 3s;
