@@ -94,19 +94,9 @@ bool FailureWatch::may_probe() const {
          probes_.running() < Probes::kProbesMost * 3 / 4;
 }
 
-// True if a last probe is about to decide: one is due, or the suspect has its quorum of accusers (`condemned_at`) and
-// its timeout ends within W. If it brings no death, the member becomes Unreachable and checks resume.
-bool FailureWatch::is_death_near(const Member& member) const {
-  const Doubt* const doubt = transitions_.doubt(member);
-  if (doubt == nullptr) return false;
-  const bool ends_soon = doubt->condemned_at && doubt->until <= s_.now + transitions_.window_min();
-  return doubt->probe == LastProbe::due || (member.state == MemberState::suspect && ends_soon);
-}
-
 // A member without an address or a key cannot be probed, which counts as a miss.
 void FailureWatch::probe(Member& member, ProbeKind kind) {
-  if (probes_.is_running(member.id(), kind)) return;
-  if ((s_.services.get<Triage>().is_on() && is_death_near(member)) || !probes_.admit(member)) return;
+  if (probes_.is_running(member.id(), kind) || !probes_.admit(member)) return;
   ++probes_begun_;
   Silence& silence = s_.contacts.own_silence(member);
   if (std::exchange(silence.wants_recheck, false)) silence.recheck_at = s_.now + 2 * transitions_.window_min();

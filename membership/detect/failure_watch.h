@@ -62,7 +62,6 @@ class FailureWatch {
   bool is_address_overdue(const Member& member) const;
   SilenceStep step_of(const Member& member, const Silence& silence) const;
   bool may_probe() const;
-  bool is_death_near(const Member& member) const;
   void probe(Member& member, ProbeKind kind);
   void widen_sweep();
   void sweep();

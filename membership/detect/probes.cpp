@@ -148,7 +148,6 @@ void Probes::try_all_paths(Member& target, Flight& probe) {
 }
 
 void Probes::third_try(Flight& probe) {
-  probe.fails_at += s_.services.get<Waits>().for_last_paths();
   try_elsewhere(probe);
   try_reserve_relays(probe);
   try_stream(probe);

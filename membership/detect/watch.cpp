@@ -8,10 +8,7 @@
 namespace quorumor {
 namespace {
 
-// In triage, accusations are requested once in this many periods. The same holds for other periodic work about a
-// member, if more than kSweptAtOnceMax members are unsettled.
-constexpr std::uint64_t kTriageRoundPeriods = 4;
-constexpr std::size_t kSweptAtOnceMax = 128;
+constexpr std::uint64_t kTriageWantPauseMin = 4;  // periods
 constexpr unsigned kRollCallsPerPeriod = 32;
 constexpr std::uint64_t kAccusationWantPauseMax = 16;  // periods
 
@@ -211,11 +208,6 @@ bool Watch::has_no_address(const Member& member) const {
          s_.now >= member.state_since + transitions_.window_min();
 }
 
-bool Watch::is_swept_now(const Member& member) const {
-  if (s_.table.unsettled().size() <= kSweptAtOnceMax || !s_.services.get<Triage>().is_on()) return true;
-  return (member.number + period_number_) % kTriageRoundPeriods == 0 && !awaits_last_probe(member);
-}
-
 // Hints come from probe cycles, and a cycle that waits the patience finds only a few lost members in a minute.
 // The roll call covers the members that this node may come to observe, so its cost does not grow with the cluster.
 void Watch::call_roll() {
@@ -231,7 +223,7 @@ void Watch::call_roll() {
   unsigned calls = 0;
   for (std::size_t i = 0; i < all.size(); ++i) {
     Member& m = *all[(first + i) % all.size()];
-    if (&m == s_.self || !m.is_live() || !m.met || !m.core || !is_swept_now(m)) continue;
+    if (&m == s_.self || !m.is_live() || !m.met || !m.core) continue;
     if (triage.is_overdue(m)) {
       if (!m.is_failed()) failures_.watch(m);
       if (intake_.may_probe_now(m)) verify(m);
@@ -249,7 +241,7 @@ void Watch::sweep() {
   for (std::size_t i = 0; i < open.size(); ++i) {
     Member& m = *open[i];
     const bool due = m.state != MemberState::dead && (!m.lapsed || m.is_live());
-    if (due && !m.evidence().witnesses().empty() && is_swept_now(m)) transitions_.reconsider(m);
+    if (due && !m.evidence().witnesses().empty()) transitions_.reconsider(m);
     if (has_no_address(m)) {  // what a probe would find
       transitions_.standing().on_failed_probe(m);
       failures_.count_miss(m, /*doubts=*/true);
@@ -263,7 +255,7 @@ void Watch::sweep() {
     Member& m = *open[(first + i) % open.size()];
     const bool doubted = m.state == MemberState::suspect || (m.state == MemberState::unreachable && !m.lapsed);
     const bool unfounded = m.state == MemberState::dead && m.evidence().witnesses().empty() && !m.lapsed;
-    if ((doubted || unfounded) && is_swept_now(m)) verify(m);
+    if (doubted || unfounded) verify(m);
   }
   if (open.empty()) return;
   probe_lapsed(*open[first % open.size()]);
@@ -298,7 +290,7 @@ bool Watch::is_want_due(const Member& member) const {
   Instant news_at = member.state_since;
   for (const Witness& w : member.evidence().witnesses()) news_at = std::max(news_at, w.heard_at);
   const auto quiet_periods = static_cast<std::uint64_t>((s_.now - news_at) / s_.config.probe_interval);
-  const std::uint64_t pause_min = s_.services.get<Triage>().is_on() ? kTriageRoundPeriods : 1;
+  const std::uint64_t pause_min = s_.services.get<Triage>().is_on() ? kTriageWantPauseMin : 1;
   return period_number_ % std::clamp(std::bit_floor(quiet_periods / 2), pause_min, kAccusationWantPauseMax) == 0;
 }
 

@@ -65,7 +65,6 @@ class Watch {
   bool awaits_last_probe(const Member& member) const;
   void begin_last_probe(Member& member);
   void begin_last_probes();
-  bool is_swept_now(const Member& member) const;
   void call_roll();
   bool has_no_address(const Member& member) const;
   void sweep();

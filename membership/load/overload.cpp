@@ -28,19 +28,9 @@ void Overload::on_member(const Member& member) {
   if (member.state == MemberState::alive && !member.met && is_young(member)) count_start(member);
 }
 
-// A series ends when the node has run for kHalfLife periods without a stall.
-void Overload::count_stalled_period(Duration delay) noexcept {
-  if (!stalled_at_ || s_.now - delay > *stalled_at_ + periods(kHalfLife)) stalled_periods_ = 0;
-  if (stalled_periods_ > 0 && s_.now < stalled_period_at_ + periods(1)) return;
-  stalled_period_at_ = s_.now;
-  stalled_periods_ = std::min(stalled_periods_ + 1, kSaturation);
-  if (stalled_periods_ >= (is_saturated() ? 2 : kSaturation)) saturated_until_ = s_.now + periods(kSaturationMemory);
-}
-
 void Overload::on_late(Duration delay) noexcept {
   if (delay < s_.config.probe_timeout / kLateDivisor) return;
   ++s_.counters.stalls;
-  count_stalled_period(delay);
   stalled_at_ = s_.now;
   if (s_.now - delay > longest_.at + periods(kMemory)) longest_ = {};
   // The lag decays only while the node runs, so the time of this stall is skipped.
@@ -70,9 +60,7 @@ Duration Overload::patience_for(Duration length) const noexcept {
   return std::min(lags * length, periods(kPatienceMax));
 }
 
-bool Overload::was_slowed() const noexcept {
-  return is_saturated() || patience_for(recent_lag()) > s_.config.probe_timeout;
-}
+bool Overload::was_slowed() const noexcept { return patience_for(recent_lag()) > s_.config.probe_timeout; }
 
 // A node that has not joined cannot count the new processes. A single stall may be a pause, so it counts only briefly.
 bool Overload::is_crowded() const noexcept {
@@ -80,7 +68,7 @@ bool Overload::is_crowded() const noexcept {
   if (is_mass_start() && s_.now < started_at_ + periods(kUnmeasured)) return true;
   const int memory = recent_lag() > Duration::zero() ? kMemory : kPause;
   const bool has_stalled = stalled_at_ && s_.now < *stalled_at_ + periods(memory);
-  return patience() >= periods(1) || (has_stalled && (!s_.joined || is_mass_start()));
+  return has_stalled && (!s_.joined || is_mass_start());
 }
 
 }  // namespace quorumor

@@ -9,13 +9,10 @@
 // member on the same host gets the CPU about once in each lag, and needs more such turns in a larger cluster. The delay
 // of a queue on this node's link (congestion.h) gives a patience in the same way.
 //
-// A node is *crowded* if its patience is a period or more, or during a mass start if it has stalled in the last kMemory
-// periods or is younger than kUnmeasured periods. A single stall counts for kPause periods. A mass start is a series of
-// starts of kStartsMin different members, less than kPause periods apart. In a crowd, the records of new processes
-// spread by introductions and syncs, not by costlier gossip.
-//
-// A node is *saturated* after stalls in kSaturation periods in quick succession, and until kSaturationMemory periods
-// have passed without two such stalls.
+// A node is *crowded* if it has stalled in the last kMemory periods, and has not joined yet or sees a mass start. A
+// single stall counts for kPause periods. A mass start is a series of starts of kStartsMin different members, less than
+// kPause periods apart. In a crowd, the records of new processes spread by introductions and syncs, not by costlier
+// gossip.
 #pragma once
 
 #include "membership/load/congestion.h"
@@ -38,14 +35,14 @@ class Overload final : public Service {
   static constexpr std::size_t kStartsMin = 16;
   // In probe periods.
   static constexpr int kMemory = 60, kHalfLife = 2, kPatienceMax = 12, kPause = 15, kYouth = 120, kUnmeasured = 3;
-  static constexpr int kSaturation = 8, kSaturationMemory = 30, kCongestionSpan = 15;
+  static constexpr int kCongestionSpan = 15;
 
   explicit Overload(const ServiceHost& host) : s_(host) {}
 
   Duration lag() const noexcept;
   // The peak of the lag in about the last kMemory periods. A short lag ends before an operator can look at it.
   Duration recent_lag() const noexcept;
-  // True if the recent lag was long enough to extend a probe timeout, or if the node is saturated.
+  // True if the recent lag was long enough to extend a probe timeout.
   bool was_slowed() const noexcept;
   std::uint64_t stalls() const noexcept { return s_.counters.stalls; }
   bool is_on() const noexcept { return lag() > Duration::zero(); }
@@ -53,7 +50,6 @@ class Overload final : public Service {
   bool is_mass_start() const noexcept { return starters_.size() == kStartsMin && !has_paused(); }
   bool is_crowded() const noexcept;
   bool is_young(const Member& member) const noexcept;  // its process is less than kYouth periods old
-  bool is_saturated() const noexcept { return saturated_until_ && s_.now < *saturated_until_; }
   // The patience that a congestion gives; zero without one.
   Duration congestion_patience() const noexcept { return patience_for(congestion_delay()); }
   Duration congestion_delay() const noexcept { return congestion_.delay(s_.now); }
@@ -84,7 +80,6 @@ class Overload final : public Service {
   Duration if_recent(const Stall& stall) const noexcept;
   bool has_paused() const noexcept { return s_.now - last_start_ >= periods(kPause); }
   void count_start(const Member& member);
-  void count_stalled_period(Duration delay) noexcept;
 
   Needs<ReadsClock, ReadsConfig, ReadsJoined, ReadsLive, UsesCounters> s_;
   // The longest stall of the last kMemory periods; the length that two stalls have reached, from which the lag decays;
@@ -93,9 +88,6 @@ class Overload final : public Service {
   std::optional<Instant> stalled_at_;
   boost::container::static_vector<NodeId, kStartsMin> starters_;  // the last of the present series
   Instant last_start_, started_at_ = s_.now;
-  int stalled_periods_ = 0;    // in the present series, up to kSaturation
-  Instant stalled_period_at_;  // the stall that was counted last
-  std::optional<Instant> saturated_until_;
   Congestion congestion_{periods(kMemory), periods(kCongestionSpan)};
   std::uint16_t late_cycle_acks_ = 0;  // one bit for each ack
 };

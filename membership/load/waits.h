@@ -27,8 +27,6 @@ class Waits final : public Service {
   Duration for_ack(const Member& target, ProbeKind kind, Duration timeout, int health_score) const noexcept;
   // The least time from a probe's ping to its next step.
   Duration after_ping(const Member& target, ProbeKind kind, bool is_triage) const noexcept;
-  // Added to a probe when it tries its last paths.
-  Duration for_last_paths() const noexcept { return load_.patience() / 3; }
   // The time that a member may need on a host as busy as this one.
   Duration for_member(const Member& member, bool is_triage = false) const noexcept;
   // Any other timeout that blames a peer or a path.
