@@ -35,12 +35,6 @@ bool is_drawn_freely(const Zones& zones, const Member& target, ProbeKind kind) {
   return kind == ProbeKind::cycle && !zones.is_visiting(target);
 }
 
-// True if no third member can be on the path: it leads to a claimed address, or to a client of this relay. A lying
-// relay can place itself on a punched path.
-bool is_first_hand(const NodeId& self, const Member& target, const Endpoint& path) {
-  return path.is_ip() && (claims(target, path) || std::ranges::count(reach_of(target).relays, self) != 0);
-}
-
 }  // namespace
 
 // An ack is sealed under the pair key, so it proves that its sender holds this node's core, however it got that.

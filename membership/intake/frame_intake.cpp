@@ -1,5 +1,6 @@
 #include "membership/intake/frame_intake.h"
 
+#include "membership/parts/routing/paths.h"
 #include "membership/parts/services/cluster_features.h"
 #include "membership/spread/rumor_queue.h"
 
@@ -30,7 +31,7 @@ WayBack::Answer FrameIntake::take(const Opened& frame, const Message& message, c
   if (frame.is_newest && from && from->is_ip()) {
     Contact& contact = s_.contacts.own(sender);
     contact.source = *from;
-    if (contact.proven == from) contact.last_heard_directly = s_.now;
+    if (contact.proven == from && is_first_hand(s_.id(), sender, *from)) contact.last_heard_directly = s_.now;
   }
   if (frame.is_newest || !sender.heard) intake_.on_heard(sender);
   // Rumors first: an accusation of this node among them is refuted in the very answer.

@@ -28,7 +28,7 @@ const char* to_string(AnswerPath path) noexcept;  // "none", "direct", "relay", 
 struct Contact {
   Links::Handle link = Links::kNone;        // set by the first frame to or from the member
   Instant last_heard;                       // when its newest frame, or an answer to a probe, last arrived
-  Instant last_heard_directly;              // when its newest frame last came from its proven address
+  Instant last_heard_directly;              // when its newest frame last came on a proven, first-hand path
   std::optional<Instant> unanswered_since;  // when the oldest unanswered ping was sent to it
   std::optional<Instant> introduced_at;     // when an introduction was last sent to it
   Instant sent_at;                          // when a datagram was last sent to it without a relay

@@ -51,6 +51,10 @@ bool has_direct_path(const Needs<ReadsContacts>& own, const Member& member) noex
   return proven && !is_relayed(*proven);
 }
 
+bool is_first_hand(const NodeId& self, const Member& member, const Endpoint& path) {
+  return path.is_ip() && (claims(member, path) || std::ranges::count(reach_of(member).relays, self) != 0);
+}
+
 bool has_detour(const Needs<ReadsAddresses, ReadsContacts>& own, const Member& member) noexcept {
   const auto& proven = own.contacts[member].proven;
   return proven && is_relayed(*proven) && member.body && !own.reach.lacks_udp &&

@@ -39,8 +39,11 @@ using Paths = boost::container::static_vector<Endpoint, 1 + Reach::kRelaysMax + 
 bool is_neighbor(const Needs<ReadsAddresses>& node, const Endpoint& address) noexcept;
 // True if the path in use reaches the member without a relay.
 bool has_direct_path(const Needs<ReadsContacts>& own, const Member& member) noexcept;
-// When the member was last heard in a way that shows that it runs. If either side names relays, only frames from its
-// proven address count: a lying relay can keep the last frames of a crashed member, and release them at any time.
+// True if no third member can be on the path: it leads to a claimed address, or to a client of this relay. A lying
+// relay can place itself on a punched path.
+bool is_first_hand(const NodeId& self, const Member& member, const Endpoint& path);
+// When the member was last heard in a way that shows that it runs. If either side names relays, only frames on a
+// first-hand path count: a lying relay can keep the last frames of a crashed member, and release them at any time.
 // A detour does not matter, because a congestion causes detours too, and late frames then save running members.
 inline Instant last_sign_of_life(const Needs<ReadsSelf, ReadsContacts>& own, const Member& member) noexcept {
   const Contact& contact = own.contacts[member];

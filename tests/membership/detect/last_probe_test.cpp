@@ -307,3 +307,16 @@ TEST_CASE("last probe: a restart that finds a member Unreachable can still decla
   lab.accuse(3, 5, 3);
   CHECK(lab.pass_until([&] { return lab.state(5) == MemberState::dead; }, 30s));
 }
+
+TEST_CASE("last probe: a frame on a punched path is no sign of life, because a lying relay may be on that path") {
+  DetectorLab lab(10);
+  Endpoint punched = lab.f.person(2).endpoint;
+  ++punched.port;
+  for (const Endpoint& path : {punched, lab.f.person(2).endpoint}) {
+    lab.f.advance(1ms);
+    lab.contact(2).proven = path;
+    lab.take(lab.f.node().on_datagram(lab.f.now(), path, lab.f.frame(lab.blank(MessageKind::want), 2)));
+    CHECK(lab.contact(2).last_heard == lab.f.now());
+    CHECK((lab.contact(2).last_heard_directly == lab.f.now()) == (path != punched));
+  }
+}
