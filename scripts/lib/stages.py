@@ -65,7 +65,8 @@ FULL = [
           build="release quorumor quorumor-sim"),
     # These scripts build for themselves, so they come after the last build above.
     Stage("analyzer", "clang-tidy with its analyzer, on all files", ["scripts/lint --only tidy"]),
-    Stage("liars", "the worst liars among 300 members, and as 30 of 100", ["scripts/liars --large"]),
+    Stage("liars", "liars with roles, and the worst liars among 300 members and as 30 of 100",
+          ["scripts/liars --roles", "scripts/liars --large"]),
     Stage("models", "the Spin and ProVerif models", ["scripts/model"]),
     Stage("fuzz", "all fuzzers, for QUORUMOR_FUZZ_SECONDS (default: 10) each",
           [f"scripts/fuzz --all --seconds {FUZZ_SECONDS} --jobs 2 --packaged-capnp"]),
