@@ -40,7 +40,7 @@ STARTS = 3
 LEAVES = 10
 ROTATIONS = 10
 KILLS = 20
-LOSSES = 9
+LOSSES = 30
 PAUSES = 5
 LEAVE_LIMIT = 20      # seconds
 FAILURE_LIMIT = 30    # seconds
@@ -341,6 +341,9 @@ def measure_losses(table: Table, clusters: list[Cluster]) -> None:
     """A program can find a lost machine sooner by tolerating shorter pauses, so the two rows belong together."""
     took = end_members(table, clusters, "lose", "failed", LOSSES, FAILURE_LIMIT)
     table.add(f"lost machine: failed at all others, s, median of {LOSSES}", 2, *map(statistics.median, took))
+    for what, rank in (("90th percentile", math.ceil(0.9 * LOSSES)), ("worst", LOSSES)):
+        table.add(f"lost machine: failed at all others, s, {what} of {LOSSES}", 2,
+                  *(sorted(each)[rank - 1] for each in took))
     took = end_members(table, clusters, "pause", "failed", PAUSES, FAILURE_LIMIT, Cluster.until_first_says)
     table.add(f"lost machine: the longest pause that nobody reports, s, least of {PAUSES}", 2, *map(min, took))
 
