@@ -10,7 +10,7 @@
 //  * `rotate` gives the slots new seeds, one after another. The peer that leaves is a random sample.
 //
 // What attackers still gain: a slot with a new seed knows few honest peers at first, and all attackers. In the paper's
-// setting they get 5 % more than their share (docs/reference/results.md). And attackers with addresses in
+// setting they get 5 % more than their share (docs/guide/benchmarks.md). And attackers with addresses in
 // many networks are as many peers.
 //
 // A rank is the finalizer of splitmix64 over a hash and the slot's seed. That is no cryptographic hash, and need not

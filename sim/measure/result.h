@@ -1,5 +1,5 @@
 // The results of a run: plain values, which the JSON, the page, `expect` and the figures of
-// docs/reference/results.md all read. Names and units of figures are only in figures.h.
+// scripts/figures all read. Names and units of figures are only in figures.h.
 #pragma once
 
 #include "sim/check/checker.h"

@@ -1,4 +1,4 @@
-// Basalt's published results, small: docs/reference/results.md has them at the paper's size.
+// Basalt's published results, small: docs/guide/benchmarks.md has them at the paper's size.
 #include "sim/sampling/peer_views.h"
 #include "crypto/primitives/drbg.h"
 
