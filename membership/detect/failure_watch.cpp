@@ -29,7 +29,7 @@ bool FailureWatch::is_address_overdue(const Member& member) const {
 }
 
 SilenceStep FailureWatch::step_of(const Member& member, const Silence& silence) const {
-  if (!s_.policy->probes_itself() || !member.core) return SilenceStep::wait;
+  if (!s_.policy->probes_itself() || !can_fail(member)) return SilenceStep::wait;
   const bool has_address = endpoint_of(s_, member).has_value();
   return decide_step(silence, {member.state, member.is_failed(), has_address, s_.now, transitions_.window_min()});
 }
@@ -40,7 +40,10 @@ void FailureWatch::watch(const Member& member) {
 
 void FailureWatch::on_missed(Member& member, const ProbeResult& result, bool doubts) {
   Silence& silence = s_.contacts.own_silence(member);
-  if (result.by_stream && result.kind != ProbeKind::first) silence.dialled_at = s_.now;
+  if (result.kind != ProbeKind::first) {  // triage must not base an accusation on such a probe
+    silence.probed_at = s_.now;
+    if (result.by_stream) silence.dialled_at = s_.now;
+  }
   // Without a stream the miss may only mean that UDP is blocked, which is no reason to doubt other members.
   const bool is_whole =
       result.by_stream || ((!s_.config.stream_probe || has_relays(member)) && result.kind != ProbeKind::first);
@@ -106,7 +109,7 @@ void FailureWatch::probe(Member& member, ProbeKind kind) {
 void FailureWatch::on_period() {
   period_at_ = s_.now;
   probes_begun_ = 0;
-  if (!s_.policy->probes_itself()) return;
+  if (!s_.policy->probes_itself()) return s_.contacts.silences().clear();
   // An ordinary crash is a death by then, so that not every member has to probe every suspect.
   // A node whose minimum protection needs more accusers than the others provide cannot expect that death.
   const Duration patience =

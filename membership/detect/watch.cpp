@@ -244,7 +244,7 @@ void Watch::sweep() {
     if (due && !m.evidence().witnesses().empty()) transitions_.reconsider(m);
     if (has_no_address(m)) {  // what a probe would find
       transitions_.standing().on_failed_probe(m);
-      failures_.count_miss(m, /*doubts=*/true);
+      if (!s_.contacts.own_silence(m).doubted_since) failures_.count_miss(m, /*doubts=*/true);
     }
   }
   const auto& all = s_.table.all();

@@ -281,8 +281,9 @@ IntakeResult Intake::apply_core(Member& member, const Rumor& rumor, const Core& 
   // that process did end.
   if (before && before->generation == core.at.generation && before != core.at) note_refuted(s_, member);
   if (before != core.at) {
-    discredit_.on_new_claim(member, before && before->generation == core.at.generation);
-    s_.contacts.on_claim(member);
+    const bool is_same_process = before && before->generation == core.at.generation;
+    discredit_.on_new_claim(member, is_same_process);
+    s_.contacts.on_claim(member, /*is_restart=*/!is_same_process);
   }
   s_.table.set_core(member, HeldCore(rumor.record));
   if (settle_renewal(member, false, s_.wall_now())) transitions_.names().on_credential(member);

@@ -10,9 +10,9 @@
 // of a queue on this node's link (congestion.h) gives a patience in the same way.
 //
 // A node is *crowded* if it has stalled in the last kMemory periods, and has not joined yet or sees a mass start. A
-// single stall counts for kPause periods. A mass start is a series of starts of kStartsMin different members, less than
-// kPause periods apart. In a crowd, the records of new processes spread by introductions and syncs, not by costlier
-// gossip.
+// single stall counts for kPause periods. In a mass start, a node younger than kUnmeasured periods needs no stall. A
+// mass start is a series of starts of kStartsMin different members, less than kPause periods apart. In a crowd, the
+// records of new processes spread by introductions and syncs, not by costlier gossip.
 #pragma once
 
 #include "membership/load/congestion.h"

@@ -31,9 +31,14 @@ std::optional<Instant> Triage::unanswered_since(const Member& member) const noex
   return contact.unanswered_since >= contact.last_heard ? contact.unanswered_since : std::nullopt;
 }
 
+std::optional<Instant> Triage::probed_at(const Member& member) const noexcept {
+  const Silence* const silence = s_.contacts.silence(member);
+  return silence != nullptr ? silence->probed_at : std::nullopt;
+}
+
 bool Triage::is_silent(const Member& member) const noexcept {
   return member.state != MemberState::alive || member.is_failed() || has_outlasted_patience(member) ||
-         s_.contacts.has_missed(member);
+         probed_at(member);
 }
 
 bool Triage::is_answering(const Member& member) const noexcept {
@@ -42,7 +47,7 @@ bool Triage::is_answering(const Member& member) const noexcept {
 }
 
 bool Triage::avoids_relay(const Member& relay, ProbeKind kind) const noexcept {
-  return avoids(relay) && (kind != ProbeKind::last || relay.is_failed() || s_.contacts.has_missed(relay));
+  return avoids(relay) && (kind != ProbeKind::last || relay.is_failed() || probed_at(relay));
 }
 
 bool Triage::has_outlasted_patience(const Member& member) const noexcept {
@@ -105,14 +110,14 @@ bool Triage::has_dialled(const Member& member) const noexcept {
 }
 
 bool Triage::is_verified(const Member& member) const noexcept {
-  return has_dialled(member) && s_.now < s_.contacts.silence(member)->last_miss_at + kVerifiedWindows * window_min();
+  return has_dialled(member) && probed_at(member) > s_.now - kVerifiedWindows * window_min();
 }
 
 bool Triage::admit_probe(const Member& member) noexcept {
   if (!is_on()) return true;
   if (is_budget_spent() || is_answering(member)) return false;
   if (unanswered_since(member) && !is_overdue(member)) return false;  // its answer may still come
-  if (s_.contacts.has_missed(member) && s_.now < s_.contacts.silence(member)->last_miss_at + window_min()) return false;
+  if (probed_at(member) > s_.now - window_min()) return false;
   budget_left_ -= has_dialled(member) ? 1 : kDialCost;
   return true;
 }

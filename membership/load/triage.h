@@ -56,6 +56,7 @@ class Triage final : public Service {
 
  private:
   std::optional<Instant> unanswered_since(const Member& member) const noexcept;
+  std::optional<Instant> probed_at(const Member& member) const noexcept;
   bool has_outlasted_patience(const Member& member) const noexcept;
   bool is_answering(const Member& member) const noexcept;
   bool is_silent(const Member& member) const noexcept;

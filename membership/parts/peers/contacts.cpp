@@ -27,9 +27,12 @@ void Contacts::on_heard(Instant now, const Member& member) {
   silences_.erase(member.slot);
 }
 
-void Contacts::on_claim(const Member& member) {
+void Contacts::on_claim(const Member& member, bool is_restart) {
+  if (is_restart) silences_.erase(member.slot);
   const auto found = silences_.find(member.slot);
-  if (found != silences_.end()) found->second.doubted_since = found->second.dialled_at = std::nullopt;
+  if (found == silences_.end()) return;
+  Silence& silence = found->second;
+  silence.doubted_since = silence.probed_at = silence.dialled_at = std::nullopt;
 }
 
 const Silence* Contacts::silence(const Member& member) const noexcept {
@@ -43,7 +46,6 @@ bool Contacts::has_missed(const Member& member) const noexcept {
 }
 
 void Contacts::on_restart(const Member& member) {
-  silences_.erase(member.slot);
   if (kept_.size() <= member.slot || !kept_[member.slot]) return;
   Contact& contact = own(member);
   contact.stated = contact.used = contact.last_frame = {};

@@ -57,9 +57,9 @@ class Contacts final : BesideTable {
   void on_frame(Instant now, const Member& from, const EntryName& under, bool is_newest);
   // The member has shown that it runs, which ends its silence.
   void on_heard(Instant now, const Member& member);
-  // The member has a newer claim.
-  void on_claim(const Member& member);
-  // The member has a new process: forgets the silence of the previous one, and what it stated or used of epochs.
+  // The member has a newer claim. That of a new process ends its silence, and any other only the doubt.
+  void on_claim(const Member& member, bool is_restart);
+  // The member has a new process: forgets what the previous process stated or used of epochs.
   void on_restart(const Member& member);
 
   // nullptr unless the member is silent.

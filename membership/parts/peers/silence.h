@@ -5,12 +5,11 @@
 // another reason for a check. It ends when the member is heard, or has a new process.
 //
 //  * The member is probed W after each miss. It has *failed* after kMisses misses that span 2 W, one of which also
-//  tried a
-//    stream. If no stream is free for 6 W, the datagrams alone decide.
+//    tried a stream. If no stream is free for 6 W, the datagrams alone decide.
 //  * A member is *doubted* if it has missed a probe that may lead to an accusation, and has made no newer claim. After
 //    6 W of that, an Alive member becomes Unreachable. Otherwise it would stay Alive if its observers are gone too.
-//  * A member that is not doubted gets only checks, which accuse nobody and change no state. So a node that is cut off
-//    marks all others as failed, and harms nobody when it returns.
+//  * A member that is not doubted gets only checks. Outside triage, these accuse nobody and change no state. So a node
+//    that is cut off marks all others as failed, and harms nobody when it returns.
 //  * A refutation ends the doubt, but not the record, because others may have forwarded it. A failed member gets one
 //    check for it, at most once in 2 W.
 #pragma once
@@ -32,9 +31,9 @@ struct Silence {
   bool is_whole = false;  // a miss has tried a stream too, or no stream applies
   bool wants_recheck = false;
   bool was_by_stream = false;  // the member's last answer came by stream
-  // These two concern the member's present claim.
+  // These concern the member's present claim.
   std::optional<Instant> doubted_since{};
-  std::optional<Instant> dialled_at{};  // the last miss that dialled
+  std::optional<Instant> probed_at{}, dialled_at{};  // the last miss except of a first probe, and the last that dialled
 };
 
 struct SilenceInputs {

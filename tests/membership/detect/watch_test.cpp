@@ -522,3 +522,33 @@ TEST_CASE("watch: a flooder's hint starts no probe of a member that nobody accus
   REQUIRE(lab.counters().hints_in == rate.burst() + 1);
   CHECK(lab.counters().verifications == 0);
 }
+
+TEST_CASE("silence: only a frame or a new process ends the record") {
+  DetectorLab lab(10);
+  lab.answers.erase(2);
+  Contacts& contacts = lab.impl.state.contacts;
+  const auto silence = [&] { return contacts.silence(lab.member(2)); };
+  REQUIRE(lab.pass_until([&] { return silence() != nullptr && silence()->doubted_since; }, 60s));
+  SUBCASE("a frame") {
+    lab.say(2, lab.blank(MessageKind::want));
+    CHECK(silence() == nullptr);
+  }
+  SUBCASE("a new process") {
+    lab.move_on(2, /*restart=*/true);
+    CHECK(silence() == nullptr);
+  }
+  SUBCASE("a refutation ends only the doubt") {
+    lab.move_on(2);
+    REQUIRE(contacts.has_missed(lab.member(2)));
+    CHECK(!silence()->doubted_since);
+  }
+  SUBCASE("a pause of this node voids the misses") {
+    lab.act([](auto& impl) { impl.forget_silence(); });
+    REQUIRE(silence() != nullptr);
+    CHECK(silence()->misses == 0);
+  }
+  SUBCASE("a new term forgets only the member's epochs") {
+    contacts.on_restart(lab.member(2));
+    CHECK(contacts.has_missed(lab.member(2)));
+  }
+}
