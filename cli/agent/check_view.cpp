@@ -130,8 +130,6 @@ void add_warnings(const api::Status& status, std::vector<CheckResult>& out) {
   const auto warn = [&out](const char* subject, const std::string& said) {
     out.push_back(CheckResult::warning(subject, said));
   };
-  if (const std::size_t dead = api::value_at(status.counts, "dead"); dead > 0)
-    warn("dead", counted(dead, "member is", "members are") + " dead; see `quorumor members --failed`");
   if (status.foreign_chains > 0)
     warn("keys", "some members use another key chain than this node; see `quorumor keys list`");
   if (status.tls && status.tls->key_exchange == "post-quantum" && status.tls->classical_keys > 0)
@@ -190,6 +188,12 @@ std::vector<CheckResult> find_all_faults(const api::Received<api::Status>& statu
                                          std::optional<std::uint64_t> disk_free, const CheckLimits& limits) {
   std::vector<CheckResult> out = find_faults(status, keys, disk_free, limits);
   const auto add = [&out](const std::vector<CheckResult>& more) { std::ranges::copy(more, std::back_inserter(out)); };
+  // The status does not count lapsed members, such as one that stays down after all nodes have restarted.
+  const auto is_missing = [](const api::Member& m) { return m.state == "dead" && !m.superseded; };
+  if (const auto dead = static_cast<std::size_t>(std::ranges::count_if(members, is_missing)); dead > 0) {
+    out.push_back(CheckResult::warning("dead", counted(dead, "member is", "members are") +
+                                                   " dead; see `quorumor members --failed`"));
+  }
   const std::vector<CheckResult> namesakes = find_namesakes(members);
   std::erase_if(members, [](const api::Member& m) { return m.self || m.state == "left" || m.state == "evicted"; });
   out.push_back(find_closed_paths(members));

@@ -83,7 +83,6 @@ TEST_CASE("check: an unsafe state that the node survives is a warning") {
       {"root", "term", R"({"number": 1})"},
       {"quorum", "observers", R"({"k": 1, "m": 1, "tolerated": 1, "quorum": true})"},
       {"quorum", "observers", R"({"k": 2, "m": 3, "tolerated": 0, "quorum": true})"},
-      {"dead", "counts", R"({"alive": 4, "dead": 1})"},
       {"keys", "foreign_chains", "1"},
       {"keys", "tls", R"({"key_exchange": "post-quantum", "classical_keys": 1})"},
       {"memory", "key_memory", R"({"bytes": 4096, "unlocked_bytes": 4096})"},
@@ -100,6 +99,19 @@ TEST_CASE("check: an unsafe state that the node survives is a warning") {
     CHECK(warnings == c.subject);
     CHECK(told.faults().empty());
   }
+}
+
+TEST_CASE("check: a dead member is a warning until it is replaced, also if it has lapsed") {
+  const auto warns = [](const char* members) {
+    const Told told;
+    const auto findings =
+        find_all_faults(api::from_json<api::Received<api::Status>>(told.status), api::from_json<api::Keys>(told.keys),
+                        api::from_json<api::Members>(json::parse(members)), std::nullopt, told.disk_free, told.limits);
+    return std::ranges::any_of(findings, [](const CheckResult& f) { return f.is_warning && f.subject == "dead"; });
+  };
+  CHECK(warns(R"([{"state": "dead"}])"));
+  CHECK(warns(R"([{"state": "dead", "lapsed": true}])"));
+  CHECK(!warns(R"([{"state": "dead", "superseded": true}, {"state": "left"}])"));
 }
 
 TEST_CASE("check: each fault has its line, and each limit its option") {
