@@ -133,7 +133,8 @@ void Views::on_check(const Member& sender, const ViewMessage::Check& check) {
   if (!view() || log_.is_orphaned() || (check.ticket == kPollTicket && !view()->lists(s_.id()))) {
     return outbox_.send_without_view(sender.id(), ViewMessage::Reply{check.ticket});
   }
-  const bool is_able = file_.is_on_disk() && !is_unable() && (!s_.leaving || view()->lists(s_.id()));
+  const bool is_restored = view()->voter_index(s_.id()) && !voter_;  // it abstains, or its votes are ahead of its view
+  const bool is_able = file_.is_on_disk() && !is_unable() && !is_restored && (!s_.leaving || view()->lists(s_.id()));
   outbox_.send(sender.id(), ViewMessage::Reply{check.ticket, view()->digest, is_able});
 }
 
