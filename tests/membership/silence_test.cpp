@@ -8,7 +8,7 @@
 using namespace quorumor;
 
 TEST_CASE("silence: the step for each record and state") {
-  using enum MemberState;
+  constexpr auto alive = MemberState::alive, suspect = MemberState::suspect;
   using enum SilenceStep;
   const auto at = [](int seconds) { return Instant{} + seconds * 1s; };
   constexpr Duration kWindow = 10s;
@@ -48,8 +48,8 @@ TEST_CASE("silence: the step for each record and state") {
                         Row{"a suspect's timeout decides", doubted(missed(3, 120)), suspect, true, 160, wait},
                         Row{"a refutation soon after the last", refuted(missed(3, 120)), alive, true, 139, wait},
                         Row{"a refutation gets a check", refuted(missed(3, 120)), alive, true, 140, check},
-                        Row{"a dead member", refuted(missed(3, 120)), dead, true, 999, wait},
-                        Row{"a member that has left", missed(3, 120), left, false, 999, wait}};
+                        Row{"a dead member", refuted(missed(3, 120)), MemberState::dead, true, 999, wait},
+                        Row{"a member that has left", missed(3, 120), MemberState::left, false, 999, wait}};
   for (const Row& row : rows) {
     CAPTURE(row.what);
     CHECK(decide_step(row.silence, {row.state, row.is_failed, row.has_address, at(row.now), kWindow}) == row.step);
