@@ -9,7 +9,7 @@ namespace quorumor {
 namespace {
 
 // Unanswered requests for a post-quantum key, after which the asker dials too. A holder's sync normally ends sooner.
-constexpr int kVainRequestsMax = 6;
+constexpr int kVainRequestsMax = 3;
 // All members may ask one keymaster at once. The holders of the next moment share the work.
 constexpr Duration kKeySyncPause = 100ms;
 
@@ -190,7 +190,8 @@ std::optional<EntryName> KeyExchange::shared_post_quantum_epoch(const Member& pe
 const Member& KeyExchange::choose_key_partner(const Member& asked, const Keyring::Entry& wanted) {
   if (key_syncs_++ % 2 != 0) return asked;
   const Member* const known = s_.sampler.draw_one(s_.table.all(), [&](const Member& m) {
-    return std::ranges::count(s_.synced_with, m.id()) != 0 && is_peer(s_, m) && may_hold(s_.contacts[m], wanted);
+    return std::ranges::count(s_.synced_with, m.id()) != 0 && is_peer(s_, m) && !has_relays(m) &&
+           may_hold(s_.contacts[m], wanted);
   });
   return known != nullptr ? *known : asked;
 }
