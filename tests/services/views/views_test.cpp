@@ -358,7 +358,7 @@ TEST_CASE("views: a member that missed more steps than the others keep starts fr
   CHECK(lab.agree_on(4, 20s));
 }
 
-TEST_CASE("views: a reply without a view does not confirm the view of a restarted voter") {
+TEST_CASE("views: a reply without a view, or of a voter that cannot vote, does not confirm a restarted voter's view") {
   ViewsLab lab(3, ViewsLab::Named{});
   lab.world.run_for(3s);
   lab.world.crash(1);
@@ -366,9 +366,11 @@ TEST_CASE("views: a reply without a view does not confirm the view of a restarte
   lab.world.set_loss(0, 2, 1'000'000);
   lab.world.start(2);
   REQUIRE(lab.world.run_until([&] { return lab.parts(2).joined; }, 5s));
-  for (const bool has_view : {false, true}) {
-    lab.deliver(0, 2, {has_view ? lab.view(2)->number : ViewNumber{}, ViewMessage::Reply{kPollTicket}});
-    CHECK(lab.views(2).is_confirmed() == has_view);
+  lab.deliver(0, 2, {ViewNumber{}, ViewMessage::Reply{kPollTicket}});
+  CHECK(!lab.views(2).is_confirmed());
+  for (const bool is_able : {false, true}) {
+    lab.deliver(0, 2, {lab.view(2)->number, ViewMessage::Reply{kStatusTicket, lab.view(2)->digest, is_able}});
+    CHECK(lab.views(2).is_confirmed() == is_able);
   }
 }
 
