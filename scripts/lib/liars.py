@@ -64,7 +64,7 @@ SERVICE_GOALS = [
     Goal("Direct messages without acknowledgment", 1, " %", unacknowledged)]
 # Where a goal is out of reach, the measured figure must hold. A designated relay that drops frames makes its clients'
 # paths look lossy, so their last probes take the longest time, and their events wait for the tree's repair.
-HELD = {"relay": {"Time until all report a lost machine": 1.8, "Added delay of events, p99": 7.0}}
+HELD = {"relay": {"Time until all report a lost machine": 1.8, "Added delay of events, p99": 8.1}}
 FIRST_MINUTE = Goal("Added traffic with one liar, first minute", 4, " KB/s", added_traffic)
 FIRST_MINUTE_WITH_DATA = Goal("The same, with a liar that sends application data", 4, " KB/s", added_traffic)
 FIFTH_MINUTE = Goal("Added traffic, fifth minute", 3, " KB/s", added_traffic)

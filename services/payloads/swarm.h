@@ -17,9 +17,9 @@
 //  * A node sends `have` to its chosen neighbours when it publishes or starts to fetch. It exchanges the payload with
 //    them and with every member that sends `have`. A `have` may arrive before its event, so the last kEarlyHavesMax of
 //    each peer are kept for unknown payloads.
-//  * For a payload up to kSmallMax, a node dials only the forwarder until its first retry. Dialling all neighbours
-//  would
-//    cost more than such a payload does.
+//  * For a payload up to kSmallMax, a node dials only the forwarder until its first retry. It also invites the
+//    neighbours that are connected already. Dialling all neighbours would cost more in TLS handshakes than the transfer
+//    of such a payload does.
 //  * A new chunk is offered at once, at most every kHavePause, to the peers that lack it.
 //  * The rarest chunk is requested first, with random ties, and of one peer at a time (pacing.h has the numbers).
 //  * A peer that declines or times out is late until it delivers. A late peer has one open request at most, and that
