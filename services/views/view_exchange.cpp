@@ -69,8 +69,9 @@ void Views::on_view_stated(const Member& sender, const ViewNumber& held) {
   if (confirmers_ && held > own) confirmers_->erase(sender.id());
   // "No view" confirms nothing: a former voter answers a poll like that, although its view may be newer.
   const bool confirms = confirmers_ && held != ViewNumber{} && held <= own && view()->voter_index(sender.id());
-  // A restored voter may have forgotten later views. Unless the view tolerates that, a voter must say that it can vote.
-  const bool is_credible = confirms && (view()->tolerated > 0 || able_.has_answered(sender.id()));
+  // A restored voter may have forgotten later views. Unless the view tolerates that, a voter must hold this very view,
+  // and say that it can vote in it.
+  const bool is_credible = confirms && (view()->tolerated > 0 || (held == own && able_.has_answered(sender.id())));
   if (is_credible && confirmers_->insert(sender.id()).second) has_news_ = true;
   if (held <= own) return;
   if (held.era == own.era && view()) {

@@ -368,6 +368,10 @@ TEST_CASE("views: a reply without a view, or of a voter that cannot vote, does n
   REQUIRE(lab.world.run_until([&] { return lab.parts(2).joined; }, 5s));
   lab.deliver(0, 2, {ViewNumber{}, ViewMessage::Reply{kPollTicket}});
   CHECK(!lab.views(2).is_confirmed());
+  ViewNumber earlier = lab.view(2)->number;  // a copy from then may not know that it is a voter now
+  --earlier.count;
+  lab.deliver(0, 2, {earlier, ViewMessage::Reply{kStatusTicket, Digest{}, /*is_on_disk=*/true}});
+  CHECK(!lab.views(2).is_confirmed());
   for (const bool is_able : {false, true}) {
     lab.deliver(0, 2, {lab.view(2)->number, ViewMessage::Reply{kStatusTicket, lab.view(2)->digest, is_able}});
     CHECK(lab.views(2).is_confirmed() == is_able);
