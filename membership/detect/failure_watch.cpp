@@ -82,6 +82,7 @@ void FailureWatch::on_gap() {
   for (auto& [slot, silence] : s_.contacts.silences()) {
     silence.misses = 0;
     silence.is_whole = false;
+    silence.probed_at.reset();
     if (silence.doubted_since) silence.doubted_since = s_.now;
   }
   // A pause of two periods may have lost gossip about crashes.

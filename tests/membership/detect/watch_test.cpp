@@ -546,6 +546,7 @@ TEST_CASE("silence: only a frame or a new process ends the record") {
     lab.act([](auto& impl) { impl.forget_silence(); });
     REQUIRE(silence() != nullptr);
     CHECK(silence()->misses == 0);
+    CHECK(!silence()->probed_at);
   }
   SUBCASE("a new term forgets only the member's epochs") {
     contacts.on_restart(lab.member(2));
