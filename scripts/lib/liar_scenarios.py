@@ -120,7 +120,7 @@ def scenario_text(trial: Trial) -> str:
                       "zones": min(trial.members, 64), "beta": f"{max(10, 100 * trial.liars // trial.members)}%"}
     tables: list[tuple[str, Table]] = [("", {"seed": trial.seed, "runs": 1, "warm_up": "20s",
                                              "duration": f"{trial.seconds}s"}),
-                                       ("[cluster]", cluster), ("[check]", {"liveness": False})]  # it measures lies only
+                                       ("[cluster]", cluster), ("[check]", {"liveness": False})]  # only lies count
     if trial.role:
         cluster.update(ROLES[trial.role][1])
     if trial.layout == "fleet":

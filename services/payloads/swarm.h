@@ -45,8 +45,8 @@
 // rate kOffers. payload_memory.h bounds the memory.
 //
 // An attacker can still: delay a download by one timeout for each identity that is a neighbour; as a forwarder, delay a
-// small payload by one retry pause while no neighbour is connected; download every public payload twice a minute with
-// each identity; and, as an origin, keep its own share of memory and the links busy.
+// small payload by one retry pause for each chunk while no neighbour is connected; download every public payload twice
+// a minute with each identity; and, as an origin, keep its own share of memory and the links busy.
 #pragma once
 
 #include "membership/parts/services/leave_confirmations.h"
