@@ -40,7 +40,8 @@ void write_control(msghdr& message, int level, int type, const Value& value) {
   header.cmsg_len = CMSG_LEN(sizeof(value));
   header.cmsg_level = level;
   header.cmsg_type = type;
-  std::memcpy(CMSG_DATA(&header), &value, sizeof(value));
+  // clang takes CMSG_DATA for an array of no bytes.
+  std::memcpy(static_cast<char*>(message.msg_control) + CMSG_LEN(0), &value, sizeof(value));
   message.msg_controllen = CMSG_SPACE(sizeof(value));
 }
 
