@@ -1,6 +1,6 @@
 cmake_minimum_required(VERSION 4.4)
 # C as well as CXX: CapnProto's package looks for libatomic with the C compiler.
-project(quorumor VERSION 0.7.0 LANGUAGES C CXX
+project(quorumor VERSION 0.8.0 LANGUAGES C CXX
   DESCRIPTION "Secure, Byzantine-hardened gossip membership")
 
 if(NOT CMAKE_SYSTEM_NAME STREQUAL "Linux")

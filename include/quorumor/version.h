@@ -3,6 +3,6 @@
 
 namespace quorumor {
 
-inline constexpr const char* kVersionText = "0.7.0";
+inline constexpr const char* kVersionText = "0.8.0";
 
 }  // namespace quorumor

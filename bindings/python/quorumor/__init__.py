@@ -16,7 +16,7 @@ from ._options import AcceptedPool, Allow, Options
 from ._values import (Answer, Answers, Call, Event, Item, Keys, Lease, Member, Message, NearMember, Notice, Overflow,
                       Query, Quorum, RoundTrip, State, StateUpdate, Term, View, ViewMember)
 
-__version__ = "0.7.0"
+__version__ = "0.8.0"
 __all__ = ["AcceptedPool", "Allow", "Answer", "Answers", "AsyncNode", "Call", "CallError", "CallStatus", "ClosedError",
            "Error", "ErrorCode", "Event", "ForkedError", "Item", "Keys", "Lease", "Member", "Message", "NearMember",
            "Node", "Notice", "NoticeKind", "Options", "Overflow", "Query", "Quorum", "RoundTrip", "State",
