@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::size_t kBurstNodesMax = 24;
 constexpr std::size_t kBurstDeliveriesMax = 4'000;  // senders, times events, times readers
-constexpr std::size_t kBurstEventsMax = 50;         // as many as a node accepts at once
+constexpr std::size_t kBurstEventsMax = 50;         // as many as a node sends at once
 
 Action& add_traffic(Scenario& s, Action::What what, Picks senders, Duration at) {
   Action& action = s.actions.emplace_back();
@@ -46,6 +46,16 @@ void draw_event_burst(Draws& draw, Scenario& s) {
   repeat_action(event, std::min(kBurstEventsMax, kBurstDeliveriesMax / (nodes * nodes)), draw.between(1ms, 10ms));
 }
 
+// One member exceeds its burst, so its later events leave in packs.
+void draw_packs(Draws& draw, Scenario& s) {
+  const Picks sender = one_member(draw.below(s.cluster.nodes));
+  Action& event = add_traffic(s, Action::What::event, sender, draw.between(Duration{}, s.duration / 2));
+  event.size = draw.below(limits::kEventPayload + 1);
+  if (draw.chance(75)) event.lasts = draw.between(20min, 1h);
+  const std::size_t events = kBurstEventsMax + draw.between(5, 100);
+  repeat_action(event, events, draw.between(1ms, 10ms));
+}
+
 // Both members send until their pace holds them back, so each one's receipts share a budget with its messages.
 void draw_message_bursts(Draws& draw, Scenario& s) {
   const std::size_t first = draw.below(s.cluster.nodes);
@@ -70,6 +80,7 @@ void draw_bursts(std::uint64_t seed, Scenario& s) {
   // A gateway forwards the events of all members at the rate of one, so `events-once` would have no deadline.
   if (draw.chance(15) && !(s.workload && s.workload->has_far_pool)) draw_event_burst(draw, s);
   if (draw.chance(15)) draw_message_bursts(draw, s);
+  if (draw.chance(25)) draw_packs(draw, s);
 }
 
 void draw_calls(std::uint64_t seed, Scenario& s) {
