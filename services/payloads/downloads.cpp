@@ -29,9 +29,28 @@ void PayloadSwarm::request_from(const Member& member) {
 }
 
 void PayloadSwarm::request_from_all() {
-  for (const auto& [id, peer] : peers_) {
-    if (const Member* const member = s_.table.find(id)) request_from(*member);
+  waits_for_downlink_ = false;
+  auto next = peers_.upper_bound(asked_last_);
+  for (std::size_t left = peers_.size(); left > 0; --left, ++next) {
+    if (next == peers_.end()) next = peers_.begin();
+    if (const Member* const member = s_.table.find(next->first)) request_from(*member);
   }
+}
+
+// Uses the room that a response has made.
+void PayloadSwarm::request_after(const Member& responder) {
+  return waits_for_downlink_ ? request_from_all() : request_from(responder);
+}
+
+// A silent peer holds its part of the window for one timeout at most.
+std::uint64_t PayloadSwarm::awaited_bytes() const {
+  std::uint64_t bytes = 0;
+  for (const auto& [id, peer] : peers_) {
+    for (const Request& open : peer.requests) {
+      if (open.is_awaited) bytes += chunk_size(open.key.manifest.size, open.index);
+    }
+  }
+  return bytes;
 }
 
 bool PayloadSwarm::request_one(const Member& member, Peer& peer, const PayloadKey& key, Holding& holding) {
@@ -46,6 +65,11 @@ bool PayloadSwarm::request_one(const Member& member, Peer& peer, const PayloadKe
     if (open.key == key) wanted.remove(open.index);
   }
   if (wanted.empty()) return false;
+  const std::uint64_t awaited = awaited_bytes();
+  if (key.is_public() && !downlink_.allows(s_.now, awaited, chunk_size(key.manifest.size, 0))) {
+    waits_for_downlink_ = true;
+    return false;
+  }
   const auto index = static_cast<std::uint16_t>(rarest(holding, wanted));
   if (send(member, {.type = PayloadMessage::Type::request, .manifest = key.manifest, .index = index}) !=
       SendResult::queued) {
@@ -53,7 +77,10 @@ bool PayloadSwarm::request_one(const Member& member, Peer& peer, const PayloadKe
   }
   const bool reserves = key.is_public() && !is_late_[member];  // a private payload has no other source
   if (reserves) holding.reserved.add(index);
-  peer.requests.push_back({key, index, s_.now, reserves});
+  peer.requests.push_back(
+      {key, index, s_.now, reserves, /*is_awaited=*/key.is_public(), awaited + chunk_size(key.manifest.size, index)});
+  if (key.is_public()) downlink_.on_request(s_.now);
+  asked_last_ = member.id();
   peer.asked_last = key;
   return true;
 }
@@ -74,15 +101,16 @@ std::size_t PayloadSwarm::rarest(const Holding& holding, const ChunkSet& wanted)
 }
 
 void PayloadSwarm::unreserve(Request& request) {
+  request.is_awaited = false;
   if (std::exchange(request.reserves, false)) holdings_.at(request.key).reserved.remove(request.index);
 }
 
-// When the peer becomes late. Only requests that reserve a chunk time out, because the others hold up nothing.
+// When the peer becomes late. Only awaited requests time out, because the others hold up nothing.
 std::optional<Instant> PayloadSwarm::timeout_at(const Peer& peer) const {
   if (s_.without.chunk_timeouts) return std::nullopt;
   const Duration usual = (peer.is_far ? far_timeout_ : near_timeout_).get();
   for (const Request& request : peer.requests) {
-    if (request.reserves) return request.at + std::max(usual, RequestTimeout::kFactor * peer.round_trip);
+    if (request.is_awaited) return request.at + std::max(usual, RequestTimeout::kFactor * peer.round_trip);
   }
   return std::nullopt;
 }
@@ -103,8 +131,12 @@ void PayloadSwarm::on_response(const Member& from, const PayloadMessage& message
   peer.requests.erase(peer.requests.begin());
   const bool was_reserved = request.reserves;
   unreserve(request);
+  if (is_chunk && request.key.is_public()) {
+    downlink_.on_response(s_.now, chunk_size(message.manifest.size, message.index), request.open_bytes,
+                          s_.now - request.at, std::max(peer.round_trip, round_trip_min_.value_or(Duration{})));
+  }
   Holding* const holding = holding_of(request.key);
-  if (holding == nullptr || !memory_.is_resident(request.key)) return request_from(from);
+  if (holding == nullptr || !memory_.is_resident(request.key)) return request_after(from);
   if (has_left(s_) && request.key.is_public()) return;  // this node could not hand it over
 
   const bool is_valid_chunk = is_chunk && is_genuine_(holding->content, message);
@@ -118,14 +150,14 @@ void PayloadSwarm::on_response(const Member& from, const PayloadMessage& message
     partner.is_banned = partner.is_banned || is_chunk;
     update_has_source(request.key, *holding);
     if (is_chunk) ++counters_["chunks_wrong"];
-    return was_reserved ? request_from_all() : request_from(from);
+    return was_reserved ? request_from_all() : request_after(from);
   }
   (peer.is_far ? far_timeout_ : near_timeout_).on_response(s_.now - request.at);
   if (message.bytes.size() == limits::kChunk) peer.window.on_response(s_.now - request.at);
   silence_timeouts_.own(from) = RequestTimeout::kFactor * (s_.now - request.at);
   if (!holding->content.chunks().has(message.index)) on_chunk(request.key, *holding, message);
   if (request.key.is_public() && holding->content.is_complete()) suppliers_.own(owner_or_self(request.key)) = from.id();
-  request_from(from);
+  request_after(from);
 }
 
 void PayloadSwarm::on_chunk(const PayloadKey& key, Holding& holding, const PayloadMessage& chunk) {
@@ -133,7 +165,11 @@ void PayloadSwarm::on_chunk(const PayloadKey& key, Holding& holding, const Paylo
   holding.progress_at = s_.now;
   memory_.on_progress(s_.now, key);
   if (key.is_public()) queue_haves(key, holding);
-  if (!holding.content.is_complete()) return plan_retry(holding, kRetryPauseMin);
+  if (!holding.content.is_complete()) {
+    // A small payload keeps its first retry, so that a slow forwarder gains one pause and not one for each chunk.
+    if (key.is_private() || key.manifest.size > kSmallMax) plan_retry(holding, kRetryPauseMin);
+    return;
+  }
   ++counters_["payloads_fetched"];
   completed_.emplace_back(key, holding.content.whole());
   wanted_.erase(key);

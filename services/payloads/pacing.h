@@ -1,4 +1,4 @@
-// Decides from response times how many chunks to request of one peer, and how long to wait for one. Pure.
+// Decides from response times how many chunks to request of one peer and of all, and how long to wait for one. Pure.
 #pragma once
 
 #include "base/time.h"
@@ -29,6 +29,39 @@ class RequestWindow {
   std::size_t size_ = 1;
   Duration fastest_{};
   bool has_sample_ = false;
+};
+
+// The bytes that may be requested of all peers together, so that this node's probes do not wait behind them on a slow
+// link. A response is timely if it takes at most two round trips and kQueueTime. Timely responses double the window in
+// each round trip, and a late one shrinks it to what would have been timely. One request is always allowed. Without a
+// recent response, one more is allowed in each kQueueTime, so that a silent peer cannot keep the link unmeasured.
+class DownlinkWindow {
+ public:
+  static constexpr Duration kQueueTime = 250ms, kMemory = 5s;
+
+  bool allows(Instant now, std::uint64_t open_bytes, std::uint64_t more) const noexcept {
+    return open_bytes == 0 || now >= opens_at() || (now < until_ && open_bytes + more <= size_);
+  }
+  // When a request is allowed even if no response comes.
+  Instant opens_at() const noexcept { return std::max(until_, requested_at_ + kQueueTime); }
+  void on_request(Instant now) noexcept { requested_at_ = now; }
+  // `open_bytes`: those of all peers just after the request was sent.
+  void on_response(Instant now, std::uint64_t bytes, std::uint64_t open_bytes, Duration took,
+                   Duration round_trip) noexcept {
+    const auto timely_ms = static_cast<std::uint64_t>((2 * round_trip + kQueueTime) / 1ms);
+    const auto took_ms = static_cast<std::uint64_t>(took / 1ms);
+    if (now >= until_) size_ = 0;
+    if (took_ms > timely_ms) {
+      size_ = std::min(size_, open_bytes * timely_ms / took_ms);
+    } else if (size_ < 2 * open_bytes) {  // a window that was not used proves nothing
+      size_ = std::max(size_, open_bytes) + bytes;
+    }
+    until_ = now + kMemory;
+  }
+
+ private:
+  std::uint64_t size_ = 0;
+  Instant until_, requested_at_;
 };
 
 // The time after which a chunk is requested of another peer: a multiple of the upper quartile of the last responses of

@@ -22,6 +22,7 @@
 //    of such a payload does.
 //  * A new chunk is offered at once, at most every kHavePause, to the peers that lack it.
 //  * The rarest chunk is requested first, with random ties, and of one peer at a time (pacing.h has the numbers).
+//  * All peers share one window, which follows this node's link. While it is full, they take turns.
 //  * A peer that declines or times out is late until it delivers. A late peer has one open request at most, and that
 //    request does not keep this node from asking others. So an offer that is never served costs one timeout.
 //  * A wrong chunk bans its sender for that payload.
@@ -45,8 +46,8 @@
 // rate kOffers. payload_memory.h bounds the memory.
 //
 // An attacker can still: delay a download by one timeout for each identity that is a neighbour; as a forwarder, delay a
-// small payload by one retry pause for each chunk while no neighbour is connected; download every public payload twice
-// a minute with each identity; and, as an origin, keep its own share of memory and the links busy.
+// small payload by one retry pause while no neighbour is connected; download every public payload twice a minute
+// with each identity; and, as an origin, keep its own share of memory and the links busy.
 #pragma once
 
 #include "membership/parts/services/leave_confirmations.h"
@@ -121,6 +122,9 @@ class PayloadSwarm final : public Payloads {
   void on_channel_room(const Member& member) override;
   void on_channel_closed(const NodeId& id) override;
   void on_member(const Member& member) override;
+  void on_round_trip(const Member& /*member*/, Duration took) override {
+    round_trip_min_ = std::min(took, round_trip_min_.value_or(took));
+  }
   // An event outlives its origin's entry in the table, so newcomers still need its payload.
   void on_erase(const Member& member) override { memory_.end_leases(member.id(), /*keeps_complete=*/true); }
   bool delays_leave(LeaveStep step) const noexcept override;
@@ -175,8 +179,10 @@ class PayloadSwarm final : public Payloads {
   struct Request {
     PayloadKey key;
     std::uint16_t index = 0;
-    Instant at;             // when it was sent
-    bool reserves = false;  // its chunk is in Holding::reserved, so no other peer is asked for it
+    Instant at;                    // when it was sent
+    bool reserves = false;         // its chunk is in Holding::reserved, so no other peer is asked for it
+    bool is_awaited = false;       // it counts in `downlink_` until it times out, even if its payload is forgotten
+    std::uint64_t open_bytes = 0;  // the awaited bytes when it was sent, and its own
   };
   // One connection.
   struct Peer {
@@ -245,6 +251,8 @@ class PayloadSwarm final : public Payloads {
   // downloads.cpp
   void request_from(const Member& member);
   void request_from_all();
+  void request_after(const Member& responder);
+  std::uint64_t awaited_bytes() const;
   bool request_one(const Member& member, Peer& peer, const PayloadKey& key, Holding& holding);
   std::size_t rarest(const Holding& holding, const ChunkSet& wanted);
   void unreserve(Request& request);
@@ -270,6 +278,10 @@ class PayloadSwarm final : public Payloads {
   PerMember<NodeId> suppliers_{s_.table};           // of owners: the peer that completed the last payload
   PerMember<Duration> silence_timeouts_{s_.table};  // how long a slow peer's connection may be silent
   RequestTimeout near_timeout_, far_timeout_;
+  DownlinkWindow downlink_;
+  std::optional<Duration> round_trip_min_;    // of all probes
+  NodeId asked_last_{};                       // peers take turns
+  bool waits_for_downlink_ = false;           // a request did not fit in `downlink_`
   std::map<Zones::Id, NodeId> zone_sources_;  // the member that this node asks in each other zone
   std::vector<Listener> listeners_;
   std::vector<std::pair<PayloadKey, Payload>> completed_;  // the listeners have not been told yet

@@ -161,6 +161,9 @@ def device(options, network):
     c, count, threads = settled_cluster(options, 5, network), int(1000 * options.seconds), 8
     slow = c.names[-1]
     network.limit_link(slow, 256_000, queue_seconds=2)
+    if not options.new_tree:
+        c.ok("n1", "event", "first")
+        time.sleep(1)
     begun = time.monotonic()
 
     def send_share(first):
@@ -220,6 +223,7 @@ def main():
     parser.add_argument("--rounds", type=int, default=3, help="for transfer, state and handler")
     parser.add_argument("--rules", type=int, default=0, help="[[allow]] rules, of which only the last matches")
     parser.add_argument("--seconds", type=float, default=30, help="for rate and device")
+    parser.add_argument("--new-tree", action="store_true", help="for device: no earlier event has pruned the tree")
     options = parser.parse_args()
     end_well_on_signals()
     try:

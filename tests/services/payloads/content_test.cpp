@@ -74,6 +74,38 @@ TEST_CASE("the window of requests opens on a long link, and stays shut on a busy
   CHECK(distant.size() == RequestWindow::kSizeMax);
 }
 
+TEST_CASE("the shared window opens on a fast or long link, and stays at one chunk on a slow one") {
+  constexpr std::uint64_t kChunk = limits::kChunk;
+  // The chunks that are open after ten rounds. Each round takes the round trip, and the link's time for its chunks.
+  const auto open_chunks = [](Duration round_trip, Duration per_chunk) {
+    DownlinkWindow window;
+    Instant now;
+    std::uint64_t open = 0;
+    for (int round = 0; round < 10; ++round) {
+      for (open = 0; open < 100 && window.allows(now, open * kChunk, kChunk); ++open) window.on_request(now);
+      const Duration took = round_trip + per_chunk * static_cast<int>(open);
+      now += took;
+      for (std::uint64_t n = 1; n <= open; ++n) window.on_response(now, kChunk, n * kChunk, took, round_trip);
+    }
+    return open;
+  };
+  CHECK(open_chunks(20ms, 512ms) == 1);  // 256 kbit/s
+  CHECK(open_chunks(1ms, 1ms) > 30);
+  CHECK(open_chunks(600ms, 13ms) > 30);  // 10 Mbit/s by satellite
+}
+
+TEST_CASE("the shared window closes after a pause, and a silent peer does not keep it closed") {
+  DownlinkWindow window;
+  const Instant now;
+  window.on_response(now, limits::kChunk, limits::kChunk, 1ms, 1ms);
+  window.on_request(now + 3s);
+  CHECK(window.allows(now + 3s, limits::kChunk, limits::kChunk));
+  const Instant later = now + DownlinkWindow::kMemory;
+  window.on_request(later);
+  CHECK_FALSE(window.allows(later, limits::kChunk, limits::kChunk));
+  CHECK(window.allows(later + DownlinkWindow::kQueueTime, limits::kChunk, limits::kChunk));
+}
+
 TEST_CASE("a few slow responses do not raise the timeout") {
   RequestTimeout timeout;
   for (int i = 0; i < 32; ++i) timeout.on_response(i % 8 == 0 ? 3s : 50ms);

@@ -114,6 +114,39 @@ TEST_CASE("offers of chunks that never come cost one timeout") {
   }
 }
 
+TEST_CASE("while chunks come slowly, all peers together have one open request") {
+  PayloadLab lab(4);
+  const Payload payload = sample_payload(8 * limits::kChunk);
+  Manifest manifest;
+  for (PayloadLab::Index holder = 0; holder < 3; ++holder) manifest = lab.publish(holder, payload, lab.lease(0));
+  lab.world.run_for(500ms);
+  lab.world.set_uplink(256'000);
+  lab.fetch(3, manifest, lab.lease(0));
+  REQUIRE(lab.world.run_until([&] { return lab.count(3, "chunks_received") == 4; }, 6s));  // the link is measured
+  std::uint64_t open_max = 0;
+  const auto is_done = [&] {
+    open_max = std::max(open_max, lab.sum("chunks_sent") - lab.count(3, "chunks_received"));
+    return lab.has(3, manifest);
+  };
+  CHECK(lab.world.run_until(is_done, 6s));
+  CHECK(open_max == 1);
+}
+
+TEST_CASE("a forwarder that sends a small payload slowly does not keep a node from dialling its neighbours") {
+  PayloadLab lab(6);
+  const Payload payload = sample_payload(PayloadSwarm::kSmallMax);
+  const Manifest manifest = lab.publish(1, payload, lab.lease(0));
+  lab.world.run_for(500ms);
+  lab.world.set_uplink(200'000);  // 0.7 s for each chunk
+  lab.swarm(2).note_forwarder(lab.member(0, 2), lab.world.id(1));
+  lab.fetch(2, manifest, lab.lease(0));
+  lab.world.run_for(900ms);
+  CHECK(lab.state(2).services.channels().size() == 1);
+  lab.world.run_for(900ms);
+  CHECK_FALSE(lab.has(2, manifest));
+  CHECK(lab.state(2).services.channels().size() > 1);
+}
+
 TEST_CASE("a wrong chunk is dropped, and its sender is not asked again") {
   for (const bool has_proofs : {true, false}) {
     PayloadLab lab(3);
