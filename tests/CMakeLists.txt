@@ -7,6 +7,8 @@ target_include_directories(quorumor_test_main PUBLIC .)
 target_compile_definitions(quorumor_test_main PUBLIC QUORUMOR_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 # Assertions compile faster without a try block each. An exception in one still fails its test case, and ends it.
 target_compile_definitions(quorumor_test_main PUBLIC DOCTEST_CONFIG_SUPER_FAST_ASSERTS)
+# With clang, doctest 2.4.9 includes <ciso646>, which has a #warning.
+target_compile_options(quorumor_test_main PUBLIC $<$<CXX_COMPILER_ID:Clang>:-Wno-cpp>)
 quorumor_library(test_labs HOT SOURCES support/labs
   LINKS quorumor_test_main quorumor_world)
 
