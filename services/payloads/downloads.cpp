@@ -29,8 +29,9 @@ void PayloadSwarm::request_from(const Member& member) {
 }
 
 void PayloadSwarm::request_from_all() {
-  waits_for_downlink_ = false;
-  auto next = peers_.upper_bound(asked_last_);
+  const bool was_waiting = std::exchange(downlink_opens_at_, std::nullopt).has_value() && !peers_.empty();
+  auto next =
+      std::next(peers_.begin(), was_waiting ? static_cast<std::ptrdiff_t>(s_.public_rng.below(peers_.size())) : 0);
   for (std::size_t left = peers_.size(); left > 0; --left, ++next) {
     if (next == peers_.end()) next = peers_.begin();
     if (const Member* const member = s_.table.find(next->first)) request_from(*member);
@@ -39,18 +40,23 @@ void PayloadSwarm::request_from_all() {
 
 // Uses the room that a response has made.
 void PayloadSwarm::request_after(const Member& responder) {
-  return waits_for_downlink_ ? request_from_all() : request_from(responder);
+  return downlink_opens_at_ ? request_from_all() : request_from(responder);
 }
 
-// A silent peer holds its part of the window for one timeout at most.
-std::uint64_t PayloadSwarm::awaited_bytes() const {
+// Late peers count too: when payloads expire, all honest peers decline, and are late together.
+std::uint64_t PayloadSwarm::awaited_bytes(const NodeId& owner) const {
   std::uint64_t bytes = 0;
   for (const auto& [id, peer] : peers_) {
     for (const Request& open : peer.requests) {
-      if (open.is_awaited) bytes += chunk_size(open.key.manifest.size, open.index);
+      if (open.is_awaited && open.owner == owner) bytes += chunk_size(open.key.manifest.size, open.index);
     }
   }
   return bytes;
+}
+
+// During a download, a probe's round trip would include the queue that the window is meant to limit.
+void PayloadSwarm::on_round_trip(const Member& /*member*/, Duration took) {
+  if (downloads_.empty()) idle_round_trip_ += (std::min(took, s_.config.probe_timeout) - idle_round_trip_) / 8;
 }
 
 bool PayloadSwarm::request_one(const Member& member, Peer& peer, const PayloadKey& key, Holding& holding) {
@@ -65,9 +71,10 @@ bool PayloadSwarm::request_one(const Member& member, Peer& peer, const PayloadKe
     if (open.key == key) wanted.remove(open.index);
   }
   if (wanted.empty()) return false;
-  const std::uint64_t awaited = awaited_bytes();
-  if (key.is_public() && !downlink_.allows(s_.now, awaited, chunk_size(key.manifest.size, 0))) {
-    waits_for_downlink_ = true;
+  const Member& owner = owner_or_self(key);
+  const std::uint64_t awaited = awaited_bytes(owner.id());
+  if (key.is_public() && !downlinks_[owner].allows(s_.now, awaited)) {
+    keep_earlier(downlink_opens_at_, downlinks_[owner].opens_at());
     return false;
   }
   const auto index = static_cast<std::uint16_t>(rarest(holding, wanted));
@@ -77,10 +84,9 @@ bool PayloadSwarm::request_one(const Member& member, Peer& peer, const PayloadKe
   }
   const bool reserves = key.is_public() && !is_late_[member];  // a private payload has no other source
   if (reserves) holding.reserved.add(index);
-  peer.requests.push_back(
-      {key, index, s_.now, reserves, /*is_awaited=*/key.is_public(), awaited + chunk_size(key.manifest.size, index)});
-  if (key.is_public()) downlink_.on_request(s_.now);
-  asked_last_ = member.id();
+  peer.requests.push_back({key, index, s_.now, reserves, /*is_awaited=*/key.is_public(), owner.id(),
+                           awaited + chunk_size(key.manifest.size, index)});
+  if (key.is_public()) downlinks_.own(owner).on_request(s_.now);
   peer.asked_last = key;
   return true;
 }
@@ -131,9 +137,10 @@ void PayloadSwarm::on_response(const Member& from, const PayloadMessage& message
   peer.requests.erase(peer.requests.begin());
   const bool was_reserved = request.reserves;
   unreserve(request);
-  if (is_chunk && request.key.is_public()) {
-    downlink_.on_response(s_.now, chunk_size(message.manifest.size, message.index), request.open_bytes,
-                          s_.now - request.at, std::max(peer.round_trip, round_trip_min_.value_or(Duration{})));
+  if (const Member* const owner = s_.table.find(request.owner);
+      owner != nullptr && is_chunk && request.key.is_public()) {
+    downlinks_.own(*owner).on_response(s_.now, chunk_size(message.manifest.size, message.index), request.open_bytes,
+                                       s_.now - request.at, std::max(peer.round_trip, idle_round_trip_));
   }
   Holding* const holding = holding_of(request.key);
   if (holding == nullptr || !memory_.is_resident(request.key)) return request_after(from);
@@ -167,7 +174,7 @@ void PayloadSwarm::on_chunk(const PayloadKey& key, Holding& holding, const Paylo
   if (key.is_public()) queue_haves(key, holding);
   if (!holding.content.is_complete()) {
     // A small payload keeps its first retry, so that a slow forwarder gains one pause and not one for each chunk.
-    if (key.is_private() || key.manifest.size > kSmallMax) plan_retry(holding, kRetryPauseMin);
+    if (key.is_private() || key.manifest.size > kSmallMax || holding.has_retried) plan_retry(holding, kRetryPauseMin);
     return;
   }
   ++counters_["payloads_fetched"];

@@ -31,16 +31,19 @@ class RequestWindow {
   bool has_sample_ = false;
 };
 
-// The bytes that may be requested of all peers together, so that this node's probes do not wait behind them on a slow
-// link. A response is timely if it takes at most two round trips and kQueueTime. Timely responses double the window in
-// each round trip, and a late one shrinks it to what would have been timely. One request is always allowed. Without a
-// recent response, one more is allowed in each kQueueTime, so that a silent peer cannot keep the link unmeasured.
+// The bytes of one owner's payloads that may be requested of all peers together, so that this node's probes do not wait
+// behind them on a slow link. A slow source looks like a slow link, so each owner has its own window, and slows only
+// its own payloads.
+//
+// A response is timely if it takes at most two round trips and kQueueTime. Timely responses double the window in each
+// round trip, and a late one shrinks it to what would have been timely. One request is always allowed. Without a recent
+// response, one more is allowed in each kQueueTime, so that a silent peer cannot keep the link unmeasured.
 class DownlinkWindow {
  public:
   static constexpr Duration kQueueTime = 250ms, kMemory = 5s;
 
-  bool allows(Instant now, std::uint64_t open_bytes, std::uint64_t more) const noexcept {
-    return open_bytes == 0 || now >= opens_at() || (now < until_ && open_bytes + more <= size_);
+  bool allows(Instant now, std::uint64_t open_bytes) const noexcept {
+    return open_bytes == 0 || now >= opens_at() || (now < until_ && open_bytes < size_);
   }
   // When a request is allowed even if no response comes.
   Instant opens_at() const noexcept { return std::max(until_, requested_at_ + kQueueTime); }

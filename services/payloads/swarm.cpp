@@ -338,6 +338,7 @@ void PayloadSwarm::retry(const PayloadKey& key, Holding& holding) {
   const Duration pause_max = std::max(key.is_private() ? kRetryPauseMin : kRetryPauseMax,
                                       kRetrySpacing * static_cast<Duration::rep>(wanted_.size()));
   plan_retry(holding, std::clamp((s_.now - holding.progress_at) / 4, kRetryPauseMin, pause_max));
+  holding.has_retried = true;
   invite_first_partners(key, holding);
   if (holding.crossing_timeouts > 0) has_requestable_chunks_ = true;  // more chunks may cross now
   if (key.is_public()) widen_search(key, holding);
@@ -402,7 +403,7 @@ void PayloadSwarm::on_timer() {
   for (auto& [id, peer] : peers_) check_peer_timers(id, peer);
   if (s_.now >= check_routes_at_) check_routes();
   if (has_new_sources_) apply_memory_changes();
-  if (waits_for_downlink_ && s_.now >= downlink_.opens_at()) has_requestable_chunks_ = true;
+  if (downlink_opens_at_ && s_.now >= *downlink_opens_at_) has_requestable_chunks_ = true;
   if (std::exchange(has_requestable_chunks_, false)) request_from_all();
   if (retry_at_ && s_.now >= *retry_at_) retry_stalled_downloads();
   if (haves_due_at_ && s_.now >= *haves_due_at_) {
@@ -419,7 +420,7 @@ std::optional<Instant> PayloadSwarm::next_deadline() const {
   if (has_requestable_chunks_ || has_new_sources_ || !completed_.empty()) return s_.now;
   std::optional<Instant> next = haves_due_at_;
   keep_earlier(next, retry_at_);
-  if (waits_for_downlink_) keep_earlier(next, std::max(downlink_.opens_at(), s_.now));
+  keep_earlier(next, downlink_opens_at_);
   if (!memory_.empty()) keep_earlier(next, sweep_at_);
   for (const auto& [id, peer] : peers_) {
     if (!peer.requests.empty()) keep_earlier(next, std::max(check_routes_at_, s_.now));

@@ -22,9 +22,9 @@
 //    of such a payload does.
 //  * A new chunk is offered at once, at most every kHavePause, to the peers that lack it.
 //  * The rarest chunk is requested first, with random ties, and of one peer at a time (pacing.h has the numbers).
-//  * All peers share one window, which follows this node's link. While it is full, they take turns.
+//  * All peers share one window for each owner, which follows this node's link. Its room goes to a random peer.
 //  * A peer that declines or times out is late until it delivers. A late peer has one open request at most, and that
-//    request does not keep this node from asking others. So an offer that is never served costs one timeout.
+//    request reserves no chunk. So an offer that is never served costs one timeout.
 //  * A wrong chunk bans its sender for that payload.
 //  * A wanted payload gets memory and a slot only once a peer offers a chunk (payload_memory.h).
 //  * A download without progress invites the neighbours again, one random member, and sometimes the owner. It always
@@ -45,9 +45,10 @@
 // A peer gets each payload kCopiesMax times at most for each lease and each kRenewAfter. Its offers are read at the
 // rate kOffers. payload_memory.h bounds the memory.
 //
-// An attacker can still: delay a download by one timeout for each identity that is a neighbour; as a forwarder, delay a
-// small payload by one retry pause while no neighbour is connected; download every public payload twice a minute
-// with each identity; and, as an origin, keep its own share of memory and the links busy.
+// An attacker can still: delay a download by one timeout for each identity that is a neighbour, and by one for each of
+// its turns on a link whose window is a single chunk; as a forwarder, delay a small payload by one retry pause while no
+// neighbour is connected; download every public payload twice a minute with each identity; and, as an origin, keep its
+// own share of memory and the links busy.
 #pragma once
 
 #include "membership/parts/services/leave_confirmations.h"
@@ -122,9 +123,7 @@ class PayloadSwarm final : public Payloads {
   void on_channel_room(const Member& member) override;
   void on_channel_closed(const NodeId& id) override;
   void on_member(const Member& member) override;
-  void on_round_trip(const Member& /*member*/, Duration took) override {
-    round_trip_min_ = std::min(took, round_trip_min_.value_or(took));
-  }
+  void on_round_trip(const Member& member, Duration took) override;
   // An event outlives its origin's entry in the table, so newcomers still need its payload.
   void on_erase(const Member& member) override { memory_.end_leases(member.id(), /*keeps_complete=*/true); }
   bool delays_leave(LeaveStep step) const noexcept override;
@@ -138,8 +137,8 @@ class PayloadSwarm final : public Payloads {
   void set_chunk_check(ChunkCheck check) noexcept { is_genuine_ = check; }
 
  private:
-  using Needs = quorumor::Needs<ReadsClock, ReadsSelf, UsesTable, ReadsContacts, ReadsLive, UsesSampler, UsesPublicRng,
-                                ReadsAblation, ReadsAddresses, ReadsLeaving, UsesOutputs, UsesServices>;
+  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, UsesTable, ReadsContacts, ReadsLive, UsesSampler,
+                                UsesPublicRng, ReadsAblation, ReadsAddresses, ReadsLeaving, UsesOutputs, UsesServices>;
 
   // One member's part in one payload.
   struct Partner {
@@ -162,12 +161,13 @@ class PayloadSwarm final : public Payloads {
     PayloadContent content;
     std::map<NodeId, Partner> partners{};
     std::map<RecipientKey, Recipient> recipients{};
-    ChunkSet reserved{};                 // requested of a peer that is not late
-    ChunkSet uploaded{};                 // known to have reached another member
-    Instant progress_at{};               // the last new chunk, or the start of the download
-    Instant retry_at{};                  // when more members are invited, unless a chunk arrives first
-    Instant refill_at{};                 // when the allowances are next refilled
-    bool is_own = false;                 // this node has published it
+    ChunkSet reserved{};    // requested of a peer that is not late
+    ChunkSet uploaded{};    // known to have reached another member
+    Instant progress_at{};  // the last new chunk, or the start of the download
+    Instant retry_at{};     // when more members are invited, unless a chunk arrives first
+    Instant refill_at{};    // when the allowances are next refilled
+    bool is_own = false;    // this node has published it
+    bool has_retried = false;
     LeaveConfirmations confirmations{};  // see handover.cpp
     ChunkSet may_cross{};                // may be requested from other zones
     std::size_t crossing_timeouts = 0;   // the longest time without progress, in crossing timeouts
@@ -179,10 +179,11 @@ class PayloadSwarm final : public Payloads {
   struct Request {
     PayloadKey key;
     std::uint16_t index = 0;
-    Instant at;                    // when it was sent
-    bool reserves = false;         // its chunk is in Holding::reserved, so no other peer is asked for it
-    bool is_awaited = false;       // it counts in `downlink_` until it times out, even if its payload is forgotten
-    std::uint64_t open_bytes = 0;  // the awaited bytes when it was sent, and its own
+    Instant at;               // when it was sent
+    bool reserves = false;    // its chunk is in Holding::reserved, so no other peer is asked for it
+    bool is_awaited = false;  // it counts in the owner's window until it times out, even if its payload is forgotten
+    NodeId owner{};
+    std::uint64_t open_bytes = 0;  // the owner's awaited bytes when it was sent, and its own
   };
   // One connection.
   struct Peer {
@@ -252,7 +253,7 @@ class PayloadSwarm final : public Payloads {
   void request_from(const Member& member);
   void request_from_all();
   void request_after(const Member& responder);
-  std::uint64_t awaited_bytes() const;
+  std::uint64_t awaited_bytes(const NodeId& owner) const;
   bool request_one(const Member& member, Peer& peer, const PayloadKey& key, Holding& holding);
   std::size_t rarest(const Holding& holding, const ChunkSet& wanted);
   void unreserve(Request& request);
@@ -278,11 +279,10 @@ class PayloadSwarm final : public Payloads {
   PerMember<NodeId> suppliers_{s_.table};           // of owners: the peer that completed the last payload
   PerMember<Duration> silence_timeouts_{s_.table};  // how long a slow peer's connection may be silent
   RequestTimeout near_timeout_, far_timeout_;
-  DownlinkWindow downlink_;
-  std::optional<Duration> round_trip_min_;    // of all probes
-  NodeId asked_last_{};                       // peers take turns
-  bool waits_for_downlink_ = false;           // a request did not fit in `downlink_`
-  std::map<Zones::Id, NodeId> zone_sources_;  // the member that this node asks in each other zone
+  PerMember<DownlinkWindow> downlinks_{s_.table};  // of owners
+  std::optional<Instant> downlink_opens_at_;       // a request waits for a window, until a response or this time
+  Duration idle_round_trip_{};                     // the mean of the probes between downloads
+  std::map<Zones::Id, NodeId> zone_sources_;       // the member that this node asks in each other zone
   std::vector<Listener> listeners_;
   std::vector<std::pair<PayloadKey, Payload>> completed_;  // the listeners have not been told yet
   Instant sweep_at_, haves_sent_at_, check_routes_at_;

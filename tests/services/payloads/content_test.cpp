@@ -82,7 +82,7 @@ TEST_CASE("the shared window opens on a fast or long link, and stays at one chun
     Instant now;
     std::uint64_t open = 0;
     for (int round = 0; round < 10; ++round) {
-      for (open = 0; open < 100 && window.allows(now, open * kChunk, kChunk); ++open) window.on_request(now);
+      for (open = 0; open < 100 && window.allows(now, open * kChunk); ++open) window.on_request(now);
       const Duration took = round_trip + per_chunk * static_cast<int>(open);
       now += took;
       for (std::uint64_t n = 1; n <= open; ++n) window.on_response(now, kChunk, n * kChunk, took, round_trip);
@@ -99,11 +99,13 @@ TEST_CASE("the shared window closes after a pause, and a silent peer does not ke
   const Instant now;
   window.on_response(now, limits::kChunk, limits::kChunk, 1ms, 1ms);
   window.on_request(now + 3s);
-  CHECK(window.allows(now + 3s, limits::kChunk, limits::kChunk));
+  CHECK(window.allows(now + 3s, limits::kChunk));
   const Instant later = now + DownlinkWindow::kMemory;
   window.on_request(later);
-  CHECK_FALSE(window.allows(later, limits::kChunk, limits::kChunk));
-  CHECK(window.allows(later + DownlinkWindow::kQueueTime, limits::kChunk, limits::kChunk));
+  CHECK_FALSE(window.allows(later, limits::kChunk));
+  CHECK(window.allows(later + DownlinkWindow::kQueueTime, limits::kChunk));
+  window.on_response(later + 1ms, 100, 100, 1ms, 1ms);
+  CHECK_FALSE(window.allows(later + 1ms, limits::kChunk));
 }
 
 TEST_CASE("a few slow responses do not raise the timeout") {

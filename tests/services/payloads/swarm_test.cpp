@@ -114,7 +114,7 @@ TEST_CASE("offers of chunks that never come cost one timeout") {
   }
 }
 
-TEST_CASE("while chunks come slowly, all peers together have one open request") {
+TEST_CASE("while one owner's chunks come slowly, all peers together have one open request") {
   PayloadLab lab(4);
   const Payload payload = sample_payload(8 * limits::kChunk);
   Manifest manifest;
@@ -130,6 +130,26 @@ TEST_CASE("while chunks come slowly, all peers together have one open request") 
   };
   CHECK(lab.world.run_until(is_done, 6s));
   CHECK(open_max == 1);
+}
+
+TEST_CASE("the payloads of several slow owners arrive in parallel") {
+  PayloadLab lab(4);
+  lab.world.set_uplink(256'000);  // 0.5 s for each chunk
+  std::vector<Manifest> manifests;
+  for (PayloadLab::Index owner = 0; owner < 3; ++owner) {
+    const Payload payload = sample_payload(8 * limits::kChunk, static_cast<char>('a' + owner));
+    manifests.push_back(lab.publish(owner, payload, lab.lease(owner)));
+    lab.fetch(3, manifests.back(), lab.lease(owner));
+  }
+  lab.world.run_for(6s);
+  for (const Manifest& manifest : manifests) CHECK(lab.has(3, manifest));
+}
+
+TEST_CASE("a long link without zones carries several chunks in each round trip") {
+  PayloadLab lab(2);
+  lab.world.set_latency(150ms, 150ms);
+  lab.world.run_for(20s);
+  CHECK(lab.all_get(lab.spread(sample_payload(kMiB)), 8s));  // one chunk at a time would take 19 s
 }
 
 TEST_CASE("a forwarder that sends a small payload slowly does not keep a node from dialling its neighbours") {
