@@ -15,7 +15,8 @@ NOTICES = {
     "address_conflict": "Two members advertise the same address.",
     "user_event": "An event arrived.",
     "query": "A query arrived.",
-    "undeliverable": "A quorum event of this node got no quorum, a payload came too late, or a leave cut off data.",
+    "undeliverable": "An event of this node got no quorum or was not sent in time, a payload came too late, or a "
+                     "leave cut off data.",
     "joined": "This node joined the cluster.",
     "join_failed": "A seed did not answer.",
     "join_refused": "A seed refused this node.",

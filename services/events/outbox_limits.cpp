@@ -88,8 +88,10 @@ Fallible<void> Outbox::check(const UnsentEvent& event) const {
   const std::string limit = lacks_bytes
                                 ? "a member without the role ops may send payloads of " + events_.rates.own_bytes_text()
                                 : "this node may sign " + events_.rates.own_limit_text();
-  return fail(ErrorCode::busy, "too many events: this one could not leave within its TTL, because " + limit + "; " +
-                                   retry_text(delay - event.ttl) + ", or use a longer TTL");
+  return fail(ErrorCode::busy,
+              "too many events: this one could not leave within its TTL, because " + limit + "; " +
+                  retry_text(delay - event.ttl) + ", or use a longer TTL" +
+                  (lacks_bytes ? "" : "; events of at most 512 bytes with the same TTL share a signature"));
 }
 
 Failure Outbox::refusal_of_query(BroadcastError error) const {
