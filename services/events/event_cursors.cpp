@@ -90,12 +90,14 @@ void EventCursors::on_stated(const Member& origin, std::uint32_t next) {
   add_mark(origin.id(), cursor, {last, s_.now});
 }
 
-void EventCursors::on_taken(const EventKey& key, bool is_running) {
+void EventCursors::on_taken(const EventKey& key, WallTime sent_at, bool is_running) {
   note_joined();
   const Member* const origin = s_.table.find(key.origin);
   if (origin != nullptr && is_running) note_running(*origin);
   if (origin != nullptr) on_claim(*origin);
-  note_history(key.origin, position_before(key.at), /*is_final=*/true);
+  // A sync brings old events first, and the history goes on after them.
+  const bool ends_history = joined_at_ && sent_at + EventStore::kSkew > *joined_at_;
+  note_history(key.origin, position_before(key.at), ends_history);
 }
 
 // The listed process runs now, so events of a later generation were a thief's. They must not block the owner's.

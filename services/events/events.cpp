@@ -471,7 +471,7 @@ void Events::apply(const EventHeader& event, const Signer& signer, Member* origi
 void Events::deliver(const EventHeader& event, Member* origin) {
   const EventKey key = key_in_store(event);
   if (is_current(event, origin)) gaps.on_taken(*origin, event.sequence, store.range_of(key).last.sequence);
-  if (origin != s_.self) cursors.on_taken(key, is_current(event, origin) && is_fresh(event));
+  if (origin != s_.self) cursors.on_taken(key, event.at, is_current(event, origin) && is_fresh(event));
   // The process that asked may have ended. Otherwise deliver_question follows.
   if (!is_current(event, origin) && event.policy == EventPolicy::question) return order.add_placeholder(key);
   release(store.delivery_of(key));
