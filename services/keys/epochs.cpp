@@ -111,8 +111,10 @@ IntakeResult Epochs::put_off(const Rumor& rumor, const Announcement& a, const Di
   const bool awaits = a.kind == AnnouncementKind::begin && !holds_revocations(s_.verdicts, a);
   const Duration patience = awaits ? kRevocationsPatience : kPatience;
   held_.push_back({to_vector(rumor.record), digest, a.signer, s_.now + wait, s_.now + patience, awaits});
-  // Whose clock is wrong, the keymaster's or ours? Others know.
-  if (s_.joined && ahead_of_clock(s_, a) > Duration::zero()) s_.grafts.seek(digest, s_.now);
+  // This node's clock may be the wrong one, and catching up may have used up its rate limit. Other members know.
+  const bool may_be_held = ahead_of_clock(s_, a) > Duration::zero() ||
+                           (a.kind == AnnouncementKind::begin && pace_left(s_, a, digest) > Duration::zero());
+  if (s_.joined && may_be_held) s_.grafts.seek(digest, s_.now);
   return IntakeResult::known;
 }
 
