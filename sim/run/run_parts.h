@@ -53,6 +53,7 @@ class Run : private Watcher {
   void leave_member(Index i);
   void stop_member(Index i, Fault why);
   bool wait_for_the_interval(const NodeCore& keymaster);
+  void adopt_unwitnessed_chains();
   void prove_rotation();
   void set_pause(Index i, bool paused);
   void set_block(Index i, bool blocked);

@@ -159,8 +159,10 @@ void Run::heal() {
   const Instant limit_at = world_.now() + limit;
   // Asked ten times a second: a look at all digests is not for every datagram.
   settled_ = is_settled(stage_);
+  const Instant adopt_at = world_.now() + limit / 2;
   while (!settled_ && world_.now() < limit_at && !is_stopped()) {
     audience_.run_for(100ms);
+    if (world_.now() >= adopt_at && world_.now() < adopt_at + 100ms) adopt_unwitnessed_chains();
     settled_ = is_settled(stage_);
   }
   if (settled_) settle_time_ = world_.now() - healed_at_;

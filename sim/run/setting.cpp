@@ -11,6 +11,7 @@
 #include "sim/world/unauthenticated.h"
 
 #include <algorithm>
+#include <map>
 
 namespace quorumor::sim {
 namespace {
@@ -307,6 +308,32 @@ bool Run::wait_for_the_interval(const NodeCore& keymaster) {
     audience_.run_for(wait + margin + std::chrono::milliseconds(1));
   }
   return true;
+}
+
+// A node that has missed rotations needs three witnesses, and only an operator can replace those that have crashed. The
+// step is taken only if `check` names it and the witnesses are really too few, so it hides no other fault.
+void Run::adopt_unwitnessed_chains() {
+  std::map<std::uint64_t, std::size_t> holders;  // by the chain's name
+  bool has_lost_members = false;
+  for (Index i = 0; i < cast_.size(); ++i) {
+    has_lost_members = has_lost_members || !world_.is_running(i);
+    const Keyring::Entry* const newest = cast_.is_reader(i) ? world_.peek(i).ring().newest_with_key() : nullptr;
+    if (newest != nullptr && !newest->is_evicted) ++holders[world_.peek(i).read(ReadKeys{}).chain];
+  }
+  for (Index i = 0; has_lost_members && i < cast_.size(); ++i) {
+    const Keyring::Entry* const own = cast_.is_reader(i) ? world_.peek(i).ring().newest_with_key() : nullptr;
+    if (own == nullptr) continue;
+    const KeysView keys = world_.peek(i).read(ReadKeys{});
+    const auto chain = std::ranges::find_if(keys.foreign, [&](const ForeignChainView& shown) {
+      return shown.epoch > own->epoch() && holders[shown.name] > 0 && holders[shown.name] < Grafts::kAgreeing;
+    });
+    if (chain == keys.foreign.end()) continue;
+    note("adopt", i);
+    world_.act(i, [&](NodeCore& node) -> std::span<const Output> {
+      const auto done = node.call(world_.now_of(i), AdoptKeys{.chain = {}, .name = chain->name});
+      return done ? done.value() : std::span<const Output>();
+    });
+  }
 }
 
 // The end of a run that had to do with epochs: an honest keymaster announces one, within one minimum interval. Whether
