@@ -36,8 +36,9 @@ EventCursors::Cursor& EventCursors::open(const NodeId& origin) {
   return cursor;
 }
 
+// The join stays in the past if the clock is set back.
 void EventCursors::note_joined() {
-  if (!joined_at_ && s_.joined) joined_at_ = s_.wall_now();
+  if (joined_at_ || s_.joined) joined_at_ = std::min(joined_at_.value_or(s_.wall_now()), s_.wall_now());
 }
 
 void EventCursors::note_history(const NodeId& origin, EventPosition last, bool is_final) {

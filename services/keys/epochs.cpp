@@ -185,6 +185,7 @@ IntakeResult Epochs::hold(const HeldCredential& signer, const Rumor& rumor, Anno
       begins ? s_.ring.offer(whole, signer.record, excuse_of(s_)) : s_.ring.hold_retirement(whole, signer.record);
   if (!held) return refuse(held.error());
   note_taken(s_, whole);
+  s_.grafts.settle(whole.digest());  // it may have waited
   return IntakeResult::accepted;
 }
 
