@@ -11,7 +11,6 @@
 #include "sim/world/unauthenticated.h"
 
 #include <algorithm>
-#include <map>
 
 namespace quorumor::sim {
 namespace {
@@ -310,24 +309,29 @@ bool Run::wait_for_the_interval(const NodeCore& keymaster) {
   return true;
 }
 
-// A node that has missed rotations needs three witnesses, and only an operator can replace those that have crashed. The
-// step is taken only if `check` names it and the witnesses are really too few, so it hides no other fault.
+// A node that has missed rotations needs witnesses, and only an operator can replace those that have crashed. The step
+// is taken only if `check` names it, and the witnesses are too few even if the node takes all absent members for dead.
 void Run::adopt_unwitnessed_chains() {
-  std::map<std::uint64_t, std::size_t> holders;  // by the chain's name
-  bool has_lost_members = false;
+  const auto newest_of = [this](Index i) {
+    return cast_.is_reader(i) ? world_.peek(i).ring().newest_with_key() : nullptr;
+  };
+  const auto is_listed = [](const Member* m) {
+    return m->state != MemberState::left && m->state != MemberState::evicted;
+  };
   for (Index i = 0; i < cast_.size(); ++i) {
-    has_lost_members = has_lost_members || !world_.is_running(i);
-    const Keyring::Entry* const newest = cast_.is_reader(i) ? world_.peek(i).ring().newest_with_key() : nullptr;
-    if (newest != nullptr && !newest->is_evicted) ++holders[world_.peek(i).read(ReadKeys{}).chain];
-  }
-  for (Index i = 0; has_lost_members && i < cast_.size(); ++i) {
-    const Keyring::Entry* const own = cast_.is_reader(i) ? world_.peek(i).ring().newest_with_key() : nullptr;
-    if (own == nullptr) continue;
+    if (newest_of(i) == nullptr) continue;
     const KeysView keys = world_.peek(i).read(ReadKeys{});
-    const auto chain = std::ranges::find_if(keys.foreign, [&](const ForeignChainView& shown) {
-      return shown.epoch > own->epoch() && holders[shown.name] > 0 && holders[shown.name] < Grafts::kAgreeing;
-    });
-    if (chain == keys.foreign.end()) continue;
+    std::size_t witnesses = 0;
+    auto chain = keys.foreign.end();
+    for (Index other = 0; other < cast_.size(); ++other) {
+      const Keyring::Entry* const newest = newest_of(other);
+      if (newest == nullptr || newest->epoch() <= newest_of(i)->epoch()) continue;
+      ++witnesses;
+      if (newest->is_evicted) continue;
+      chain = std::ranges::find(keys.foreign, world_.peek(other).read(ReadKeys{}).chain, &ForeignChainView::name);
+    }
+    const auto listed = static_cast<std::size_t>(std::ranges::count_if(look_into(world_, i).table.all(), is_listed));
+    if (chain == keys.foreign.end() || witnesses >= std::min(listed / 2, Grafts::kAgreeing)) continue;
     note("adopt", i);
     world_.act(i, [&](NodeCore& node) -> std::span<const Output> {
       const auto done = node.call(world_.now_of(i), AdoptKeys{.chain = {}, .name = chain->name});
