@@ -71,9 +71,9 @@ Member* ProbeCycle::next_target() {
 
 // It was not heard for a longest window, and claims only addresses that nobody else can use, such as a loopback one, or
 // has never shown its addresses. Did that not count as a failed probe, its crash would never be noticed. (Whom this
-// node has not met, and knows no addresses of: membership/detect/watch.cpp.)
+// node has not met, and knows no addresses of: membership/detect/watch.cpp, unless the defense is off.)
 bool ProbeCycle::is_nowhere(const Member& member) const {
-  return member.core && (member.body || member.met) &&
+  return member.core && (member.body || member.met || !s_.policy->probes_itself()) &&
          s_.now - std::max(s_.contacts[member].last_heard, member.state_since) >= 6 * transitions_.window_min();
 }
 
