@@ -11,7 +11,7 @@ TEST_CASE("silence: the step for each record and state") {
   constexpr auto kAlive = MemberState::alive, kSuspect = MemberState::suspect;
   using enum SilenceStep;
   const auto at = [](int seconds) { return Instant{} + seconds * 1s; };
-  constexpr Duration kWindow = 10s;
+  constexpr Duration kSuspicionWindow = 10s;
   // Each member first missed a probe at 100 s.
   const auto missed = [&](unsigned misses, int last, bool is_whole = true) {
     return Silence{.misses = misses, .first_miss_at = at(100), .last_miss_at = at(last), .is_whole = is_whole};
@@ -52,6 +52,7 @@ TEST_CASE("silence: the step for each record and state") {
                         Row{"a member that has left", missed(3, 120), MemberState::left, false, 999, wait}};
   for (const Row& row : rows) {
     CAPTURE(row.what);
-    CHECK(decide_step(row.silence, {row.state, row.is_failed, row.has_address, at(row.now), kWindow}) == row.step);
+    CHECK(decide_step(row.silence, {row.state, row.is_failed, row.has_address, at(row.now), kSuspicionWindow}) ==
+          row.step);
   }
 }

@@ -196,16 +196,16 @@ TEST_CASE("overload: two slow members give nobody patience") {
 }
 
 TEST_CASE("overload: a relay that delays the acks of all its clients gives a prober no patience") {
-  constexpr std::size_t kLiar = 0, kProber = 2, kMembers = 9;
+  constexpr std::size_t kLiar = 0, kProber = 2, kSiteSize = 9;
   Site site(/*publics=*/2);
-  while (site.world.size() < kMembers) site.hide(sim::NatKind::symmetric);
+  while (site.world.size() < kSiteSize) site.hide(sim::NatKind::symmetric);
   site.settle(30s);
   site.world.set_path([](std::size_t from, std::size_t to, Bytes) {
     return sim::PathEffect{false, from == kLiar && to == kProber ? Duration{1200ms} : Duration{}};
   });
   for (int step = 0; step < 600; ++step) {
     // The prober would soon leave this relay, unless the liar draws it back with timely acks.
-    for (std::size_t client = kProber + 1; client < kMembers; ++client)
+    for (std::size_t client = kProber + 1; client < kSiteSize; ++client)
       site.state(kProber).contacts.own(site.member(client, kProber)).proven = by_relay(site.world.id(kLiar));
     site.world.run_for(100ms);
   }

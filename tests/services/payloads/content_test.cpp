@@ -75,17 +75,17 @@ TEST_CASE("the window of requests opens on a long link, and stays shut on a busy
 }
 
 TEST_CASE("the shared window opens on a fast or long link, and stays at one chunk on a slow one") {
-  constexpr std::uint64_t kChunk = limits::kChunk;
   // The chunks that are open after ten rounds. Each round takes the round trip, and the link's time for its chunks.
   const auto open_chunks = [](Duration round_trip, Duration per_chunk) {
     DownlinkWindow window;
     Instant now;
     std::uint64_t open = 0;
     for (int round = 0; round < 10; ++round) {
-      for (open = 0; open < 100 && window.allows(now, open * kChunk); ++open) window.on_request(now);
+      for (open = 0; open < 100 && window.allows(now, open * limits::kChunk); ++open) window.on_request(now);
       const Duration took = round_trip + per_chunk * static_cast<int>(open);
       now += took;
-      for (std::uint64_t n = 1; n <= open; ++n) window.on_response(now, kChunk, n * kChunk, took, round_trip);
+      for (std::uint64_t n = 1; n <= open; ++n)
+        window.on_response(now, limits::kChunk, n * limits::kChunk, took, round_trip);
     }
     return open;
   };
