@@ -10,10 +10,6 @@
 namespace quorumor {
 namespace {
 
-EventPosition position_before(EventPosition at) noexcept {
-  return {at.generation, Sequence{std::max<std::uint64_t>(at.sequence.value, 1) - 1}};
-}
-
 // True if `last` adds no event to `settled`: its generation continues the numbers, or starts them again.
 bool continues_from(EventPosition settled, EventPosition last, bool is_start) noexcept {
   if (last <= settled) return true;

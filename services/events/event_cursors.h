@@ -24,6 +24,7 @@
 #include "services/events/missed_events.h"
 #include "services/events/sync_progress.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -31,6 +32,10 @@
 #include <vector>
 
 namespace quorumor {
+
+inline EventPosition position_before(EventPosition at) noexcept {
+  return {at.generation, Sequence{std::max<std::uint64_t>(at.sequence.value, 1) - 1}};
+}
 
 class EventCursors {
  public:

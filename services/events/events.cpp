@@ -558,6 +558,19 @@ Rumor Events::find(const NodeId& origin, Sequence sequence) const {
 
 // --- across a restart ---
 
+namespace {
+
+std::optional<Core> stored_claim(const Snapshot& snapshot, const NodeId& id) {
+  for (const SnapshotRecord& record : snapshot.members) {
+    if (!is_signed_record(record.core)) continue;
+    const auto claim = decode_core(content_of(record.core));
+    if (claim && claim.value().id == id) return claim.value();
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
 void Events::restore(const Snapshot& snapshot) {
   if (snapshot.events) {
     for (const auto& entry : snapshot.events->delivered) {
@@ -571,6 +584,11 @@ void Events::restore(const Snapshot& snapshot) {
     restore_windows(snapshot.windows);
   }
   s_.services.get<Outbox>().restore();
+  // After a lost disk, the numbers start again, but syncs bring back older own events. The stored claim shows which
+  // numbers to continue. It must not raise them, because it can count events that never reached the disk.
+  if (const auto claim = stored_claim(snapshot, s_.id()); claim && claim->next_event < s_.next_event) {
+    continue_after(position_before({claim->at.generation, claim->next_event}));
+  }
   // Own events that the former process's application has not taken go before those of this process.
   const EventStore::Origin* const sent = store.origin(s_.id());
   if (sent != nullptr && inbox.awaits_take()) {
