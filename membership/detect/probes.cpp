@@ -16,6 +16,7 @@ namespace quorumor {
 
 namespace {
 
+constexpr int kBorrowedPeriods = 4;  // at most 7 requests
 constexpr unsigned kLastProbeRelays = 3;
 constexpr unsigned kInVain = 2;  // of them: so many must have tried without an answer
 // Once a last probe goes on: relays beside each ping, and tries of relays that must have been in vain.
@@ -211,7 +212,9 @@ void Probes::ask(Member& relay, Member& target, Flight& probe) {
     if (!accusation.empty()) request.rumors.push_back({RumorKind::accusation, accusation, {}});
     if (limits::kShortOverhead + message_size(request) > limits::kDatagram) request.rumors.clear();
   }
-  const bool is_noted = sender_.send(relay, request, {}) && probe.asked.size() < probe.asked.capacity();
+  Sender::Options options;
+  if (probe.kind == ProbeKind::crash) options.priority = SendPriority::probe;  // ask_relays has paced it
+  const bool is_noted = sender_.send(relay, request, options) && probe.asked.size() < probe.asked.capacity();
   if (is_noted) probe.asked.push_back({relay.id(), s_.now, Word::none});
 }
 
@@ -220,11 +223,13 @@ void Probes::ask_relays(Member& target, Flight& probe, unsigned more) {
   const std::size_t count = std::min<std::size_t>(more, probe.asked.capacity() - probe.asked.size());
   const Triage& triage = s_.services.get<Triage>();
   bool has_spared = false;
+  // Probes of lost members can keep every mirror empty, so a crash probe may borrow from the next periods.
+  const Instant due = s_.now + (probe.kind == ProbeKind::crash ? kBorrowedPeriods : 0) * s_.config.probe_interval;
   const auto relays = s_.sampler.draw_spread(s_.table.all(), count, [&](const Member& m) {
     if (!may_relay(m, target) || (probe.kind == ProbeKind::crash && m.is_failed())) return false;
     if (std::ranges::any_of(probe.asked, [&](const Asked& a) { return a.relay == m.id(); })) return false;
     // A relay that triage avoids counts as spared, so a last probe does not end for lack of relays.
-    const bool has_room = !triage.avoids_relay(m, probe.kind) && sender_.pacer().allows(m, MessageKind::relay);
+    const bool has_room = !triage.avoids_relay(m, probe.kind) && sender_.pacer().ready_at(m, MessageKind::relay) <= due;
     has_spared = has_spared || !has_room;
     return has_room;
   });
