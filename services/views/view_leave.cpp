@@ -3,6 +3,7 @@
 #include "services/views/view_notices.h"
 
 #include <algorithm>
+#include <vector>
 
 namespace quorumor {
 
@@ -61,7 +62,8 @@ void ViewLeave::warn_if_still_voter() {
            what + to_string(view_->number) + "; the views may need it, so start it again with its directory");
 }
 
-// The checks carry this node's claim to the voters, and the replies show who has the view without it.
+// The checks carry this node's claim to the voters, and the replies show who has the view without it. Another
+// leaver's reply does not count, and many leavers that keep asking each other would fill a slow link.
 std::optional<Instant> ViewLeave::advance(const Situation& situation) {
   if (!is_going()) return std::nullopt;
   const bool is_first = !has_begun();
@@ -72,10 +74,14 @@ std::optional<Instant> ViewLeave::advance(const Situation& situation) {
   if (!is_needed(situation) && !(is_first && view_->voting == Voting::named)) return std::nullopt;
   if (s_.now >= ask_at_) {
     ask_at_ = s_.now + view_timeout(s_.config);
-    outbox_.send_to_voters(ViewMessage::Check{kLeaveTicket});
+    std::vector<NodeId> asked;
     for (const ViewVoter& voter : view_->voters) {
-      if (const Member* const member = s_.table.find(voter.id)) confirmations_.on_asked(*member, s_.now);
+      const Member* const member = s_.table.find(voter.id);
+      if (member == nullptr || (!is_first && member->core && member->core->core.leaving)) continue;
+      confirmations_.on_asked(*member, s_.now);
+      asked.push_back(voter.id);
     }
+    outbox_.send(asked, ViewMessage::Check{kLeaveTicket});
   }
   return ask_at_;
 }
