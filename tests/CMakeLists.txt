@@ -137,11 +137,7 @@ function(quorumor_swarm_test name first last)
     COMMAND ${sim} swarm ${arg_UNPARSED_ARGUMENTS} --fast-crypto --first-seed ${first} --seeds ${count})
 endfunction()
 quorumor_swarm_test(swarm 1 100)
-quorumor_swarm_test(swarm_first_views 1 7 --views --nodes-most 8)
-quorumor_swarm_test(swarm_views 9 24 --views --nodes-most 8)
-# This seed fails, and so blocks a release: with the preset local, each round of votes fills the relays for 15 s, which
-# keeps a returning member out of the view.
-quorumor_swarm_test(swarm_views_on_full_relays 8 8 LABELS full --views --nodes-most 8)
+quorumor_swarm_test(swarm_views 1 24 --views --nodes-most 8)
 quorumor_swarm_test(swarm_operations 1 60 --operations)
 quorumor_swarm_test(swarm_more 101 200 LABELS full)
 quorumor_swarm_test(swarm_more_views 25 200 LABELS full --views --nodes-most 8)

@@ -2,14 +2,18 @@
 
 #include "crypto/primitives/hash.h"
 #include "membership/load/waits.h"
+#include "membership/parts/routing/paths.h"
 #include "membership/spread/sender.h"
 #include "services/views/view_roles.h"
+
+#include <algorithm>
 
 namespace quorumor {
 namespace {
 
 // Between introductions to a member without a proven address, which may not know this node yet.
 constexpr Duration kViewIntroductionPause = 10s;
+constexpr Duration kRelayedRepeatPauseMax = 2s;
 
 // A check without a reply counts towards its member's removal, so it is not paced. The replies to a backlog of checks
 // must leave room for votes.
@@ -22,6 +26,12 @@ SendPriority priority_of_view_message(const ViewMessage& message) {
 bool has_limited_repeats(const ViewMessage& message) {
   return !std::holds_alternative<ViewMessage::Reply>(message.body) &&
          !std::holds_alternative<ViewMessage::Request>(message.body);
+}
+
+// A few relays carry the votes between all pairs of hidden voters. One repeat is about 1 KB for each pair, which takes
+// 1 ms of a relay's default bandwidth.
+Duration relayed_repeat_pause(std::size_t voters) {
+  return std::min<Duration>(1ms * static_cast<Duration::rep>(voters * voters), kRelayedRepeatPauseMax);
 }
 
 }  // namespace
@@ -61,8 +71,14 @@ void ViewOutbox::flush() {
 void ViewOutbox::transmit(const Queued& queued) {
   Member* const to = s_.table.find(queued.to);
   if (to == nullptr || to == s_.self) return;
-  const Duration pause = s_.services.get<Waits>().between_view_repeats();
-  if (pause == Duration::zero() || sent_at_.size() == kCopiesMax) sent_at_.clear();
+  Duration pause = s_.services.get<Waits>().between_view_repeats();
+  const bool may_be_relayed =
+      (has_relays(*to) || has_relays(*s_.self)) && s_.contacts[*to].answers != AnswerPath::direct;
+  // Checks and parts are exempt, because their tries are counted.
+  if (may_be_relayed && view_ && queued.priority == SendPriority::normal) {
+    pause = std::max(pause, relayed_repeat_pause(view_->voters.size()));
+  }
+  if (sent_at_.size() == kCopiesMax) sent_at_.clear();
   std::optional<Copy> copy;
   if (pause > Duration::zero() && queued.is_limited) copy.emplace(queued.to, siphash({}, *queued.bytes));
   const auto earlier = copy ? sent_at_.find(*copy) : sent_at_.end();

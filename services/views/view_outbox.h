@@ -1,8 +1,8 @@
 // Queues the datagrams of agreed views. One vote may go to more voters than a call into the core has room for.
 // A message that cannot be sent is lost, as any datagram may be.
 //
-// While this node's link is congested, a member gets the same message again only after a pause
-// (membership/load/waits.h). Replies and requests for parts are exempt, because their tries are counted.
+// Through a relay, or while this node's link is congested (membership/load/waits.h), a member gets the same message
+// again only after a pause. Replies and requests for parts are exempt, because their tries are counted.
 #pragma once
 
 #include "membership/spread/pacer.h"
@@ -46,7 +46,7 @@ class ViewOutbox {
     MessageKind kind{};
     std::shared_ptr<const ByteVector> bytes{};
     std::optional<SendPriority> priority{};  // empty for a liar's message, which is not paced
-    bool is_limited = false;                 // a congestion limits its repeats
+    bool is_limited = false;                 // its repeats may have to wait
   };
   using Copy = std::pair<NodeId, std::uint64_t>;  // a receiver, and a hash of the message
   void enqueue(std::span<const NodeId> to, const ViewMessage& message);
@@ -59,7 +59,7 @@ class ViewOutbox {
   Filter filter_;
   boost::container::deque<Queued> queue_;
   Instant flushed_at_;
-  std::map<Copy, Instant> sent_at_;  // during the present congestion; at most kCopiesMax
+  std::map<Copy, Instant> sent_at_;  // of messages with a pause; at most kCopiesMax
 };
 
 }  // namespace quorumor
