@@ -1,5 +1,7 @@
 #include "membership/load/waits.h"
 
+#include "membership/state/local_health.h"
+
 #include <algorithm>
 #include <chrono>
 
@@ -23,7 +25,9 @@ constexpr ServiceDeclaration Waits::kDeclaration{.name = "waits", .make = make_s
 Duration Waits::for_ack(const Member& target, ProbeKind kind, Duration timeout, int health_score) const noexcept {
   if (kind == ProbeKind::last || kind == ProbeKind::crash) return timeout;
   const bool is_starting = target.core && std::chrono::abs(s_.wall_now() - start_of(target)) < kStartUp;
-  return timeout * std::max(kind == ProbeKind::cycle ? health_score + 1 : 1, is_starting ? kStartUpFactor : 1);
+  const int factor = std::max(kind == ProbeKind::cycle ? health_score + 1 : 1, is_starting ? kStartUpFactor : 1);
+  // A distant zone's timeout is already long, so the factor adds no more to it than it can add nearby.
+  return std::min<Duration>(timeout * factor, timeout + LocalHealth::kWorst * s_.config.probe_timeout);
 }
 
 // A crash probe rests on a refusal, which no delay causes. A queue may hold the first ping and the second, but does not
