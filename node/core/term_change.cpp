@@ -140,6 +140,12 @@ void NodeCore::Impl::count_only_listed(const Succession& succession) {
 }
 
 void NodeCore::Impl::enter_term(const Succession& succession) {
+  // The end of the syncs releases waiting events, so those of omitted members must go first.
+  for (const Member* const member : state.table.all()) {
+    if (succession.find(member->id(), member->credential->credential.identity) == nullptr) {
+      events.store.trim(member->id(), /*kept=*/0);
+    }
+  }
   connections.drop(state.id());  // this node's own id means all connections
   settle();
 
