@@ -1,7 +1,5 @@
 #include "membership/load/waits.h"
 
-#include "membership/state/local_health.h"
-
 #include <algorithm>
 #include <chrono>
 
@@ -11,6 +9,7 @@ namespace {
 // In seconds, because nanoseconds cannot hold every time that a generation can state.
 constexpr std::chrono::seconds kStartUp{5};
 constexpr int kStartUpFactor = 4;
+constexpr int kTimeoutsAddedMax = 7;  // the worst health score
 constexpr int kFirstPingBurst = 8, kEarlyPingBurst = 32;
 constexpr std::uint64_t kEarlyPingSeconds = 3;
 
@@ -27,7 +26,7 @@ Duration Waits::for_ack(const Member& target, ProbeKind kind, Duration timeout, 
   const bool is_starting = target.core && std::chrono::abs(s_.wall_now() - start_of(target)) < kStartUp;
   const int factor = std::max(kind == ProbeKind::cycle ? health_score + 1 : 1, is_starting ? kStartUpFactor : 1);
   // A distant zone's timeout is already long, so the factor adds no more to it than it can add nearby.
-  return std::min<Duration>(timeout * factor, timeout + LocalHealth::kWorst * s_.config.probe_timeout);
+  return std::min<Duration>(timeout * factor, timeout + kTimeoutsAddedMax * s_.config.probe_timeout);
 }
 
 // A crash probe rests on a refusal, which no delay causes. A queue may hold the first ping and the second, but does not
