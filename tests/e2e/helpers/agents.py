@@ -1,5 +1,6 @@
 """What the e2e tests and the demo share: authorities, nodes and agents as real processes in a temporary directory."""
 import atexit
+import contextlib
 import ctypes
 import http.client
 import inspect
@@ -284,8 +285,9 @@ def cpu_seconds(pid):
         main = int(stat.read().split()[0])
     total = 0
     for task in os.listdir(f"/proc/{pid}/task"):
-        with open(f"/proc/{pid}/task/{task}/schedstat", encoding="ascii") as stat:
-            total += int(stat.read().split()[0])
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # the thread has just ended
+            with open(f"/proc/{pid}/task/{task}/schedstat", encoding="ascii") as stat:
+                total += int(stat.read().split()[0])
     return max(main, total) / 1e9
 
 
