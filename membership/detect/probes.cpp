@@ -167,7 +167,8 @@ void Probes::second_try(Flight& probe) {
   if (s_.contacts[*target].answers != AnswerPath::direct) try_elsewhere(probe);  // else relays would hide it for ever
 }
 
-// Bare pings, because the addresses are not proven: a liar may have named a stranger's.
+// Bare pings, because the addresses are not proven: a liar may have named a stranger's. Only a last probe adds an
+// introduction, if the member was never heard: it may not know this node, and could then not answer.
 void Probes::try_elsewhere(Flight& probe) {
   Member* const target = s_.table.find(probe.target);
   if (target == nullptr || !probe.elsewhere.empty()) return;
@@ -175,6 +176,7 @@ void Probes::try_elsewhere(Flight& probe) {
     if (address == probe.address) continue;
     Sender::Options options;
     options.to = address;
+    options.introduce = probe.kind == ProbeKind::last && s_.contacts[*target].last_heard == Instant{};
     probe.elsewhere.push_back(return_path_.next(probe.target, address));
     sender_.send(*target, sender_.blank(MessageKind::ping, probe.elsewhere.back()), options);
   }
