@@ -189,7 +189,7 @@ class Chart(Case):
 
     def test_one_keymaster_and_members_without_volumes(self):
         (self.folder / "values.yaml").write_text(ODD_VALUES)
-        self.install("--values values.yaml --set settings.join=null "
+        self.install("--values values.yaml --set settings.join=null,settings.minimum.defense=false "
                      "--set keymasters.replicas=1,members.replicas=2,members.storage=")
         self.admit_and_invite(["quorumor-keymaster-0"])
         before = self.expect_pods(1, 2)
