@@ -50,11 +50,11 @@ CI = [
 FULL = [
     *CI,
     Stage("sanitized", "the unit tests and the fuzz corpora with ASan and UBSan",
-          ["ctest --preset asan -LE 'simulator|full'"], "--with-clang --with-serf", "asan all"),
+          ["ctest --preset asan -LE 'simulator|full'"], "--with-clang --with-llvm --with-serf", "asan all"),
     Stage("sanitized-long", "long runs with ASan and UBSan", ["ctest --preset asan -L full -LE simulator"],
           "--with-clang", "asan all"),
     Stage("threads", "the threaded parts with TSan", [f"ctest --preset tsan -R '^{name}$'" for name in THREADED],
-          "--with-clang", "tsan " + " ".join(f"test_{name}" for name in THREADED)),
+          "--with-clang --with-llvm", "tsan " + " ".join(f"test_{name}" for name in THREADED)),
     Stage("small-units", "the dev preset, which finds a missing #include", ["ctest --preset dev -R '^base$'"],
           "--with-clang", "dev all"),
     Stage("long", "all scenarios, and long runs of real agents", ["ctest --preset release -L full"],

@@ -32,7 +32,7 @@ TEST_CASE("callbacks of a ring of nodes may each use the next node") {
   }
 
   constexpr std::size_t kNodes = 3;
-  std::latch all_inside(kNodes);
+  std::latch all_inside(kNodes + 1);  // and this thread, which must have stopped using the nodes
   std::atomic<std::size_t> returned = 0;
   std::array<std::unique_ptr<Node>, kNodes> nodes;
   for (std::size_t i = 0; i < kNodes; ++i) nodes[i] = start_joined("ring" + std::to_string(i));
@@ -43,6 +43,7 @@ TEST_CASE("callbacks of a ring of nodes may each use the next node") {
       ++returned;
     });
   }
+  all_inside.count_down();
   REQUIRE(holds_soon([&] { return returned == kNodes; }));
 }
 
