@@ -5,7 +5,10 @@ check_pie_supported(LANGUAGES CXX)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 
 # Without -fno-semantic-interposition, g++ does not inline a library's own functions in position-independent code.
-add_compile_options(-fno-semantic-interposition -fstack-protector-strong -fstack-clash-protection)
+add_compile_options(-fno-semantic-interposition -fstack-protector-strong)
+if(NOT (CMAKE_CXX_COMPILER_ID STREQUAL Clang AND CMAKE_SYSTEM_PROCESSOR MATCHES "^arm"))  # clang lacks it on 32-bit ARM
+  add_compile_options(-fstack-clash-protection)
+endif()
 add_compile_definitions(_GLIBCXX_ASSERTIONS)
 add_link_options(LINKER:-z,relro,-z,now,-z,noexecstack)
 

@@ -92,6 +92,6 @@ configure_cross_build() {
   scripts/prepare --with-clang "--with-cross-$1"
   unpack_cross_libraries "$1"
   libstdcxx_folder=$(cross_libstdcxx "$1")
-  cmake --no-warn-unused-cli --toolchain "$PWD/cmake/CrossToolchain.cmake" "-DQUORUMOR_TRIPLET=$(gnu_triplet "$1")" \
+  cmake -Wno-unused-cli --toolchain "$PWD/cmake/CrossToolchain.cmake" "-DQUORUMOR_TRIPLET=$(gnu_triplet "$1")" \
     "-DQUORUMOR_SYSROOT=$sysroots/$1/libraries" "-DQUORUMOR_LIBSTDCXX=$libstdcxx_folder" "${@:2}" >/dev/null
 }
