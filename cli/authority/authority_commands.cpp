@@ -124,7 +124,7 @@ Fallible<int> init(const AuthorityOptions& o) {
 // The later one may have further records, such as the one that names a root.
 bool extends_description(const AuthorityDescription& later, const AuthorityDescription& earlier) {
   const std::vector<ByteVector> records = later.authorities.chain();
-  const auto is_kept = [&records](const ByteVector& record) { return std::ranges::contains(records, record); };
+  const auto is_kept = [&records](const ByteVector& record) { return std::ranges::count(records, record) > 0; };
   return later.key == earlier.key && later.label == earlier.label &&
          later.has_shared_secret == earlier.has_shared_secret &&
          later.authorities.term().is_same_term(earlier.authorities.term()) &&

@@ -74,7 +74,7 @@ class Rotation {
   // The newest epoch, if it meets the request. An older one is never the result: it may have lost a fork.
   const api::KeyEpoch* find_result(const api::Keys& keys) const {
     const auto newest = std::ranges::find(keys.epochs, "newest", &api::KeyEpoch::state);
-    if (newest == keys.epochs.end() || std::ranges::contains(old_keys_, newest->commitment)) return nullptr;
+    if (newest == keys.epochs.end() || std::ranges::count(old_keys_, newest->commitment) > 0) return nullptr;
     const bool is_own = newest->epoch.value() == own_epoch_ && newest->signer == own_name_;
     return is_own || (keys.excludes_revoked && has_parameters(keys, request_.options)) ? &*newest : nullptr;
   }

@@ -164,7 +164,7 @@ std::vector<Digest> revocations_to_announce(const Keyring& ring, const Verdicts&
   const std::size_t reserved = std::min(off_chain.size(), kAnnouncedRevocationsMax / 2);
   std::vector<Digest> out = verdicts.unannounced(kAnnouncedRevocationsMax - reserved);
   for (const Digest& revocation : off_chain) {
-    if (out.size() < kAnnouncedRevocationsMax && !std::ranges::contains(out, revocation)) out.push_back(revocation);
+    if (out.size() < kAnnouncedRevocationsMax && std::ranges::count(out, revocation) == 0) out.push_back(revocation);
   }
   if (!is_signer_revoked(verdicts, before)) return out;
   const Digest of_signer = digest_of(verdicts.revocation_of(before.signer));

@@ -336,7 +336,7 @@ Round Agreement::round_of_honest_voter() const {
     if (!votes.empty() && votes.back().round > state_.round) ahead.push_back(votes.back().round);
   }
   if (ahead.size() <= settings_.liars) return state_.round;
-  std::nth_element(ahead.begin(), ahead.begin() + settings_.liars, ahead.end(), std::greater<>{});
+  std::ranges::nth_element(ahead, ahead.begin() + static_cast<std::ptrdiff_t>(settings_.liars), std::greater<>{});
   return ahead[settings_.liars];
 }
 
