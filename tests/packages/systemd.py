@@ -82,6 +82,7 @@ class Fleet:
         *self.durable, self.web, offline = map(self.install, ("k1", "k2", "k3", "k4", "web-1", "offline"))
         self.page = Page(offline)
         self.page.deploy(self.durable, [self.web])
+        self.page.check.shown = self.page.check.shown.replace("SINCE", "SINCE...")  # later steps add columns
         prints(self.web, "systemctl status quorumor", "Status: .*5 alive")
         agent = self.web.run(f"cat /proc/{show(self.web, 'MainPID')}/status")
         assert "Seccomp:\t2" in agent and "CapBnd:\t0000000000000000" in agent, agent
