@@ -104,7 +104,7 @@ class Probes {
     s_.services.tell(&Service::on_round_trip, with, took);
   }
 
-  // An introduction to a proven endpoint may follow every unanswered ping; to an unproven one, once in ten seconds.
+  // After every unanswered ping to a proven endpoint; else once in ten seconds. try_elsewhere has an exception.
   bool may_introduce(const Member& to) const noexcept;
 
  private:

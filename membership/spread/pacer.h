@@ -7,7 +7,7 @@
 // protocol sees a lost datagram.
 //
 //  * A mirror refills at 80 % of the budget's rate, because this node's clock may run 20 % faster than the receiver's.
-//  * A mirror holds 75 % of the burst. The rest covers datagrams that the network or a relay delays and bunches.
+//  * A mirror holds 75 % of the burst. The rest covers delayed and bunched datagrams, and what crash probes borrow.
 //  * Receivers go on counting when this node restarts, so a new process begins with only that remaining 25 %.
 //  * Some budgets shrink as the cluster grows, and the receiver may count more members than this node. So a mirror also
 //    counts the members that have failed lately, and kMembersUnheardOf.

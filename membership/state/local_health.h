@@ -1,5 +1,5 @@
 // Local health (Lifeguard's awareness): a node that misses answers suspects itself first and waits longer.
-// 0 is healthy, 7 the worst; the timeouts of cycle probes (membership/load/waits.h) scale by score + 1.
+// 0 is healthy, 7 the worst; the timeouts of cycle probes (membership/load/waits.h) scale by at most score + 1.
 //
 // Points are taken back: a missed ack or nack says something about this node only while its target, or the relay, is
 // there. When another member's accusation confirms that it is gone, the points that it cost are returned; otherwise a

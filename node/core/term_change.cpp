@@ -140,14 +140,11 @@ void NodeCore::Impl::count_only_listed(const Succession& succession) {
 }
 
 void NodeCore::Impl::enter_term(const Succession& succession) {
-  // The end of the syncs releases waiting events, so those of omitted members must go first.
-  for (const Member* const member : state.table.all()) {
-    if (succession.find(member->id(), member->credential->credential.identity) == nullptr) {
-      events.store.trim(member->id(), /*kept=*/0);
-    }
-  }
+  // The end of the syncs releases waiting events, which the new order must already judge.
+  events.gate.access.rights.present_order = &terms.next();
   connections.drop(state.id());  // this node's own id means all connections
   settle();
+  events.gate.access.rights.present_order = &terms.present();
 
   // Data that was signed in the former term is still judged by the credentials that signed it.
   events.gate.access.keep_credentials();

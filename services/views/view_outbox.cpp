@@ -74,7 +74,7 @@ void ViewOutbox::transmit(const Queued& queued) {
   Duration pause = s_.services.get<Waits>().between_view_repeats();
   const bool may_be_relayed =
       (has_relays(*to) || has_relays(*s_.self)) && s_.contacts[*to].answers != AnswerPath::direct;
-  // Checks and parts are exempt, because their tries are counted.
+  // Checks and parts are exempt from this pause, because their tries are counted.
   if (may_be_relayed && view_ && queued.priority == SendPriority::normal) {
     pause = std::max(pause, relayed_repeat_pause(view_->voters.size()));
   }

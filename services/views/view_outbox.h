@@ -1,8 +1,8 @@
 // Queues the datagrams of agreed views. One vote may go to more voters than a call into the core has room for.
 // A message that cannot be sent is lost, as any datagram may be.
 //
-// Through a relay, or while this node's link is congested (membership/load/waits.h), a member gets the same message
-// again only after a pause. Replies and requests for parts are exempt, because their tries are counted.
+// While this node's link is congested (membership/load/waits.h), a member gets the same message again only after a
+// pause, except for replies and requests, whose tries are counted. Votes through a relay always have such a pause.
 #pragma once
 
 #include "membership/spread/pacer.h"
