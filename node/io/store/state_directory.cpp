@@ -93,9 +93,11 @@ StateDirectory StateDirectory::for_dry_run() const {
   return out;
 }
 
+// An agent that is killed while it starts a handler leaves a child, which holds the lock for a moment.
 Fallible<FileLock> StateDirectory::lock() const {
-  auto lock = FileLock::acquire(path_ / "lock", "an agent is already running in " + path_.string() +
-                                                    "; stop it first: two agents with one identity look like a clone");
+  const std::string busy = "an agent is already running in " + path_.string() +
+                           "; stop it first: two agents with one identity look like a clone";
+  auto lock = wait_for_lock(path_ / "lock", busy, /*patience=*/is_dry_run_ ? 0s : 2s);
   if (lock && !is_dry_run_) remove_leftovers(path_);
   return lock;
 }

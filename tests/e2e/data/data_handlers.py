@@ -2,6 +2,7 @@
 """Handlers for member state, and large payloads that wait across a crash: data_handlers.py QUORUMOR"""
 import os
 import random
+import subprocess
 import sys
 import unittest
 from pathlib import Path
@@ -50,6 +51,14 @@ class Handlers(unittest.TestCase):
         c.ok("n1", "event", "last", "")
         wait(lambda: b"user" in self.read("n2.all"), PATIENCE)
         self.assertLessEqual(set(self.read("n2.all").split()), {b"member-join", b"member-update", b"user"})
+
+    def test_a_start_waits_for_the_lock_that_a_killed_agents_child_still_holds(self):
+        c = self.c
+        c.kill("n2")
+        with subprocess.Popen(["flock", c.path("n2/lock"), "sh", "-c", "echo; sleep 0.3"],
+                              stdout=subprocess.PIPE) as child:
+            child.stdout.readline()
+            c.launch("n2")
 
     def test_a_message_and_an_event_wait_across_a_crash(self):
         c, message, event = self.c, random.randbytes(300_000), random.randbytes(200_000)

@@ -40,7 +40,11 @@ class DataCluster(Place):
         self.address(name)
         seeds = [other for other in self.names if other != name][:1]
         self.start(name, join=seeds, bootstrap=is_first, more=[*self.more, *more], preexec=self.network.enter(name))
-        wait(lambda: self.ask(name, "status"), PATIENCE)
+        wait(lambda: self.answers(name), PATIENCE)
+
+    def answers(self, name):
+        assert self.agents[name].poll() is None, f"{name} has ended:\n{self.log(name)}"
+        return self.ask(name, "status")
 
     def form(self, count):
         for number in range(1, count + 1):
