@@ -624,7 +624,8 @@ const EventStore::Held* Events::restore_own(const EventSnapshot::Own& own) {
   if (event.origin != s_.id() || event.generation >= s_.generation) return nullptr;
   const auto pack = pack_head_of(event, own.payload);
   continue_after({event.generation, Sequence{event.sequence.value + (pack ? pack->count - 1U : 0U)}});
-  if (!in_time(event)) return nullptr;
+  // An event that seems to be from the future stays, because the clock may be behind since the restart.
+  if (s_.wall_now() > event.at + event.ttl + kSkew) return nullptr;
   if (const EventStore::Held* const held = store.find(key)) return held;
   if (!store.has_room(event.origin)) return nullptr;
   if (own.payload.size() != event.payload_size || event_payload_digest(own.payload) != event.payload_digest)
