@@ -68,11 +68,10 @@ void NodeParts::adapt_policy() {
   const bool defends =
       newest == nullptr || newest->announcement.announcement.parameters.defense || minimum.value().defense;
   // A new policy starts from the present n, or a keymaster could lower k by switching the defense off and on.
-  const bool has_quorum = policy && policy->probes_itself();
-  const std::size_t known_basis = has_quorum ? basis() : persisted_basis;
   if (!policy || defends != policy->probes_itself()) {
+    if (policy && policy->probes_itself()) persisted_basis = basis();
     if (defends) {
-      policy = std::make_unique<QuorumPolicy>(id(), known_basis, minimum.value());
+      policy = std::make_unique<QuorumPolicy>(id(), persisted_basis, minimum.value());
     } else {
       policy = std::make_unique<TrustingPolicy>(config.suspicion_mult);
     }

@@ -48,7 +48,7 @@ struct NodeParts {
   ParameterHistory history;
   std::unique_ptr<Policy> policy;
   Counters counters;
-  std::size_t persisted_basis = 0;  // n as persisted by the last boot: a restart must not lower k
+  std::size_t persisted_basis = 0;  // n from the last boot or the last quorum policy, so that k does not fall
   std::uint32_t members_told = 0;   // by the authority, in this node's bundle
   WallTime members_told_at;
   Census census;

@@ -113,6 +113,16 @@ TEST_CASE("minimum: the only node that keeps it still reports a crash soon") {
   }
 }
 
+TEST_CASE("minimum: a time with the defense off does not lower n") {
+  ProtectionLab lab(20, kAcceptsAny);
+  lab.change(ProtectionLab::kThief, options_for(kDefenseOff));
+  for (std::size_t i = 10; i < lab.n; ++i) lab.world.crash(i);
+  lab.world.run_for(60s);
+  REQUIRE(lab.state(2).live == 10);
+  lab.change(ProtectionLab::kThief, options_for({}));
+  CHECK(lab.state(2).policy->quorum().basis == 20);
+}
+
 TEST_CASE("minimum: with the defense off, a node refutes accusers that only the others believe") {
   ProtectionLab lab(60, kAcceptsAny);
   lab.set_minimum(2);
