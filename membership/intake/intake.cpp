@@ -206,6 +206,19 @@ IntakeResult Intake::take_departed(const Rumor& claim) {
   return result;
 }
 
+// True if the member's running process has the key of the credential with this serial, and will soon use it. A process
+// that was restored from a backup gets that credential by pings, and then outranks the claims of earlier processes.
+// The wait is granted once for each serial, so that a liar cannot keep the members' lists apart.
+bool Intake::awaits_renewal(const Member& member, Serial serial) {
+  const HeldCredential* const renewal = member.renewal();
+  if (member.state != MemberState::alive || member.is_failed() || renewal == nullptr) return false;
+  const auto& renewed = renewal->credential;
+  if (renewed.serial != serial || renewed.identity != member.credential->credential.identity) return false;
+  RenewalWait& wait = renewal_waits_.own(member);
+  if (wait.serial != serial) wait = {serial, s_.now + 2 * transitions_.window_min()};
+  return s_.now < wait.until;
+}
+
 IntakeResult Intake::core(const Rumor& rumor, const NodeId* sender) {
   const auto decoded = decode_core(rumor.content());
   if (!decoded) return IntakeResult::refused;
@@ -236,7 +249,8 @@ IntakeResult Intake::core(const Rumor& rumor, const NodeId* sender) {
     // An earlier succession may have lowered the serial, so a claim from before it would bring an ended process back.
     // The rule ends with the wait, so that all members come to hold the same claim.
     const bool is_former = transitions_.awaits(*member) && offered.at.serial < member->credential->credential.serial;
-    if (is_former && offered.at.generation < member->core->core.at.generation) return IntakeResult::known;
+    const bool is_earlier = offered.at.generation < member->core->core.at.generation;
+    if (is_earlier && (is_former || awaits_renewal(*member, offered.at.serial))) return IntakeResult::known;
   }
   if (offered.at.serial > member->newest_serial()) return orphan(RumorKind::credential, offered.id);
   using Urgency = LateClaims::Urgency;

@@ -104,6 +104,11 @@ class Intake {
   };
   bool repeats_accusation(const Witness& witness, const Member& subject) const;
   News judge_news(const Witness& witness, const AccusedSubject& subject, const Member* member) const;
+  struct RenewalWait {
+    Serial serial;
+    Instant until;
+  };
+  bool awaits_renewal(const Member& member, Serial serial);
   IntakeResult orphan(RumorKind kind, const NodeId& id) noexcept {
     missing_ = WantItem{kind, id, 0};
     return IntakeResult::orphaned;
@@ -111,6 +116,7 @@ class Intake {
 
   Needs s_;
   PerMember<std::uint64_t> bodies_{s_.table};  // a summary of each member's last body, for is_news
+  PerMember<RenewalWait> renewal_waits_{s_.table};
   SelfClaim& self_;
   OwnRenewal& renewal_;
   Transitions& transitions_;
