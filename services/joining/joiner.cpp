@@ -252,6 +252,23 @@ void Joiner::seek_foreign() {
   if (whom != nullptr) sessions_.begin(*dial_address_of(s_, *whom), SyncCause::epochs);
 }
 
+// Prefers members that the last rounds have not tried. Free draws could miss the only one that answers for minutes.
+// A fixed order would be worse: all members of a partition would try the other side at once, and then none for long.
+template <class Fits>
+void Joiner::dial_lost(const std::vector<Member*>& members, std::size_t count, Duration pause, const Fits& fits) {
+  for (const Duration rest : {kRoundsRemembered * pause + pause / 2, Duration::zero()}) {
+    const auto has_rested = [&](const Member& m) {
+      return (!sought_at_[m] || *sought_at_[m] + rest < s_.now) && fits(m);
+    };
+    if (count == 0) return;
+    for (const Member* const m : s_.sampler.draw(members, count, has_rested)) {
+      --count;
+      sought_at_.own(*m) = s_.now;
+      sessions_.begin(any_endpoint_of(*m), SyncCause::lost);
+    }
+  }
+}
+
 // Each of the lost is dialled about as often as one member's turn comes, whatever the size of the cluster: everybody
 // tries with the chance that lost and living leave it. Who is alone always tries.
 void Joiner::seek_the_lost() {
@@ -269,8 +286,7 @@ void Joiner::seek_the_lost() {
         const bool is_out = m.state == MemberState::left || m.state == MemberState::evicted;
         return &m != s_.self && !is_out && reach_of(m).is_hidden == is_hidden && witnesses.can_dial(m);
       };
-      for (const Member* m : s_.sampler.draw(s_.table.all(), is_hidden ? 1 : kLostDialled, fits))
-        sessions_.begin(any_endpoint_of(*m), SyncCause::lost);
+      dial_lost(s_.table.all(), is_hidden ? 1 : kLostDialled, pause, fits);
     }
     return;
   }
@@ -284,9 +300,7 @@ void Joiner::seek_the_lost() {
   for (std::size_t i = 0; i < dials_max; ++i) {
     dials += s_.secret_rng.below(s_.live) < static_cast<std::uint64_t>(lost) ? 1 : 0;
   }
-  for (const Member* m : s_.sampler.draw(open, dials, is_lost)) {
-    sessions_.begin(any_endpoint_of(*m), SyncCause::lost);
-  }
+  dial_lost(open, dials, pause, is_lost);
 }
 
 void Joiner::sync_with(const NodeId& peer) { dial_if_idle(s_.table.find(peer), 1s); }

@@ -40,6 +40,7 @@ class Joiner {
   static constexpr Duration kFirstBackoff = 500ms;
   static constexpr Duration kRefusalLag = 100ms;  // a fetched renewal arrives just before its refusal
   static constexpr std::size_t kLostDialled = 3;  // open members in one rejoin_interval, at most
+  static constexpr int kRoundsRemembered = 3;     // for so many of those intervals, other lost members go first
   static constexpr int kFloodPatience = 8;
   // Addresses from an operator. `remembered` ones (from a snapshot) are tried only until this node has joined,
   // and knows enough of its cluster.
@@ -112,6 +113,8 @@ class Joiner {
   void seek_foreign();
   void seek_witness();
   void seek_the_lost();
+  template <class Fits>
+  void dial_lost(const std::vector<Member*>& members, std::size_t count, Duration pause, const Fits& fits);
   std::optional<Instant> sync_at() const;
 
   Needs s_;
@@ -120,6 +123,7 @@ class Joiner {
   FrameIntake& frames_;
   const Anchors& anchors_;
   PerMember<std::optional<Instant>> synced_at_{s_.table};  // when a sync with a member last began
+  PerMember<std::optional<Instant>> sought_at_{s_.table};  // when a lost member was last dialed
   std::vector<Seed> seeds_;
   Instant redraw_at_;  // Instant{}: no member was drawn
   unsigned redraws_ = 0;

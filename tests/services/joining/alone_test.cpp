@@ -130,3 +130,21 @@ TEST_CASE("a node that is alone dials a dead member before it forgets it") {
   world.start(1);
   CHECK(world.run_until([&] { return world.all_alive(); }, 60s));
 }
+
+TEST_CASE("a node that is alone tries all of twelve lost members in four rounds") {
+  Config config = Config::local();
+  config.rejoin_interval = 30s;
+  for (std::size_t returning = 1; returning <= 12; ++returning) {
+    CAPTURE(returning);
+    sim::World world(9);
+    sim::start_formed(world, 13, config);
+    world.run_for(5s);
+    for (std::size_t i = 1; i <= 12; ++i) world.crash(i);
+    world.run_for(20s);
+    // Without a key and seeds, only a dial can bring this member back.
+    world.wipe_disk(returning);
+    world.set_seeds(returning, {});
+    world.start(returning);
+    CHECK(world.run_until([&] { return parts_of(world, returning).joined; }, 4 * config.rejoin_interval + 5s));
+  }
+}
