@@ -8,6 +8,16 @@
 #include <algorithm>
 
 namespace quorumor {
+namespace {
+
+bool has_lost_relays(const Reach& reach, const MemberTable& table) {
+  return (reach.is_hidden || !reach.relays.empty()) && std::ranges::none_of(reach.relays, [&table](const NodeId& id) {
+           const Member* const relay = table.find(id);
+           return relay != nullptr && relay->state == MemberState::alive && !relay->is_failed();
+         });
+}
+
+}  // namespace
 
 bool Receiver::on_datagram(const Endpoint& from, Bytes datagram) {
   ++s_.counters.datagrams_in;
@@ -197,6 +207,9 @@ void Receiver::apply(const FrameIntake::Opened& frame, const Endpoint& from, con
     return member.core && member.body ? std::optional(member.core->core.at) : std::nullopt;
   };
   const auto held = claim_with_body();
+  // A node that has lost its relays gets few pings, and needs the body to draw the sender as its next relay. So this
+  // question goes before those about rumors, which can use up the rate limit. Wants get none, or two nodes would loop.
+  if (!held && message.kind != MessageKind::want && has_lost_relays(s_.reach, s_.table)) ask_for_body(member, from);
   const WayBack::Answer answer = frames_.take(frame, message, from);
   const bool is_ping = message.kind == MessageKind::ping;
   if (is_ping && !may_ping(member)) return drop(DropReason::over_limit);

@@ -1,6 +1,7 @@
 // How fast news goes out: the tick, its backlog, its budget, its choice of peers.
 #include "defense/sampling/draw.h"
 #include "node/core/impl.h"
+#include "sim/world/process.h"
 #include "support/labs/rotation_lab.h"
 #include "support/labs/support.h"
 
@@ -292,4 +293,24 @@ TEST_CASE("whose body is lacked, and with it every address, is asked for it when
   };
   REQUIRE_FALSE(has_all());
   CHECK(lab.world.run_until(has_all, 10s));
+}
+
+TEST_CASE("a node that has lost its relays asks for a missing body on any message") {
+  for (const bool is_hidden : {false, true}) {
+    test::RotationLab lab(18, 4);
+    lab.world.run_for(30s);  // gossip no longer carries the body
+    const NodeId speaker = lab.world.id(1), reader = lab.world.id(3);
+    lab.world.act(3, [&](NodeCore& core) -> std::span<const Output> {
+      NodeParts& s = CoreAccess::impl(core).state;
+      s.table.find(speaker)->body.reset();
+      s.reach.is_hidden = is_hidden;
+      return {};
+    });
+    sim::with_core(lab.world, 1, [&](CoreAccess::Impl& core) {
+      core.sender.send(*core.state.table.find(reader), core.sender.blank(MessageKind::nack, Sequence{1}),
+                       Sender::bare());
+    });
+    lab.world.run_for(20ms);
+    CHECK(static_cast<bool>(CoreAccess::impl(lab.world.core(3)).state.table.find(speaker)->body) == is_hidden);
+  }
 }
