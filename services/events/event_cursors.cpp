@@ -17,6 +17,10 @@ bool continues_from(EventPosition settled, EventPosition last, bool is_start) no
   return last.generation > settled.generation && (last.sequence == settled.sequence || starts_again);
 }
 
+bool is_out_of_reach(const Member& member) noexcept {
+  return member.is_failed() || member.state == MemberState::unreachable;
+}
+
 }  // namespace
 
 // --- what exists ---
@@ -140,9 +144,10 @@ void EventCursors::on_restart(const Member& origin) {
 
 // A restarted member keeps the flag `failed` until it answers. That says nothing of its new process.
 void EventCursors::on_member(const Member& origin) {
+  const auto found = cursors_.find(origin.id());
+  if (found != cursors_.end() && found->second.is_in_history()) deliveries_.touch(origin.id());  // see stored_end
   if (origin.is_live() && s_.now < restarting_until_[origin]) return;
-  const bool is_out_of_reach = origin.is_failed() || origin.state == MemberState::unreachable;
-  if (is_out_of_reach && starts_[origin] == Start::unknown) starts_.own(origin) = Start::out_of_reach;
+  if (is_out_of_reach(origin) && starts_[origin] == Start::unknown) starts_.own(origin) = Start::out_of_reach;
 }
 
 void EventCursors::count_all_of(const Member& origin) {
@@ -200,10 +205,17 @@ bool EventCursors::cross(const NodeId& origin, Cursor& cursor, const Mark& mark,
     cursor.sought = mark.last;
     if (!is_given_up(origin, cursor, mark, next)) {
       if (next || (!is_history && missed_.concerns(origin))) wish_sync(origin, cursor, mark.since);
+      // A sync that ends the time alone shows new gaps just before it fills them.
+      const bool is_old = s_.now > mark.since + kPatience;
+      if (!is_history && is_old && syncs_.is_alone() && cursor.reported < mark.last) {
+        missed_.report(origin, Loss::unknown);
+        note_reported(origin, mark.last);
+      }
       return false;
     }
     if (!is_history) {
-      const bool is_first = cursor.settled.sequence == Sequence{} && member != nullptr;
+      const bool is_first =
+          (cursor.settled.sequence == Sequence{} || cursor.settled <= cursor.history) && member != nullptr;
       const bool is_unsure =
           mark.last.sequence < cursor.settled.sequence || (is_first && starts_[*member] == Start::doubtful);
       missed_.report(origin, is_unsure ? Loss::unknown : Loss::not_received);
@@ -218,6 +230,7 @@ bool EventCursors::cross(const NodeId& origin, Cursor& cursor, const Mark& mark,
 void EventCursors::pass(const NodeId& origin, EventPosition last, bool is_ordered) {
   Cursor& cursor = open(origin);
   cursor.settled = std::max(cursor.settled, last);
+  if (!cursor.knows_history) cursor.history = std::max(cursor.history, last);
   if (is_ordered) cursor.ordered = std::max(cursor.ordered, last);
   if (!deliveries_.has(origin, last)) deliveries_.touch(origin);
 }
@@ -340,6 +353,11 @@ void EventCursors::restore(const EventSnapshot::Delivered& record) {
 EventPosition EventCursors::stored_end(const Cursor& cursor, const EventSnapshot::Delivered& record) const {
   EventPosition end = syncs_.is_catching_up() ? cursor.settled : std::max(cursor.settled, cursor.history);
   end = std::min(end, cursor.unreported_after.value_or(end));
+  // An origin that crashed before the join may return with live events of its history, which no other member has.
+  const Member* const member = s_.table.find(record.origin);
+  const bool may_return = member != nullptr && !member->heard && !member->omitted &&
+                          (member->state == MemberState::suspect || is_out_of_reach(*member));
+  if (may_return && cursor.is_in_history()) end = std::min(end, cursor.ordered);
   const EventStore::Origin* const origin = store_.origin(record.origin);
   if (origin == nullptr) return end;
   auto range = record.ranges.begin();

@@ -11,9 +11,11 @@
 //   as after a lost disk, the last events of the former process are unknown. They get kRestartWait to arrive.
 // * Recovery gives up when a sync that began after the gap was known has not filled it. That sync must be with the
 //   origin. If the origin is gone, it takes three other members. Without such syncs, recovery gives up after kPatience
-//   in which this node was in touch with the cluster.
+//   in which this node was in touch with the cluster. A node that loses touch for good reports the gap, but keeps it
+//   open.
 // * A settled event that arrives after all is still delivered, unless a later one has been.
 // * The snapshot shows settled positions as delivered. After a restart, the first hole in that record is the cursor.
+//   It leaves out the missing history of a suspect or failed origin that this process has never heard.
 //
 // An attacker can still: delay its own events, and make each member sync with it at the rate kSyncsOfOrigin. Liars
 // that are all three peers of a gone origin can withhold its event, which is then really lost.
@@ -112,6 +114,9 @@ class EventCursors {
     std::optional<Instant> synced_at{};                         // when the last sync with the origin began
     Instant sync_at{};
     Gcra syncs{};
+
+    // True if the end of the history was not delivered, and nothing later is settled.
+    bool is_in_history() const noexcept { return ordered < history && settled <= history; }
   };
   // What this node knows of a member's history before it has a cursor.
   enum class Start : std::uint8_t {

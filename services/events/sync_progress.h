@@ -28,6 +28,7 @@ class SyncProgress final : public Service {
   static const ServiceDeclaration kDeclaration;
   static constexpr Duration kInTransit = 2s;  // the tree brings an event within this time, and a Want its answer
   static constexpr int kSilencePeriods = 5;
+  static constexpr Duration kAloneAfter = 45s;
   static Duration wait_max(Duration gossip_interval) noexcept {
     return EventGaps::kGrace * gossip_interval + kInTransit;
   }
@@ -72,6 +73,10 @@ class SyncProgress final : public Service {
     return heard_at_ && s_.now > *heard_at_ + silence;
   }
   bool is_cut_off() const noexcept { return !heard_at_ || has_lost_touch(); }
+  // True if the other members may be gone for good, so the application must not wait for their return.
+  bool is_alone() const noexcept {
+    return has_lost_touch() && s_.now > std::max(*heard_at_, returned_at_) + kAloneAfter;
+  }
   Instant returned_at() const noexcept { return returned_at_; }  // zero if it has never returned
 
  private:

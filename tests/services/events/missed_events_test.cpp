@@ -115,6 +115,68 @@ TEST_CASE("missed: a member that was cut off names the sender, and sorts what it
   CHECK(lab.told == MissedLab::Lines{"missed n1", "v2", "v3", "v4", "v5"});
 }
 
+TEST_CASE("missed: a member that stays alone warns of a gap, and still gets its events later") {
+  MissedLab lab;
+  const auto send_briefly = [&lab](std::string_view payload, bool is_heard) {
+    lab.is_reader_cut_off = !is_heard;
+    REQUIRE_FALSE(lab.world.broadcast(MissedLab::kSender, "e", payload, 1h));
+    lab.world.run_for(50ms);
+  };
+  send_briefly("v1", false);
+  lab.world.run_for(2s);
+  send_briefly("v2", true);
+  lab.is_reader_cut_off = true;
+  lab.world.run_for(40s);
+  CHECK(lab.told.empty());
+  lab.world.run_for(60s);
+  CHECK(lab.told == MissedLab::Lines{"perhaps n1"});
+  lab.is_reader_cut_off = false;
+  lab.world.run_for(60s);
+  CHECK(lab.told == MissedLab::Lines{"perhaps n1", "v1", "v2"});
+}
+
+TEST_CASE("missed: a newcomer cannot tell when a sender that was paused at its join has sent its last events") {
+  MissedLab lab;
+  lab.leave(MissedLab::kReader);
+  lab.world.wipe_disk(MissedLab::kReader);
+  lab.send("v1");
+  lab.world.restart(MissedLab::kSender);  // its new claim counts only the first event
+  lab.world.run_for(10s);
+  lab.send("v2");
+  lab.world.run_for(20s);
+  lab.world.set_pause(MissedLab::kSender, true);
+  lab.start(MissedLab::kReader);
+  lab.world.run_for(30s);
+  // The sender's refutation comes by gossip, before any of its frames.
+  lab.world.set_loss(MissedLab::kSender, MissedLab::kReader, 1'000'000);
+  lab.world.set_pause(MissedLab::kSender, false);
+  lab.world.run_for(2s);
+  lab.world.set_loss(MissedLab::kSender, MissedLab::kReader, 0);
+  lab.world.run_for(30s);
+  CHECK(lab.told == MissedLab::Lines{"perhaps n1"});
+}
+
+TEST_CASE("missed: a restarted newcomer gets a live event of a sender that had crashed before its join") {
+  MissedLab lab;
+  lab.leave(MissedLab::kReader);
+  lab.world.wipe_disk(MissedLab::kReader);
+  lab.send("v1", 1h);
+  lab.world.restart(MissedLab::kSender);  // its new claim states that it has sent an event
+  lab.world.run_for(10s);
+  lab.world.crash(MissedLab::kSender);
+  // Only the sender's disk has the event after this.
+  for (const std::size_t i : {0U, 3U}) lab.world.crash(i);
+  for (const std::size_t i : {0U, 3U}) lab.start(i);
+  lab.start(MissedLab::kReader);
+  lab.world.run_for(60s);
+  lab.leave(MissedLab::kReader);
+  REQUIRE(lab.told.empty());
+  lab.start(MissedLab::kSender);
+  lab.start(MissedLab::kReader);
+  lab.world.run_for(30s);
+  CHECK(lab.told == MissedLab::Lines{"v1"});
+}
+
 TEST_CASE("missed: nothing is reported while the member keeps up, whatever the sender does") {
   MissedLab lab;
   lab.send("v1", 60s);
