@@ -351,7 +351,10 @@ void EventCursors::restore(const EventSnapshot::Delivered& record) {
 
 // The stored cursor stops before the first event that is held and not delivered, such as an open statement.
 EventPosition EventCursors::stored_end(const Cursor& cursor, const EventSnapshot::Delivered& record) const {
-  EventPosition end = syncs_.is_catching_up() ? cursor.settled : std::max(cursor.settled, cursor.history);
+  // A process that seems younger than the join has a history only because clocks differ. Its events may be on their
+  // way.
+  const bool is_younger = joined_at_ && began_at(cursor.history.generation) > *joined_at_;
+  EventPosition end = syncs_.is_catching_up() || is_younger ? cursor.settled : std::max(cursor.settled, cursor.history);
   end = std::min(end, cursor.unreported_after.value_or(end));
   // An origin that crashed before the join may return with live events of its history, which no other member has.
   const Member* const member = s_.table.find(record.origin);
