@@ -17,8 +17,24 @@ bool continues_from(EventPosition settled, EventPosition last, bool is_start) no
   return last.generation > settled.generation && (last.sequence == settled.sequence || starts_again);
 }
 
-bool is_out_of_reach(const Member& member) noexcept {
-  return member.is_failed() || member.state == MemberState::unreachable;
+// A stored record can state where an undelivered history ends, as a first range from (0, its sequence) to (0, its
+// generation). No event has the generation 0. The range of the cursor, if there is one, begins right after that.
+void put_history(std::vector<EventRange>& ranges, EventPosition history, std::size_t ranges_max) {
+  const EventRange stated{{{}, history.sequence}, {{}, Sequence{history.generation.value}}};
+  if (stated.last <= stated.first || stated.last.sequence.value == std::numeric_limits<std::uint64_t>::max()) return;
+  if (ranges.front().last.generation == Generation{}) {
+    ranges.front() = stated;
+  } else if (ranges.size() < ranges_max) {
+    ranges.front().first = {{}, Sequence{stated.last.sequence.value + 1}};
+    ranges.insert(ranges.begin(), stated);
+  }
+}
+
+// Returns that end, or zero. Its range is replaced with kBeforeAll.
+EventPosition take_history(std::vector<EventRange>& ranges) {
+  if (ranges.front().last.generation != Generation{} || ranges.front().last <= Deliveries::kBeforeAll) return {};
+  const EventRange stated = std::exchange(ranges.front(), {Deliveries::kBeforeAll, Deliveries::kBeforeAll});
+  return {Generation{stated.last.sequence.value}, stated.first.sequence};
 }
 
 }  // namespace
@@ -145,9 +161,10 @@ void EventCursors::on_restart(const Member& origin) {
 // A restarted member keeps the flag `failed` until it answers. That says nothing of its new process.
 void EventCursors::on_member(const Member& origin) {
   const auto found = cursors_.find(origin.id());
-  if (found != cursors_.end() && found->second.is_in_history()) deliveries_.touch(origin.id());  // see stored_end
+  if (found != cursors_.end() && found->second.is_in_history()) deliveries_.touch(origin.id());  // see `save`
   if (origin.is_live() && s_.now < restarting_until_[origin]) return;
-  if (is_out_of_reach(origin) && starts_[origin] == Start::unknown) starts_.own(origin) = Start::out_of_reach;
+  const bool is_out_of_reach = origin.is_failed() || origin.state == MemberState::unreachable;
+  if (is_out_of_reach && starts_[origin] == Start::unknown) starts_.own(origin) = Start::out_of_reach;
 }
 
 void EventCursors::count_all_of(const Member& origin) {
@@ -338,29 +355,28 @@ void EventCursors::on_timer() {
 
 // Releases up to 0.7 stored no cursor. The holes in their records are mostly history.
 void EventCursors::restore(const EventSnapshot::Delivered& record) {
-  const bool has_cursor = record.ranges.front().first.generation == Generation{};
-  const EventPosition settled = has_cursor ? record.ranges.front().last : record.ranges.back().last;
+  EventSnapshot::Delivered rest = record;
+  const EventPosition history = take_history(rest.ranges);
+  if (history != EventPosition{}) deliveries_.restore(rest);
+  const auto is_cursor = [](const EventRange& range) { return range.first.generation == Generation{}; };
+  const bool has_cursor = is_cursor(rest.ranges.front());
+  const EventPosition last = rest.ranges.back().last;
+  const EventPosition settled = has_cursor ? std::prev(std::ranges::find_if_not(rest.ranges, is_cursor))->last : last;
   // The record also has origins of other pools.
-  if ((!has_cursor && s_.table.find(record.origin) == nullptr) || settled.generation == Generation{}) return;
+  if (!has_cursor && s_.table.find(record.origin) == nullptr) return;
+  if (settled.generation == Generation{} && history == EventPosition{}) return;
   Cursor& cursor = open(record.origin);
-  cursor.settled = cursor.ordered = settled;
-  if (has_cursor) cursor.reported = settled;
+  if (settled.generation != Generation{}) cursor.settled = cursor.ordered = settled;
+  if (has_cursor) cursor.reported = cursor.settled;
+  cursor.history = history;
   cursor.knows_history = true;
-  if (record.origin != s_.id()) add_mark(record.origin, cursor, {record.ranges.back().last, s_.now});
+  if (record.origin != s_.id() && last.generation != Generation{}) add_mark(record.origin, cursor, {last, s_.now});
 }
 
 // The stored cursor stops before the first event that is held and not delivered, such as an open statement.
 EventPosition EventCursors::stored_end(const Cursor& cursor, const EventSnapshot::Delivered& record) const {
-  // A process that seems younger than the join has a history only because clocks differ. Its events may be on their
-  // way.
-  const bool is_younger = joined_at_ && began_at(cursor.history.generation) > *joined_at_;
-  EventPosition end = syncs_.is_catching_up() || is_younger ? cursor.settled : std::max(cursor.settled, cursor.history);
+  EventPosition end = syncs_.is_catching_up() ? cursor.settled : std::max(cursor.settled, cursor.history);
   end = std::min(end, cursor.unreported_after.value_or(end));
-  // An origin that crashed before the join may return with live events of its history, which no other member has.
-  const Member* const member = s_.table.find(record.origin);
-  const bool may_return = member != nullptr && !member->heard && !member->omitted &&
-                          (member->state == MemberState::suspect || is_out_of_reach(*member));
-  if (may_return && cursor.is_in_history()) end = std::min(end, cursor.ordered);
   const EventStore::Origin* const origin = store_.origin(record.origin);
   if (origin == nullptr) return end;
   auto range = record.ranges.begin();
@@ -385,15 +401,25 @@ void EventCursors::save(EventSnapshot& out) const {
   for (EventSnapshot::Delivered& record : out.delivered) {
     const auto found = cursors_.find(record.origin);
     if (found == cursors_.end()) continue;
+    const Cursor& cursor = found->second;
+    // Live events of the history may still arrive: from recovery, or from the origin's disk when it returns.
+    const Member* const origin = s_.table.find(record.origin);
+    const bool is_in_doubt = origin != nullptr && (origin->state != MemberState::alive || origin->is_failed());
+    const bool may_be_live = !joined_at_ || s_.wall_now() < *joined_at_ + kEventTtlMax;
+    const bool is_open = cursor.is_in_history() && (cursor.settled < cursor.history || is_in_doubt) && may_be_live &&
+                         (cursor.knows_history || !syncs_.is_catching_up()) && origin != nullptr && origin != s_.self;
+    EventPosition end = stored_end(cursor, record);
+    if (is_open) end = std::min(end, cursor.ordered);
     std::vector<EventRange>& ranges = record.ranges;
+    const std::size_t ranges_max = ranges.size();
     EventRange& settled = ranges.front();
-    settled = {std::min(settled.first, Deliveries::kBeforeAll),
-               std::max(settled.last, stored_end(found->second, record))};
+    settled = {std::min(settled.first, Deliveries::kBeforeAll), std::max(settled.last, end)};
     auto rest = std::next(ranges.begin());
     for (; rest != ranges.end() && position_before(rest->first) <= settled.last; ++rest) {
       settled.last = std::max(settled.last, rest->last);
     }
     ranges.erase(std::next(ranges.begin()), rest);
+    if (is_open) put_history(ranges, cursor.history, ranges_max);
   }
 }
 

@@ -15,7 +15,7 @@
 //   open.
 // * A settled event that arrives after all is still delivered, unless a later one has been.
 // * The snapshot shows settled positions as delivered. After a restart, the first hole in that record is the cursor.
-//   It leaves out the missing history of a suspect or failed origin that this process has never heard.
+//   History that may still arrive is stored as a bound, and not as delivered.
 //
 // An attacker can still: delay its own events, and make each member sync with it at the rate kSyncsOfOrigin. Liars
 // that are all three peers of a gone origin can withhold its event, which is then really lost.

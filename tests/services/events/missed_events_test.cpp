@@ -156,11 +156,16 @@ TEST_CASE("missed: a newcomer cannot tell when a sender that was paused at its j
   CHECK(lab.told == MissedLab::Lines{"perhaps n1"});
 }
 
-TEST_CASE("missed: a restarted newcomer gets a live event of a sender that had crashed before its join") {
+TEST_CASE("missed: a restarted newcomer gets the history of a sender that had crashed, or no notice of it") {
   MissedLab lab;
   lab.leave(MissedLab::kReader);
   lab.world.wipe_disk(MissedLab::kReader);
-  lab.send("v1", 1h);
+  MissedLab::Lines expected;
+  SUBCASE("it has ended") { lab.send("v1"); }
+  SUBCASE("it lives") {
+    lab.send("v1", 1h);
+    expected.emplace_back("v1");
+  }
   lab.world.restart(MissedLab::kSender);  // its new claim states that it has sent an event
   lab.world.run_for(10s);
   lab.world.crash(MissedLab::kSender);
@@ -174,7 +179,30 @@ TEST_CASE("missed: a restarted newcomer gets a live event of a sender that had c
   lab.start(MissedLab::kSender);
   lab.start(MissedLab::kReader);
   lab.world.run_for(30s);
-  CHECK(lab.told == MissedLab::Lines{"v1"});
+  CHECK(lab.told == expected);
+}
+
+TEST_CASE("missed: a restarted newcomer neither repeats nor reports a history of which it has got a part") {
+  MissedLab lab;
+  lab.leave(MissedLab::kReader);
+  lab.world.wipe_disk(MissedLab::kReader);
+  lab.send("v1", 1h);
+  lab.send("v2");
+  lab.world.restart(MissedLab::kSender);
+  lab.world.run_for(20s);
+  lab.world.crash(MissedLab::kSender);
+  lab.start(MissedLab::kReader);
+  lab.world.run_for(60s);
+  lab.leave(MissedLab::kReader);
+  lab.start(MissedLab::kSender);
+  for (int i = 0; i < 2; ++i) {
+    lab.start(MissedLab::kReader);
+    lab.leave(MissedLab::kReader);
+  }
+  lab.start(MissedLab::kReader);
+  lab.send("v3", 60s);
+  lab.world.run_for(30s);
+  CHECK(lab.told == MissedLab::Lines{"v1", "v3"});
 }
 
 TEST_CASE("missed: nothing is reported while the member keeps up, whatever the sender does") {
