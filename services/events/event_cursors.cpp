@@ -18,10 +18,12 @@ bool continues_from(EventPosition settled, EventPosition last, bool is_start) no
 }
 
 // A stored record can state where an undelivered history ends, as a first range from (0, its sequence) to (0, its
-// generation). No event has the generation 0. The range of the cursor, if there is one, begins right after that.
+// generation). No honest event has the generation 0. The range of the cursor, if there is one, begins right after that.
 void put_history(std::vector<EventRange>& ranges, EventPosition history, std::size_t ranges_max) {
   const EventRange stated{{{}, history.sequence}, {{}, Sequence{history.generation.value}}};
   if (stated.last <= stated.first || stated.last.sequence.value == std::numeric_limits<std::uint64_t>::max()) return;
+  // A liar can sign events of that generation, and the ranges must stay in order.
+  if (ranges.size() > 1 && ranges[1].first.generation == Generation{}) return;
   if (ranges.front().last.generation == Generation{}) {
     ranges.front() = stated;
   } else if (ranges.size() < ranges_max) {
@@ -121,8 +123,9 @@ void EventCursors::on_taken(const EventKey& key, WallTime sent_at, bool is_runni
 void EventCursors::note_running(const Member& origin) {
   const Generation present = origin.core->core.at.generation;
   const auto found = cursors_.find(origin.id());
-  if (found == cursors_.end() || found->second.settled.generation <= present) return;
+  if (found == cursors_.end()) return;
   Cursor& cursor = found->second;
+  if (std::max(cursor.settled, cursor.history).generation <= present) return;
   const EventPosition last = position_before({present, deliveries_.next(origin.id(), present)});
   cursor.settled = cursor.ordered = last.sequence == Sequence{} ? EventPosition{} : last;
   cursor.reported = cursor.history = {};
@@ -370,6 +373,7 @@ void EventCursors::restore(const EventSnapshot::Delivered& record) {
   if (has_cursor) cursor.reported = cursor.settled;
   cursor.history = history;
   cursor.knows_history = true;
+  add_mark(record.origin, cursor, {history, s_.now});
   if (record.origin != s_.id() && last.generation != Generation{}) add_mark(record.origin, cursor, {last, s_.now});
 }
 
@@ -406,8 +410,9 @@ void EventCursors::save(EventSnapshot& out) const {
     const Member* const origin = s_.table.find(record.origin);
     const bool is_in_doubt = origin != nullptr && (origin->state != MemberState::alive || origin->is_failed());
     const bool may_be_live = !joined_at_ || s_.wall_now() < *joined_at_ + kEventTtlMax;
-    const bool is_open = cursor.is_in_history() && (cursor.settled < cursor.history || is_in_doubt) && may_be_live &&
-                         (cursor.knows_history || !syncs_.is_catching_up()) && origin != nullptr && origin != s_.self;
+    const bool is_known = cursor.knows_history || !syncs_.is_catching_up();
+    const bool is_open = origin != nullptr && origin != s_.self && cursor.is_in_history() && may_be_live &&
+                         (cursor.settled < cursor.history ? is_known : is_in_doubt);
     EventPosition end = stored_end(cursor, record);
     if (is_open) end = std::min(end, cursor.ordered);
     std::vector<EventRange>& ranges = record.ranges;

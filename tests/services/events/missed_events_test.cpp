@@ -182,6 +182,23 @@ TEST_CASE("missed: a restarted newcomer gets the history of a sender that had cr
   CHECK(lab.told == expected);
 }
 
+TEST_CASE("missed: a history that only frames have shown is not reported after both have restarted") {
+  MissedLab lab;
+  lab.leave(MissedLab::kReader);
+  lab.world.wipe_disk(MissedLab::kReader);
+  lab.send("v1");
+  lab.world.run_for(20s);
+  lab.start(MissedLab::kReader);
+  lab.world.run_for(20s);
+  lab.world.crash(MissedLab::kSender);
+  lab.world.run_for(30s);
+  lab.leave(MissedLab::kReader);
+  lab.start(MissedLab::kSender);
+  lab.start(MissedLab::kReader);
+  lab.world.run_for(70s);
+  CHECK(lab.told.empty());
+}
+
 TEST_CASE("missed: a restarted newcomer neither repeats nor reports a history of which it has got a part") {
   MissedLab lab;
   lab.leave(MissedLab::kReader);
