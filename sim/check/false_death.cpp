@@ -16,18 +16,17 @@
 // holds for a hidden member that was connected by honest open members, whichever relays it names (in_touch.h).
 //
 // Nothing is said of a reader or subject that was blocked in that time: its probes left, or were answered, too late.
-// Nor is a member `reachable` if the socket of either has overflowed in that time, or if it has evicted the reader.
+// Nor is a member `reachable` if the socket of either has overflowed in that time.
 //
 // A reader that holds an earlier process of the subject is right to call that one dead. Without defense nobody promises
 // this: the figures count false deaths there, and this says nothing.
-// Bound: one entry for each pair of a reader and a member that it doubts now, and one for each member and key.
+// Bound: one entry for each pair of a reader and a member that it doubts now, and one for each member.
 #include "membership/parts/twins.h"
 #include "sim/check/in_touch.h"
 #include "sim/check/parts.h"
 
 #include <algorithm>
 #include <boost/unordered/unordered_flat_map.hpp>
-#include <map>
 
 namespace quorumor::sim {
 namespace {
@@ -74,7 +73,6 @@ class NoFalseDeath final : public Checker {
 
   // Every death that is judged is a violation, so the coverage is sampled: could one pair's death be judged now?
   void on_second(const Stage& stage) override {
-    note_keys(stage);
     const std::size_t n = stage.cast.size();
     if (n < 2) return;
     const World::Index reader = ++samples_ % n, subject = samples_ / n % n;
@@ -200,9 +198,6 @@ class NoFalseDeath final : public Checker {
     if (world.has_paths() && is_attacked) return false;
     if (world.overflowed_at(reader) >= since || world.overflowed_at(subject) >= since) return false;
     if (!shares_epoch(stage, reader, subject, since)) return false;
-    // A member keeps out a machine that it has evicted, even if a succession lists it (`bans-hold`).
-    const Member* const listed = held_by(world, subject, world.id(reader));
-    if (listed != nullptr && listed->state == MemberState::evicted) return false;
     // A restored keymaster has given the reader's id to another key, so the subject cannot open the reader's frames.
     return !is_disputed(look_into(world, subject), world.credential(reader).credential);
   }
@@ -255,24 +250,8 @@ class NoFalseDeath final : public Checker {
     const Keyring& theirs = look_into(stage.world, subject).ring;
     const auto& held = look_into(stage.world, reader).ring.entries();
     return std::any_of(held.begin(), held.end(), [&](const Keyring::Entry& entry) {
-      return entry.has_key() && theirs.find_readable(entry.name()) != nullptr && has_held_since(reader, entry, since) &&
-             has_held_since(subject, entry, since);
+      return entry.has_key() && theirs.find_readable(entry.name()) != nullptr;
     });
-  }
-
-  // No event tells of a key that arrives after a newer one.
-  void note_keys(const Stage& stage) {
-    for (World::Index i = 0; i < stage.cast.size(); ++i) {
-      if (!stage.world.is_running(i)) continue;
-      for (const Keyring::Entry& entry : look_into(stage.world, i).ring.entries()) {
-        if (entry.has_key()) key_seen_at_.try_emplace({i, entry.name().commitment}, stage.world.now());
-      }
-    }
-  }
-
-  bool has_held_since(World::Index node, const Keyring::Entry& entry, Instant since) const {
-    const auto seen = key_seen_at_.find({node, entry.name().commitment});
-    return seen != key_seen_at_.end() && seen->second <= since;
   }
 
   static Instant probed_since(const Stage& stage, World::Index reader) {
@@ -305,9 +284,8 @@ class NoFalseDeath final : public Checker {
 
   static constexpr Duration kStep = 20ms;  // shorter than any flip-flop's turn that a scenario is likely to have
   SharedPtr shared_;
-  boost::unordered_flat_map<std::uint64_t, Asked> doubted_;                // by reader and subject; never iterated
-  boost::unordered_flat_map<World::Index, Instant> epoch_began_;           // when a member last took one
-  std::map<std::pair<World::Index, std::uint64_t>, Instant> key_seen_at_;  // by member and commitment
+  boost::unordered_flat_map<std::uint64_t, Asked> doubted_;       // by reader and subject; never iterated
+  boost::unordered_flat_map<World::Index, Instant> epoch_began_;  // when a member last took one
   std::optional<InHand> in_hand_;
   std::optional<InHand> answer_;  // to such a ping, that the reader is being handed
   Instant changed_at_;
