@@ -97,6 +97,7 @@ json::object decoded_fields(const Body& b) {
   out["features"] = feature_list(fields.features);
   out["release"] = std::string(fields.release);
   if (!fields.root.empty()) out["root"] = to_hex(fields.root) + "...";
+  if (fields.numbered_since != Generation{}) out["numbered_since"] = number(fields.numbered_since);
   out["unknown_fields"] = fields.skipped;
   return out;
 }

@@ -9,7 +9,8 @@
 
 namespace quorumor {
 
-void SelfClaim::begin() {
+void SelfClaim::begin(Generation numbered_since) {
+  numbered_since_ = numbered_since;
   rebuild(Incarnation{1}, false);
   s_.table.set_state(*s_.self, MemberState::alive, s_.now);
   s_.policy->on_state(s_.id(), MemberState::alive);
@@ -34,6 +35,7 @@ void SelfClaim::rebuild(Incarnation incarnation, bool leaving) {
   body.metadata = s_.metadata;
   body.fields = encode_body_fields(s_.software.features(), s_.software.release, s_.reach, is_retired_);
   if (const auto root = s_.authorities.trusted_root()) append_root_field(body.fields, *root);
+  append_numbering_field(body.fields, numbered_since_);
   if (s_.software.sends_reserved) append_field(body.fields, kReservedField, {});
   const ByteVector body_record = encode_body(body);
 

@@ -41,9 +41,9 @@ void AbsenceCheck::on_heard(const Member& member) {
 void AbsenceCheck::check_numbers(const Member& member, const Doubt& doubt) {
   if (!doubt.last || !member.core) return;
   const auto& claim = member.core->core;
-  if (claim.at.generation > doubt.last->generation && claim.next_event <= doubt.last->sequence) {
-    missed_.report(member.id(), Loss::unknown);
-  }
+  const bool is_lower = claim.at.generation > doubt.last->generation && claim.next_event <= doubt.last->sequence;
+  const bool is_renumbered = member.body && member.body->fields().numbered_since > doubt.last->generation;
+  if (is_lower || (is_renumbered && doubt.last->sequence != Sequence{})) missed_.report(member.id(), Loss::unknown);
 }
 
 // After a long absence, this node forgets a gone member before it can ask, and the others have forgotten it too.

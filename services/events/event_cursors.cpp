@@ -10,11 +10,20 @@
 namespace quorumor {
 namespace {
 
+// True if the origin has started its numbers again between the two generations, or its claim cannot tell yet.
+bool may_be_renumbered(const Member& origin, Generation earlier, Generation later) noexcept {
+  if (!origin.core || !origin.body || origin.core->core.at.generation < later) return true;
+  const Generation since = origin.body->fields().numbered_since;
+  return earlier < since && since <= later;
+}
+
 // True if `last` adds no event to `settled`: its generation continues the numbers, or starts them again.
-bool continues_from(EventPosition settled, EventPosition last, bool is_start) noexcept {
+bool continues_from(const Member* origin, EventPosition settled, EventPosition last, bool is_start) noexcept {
   if (last <= settled) return true;
-  const bool starts_again = last.sequence < settled.sequence && (is_start || last.sequence == Sequence{});
-  return last.generation > settled.generation && (last.sequence == settled.sequence || starts_again);
+  if (last.generation == settled.generation) return false;
+  if (last.sequence == Sequence{}) return true;
+  if (origin != nullptr && may_be_renumbered(*origin, settled.generation, last.generation)) return false;
+  return last.sequence == settled.sequence || (last.sequence < settled.sequence && is_start);
 }
 
 // A stored record can state where an undelivered history ends, as a first range from (0, its sequence) to (0, its
@@ -209,7 +218,7 @@ void EventCursors::skip_recorded(const NodeId& origin, Cursor& cursor) {
     // A mark may show that the former process has sent more.
     const auto is_before = [&](const Mark& mark) { return cursor.settled < mark.last && mark.last < range->first; };
     if (is_ahead || std::ranges::any_of(cursor.marks, is_before)) return;
-    if (!continues_from(cursor.settled, position_before(range->first), /*is_start=*/false)) return;
+    if (!continues_from(member, cursor.settled, position_before(range->first), /*is_start=*/false)) return;
     cursor.settled = range->last;
   }
 }
@@ -220,7 +229,7 @@ bool EventCursors::cross(const NodeId& origin, Cursor& cursor, const Mark& mark,
   const bool is_new_process = mark.last.generation > cursor.settled.generation;
   if (is_new_process && member != nullptr && s_.now < restarting_until_[*member]) return false;
 
-  if (!continues_from(cursor.settled, mark.last, mark.is_start)) {
+  if (!continues_from(member, cursor.settled, mark.last, mark.is_start)) {
     const bool is_history = mark.last <= cursor.history;
     cursor.sought = mark.last;
     if (!is_given_up(origin, cursor, mark, next)) {
@@ -237,7 +246,7 @@ bool EventCursors::cross(const NodeId& origin, Cursor& cursor, const Mark& mark,
       const bool is_first =
           (cursor.settled.sequence == Sequence{} || cursor.settled <= cursor.history) && member != nullptr;
       const bool is_unsure =
-          mark.last.sequence < cursor.settled.sequence || (is_first && starts_[*member] == Start::doubtful);
+          mark.last.sequence <= cursor.settled.sequence || (is_first && starts_[*member] == Start::doubtful);
       missed_.report(origin, is_unsure ? Loss::unknown : Loss::not_received);
       note_reported(origin, mark.last);
     }

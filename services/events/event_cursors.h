@@ -9,6 +9,7 @@
 // Rules:
 // * An origin continues its sequence numbers after a restart, so a gap also shows across processes. If it starts lower,
 //   as after a lost disk, the last events of the former process are unknown. They get kRestartWait to arrive.
+//   Equal numbers alone do not show a continuation, so the origin's body states since when it has been counting.
 // * Recovery gives up when a sync that began after the gap was known has not filled it. That sync must be with the
 //   origin. If the origin is gone, it takes three other members. Without such syncs, recovery gives up after kPatience
 //   in which this node was in touch with the cluster. A node that loses touch for good reports the gap, but keeps it

@@ -560,6 +560,15 @@ Rumor Events::find(const NodeId& origin, Sequence sequence) const {
 
 namespace {
 
+std::optional<Generation> stored_numbering(const Snapshot& snapshot, const NodeId& id) {
+  const auto is_own = [&id](const SnapshotRecord& record) { return peek_body_id(record.body) == id; };
+  const auto own = std::ranges::find_if(snapshot.members, is_own);
+  if (own == snapshot.members.end()) return std::nullopt;
+  const auto body = decode_body(own->body);
+  if (!body) return std::nullopt;
+  return decode_body_fields(body.value().fields).value_or(BodyFields{}).numbered_since;
+}
+
 std::optional<Core> stored_claim(const Snapshot& snapshot, const NodeId& id) {
   for (const SnapshotRecord& record : snapshot.members) {
     if (!is_signed_record(record.core)) continue;
@@ -603,6 +612,13 @@ void Events::restore(const Snapshot& snapshot) {
     if (next > member->core->core.next_event) member->own_events().begin(next);
   }
   absence_.on_restored();
+}
+
+// The stored value is kept, so that a restart does not change the body. Without it, the last own event is the earliest
+// that this node can vouch for.
+Generation Events::numbered_since(const Snapshot& snapshot) const {
+  const bool continues = s_.next_event > Sequence{1};
+  return stored_numbering(snapshot, s_.id()).value_or(continues ? own_restored_.generation : s_.generation);
 }
 
 // Sequence numbers go on across a restart, so that other members notice if they lack the former process's last events.

@@ -121,6 +121,8 @@ class Events final : public Service {
 
   // Call once at the start, after the snapshot's members are restored.
   void restore(const Snapshot& snapshot);
+  // For BodyFields::numbered_since. Requires: `restore` has read this snapshot.
+  Generation numbered_since(const Snapshot& snapshot) const;
   // Holds an event of an earlier process again. Returns nullptr if it has ended or is invalid.
   const EventStore::Held* restore_own(const EventSnapshot::Own& own);
   // Everything that a restart needs, or only what has changed since note_written.

@@ -91,6 +91,29 @@ TEST_CASE("missed: a returning member names the sender of events that have ended
   CHECK(lab.told == expected);
 }
 
+TEST_CASE("missed: a sender that has lost its disk is named if it has sent as many events again") {
+  MissedLab lab;
+  lab.send("v1");
+  SUBCASE("the reader has left") { lab.leave(MissedLab::kReader); }
+  SUBCASE("the reader is cut off") { lab.is_reader_cut_off = true; }
+  lab.world.crash(MissedLab::kSender);
+  lab.world.wipe_disk(MissedLab::kSender);
+  lab.start(MissedLab::kSender);
+  lab.send("v2");
+  lab.world.run_for(10s);
+  // The next process must still state that the numbers have started again.
+  lab.leave(MissedLab::kSender);
+  lab.start(MissedLab::kSender);
+  lab.send("v3", 1h);
+  if (!std::exchange(lab.is_reader_cut_off, false)) lab.start(MissedLab::kReader);
+  lab.world.run_for(70s);
+  // The gap and the absence each give a notice.
+  lab.told.erase(std::unique(lab.told.begin(), lab.told.end()), lab.told.end());
+  REQUIRE(lab.told.size() >= 3);
+  CHECK(lab.told[1] == "perhaps n1");
+  CHECK(lab.told[2] == "v3");
+}
+
 TEST_CASE("missed: a sender that had left is named if it has been back") {
   MissedLab lab;
   lab.send("v1");
