@@ -77,7 +77,7 @@ bool Crashes::is_refusing(const Member& member) const noexcept {
 
 bool Crashes::is_watching(const Member& member) const noexcept {
   const Process& process = process_of(member);
-  return is_active() && idle_connections_.is_connected_to(member.id()) &&
+  return is_active() && idle_connections_.leads_to_process_of(member) &&
          (process.udp_address.is_ip() || process.tcp_address.is_ip());
 }
 
@@ -226,7 +226,8 @@ void Crashes::on_refused(const Endpoint& to, Bytes quote) {
   }
   if (!lookups_.take(s_.now, kLookupsRate)) return;
   for (const Member* const member : s_.table.all()) {
-    if (processes_[*member].udp_address == to) inquire_on_hearsay(*member);
+    const Process& process = processes_[*member];
+    if (process.udp_address == to || process.tcp_address == to) inquire_on_hearsay(*member);
   }
 }
 

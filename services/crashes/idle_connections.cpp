@@ -21,6 +21,13 @@ bool IdleConnections::is_connected_to(const NodeId& peer) const noexcept {
                              [&](const Entry& entry) { return entry.peer == peer && entry.connection->is_open(); });
 }
 
+bool IdleConnections::leads_to_process_of(const Member& member) const noexcept {
+  return member.core && std::ranges::any_of(entries_, [&](const Entry& entry) {
+           return entry.peer == member.id() && entry.generation == member.core->core.at.generation &&
+                  entry.connection->is_open();
+         });
+}
+
 // Closes the matching connections without notifying the listener: on_closed no longer finds their entries.
 template <class Predicate>
 void IdleConnections::close_if(const Predicate& predicate) {

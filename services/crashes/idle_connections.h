@@ -54,7 +54,8 @@ class IdleConnections final : private ConnectionUser {
   void reopen();
   // Starts a test dial. The listener hears if it connects or is refused.
   void test_dial(const Member& member, const Endpoint& at);
-  bool is_connected_to(const NodeId& peer) const noexcept;
+  // A connection to a former process may stay open for a period after a restart, and does not count here.
+  bool leads_to_process_of(const Member& member) const noexcept;
   // True if `a` comes before `b` on the ring of ids that starts at this node.
   bool comes_before(const NodeId& a, const NodeId& b) const;
 
@@ -76,6 +77,7 @@ class IdleConnections final : private ConnectionUser {
   void on_drained(Connection& /*connection*/) override {}
   void on_closed(Connection& connection) override;
 
+  bool is_connected_to(const NodeId& peer) const noexcept;
   bool can_be_watched(const Member& member) const;
   void choose_successor();
   void dial(const Member& member, const Endpoint& at, Role role);

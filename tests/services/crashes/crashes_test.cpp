@@ -254,6 +254,26 @@ TEST_CASE("early failure: a member that leaves is not failed") {
   CHECK(lab.world.count(Kind::member_failed) == 0);
 }
 
+TEST_CASE("early failure: a restarted process that has only answered a dial is asked about, and not yet watched") {
+  CrashLab lab(2);
+  REQUIRE(lab.world.run_until([&] { return lab.watchers(1) == 1; }, 10s));
+  lab.world.crash(1, Ending::machine);  // the idle connection stays open
+  lab.world.start(1);
+  const NodeParts& reader = sim::state_of(lab.world, 0);
+  const Member& member = *reader.table.find(lab.world.id(1));
+  const Generation restarted = sim::state_of(lab.world, 1).generation;
+  REQUIRE(lab.world.run_until([&] { return member.core->core.at.generation == restarted; }, 5s));
+  const std::uint64_t before = counter_named(reader.counters, "crash_inquiries");
+  sim::with_core(lab.world, 0, [&](auto& core) {
+    Crashes& crashes = core.state.services.template get<Crashes>();
+    crashes.on_restart(member);  // forgets any ack
+    crashes.on_effect(DialAnswered{member.id(), lab.world.endpoint(1)});
+    CHECK_FALSE(crashes.is_watching(member));
+    crashes.on_refused(lab.world.endpoint(1), {});
+  });
+  CHECK(counter_named(reader.counters, "crash_inquiries") == before + 1);
+}
+
 TEST_CASE("early failure: the setting switches off the connections and the judgement") {
   sim::World world(3);
   world.set_early_failure(true);
