@@ -118,7 +118,7 @@ void EventCursors::on_stated(const Member& origin, std::uint32_t next) {
   add_mark(origin.id(), cursor, {last, s_.now});
 }
 
-void EventCursors::on_taken(const EventKey& key, WallTime sent_at, bool is_running) {
+void EventCursors::on_verified(const EventKey& key, WallTime sent_at, bool is_running) {
   note_joined();
   const Member* const origin = s_.table.find(key.origin);
   if (origin != nullptr && is_running) note_running(*origin);

@@ -59,8 +59,8 @@ class EventCursors {
   void on_claim(const Member& origin);
   // `next`: the low half of the origin's next sequence, as one of its frames states it.
   void on_stated(const Member& origin, std::uint32_t next);
-  // A verified event has entered the sequencer. `is_running`: it is fresh, and of the origin's listed process.
-  void on_taken(const EventKey& key, WallTime sent_at, bool is_running);
+  // An event is verified. `is_running`: it is fresh, and of the origin's listed process.
+  void on_verified(const EventKey& key, WallTime sent_at, bool is_running);
   // The store has dropped an event before its turn.
   void note_dropped(const NodeId& origin, EventPosition last) { add_mark(origin, open(origin), {last, s_.now}); }
   void on_restart(const Member& origin);  // requires: it still has the claim of its former process

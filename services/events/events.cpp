@@ -404,6 +404,8 @@ void Events::warn_of_clock(const EventHeader& event, const Member& origin, const
   warn_at_ = s_.now + kWarnAgain;
   if (check_signer(s_, *origin.credential, event.serial, SignDomain::event, rumor) != IntakeResult::accepted) return;
   s_.services.get<ClockWatch>().on_skewed(origin, event.at);
+  // The origin's next frame must not make this event history, because its loss would then go unreported.
+  cursors.on_verified(key_in_store(event), event.at, /*is_running=*/false);
 }
 
 // The same event again, or a second one at its position.
@@ -471,7 +473,7 @@ void Events::apply(const EventHeader& event, const Signer& signer, Member* origi
 void Events::deliver(const EventHeader& event, Member* origin) {
   const EventKey key = key_in_store(event);
   if (is_current(event, origin)) gaps.on_taken(*origin, event.sequence, store.range_of(key).last.sequence);
-  if (origin != s_.self) cursors.on_taken(key, event.at, is_current(event, origin) && is_fresh(event));
+  if (origin != s_.self) cursors.on_verified(key, event.at, is_current(event, origin) && is_fresh(event));
   // The process that asked may have ended. Otherwise deliver_question follows.
   if (!is_current(event, origin) && event.policy == EventPolicy::question) return order.add_placeholder(key);
   release(store.delivery_of(key));

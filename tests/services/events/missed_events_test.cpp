@@ -1,6 +1,7 @@
 // A member reports `missed` when a sender's events can no longer be had, and only then.
 #include "services/events/missed_events.h"
 
+#include "sim/world/process.h"
 #include "sim/world/slow_program.h"
 #include "support/labs/support.h"
 
@@ -271,6 +272,29 @@ TEST_CASE("missed: an event from a clock that was ahead never runs after the sen
   lab.world.run_for(70s);
   REQUIRE(lab.told.size() == 2);  // the first is that event, or its notice
   CHECK(lab.told.back() == "v2");
+}
+
+TEST_CASE("missed: a newcomer names a sender whose first event after the join comes from the future") {
+  MissedLab lab;
+  lab.leave(MissedLab::kReader);
+  lab.world.wipe_disk(MissedLab::kReader);
+  lab.world.set_wall_offset_now(MissedLab::kSender, 10min);
+  lab.world.run_for(10s);
+  lab.world.set_loss(MissedLab::kSender, MissedLab::kReader, 1'000'000);
+  lab.world.start(MissedLab::kReader);
+  REQUIRE(lab.world.run_until([&] { return sim::state_of(lab.world, MissedLab::kReader).joined; }, 5s));
+  lab.world.run_for(100ms);
+  // The event arrives before any frame in which the sender states its next number.
+  REQUIRE_FALSE(lab.world.broadcast(MissedLab::kSender, "e", "v1", 2s));
+  sim::with_core(lab.world, MissedLab::kSender, [&](auto& core) {
+    lab.world.set_loss(MissedLab::kSender, MissedLab::kReader, 0);
+    Message& message = core.sender.blank(MessageKind::want);
+    message.rumors.push_back(core.events.find(core.state.id(), Sequence{1}));
+    Member& reader = *core.state.table.find(lab.world.id(MissedLab::kReader));
+    REQUIRE(core.sender.send(reader, message, Sender::bare()));
+  });
+  lab.world.run_for(70s);
+  CHECK(lab.told == MissedLab::Lines{"missed n1"});
 }
 
 TEST_CASE("missed: events from before the join are not reported, also after a restart") {
