@@ -91,11 +91,11 @@ struct Reach {
 
 struct BodyFields {
   Features features = 0;
-  std::string_view release;  // empty: not stated
-  Bytes reach;               // for decode_reach
-  std::size_t skipped = 0;   // fields that this release does not know
-  bool is_retired = false;   // the member gives up its vote (services/views/views.h)
-  Bytes root;                // kStatedRootBytes of the fingerprint of the root that it obeys; empty: it has none
+  std::string_view release;   // empty: not stated
+  Bytes reach;                // for decode_reach
+  std::size_t skipped = 0;    // fields that this release does not know
+  bool is_retired = false;    // the member gives up its vote (services/views/views.h)
+  Bytes root;                 // kStatedRootBytes of the fingerprint of the root that it obeys; empty: it has none
   Generation numbered_since;  // of the process with which its event numbers began; 0: not stated
 };
 inline constexpr std::size_t kStatedRootBytes = 8;

@@ -25,6 +25,11 @@ bool has_unknown_keys(const Sender::Needs& s, const Contact& peer) noexcept {
   return is_silent || peer.last_frame == EntryName{};
 }
 
+// True if the peer has missed a probe under a key that this node had to guess.
+bool has_ignored_guess(const Sender::Needs& s, const Member& peer) noexcept {
+  return s.contacts[peer].last_frame == EntryName{} && s.contacts.has_missed(peer);
+}
+
 // The newest key that other members hold too, or will get. They may never accept that of a revoked keymaster.
 Epoch newest_shared(const Keyring& ring) noexcept {
   Epoch newest;
@@ -216,7 +221,9 @@ Bytes Sender::encode(const Message& message) {
 bool Sender::send(Member& to, Message& message, const Options& options) {
   const auto address = options.to ? options.to : path_to(s_, to);
   const Keyring::Entry* entry = options.under ? s_.ring.find_readable(*options.under) : entry_for(to);
-  if (options.is_retry && may_be_wiped(s_.ring, entry)) entry = s_.ring.newest_with_key();
+  // A node that is far behind cannot see from its own ring that its lowest key is gone. A missed probe suggests it.
+  if (options.is_retry && (may_be_wiped(s_.ring, entry) || has_ignored_guess(s_, to)))
+    entry = s_.ring.newest_with_key();
   if (to.state == MemberState::evicted && !options.even_evicted) return false;
   if (s_.silent || !address || entry == nullptr || !s_.out.room()) return false;
   if (options.is_paced && pacer_.holds_back(to, message, options.priority)) return false;

@@ -255,3 +255,43 @@ TEST_CASE("a hidden member returns after its only epoch has been wiped everywher
   site.settle(20s);
   CHECK(site.stays_calm(60s));
 }
+
+TEST_CASE("a node that has lost a member's relay and its body still probes the source of its last frame") {
+  Site site(3);
+  const auto hidden = site.hide();
+  site.settle();
+  site.world.crash(1);
+  REQUIRE(site.world.run_until([&] { return site.world.all_see(MemberState::dead, 1); }, 30s));
+  sim::with_core(site.world, hidden, [&](auto& core) {
+    Member& member = site.member(2, hidden);
+    member.body.reset();
+    core.state.contacts.own(member).proven = by_relay(site.world.id(1));
+    CHECK(path_to(core.state, member) == site.world.endpoint(2));
+    CHECK(core.probes.begin(member, ProbeKind::check));
+  });
+}
+
+// A node that is far behind holds only keys that the others have wiped or will soon wipe, and cannot know that.
+TEST_CASE("after a missed probe under a guessed key, the second ping uses the newest key") {
+  Site site(2);
+  site.settle(70s);
+  site.world.act(0, [&](NodeCore& core) { return core.call(site.world.now(), Rotate{}).value(); });
+  site.settle();
+  const auto epoch_of_retry = [&](unsigned misses) {
+    sim::with_core(site.world, 0, [&](auto& core) {
+      Member& member = site.member(1, 0);
+      core.state.contacts.on_restart(member);
+      core.state.contacts.own_silence(member).misses = misses;
+      Sender::Options options = Sender::bare();
+      options.is_retry = true;
+      REQUIRE(core.probes.ping(member, options));
+    });
+    const Instant before = site.state(1).contacts[site.member(0, 1)].last_heard;
+    const auto contact = [&] { return site.state(1).contacts[site.member(0, 1)]; };
+    REQUIRE(site.world.run_until([&] { return contact().last_heard > before; }, 1s));
+    return contact().last_frame.epoch;
+  };
+  CHECK(epoch_of_retry(0) == Epoch{1});
+  site.settle();
+  CHECK(epoch_of_retry(1) == Epoch{2});
+}
