@@ -299,7 +299,9 @@ IntakeResult Intake::apply_core(Member& member, const Rumor& rumor, const Core& 
     discredit_.on_new_claim(member, is_same_process);
     s_.contacts.on_claim(member, /*is_restart=*/!is_same_process);
   }
+  const auto claimed = member.body ? endpoint_of(s_, member) : std::nullopt;
   s_.table.set_core(member, HeldCore(rumor.record));
+  if (claimed && !member.body) s_.contacts.own(member).last_claimed = *claimed;
   if (settle_renewal(member, false, s_.wall_now())) transitions_.names().on_credential(member);
   s_.snapshot_dirty = true;
   const bool is_as_before = end_floor(core);

@@ -31,12 +31,17 @@ bool has_ignored_guess(const Sender::Needs& s, const Member& peer) noexcept {
 }
 
 // The newest key that other members hold too, or will get. They may never accept that of a revoked keymaster.
-Epoch newest_shared(const Keyring& ring) noexcept {
-  Epoch newest;
+const Keyring::Entry* newest_shared_entry(const Keyring& ring) noexcept {
+  const Keyring::Entry* newest = nullptr;
   for (const Keyring::Entry& entry : ring.entries()) {
-    if (entry.has_key() && !entry.is_evicted) newest = entry.epoch();
+    if (entry.has_key() && !entry.is_evicted) newest = &entry;
   }
   return newest;
+}
+
+Epoch newest_shared(const Keyring& ring) noexcept {
+  const Keyring::Entry* const newest = newest_shared_entry(ring);
+  return newest != nullptr ? newest->epoch() : Epoch{};
 }
 
 // True if the key is live here only because this node lacks some newer ones. Members that have them all have dropped
@@ -221,9 +226,12 @@ Bytes Sender::encode(const Message& message) {
 bool Sender::send(Member& to, Message& message, const Options& options) {
   const auto address = options.to ? options.to : path_to(s_, to);
   const Keyring::Entry* entry = options.under ? s_.ring.find_readable(*options.under) : entry_for(to);
-  // A node that is far behind cannot see from its own ring that its lowest key is gone. A missed probe suggests it.
-  if (options.is_retry && (may_be_wiped(s_.ring, entry) || has_ignored_guess(s_, to)))
+  if (options.is_retry && may_be_wiped(s_.ring, entry)) {
     entry = s_.ring.newest_with_key();
+  } else if (options.is_retry && has_ignored_guess(s_, to)) {
+    // A node that is far behind cannot see from its own ring that its lowest key is gone.
+    if (const Keyring::Entry* const shared = newest_shared_entry(s_.ring)) entry = shared;
+  }
   if (to.state == MemberState::evicted && !options.even_evicted) return false;
   if (s_.silent || !address || entry == nullptr || !s_.out.room()) return false;
   if (options.is_paced && pacer_.holds_back(to, message, options.priority)) return false;

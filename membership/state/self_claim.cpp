@@ -186,6 +186,8 @@ void SelfClaim::meet_own(const Core& other) {
   const auto counter = [](Generation generation) { return generation.value >> kGenerationRandomBits; };
   is_outbidding_ = counter(other.at.generation) == counter(s_.generation) + 1;
   move_past(other.at.generation);
+  // After a lost disk, the clock may have given a generation below that of the former numbers.
+  if (wanted_ && numbered_since_ == s_.generation && s_.next_event == Sequence{1}) numbered_since_ = *wanted_;
 }
 
 void SelfClaim::outlive(Generation through) { move_past(through); }

@@ -227,7 +227,10 @@ void Crashes::on_refused(const Endpoint& to, Bytes quote) {
   if (!lookups_.take(s_.now, kLookupsRate)) return;
   for (const Member* const member : s_.table.all()) {
     const Process& process = processes_[*member];
-    if (process.udp_address == to || process.tcp_address == to) inquire_on_hearsay(*member);
+    // Where a firewall rejects only datagrams, each probe would otherwise use up an inquiry.
+    const AnswerPath answers = s_.contacts[*member].answers;
+    const bool avoids_udp = answers == AnswerPath::relay || answers == AnswerPath::stream;
+    if (process.udp_address == to || (process.tcp_address == to && !avoids_udp)) inquire_on_hearsay(*member);
   }
 }
 

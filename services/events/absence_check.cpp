@@ -35,6 +35,7 @@ void AbsenceCheck::on_listed(const Member& member) {
 }
 
 void AbsenceCheck::on_heard(const Member& member) {
+  if (!member.body) return;  // it tells whether the numbers have started again
   if (const auto doubt = doubts_.extract(member.id())) check_numbers(member, doubt.mapped());
 }
 
@@ -108,6 +109,7 @@ bool AbsenceCheck::ask(Member& member) {
   if (to == nullptr) return false;
   Message& question = sender_.blank(MessageKind::want);
   question.wants.push_back({RumorKind::core, member.id(), 0});
+  if (!member.is_live() || !member.body) question.wants.push_back({RumorKind::body, member.id(), 0});
   return sender_.send(*to, question, Sender::bare());
 }
 

@@ -112,7 +112,10 @@ class QuorumChecker : public Checker {
   }
 
   void note_decisions(const Stage& stage, World::Index node) {
-    if (std::exchange(slow_boot_, stage.world.boot(node)) != stage.world.boot(node)) decided_.clear();
+    if (std::exchange(slow_boot_, stage.world.boot(node)) != stage.world.boot(node)) {
+      decided_.clear();
+      last_agreed_ = {};
+    }
     const Events& events = CoreAccess::impl(stage.world.peek(node)).events;
     EventSnapshot record;
     events.quorum.save(record, /*all=*/true);

@@ -107,9 +107,9 @@ std::optional<Endpoint> path_to(const PathNeeds& own, const Member& member) {
   const auto& proven = own.contacts[member].proven;
   if (has_direct_path(own, member)) return proven;
   const Paths indirect = indirect_paths_to(own, member);
-  // With the relay and the body both gone, the source of the member's last frame is the only address left to probe.
-  const Endpoint& source = own.contacts[member].source;
-  if (indirect.empty()) return !member.body && proven && source.is_ip() ? source : endpoint_of(own, member);
+  // With the relay and the body both gone, the address of the former body is the only one left to probe.
+  const Endpoint& former = own.contacts[member].last_claimed;
+  if (indirect.empty()) return !member.body && proven && former.is_ip() ? former : endpoint_of(own, member);
   if (!proven || !contains(indirect, *proven)) return indirect.front();
   return own.table.find(member_of(*proven))->is_failed() ? indirect.front() : *proven;
 }

@@ -54,7 +54,8 @@ inline Instant last_sign_of_life(const Needs<ReadsSelf, ReadsContacts>& own, con
 Paths indirect_paths_to(const PathNeeds& own, const Member& member);
 // Where to look for a silent member: those paths, and its claimed addresses.
 Paths paths_to(const PathNeeds& own, const Member& member);
-// The path in use if it still exists, otherwise the best indirect one, otherwise a claimed address.
+// The path in use if it still exists, otherwise the best indirect one, otherwise a claimed address. While the
+// body is missing, that may be an address of the former body.
 std::optional<Endpoint> path_to(const PathNeeds& own, const Member& member);
 // True if the path may get whole datagrams and gossip.
 bool is_validated(const PathNeeds& own, const Member& member, const Endpoint& path);

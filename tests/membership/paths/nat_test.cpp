@@ -256,16 +256,22 @@ TEST_CASE("a hidden member returns after its only epoch has been wiped everywher
   CHECK(site.stays_calm(60s));
 }
 
-TEST_CASE("a node that has lost a member's relay and its body still probes the source of its last frame") {
+TEST_CASE("a node that has lost a member's relay and its body still probes the address of the former body") {
   Site site(3);
   const auto hidden = site.hide();
   site.settle();
   site.world.crash(1);
   REQUIRE(site.world.run_until([&] { return site.world.all_see(MemberState::dead, 1); }, 30s));
+  sim::with_core(site.world, 2, [](auto& core) {
+    core.self.set_metadata(as_bytes("another body"));
+    core.self.advance();
+  });
+  const auto claim = site.state(2).self->core->record;
   sim::with_core(site.world, hidden, [&](auto& core) {
     Member& member = site.member(2, hidden);
-    member.body.reset();
     core.state.contacts.own(member).proven = by_relay(site.world.id(1));
+    REQUIRE(core.intake.take({RumorKind::core, claim, {}}) == IntakeResult::accepted);
+    REQUIRE_FALSE(member.body);
     CHECK(path_to(core.state, member) == site.world.endpoint(2));
     CHECK(core.probes.begin(member, ProbeKind::check));
   });

@@ -115,6 +115,24 @@ TEST_CASE("missed: a sender that has lost its disk is named if it has sent as ma
   CHECK(lab.told[2] == "v3");
 }
 
+TEST_CASE("missed: a sender that had left is not named if it has only been back with other tags") {
+  MissedLab lab;
+  lab.send("v1");
+  lab.leave(MissedLab::kSender);
+  lab.leave(MissedLab::kReader);
+  lab.start(MissedLab::kSender);
+  sim::with_core(lab.world, MissedLab::kSender, [](auto& core) {
+    core.self.set_metadata(as_bytes("other"));
+    core.self.advance();
+  });
+  lab.world.run_for(2s);
+  lab.leave(MissedLab::kSender);
+  lab.world.run_for(5s);
+  lab.start(MissedLab::kReader);
+  lab.world.run_for(70s);
+  CHECK(lab.told == MissedLab::Lines{"v1"});
+}
+
 TEST_CASE("missed: a sender that had left is named if it has been back") {
   MissedLab lab;
   lab.send("v1");
