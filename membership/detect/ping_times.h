@@ -10,7 +10,6 @@
 #include <array>
 #include <cstdint>
 #include <optional>
-#include <utility>
 
 namespace quorumor {
 
@@ -30,16 +29,23 @@ class PingTimes {
   void on_failed(Sequence sequence) noexcept {
     if (Ping& kept = place_of(sequence); kept.sequence == sequence) kept.is_first_hand = true;
   }
-  // Returns the ping that an ack answers, and forgets it.
+  bool is_sent_before(Sequence sequence, Instant at) const noexcept {
+    const Ping& kept = pings_[index_of(sequence)];
+    return kept.sequence == sequence && kept.sent_at < at;
+  }
+  // Returns the ping that an ack answers, once. Its time stays known, because each copy of the ping gets an ack.
   std::optional<Ping> take(const NodeId& from, Sequence sequence) noexcept {
     Ping& kept = place_of(sequence);
     if (kept.sequence != sequence || kept.target != id_prefix(from)) return std::nullopt;
-    return std::exchange(kept, {});
+    const Ping out = kept;
+    kept.target = 0;
+    return out;
   }
   void clear() noexcept { pings_ = {}; }
 
  private:
-  Ping& place_of(Sequence sequence) noexcept { return pings_[(sequence.value >> ReturnPath::kTokenBits) % kKept]; }
+  static std::size_t index_of(Sequence sequence) noexcept { return (sequence.value >> ReturnPath::kTokenBits) % kKept; }
+  Ping& place_of(Sequence sequence) noexcept { return pings_[index_of(sequence)]; }
 
   std::array<Ping, kKept> pings_{};
 };

@@ -88,6 +88,11 @@ class Probes {
   bool proves(const Member& from, const Endpoint& endpoint, Sequence sequence) const noexcept {
     return return_path_.proves(from.id(), endpoint, sequence);
   }
+  // True if an ack with this sequence comes long after its probe's ping, and another ack has overtaken it.
+  bool is_outrun(const Member& from, Sequence sequence) const noexcept {
+    return s_.contacts[from].answered_last_ping &&
+           ping_times_.is_sent_before(sequence, s_.now - 2 * s_.config.probe_timeout);
+  }
   void on_nack(const Member& relay, Sequence sequence);
   void on_stream_answer(const NodeId& from);  // it has authenticated in a TLS session
   void on_timer();

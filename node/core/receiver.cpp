@@ -273,8 +273,11 @@ void Receiver::challenge(Member& member, const Endpoint& from) {
 
 void Receiver::on_ack(Member& member, const Endpoint& from, Epoch epoch, const Message& message,
                       Sender::Options options) {
-  network_.routes.on_ack(member, from,
-                         [&](const Endpoint& path) { return probes_.proves(member, path, message.sequence); });
+  // A relay that delays frames must not win its place back with the acks that it has delayed.
+  const bool is_outrun = probes_.is_outrun(member, message.sequence);
+  network_.routes.on_ack(member, from, [&](const Endpoint& path) {
+    return !(is_outrun && is_relayed(path)) && probes_.proves(member, path, message.sequence);
+  });
   const bool agrees = probes_.wants_digests() && message.digest == pair_digest(s_, member);
   if (probes_.on_ack(member, message.sequence, true, agrees)) {
     s_.services.tell(&Service::on_probe_acked, member, epoch);
