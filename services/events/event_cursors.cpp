@@ -26,6 +26,9 @@ bool continues_from(const Member* origin, EventPosition settled, EventPosition l
   return last.sequence == settled.sequence || (last.sequence < settled.sequence && is_start);
 }
 
+// A stored cursor's range begins here, and not at kBeforeAll, while the notice of a loss is delayed.
+constexpr EventPosition kNoticeOwed{Generation{}, Sequence{2}};
+
 // A stored record can state where an undelivered history ends, as a first range from (0, its sequence) to (0, its
 // generation). No honest event has the generation 0. The range of the cursor, if there is one, begins right after that.
 void put_history(std::vector<EventRange>& ranges, EventPosition history, std::size_t ranges_max) {
@@ -58,7 +61,6 @@ EventCursors::Cursor& EventCursors::open(const NodeId& origin) {
   Cursor& cursor = entry->second;
   Member* const member = s_.table.find(origin);
   if (member == nullptr || cursor.knows_history) return cursor;
-  if (starts_[*member] == Start::out_of_reach && member->is_live()) starts_.own(*member) = Start::doubtful;
   cursor.knows_history = starts_[*member] >= Start::doubtful;
   return cursor;
 }
@@ -71,18 +73,28 @@ void EventCursors::note_joined() {
 void EventCursors::note_history(const NodeId& origin, EventPosition last, bool is_final) {
   Cursor& cursor = open(origin);
   if (cursor.knows_history) return;
+  // What a member shows when it is back in reach may have been sent after the join.
+  const Member* const member = s_.table.find(origin);
+  const bool is_news = is_final || last > cursor.history;
+  if (is_news && member != nullptr && member->is_live() && starts_[*member] == Start::out_of_reach) {
+    starts_.own(*member) = Start::doubtful;
+    cursor.knows_history = true;
+    return;
+  }
   cursor.history = std::max(cursor.history, last);
   cursor.knows_history = is_final && s_.joined;
   if (cursor.knows_history && last.sequence != Sequence{}) deliveries_.touch(origin);
 }
 
-// A claim may be much older than this node's join, so it ends the history only if its process is younger.
+// A claim may be much older than this node's join, so it ends the history only if its process is younger. A start in
+// the future shows only that a clock was once ahead.
 void EventCursors::on_claim(const Member& origin) {
   if (&origin == s_.self || !origin.core) return;
   note_joined();
   const auto& claim = origin.core->core;
   const WallTime began = began_at(claim.at.generation);
-  const bool is_younger = joined_at_ && began > *joined_at_ + EventStore::kSkew;
+  const bool is_younger =
+      joined_at_ && began > *joined_at_ + EventStore::kSkew && began < s_.wall_now() + EventStore::kSkew;
   const EventPosition last = position_before({claim.at.generation, claim.next_event});
   if (last.sequence == Sequence{} && !cursors_.contains(origin.id())) {
     if (is_younger && starts_[origin] < Start::doubtful) starts_.own(origin) = Start::counted;
@@ -270,11 +282,10 @@ EventCursors::Lateness EventCursors::lateness_of(const NodeId& origin, EventPosi
   return last > found->second.reported ? Lateness::late : Lateness::late_and_reported;
 }
 
-// A loss stays out of the snapshot until its notice has gone out, so that a restart finds it again.
 void EventCursors::note_reported(const NodeId& origin, EventPosition last) {
   Cursor& cursor = open(origin);
   cursor.reported = std::max(cursor.reported, last);
-  if (missed_.is_delayed(origin) && unreported_.insert(origin).second) cursor.unreported_after = cursor.settled;
+  if (missed_.is_delayed(origin)) unreported_.insert(origin);
 }
 
 // --- recovery ---
@@ -347,8 +358,8 @@ void EventCursors::wish_sync(const NodeId& origin, Cursor& cursor, Instant since
 void EventCursors::on_timer() {
   note_joined();
   std::erase_if(unreported_, [this](const NodeId& origin) {
+    if (std::exchange(open(origin).owes_notice, false)) missed_.report(origin, Loss::unknown);
     if (missed_.is_delayed(origin)) return false;
-    open(origin).unreported_after.reset();
     deliveries_.touch(origin);
     return true;
   });
@@ -382,6 +393,8 @@ void EventCursors::restore(const EventSnapshot::Delivered& record) {
   if (has_cursor) cursor.reported = cursor.settled;
   cursor.history = history;
   cursor.knows_history = true;
+  cursor.owes_notice = rest.ranges.front().first == kNoticeOwed;
+  if (cursor.owes_notice) unreported_.insert(record.origin);
   add_mark(record.origin, cursor, {history, s_.now});
   if (record.origin != s_.id() && last.generation != Generation{}) add_mark(record.origin, cursor, {last, s_.now});
 }
@@ -389,7 +402,6 @@ void EventCursors::restore(const EventSnapshot::Delivered& record) {
 // The stored cursor stops before the first event that is held and not delivered, such as an open statement.
 EventPosition EventCursors::stored_end(const Cursor& cursor, const EventSnapshot::Delivered& record) const {
   EventPosition end = syncs_.is_catching_up() ? cursor.settled : std::max(cursor.settled, cursor.history);
-  end = std::min(end, cursor.unreported_after.value_or(end));
   const EventStore::Origin* const origin = store_.origin(record.origin);
   if (origin == nullptr) return end;
   auto range = record.ranges.begin();
@@ -433,6 +445,8 @@ void EventCursors::save(EventSnapshot& out) const {
       settled.last = std::max(settled.last, rest->last);
     }
     ranges.erase(std::next(ranges.begin()), rest);
+    if (unreported_.contains(record.origin) && ranges.front().last.generation != Generation{})
+      ranges.front().first = kNoticeOwed;
     if (is_open) put_history(ranges, cursor.history, ranges_max);
   }
 }

@@ -16,7 +16,7 @@
 //   open.
 // * A settled event that arrives after all is still delivered, unless a later one has been.
 // * The snapshot shows settled positions as delivered. After a restart, the first hole in that record is the cursor.
-//   History that may still arrive is stored as a bound, and not as delivered.
+//   History that may still arrive is stored as a bound, and not as delivered. A delayed notice is stored as a flag.
 //
 // An attacker can still: delay its own events, and make each member sync with it at the rate kSyncsOfOrigin. Liars
 // that are all three peers of a gone origin can withhold its event, which is then really lost.
@@ -107,7 +107,7 @@ class EventCursors {
   };
   struct Cursor {
     EventPosition settled{}, ordered{}, reported{}, history{};  // the last position of each kind
-    std::optional<EventPosition> unreported_after{};            // while the notice of a loss is delayed
+    bool owes_notice = false;                                   // which the former process could not send any more
     bool knows_history = false;                                 // `history` is final
     std::vector<Mark> marks{};                                  // ascending
     EventPosition sought{};                                     // the end of the present gap
@@ -150,7 +150,8 @@ class EventCursors {
   Deliveries& deliveries_;
   MissedEvents& missed_;
   std::map<NodeId, Cursor> cursors_;  // only of origins in the member table, the store or the record of deliveries
-  std::set<NodeId> with_marks_, unreported_;
+  std::set<NodeId> with_marks_;
+  std::set<NodeId> unreported_;  // their notice of a loss is delayed
   PerMember<Start> starts_{s_.table};
   PerMember<Instant> restarting_until_{s_.table};
   std::vector<Sync> last_syncs_;  // with kSyncsToDeclare different peers at most

@@ -177,6 +177,39 @@ TEST_CASE("missed: a member that stays alone warns of a gap, and still gets its 
   CHECK(lab.told == MissedLab::Lines{"perhaps n1", "v1", "v2"});
 }
 
+TEST_CASE("missed: a crash before a delayed notice loses neither the notice nor the order") {
+  MissedLab lab;
+  lab.send("v1");
+  lab.is_reader_cut_off = true;
+  REQUIRE_FALSE(lab.world.broadcast(MissedLab::kSender, "e", "v2", 1h));
+  lab.world.run_for(1s);
+  REQUIRE_FALSE(lab.world.broadcast(MissedLab::kSender, "e", "v3", 1h));
+  lab.world.run_for(1s);
+  // The reader has just reported a loss, and then gives up on v2 as if no member had it.
+  const EventKey last{lab.world.id(MissedLab::kSender),
+                      {sim::state_of(lab.world, MissedLab::kSender).generation, Sequence{3}}};
+  Rumor v3;
+  sim::with_core(lab.world, MissedLab::kSender, [&](auto& core) { v3 = core.events.find(last.origin, Sequence{3}); });
+  sim::with_core(lab.world, MissedLab::kReader, [&](auto& core) {
+    core.events.missed.report(last.origin, Loss::not_received);
+    core.intake.take(v3, &last.origin);
+  });
+  sim::with_core(lab.world, MissedLab::kReader,
+                 [&](auto& core) { core.events.cursors.on_synced(last.origin, core.state.now + 1s); });
+  lab.world.run_for(4s);
+  REQUIRE(lab.told == MissedLab::Lines{"v1", "missed n1", "v3"});
+  lab.world.crash(MissedLab::kReader);
+  lab.is_reader_cut_off = false;
+  lab.start(MissedLab::kReader);
+  lab.world.run_for(20s);
+  CHECK(lab.told == MissedLab::Lines{"v1", "missed n1", "v3", "perhaps n1"});
+
+  lab.leave(MissedLab::kReader);
+  lab.start(MissedLab::kReader);
+  lab.world.run_for(10s);
+  CHECK(lab.told.size() == 4);
+}
+
 TEST_CASE("missed: a newcomer cannot tell when a sender that was paused at its join has sent its last events") {
   MissedLab lab;
   lab.leave(MissedLab::kReader);
