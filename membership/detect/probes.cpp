@@ -178,6 +178,7 @@ void Probes::try_elsewhere(Flight& probe) {
     options.to = address;
     options.introduce = probe.kind == ProbeKind::last && s_.contacts[*target].last_heard == Instant{};
     probe.elsewhere.push_back(return_path_.next(probe.target, address));
+    ping_times_.note({.sequence = probe.elsewhere.back(), .sent_at = s_.now});  // only for is_outrun
     sender_.send(*target, sender_.blank(MessageKind::ping, probe.elsewhere.back()), options);
   }
 }

@@ -87,6 +87,7 @@ bool AbsenceCheck::is_over(const Member& member, Doubt& doubt, Duration waited) 
   cursors_.on_claim(member);  // no hook tells of a departed member's claim
   if (member.is_live() && !member.is_failed()) {
     doubt.was_gone = false;
+    if (waited >= kWaitForLive) check_numbers(member, doubt);
     return waited >= kWaitForLive;
   }
   const bool is_unknown = member.state == MemberState::unknown && !member.omitted;

@@ -61,6 +61,9 @@ EventCursors::Cursor& EventCursors::open(const NodeId& origin) {
   Cursor& cursor = entry->second;
   Member* const member = s_.table.find(origin);
   if (member == nullptr || cursor.knows_history) return cursor;
+  // A refutation does not clear the flag `failed`.
+  const bool is_back = member->state == MemberState::alive || (member->is_live() && !member->is_failed());
+  if (starts_[*member] == Start::out_of_reach && is_back) starts_.own(*member) = Start::doubtful;
   cursor.knows_history = starts_[*member] >= Start::doubtful;
   return cursor;
 }
@@ -73,14 +76,6 @@ void EventCursors::note_joined() {
 void EventCursors::note_history(const NodeId& origin, EventPosition last, bool is_final) {
   Cursor& cursor = open(origin);
   if (cursor.knows_history) return;
-  // What a member shows when it is back in reach may have been sent after the join.
-  const Member* const member = s_.table.find(origin);
-  const bool is_news = is_final || last > cursor.history;
-  if (is_news && member != nullptr && member->is_live() && starts_[*member] == Start::out_of_reach) {
-    starts_.own(*member) = Start::doubtful;
-    cursor.knows_history = true;
-    return;
-  }
   cursor.history = std::max(cursor.history, last);
   cursor.knows_history = is_final && s_.joined;
   if (cursor.knows_history && last.sequence != Sequence{}) deliveries_.touch(origin);

@@ -70,8 +70,10 @@ EventSequencer::Waiting* EventSequencer::enter(const Delivery& event) {
   const EventRange range = store_.range_of(key);
   const auto lateness = cursors_.lateness_of(key.origin, range.last);
   if (is_ordered && lateness != EventCursors::Lateness::in_time) {
-    if (lateness == EventCursors::Lateness::late && missed_.concerns(event))
+    if (lateness == EventCursors::Lateness::late && missed_.concerns(event)) {
       missed_.report(key.origin, Loss::overtaken);
+      cursors_.note_reported(key.origin, {});
+    }
     deliveries_.add(key.origin, range);
     return nullptr;
   }
@@ -147,7 +149,10 @@ bool EventSequencer::lose(const EventKey& key) {
 // The record lets the cursor pass the event's positions without a gap.
 void EventSequencer::miss(Queue::iterator at) {
   const NodeId origin = at->first.origin;
-  if (at->second.is_wanted) missed_.report(origin, Loss::no_payload);
+  if (at->second.is_wanted) {
+    missed_.report(origin, Loss::no_payload);
+    cursors_.note_reported(origin, {});
+  }
   deliveries_.add(origin, EventRange{at->first.at, at->second.last});
   remove(at);
 }
