@@ -38,6 +38,7 @@ void Views::on_other_view(const Member& sender, bool is_orphaned) {
 }
 
 void Views::on_frame(Member& sender, const std::optional<Endpoint>& /*from*/, const Message& message) {
+  if (view()) outbox_.on_belief(sender, message.belief);
   if (message.kind != MessageKind::ping && message.kind != MessageKind::ack) return;
   const auto held = decode_view_note(message.notes.find(NoteTag::view));
   if (!held) return;

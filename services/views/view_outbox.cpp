@@ -60,6 +60,14 @@ void ViewOutbox::send_unfiltered(const NodeId& to, const ViewMessage& message) {
       {to, message.kind(), std::make_shared<const ByteVector>(encode_view_message(message)), std::nullopt});
 }
 
+bool ViewOutbox::claims_to_go() const noexcept { return s_.self->core->core.leaving || has_retired(*s_.self); }
+
+void ViewOutbox::on_belief(const Member& member, const Belief& belief) {
+  const Coordinate& own = s_.self->core->core.at;
+  if (claims_to_go() && belief.generation == own.generation && belief.incarnation == own.incarnation)
+    claims_held_.own(member) = own;
+}
+
 void ViewOutbox::flush() {
   flushed_at_ = s_.now;
   for (std::size_t sent = 0; sent < kBatch && !queue_.empty() && s_.out.room(); ++sent) {
@@ -90,8 +98,8 @@ void ViewOutbox::transmit(const Queued& queued) {
   const Contact& contact = s_.contacts[*to];
   options.introduce =
       !contact.proven && (!contact.introduced_at || s_.now >= *contact.introduced_at + kViewIntroductionPause);
-  // Voters need the signed leave sooner than gossip brings it.
-  options.with_own_core = s_.leaving || has_retired(*s_.self);
+  // Voters need the signed leave sooner than gossip brings it. It triples a message's size, so it is not repeated.
+  options.with_own_core = claims_to_go() && claims_held_[*to] != s_.self->core->core.at;
   if (!sender_.send(*to, message, options)) return;
   counters_["view_bytes_out"] += queued.bytes->size();
   if (copy) sent_at_[*copy] = s_.now;

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "membership/spread/pacer.h"
+#include "membership/table/per_member.h"
 #include "services/views/view_limits.h"
 #include "services/views/view_message.h"
 
@@ -33,6 +34,8 @@ class ViewOutbox {
   void send_to_voters(const ViewMessage::Body& body);
   // States that this node has no view.
   void send_without_view(const NodeId& to, const ViewMessage::Body& body) { enqueue({&to, 1}, {{}, body}); }
+  // Any frame of the member states which claim of this node it holds.
+  void on_belief(const Member& member, const Belief& belief);
   void flush();
   std::optional<Instant> next_deadline() const;
 
@@ -51,8 +54,9 @@ class ViewOutbox {
   using Copy = std::pair<NodeId, std::uint64_t>;  // a receiver, and a hash of the message
   void enqueue(std::span<const NodeId> to, const ViewMessage& message);
   void transmit(const Queued& queued);
+  bool claims_to_go() const noexcept;  // this node's claim says that it leaves or retires
 
-  Needs<ReadsClock, ReadsSelf, UsesTable, ReadsContacts, ReadsLeaving, ReadsServices, UsesOutputs> s_;
+  Needs<ReadsClock, ReadsSelf, UsesTable, ReadsContacts, ReadsServices, UsesOutputs> s_;
   Sender& sender_;
   ViewCounters counters_;
   const ViewPtr& view_;
@@ -60,6 +64,7 @@ class ViewOutbox {
   boost::container::deque<Queued> queue_;
   Instant flushed_at_;
   std::map<Copy, Instant> sent_at_;  // of messages with a pause; at most kCopiesMax
+  PerMember<Coordinate> claims_held_{s_.table};  // the last such claim that the member is known to hold
 };
 
 }  // namespace quorumor
