@@ -59,7 +59,8 @@ void AbsenceCheck::on_timer() {
   note_return();
   if (s_.now < look_at_ || (doubts_.empty() && !is_returning_)) return;
   look_at_ = s_.now + 1s;
-  if (!s_.joined || syncs_.is_catching_up() || syncs_.is_cut_off()) return;
+  // The last survivor has nobody to catch up with.
+  if (!s_.joined || ((syncs_.is_catching_up() || syncs_.is_cut_off()) && !syncs_.is_alone())) return;
   if (!caught_up_at_) caught_up_at_ = s_.now;
   const Duration waited = s_.now - *caught_up_at_;
   is_returning_ = waited < kAskAfter;

@@ -10,22 +10,6 @@
 namespace quorumor {
 namespace {
 
-// True if the origin has started its numbers again between the two generations, or its claim cannot tell yet.
-bool may_be_renumbered(const Member& origin, Generation earlier, Generation later) noexcept {
-  if (!origin.core || !origin.body || origin.core->core.at.generation < later) return true;
-  const Generation since = origin.body->fields().numbered_since;
-  return earlier < since && since <= later;
-}
-
-// True if `last` adds no event to `settled`: its generation continues the numbers, or starts them again.
-bool continues_from(const Member* origin, EventPosition settled, EventPosition last, bool is_start) noexcept {
-  if (last <= settled) return true;
-  if (last.generation == settled.generation) return false;
-  if (last.sequence == Sequence{}) return true;
-  if (origin != nullptr && may_be_renumbered(*origin, settled.generation, last.generation)) return false;
-  return last.sequence == settled.sequence || (last.sequence < settled.sequence && is_start);
-}
-
 // A stored cursor's range begins here, and not at kBeforeAll, while the notice of a loss is delayed.
 constexpr EventPosition kNoticeOwed{Generation{}, Sequence{2}};
 
@@ -53,6 +37,17 @@ EventPosition take_history(std::vector<EventRange>& ranges) {
 
 }  // namespace
 
+// True if `last` adds no event to `settled`: its generation continues the numbers, or starts them again. An origin that
+// is not listed cannot state its numbering, so its numbers are taken at face value.
+bool EventCursors::Cursor::continues_with(EventPosition last, bool is_start, bool is_listed) const noexcept {
+  if (last <= settled) return true;
+  if (last.generation == settled.generation) return false;
+  if (last.sequence == Sequence{}) return true;
+  const bool is_renumbered = settled.generation < numbered_since && numbered_since <= last.generation;
+  if (is_listed && (is_renumbered || numbering_stated_by < last.generation)) return false;
+  return last.sequence == settled.sequence || (last.sequence < settled.sequence && is_start);
+}
+
 // --- what exists ---
 
 EventCursors::Cursor& EventCursors::open(const NodeId& origin) {
@@ -60,6 +55,11 @@ EventCursors::Cursor& EventCursors::open(const NodeId& origin) {
   if (is_new) deliveries_.add(origin, Deliveries::kBeforeAll);  // the range that `save` extends
   Cursor& cursor = entry->second;
   Member* const member = s_.table.find(origin);
+  if (member != nullptr && member->core && member->body &&
+      cursor.numbering_stated_by != member->core->core.at.generation) {
+    cursor.numbered_since = member->body->fields().numbered_since;
+    cursor.numbering_stated_by = member->core->core.at.generation;
+  }
   if (member == nullptr || cursor.knows_history) return cursor;
   // A refutation does not clear the flag `failed`.
   const bool is_back = member->state == MemberState::alive || (member->is_live() && !member->is_failed());
@@ -225,7 +225,7 @@ void EventCursors::skip_recorded(const NodeId& origin, Cursor& cursor) {
     // A mark may show that the former process has sent more.
     const auto is_before = [&](const Mark& mark) { return cursor.settled < mark.last && mark.last < range->first; };
     if (is_ahead || std::ranges::any_of(cursor.marks, is_before)) return;
-    if (!continues_from(member, cursor.settled, position_before(range->first), /*is_start=*/false)) return;
+    if (!cursor.continues_with(position_before(range->first), /*is_start=*/false, member != nullptr)) return;
     cursor.settled = range->last;
   }
 }
@@ -236,7 +236,7 @@ bool EventCursors::cross(const NodeId& origin, Cursor& cursor, const Mark& mark,
   const bool is_new_process = mark.last.generation > cursor.settled.generation;
   if (is_new_process && member != nullptr && s_.now < restarting_until_[*member]) return false;
 
-  if (!continues_from(member, cursor.settled, mark.last, mark.is_start)) {
+  if (!cursor.continues_with(mark.last, mark.is_start, member != nullptr)) {
     const bool is_history = mark.last <= cursor.history;
     cursor.sought = mark.last;
     if (!is_given_up(origin, cursor, mark, next)) {

@@ -115,7 +115,10 @@ class EventCursors {
     std::optional<Instant> synced_at{};                         // when the last sync with the origin began
     Instant sync_at{};
     Gcra syncs{};
+    // From the origin's last body, which is missing for a moment after each change.
+    Generation numbered_since{}, numbering_stated_by{};
 
+    bool continues_with(EventPosition last, bool is_start, bool is_listed) const noexcept;
     // True if the end of the history was not delivered, and nothing later is settled.
     bool is_in_history() const noexcept { return ordered < history && settled <= history; }
   };

@@ -63,7 +63,7 @@ class ViewOutbox {
   Filter filter_;
   boost::container::deque<Queued> queue_;
   Instant flushed_at_;
-  std::map<Copy, Instant> sent_at_;  // of messages with a pause; at most kCopiesMax
+  std::map<Copy, Instant> sent_at_;              // of messages with a pause; at most kCopiesMax
   PerMember<Coordinate> claims_held_{s_.table};  // the last such claim that the member is known to hold
 };
 

@@ -115,6 +115,33 @@ TEST_CASE("missed: a sender that has lost its disk is named if it has sent as ma
   CHECK(lab.told[2] == "v3");
 }
 
+TEST_CASE("missed: a returning member names a crashed sender, also if it is soon the last survivor") {
+  MissedLab lab;
+  lab.send("v1");
+  lab.leave(MissedLab::kReader);
+  lab.send("v2");
+  lab.world.crash(MissedLab::kSender);
+  lab.world.run_for(10s);
+  lab.start(MissedLab::kReader);
+  for (const std::size_t other : {0U, 3U}) lab.world.crash(other);
+  lab.world.run_for(90s);
+  CHECK(lab.told == MissedLab::Lines{"v1", "perhaps n1"});
+}
+
+TEST_CASE("missed: a restarted sender is not named because its body is missing for a moment") {
+  MissedLab lab;
+  lab.send("v1");
+  lab.world.restart(MissedLab::kSender);
+  lab.world.run_for(1500ms);  // the cursor waits for kRestartWait
+  sim::with_core(lab.world, MissedLab::kReader, [&](auto& core) {
+    core.state.table.find(lab.world.id(MissedLab::kSender))->body.reset();
+    core.events.cursors.on_synced(lab.world.id(MissedLab::kSender), core.state.now);
+  });
+  lab.is_reader_cut_off = true;
+  lab.world.run_for(2s);
+  CHECK(lab.told == MissedLab::Lines{"v1"});
+}
+
 TEST_CASE("missed: a sender that had left is not named if it has only been back with other tags") {
   MissedLab lab;
   lab.send("v1");
