@@ -2,6 +2,7 @@
 
 #include "membership/parts/peers/sampler.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace quorumor {
@@ -59,8 +60,10 @@ void AbsenceCheck::on_timer() {
   note_return();
   if (s_.now < look_at_ || (doubts_.empty() && !is_returning_)) return;
   look_at_ = s_.now + 1s;
-  // The last survivor has nobody to catch up with.
-  if (!s_.joined || ((syncs_.is_catching_up() || syncs_.is_cut_off()) && !syncs_.is_alone())) return;
+  // The last survivor has nobody to catch up with. A node that has woken without a network has not returned yet.
+  const auto is_heard = [this](const Member* m) { return s_.contacts[*m].last_heard > syncs_.returned_at(); };
+  const bool is_last = syncs_.is_alone() && std::ranges::any_of(s_.table.all(), is_heard);
+  if (!s_.joined || ((syncs_.is_catching_up() || syncs_.is_cut_off()) && !is_last)) return;
   if (!caught_up_at_) caught_up_at_ = s_.now;
   const Duration waited = s_.now - *caught_up_at_;
   is_returning_ = waited < kAskAfter;
@@ -68,7 +71,8 @@ void AbsenceCheck::on_timer() {
   for (auto at = doubts_.begin(); at != doubts_.end();) {
     Member* const member = s_.table.find(at->first);
     Doubt& doubt = at->second;
-    if (member == nullptr || is_over(*member, doubt, waited)) {
+    // All members seem gone to the last survivor, so it names only those that are known to send events.
+    if (member == nullptr || ((!is_last || doubt.last) && is_over(*member, doubt, waited))) {
       at = doubts_.erase(at);
       continue;
     }

@@ -38,7 +38,6 @@ void Views::on_other_view(const Member& sender, bool is_orphaned) {
 }
 
 void Views::on_frame(Member& sender, const std::optional<Endpoint>& /*from*/, const Message& message) {
-  if (view()) outbox_.on_belief(sender, message.belief);
   if (message.kind != MessageKind::ping && message.kind != MessageKind::ack) return;
   const auto held = decode_view_note(message.notes.find(NoteTag::view));
   if (!held) return;
@@ -89,6 +88,7 @@ MessageResult Views::on_message(Member& sender, const Endpoint& /*from*/, const 
   const auto decoded = decode_view_message(message.payload);
   if (!decoded || decoded->kind() != message.kind) return MessageResult::unexpected;
   has_news_ = true;
+  outbox_.on_belief(sender, message.belief);
   const bool is_genuine = dispatch(sender, *decoded);
   on_view_stated(sender, decoded->held);
   if (!is_genuine) {

@@ -62,8 +62,8 @@ void ViewLeave::warn_if_still_voter() {
            what + to_string(view_->number) + "; the views may need it, so start it again with its directory");
 }
 
-// The checks carry this node's claim to the voters, and the replies show who has the view without it. Another
-// leaver's reply does not count, and many leavers that keep asking each other would fill a slow link.
+// The checks carry this node's signed leave to the voters that lack it, and the replies show who has the view without
+// it. Another leaver's reply does not count, and many leavers that keep asking each other would fill a slow link.
 std::optional<Instant> ViewLeave::advance(const Situation& situation) {
   if (!is_going()) return std::nullopt;
   const bool is_first = !has_begun();

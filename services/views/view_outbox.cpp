@@ -64,8 +64,8 @@ bool ViewOutbox::claims_to_go() const noexcept { return s_.self->core->core.leav
 
 void ViewOutbox::on_belief(const Member& member, const Belief& belief) {
   const Coordinate& own = s_.self->core->core.at;
-  if (claims_to_go() && belief.generation == own.generation && belief.incarnation == own.incarnation)
-    claims_held_.own(member) = own;
+  const bool holds_own = belief.generation == own.generation && belief.incarnation == own.incarnation;
+  if (claims_to_go()) claims_held_.own(member) = holds_own ? own : Coordinate{};
 }
 
 void ViewOutbox::flush() {
@@ -98,8 +98,10 @@ void ViewOutbox::transmit(const Queued& queued) {
   const Contact& contact = s_.contacts[*to];
   options.introduce =
       !contact.proven && (!contact.introduced_at || s_.now >= *contact.introduced_at + kViewIntroductionPause);
-  // Voters need the signed leave sooner than gossip brings it. It triples a message's size, so it is not repeated.
-  options.with_own_core = claims_to_go() && claims_held_[*to] != s_.self->core->core.at;
+  // Voters need the signed leave sooner than gossip brings it. It triples a message's size, so it is sent only until
+  // the member holds it. A named voter's checks always have it, because its body says whether it keeps its vote.
+  const bool needs_body = view_ && view_->voting == Voting::named && queued.priority == SendPriority::probe;
+  options.with_own_core = claims_to_go() && (needs_body || claims_held_[*to] != s_.self->core->core.at);
   if (!sender_.send(*to, message, options)) return;
   counters_["view_bytes_out"] += queued.bytes->size();
   if (copy) sent_at_[*copy] = s_.now;

@@ -34,7 +34,7 @@ class ViewOutbox {
   void send_to_voters(const ViewMessage::Body& body);
   // States that this node has no view.
   void send_without_view(const NodeId& to, const ViewMessage::Body& body) { enqueue({&to, 1}, {{}, body}); }
-  // Any frame of the member states which claim of this node it holds.
+  // A message of the views states which claim of this node its sender holds, and shows that it has a path here.
   void on_belief(const Member& member, const Belief& belief);
   void flush();
   std::optional<Instant> next_deadline() const;

@@ -128,6 +128,19 @@ TEST_CASE("missed: a returning member names a crashed sender, also if it is soon
   CHECK(lab.told == MissedLab::Lines{"v1", "perhaps n1"});
 }
 
+TEST_CASE("missed: a member that wakes without a network names nobody") {
+  MissedLab lab;
+  lab.send("v1");
+  lab.world.set_pause(MissedLab::kReader, true);
+  lab.is_reader_cut_off = true;
+  lab.world.run_for(30s);
+  lab.world.set_pause(MissedLab::kReader, false);
+  lab.world.run_for(90s);
+  lab.is_reader_cut_off = false;
+  lab.world.run_for(60s);
+  CHECK(lab.told == MissedLab::Lines{"v1"});
+}
+
 TEST_CASE("missed: a restarted sender is not named because its body is missing for a moment") {
   MissedLab lab;
   lab.send("v1");
