@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Three voters, whose directories are restored from backups: restored_voter.py QUORUMOR"""
 import os
+import pathlib
 import shutil
 import subprocess
 import sys
@@ -21,6 +22,9 @@ class RestoredVoter(unittest.TestCase):
         for count, name in enumerate(VOTERS, 1):
             self.c.add(name, "--role", "voter", more=["--views", "--voters"] if count == 1 else [])
             self.c.agree(VOTERS[:count], seconds=SECONDS)
+        # An agent shows a view before it has stored it, and the tests begin with a kill.
+        files = [pathlib.Path(self.c.path(name), "views") for name in VOTERS]
+        wait(lambda: all(file.exists() and b"\x02n3" in file.read_bytes() for file in files), SECONDS, "stored views")
 
     def start(self, *names):
         for name in names:
