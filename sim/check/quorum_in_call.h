@@ -3,15 +3,12 @@
 //  * Witnesses count under each epoch of the ring, with that epoch's threshold, until the epoch is retired.
 //  * A checker sees a node only after the call, and that call may have raised the threshold after the decision: by
 //    meeting a member, or by giving up an epoch.
-//
-// A slow program gets a quorum event long after its node has decided it. The quorums are those of the deciding call.
 #pragma once
 
 #include "sim/check/checker.h"
 #include "sim/check/least_quorum.h"
 
 #include <map>
-#include <utility>
 
 namespace quorumor::sim {
 
@@ -75,9 +72,6 @@ class QuorumChecker : public Checker {
   void on_delivered(const Stage& stage, World::Index from, World::Index to, Bytes) override {
     least_.on_delivered(stage, from, to);
   }
-  void on_call(const Stage& stage, World::Index node) override {
-    if (stage.scenario.slow_program && node == Scenario::kSlowMember) note_decisions(stage, node);
-  }
 
  protected:
   // Call this for each event of an honest node.
@@ -86,53 +80,15 @@ class QuorumChecker : public Checker {
     least_.on_event(stage, r);
   }
   // What the decision that this event tells must meet.
-  Committee required(const Stage& stage, const Recorded& r) { return demand_for(stage, r).quorum; }
+  Committee required(const Stage& stage, const Recorded& r) {
+    const Committee least = least_.quorum(stage, r.node);
+    return {in_call_.observers, std::max(in_call_.threshold, least.threshold),
+            std::max(in_call_.tolerated, least.tolerated)};
+  }
   // The least n that the node may have used for that decision.
-  std::size_t least_members(const Stage& stage, const Recorded& r) { return demand_for(stage, r).members; }
+  std::size_t least_members(const Stage& stage, const Recorded& r) { return least_.members(stage, r.node); }
 
  private:
-  struct Demand {
-    Committee quorum;
-    std::size_t members = 0;
-  };
-
-  Demand demand_now(const Stage& stage, World::Index node, const Committee& stated) {
-    const Committee least = least_.quorum(stage, node);
-    return {{stated.observers, std::max(stated.threshold, least.threshold),
-             std::max(stated.tolerated, least.tolerated)},
-            least_.members(stage, node)};
-  }
-
-  Demand demand_for(const Stage& stage, const Recorded& r) {
-    if (r.node == Scenario::kSlowMember && r.event.kind == Event::Kind::user_event) {
-      const auto found = decided_.find({r.event.id, {r.delivery.generation, r.delivery.sequence}});
-      if (found != decided_.end()) return found->second;
-    }
-    return demand_now(stage, r.node, in_call_);
-  }
-
-  void note_decisions(const Stage& stage, World::Index node) {
-    if (std::exchange(slow_boot_, stage.world.boot(node)) != stage.world.boot(node)) {
-      decided_.clear();
-      last_agreed_ = {};
-    }
-    const Events& events = CoreAccess::impl(stage.world.peek(node)).events;
-    EventSnapshot record;
-    events.quorum.save(record, /*all=*/true);
-    if (record.agreed.empty() || std::exchange(last_agreed_, record.agreed.back()) == record.agreed.back()) return;
-    const Demand demand = demand_now(stage, node, stated_.weakest(look_into(stage.world, node), node));
-    for (World::Index i = 0; i < stage.world.size(); ++i) {
-      const EventStore::Origin* const origin = events.store.origin(stage.world.id(i));
-      if (origin == nullptr) continue;
-      for (const auto& [at, held] : origin->events) {
-        if (events.quorum.has_delivered(held)) decided_.try_emplace({stage.world.id(i), at}, demand);
-      }
-    }
-  }
-
-  std::map<EventKey, Demand> decided_;  // by statement, in the slow member's present process
-  EventSnapshot::Agreed last_agreed_{};
-  std::uint64_t slow_boot_ = 0;
   QuorumInCall stated_;
   LeastQuorum least_;
   Committee in_call_;
