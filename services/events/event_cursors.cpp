@@ -63,7 +63,11 @@ EventCursors::Cursor& EventCursors::open(const NodeId& origin) {
   if (member == nullptr || cursor.knows_history) return cursor;
   // A refutation does not clear the flag `failed`.
   const bool is_back = member->state == MemberState::alive || (member->is_live() && !member->is_failed());
-  if (starts_[*member] == Start::out_of_reach && is_back) starts_.own(*member) = Start::doubtful;
+  // A sync brings claims before it ends this node's absence.
+  const bool is_absent = s_.joined && syncs_.has_lost_touch();
+  if (starts_[*member] < Start::doubtful && (is_absent || (starts_[*member] == Start::out_of_reach && is_back))) {
+    starts_.own(*member) = Start::doubtful;
+  }
   cursor.knows_history = starts_[*member] >= Start::doubtful;
   return cursor;
 }
@@ -133,6 +137,15 @@ void EventCursors::on_verified(const EventKey& key, WallTime sent_at, bool is_ru
   // A sync brings old events first, and the history goes on after them.
   const bool ends_history = joined_at_ && sent_at + EventStore::kSkew > *joined_at_;
   note_history(key.origin, position_before(key.at), ends_history);
+}
+
+void EventCursors::on_future(const EventKey& key) {
+  if (const Member* const origin = s_.table.find(key.origin)) on_claim(*origin);
+  Cursor& cursor = open(key.origin);
+  if (key.at <= cursor.settled || (cursor.knows_history && cursor.history < key.at)) return;
+  cursor.history = position_before(key.at);
+  cursor.knows_history = true;
+  deliveries_.touch(key.origin);
 }
 
 // The listed process runs now, so events of a later generation were a thief's. They must not block the owner's.

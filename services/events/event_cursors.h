@@ -61,6 +61,8 @@ class EventCursors {
   void on_stated(const Member& origin, std::uint32_t next);
   // An event is verified. `is_running`: it is fresh, and of the origin's listed process.
   void on_verified(const EventKey& key, WallTime sent_at, bool is_running);
+  // The origin has sent or signed an event from the future. It is no history, so that its loss is reported.
+  void on_future(const EventKey& key);
   // The store has dropped an event before its turn.
   void note_dropped(const NodeId& origin, EventPosition last) { add_mark(origin, open(origin), {last, s_.now}); }
   void on_restart(const Member& origin);  // requires: it still has the claim of its former process

@@ -35,7 +35,7 @@ namespace quorumor {
 class EventSequencer {
  public:
   static constexpr Duration kStalled = 30s;
-  static constexpr Duration kBacklogWait = 60s;
+  static constexpr Duration kBacklogWait = kStalled;
   static constexpr Duration kRecheckEvery = 250ms;  // while an event or a cursor waits
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsTable, UsesEffects>;

@@ -358,7 +358,7 @@ IntakeResult Events::judge(const EventHeader& event, const Signer& signer, const
   if (!in_time(event)) {
     ++counters_["events_out_of_time"];
     if (event.at > s_.wall_now()) cursors.on_deferred(key_in_store(event), EventCursors::Deferral::from_future);
-    if (origin != nullptr) warn_of_clock(event, *origin, rumor);
+    if (origin != nullptr) meet_future(event, *origin, rumor, is_by_origin);
     return IntakeResult::known;
   }
   if (event_payload_digest(rumor.payload) != event.payload_digest) return IntakeResult::refused;
@@ -399,13 +399,14 @@ bool Events::is_excess(const HeldCredential& signer, const Member* origin) const
 }
 
 // An event from the future: one of two clocks is wrong, and nobody would learn why its events are dropped.
-void Events::warn_of_clock(const EventHeader& event, const Member& origin, const Rumor& rumor) {
-  if (event.at <= s_.wall_now() + kSkew || !is_current(event, &origin) || s_.now < warn_at_) return;
+void Events::meet_future(const EventHeader& event, const Member& origin, const Rumor& rumor, bool is_by_origin) {
+  if (event.at <= s_.wall_now() + kSkew) return;
+  if (is_by_origin) cursors.on_future(key_in_store(event));
+  if (!is_current(event, &origin) || s_.now < warn_at_) return;
   warn_at_ = s_.now + kWarnAgain;
   if (check_signer(s_, *origin.credential, event.serial, SignDomain::event, rumor) != IntakeResult::accepted) return;
   s_.services.get<ClockWatch>().on_skewed(origin, event.at);
-  // The origin's next frame must not make this event history, because its loss would then go unreported.
-  cursors.on_verified(key_in_store(event), event.at, /*is_running=*/false);
+  cursors.on_future(key_in_store(event));
 }
 
 // The same event again, or a second one at its position.

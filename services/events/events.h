@@ -163,7 +163,7 @@ class Events final : public Service {
   bool is_fresh(const EventHeader& event) const noexcept { return event.at + kSkew >= s_.wall_now(); }
   bool is_delivered(const EventHeader& event) const noexcept;
   bool is_within_limits(const EventHeader& event, const Member* origin, bool is_by_origin);
-  void warn_of_clock(const EventHeader& event, const Member& origin, const Rumor& rumor);
+  void meet_future(const EventHeader& event, const Member& origin, const Rumor& rumor, bool is_by_origin);
   void apply(const EventHeader& event, const Signer& signer, Member* origin, const RumorOffer& offer);
   void pass_on(const EventHeader& event, const Member& origin, const Rumor& rumor, const NodeId* from);
   void deliver(const EventHeader& event, Member* origin);

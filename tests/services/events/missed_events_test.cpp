@@ -388,6 +388,41 @@ TEST_CASE("missed: a newcomer names a sender whose first event after the join co
   CHECK(lab.told == MissedLab::Lines{"missed n1"});
 }
 
+TEST_CASE("missed: a newcomer names a sender that holds a live event from a clock that was ahead") {
+  MissedLab lab;
+  lab.leave(MissedLab::kReader);
+  lab.world.wipe_disk(MissedLab::kReader);
+  lab.world.set_wall_offset_now(MissedLab::kSender, 10min);
+  lab.send("v1", 1h);
+  lab.world.set_wall_offset_now(MissedLab::kSender, 0min);
+  lab.world.restart(MissedLab::kSender);
+  lab.world.run_for(10s);
+  lab.start(MissedLab::kReader);
+  lab.send("v2", 1h);
+  lab.world.run_for(70s);
+  CHECK(lab.told == MissedLab::Lines{"missed n1", "v2"});
+}
+
+TEST_CASE("missed: a newcomer that was cut off does not take for history what its next sync shows") {
+  MissedLab lab;
+  lab.leave(MissedLab::kReader);
+  lab.world.wipe_disk(MissedLab::kReader);
+  lab.world.set_loss(MissedLab::kSender, MissedLab::kReader, 1'000'000);
+  lab.world.start(MissedLab::kReader);
+  REQUIRE(lab.world.run_until([&] { return sim::state_of(lab.world, MissedLab::kReader).joined; }, 5s));
+  lab.is_reader_cut_off = true;
+  lab.send("v1");
+  sim::with_core(lab.world, MissedLab::kSender, [](auto& core) { core.self.advance(); });
+  lab.world.run_for(4s);
+  // A sync brings the claim, and ends the absence only when it is complete.
+  const ByteVector claim = to_vector(sim::state_of(lab.world, MissedLab::kSender).self->core->record);
+  sim::with_core(lab.world, MissedLab::kReader, [&](auto& core) { core.intake.take({RumorKind::core, claim, {}}); });
+  lab.world.set_loss(MissedLab::kSender, MissedLab::kReader, 0);
+  lab.is_reader_cut_off = false;
+  lab.world.run_for(70s);
+  CHECK(lab.told == MissedLab::Lines{"perhaps n1"});
+}
+
 TEST_CASE("missed: events from before the join are not reported, also after a restart") {
   MissedLab lab;
   lab.leave(MissedLab::kReader);
@@ -447,4 +482,18 @@ TEST_CASE("missed: a later event waits for a slow download, and overtakes only o
   }
   REQUIRE(lab.world.run_until([&] { return lab.told.size() == 2; }, 10min));
   CHECK(lab.told == expected);
+}
+
+TEST_CASE("missed: the slow download of one sender's backlog delays the other senders by 30 s at most") {
+  MissedLab lab;
+  lab.leave(MissedLab::kReader);
+  REQUIRE_FALSE(lab.world.broadcast(MissedLab::kSender, "e", "v1" + std::string(1'000'000, 'x'), 1h));
+  lab.world.run_for(10s);
+  lab.send("v2", 1h, 3);
+  lab.world.set_uplink(40'000);
+  lab.start(MissedLab::kReader);
+  lab.world.run_for(20s);
+  REQUIRE(lab.told.empty());
+  lab.world.run_for(15s);
+  CHECK(lab.told == MissedLab::Lines{"v2"});
 }
