@@ -66,6 +66,7 @@ void check_body(Bytes content) {
   const BodyFields fields = decode_body_fields(body.fields).value();
   QUORUMOR_ASSERT(fields.release.empty() || is_valid_release(fields.release));
   QUORUMOR_ASSERT(decode_body_fields(encode_body_fields(fields.features, fields.release))->features == fields.features);
+  QUORUMOR_ASSERT(equal(FormerEvents(fields.former_events).encode(), fields.former_events));
   const Tags tags = decode_tags(body.metadata);
   if (tag_lists.note(!tags.empty())) QUORUMOR_ASSERT(equal(encode_tags(tags).value(), body.metadata));
 }

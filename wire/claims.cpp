@@ -13,7 +13,7 @@ constexpr std::uint8_t kLeavingFlag = 1;
 constexpr std::uint8_t kFeaturesField = 1;
 constexpr std::uint8_t kReleaseField = 2;
 constexpr std::uint8_t kReachField = 3;
-constexpr std::uint8_t kRetiredField = 4, kRootField = 5, kNumberingField = 6;
+constexpr std::uint8_t kRetiredField = 4, kRootField = 5, kFormerEventsField = 7;
 constexpr unsigned kHiddenFlag = 1, kNarrowFlag = 2, kNoUdpFlag = 4;
 
 ByteVector encode_reach(const Reach& reach) {
@@ -113,10 +113,9 @@ std::optional<BodyFields> decode_body_fields(Bytes fields) noexcept {
       out.root = value;
       return value.size() == kStatedRootBytes ? FieldReading::known : FieldReading::bad_value;
     }
-    if (tag == kNumberingField) {
-      Reader in(value);
-      out.numbered_since.value = in.u64();
-      return in.finish() ? FieldReading::known : FieldReading::bad_value;
+    if (tag == kFormerEventsField) {
+      out.former_events = value;
+      return FormerEvents::is_valid(value) ? FieldReading::known : FieldReading::bad_value;
     }
     if (tag != kReleaseField) return FieldReading::unknown;
     out.release = as_text(value);
@@ -151,10 +150,8 @@ void append_root_field(ByteVector& fields, const Digest& fingerprint) {
   append_field(fields, kRootField, Bytes(fingerprint).first(kStatedRootBytes));
 }
 
-void append_numbering_field(ByteVector& fields, Generation numbered_since) {
-  ByteArray<8> value;
-  store_le(value.data(), numbered_since.value);
-  append_field(fields, kNumberingField, value);
+void append_former_events_field(ByteVector& fields, const FormerEvents& events) {
+  if (const ByteVector value = events.encode(); !value.empty()) append_field(fields, kFormerEventsField, value);
 }
 
 bool is_valid(const Body& body) noexcept {

@@ -20,6 +20,7 @@
 #include "crypto/primitives/exchange.h"
 #include "crypto/primitives/hash.h"
 #include "wire/features.h"
+#include "wire/former_events.h"
 
 #include <optional>
 #include <vector>
@@ -91,18 +92,18 @@ struct Reach {
 
 struct BodyFields {
   Features features = 0;
-  std::string_view release;   // empty: not stated
-  Bytes reach;                // for decode_reach
-  std::size_t skipped = 0;    // fields that this release does not know
-  bool is_retired = false;    // the member gives up its vote (services/views/views.h)
-  Bytes root;                 // kStatedRootBytes of the fingerprint of the root that it obeys; empty: it has none
-  Generation numbered_since;  // of the process with which its event numbers began; 0: not stated
+  std::string_view release;  // empty: not stated
+  Bytes reach;               // for decode_reach
+  std::size_t skipped = 0;   // fields that this release does not know
+  bool is_retired = false;   // the member gives up its vote (services/views/views.h)
+  Bytes root;                // kStatedRootBytes of the fingerprint of the root that it obeys; empty: it has none
+  Bytes former_events;       // for FormerEvents (former_events.h)
 };
 inline constexpr std::size_t kStatedRootBytes = 8;
 // Requires: `fields` has no field above 4.
 void append_root_field(ByteVector& fields, const Digest& fingerprint);
 // Requires: `fields` has no field above 5.
-void append_numbering_field(ByteVector& fields, Generation numbered_since);
+void append_former_events_field(ByteVector& fields, const FormerEvents& events);
 // Empty if the fields are not valid. `release` points into them.
 std::optional<BodyFields> decode_body_fields(Bytes fields) noexcept;
 // Leaves out a release that is not valid.

@@ -97,7 +97,11 @@ json::object decoded_fields(const Body& b) {
   out["features"] = feature_list(fields.features);
   out["release"] = std::string(fields.release);
   if (!fields.root.empty()) out["root"] = to_hex(fields.root) + "...";
-  if (fields.numbered_since != Generation{}) out["numbered_since"] = number(fields.numbered_since);
+  if (!fields.former_events.empty()) {
+    out["former_events"] = json_list(FormerEvents(fields.former_events).lasts(), [](const FormerEvents::Last& last) {
+      return json::object{{"generation", number(last.generation)}, {"last", number(last.sequence)}};
+    });
+  }
   out["unknown_fields"] = fields.skipped;
   return out;
 }

@@ -9,8 +9,8 @@
 
 namespace quorumor {
 
-void SelfClaim::begin(Generation numbered_since) {
-  numbered_since_ = numbered_since;
+void SelfClaim::begin(const FormerEvents& former_events) {
+  former_events_ = former_events;
   rebuild(Incarnation{1}, false);
   s_.table.set_state(*s_.self, MemberState::alive, s_.now);
   s_.policy->on_state(s_.id(), MemberState::alive);
@@ -35,7 +35,7 @@ void SelfClaim::rebuild(Incarnation incarnation, bool leaving) {
   body.metadata = s_.metadata;
   body.fields = encode_body_fields(s_.software.features(), s_.software.release, s_.reach, is_retired_);
   if (const auto root = s_.authorities.trusted_root()) append_root_field(body.fields, *root);
-  append_numbering_field(body.fields, numbered_since_);
+  append_former_events_field(body.fields, former_events_);
   if (s_.software.sends_reserved) append_field(body.fields, kReservedField, {});
   const ByteVector body_record = encode_body(body);
 
@@ -186,8 +186,6 @@ void SelfClaim::meet_own(const Core& other) {
   const auto counter = [](Generation generation) { return generation.value >> kGenerationRandomBits; };
   is_outbidding_ = counter(other.at.generation) == counter(s_.generation) + 1;
   move_past(other.at.generation);
-  // After a lost disk, the clock may have given a generation below that of the former numbers.
-  if (wanted_ && numbered_since_ == s_.generation && s_.next_event == Sequence{1}) numbered_since_ = *wanted_;
 }
 
 void SelfClaim::outlive(Generation through) { move_past(through); }
@@ -209,6 +207,7 @@ void SelfClaim::write_wanted() {
 
 void SelfClaim::on_written(bool on_disk) {
   if (!wanted_ || !on_disk) return;
+  former_events_.continue_after({s_.generation, Sequence{s_.next_event.value - 1}});
   s_.generation = *wanted_;
   wanted_.reset();
   if (std::exchange(is_outbidding_, false)) ++clones_outbid_;

@@ -19,7 +19,7 @@ class SelfClaim {
   explicit SelfClaim(const Needs& needs) : s_(needs) {}
 
   // The first claim of this boot. Ensures: self has a core and a body, and is Alive.
-  void begin(Generation numbered_since);
+  void begin(const FormerEvents& former_events);
   // Issues a new claim if this node has a root, and its body states none.
   void on_root();
   // Issues the same claim under the next incarnation, and queues it for gossip. At the end of the range the generation
@@ -91,7 +91,7 @@ class SelfClaim {
   std::optional<Instant> refute_at_;              // when a delayed refutation is due
   std::optional<Generation> wanted_;              // being written, or the write failed
   Instant write_again_at_;                        // if the write failed
-  Generation numbered_since_;                     // see BodyFields
+  FormerEvents former_events_;
   int met_higher_ = 0;
   bool is_outbidding_ = false;  // `wanted_` answers a clone
   bool is_retired_ = false;

@@ -227,7 +227,7 @@ NodeCore::NodeCore(CoreOptions options, const ValidatedConfig& config, Instant n
     i.state.floors.keep_core(record.core);
   }
   i.events.restore(snapshot);
-  i.self.begin(i.events.numbered_since(snapshot));
+  i.self.begin(i.events.former_events());
   i.transitions.standing().restore(snapshot.live_peak, snapshot.absences);
   i.transitions.names().on_period();
   i.epochs.begin();

@@ -40,12 +40,17 @@ void AbsenceCheck::on_heard(const Member& member) {
   if (const auto doubt = doubts_.extract(member.id())) check_numbers(member, doubt.mapped());
 }
 
+// A member that has forgotten an event that this node knows of may have sent further ones.
 void AbsenceCheck::check_numbers(const Member& member, const Doubt& doubt) {
   if (!doubt.last || !member.core) return;
   const auto& claim = member.core->core;
-  const bool is_lower = claim.at.generation > doubt.last->generation && claim.next_event <= doubt.last->sequence;
-  const bool is_renumbered = member.body && member.body->fields().numbered_since > doubt.last->generation;
-  if (is_lower || (is_renumbered && doubt.last->sequence != Sequence{})) missed_.report(member.id(), Loss::unknown);
+  const auto [generation, sequence] = *doubt.last;
+  if (claim.at.generation <= generation || sequence == Sequence{}) return;
+  const auto kept =
+      member.body ? FormerEvents(member.body->fields().former_events).last_through(generation) : std::nullopt;
+  const bool has_forgotten =
+      kept && kept->sequence != sequence && (kept->sequence < sequence || kept->generation < generation);
+  if (has_forgotten || claim.next_event <= sequence) missed_.report(member.id(), Loss::unknown);
 }
 
 // After a long absence, this node forgets a gone member before it can ask, and the others have forgotten it too.

@@ -37,14 +37,19 @@ EventPosition take_history(std::vector<EventRange>& ranges) {
 
 }  // namespace
 
-// True if `last` adds no event to `settled`: its generation continues the numbers, or starts them again. An origin that
-// is not listed cannot state its numbering, so its numbers are taken at face value.
-bool EventCursors::Cursor::continues_with(EventPosition last, bool is_start, bool is_listed) const noexcept {
+// True if `last` adds no event to `settled`: its generation continues the numbers, or starts them again. The numbers
+// are taken at face value unless the origin's body states where that generation began.
+bool EventCursors::Cursor::continues_with(EventPosition last, bool is_start, const Member* origin) const noexcept {
   if (last <= settled) return true;
   if (last.generation == settled.generation) return false;
   if (last.sequence == Sequence{}) return true;
-  const bool is_renumbered = settled.generation < numbered_since && numbered_since <= last.generation;
-  if (is_listed && (is_renumbered || numbering_stated_by < last.generation)) return false;
+  if (origin != nullptr && origin->core && origin->body) {
+    const FormerEvents former(origin->body->fields().former_events);
+    const auto start = former.last_through(Generation{last.generation.value - 1});
+    if (start && (last.generation == origin->core->core.at.generation || former.has(last.generation))) {
+      return last.sequence <= start->sequence && EventPosition{start->generation, start->sequence} <= settled;
+    }
+  }
   return last.sequence == settled.sequence || (last.sequence < settled.sequence && is_start);
 }
 
@@ -55,16 +60,11 @@ EventCursors::Cursor& EventCursors::open(const NodeId& origin) {
   if (is_new) deliveries_.add(origin, Deliveries::kBeforeAll);  // the range that `save` extends
   Cursor& cursor = entry->second;
   Member* const member = s_.table.find(origin);
-  if (member != nullptr && member->core && member->body &&
-      cursor.numbering_stated_by != member->core->core.at.generation) {
-    cursor.numbered_since = member->body->fields().numbered_since;
-    cursor.numbering_stated_by = member->core->core.at.generation;
-  }
   if (member == nullptr || cursor.knows_history) return cursor;
   // A refutation does not clear the flag `failed`.
   const bool is_back = member->state == MemberState::alive || (member->is_live() && !member->is_failed());
   // A sync brings claims before it ends this node's absence.
-  const bool is_absent = s_.joined && syncs_.has_lost_touch();
+  const bool is_absent = joined_at_ && syncs_.has_lost_touch();
   if (starts_[*member] < Start::doubtful && (is_absent || (starts_[*member] == Start::out_of_reach && is_back))) {
     starts_.own(*member) = Start::doubtful;
   }
@@ -238,7 +238,7 @@ void EventCursors::skip_recorded(const NodeId& origin, Cursor& cursor) {
     // A mark may show that the former process has sent more.
     const auto is_before = [&](const Mark& mark) { return cursor.settled < mark.last && mark.last < range->first; };
     if (is_ahead || std::ranges::any_of(cursor.marks, is_before)) return;
-    if (!cursor.continues_with(position_before(range->first), /*is_start=*/false, member != nullptr)) return;
+    if (!cursor.continues_with(position_before(range->first), /*is_start=*/false, member)) return;
     cursor.settled = range->last;
   }
 }
@@ -249,7 +249,7 @@ bool EventCursors::cross(const NodeId& origin, Cursor& cursor, const Mark& mark,
   const bool is_new_process = mark.last.generation > cursor.settled.generation;
   if (is_new_process && member != nullptr && s_.now < restarting_until_[*member]) return false;
 
-  if (!cursor.continues_with(mark.last, mark.is_start, member != nullptr)) {
+  if (!cursor.continues_with(mark.last, mark.is_start, member)) {
     const bool is_history = mark.last <= cursor.history;
     cursor.sought = mark.last;
     if (!is_given_up(origin, cursor, mark, next)) {

@@ -9,7 +9,7 @@
 // Rules:
 // * An origin continues its sequence numbers after a restart, so a gap also shows across processes. If it starts lower,
 //   as after a lost disk, the last events of the former process are unknown. They get kRestartWait to arrive.
-//   Equal numbers alone do not show a continuation, so the origin's body states since when it has been counting.
+//   Equal numbers alone do not show a continuation, so its body states where it began (wire/former_events.h).
 // * Recovery gives up when a sync that began after the gap was known has not filled it. That sync must be with the
 //   origin. If the origin is gone, it takes three other members. Without such syncs, recovery gives up after kPatience
 //   in which this node was in touch with the cluster. A node that loses touch for good reports the gap, but keeps it
@@ -61,7 +61,7 @@ class EventCursors {
   void on_stated(const Member& origin, std::uint32_t next);
   // An event is verified. `is_running`: it is fresh, and of the origin's listed process.
   void on_verified(const EventKey& key, WallTime sent_at, bool is_running);
-  // The origin has sent or signed an event from the future. It is no history, so that its loss is reported.
+  // The origin has sent or signed an event from the future. It does not count as history, so its loss is reported.
   void on_future(const EventKey& key);
   // The store has dropped an event before its turn.
   void note_dropped(const NodeId& origin, EventPosition last) { add_mark(origin, open(origin), {last, s_.now}); }
@@ -117,10 +117,8 @@ class EventCursors {
     std::optional<Instant> synced_at{};                         // when the last sync with the origin began
     Instant sync_at{};
     Gcra syncs{};
-    // From the origin's last body, which is missing for a moment after each change.
-    Generation numbered_since{}, numbering_stated_by{};
 
-    bool continues_with(EventPosition last, bool is_start, bool is_listed) const noexcept;
+    bool continues_with(EventPosition last, bool is_start, const Member* origin) const noexcept;
     // True if the end of the history was not delivered, and nothing later is settled.
     bool is_in_history() const noexcept { return ordered < history && settled <= history; }
   };

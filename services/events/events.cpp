@@ -398,7 +398,8 @@ bool Events::is_excess(const HeldCredential& signer, const Member* origin) const
   return rates.is_trusted(signer) && (origin == nullptr || !s_.quotas.allows(s_.now, *origin, budget_));
 }
 
-// An event from the future: one of two clocks is wrong, and nobody would learn why its events are dropped.
+// An event from the future shows that one of two clocks is wrong. This node warns of that, and expects the event. If
+// the origin itself has brought it, its signature needs no check.
 void Events::meet_future(const EventHeader& event, const Member& origin, const Rumor& rumor, bool is_by_origin) {
   if (event.at <= s_.wall_now() + kSkew) return;
   if (is_by_origin) cursors.on_future(key_in_store(event));
@@ -563,13 +564,13 @@ Rumor Events::find(const NodeId& origin, Sequence sequence) const {
 
 namespace {
 
-std::optional<Generation> stored_numbering(const Snapshot& snapshot, const NodeId& id) {
+FormerEvents stored_former_events(const Snapshot& snapshot, const NodeId& id) {
   const auto is_own = [&id](const SnapshotRecord& record) { return peek_body_id(record.body) == id; };
   const auto own = std::ranges::find_if(snapshot.members, is_own);
-  if (own == snapshot.members.end()) return std::nullopt;
+  if (own == snapshot.members.end()) return {};
   const auto body = decode_body(own->body);
-  if (!body) return std::nullopt;
-  return decode_body_fields(body.value().fields).value_or(BodyFields{}).numbered_since;
+  if (!body) return {};
+  return FormerEvents(decode_body_fields(body.value().fields).value_or(BodyFields{}).former_events);
 }
 
 std::optional<Core> stored_claim(const Snapshot& snapshot, const NodeId& id) {
@@ -584,6 +585,7 @@ std::optional<Core> stored_claim(const Snapshot& snapshot, const NodeId& id) {
 }  // namespace
 
 void Events::restore(const Snapshot& snapshot) {
+  former_events_ = stored_former_events(snapshot, s_.id());
   if (snapshot.events) {
     for (const auto& entry : snapshot.events->delivered) {
       deliveries.restore(entry);
@@ -601,6 +603,7 @@ void Events::restore(const Snapshot& snapshot) {
   if (const auto claim = stored_claim(snapshot, s_.id()); claim && claim->next_event < s_.next_event) {
     continue_after(position_before({claim->at.generation, claim->next_event}));
   }
+  if (s_.next_event == Sequence{1}) former_events_ = {};
   // Own events that the former process's application has not taken go before those of this process.
   const EventStore::Origin* const sent = store.origin(s_.id());
   if (sent != nullptr && inbox.awaits_take()) {
@@ -617,13 +620,6 @@ void Events::restore(const Snapshot& snapshot) {
   absence_.on_restored();
 }
 
-// The stored value is kept, so that a restart does not change the body. Without it, the last own event is the earliest
-// that this node can vouch for.
-Generation Events::numbered_since(const Snapshot& snapshot) const {
-  const bool continues = s_.next_event > Sequence{1};
-  return stored_numbering(snapshot, s_.id()).value_or(continues ? own_restored_.generation : s_.generation);
-}
-
 // Sequence numbers go on across a restart, so that other members notice if they lack the former process's last events.
 void Events::continue_after(EventPosition last) {
   if (last <= own_restored_ || last.generation == Generation{} || last.generation >= s_.generation) return;
@@ -631,6 +627,7 @@ void Events::continue_after(EventPosition last) {
   // Only a thief of the key signs such a number. Continuing from it could leave none, even under a new key.
   const bool is_huge = last.sequence.value > std::numeric_limits<std::uint64_t>::max() / 2;
   s_.next_event = Sequence{is_huge ? 1 : last.sequence.value + 1};
+  former_events_.continue_after({last.generation, Sequence{s_.next_event.value - 1}});
   cursors.pass(s_.id(), last, /*is_ordered=*/false);
 }
 

@@ -121,8 +121,8 @@ class Events final : public Service {
 
   // Call once at the start, after the snapshot's members are restored.
   void restore(const Snapshot& snapshot);
-  // For BodyFields::numbered_since. Requires: `restore` has read this snapshot.
-  Generation numbered_since(const Snapshot& snapshot) const;
+  // What the former processes have sent. Requires: `restore` has run.
+  const FormerEvents& former_events() const noexcept { return former_events_; }
   // Holds an event of an earlier process again. Returns nullptr if it has ended or is invalid.
   const EventStore::Held* restore_own(const EventSnapshot::Own& own);
   // Everything that a restart needs, or only what has changed since note_written.
@@ -186,6 +186,7 @@ class Events final : public Service {
   Sequence core_names_;                // the next event, as the own core states it
   std::uint64_t sent_since_core_ = 0;  // records
   EventPosition own_restored_;         // the last event of the former processes
+  FormerEvents former_events_;
   Instant warn_at_;
   WallTime highest_reading_;  // of the wall clock; counts until `reading_expires_at_`
   Instant reading_expires_at_;

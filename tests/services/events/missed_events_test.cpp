@@ -92,6 +92,61 @@ TEST_CASE("missed: a returning member names the sender of events that have ended
   CHECK(lab.told == expected);
 }
 
+TEST_CASE("missed: a sender that was restored from a backup is named if it has sent as many events again") {
+  MissedLab lab;
+  MissedLab::Lines expected;
+  SUBCASE("the backup knows of no event") {}
+  bool restarts_again = false;
+  SUBCASE("the backup knows of an event") {
+    SUBCASE("the sender still runs") {}
+    SUBCASE("it has sent a further event, and restarted") { restarts_again = true; }
+    lab.send("v0");
+    expected.emplace_back("v0");
+  }
+  const sim::Disk backup = lab.world.disk(MissedLab::kSender);
+  lab.send("v1");
+  lab.leave(MissedLab::kReader);
+  lab.world.crash(MissedLab::kSender);
+  lab.world.restore_disk(MissedLab::kSender, backup, std::nullopt);
+  lab.start(MissedLab::kSender);
+  lab.send("v2");
+  // A later claim does not show where the process began.
+  sim::with_core(lab.world, MissedLab::kSender, [](auto& core) { core.self.advance(); });
+  lab.world.run_for(10s);
+  expected.insert(expected.end(), {"v1", "perhaps n1"});
+  if (restarts_again) {
+    lab.send("v3", 1h);
+    lab.leave(MissedLab::kSender);
+    lab.start(MissedLab::kSender);
+    expected.emplace_back("v3");
+  }
+  lab.start(MissedLab::kReader);
+  lab.world.run_for(70s);
+  // The gap and the absence each give a notice.
+  const auto notice = std::ranges::find(lab.told, "perhaps n1");
+  if (notice != lab.told.end()) lab.told.erase(std::remove(notice + 1, lab.told.end(), "perhaps n1"), lab.told.end());
+  CHECK(lab.told == expected);
+}
+
+TEST_CASE("missed: a returning member does not name a sender that has sent live events from many processes") {
+  MissedLab lab;
+  lab.send("v0");
+  lab.leave(MissedLab::kReader);
+  MissedLab::Lines expected{"v0"};
+  for (int i = 1; i <= 6; ++i) {
+    if (i % 3 == 0) {
+      sim::with_core(lab.world, MissedLab::kSender, [](auto& core) { core.self.outlive(core.state.generation); });
+    } else {
+      lab.world.restart(MissedLab::kSender);
+    }
+    lab.world.run_for(4s);
+    lab.send(expected.emplace_back("v" + std::to_string(i)), 1h);
+  }
+  lab.start(MissedLab::kReader);
+  lab.world.run_for(70s);
+  CHECK(lab.told == expected);
+}
+
 TEST_CASE("missed: a sender that has lost its disk is named if it has sent as many events again") {
   MissedLab lab;
   lab.send("v1");
