@@ -89,6 +89,7 @@ bool Probes::begin(Member& target, ProbeKind kind) {
   const bool is_known = s_.contacts[target].last_heard != Instant{} && !s_.contacts[target].unanswered_since;
   options.introduce = may_introduce(target) && !(kind == ProbeKind::cycle && is_known && !zones.is_near(target));
   if (!sender_.send(target, sender_.blank(MessageKind::ping, sequence), options)) return false;
+  if (kind == ProbeKind::last) try_other_keys(target, *address, sequence);
   Contact& contact = s_.contacts.own(target);
   contact.answered_last_ping = false;
   if (!contact.unanswered_since) contact.unanswered_since = s_.now;
@@ -124,6 +125,17 @@ bool Probes::begin(Member& target, ProbeKind kind) {
   wait_for_relays(probes_.back());
   try_elsewhere(probes_.back());
   return true;
+}
+
+// The key of the first ping is a guess, and one shared key must be enough to prevent a death. A process that was never
+// heard may not know this node, and could not open an earlier introduction under another key.
+void Probes::try_other_keys(Member& target, const Endpoint& address, Sequence sequence) {
+  Sender::Options options = Sender::bare(address);
+  options.introduce = s_.contacts[target].last_frame == EntryName{};
+  for (const EntryName& key : sender_.other_keys_for(target)) {
+    options.under = key;
+    sender_.send(target, sender_.blank(MessageKind::ping, sequence), options);
+  }
 }
 
 bool Probes::has_room(ProbeKind kind) const noexcept {

@@ -18,6 +18,7 @@
 // A member may have several addresses and relays. A probe pings each other path once: with the second ping if the last
 // answer did not come directly, else when the relays have had their time; a last probe at its start. An answer proves
 // that address, and this node uses it from then on. Earlier pings would let one lost datagram change the pair's path.
+// A last probe also repeats its first ping at once under each other live key that the member may hold.
 //
 // A relay brings an answer back or sends a nack: early if it does not try, and then another is asked at once; at 80 %
 // of the probe timeout if no answer came (relayer.h). Either shows that the relay, and the path to it, works.
@@ -109,7 +110,7 @@ class Probes {
     s_.services.tell(&Service::on_round_trip, with, took);
   }
 
-  // After every unanswered ping to a proven endpoint; else once in ten seconds. try_elsewhere has an exception.
+  // After every unanswered ping to a proven endpoint; else once in ten seconds. Last probes have exceptions.
   bool may_introduce(const Member& to) const noexcept;
 
  private:
@@ -152,6 +153,7 @@ class Probes {
   void second_try(Flight& probe);
   void try_all_paths(Member& target, Flight& probe);
   void third_try(Flight& probe);
+  void try_other_keys(Member& target, const Endpoint& address, Sequence sequence);
   void try_elsewhere(Flight& probe);
   void try_reserve_relays(Flight& probe);
   void ask_relays(Member& target, Flight& probe, unsigned more);

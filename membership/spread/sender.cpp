@@ -111,6 +111,16 @@ const Keyring::Entry* Sender::entry_for(const Member& to) const noexcept {
   return lowest != entries.end() ? &*lowest : nullptr;
 }
 
+boost::container::static_vector<EntryName, kLiveEpochsMax> Sender::other_keys_for(const Member& to) const {
+  boost::container::static_vector<EntryName, kLiveEpochsMax> keys;
+  const Keyring::Entry* const chosen = entry_for(to);
+  for (const Keyring::Entry& entry : s_.ring.entries()) {
+    const bool may_be_held = entry.has_key() && s_.contacts[to].last_frame.epoch <= entry.epoch();
+    if (may_be_held && &entry != chosen && keys.size() < keys.capacity()) keys.push_back(entry.name());
+  }
+  return keys;
+}
+
 void Sender::spread(const RumorKey& key, const Rumor& rumor) { s_.queue.push(key, rumor); }
 
 void Sender::fill_header(Member& to, Message& message) {

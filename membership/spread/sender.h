@@ -15,6 +15,8 @@
 #include "membership/spread/rumor_key.h"
 #include "wire/path_message.h"
 
+#include <boost/container/static_vector.hpp>
+
 #include <array>
 
 namespace quorumor {
@@ -111,6 +113,9 @@ class Sender {
   Bytes seal_bare(Member& to, Message& message, MutableBytes out, bool with_own_core = false);
   // The shortest accusation held of a member that is not Alive at this node; empty if none has at most `most` bytes.
   Bytes accusation_of(const Member& to, std::size_t most) const noexcept;
+  // The live keys that the member may hold, except the one that `send` would choose now. Epochs before that of its last
+  // frame are left out, because members drop their oldest keys first.
+  boost::container::static_vector<EntryName, kLiveEpochsMax> other_keys_for(const Member& to) const;
   // A message with nothing but its kind and sequence, reused: no allocation, no large construction.
   Message& blank(MessageKind kind, Sequence sequence = {});
 

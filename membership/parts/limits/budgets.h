@@ -112,7 +112,7 @@ inline constexpr Budget kOfMembership[] = {
 };
 
 static_assert(std::size(kOfMembership) == static_cast<std::size_t>(Channel::accusations) + 1);
-static_assert(pings({1s, 1000}).burst() > 3 * 18, "a last probe pings 18 times at most (membership/detect/probes.h)");
+static_assert(pings({1s, 1000}).burst() > 3 * 21, "a last probe pings 21 times at most (membership/detect/probes.h)");
 static_assert(relays({}).burst() + pings({}).burst() + wants({}).burst() < kFrames.burst(),
               "requests alone must not use up a peer's frames");
 

@@ -309,6 +309,39 @@ TEST_CASE("a second ping tries the newest key if its sender has missed a key") {
   CHECK(can_read_ping(lab, 1, 0, second));
 }
 
+TEST_CASE("a last probe is answered if the only shared key is in the middle of the ring") {
+  RotationLab lab(3, 3);
+  cut_all(lab);
+  REQUIRE_FALSE(lab.rotate(0));
+  give(lab, 1, *lab.world.peek(0).ring().newest_with_key());
+  retire_and_wipe(lab, 1, 1);
+  lab.world.run_for(1100ms);
+  REQUIRE_FALSE(lab.rotate(0));
+  REQUIRE(lab.world.peek(0).ring().entries().size() == 3);
+  REQUIRE(lab.world.peek(1).ring().entries().size() == 1);
+  bool is_stranger = false;
+  SUBCASE("by a member that last spoke under an older key") {}
+  SUBCASE("by a process that was never heard, and may need an introduction") {
+    impl_of(lab, 0).state.contacts.on_restart(member_of(lab, 0, 1));
+    is_stranger = true;
+  }
+  const auto introductions = [&] { return lab.world.peek(1).stats().counters.introductions_in; };
+  const std::uint64_t introduced = introductions(), acks = acks_in(lab, 0);
+
+  silence_until_spoken_to(lab, 1);
+  lab.world.set_reachable([](std::size_t a, std::size_t b) { return a != 2 && b != 2; });
+  lab.world.act(0, [&](NodeCore& core) {
+    auto& impl = CoreAccess::impl(core);
+    impl.begin(lab.world.now());
+    REQUIRE(impl.probes.begin(member_of(lab, 0, 1), ProbeKind::last));
+    return impl.end();
+  });
+  lab.world.run_for(10ms);
+  CHECK(acks_in(lab, 0) > acks);
+  CHECK_FALSE(impl_of(lab, 0).probes.is_running(lab.world.id(1), ProbeKind::last));
+  if (is_stranger) CHECK(introductions() > introduced);
+}
+
 TEST_CASE("acks of members that have gone since speak for no retirement") {
   RotationLab lab(6, 7);
   REQUIRE_FALSE(lab.rotate(0));
