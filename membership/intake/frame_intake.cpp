@@ -16,7 +16,9 @@ Result<FrameIntake::Opened, DropReason> FrameIntake::open(const Result<FrameHead
   if (sender == nullptr || !sender->core || sender == s_.self) return DropReason::unknown_sender;
   const Core core = sender->core->whole();
   const Links::Peer peer{s_.contacts[*sender].link, sender->id(), core.session_key, core.key_number};
-  BOOST_OUTCOME_TRY(const auto opened, s_.links.open(envelope, peer, frame, buffer));
+  const auto result = s_.links.open(envelope, peer, frame, buffer);
+  if (!result && result.error() == DropReason::forged) intake_.on_unopened(*sender);
+  BOOST_OUTCOME_TRY(const auto opened, result);
   if (peer.link == Links::kNone) s_.contacts.own(*sender).link = opened.link;
   if (is_too_old(s_, *sender)) return ++s_.counters.frames_too_old, DropReason::unexpected;
   return Opened{sender, opened.under, opened.plain, opened.is_newest};

@@ -28,7 +28,8 @@ class FrameIntake {
     bool is_newest = false;  // of this member's frames so far (wire/links.h); if it was split, its last part decides
   };
   // Opens a short frame whose head was parsed. The checks are in order of cost, and nothing changes before the last one
-  // has passed: length, type, epoch tag; unmask the header; find the sender; replay window; AEAD.
+  // has passed: length, type, epoch tag; unmask the header; find the sender; replay window; AEAD. The one exception
+  // is Transitions::on_unopened.
   Result<Opened, DropReason> open(const Result<FrameHead, DropReason>& head, Bytes frame, MutableBytes buffer);
 
   // Processes everything in a message except its request: that the sender is there, what it holds, its rumors, and its

@@ -44,6 +44,7 @@ class Intake {
   // Handles a belief about this node that an authenticated frame or stream of `peer` states (way_back.h).
   WayBack::Answer on_belief(const Member& peer, const Belief& belief, bool acks = false);
   void on_heard(Member& member) { transitions_.on_heard(member); }
+  void on_unopened(const Member& sender) { transitions_.on_unopened(sender); }
   // Believes the withheld accusations of the member if they are due (discredit.h).
   void release_withheld(Member& member);
   bool has_restless_member() const noexcept { return late_.has_restless_member(); }

@@ -117,7 +117,7 @@ void Transitions::on_confirmed(Member& member) {
 }
 
 void Transitions::on_failed(Member& member, const char* reason) {
-  if (awaits(member)) return;
+  if (awaits(member) || may_lack_session_key(member)) return;
   const bool was_failed = member.is_failed();
   member.unanswering = true;
   // Unanswered probes leave their traces as suspicions. A member that fails early may return before any.
@@ -264,8 +264,9 @@ void Transitions::end_window(Member& member, const Tally& tally) {
   // It spoke since enough have accused it: they may be wrong, or its refutation is still on its way.
   const Instant heard = d.probe == LastProbe::answered ? s_.contacts[member].last_heard : last_sign_of_life(s_, member);
   const bool spoke = d.condemned_at && heard > std::max(*d.condemned_at, d.deferred_at.value_or(d.since));
-  if (s_.policy->probes_itself() && spoke && d.deferrals < Doubt::kDeferralsMost) {
-    ++d.deferrals;
+  const bool is_deferred = spoke && d.deferrals < Doubt::kDeferralsMost;
+  if (s_.policy->probes_itself() && (is_deferred || (tally.condemned && may_lack_session_key(member)))) {
+    d.deferrals = std::min(d.deferrals + 1, Doubt::kDeferralsMost);
     d.deferred_at = s_.now;
     d.until = s_.now + window_min();
     d.probe = LastProbe::none;
@@ -370,6 +371,18 @@ void Transitions::on_gap() {
     d->deferrals = 0;
     plan(*m, judge(*m));
   }
+}
+
+void Transitions::on_session_key_replaced() { new_key_until_ = s_.now + kTrucePeriods * s_.config.probe_interval; }
+
+void Transitions::on_unopened(const Member& sender) {
+  if (s_.now < new_key_until_) unopened_at_.own(sender) = s_.now;
+}
+
+// A silent member is probed once in a window, so a running one answers within two.
+bool Transitions::may_lack_session_key(const Member& member) const noexcept {
+  const Instant at = unopened_at_[member];
+  return at > s_.contacts[member].last_heard && s_.now < std::min(at + 2 * window_min(), new_key_until_);
 }
 
 void Transitions::apply(Member& member, const StateInputs& inputs, const std::string& reason) {

@@ -94,6 +94,11 @@ class Transitions {
   }
   // This process was paused: it could hear no refutation meanwhile, so every window starts again.
   void on_gap();
+  // This node has dropped all its session keys, and opens no frame of a member until that member has the new one. For
+  // kTrucePeriods, a member whose frames arrive and do not open is neither failed nor dead. Such frames are not
+  // authenticated, so replaying them can hide a crash for that long.
+  void on_session_key_replaced();
+  void on_unopened(const Member& sender);
   // Handles windows and probes that are due.
   void on_timer();
   std::optional<Instant> next_deadline() const;
@@ -124,6 +129,7 @@ class Transitions {
   };
   Doubt* doubt_of(const Member& member) const noexcept { return doubts_[member].get(); }
   bool is_confirmed() const noexcept;
+  bool may_lack_session_key(const Member& member) const noexcept;
   void revive(Member& member);
   void tell_failed(Member& member, bool was_failed, const char* reason);
   std::string missing(const Member& member, const Tally& tally) const;
@@ -146,6 +152,8 @@ class Transitions {
   UsesSyncs::List confirmed_by_;
   std::uint64_t recoveries_ = 0;
   Instant truce_until_;
+  Instant new_key_until_;                     // until then, members may still use a session key that is dropped here
+  PerMember<Instant> unopened_at_{s_.table};  // the last frame in that time that named the member and did not open
 };
 
 }  // namespace quorumor

@@ -1,5 +1,7 @@
 // What stands between an accused member and its death: a full window of this reader's own, and its own last probe.
+#include "sim/world/process.h"
 #include "support/labs/probes_lab.h"
+#include "support/labs/support.h"
 
 using namespace quorumor;
 using namespace quorumor::test;
@@ -112,6 +114,44 @@ TEST_CASE("last probe: a subject that answers is never dead, however many accuse
   lab.move_on(5);
   CHECK(lab.state(5) == MemberState::alive);
   CHECK(lab.doubt(5) == nullptr);
+}
+
+TEST_CASE("last probe: a reader that drops its session key could open no refutation, so its window starts again") {
+  sim::World world(3);
+  form_cluster(world, 5);
+  auto& impl = CoreAccess::impl(world.core(0));
+  const Member& subject = *impl.state.table.find(world.id(4));
+  world.set_reachable([](std::size_t a, std::size_t b) { return a != 4 && b != 4; });
+  REQUIRE(world.run_until([&] { return impl.probes.is_running(subject.id(), ProbeKind::last); }, 60s));
+
+  world.act(0, [&](NodeCore& core) { return core.resume(world.now(), world.wall_of(0), {}); });
+  const auto is_dead = [&] { return subject.state == MemberState::dead; };
+  const Duration window = impl.transitions.window_min();
+  world.run_for(window - 1ms);
+  CHECK(subject.state == MemberState::suspect);
+  CHECK(world.run_until(is_dead, 6 * window));
+}
+
+TEST_CASE("last probe: frames under a session key that the reader has dropped put off a verdict, for a limited time") {
+  sim::World world(3);
+  form_cluster(world, 5);
+  auto& impl = CoreAccess::impl(world.core(0));
+  const Member& subject = *impl.state.table.find(world.id(4));
+  world.set_reachable([](std::size_t, std::size_t to) { return to != 4; });  // the new key never arrives there
+  world.act(0, [&](NodeCore& core) { return core.resume(world.now(), world.wall_of(0), {}); });
+  const auto keep_pinging = [&](int periods) {
+    for (int i = 0; i < periods; ++i) {
+      sim::with_core(world, 4, [&](auto& own) { REQUIRE(own.probes.ping(*own.state.table.find(world.id(0)), {})); });
+      world.run_for(impl.state.config.probe_interval);
+    }
+  };
+
+  keep_pinging(Transitions::kTrucePeriods - 1);
+  REQUIRE(impl.transitions.judge(subject).condemned);
+  CHECK(subject.state == MemberState::suspect);
+  CHECK_FALSE(subject.is_failed());
+  keep_pinging(Transitions::kTrucePeriods / 2);
+  CHECK(subject.state == MemberState::dead);
 }
 
 TEST_CASE("last probe: an answer over a relay saves as well") {
