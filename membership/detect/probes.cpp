@@ -184,7 +184,15 @@ void Probes::second_try(Flight& probe) {
 void Probes::try_elsewhere(Flight& probe) {
   Member* const target = s_.table.find(probe.target);
   if (target == nullptr || !probe.elsewhere.empty()) return;
-  for (const Endpoint& address : paths_to(s_, *target)) {
+  Paths paths = paths_to(s_, *target);
+  // A punched path can outlast its lease, and be the only one that works. The source is as unproven as a claim.
+  const Contact& contact = s_.contacts[*target];
+  const Doubt* const doubt = probe.kind == ProbeKind::last ? transitions_.doubt(*target) : nullptr;
+  const bool has_spoken = doubt != nullptr && contact.last_heard > doubt->since && has_relays(*target);
+  if (has_spoken && contact.source.is_ip() && may_send_to(s_, contact.source) && paths.size() < paths.capacity() &&
+      std::ranges::count(paths, contact.source) == 0)
+    paths.push_back(contact.source);
+  for (const Endpoint& address : paths) {
     if (address == probe.address) continue;
     Sender::Options options;
     options.to = address;

@@ -360,3 +360,33 @@ TEST_CASE("last probe: a frame on a punched path is no sign of life, because a l
     CHECK((lab.contact(2).last_heard_directly == lab.f.now()) == (path != punched));
   }
 }
+
+TEST_CASE("last probe: a hidden member that was heard in its window gets one ping at the source of its frame") {
+  for (const bool is_in_window : {false, true}) {
+    CAPTURE(is_in_window);
+    LastProbeLab lab;
+    lab.answers.erase(5);
+    // The member claims a private address and has a relay. Its frames come from its router, as on a punched path.
+    const Endpoint router = lab.f.person(5).endpoint;
+    HeldBody body = *lab.member(5).body;
+    body.endpoints = {Endpoint::v4(192, 168, 1, 2, 7947)};
+    body.reach.own().relays.push_back(lab.id(4));
+    lab.member(5).body = std::move(body);
+    lab.contact(5).proven = by_relay(lab.id(4));
+    lab.say(5, lab.blank(MessageKind::want));
+    lab.condemn();
+    lab.pass(1ms);
+    if (is_in_window) lab.say(5, lab.blank(MessageKind::want));
+    lab.forget();
+    REQUIRE(lab.pass_until([&] { return lab.probing(); }, 30s));
+    lab.pass(400ms);
+
+    const auto pings = lab.said(MessageKind::ping, 5);  // those to the router
+    REQUIRE(pings.size() == (is_in_window ? 1 : 0));
+    if (!is_in_window) continue;
+    CHECK_FALSE(pings.front().introduced);
+    lab.ack(5, pings.front().sequence);
+    CHECK(lab.doubt(5)->probe == LastProbe::answered);
+    CHECK(lab.contact(5).proven != router);
+  }
+}
