@@ -133,6 +133,7 @@ struct NodeCore::Impl {
   Snapshot snapshot() const;  // member_writer.cpp, as the next five
   ByteVector next_members();
   Snapshot snapshot_head() const;
+  std::optional<SnapshotRecord::Gone> stored_as_gone(const Member& member) const;
   std::uint64_t hash_of(const Member& member) const;
   void remember(const Member& member, Snapshot& in) const;
   void remember_renewal(const Member& member, Snapshot& in) const;

@@ -41,9 +41,15 @@ void remember_kept_credentials(const Floors& floors, Snapshot& in) {
 
 }  // namespace
 
+// The next process would not ask what a gone member has sent, so the member counts as present until that is settled.
+std::optional<SnapshotRecord::Gone> NodeCore::Impl::stored_as_gone(const Member& member) const {
+  const auto gone = reaper.gone(member);
+  return gone && !events.may_owe_notice_of(member) ? gone : std::nullopt;
+}
+
 void NodeCore::Impl::remember(const Member& member, Snapshot& in) const {
   in.members.push_back({member.credential->record, member.core ? to_vector(member.core->record) : ByteVector{},
-                        member.body ? member.body->record : ByteVector{}, reaper.gone(member)});
+                        member.body ? member.body->record : ByteVector{}, stored_as_gone(member)});
 }
 
 // What waits to be in force is taken again behind what is (membership/table/renewal.h). It is no part of a claim: where
@@ -59,7 +65,7 @@ std::uint64_t NodeCore::Impl::hash_of(const Member& member) const {
   if (member.renewal() != nullptr) out.add_signed(member.renewal()->record);
   if (member.core) out.add_signed(member.core->record);
   if (member.body) out.add(member.body->record);
-  if (const auto gone = reaper.gone(member)) {
+  if (const auto gone = stored_as_gone(member)) {
     out.add(static_cast<std::uint64_t>(gone->state));
     out.add(static_cast<std::uint64_t>(unix_millis(gone->since)));
   }

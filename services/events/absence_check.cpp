@@ -78,6 +78,7 @@ void AbsenceCheck::on_timer() {
     Doubt& doubt = at->second;
     // All members seem gone to the last survivor, so it names only those that are known to send events.
     if (member == nullptr || ((!is_last || doubt.last) && is_over(*member, doubt, waited))) {
+      s_.snapshot_dirty = s_.snapshot_dirty || (member != nullptr && member->omitted);  // it is now stored as gone
       at = doubts_.erase(at);
       continue;
     }
@@ -90,6 +91,11 @@ void AbsenceCheck::on_timer() {
     }
     ++at;
   }
+}
+
+bool AbsenceCheck::may_owe_notice_of(const Member& member) const {
+  const auto doubt = doubts_.find(member.id());
+  return doubt != doubts_.end() && !doubt->second.was_gone && member.core && !member.core->core.leaving;
 }
 
 bool AbsenceCheck::is_over(const Member& member, Doubt& doubt, Duration waited) {

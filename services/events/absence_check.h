@@ -32,8 +32,8 @@ class AbsenceCheck {
   static constexpr unsigned kAsksMax = 5;  // for one member
   static constexpr unsigned kAsksASecondMax = 8;
 
-  using Needs =
-      quorumor::Needs<ReadsClock, ReadsSelf, UsesTable, UsesSampler, ReadsContacts, ReadsJoined, ReadsRejoins>;
+  using Needs = quorumor::Needs<ReadsClock, ReadsSelf, UsesTable, UsesSampler, ReadsContacts, ReadsJoined, ReadsRejoins,
+                                UsesSnapshot>;
 
   AbsenceCheck(const Needs& needs, Sender& sender, const SyncProgress& syncs, EventCursors& cursors,
                MissedEvents& missed)
@@ -47,6 +47,8 @@ class AbsenceCheck {
   void on_heard(const Member& member);
   void on_erase(const Member& member);
   void on_timer();
+  // True if the member was present before the absence, has not left, and is still in doubt.
+  bool may_owe_notice_of(const Member& member) const;
 
  private:
   struct Doubt {

@@ -121,6 +121,7 @@ class Events final : public Service {
 
   // Call once at the start, after the snapshot's members are restored.
   void restore(const Snapshot& snapshot);
+  bool may_owe_notice_of(const Member& member) const { return absence_.may_owe_notice_of(member); }
   // What the former processes have sent. Requires: `restore` has run.
   const FormerEvents& former_events() const noexcept { return former_events_; }
   // Holds an event of an earlier process again. Returns nullptr if it has ended or is invalid.

@@ -183,6 +183,28 @@ TEST_CASE("missed: a returning member names a crashed sender, also if it is soon
   CHECK(lab.told == MissedLab::Lines{"v1", "perhaps n1"});
 }
 
+TEST_CASE("missed: a returning member names a crashed sender, also if it restarts before it has decided") {
+  MissedLab lab;
+  lab.leave(MissedLab::kReader);
+  lab.send("v1");
+  lab.world.crash(MissedLab::kSender);
+  lab.world.run_for(10s);
+  lab.start(MissedLab::kReader);
+  sim::with_core(lab.world, MissedLab::kReader, [&](auto& core) {
+    core.transitions.hold_gone(*core.state.table.find(lab.world.id(MissedLab::kSender)), MemberState::dead,
+                               core.state.now);
+    core.state.snapshot_dirty = true;
+  });
+  lab.leave(MissedLab::kReader);
+  REQUIRE(lab.told.empty());
+  for (int i = 0; i < 2; ++i) {
+    lab.start(MissedLab::kReader);
+    lab.world.run_for(90s);
+    lab.leave(MissedLab::kReader);
+    CHECK(lab.told == MissedLab::Lines{"perhaps n1"});
+  }
+}
+
 TEST_CASE("missed: a member that wakes without a network names nobody") {
   MissedLab lab;
   lab.send("v1");
