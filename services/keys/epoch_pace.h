@@ -5,6 +5,9 @@
 //  * In addition, one epoch per minimum interval from each signer, so that lying keymasters cannot use up an honest
 //    keymaster's share. This node remembers the last kSignersMax signers; a forgotten signer's next epoch is taken at
 //    once.
+//  * The last epoch of the burst is kept for the newest one. A node that is further behind skips to that epoch in a
+//    sync (Keyring::bridge), and takes the skipped ones only from what is *spare*: the burst without its last epoch.
+//    Why: epoch by epoch, it would never catch up with a keymaster that rotates once per interval.
 //  * If a predecessor is signed ahead of the wall clock (some clock is or was wrong), the interval for its successors
 //    starts when this node took it (epoch_rules.h). After a restart, that is the time of the restart.
 #pragma once
@@ -15,6 +18,7 @@
 #include <boost/container/static_vector.hpp>
 
 #include <algorithm>
+#include <cstdint>
 #include <optional>
 
 namespace quorumor {
@@ -25,12 +29,19 @@ class EpochPace {
   static constexpr std::size_t kSignersMax = 16;
   static constexpr std::size_t kTakenMax = 32;  // more than a ring holds
 
+  // An epoch's place in its chain, as far as this node knows.
+  enum class Place : std::uint8_t {
+    newest,
+    earlier,  // it has a successor, or may have one
+    skipped,  // this node holds a later one
+  };
+
   // How long an epoch of this signer must wait; zero: no wait.
-  Duration wait(const NodeId& signer, Instant now, Duration interval) const {
-    const Instant in_all = common_ + interval - interval * kBurst;
+  Duration wait(const NodeId& signer, Place place, Instant now, Duration interval) const {
+    const Instant in_all = common_ + interval - interval * (place == Place::newest ? kBurst : kBurst - 1);
     const auto of_signer = find(signer);
     const Instant own = of_signer == signers_.end() ? now : of_signer->at + interval;
-    return std::max<Duration>(std::min(in_all, own) - now, Duration::zero());
+    return std::max<Duration>((place == Place::skipped ? in_all : std::min(in_all, own)) - now, Duration::zero());
   }
   // An epoch of this signer was taken.
   void charge(const NodeId& signer, Instant now, Duration interval) {

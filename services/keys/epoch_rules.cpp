@@ -128,9 +128,11 @@ Duration ahead_of_clock(const Needs<ReadsClock>& state, const Announcement& anno
 }
 
 Duration pace_left(const Needs<ReadsClock, ReadsRing, ReadsPace>& state, const Announcement& announcement,
-                   const Digest& digest) {
+                   const Digest& digest, bool is_newest) {
+  using enum EpochPace::Place;
   if (state.pace.taken_at(digest)) return Duration::zero();
-  return state.pace.wait(announcement.signer, state.now, strictest_interval(state.ring));
+  const EpochPace::Place place = state.ring.knows(digest) ? skipped : is_newest ? newest : earlier;
+  return state.pace.wait(announcement.signer, place, state.now, strictest_interval(state.ring));
 }
 
 void note_taken(const Needs<ReadsClock, ReadsRing, UsesQueue, UsesCounters, UsesPace>& state,

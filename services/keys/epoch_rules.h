@@ -42,9 +42,9 @@ Duration strictest_interval(const Keyring& ring) noexcept;
 // By how much the announcement is signed further ahead of this node's clock than kSignedAheadMost; zero if it is not.
 Duration ahead_of_clock(const Needs<ReadsClock>& state, const Announcement& announcement) noexcept;
 // How long the pace (epoch_pace.h) makes an epoch wait. Zero: no wait, or this node took the epoch before and replaced
-// it since.
+// it since. `is_newest`: the caller has no reason to expect a successor.
 Duration pace_left(const Needs<ReadsClock, ReadsRing, ReadsPace>& state, const Announcement& announcement,
-                   const Digest& digest);
+                   const Digest& digest, bool is_newest);
 // Called when the ring has taken an announcement: charges it to its signer's pace, and spreads it. An epoch that had
 // been replaced and is taken again is spread only within a minute of its first taking (others may lack it too), so that
 // no epoch circulates for ever.

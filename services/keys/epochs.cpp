@@ -16,6 +16,11 @@ bool is_of_its_time(const Announcement& a, Generation present) noexcept {
   return a.generation == present || a.signed_at <= began_at(present) + kSignedAheadMost;
 }
 
+// Gossip does not say whether an epoch has a successor. It can have none yet within its minimum interval.
+bool is_recent(const Needs<ReadsClock>& state, const Announcement& a) noexcept {
+  return state.wall_now() < a.signed_at + std::chrono::seconds{a.parameters.min_interval_s};
+}
+
 // This node may have ended between writing an announcement of its own and telling anybody of it.
 void announce_again(const Needs<ReadsSelf, UsesQueue>& state, const SignedAnnouncement& held) {
   if (held.announcement.signer != state.id()) return;
@@ -87,7 +92,7 @@ std::optional<Duration> Epochs::wait_of(const Announcement& a, const Digest& dig
   if (!place && place.error() == RingError::too_soon) {  // after one from the future (take)
     return interval_left(s_, *s_.ring.predecessor_of(a), a.predecessor);
   }
-  const Duration left = pace_left(s_, a, digest);
+  const Duration left = pace_left(s_, a, digest, is_recent(s_, a));
   return left > Duration::zero() ? std::optional(left) : std::nullopt;
 }
 
@@ -112,8 +117,9 @@ IntakeResult Epochs::put_off(const Rumor& rumor, const Announcement& a, const Di
   const Duration patience = awaits ? kRevocationsPatience : kPatience;
   held_.push_back({to_vector(rumor.record), digest, a.signer, s_.now + wait, s_.now + patience, awaits});
   // This node's clock may be the wrong one, and catching up may have used up its rate limit. Other members know.
-  const bool may_be_held = ahead_of_clock(s_, a) > Duration::zero() ||
-                           (a.kind == AnnouncementKind::begin && pace_left(s_, a, digest) > Duration::zero());
+  const bool may_be_held =
+      ahead_of_clock(s_, a) > Duration::zero() ||
+      (a.kind == AnnouncementKind::begin && pace_left(s_, a, digest, is_recent(s_, a)) > Duration::zero());
   if (s_.joined && may_be_held) s_.grafts.seek(digest, s_.now);
   return IntakeResult::known;
 }

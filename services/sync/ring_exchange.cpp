@@ -139,7 +139,14 @@ class Taking {
     if (ahead_of_clock(state_, a.announcement) > Duration::zero()) return true;
     // A keymaster whose key was stolen was given another. An epoch from before comes from whoever this node joins by.
     if (!is_heeded(state_, entry, a.announcement) && !has_standing_successor(state_, theirs_, a.digest())) return true;
-    return pace_left(state_, a.announcement, a.digest()) > Duration::zero();
+    return pace_left(state_, a.announcement, a.digest(), is_newest_shown(a.announcement)) > Duration::zero();
+  }
+  bool is_newest_shown(const Announcement& a) const {
+    return std::ranges::none_of(theirs_.entries, [&a](const RingEntryView& entry) {
+      if (entry.key.empty() || !is_signed_record(entry.announcement)) return false;
+      const auto other = decode_announcement(content_of(entry.announcement));
+      return other && a.epoch < other.value().epoch;
+    });
   }
 
   const RingTaking& state_;

@@ -59,6 +59,29 @@ TEST_CASE("a partition with a rotation on each side heals, the old epoch still t
   CHECK(lab.world.run_until([&] { return lab.all_hold(3) && lab.all_agree(); }, 5s));
 }
 
+TEST_CASE("members that have missed more than a burst of epochs catch up at once, and follow the next rotation") {
+  RotationLab lab(9, 6);
+  // The interval may double with each epoch. It must be much longer than the partition takes to heal.
+  constexpr std::chrono::seconds kInterval{32};
+  for (std::chrono::seconds interval{2}; interval <= kInterval; interval *= 2) {
+    RotateOptions options;
+    options.min_interval_s = static_cast<std::uint32_t>(interval.count());
+    REQUIRE_FALSE(lab.rotate(0, options));
+    lab.world.run_for(interval);
+  }
+  lab.world.run_for(3 * kInterval);  // the whole burst is available again
+  lab.world.set_reachable([](std::size_t a, std::size_t b) { return (a == 0) == (b == 0); });
+  for (int i = 0; i < 4; ++i) {
+    lab.world.run_for(kInterval);
+    REQUIRE_FALSE(lab.rotate(0));
+  }
+  lab.world.set_reachable(nullptr);
+  CHECK(lab.world.run_until([&] { return lab.all_agree(); }, kInterval - 2s));
+  lab.world.run_for(kInterval + 2s);
+  REQUIRE_FALSE(lab.rotate(0));
+  CHECK(lab.world.run_until([&] { return lab.all_agree(); }, 2s));
+}
+
 TEST_CASE("a partition whose sides rotated and retired, each by itself, heals by streams") {
   struct {
     int even, odd;

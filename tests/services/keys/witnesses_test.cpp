@@ -70,7 +70,9 @@ TEST_CASE("a device that was offline gets the key through any number of servers"
     lab.miss_rotations({lab.device});
     CHECK(lab.gets_key(lab.device));
     CHECK(lab.world.run_until([&] { return lab.world.all_alive(); }, 60s));
-    CHECK(lab.state(lab.device).ring.lowest_with_key()->name() == lab.state(0).ring.lowest_with_key()->name());
+    // The device may have skipped an epoch to get the newest, and takes that one two intervals later.
+    const auto oldest_at = [&lab](std::size_t i) { return lab.state(i).ring.lowest_with_key()->name(); };
+    CHECK(lab.world.run_until([&] { return oldest_at(lab.device) == oldest_at(0); }, 5s));
   }
 }
 

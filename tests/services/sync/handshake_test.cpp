@@ -272,7 +272,7 @@ TEST_CASE("the ring over TLS meets the pace of gossip: a chain that was signed a
   std::vector<RingEntry> entries;
   Digest on{};
   RingView first, rest;
-  for (std::uint64_t e = 1; e <= 5; ++e) {
+  for (std::uint64_t e = 1; e <= 6; ++e) {
     auto made = make(e, on);
     entries.push_back(std::move(made.first));
     on = made.second;
@@ -286,13 +286,21 @@ TEST_CASE("the ring over TLS meets the pace of gossip: a chain that was signed a
     const ByteVector record = join_record(other.content, other.signature);
     REQUIRE(p.client->table.insert(std::move(other), record) != nullptr);
   }
-  REQUIRE(accept_ring(*p.client, rest));
-  CHECK(p.client->ring.newest_with_key()->epoch() == Epoch{4});
-  REQUIRE(accept_ring(*p.client, rest));
-  CHECK(p.client->ring.newest_with_key()->epoch() == Epoch{4});
+  using Numbers = std::vector<std::uint64_t>;
+  const auto held_after = [&](const RingView& shown) {
+    REQUIRE(accept_ring(*p.client, shown));
+    Numbers out;
+    for (const Keyring::Entry& entry : p.client->ring.entries()) out.push_back(entry.epoch().value);
+    return out;
+  };
+  CHECK(held_after(rest) == Numbers{1, 2, 3, 5});  // the last of the burst is the newest
+  rest.entries.erase(rest.entries.begin());
+  rest.entries.push_back(entries[5].view(p.cluster));
+  CHECK(held_after(rest) == Numbers{1, 2, 3, 5});
   p.client->now += 61s;
-  REQUIRE(accept_ring(*p.client, rest));
-  CHECK(p.client->ring.newest_with_key()->epoch() == Epoch{5});
+  CHECK(held_after(rest) == Numbers{2, 3, 5, 6});  // the skipped epoch delays no new one
+  p.client->now += 121s;
+  CHECK(held_after(rest) == Numbers{3, 4, 5, 6});
 }
 
 TEST_CASE("a ring's epoch that names a revocation which is not held is not taken, before joining or after") {
