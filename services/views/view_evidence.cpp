@@ -195,8 +195,10 @@ void ViewEvidence::watch_leaders() {
 
 bool ViewEvidence::needs_check(const Record& record, const Member& member) const {
   if (&member == s_.self || departure_of(member.id(), &member)) return false;
-  // After a change of term, a member is awaited until both it and this node have entered that term.
-  if (transitions_.awaits(member) || s_.ring.newest() == nullptr) return false;  // no check could be answered
+  // After a change of term, a member is awaited until both it and this node have entered that term. No member
+  // fails while it is awaited, so the change does not explain the silence of a failed one.
+  const bool is_excused = transitions_.awaits(member) && !member.is_failed();
+  if (is_excused || s_.ring.newest() == nullptr) return false;  // no check could be answered
   if (view_->find(member.id()) == nullptr) return is_answering(member) && (record.is_quarantined || !record.has_view);
   if (record.is_accused || member.state == MemberState::dead || is_superseded(s_, member)) return true;
   return view_->voting == Voting::named &&

@@ -87,6 +87,19 @@ TEST_CASE("succession: a member that was off for two terms enters the last one")
   CHECK(lab.term_at(4).number == 3);
 }
 
+TEST_CASE("succession: the view does not wait for a member that was dead before the change") {
+  SuccessionLab lab({.members = 5, .has_views = true});
+  const sim::TermPlan plan = lab.plan();
+  lab.world.crash(4);
+  REQUIRE(lab.within(60s, [&] { return lab.world.all_see(MemberState::dead, 4); }));
+  REQUIRE(sim::begin_term(lab.world, lab.root, plan));
+  lab.give(0);
+  const auto is_out = [&] {
+    return lab.view(0)->number.era == first_era_of(2) && lab.view(0)->find(lab.world.id(4)) == nullptr;
+  };
+  CHECK(lab.within(Transitions::kTrucePeriods * lab.parts(0).config.probe_interval, is_out));
+}
+
 TEST_CASE("succession: all members restart in the new term") {
   SuccessionLab lab({.has_views = true});
   lab.succeed();
