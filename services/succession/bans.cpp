@@ -99,7 +99,7 @@ std::vector<Ban> Bans::bans_for(const Succession& order) const {
   std::vector<Ban> out;
   if (!std::ranges::all_of(skipped, &SuccessionOrder::is_planned)) return out;
   for (const Succession::Listed& listed : order.members()) {
-    if (listed.id == s_.id() || !is_out(listed, order.order().at)) continue;
+    if (!is_out(listed, order.order().at)) continue;
     out.push_back({order.term().authority, listed.id, listed.identity, listed.serial, /*is_settled=*/false,
                    decode_credential(content_of(listed.record)).value().name});
   }

@@ -6,6 +6,8 @@
 //   verdicts.
 // * A ban acts as a conviction without a proof: no renewal lifts it, only another key. It is never sent, and does not
 //   count in the digest by which members compare their verdicts, because their bans may differ.
+// * A node refuses an order under which it would ban itself. Members without the ban would accept it, and it would
+//   take the silence of the others for failures.
 // * An order after a leak ends all bans, because the thief may have caused them.
 // * A ban is settled once the new authority has revoked the member and the cluster key has been rotated. Until then,
 //   members without the ban accept that member.

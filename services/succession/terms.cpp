@@ -38,6 +38,13 @@ Fallible<void> check_keymaster_remains(const Succession& order, const std::vecto
   return fail("all keymasters of the order have been evicted, so its term would have no key; propose a new order");
 }
 
+Fallible<void> check_not_banned(const NodeId& own, const std::vector<Ban>& bans) {
+  if (!std::ranges::binary_search(bans, own, {}, &Ban::id)) return success();
+  return fail(
+      "this node is evicted, and a planned order does not readmit it; have the new authority admit it with a "
+      "new directory");
+}
+
 }  // namespace
 
 constexpr ServiceDeclaration Terms::kDeclaration{.name = "succession",
@@ -215,7 +222,9 @@ Fallible<void> Terms::take(SuccessionPtr succession) {
   if (is_present && present_) return success();
   if (!is_present) {
     BOOST_OUTCOME_TRYV(check_can_enter(*succession));
-    BOOST_OUTCOME_TRYV(check_keymaster_remains(*succession, s_.services.get<Bans>().bans_for(*succession)));
+    const std::vector<Ban> bans = s_.services.get<Bans>().bans_for(*succession);
+    BOOST_OUTCOME_TRYV(check_not_banned(s_.id(), bans));
+    BOOST_OUTCOME_TRYV(check_keymaster_remains(*succession, bans));
     if (s_.leaving || (s_.silent && !is_waiting_))
       return fail(ErrorCode::closed, "this node is about to end; start it again");
   }
@@ -295,6 +304,11 @@ void Terms::on_written(bool on_disk) {
 }
 
 void Terms::write_credential() {
+  // An order from this node's directory was read before the verdicts, and so has not had this check.
+  if (const auto fits = check_not_banned(s_.id(), s_.services.get<Bans>().bans_for(*next_)); !fits) {
+    on_left_out(next_->head(), fits.error().message);
+    return abandon_next_term(fits.error().message.c_str());
+  }
   s_.services.get<RootEndorsements>().keep_own(next_->head());
   if (!s_.services.get<Bans>().prepare(*next_)) on_bans_written(/*on_disk=*/true);
 }

@@ -24,7 +24,7 @@ void revoke_after_signing(SuccessionLab& lab, std::size_t member, bool is_planne
   REQUIRE_FALSE(sim::revoke(lab.world, member, 1).has_value());
   REQUIRE(lab.within(10s, [&] { return lab.world.all_see(MemberState::evicted, member); }));
   lab.world.run_for(2s);
-  lab.world.crash(member);
+  if (lab.world.is_running(member)) lab.world.crash(member);
   lab.sign(is_planned);
 }
 
@@ -37,6 +37,7 @@ void carry_out_at_revoked(SuccessionLab& lab, std::size_t member) {
 
 TEST_CASE("bans: a revoked member that carries out the planned order stays out, also after restarts") {
   SuccessionLab lab;
+  lab.world.crash(3);  // so that it does not learn of its revocation
   revoke_after_signing(lab, 3);
   carry_out_at_revoked(lab, 3);
   lab.members.pop_back();
@@ -59,6 +60,29 @@ TEST_CASE("bans: a revoked member that carries out the planned order stays out, 
     return lab.parts(newcomer).table.pair_digest({}, {}, lab.parts(newcomer).verdicts.sum()) ==
            lab.parts(0).table.pair_digest({}, {}, lab.parts(0).verdicts.sum());
   }));
+}
+
+TEST_CASE("bans: a member that knows of its revocation refuses the planned order, and so reports no failures") {
+  SuccessionLab lab;
+  lab.world.crash(2);  // it misses the revocation, and so would accept the member
+  REQUIRE_FALSE(sim::revoke(lab.world, 3, 1).has_value());
+  REQUIRE(lab.within(10s, [&] { return lab.parts(3).silent; }));
+  lab.world.run_for(2s);
+  lab.world.crash(3);
+  lab.sign();
+  lab.give(0);
+  REQUIRE(lab.gathers(60s));
+  lab.world.start(2);
+  REQUIRE(lab.gathers(60s));
+  REQUIRE_FALSE(bans(lab, 2, 3));
+
+  lab.world.clear_events();
+  SUBCASE("from its directory") { carry_out_at_revoked(lab, 3); }
+  SUBCASE("from a member without the ban") { lab.world.start(3); }
+  lab.world.run_for(90s);
+  CHECK(lab.term_at(3).number == 1);
+  CHECK(has_trouble(lab, 3, "does not readmit it"));
+  CHECK_FALSE(lab.has_told(3, Event::Kind::member_failed));
 }
 
 TEST_CASE("bans: a crash before any write of the change loses none") {
