@@ -81,7 +81,7 @@ StateInputs Transitions::inputs_of(const Member& member, const Tally& tally) con
                        !(d != nullptr && d->unheard);
   in.accused = tally.suspected || (doubted && is_witnessed(member, d));
   const bool probed = !s_.policy->probes_itself() || (d != nullptr && d->probe == LastProbe::failed);
-  in.condemned = tally.condemned && probed && may_declare();
+  in.condemned = tally.condemned && probed && may_declare() && !may_lack_session_key(member);
   in.seen_alive = member.state == MemberState::alive;
   // Unreachable means that the window is over and a condition was missing: it may still be met.
   in.window_over = member.state == MemberState::unreachable;
@@ -117,8 +117,9 @@ void Transitions::on_confirmed(Member& member) {
 }
 
 void Transitions::on_failed(Member& member, const char* reason) {
-  if (awaits(member) || may_lack_session_key(member)) return;
+  if (awaits(member)) return;
   const bool was_failed = member.is_failed();
+  if (std::string_view(reason) == kNoAnswer && may_lack_session_key(member)) return;
   member.unanswering = true;
   // Unanswered probes leave their traces as suspicions. A member that fails early may return before any.
   if (!was_failed && std::string_view(reason) != kNoAnswer) note(member, std::string("failed: ") + reason);
@@ -253,6 +254,7 @@ std::string Transitions::missing(const Member& member, const Tally& tally) const
   }
   if (!holds_all(s_)) return "accused by a death quorum, but this node has no room for all members (members_max)";
   if (!may_declare()) return "accused by a death quorum, but this node has not synced with enough members yet";
+  if (may_lack_session_key(member)) return "accused by a death quorum, but it may lack this node's new session key";
   const Doubt* const d = doubt(member);
   if (d != nullptr && d->probe == LastProbe::answered)
     return "accused by a death quorum, but it answered our last probe";
@@ -264,9 +266,8 @@ void Transitions::end_window(Member& member, const Tally& tally) {
   // It spoke since enough have accused it: they may be wrong, or its refutation is still on its way.
   const Instant heard = d.probe == LastProbe::answered ? s_.contacts[member].last_heard : last_sign_of_life(s_, member);
   const bool spoke = d.condemned_at && heard > std::max(*d.condemned_at, d.deferred_at.value_or(d.since));
-  const bool is_deferred = spoke && d.deferrals < Doubt::kDeferralsMost;
-  if (s_.policy->probes_itself() && (is_deferred || (tally.condemned && may_lack_session_key(member)))) {
-    d.deferrals = std::min(d.deferrals + 1, Doubt::kDeferralsMost);
+  if (s_.policy->probes_itself() && spoke && d.deferrals < Doubt::kDeferralsMost) {
+    ++d.deferrals;
     d.deferred_at = s_.now;
     d.until = s_.now + window_min();
     d.probe = LastProbe::none;
@@ -373,7 +374,11 @@ void Transitions::on_gap() {
   }
 }
 
-void Transitions::on_session_key_replaced() { new_key_until_ = s_.now + kTrucePeriods * s_.config.probe_interval; }
+// A clock that keeps moving must not prolong the wait.
+void Transitions::on_session_key_replaced() {
+  const Duration wait = kTrucePeriods * s_.config.probe_interval;
+  if (new_key_until_ == Instant{} || s_.now >= new_key_until_ + wait) new_key_until_ = s_.now + wait;
+}
 
 void Transitions::on_unopened(const Member& sender) {
   if (s_.now < new_key_until_) unopened_at_.own(sender) = s_.now;

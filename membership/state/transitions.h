@@ -96,7 +96,7 @@ class Transitions {
   void on_gap();
   // This node has dropped all its session keys, and opens no frame of a member until that member has the new one. For
   // kTrucePeriods, a member whose frames arrive and do not open is neither failed nor dead. Such frames are not
-  // authenticated, so replaying them can hide a crash for that long.
+  // authenticated, so an attacker can hide a crash for that long.
   void on_session_key_replaced();
   void on_unopened(const Member& sender);
   // Handles windows and probes that are due.

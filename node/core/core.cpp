@@ -85,15 +85,6 @@ void NodeCore::Impl::forget_silence() {
   });
 }
 
-// No frame of a member opens here until that member has the new claim, so a refutation that is under way is lost. As
-// after a pause, probes and windows start again.
-void NodeCore::Impl::replace_session_key() {
-  forget_silence();
-  transitions.on_session_key_replaced();
-  state.links.set_session(SessionKey::generate(state.secret_rng));
-  self.advance();  // others need the new key, whatever the disk does
-}
-
 void NodeCore::Impl::erase(Member& member) {
   QUORUMOR_ASSERT(&member != state.self);
   each(*this, [&](auto& m) {
@@ -310,7 +301,9 @@ std::span<const Output> NodeCore::on_timer(Instant now) {
   if (i.state.links.needs_new_session_key()) {
     // More peers were forgotten than their marks can be kept for: with a new key nothing captured opens any more.
     // Two keys in one generation are the proof of a copy: the key goes with a later generation.
-    i.replace_session_key();
+    i.state.links.set_session(SessionKey::generate(i.state.secret_rng));
+    i.transitions.on_session_key_replaced();
+    i.self.advance();
     i.self.outlive(i.state.generation);
     return i.end();
   }
@@ -341,10 +334,13 @@ std::span<const Output> NodeCore::resume(Instant now, WallTime wall, const ByteA
   Impl& i = *impl_;
   i.begin(now);
   if (i.state.silent) return i.end();
+  i.state.services.tell(&Service::on_gap);
   i.state.services.get<SyncProgress>().on_resume();
   i.state.public_rng = Drbg(entropy, "public");
   i.state.secret_rng = Drbg(entropy, "secret");
-  i.replace_session_key();
+  i.state.links.set_session(SessionKey::generate(i.state.secret_rng));
+  i.transitions.on_session_key_replaced();
+  i.self.advance();  // others need the new key, whatever the disk does
   i.channels.reopen_all();
   i.self.outlive(i.state.generation);
   return i.end();

@@ -105,7 +105,6 @@ struct NodeCore::Impl {
   void start();
   void on_gap(Duration delay);
   void forget_silence();
-  void replace_session_key();
   void begin_first_epoch(const ClusterParameters& parameters, std::uint32_t census);
   // term_change.cpp. A node that its term has stopped, or that holds an order for a later one, asks before it starts.
   bool must_ask_for_term() const;

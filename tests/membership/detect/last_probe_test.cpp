@@ -116,22 +116,6 @@ TEST_CASE("last probe: a subject that answers is never dead, however many accuse
   CHECK(lab.doubt(5) == nullptr);
 }
 
-TEST_CASE("last probe: a reader that drops its session key could open no refutation, so its window starts again") {
-  sim::World world(3);
-  form_cluster(world, 5);
-  auto& impl = CoreAccess::impl(world.core(0));
-  const Member& subject = *impl.state.table.find(world.id(4));
-  world.set_reachable([](std::size_t a, std::size_t b) { return a != 4 && b != 4; });
-  REQUIRE(world.run_until([&] { return impl.probes.is_running(subject.id(), ProbeKind::last); }, 60s));
-
-  world.act(0, [&](NodeCore& core) { return core.resume(world.now(), world.wall_of(0), {}); });
-  const auto is_dead = [&] { return subject.state == MemberState::dead; };
-  const Duration window = impl.transitions.window_min();
-  world.run_for(window - 1ms);
-  CHECK(subject.state == MemberState::suspect);
-  CHECK(world.run_until(is_dead, 6 * window));
-}
-
 TEST_CASE("last probe: frames under a session key that the reader has dropped put off a verdict, for a limited time") {
   sim::World world(3);
   form_cluster(world, 5);
@@ -148,8 +132,9 @@ TEST_CASE("last probe: frames under a session key that the reader has dropped pu
 
   keep_pinging(Transitions::kTrucePeriods - 1);
   REQUIRE(impl.transitions.judge(subject).condemned);
-  CHECK(subject.state == MemberState::suspect);
+  CHECK(subject.state == MemberState::unreachable);
   CHECK_FALSE(subject.is_failed());
+  world.act(0, [&](NodeCore& core) { return core.resume(world.now(), world.wall_of(0), {}); });  // prolongs nothing
   keep_pinging(Transitions::kTrucePeriods / 2);
   CHECK(subject.state == MemberState::dead);
 }
