@@ -131,7 +131,9 @@ bool Probes::begin(Member& target, ProbeKind kind) {
 // heard may not know this node, and could not open an earlier introduction under another key.
 void Probes::try_other_keys(Member& target, const Endpoint& address, Sequence sequence) {
   Sender::Options options = Sender::bare(address);
-  options.introduce = s_.contacts[target].last_frame == EntryName{};
+  const Contact& contact = s_.contacts[target];
+  options.introduce =
+      contact.last_frame == EntryName{} && (contact.last_heard == Instant{} || contact.proven == address);
   for (const EntryName& key : sender_.other_keys_for(target)) {
     options.under = key;
     sender_.send(target, sender_.blank(MessageKind::ping, sequence), options);
@@ -185,13 +187,14 @@ void Probes::try_elsewhere(Flight& probe) {
   Member* const target = s_.table.find(probe.target);
   if (target == nullptr || !probe.elsewhere.empty()) return;
   Paths paths = paths_to(s_, *target);
-  // A punched path can outlast its lease, and be the only one that works. The source is as unproven as a claim.
+  // A punched path can outlast its lease, and be the only one that works.
   const Contact& contact = s_.contacts[*target];
   const Doubt* const doubt = probe.kind == ProbeKind::last ? transitions_.doubt(*target) : nullptr;
   const bool has_spoken = doubt != nullptr && contact.last_heard > doubt->since && has_relays(*target);
-  if (has_spoken && contact.source.is_ip() && may_send_to(s_, contact.source) && paths.size() < paths.capacity() &&
-      std::ranges::count(paths, contact.source) == 0)
-    paths.push_back(contact.source);
+  const Endpoint& former = contact.former_address;
+  if (has_spoken && former.is_ip() && paths.size() < paths.capacity() && std::ranges::count(paths, former) == 0) {
+    paths.push_back(former);
+  }
   for (const Endpoint& address : paths) {
     if (address == probe.address) continue;
     Sender::Options options;

@@ -24,7 +24,7 @@
 // of the probe timeout if no answer came (relayer.h). Either shows that the relay, and the path to it, works.
 // A relay for which the pace has no room (membership/spread/pacer.h) is not asked, so its silence counts for nothing.
 //
-// If a member with relays was heard in its window, a last probe also pings the source of its last direct frame.
+// If a member with relays was heard in its window, a last probe also pings its last direct path.
 //
 // Any authenticated answer of the target to the probe's sequence ends the probe, over whatever path. The first timeout
 // follows from the target's measured round trips (round_trips.h); the end is fixed, so that answers over relays have

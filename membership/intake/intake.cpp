@@ -301,7 +301,7 @@ IntakeResult Intake::apply_core(Member& member, const Rumor& rumor, const Core& 
   }
   const auto claimed = member.body ? endpoint_of(s_, member) : std::nullopt;
   s_.table.set_core(member, HeldCore(rumor.record));
-  if (claimed && !member.body) s_.contacts.own(member).last_claimed = *claimed;
+  if (claimed && !member.body) s_.contacts.own(member).former_address = *claimed;
   if (settle_renewal(member, false, s_.wall_now())) transitions_.names().on_credential(member);
   s_.snapshot_dirty = true;
   const bool is_as_before = end_floor(core);

@@ -5,7 +5,10 @@
 namespace quorumor {
 
 void Routes::set_path(const Member& member, const std::optional<Endpoint>& path) {
-  if (s_.contacts[member].proven != path) s_.contacts.own(member).proven = path;
+  if (s_.contacts[member].proven == path) return;
+  Contact& contact = s_.contacts.own(member);
+  if (contact.proven && contact.proven->is_ip() && has_relays(member)) contact.former_address = *contact.proven;
+  contact.proven = path;
 }
 
 void Routes::route(const Member& member) {

@@ -111,8 +111,8 @@ const Keyring::Entry* Sender::entry_for(const Member& to) const noexcept {
   return lowest != entries.end() ? &*lowest : nullptr;
 }
 
-boost::container::static_vector<EntryName, kLiveEpochsMax> Sender::other_keys_for(const Member& to) const {
-  boost::container::static_vector<EntryName, kLiveEpochsMax> keys;
+boost::container::static_vector<EntryName, kLiveEpochsMax - 1> Sender::other_keys_for(const Member& to) const {
+  boost::container::static_vector<EntryName, kLiveEpochsMax - 1> keys;
   const Keyring::Entry* const chosen = entry_for(to);
   for (const Keyring::Entry& entry : s_.ring.entries()) {
     const bool may_be_held = entry.has_key() && s_.contacts[to].last_frame.epoch <= entry.epoch();

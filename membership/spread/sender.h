@@ -115,7 +115,7 @@ class Sender {
   Bytes accusation_of(const Member& to, std::size_t most) const noexcept;
   // The live keys that the member may hold, except the one that `send` would choose now. Epochs before that of its last
   // frame are left out, because members drop their oldest keys first.
-  boost::container::static_vector<EntryName, kLiveEpochsMax> other_keys_for(const Member& to) const;
+  boost::container::static_vector<EntryName, kLiveEpochsMax - 1> other_keys_for(const Member& to) const;
   // A message with nothing but its kind and sequence, reused: no allocation, no large construction.
   Message& blank(MessageKind kind, Sequence sequence = {});
 

@@ -33,8 +33,8 @@ struct Contact {
   std::optional<Instant> introduced_at;     // when an introduction was last sent to it
   Instant sent_at;                          // when a datagram was last sent to it without a relay
   std::optional<Endpoint> proven;           // the path in use; an address has passed a challenge (return_path.h)
-  Endpoint source{};                        // of its newest direct frame or connection; not proven
-  Endpoint last_claimed{};                  // its address in the body that a newer core has removed
+  Endpoint source{};                        // of its newest direct frame or connection; only for the log
+  Endpoint former_address{};                // in use until a relay replaced it, or a newer core removed the body
   EntryName stated;                         // the newest epoch that its present process states that it holds
   EntryName used;                           // the newest epoch under which it sent a frame
   EntryName last_frame;                     // the epoch of its last frame

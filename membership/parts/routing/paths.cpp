@@ -108,7 +108,7 @@ std::optional<Endpoint> path_to(const PathNeeds& own, const Member& member) {
   if (has_direct_path(own, member)) return proven;
   const Paths indirect = indirect_paths_to(own, member);
   // With the relay and the body both gone, the address of the former body is the only one left to probe.
-  const Endpoint& former = own.contacts[member].last_claimed;
+  const Endpoint& former = own.contacts[member].former_address;
   if (indirect.empty()) return !member.body && proven && former.is_ip() ? former : endpoint_of(own, member);
   if (!proven || !contains(indirect, *proven)) return indirect.front();
   return own.table.find(member_of(*proven))->is_failed() ? indirect.front() : *proven;

@@ -346,7 +346,7 @@ TEST_CASE("last probe: a frame on a punched path is no sign of life, because a l
   }
 }
 
-TEST_CASE("last probe: a hidden member that was heard in its window gets one ping at the source of its frame") {
+TEST_CASE("last probe: a hidden member that was heard in its window gets one ping on its last direct path") {
   for (const bool is_in_window : {false, true}) {
     CAPTURE(is_in_window);
     LastProbeLab lab;
@@ -358,7 +358,7 @@ TEST_CASE("last probe: a hidden member that was heard in its window gets one pin
     body.reach.own().relays.push_back(lab.id(4));
     lab.member(5).body = std::move(body);
     lab.contact(5).proven = by_relay(lab.id(4));
-    lab.say(5, lab.blank(MessageKind::want));
+    lab.contact(5).former_address = router;
     lab.condemn();
     lab.pass(1ms);
     if (is_in_window) lab.say(5, lab.blank(MessageKind::want));
