@@ -104,7 +104,12 @@ const Keyring::Entry* Sender::entry_for(const Member& to) const noexcept {
     const EntryName name = it->name();
     // Of a fork it may have the branch alone that it speaks under.
     const bool is_before = name.epoch < said.stated.epoch && name.epoch != said.used.epoch;
-    if (name == said.used || name == said.stated || is_before) return &*it;
+    if (name == said.used || name == said.stated) return &*it;
+    if (!is_before) continue;
+    // The peer may have skipped that epoch, so an answer does not guess.
+    const Keyring::Entry* const asked_under =
+        answered_.first == &to ? s_.ring.find_readable(answered_.second) : nullptr;
+    return asked_under != nullptr ? asked_under : &*it;
   }
   if (last != nullptr) return last;
   const auto lowest = std::ranges::find_if(entries, is_candidate);

@@ -16,7 +16,7 @@ bool is_of_its_time(const Announcement& a, Generation present) noexcept {
   return a.generation == present || a.signed_at <= began_at(present) + kSignedAheadMost;
 }
 
-// Gossip does not say whether an epoch has a successor. It can have none yet within its minimum interval.
+// Gossip does not say whether an epoch has a successor. Within its minimum interval it rarely has one.
 bool is_recent(const Needs<ReadsClock>& state, const Announcement& a) noexcept {
   return state.wall_now() < a.signed_at + std::chrono::seconds{a.parameters.min_interval_s};
 }
