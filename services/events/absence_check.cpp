@@ -40,7 +40,7 @@ void AbsenceCheck::on_heard(const Member& member) {
   if (const auto doubt = doubts_.extract(member.id())) check_numbers(member, doubt.mapped());
 }
 
-// A member that has forgotten an event that this node knows of may have sent further ones.
+// A member that has forgotten an event that this node knows of may have sent further ones. Only its body tells.
 void AbsenceCheck::check_numbers(const Member& member, const Doubt& doubt) {
   if (!doubt.last || !member.core) return;
   const auto& claim = member.core->core;
@@ -50,7 +50,7 @@ void AbsenceCheck::check_numbers(const Member& member, const Doubt& doubt) {
       member.body ? FormerEvents(member.body->fields().former_events).last_through(generation) : std::nullopt;
   const bool has_forgotten =
       kept && kept->sequence != sequence && (kept->sequence < sequence || kept->generation < generation);
-  if (has_forgotten || claim.next_event <= sequence) missed_.report(member.id(), Loss::unknown);
+  if (has_forgotten || !member.body || claim.next_event <= sequence) missed_.report(member.id(), Loss::unknown);
 }
 
 // After a long absence, this node forgets a gone member before it can ask, and the others have forgotten it too.
@@ -95,7 +95,8 @@ void AbsenceCheck::on_timer() {
 
 bool AbsenceCheck::may_owe_notice_of(const Member& member) const {
   const auto doubt = doubts_.find(member.id());
-  return doubt != doubts_.end() && !doubt->second.was_gone && member.core && !member.core->core.leaving;
+  if (doubt == doubts_.end() || syncs_.is_cut_off()) return false;  // a lone node's doubts may never end
+  return !doubt->second.was_gone && member.core && !member.core->core.leaving;
 }
 
 bool AbsenceCheck::is_over(const Member& member, Doubt& doubt, Duration waited) {
@@ -108,7 +109,8 @@ bool AbsenceCheck::is_over(const Member& member, Doubt& doubt, Duration waited) 
   }
   const bool is_unknown = member.state == MemberState::unknown && !member.omitted;
   const bool has_last_word = member.core->core.leaving && !doubt.was_gone;
-  if (!has_last_word && waited < (is_unknown ? kWaitForUnknown : kWaitForGone)) return false;
+  const bool awaits_body = doubt.last && !member.body;
+  if ((!has_last_word || awaits_body) && waited < (is_unknown ? kWaitForUnknown : kWaitForGone)) return false;
   if (has_last_word || doubt.was_gone) {
     check_numbers(member, doubt);
   } else {

@@ -47,7 +47,7 @@ class AbsenceCheck {
   void on_heard(const Member& member);
   void on_erase(const Member& member);
   void on_timer();
-  // True if the member was present before the absence, has not left, and is still in doubt.
+  // True if the member was present before the absence, has not left, and its doubt is about to be decided.
   bool may_owe_notice_of(const Member& member) const;
 
  private:

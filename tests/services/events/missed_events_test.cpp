@@ -205,6 +205,31 @@ TEST_CASE("missed: a returning member names a crashed sender, also if it restart
   }
 }
 
+TEST_CASE("missed: a restored sender that has left is named, also if its body comes late") {
+  MissedLab lab;
+  const sim::Disk backup = lab.world.disk(MissedLab::kSender);
+  lab.send("v1");
+  lab.leave(MissedLab::kReader);
+  lab.world.crash(MissedLab::kSender);
+  lab.world.restore_disk(MissedLab::kSender, backup, std::nullopt);
+  lab.start(MissedLab::kSender);
+  lab.send("v2");
+  lab.leave(MissedLab::kSender);
+  lab.world.run_for(10s);
+  lab.world.start(MissedLab::kReader);
+  const Instant until = lab.world.now() + 8s;
+  lab.world.run_until(
+      [&] {
+        Member& sender =
+            *CoreAccess::impl(lab.world.core(MissedLab::kReader)).state.table.find(lab.world.id(MissedLab::kSender));
+        sender.body.reset();
+        return lab.world.now() >= until;
+      },
+      1min);
+  lab.world.run_for(70s);
+  CHECK(lab.told == MissedLab::Lines{"v1", "perhaps n1"});
+}
+
 TEST_CASE("missed: a member that wakes without a network names nobody") {
   MissedLab lab;
   lab.send("v1");
