@@ -195,6 +195,9 @@ Fallible<int> succeed_at_next_start(const OrderOptions& o, const Succession& ord
   }
   const api::Texts banned =
       verdict == HeadVerdict::next && order.order().is_planned ? evicted_on_list(o.dir, order) : api::Texts{};
+  if (std::ranges::count(banned, to_hex(own.id)) > 0) {
+    return fail("'" + own.name + "' is evicted, so it stays out of " + term + "; give the order to another member");
+  }
   BOOST_OUTCOME_TRYV(directory.store_service_file(Terms::kFile, order.file()));
   const std::string said = verdict == HeadVerdict::present
                                ? o.dir + " is in " + term + " already. Its agent is not running.\n"

@@ -68,7 +68,7 @@ class PlannedOrders(unittest.TestCase):
         self.form(THREE)
         self.order()
         evicted = p.states("n1")["n3"]["id"]
-        p.kill("n3")  # a node that knows of its own eviction refuses the order
+        operator.stop("n3")  # a node that knows of its own eviction refuses the order
         p.at("n1", "evict", "n3", "--reason", "stolen", "--authority", p.path("authority"))
         wait(lambda: p.states("n2")["n3"]["state"] == "evicted", 30)
         self.refused("would readmit them: n3", "--drop")
