@@ -36,6 +36,11 @@ bool is_drawn_freely(const Zones& zones, const Member& target, ProbeKind kind) {
   return kind == ProbeKind::cycle && !zones.is_visiting(target);
 }
 
+// A stream for frames is TLS to the member itself, and never a tunnel.
+bool has_no_third_member(const NodeId& self, const Member& target, const Endpoint& path) {
+  return is_stream(path) || is_first_hand(self, target, path);
+}
+
 }  // namespace
 
 // An ack is sealed under the pair key, so it proves that its sender holds this node's core, however it got that.
@@ -94,7 +99,7 @@ bool Probes::begin(Member& target, ProbeKind kind) {
   contact.answered_last_ping = false;
   if (!contact.unanswered_since) contact.unanswered_since = s_.now;
   ping_times_.note({id_prefix(target.id()), sequence, s_.now, is_drawn_freely(zones, target, kind),
-                    is_first_hand(s_.id(), target, *address)});
+                    has_no_third_member(s_.id(), target, *address)});
 
   const Duration timeout = zones.probe_timeout(target);
   const Duration usual = round_trips_[target].timeout(s_.config.probe_timeout_min, timeout);
@@ -170,7 +175,7 @@ void Probes::second_try(Flight& probe) {
   if (target == nullptr) return;
   const bool is_free = is_drawn_freely(s_.services.get<Zones>(), *target, probe.kind);
   ping_times_.note(
-      {id_prefix(probe.target), probe.sequence, s_.now, is_free, is_first_hand(s_.id(), *target, probe.address)});
+      {id_prefix(probe.target), probe.sequence, s_.now, is_free, has_no_third_member(s_.id(), *target, probe.address)});
   Sender::Options options;
   options.to = probe.address;  // the sequence would prove that address, wherever it was learned
   options.introduce = may_introduce(*target);
@@ -298,15 +303,15 @@ bool Probes::on_ack(Member& from, Sequence sequence, bool direct, bool agrees) {
   has_transport_ = has_transport_ || path != PathKind::stream || s_.reach.lacks_udp;
   const Duration timeout = s_.services.get<Zones>().probe_timeout(from);
   Overload& overload = s_.services.get<Overload>();
-  const bool is_by_udp = path == PathKind::direct || path == PathKind::punched;
+  const bool has_no_relay = path != PathKind::relayed && path != PathKind::none;
   const auto ping = ping_times_.take(from.id(), sequence);
-  if (ping && ping->is_cycle && is_by_udp) {
+  if (ping && ping->is_cycle && has_no_relay) {
     const auto running = std::ranges::find(probes_, sequence, &Flight::sequence);  // it knows the first copy's time
     overload.on_cycle_ack(/*is_late=*/s_.now - (running != probes_.end() ? running->sent_at : ping->sent_at) > timeout);
   }
   if (ping && s_.now - ping->sent_at > timeout) {
     const Congestion::LateAck ack{from.id(), ping->sent_at, s_.now - ping->sent_at, ping->is_cycle, contact.was_prompt};
-    if (is_by_udp) overload.on_late_ack(ack);
+    if (has_no_relay) overload.on_late_ack(ack);
     if (ping->is_first_hand && contact.late_acks < Congestion::kLongPathAcks) {
       ++contact.late_acks;
       overload.on_first_hand_ack(ack);
@@ -464,7 +469,7 @@ bool Probes::says_enough(const Member& target, const Flight& probe) const noexce
 void Probes::probe_again(Member& target, Flight& probe) {
   probe.again_at = s_.now + s_.config.probe_timeout / 2;
   ping_times_.note({id_prefix(probe.target), probe.sequence, s_.now, /*is_cycle=*/false,
-                    is_first_hand(s_.id(), target, probe.address)});
+                    has_no_third_member(s_.id(), target, probe.address)});
   Sender::Options options;
   options.to = probe.address;
   options.introduce = probe.pings % 4 == 1 && may_introduce(target);

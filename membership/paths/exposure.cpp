@@ -23,7 +23,8 @@ auto* entry_with(List& list, const NodeId& id) {
 }  // namespace
 
 void Exposure::on_moved() {
-  was_dialled_ = false;
+  dialled_by_ = Dialler::nobody;
+  expected_dialler_ = Dialler::neighbor;
   reached_by_.clear();
   holds_count_at_ = s_.now + kFormerAddressLifetime;
   found_.observed.reset();
@@ -40,11 +41,13 @@ void Exposure::end_check() {
 // If this node has no UDP, members dial it before they probe it indirectly or accuse it. If no such dial has arrived, a
 // filter blocks incoming TCP.
 void Exposure::on_accused() {
-  if (found_.lacks_udp && !was_dialled_) found_.is_filtered = true;
+  if (found_.lacks_udp && dialled_by_ < expected_dialler_) found_.is_filtered = true;
   on_doubt();
 }
 
-void Exposure::on_probed_indirectly() {
+void Exposure::on_probed_indirectly(const Member& prober, bool is_connected) {
+  const auto address = endpoint_of(s_, prober);
+  if (found_.lacks_udp && !is_connected && address && !is_neighbor(s_, *address)) expected_dialler_ = Dialler::outsider;
   if (s_.now < indirect_at_ && !found_.lacks_udp) return;
   indirect_at_ = s_.now + indirect_backoff_.next({kDoubtInterval, 2 * kRecheckInterval});
   on_accused();
@@ -63,9 +66,9 @@ void Exposure::on_asked_to_relay(const Member& member, const Endpoint& from) {
   for (Witness& witness : witnesses_) witness.sees_unclaimed.reset();
 }
 
-void Exposure::on_dialled() noexcept {
-  was_dialled_ = true;
-  if (found_.lacks_udp) found_.is_filtered = false;
+void Exposure::on_dialled(const Endpoint& from) noexcept {
+  dialled_by_ = std::max(dialled_by_, is_neighbor(s_, from) ? Dialler::neighbor : Dialler::outsider);
+  if (found_.lacks_udp && dialled_by_ >= expected_dialler_) found_.is_filtered = false;
 }
 
 void Exposure::on_doubt() {
@@ -127,7 +130,7 @@ void Exposure::challenge(const Member& member, const Endpoint& path, std::size_t
 }
 
 // Sends one round's challenges. A full-size challenge goes only to an address that has responded in this check. After
-// two rounds without any response by UDP, a stream is tried too.
+// kUdpOnlyRounds without any response by UDP, a stream is tried too.
 void Exposure::challenge_witness(const Witness& witness) {
   const Member* const member = s_.table.find(witness.id);
   if (member == nullptr) return;
@@ -136,7 +139,7 @@ void Exposure::challenge_witness(const Witness& witness) {
   challenge(*member, witness.address, /*size=*/0);
   if (witness.by_udp > 0) challenge(*member, witness.address, limits::kPlain);
   const bool has_udp = count_where(witnesses_, [](const Witness& w) { return w.by_udp > 0; }) > 0;
-  if (!has_udp && round_ > 2) challenge(*member, by_stream(witness.id), /*size=*/0);
+  if (!has_udp && round_ > kUdpOnlyRounds) challenge(*member, by_stream(witness.id), /*size=*/0);
 }
 
 // The challenge is relayed by a witness, so that it opens no mapping towards the member.
@@ -156,6 +159,11 @@ void Exposure::on_response(const Member& member, const Endpoint& from, const pat
   }
   Witness* const witness = entry_with(witnesses_, member.id());
   if (witness == nullptr || is_relayed(from)) return;
+  if (round_ == 0) {  // the check has ended without a result
+    if (!is_stream(from) || !tokens_.proves(member.id(), from, response.token)) return;
+    round_ = 1;
+    due_ = s_.now;
+  }
   if (witness->is_tested && tokens_.proves(member.id(), std::nullopt, response.token))
     return on_neighbor_test_response(member, *witness, response);
   if (!tokens_.proves(member.id(), from, response.token)) return;
@@ -235,9 +243,11 @@ void Exposure::judge_translation_early() {
 
 void Exposure::judge_transport(bool is_final) {
   const auto any = [this](const auto& predicate) { return count_where(witnesses_, predicate) > 0; };
+  // A resumed check can get all its responses in a stream at once.
+  const bool has_tried_udp = round_ > kUdpOnlyRounds + kConclusiveResponses;
   if (any([](const Witness& w) { return w.by_udp > 0; })) {
     if (std::exchange(found_.lacks_udp, false)) found_.is_filtered = false;  // that finding was about incoming TCP
-  } else if (any([](const Witness& w) { return w.by_stream >= kConclusiveResponses; })) {
+  } else if (has_tried_udp && any([](const Witness& w) { return w.by_stream >= kConclusiveResponses; })) {
     found_.lacks_udp = true;
   }
   if (any([](const Witness& w) {
@@ -297,6 +307,7 @@ bool Exposure::is_complete() const noexcept {
 
 void Exposure::on_timer() {
   if (!due_ || s_.now < *due_) return;
+  if (round_ == 0) witnesses_.clear();  // those of a check without a result
   draw_witnesses();
   if (witnesses_.empty()) {
     judge_alone();
@@ -325,11 +336,13 @@ void Exposure::conclude_check() {
   // works. And the set of witnesses is not full, so no candidate was left untried.
   const bool is_silent =
       !was_answered && count_where(witnesses_, [](const Witness& w) { return w.by_stream > 0; }) == 0;
-  if (is_silent && was_dialled_ && witnesses_.size() < kWitnessesMax) {
+  if (is_silent && dialled_by_ != Dialler::nobody && witnesses_.size() < kWitnessesMax) {
     wants_filter_tests_ = wants_filter_tests_ || found_.is_filtered;  // the next check looks for the filter again
     judge_alone();
   }
+  const auto asked = witnesses_;
   end_check();
+  if (!was_answered && !found_.lacks_udp) witnesses_ = asked;  // their responses may be waiting in a queue
   due_.reset();
   if (found_.is_hidden() || found_.is_narrow) due_ = s_.now + kRecheckInterval;
   if (!was_answered || wants_filter_tests_) due_ = s_.now + kDoubtInterval;

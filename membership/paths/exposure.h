@@ -7,8 +7,11 @@
 //                network of a claimed address (neighbors) count only if most of them also fail to reach it.
 //   filtered     members that this node has not sent to lately respond through a relay, but not at its claimed address.
 //                Tested after an accusation or an indirect probe. Without UDP: nobody has dialled this node by then.
+//                A neighbor may be behind the same filter, so its dial does not count once an outsider has tried.
 //   narrow       a witness responds to short challenges, but not to one of full size.
-//   no UDP       no witness responds by UDP, but one does in a stream.
+//   no UDP       no witness responds by UDP, but one does in a stream. On a full link that can take longer than the
+//                check, so a late response in a stream resumes a check that had no result. UDP is then tried again,
+//                because TCP also delivers late after an outage.
 //
 // Lying witnesses could make all honest relays hide, and be the only ones left. So evidence outranks them: a node that
 // two members from other networks have asked to be their relay is not translated. Liars can also deny a translation.
@@ -27,6 +30,7 @@ class Exposure {
  public:
   static constexpr std::size_t kWitnessesMax = 3;
   static constexpr unsigned kRoundsMax = 10;
+  static constexpr unsigned kUdpOnlyRounds = 2;  // before a stream is tried too
   // A path counts as blocked if it stays silent while this many responses arrive on another path.
   static constexpr unsigned kConclusiveResponses = 4;
   // The padded size of a challenge that tests a neighbor. The neighbor responds twice: with this size at the source
@@ -58,16 +62,19 @@ class Exposure {
   void on_doubt();
   void on_accused();
   // A member's direct ping has failed. Lossy links do that all the time, so the interval of such checks doubles.
-  void on_probed_indirectly();
+  // `is_connected`: this node has an open connection to that member, which therefore did not have to dial.
+  void on_probed_indirectly(const Member& prober, bool is_connected);
   // The member has sent a hold, which goes to a claimed address.
   void on_asked_to_relay(const Member& member, const Endpoint& from);
   // A TCP connection has come in.
-  void on_dialled() noexcept;
+  void on_dialled(const Endpoint& from) noexcept;
   void on_response(const Member& member, const Endpoint& from, const path::Response& response);
   void on_timer();
   std::optional<Instant> next_deadline() const noexcept { return due_; }
 
  private:
+  // Where a dial comes from. A filter that admits an outsider is taken to admit a neighbor too.
+  enum class Dialler : std::uint8_t { nobody, neighbor, outsider };
   struct Witness {
     NodeId id{};
     Endpoint address;
@@ -127,8 +134,9 @@ class Exposure {
   bool is_hidden_by_neighbors_ = false;  // no other witness has seen the translation
   std::optional<Instant> due_ = Instant{};
   boost::container::static_vector<NodeId, 2> reached_by_;  // members that have sent a hold to the present address
-  bool was_dialled_ = false;                               // a TCP connection has come in at the present address
-  Instant indirect_at_;                                    // the earliest time for a check because of an indirect probe
+  Dialler dialled_by_ = Dialler::nobody;          // the farthest whose connection has come in at the present address
+  Dialler expected_dialler_ = Dialler::neighbor;  // the farthest that must have tried, once this node is in doubt
+  Instant indirect_at_;                           // the earliest time for a check because of an indirect probe
   Backoff indirect_backoff_;
   Instant holds_count_at_;
   Instant doubt_at_;  // the earliest time for a check because of a doubt

@@ -85,6 +85,11 @@ SendResult Channels::send(const Member& to, ChannelId channel, Bytes message) {
   const SendResult connected = connect(to, channel == kFrameChannel ? Share::frames : Share::dialled);
   if (connected != SendResult::queued) return connected;
   PeerChannels& channels = peers_.at(to.id());
+  if (channel == kFrameChannel) {
+    if (!channels.multiplexer.has_queued(channel)) channels.frames_wait_since = s_.now;
+    const bool is_stale = s_.now > channels.frames_wait_since + kFrameWaitPeriodsMax * s_.config.probe_interval;
+    if (is_stale && channels.connection->is_open()) return SendResult::full;
+  }
   if (!channels.multiplexer.send(channel, message)) return SendResult::full;
   flush(channels);
   return SendResult::queued;

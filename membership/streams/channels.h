@@ -16,6 +16,8 @@
 //    calls or frames.
 //  * Connections that carry frames for members without UDP have a third share, in addition to `streams_max`.
 //    Dialled and accepted connections that carry calls have two more.
+//  * A frame is refused once the queue of frames has not been empty for kFrameWaitPeriodsMax, and no hook follows. A
+//    slow link would otherwise delay all frames by many seconds, and repeats would keep the queue full.
 //
 // An attacker can still: take its turns with one connection for each identity that it has, and send on it as fast as
 // services take the messages. A service must limit the work that its messages cause.
@@ -48,6 +50,7 @@ enum class CallRoute : std::uint8_t {
 class Channels final : private ConnectionUser {
  public:
   static constexpr ChannelId kFrameChannel = 250;
+  static constexpr int kFrameWaitPeriodsMax = 2;
   static constexpr Duration kIdle = 60s;
   static constexpr Duration kIdleCrowded = 2s;
   static constexpr Duration kTurn = 5s;          // longer than that of a sync, because a displacement loses messages
@@ -126,6 +129,7 @@ class Channels final : private ConnectionUser {
     Instant kept_until{};            // see keep_for_calls
     Connection* previous = nullptr;  // while `redialled`: the ended connection, until it closes
     bool is_displaced = false;       // the next timer closes the connection
+    Instant frames_wait_since{};     // when the queue of frames was last empty
 
     bool leads_to_process_of(const Member& peer) const;
   };

@@ -29,6 +29,7 @@ class Multiplexer {
 
   // Queues a message. Returns false if the channel's queue is full. Requires: message.size() <= kChannelMessageMax.
   bool send(ChannelId id, Bytes message);
+  bool has_queued(ChannelId id) const { return lanes_.contains(id) && lanes_.at(id).outbox.size() > 0; }
   // True once after a failed `send`, when the queue has room for the largest message.
   bool take_room(ChannelId id);
   // Has the same effect on `take_room` as a failed `send`.

@@ -233,6 +233,17 @@ TEST_CASE("overload: late acks of half of the members give patience, although th
   CHECK(patient_seconds_of_minute() < 20);  // their paths count as long
 }
 
+TEST_CASE("overload: late acks in streams show a congestion too") {
+  Site site(/*publics=*/5, /*seed=*/1, {.is_udp_blocked = true});
+  site.settle(45s);
+  for (Site::Index other = 1; other < 5; ++other) REQUIRE(site.path(0, other) == PathKind::stream);
+  REQUIRE(overload_of(site.world, 0).congestion_patience() == 0s);
+  sim::LinkProfile slow;
+  slow.latency = sim::Latency{sim::Latency::Shape::uniform, 600ms, 600ms};
+  site.world.network().set_sender(0, slow);
+  CHECK(site.world.run_until([&] { return overload_of(site.world, 0).congestion_patience() > 0s; }, 20s));
+}
+
 TEST_CASE("overload: a congestion delays the report of a crash by at most two waits") {
   sim::World world(73);
   start_formed(world, 6, Config::lan());

@@ -77,6 +77,56 @@ TEST_CASE("members without UDP that nobody can dial use the seed as their relay"
   CHECK(site.stays_calm(60s));
 }
 
+TEST_CASE("members without UDP find their firewall, although a neighbor behind it dials them") {
+  Site site(3, 1, {.is_udp_blocked = true});
+  for (int firewalls = 0; firewalls < 2; ++firewalls) {
+    const auto firewall = site.router(sim::NatKind::firewall);
+    const auto a = site.add(firewall, {.is_udp_blocked = true}), b = site.add(firewall, {.is_udp_blocked = true});
+    for (const auto& [from, to] : {std::pair(a, b), std::pair(b, a)}) {
+      StreamEvent dial;
+      dial.kind = StreamEvent::Kind::connected;
+      dial.peer = site.world.public_endpoint(from);
+      sim::with_core(site.world, to, [&](auto& core) { core.network.on_stream(kInboundStream, dial); });
+    }
+  }
+  site.settle(60s);
+  for (Site::Index node = 0; node < site.world.size(); ++node) CHECK(site.state(node).reach.is_hidden == (node >= 3));
+  CHECK(site.chat(3, 5, 2) == 2);
+  CHECK(site.stays_calm(60s));
+}
+
+TEST_CASE("responses that a stream delivers after the check show that UDP is missing, but only if it is") {
+  for (const bool is_udp_blocked : {true, false}) {
+    CAPTURE(is_udp_blocked);
+    constexpr Site::Index kNode = 3;
+    Site site(4);
+    site.settle();
+    for (Site::Index other = 0; other < kNode; ++other)  // opens the streams
+      site.send(kNode, other, path::Response{}, by_stream(site.world.id(other)));
+    site.world.run_for(1s);
+    site.world.set_ports(kNode, {.is_udp_blocked = is_udp_blocked});
+    for (Site::Index other = 0; other < kNode; ++other) site.world.network().cut(kNode, other);
+    sim::with_core(site.world, kNode, [](auto& core) { core.network.on_moved(); });
+    site.world.run_for((Exposure::kRoundsMax + 1) * site.config.probe_timeout);
+    for (Site::Index other = 0; other < kNode; ++other) site.world.network().mend(kNode, other);
+    const auto lacks_udp = [&] { return site.state(kNode).reach.lacks_udp; };
+    CHECK(site.world.run_until(lacks_udp, Exposure::kDoubtInterval / 2) == is_udp_blocked);
+  }
+}
+
+TEST_CASE("a stream on a full link drops frames, and builds up no long delay") {
+  Site site(2, 1, {.is_udp_blocked = true});
+  site.settle(45s);
+  REQUIRE(site.path(0, 1) == PathKind::stream);
+  site.world.set_uplink(/*bits_per_second=*/40'000);
+  for (int i = 0; i < 300; ++i) {  // twice the link's rate
+    site.send(0, 1, path::Response{Sequence{}, std::nullopt, /*size=*/1000});
+    site.world.run_for(100ms);
+  }
+  // A full queue would take over 25 s to drain.
+  CHECK(site.chat(0, 1, /*count=*/300) > 0);  // for 15 s
+}
+
 TEST_CASE("a newcomer without UDP accuses no hidden member before it has found its own reach") {
   for (std::uint64_t seed = 1; seed <= 3; ++seed) {
     Site site(3, seed);
