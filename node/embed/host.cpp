@@ -11,6 +11,7 @@
 #include "node/io/runtime/event_name.h"
 #include "services/access/access.h"
 #include "services/calls/operations.h"
+#include "services/events/inbox_commands.h"
 #include "services/events/operations.h"
 #include "services/messages/operations.h"
 #include "services/state/state_change.h"
@@ -276,11 +277,19 @@ void Host::plan_review() {
 void Host::review_mailbox() {
   is_review_due_ = false;
   if (!mailbox_) return;
-  const std::vector<std::uint64_t> dropped = mailbox_->review(driver().core().services());
-  if (dropped.empty()) return;
-  for (const std::uint64_t number : dropped) driver().refuse(number);
-  say("note",
-      std::to_string(dropped.size()) + " waiting callbacks are dropped, because their senders have lost the right");
+  std::size_t lost = 0;
+  for (const auto& dropped : mailbox_->review(driver().core().services())) {
+    refuse(*dropped);
+    if (!dropped->is_below_quorum) ++lost;
+  }
+  if (lost == 0) return;
+  say("note", std::to_string(lost) + " waiting callbacks are dropped, because their senders have lost the right");
+}
+
+// The command is posted, because a sink may be running.
+void Host::refuse(const QueuedData& dropped) {
+  if (!dropped.is_below_quorum) return driver().refuse(dropped.event.inbox_number);
+  driver().post([this, command = RefuseBelowQuorum{dropped.event}] { driver().call(command); });
 }
 
 void Host::tell_log(const LogEntry& entry) {
@@ -365,6 +374,8 @@ bool Host::tell_next_waiting() {
     skip_call(CallEnding::not_sent);
   } else if (source->review(driver().core().services())) {
     tell_delivery(reviewed_delivery(report.delivery(), *source), at, source);
+  } else if (source->is_below_quorum) {
+    refuse(*source);
   } else {
     skip_call(CallEnding::refused);
     driver().refuse(report.delivery().inbox_number);

@@ -100,6 +100,7 @@ class Host : public std::enable_shared_from_this<Host> {
   void collect_taken();
   void plan_review();
   void review_mailbox();
+  void refuse(const QueuedData& dropped);
 
   // These work on any thread.
   void check_room_for_task();                             // throws Error

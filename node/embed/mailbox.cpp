@@ -117,20 +117,20 @@ bool Mailbox::has_room(Lane lane, std::size_t bytes) const {
   return load.calls < kCallsMax && load.bytes + bytes <= kBytesMax;
 }
 
-std::vector<std::uint64_t> Mailbox::review(const Services& services) {
+std::vector<std::shared_ptr<QueuedData>> Mailbox::review(const Services& services) {
   Queue::Entries dropped;  // outlives the lock, because a dropped query answers its asker
   std::unique_lock lock{mutex_};
   dropped = calls_.extract_if([&](const Call& call) { return call.source && !call.source->review(services); });
-  std::vector<std::uint64_t> numbers;
+  std::vector<std::shared_ptr<QueuedData>> sources;
   for (const auto& entry : dropped) {
     entry.item.source->is_dropped = true;
-    numbers.push_back(inbox_number_of(entry.item));
+    sources.push_back(entry.item.source);
     unload(entry.item);
   }
   update_descriptor();
   lock.unlock();
   if (!dropped.empty()) wake();  // a dropped call may have held back a query
-  return numbers;
+  return sources;
 }
 
 // Requires: `mutex_` is held, and the result outlives the lock, because a skipped call answers its caller.

@@ -14,7 +14,7 @@
 // while its caller's answers fill their share of memory, and not at all once it is withdrawn
 // (services/calls/served_call.h).
 //
-// A call with a member's data is judged again whenever rights change (queued_data.h).
+// A call with a member's data is judged again whenever rights change or the quorum rises (queued_data.h).
 //
 // Thread-safe, but only the node's thread may queue calls, or use `set_source` and `review`.
 #pragma once
@@ -52,8 +52,8 @@ class Mailbox {
   void push_result(std::function<void()> done);
   // The data from which the next call is made; null if it is not a member's.
   void set_source(std::shared_ptr<QueuedData> source) noexcept { source_ = std::move(source); }
-  // Drops the calls whose senders have lost the right to them, and returns the Delivery::inbox_number of each.
-  std::vector<std::uint64_t> review(const Services& services);
+  // Drops the calls that fail QueuedData::review, and returns their sources.
+  std::vector<std::shared_ptr<QueuedData>> review(const Services& services);
   void drop_withdrawn();
   std::vector<std::uint64_t> collect_taken();
   // Drops the waiting events and messages, and all later ones. The node is ending, and could not record their take.

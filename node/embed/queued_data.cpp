@@ -1,6 +1,7 @@
 #include "node/embed/queued_data.h"
 
 #include "services/access/access.h"
+#include "services/events/inbox_commands.h"
 #include "services/state/operations.h"
 
 #include <algorithm>
@@ -22,9 +23,12 @@ std::shared_ptr<QueuedData> QueuedData::of(const Delivery& given, const Services
 bool QueuedData::review(const Services& services) {
   const Access& access = services.get<Access>();
   is_reviewed = true;
-  // Events, queries, calls and messages name their signers. `Access::review` removes those whose signature is void, and
-  // is true if the rules accept the rest.
-  if (signatures_of(event) != nullptr) return access.review(event);
+  // Events, queries, calls and messages name their signers. The review removes those whose signature is void.
+  if (signatures_of(event) != nullptr) {
+    const Review review = review_for_program(services, event);
+    is_below_quorum = review == Review::too_few_signers;
+    return review == Review::stands;
+  }
   // `judge` removes the rights that the owner has lost since the data was queued, and fails if its credential is void.
   const bool stands = owner && access.rights.judge(owner->under, owner->rights);
   const auto is_refused = [&](AllowKind kind, const std::string& name) {

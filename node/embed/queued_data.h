@@ -17,7 +17,8 @@ struct QueuedData {
   Delivery event{};                  // without its payload
   std::optional<Signatory> owner{};  // of state and checks; empty if the node no longer listed it
   bool is_reviewed = false;
-  bool is_dropped = false;  // by a review
+  bool is_dropped = false;       // by a review
+  bool is_below_quorum = false;  // the review has failed only because k has risen
   // These three are only for a call.
   std::shared_ptr<ServedCall> served{};
   std::function<bool()> has_expired{};

@@ -43,6 +43,16 @@ void TakeDeliveries::apply(const Services& services) const { services.get<Events
 
 void TakeDeliveries::record_events(const Services& services) const { services.get<Events>().inbox.take_events(*this); }
 
+Review review_for_program(const Services& services, Delivery& item) {
+  return services.get<Events>().inbox.review(item);
+}
+
+void RefuseBelowQuorum::apply(const Services& services) const {
+  Inbox& inbox = services.get<Events>().inbox;
+  inbox.on_below_quorum(event);
+  inbox.take({.refused = {event.inbox_number}});
+}
+
 std::size_t CountUntaken::read(const Services& services) const {
   const Inbox& inbox = services.get<Events>().inbox;
   return inbox.untaken() + inbox.waiting();
@@ -154,12 +164,12 @@ Inbox::Queue::iterator Inbox::first_of(const Line& line) {
   return first != waiting_.end() && first->first.first == line ? first : waiting_.end();
 }
 
-std::optional<EventKey> Inbox::longest_lived(const DeliveryRecord& record) const {
+std::optional<EventKey> Inbox::longest_lived(const DeliveryRecord& record, const EventKey* dropped) const {
   std::optional<EventKey> out;
   Instant until = Instant::min();
   for (const EventKey& position : record.positions) {
     const auto key = store_.find(position) != nullptr ? position : store_.covering(position);
-    if (!key || store_.find(*key)->until <= until) continue;
+    if (!key || (dropped != nullptr && *key == *dropped) || store_.find(*key)->until <= until) continue;
     out = key;
     until = store_.find(*key)->until;
   }
@@ -185,7 +195,11 @@ void Inbox::advance() {
 bool Inbox::try_offer(Queue::iterator first) {
   if (!has_room(first->second.event)) return false;
   Delivery judged = first->second.event;
-  if (!access_.judge_senders(judged) || (first->second.record.packed.empty() && !access_.admits(judged))) {
+  const DeliveryRecord& record = first->second.record;
+  top_up(judged, record);
+  const bool stands = access_.judge_senders(judged) && (!record.packed.empty() || access_.admits(judged));
+  if (!stands || is_below_quorum(judged, record)) {
+    if (stands) on_below_quorum(judged);
     release(remove(first).record);
     return true;
   }
@@ -212,13 +226,22 @@ Inbox::Waiting Inbox::remove(Queue::iterator at) {
 
 void Inbox::on_drop(const EventKey& key) {
   for (auto at = by_source_.lower_bound({key, {}}); at != by_source_.end() && at->first == key;) {
-    Waiting ended = remove(waiting_.find((at++)->second));
+    const Place place = (at++)->second;
+    Waiting ended = remove(waiting_.find(place));
+    // A quorum event outlasts the statement of a revoked signer.
+    if (const auto source = ended.record.decision ? longest_lived(ended.record, &key) : std::nullopt) {
+      ended.source = *source;
+      by_source_.emplace(*source, place);
+      waiting_.emplace(place, std::move(ended));
+      continue;
+    }
     expire(std::move(ended.event), ended.record);
     due_ = s_.now;  // the next event of its line may be smaller, or have its payload
   }
 }
 
 void Inbox::expire(Delivery event, const DeliveryRecord& record) {
+  top_up(event, record);
   release(record);
   if (on_expired && (!record.packed.empty() || access_.review(event))) on_expired(event);
 }
@@ -227,17 +250,69 @@ void Inbox::on_timer() {
   if (due_ && *due_ <= s_.now) advance();
 }
 
+// --- quorum events ---
+
+void Inbox::add_late_signer(const Digest& content, WallTime signed_at, const EventKey& statement) {
+  const auto at = decisions_.upper_bound({content, signed_at});
+  if (at == decisions_.end() || at->first.first != content || late_signers_ == kLateSignersMax) return;
+  const auto signer = store_.signatory_of(statement);
+  if (!signer || !at->second.late.try_emplace(statement.origin, statement.at, *signer).second) return;
+  ++late_signers_;
+  withheld_.emplace(statement, statement.at);
+}
+
+// Requires: the senders are judged.
+bool Inbox::is_below_quorum(const Delivery& event, const DeliveryRecord& record) const {
+  return record.decision && event.signers.size() < present_quorum();
+}
+
+// Adds the late signers, if the event would otherwise be refused for its number of signers.
+void Inbox::top_up(Delivery& event, const DeliveryRecord& record) const {
+  if (!record.decision) return;
+  if (Delivery judged = event; access_.judge_senders(judged) && !is_below_quorum(judged, record)) return;
+  Signatures& signatures = *signatures_of(event);
+  for (const auto& [id, late] : decisions_.at(*record.decision).late) {
+    Signatory signer = late.second;
+    const bool is_known = std::ranges::count(record.positions, id, &EventKey::origin) > 0 ||
+                          std::ranges::count(signatures.of_senders, id, &SignedUnder::id) > 0;
+    if (is_known || !access_.rights.judge(signer.under, signer.rights) || signer.rights.name.empty()) continue;
+    if (std::ranges::count(event.signers, signer.rights.name) == 0) event.signers.push_back(signer.rights.name);
+    event.senders.push_back(std::move(signer.rights));
+    signatures.of_senders.push_back(signer.under);
+  }
+  std::ranges::sort(event.signers);
+  // The limit of Access::add_signers applies last, so that void senders leave their places to late ones.
+  if (!access_.judge_senders(event)) return;
+  event.senders.resize(std::min(event.senders.size(), 1 + AllowRule::kSignersMax));
+  signatures.of_senders.resize(event.senders.size());
+  signatures.needed = std::min(signatures.needed, signatures.counted());
+}
+
+Review Inbox::review(Delivery& item) const {
+  const auto offered = offered_.find(item.inbox_number);
+  const bool is_untaken = offered != offered_.end();
+  if (is_untaken) top_up(item, offered->second.record);
+  if (!access_.review(item)) return Review::lost_right;
+  return is_untaken && is_below_quorum(item, offered->second.record) ? Review::too_few_signers : Review::stands;
+}
+
 // --- the snapshot ---
 
 void Inbox::withhold(const DeliveryRecord& record) {
   for (const auto& range : ranges_of_record(record)) withheld_.insert(range);
   if (record.agreed) withheld_agreed_.emplace(record.agreed->content, record.agreed->ends);
+  if (record.decision) ++decisions_[*record.decision].events;
 }
 
 void Inbox::release(const DeliveryRecord& record) {
   for (const auto& range : ranges_of_record(record)) {
     withheld_.erase(withheld_.find(range));
     deliveries_.touch(range.first.origin);
+  }
+  if (record.decision && --decisions_.at(*record.decision).events == 0) {
+    const auto ended = decisions_.extract(*record.decision);
+    late_signers_ -= ended.mapped().late.size();
+    for (const auto& [id, late] : ended.mapped().late) release({.positions = {{id, late.first}}});
   }
   if (!record.agreed) return;
   withheld_agreed_.erase(withheld_agreed_.find({record.agreed->content, record.agreed->ends}));

@@ -15,7 +15,11 @@
 //   limits apply. A waiting event does not keep its large payload, which is fetched again if it was evicted.
 // * A pack waits as one item. It is split when it has room, and its events may then exceed the window.
 // * The sender's rights are judged again after a wait.
+// * A quorum event of this pool needs the present k signers after a wait, and in a program's queue. If it lacks some,
+//   it gains its *late signers*: the drawn members whose statements came after the decision. They are kept until the
+//   take, whatever their TTL. An event that still has too few is refused for good, and reported as missed.
 // * The snapshot leaves out the events that are waiting or untaken, so a sync brings them again after a restart.
+//   That includes the statements of late signers.
 //
 // The inbox lies behind the gate, so a slow application delays no query, no forwarding and no reserved event.
 //
@@ -43,6 +47,8 @@ struct DeliveryRecord {
   std::optional<EventSnapshot::Agreed> agreed{};  // in QuorumEvents, if the event has several signers
   // Of a pack: the positions to deliver (unpacking.h). `positions` then only names the stored record.
   std::vector<EventRange> packed{};
+  // Of a quorum event of this pool: its content, and until when a statement of it may be signed.
+  std::optional<std::pair<Digest, WallTime>> decision{};
 };
 
 class Inbox {
@@ -52,7 +58,8 @@ class Inbox {
   static constexpr std::size_t kBytesMax = 4 * limits::kLargePayload;
   // For the first item of a window, in addition to kBytesMax. A small first item always has room.
   static constexpr std::size_t kReserveBytes = 4 * limits::kLargePayload;
-  static constexpr Duration kFetchAgain = 2s;  // while an event has room, and lacks its payload
+  static constexpr Duration kFetchAgain = 2s;             // while an event has room, and lacks its payload
+  static constexpr std::size_t kLateSignersMax = 16'384;  // of all events; further ones do not count
 
   enum class Outcome : std::uint8_t { taken, refused };
 
@@ -72,6 +79,10 @@ class Inbox {
   void take(const TakeDeliveries& confirmed);
   void take_events(const TakeDeliveries& confirmed);  // causes no output
 
+  bool holds_decisions() const noexcept { return !decisions_.empty(); }
+  void add_late_signer(const Digest& content, WallTime signed_at, const EventKey& statement);
+  Review review(Delivery& item) const;  // review_for_program
+
   void on_drop(const EventKey& key);  // the store is about to drop this event
   void on_timer();
   std::optional<Instant> next_deadline() const noexcept { return due_; }
@@ -85,6 +96,9 @@ class Inbox {
 
   // The store has dropped an event that waited, and whose sender still has the right. Must not change the store.
   std::function<void(const Delivery& event)> on_expired;
+  // A quorum event that waited is refused, because it has too few signers.
+  std::function<void(const Delivery& event)> on_below_quorum;
+  std::function<std::size_t()> present_quorum;  // k
   // A pack has room. The listener adds its events at these positions, which are then offered at once.
   std::function<void(const Delivery& pack, const std::vector<EventRange>& parts)> on_pack;
   // The application has confirmed the message that `sender` has numbered with `id`.
@@ -112,16 +126,22 @@ class Inbox {
     DeliveryRecord record{};
     EventKey source{};  // the stored event with which it ends
   };
+  struct Decision {
+    std::size_t events = 0;  // waiting or untaken; 2 with the repeat for the agent's handlers
+    std::map<NodeId, std::pair<EventPosition, Signatory>> late{};
+  };
   using Place = std::pair<Line, std::uint64_t>;  // the number counts arrivals across all lines
   using Queue = std::map<Place, Waiting>;
 
   static Line line_of(const Delivery& item);
   Queue::iterator first_of(const Line& line);
-  std::optional<EventKey> longest_lived(const DeliveryRecord& record) const;
+  std::optional<EventKey> longest_lived(const DeliveryRecord& record, const EventKey* dropped = nullptr) const;
   void offer(const Line& line, Delivery item, DeliveryRecord record);
   void confirm(std::uint64_t number, Outcome outcome);
   void advance();
   bool try_offer(Queue::iterator first);
+  bool is_below_quorum(const Delivery& event, const DeliveryRecord& record) const;
+  void top_up(Delivery& event, const DeliveryRecord& record) const;
   Payload fetch_payload(const Waiting& waiting);
   Waiting remove(Queue::iterator at);
   void expire(Delivery event, const DeliveryRecord& record);
@@ -144,6 +164,8 @@ class Inbox {
   std::multiset<std::pair<EventKey, EventPosition>> withheld_;  // ranges, by their first and last positions
   std::multiset<std::pair<Digest, WallTime>> withheld_agreed_;
   std::vector<EventSnapshot::Agreed> unwritten_agreed_;  // released since note_written
+  std::map<std::pair<Digest, WallTime>, Decision> decisions_;
+  std::size_t late_signers_ = 0;  // in `decisions_`
   std::uint64_t offers_ = 0, arrivals_ = 0;
   std::optional<Instant> due_;
   bool is_splitting_ = false;

@@ -1,6 +1,8 @@
 // How an application confirms the events and messages that the core offers it. inbox.h has the rules.
 #pragma once
 
+#include "membership/parts/results/report.h"
+
 #include <cstddef>
 #include <cstdint>
 #include <vector>
@@ -27,6 +29,17 @@ struct TakeDeliveries {
   // Confirms only the events, for the last snapshot. It causes no output, so a driver may use it while it carries out
   // the outputs of another call.
   void record_events(const Services& services) const;
+};
+
+// Access::review for a program's queue, which also holds an untaken quorum event to the present k. It changes only
+// `item`, which may gain late signers.
+enum class Review : std::uint8_t { stands, lost_right, too_few_signers };
+Review review_for_program(const Services& services, Delivery& item);
+
+// Refuses an offered event after Review::too_few_signers, and reports it as missed.
+struct RefuseBelowQuorum {
+  Delivery event{};
+  void apply(const Services& services) const;
 };
 
 // The events and messages that are offered, or wait for room.

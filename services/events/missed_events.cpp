@@ -17,6 +17,7 @@ std::string loss_text(Loss loss, const std::string& name) {
     case Loss::no_payload: return missed + ": a payload did not arrive in time";
     case Loss::no_room: return missed + ": their TTL ended before the application had room for them";
     case Loss::overtaken: return missed + ": they arrived after a later event had been delivered";
+    case Loss::below_quorum: return missed + ": a quorum event had too few signers after the quorum rose";
   }
   return "perhaps " + missed + ": this node cannot tell what that member has sent while they were out of touch";
 }
@@ -43,6 +44,11 @@ NoticeType missed_notice_type() {
               "cannot know. At most one notice for each member in 10 s.",
           .backlog = Backlog::stored,
           .fill_input = fill_input};
+}
+
+MissedEvents::MissedEvents(const Needs& needs, EventCounters counters, const EventStore& store, const EventGate& gate)
+    : s_(needs), counters_(counters), store_(store), gate_(gate) {
+  gate.inbox.on_below_quorum = [this](const Delivery& event) { report(event.id, event.name, Loss::below_quorum); };
 }
 
 std::optional<Signatory> MissedEvents::find_signatory(const NodeId& sender) const {

@@ -3,7 +3,8 @@
 //
 // Rules:
 // * A loss is reported only if the sender has its rights, and the rules admit some event of it. In the agent, a sender
-//   that no rule covers must be trusted. Otherwise any member could run the `missed` handler.
+//   that no rule covers must be trusted. Otherwise any member could run the `missed` handler. The exception is a
+//   quorum event with too few signers for a risen k: the rules have admitted it, and no member causes it alone.
 // * The rate is limited for each sender and for all together. A notice above the rate is delayed and not dropped, and
 //   it then stands for all losses of that sender meanwhile.
 //
@@ -28,7 +29,7 @@ inline constexpr Event::Kind kMissedNotice{49};
 NoticeType missed_notice_type();
 
 // Why events are missed. The first is the only one that the node is not sure of.
-enum class Loss : std::uint8_t { unknown, not_received, no_payload, no_room, overtaken };
+enum class Loss : std::uint8_t { unknown, not_received, no_payload, no_room, overtaken, below_quorum };
 
 class MissedEvents {
  public:
@@ -38,8 +39,9 @@ class MissedEvents {
 
   using Needs = quorumor::Needs<ReadsClock, ReadsSelf, ReadsTable, UsesOutputs>;
 
-  MissedEvents(const Needs& needs, EventCounters counters, const EventStore& store, const EventGate& gate)
-      : s_(needs), counters_(counters), store_(store), gate_(gate) {}
+  MissedEvents(const Needs& needs, EventCounters counters, const EventStore& store, const EventGate& gate);
+  MissedEvents(const MissedEvents&) = delete;  // the inbox refers to this object
+  MissedEvents& operator=(const MissedEvents&) = delete;
 
   // True if the application could get some event of this sender.
   bool concerns(const NodeId& sender) const;

@@ -55,7 +55,9 @@ QuorumEvents::QuorumEvents(const Needs& needs, EventCounters counters, Transitio
       store_(store),
       deliveries_(deliveries),
       gate_(gate),
-      large_(large) {}
+      large_(large) {
+  gate_.inbox.present_quorum = [this] { return present_quorum(); };
+}
 
 void QuorumEvents::on_drop(const EventKey& key, const EventStore::Held& held) {
   if (held.policy == EventPolicy::corroborated) open_.erase({content_digest(held), key});
@@ -91,6 +93,7 @@ void QuorumEvents::take(const EventKey& statement) {
   const EventStore::Held* const held = store_.find(statement);
   if (held == nullptr) return;
   const Digest content = content_digest(*held);
+  if (gate_.inbox.holds_decisions()) note_late_signer({content, statement}, *held);
   if (is_absorbed(content, held->at)) {
     if (gate_.forwarding != nullptr) gate_.forwarding->on_late_statement(statement);
     return deliveries_.add(statement.origin, statement.at);
@@ -114,14 +117,32 @@ void QuorumEvents::on_payload(const EventKey& statement) {
   if (const EventStore::Held* const held = store_.find(statement)) judge(content_digest(*held));
 }
 
-void QuorumEvents::follow_quorum() {
+void QuorumEvents::note_late_signer(const Statement& statement, const EventStore::Held& held) {
+  Witness witness;
+  witness.accuser = statement.key.origin;
+  witness.epochs = drawing_epochs(s_.ring);
+  if (is_live({statement, {held.until - EventStore::kSkew}}) &&
+      s_.policy->judge(subject(), {&witness, 1}, {}).counting > 0) {
+    gate_.inbox.add_late_signer(statement.content, held.at, statement.key);
+  }
+}
+
+std::size_t QuorumEvents::present_quorum() const {
   // A dead member still counts: whoever can cut it off must gain nothing.
   const bool has_others = std::ranges::any_of(s_.table.all(), [this](const Member* member) {
     return member != s_.self && member->state != MemberState::left && member->state != MemberState::evicted;
   });
   const std::size_t threshold = s_.policy->quorum().threshold;
-  const std::size_t before = std::exchange(needed_, std::max(threshold, has_others ? kSignersMin : 1));
+  return std::max(threshold, has_others ? kSignersMin : 1);
+}
+
+// A program's queue must learn of a rise at once, and not with the next look.
+bool QuorumEvents::must_follow_quorum() const { return gate_.inbox.holds_decisions() && present_quorum() != needed_; }
+
+void QuorumEvents::follow_quorum() {
+  const std::size_t before = std::exchange(needed_, present_quorum());
   if (needed_ <= before) return;
+  if (gate_.inbox.holds_decisions()) gate_.access.note_change();
   for (auto& [statement, terms] : open_) terms.needed = std::max(terms.needed, needed_);
 }
 
@@ -228,21 +249,23 @@ void QuorumEvents::judge(const Digest& content) {
     if (is_first) gate_.deliver(std::move(out));  // it reports the refusal
     return;
   }
+  WallTime ends;
+  for (const EventKey& key : counted.statements) ends = std::max(ends, store_.find(key)->ends);
+  DeliveryRecord record{.positions = statements, .decision = {{content, ends}}};
   out.is_repeat = !is_first && refused_.at(content);
   if (!is_own_name(out.topic) && gate_.access.is_kept_from_handlers(AllowKind::user, out)) {
     refused_[content] = true;
-    if (!out.is_repeat) gate_.deliver(std::move(out), {.positions = std::move(statements)});
+    if (!out.is_repeat) gate_.deliver(std::move(out), std::move(record));
     return;
   }
   refused_.erase(content);
-  WallTime ends;
-  for (const EventKey& key : counted.statements) ends = std::max(ends, store_.find(key)->ends);
   note_delivered(content, ends);
   for (const EventKey& key : statements) {
     deliveries_.add(key.origin, key.at);
     open_.erase({content, key});
   }
-  gate_.deliver(std::move(out), {std::move(statements), EventSnapshot::Agreed{content, ends}});
+  record.agreed = {content, ends};
+  gate_.deliver(std::move(out), std::move(record));
   ++counters_["events_delivered"];
 }
 
@@ -293,6 +316,7 @@ void QuorumEvents::on_ring() {
 void QuorumEvents::on_timer() {
   while (!done_.empty() && done_.front().until <= s_.now) done_.pop_front();
   unwritten_ = std::min(unwritten_, done_.size());
+  if (must_follow_quorum()) follow_quorum();
   if (s_.now < look_at_) return;
   look_at_ = s_.now + kLookEvery;
   std::erase_if(refused_, [this](const auto& refused) {
@@ -313,6 +337,7 @@ void QuorumEvents::on_timer() {
 }
 
 std::optional<Instant> QuorumEvents::next_deadline() const {
+  if (must_follow_quorum()) return s_.now;
   if (open_.empty() && own_.empty()) return std::nullopt;
   return look_at_;
 }

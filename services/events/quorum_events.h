@@ -18,6 +18,8 @@
 //   change, and kJudgedAgain contents are judged each second because the standing of members changes.
 // * A delivered event absorbs all statements that were signed before the last of its own statements ended. Otherwise
 //   late signers would cause it twice. Statements enter the record of deliveries when they are used or absorbed.
+// * A decision is final. While the application has not taken the event, the inbox keeps its late signers, because k may
+//   rise (inbox.h).
 // * If an [[allow]] rule refuses the event, its statements stay open, so that permitted members can still sign. The
 //   application sees one of those as the sender.
 // * They also stay open if the agent has a handler that needs a trusted signer (services/access/access.h). The event is
@@ -105,6 +107,9 @@ class QuorumEvents {
 
   bool is_live(const Open::value_type& statement) const noexcept;
   Delivery delivery_of(const Digest& content, const Count& counted) const;
+  void note_late_signer(const Statement& statement, const EventStore::Held& held);
+  std::size_t present_quorum() const;
+  bool must_follow_quorum() const;
   void follow_quorum();
   void retire(const Digest& content);
   Count count(const Digest& content, std::size_t needed_most) const;

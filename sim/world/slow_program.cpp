@@ -1,6 +1,6 @@
 #include "sim/world/slow_program.h"
 
-#include "services/access/access.h"
+#include "services/events/inbox_commands.h"
 
 #include <algorithm>
 #include <utility>
@@ -73,7 +73,9 @@ void SlowProgram::take() {
   Delivery item = std::move(offered_.front());
   offered_.pop_front();
   world_.act(node_, [&](NodeCore& core) {
-    const bool is_allowed = core.services().get<Access>().review(item);
+    const Review review = review_for_program(core.services(), item);
+    if (review == Review::too_few_signers) return core.call(world_.now_of(node_), RefuseBelowQuorum{std::move(item)});
+    const bool is_allowed = review == Review::stands;
     TakeDeliveries confirmed;
     (is_allowed ? confirmed.taken : confirmed.refused).push_back(item.inbox_number);
     if (is_allowed) taken_ = std::move(item);

@@ -68,6 +68,37 @@ struct InboxLab : LabPool {
     return names;
   }
 
+  // The members from `first` to before `end` sign the quorum event Q.
+  void sign(Index first, Index end, std::chrono::milliseconds ttl = 2min) {
+    for (; first < end; ++first) REQUIRE_FALSE(world.broadcast(first, "Q", "v", ttl, /*needs_quorum=*/true));
+    world.run_for(3s);
+  }
+  std::size_t quorum() { return world.peek(kSlow).stats().quorum.threshold; }
+  void grow(std::size_t members) {
+    for (; members > 0; --members) world.start(world.add(spec("n" + std::to_string(world.size()), {0})));
+    world.run_for(20s);
+  }
+  // Q lies between the events a and b of its sender, n0. So it waits if the window is 1.
+  void send_around_quorum_event(Index signers, std::chrono::milliseconds ttl = 2min) {
+    send(0, "a");
+    sign(0, 1, ttl);
+    sign(1, signers, ttl);
+    send(0, "b", 1h);
+    REQUIRE(inbox().untaken() + inbox().waiting() == 3);
+  }
+  std::vector<std::string> signers_of_taken() const {
+    std::vector<std::string> names;
+    for (const Delivery& event : heard(kSlow)) names.insert(names.end(), event.signers.begin(), event.signers.end());
+    return names;
+  }
+  std::vector<std::string> missed() const {
+    std::vector<std::string> reasons;
+    for (const auto& record : world.events()) {
+      if (record.node == kSlow && record.event.kind == kMissedNotice) reasons.push_back(record.event.reason);
+    }
+    return reasons;
+  }
+
   Drbg far_rng{ByteArray<32>{}, "foreign site"};
   sim::ForeignSite far{far_rng, 2, world.wall_of(0)};
   std::optional<sim::SlowProgram> program;
@@ -114,6 +145,98 @@ TEST_CASE("inbox: a restart brings the node's own untaken events, before its new
   CHECK(lab.taken() == "abcd");
   lab.restart_slow();
   CHECK(lab.inbox().untaken() == 0);
+}
+
+TEST_CASE("inbox: late signers make up for a quorum that rises before the take") {
+  enum class Take : std::uint8_t { within_ttl, after_ttl, after_restart };
+  for (const std::size_t window : {1U, 8U}) {
+    for (const Take take : {Take::within_ttl, Take::after_ttl, Take::after_restart}) {
+      CAPTURE(window);
+      CAPTURE(take);
+      InboxLab lab(window);
+      lab.send_around_quorum_event(2);
+      lab.grow(13);
+      REQUIRE(lab.quorum() == 4);
+      lab.sign(2, 17, 30s);
+      if (take == Take::after_ttl) {
+        lab.world.run_for(1min);  // the late statements end
+        lab.take_one();           // a waiting event is offered
+        lab.world.run_for(3min);  // the event's own statements end
+      }
+      if (take == Take::after_restart) lab.restart_slow();
+      lab.take_all();
+      CHECK(lab.missed().empty());
+      CHECK_FALSE(lab.inbox().holds_decisions());
+      lab.restart_slow();
+      lab.take_all();
+      CHECK(std::ranges::count(lab.taken(), 'Q') == 1);
+      const auto signers = lab.signers_of_taken();
+      CHECK(signers.size() >= 4);
+      CHECK(std::ranges::adjacent_find(signers, std::greater_equal{}) == signers.end());
+    }
+  }
+}
+
+TEST_CASE("inbox: a quorum event with too few signers for a risen quorum is reported as missed") {
+  for (const std::size_t window : {1U, 8U}) {
+    CAPTURE(window);
+    InboxLab lab(window);
+    lab.send_around_quorum_event(2);
+    lab.sign(0, 3);  // one late signer, and two that sign again
+    lab.grow(13);
+    REQUIRE(lab.quorum() == 4);
+    lab.take_all();
+    CHECK(lab.taken() == "ab");
+    CHECK_FALSE(lab.inbox().holds_decisions());
+    lab.sign(3, 17);
+    lab.restart_slow();
+    lab.take_all();
+    CHECK(lab.taken() == "ab");
+    CHECK(lab.missed() ==
+          std::vector<std::string>{"missed events of n0: a quorum event had too few signers after the quorum rose"});
+  }
+}
+
+TEST_CASE("inbox: a quorum event keeps its signers if the quorum falls and rises again") {
+  for (const std::size_t window : {1U, 8U}) {
+    CAPTURE(window);
+    InboxLab lab(window);
+    lab.grow(13);
+    REQUIRE(lab.quorum() == 4);
+    lab.send_around_quorum_event(17, 1h);
+    for (InboxLab::Index node = 4; node < 17; ++node) lab.world.leave(node);
+    REQUIRE(lab.world.run_until([&] { return lab.quorum() < 4; }, 50min));
+    lab.grow(13);
+    REQUIRE(lab.quorum() == 4);
+    lab.take_all();
+    CHECK(lab.taken() == "aQb");
+    CHECK(lab.signers_of_taken().size() >= 4);
+    CHECK(lab.missed().empty());
+  }
+}
+
+TEST_CASE("inbox: a late signer replaces a revoked one") {
+  for (const std::size_t window : {1U, 8U}) {
+    CAPTURE(window);
+    InboxLab lab(window);
+    lab.send_around_quorum_event(2);
+    lab.sign(2, 3);
+    REQUIRE_FALSE(sim::revoke(lab.world, 1, 0));
+    lab.world.run_for(3s);
+    lab.take_all();
+    CHECK(lab.taken() == "aQb");
+    CHECK(lab.signers_of_taken() == std::vector<std::string>{"n0", "n2"});
+  }
+}
+
+TEST_CASE("inbox: a rise of the quorum wakes a queue that holds a quorum event") {
+  InboxLab lab(8);
+  lab.send_around_quorum_event(2);
+  std::size_t at_last_wake = 0;
+  const WatchRights watch{[&] { at_last_wake = lab.quorum(); }};
+  lab.world.act(InboxLab::kSlow, [&](NodeCore& core) { return core.call(lab.world.now(), watch); });
+  while (lab.quorum() == 2) lab.grow(1);
+  CHECK(at_last_wake == lab.quorum());
 }
 
 TEST_CASE("inbox: a restart brings an untaken event with several signers, or from another pool, once") {
