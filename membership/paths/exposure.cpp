@@ -23,8 +23,7 @@ auto* entry_with(List& list, const NodeId& id) {
 }  // namespace
 
 void Exposure::on_moved() {
-  dialled_by_ = Dialler::nobody;
-  expected_dialler_ = Dialler::neighbor;
+  was_dialled_ = false;
   reached_by_.clear();
   holds_count_at_ = s_.now + kFormerAddressLifetime;
   found_.observed.reset();
@@ -41,13 +40,11 @@ void Exposure::end_check() {
 // If this node has no UDP, members dial it before they probe it indirectly or accuse it. If no such dial has arrived, a
 // filter blocks incoming TCP.
 void Exposure::on_accused() {
-  if (found_.lacks_udp && dialled_by_ < expected_dialler_) found_.is_filtered = true;
+  if (found_.lacks_udp && !was_dialled_) found_.is_filtered = true;
   on_doubt();
 }
 
-void Exposure::on_probed_indirectly(const Member& prober, bool is_connected) {
-  const auto address = endpoint_of(s_, prober);
-  if (found_.lacks_udp && !is_connected && address && !is_neighbor(s_, *address)) expected_dialler_ = Dialler::outsider;
+void Exposure::on_probed_indirectly() {
   if (s_.now < indirect_at_ && !found_.lacks_udp) return;
   indirect_at_ = s_.now + indirect_backoff_.next({kDoubtInterval, 2 * kRecheckInterval});
   on_accused();
@@ -66,9 +63,9 @@ void Exposure::on_asked_to_relay(const Member& member, const Endpoint& from) {
   for (Witness& witness : witnesses_) witness.sees_unclaimed.reset();
 }
 
-void Exposure::on_dialled(const Endpoint& from) noexcept {
-  dialled_by_ = std::max(dialled_by_, is_neighbor(s_, from) ? Dialler::neighbor : Dialler::outsider);
-  if (found_.lacks_udp && dialled_by_ >= expected_dialler_) found_.is_filtered = false;
+void Exposure::on_dialled() noexcept {
+  was_dialled_ = true;
+  if (found_.lacks_udp) found_.is_filtered = false;
 }
 
 void Exposure::on_doubt() {
@@ -160,7 +157,8 @@ void Exposure::on_response(const Member& member, const Endpoint& from, const pat
   Witness* const witness = entry_with(witnesses_, member.id());
   if (witness == nullptr || is_relayed(from)) return;
   if (round_ == 0) {  // the check has ended without a result
-    if (!is_stream(from) || !tokens_.proves(member.id(), from, response.token)) return;
+    if (!tokens_.proves(member.id(), from, response.token)) return;
+    if (!is_stream(from)) return witnesses_.clear();  // UDP works, however late
     round_ = 1;
     due_ = s_.now;
   }
@@ -336,7 +334,7 @@ void Exposure::conclude_check() {
   // works. And the set of witnesses is not full, so no candidate was left untried.
   const bool is_silent =
       !was_answered && count_where(witnesses_, [](const Witness& w) { return w.by_stream > 0; }) == 0;
-  if (is_silent && dialled_by_ != Dialler::nobody && witnesses_.size() < kWitnessesMax) {
+  if (is_silent && was_dialled_ && witnesses_.size() < kWitnessesMax) {
     wants_filter_tests_ = wants_filter_tests_ || found_.is_filtered;  // the next check looks for the filter again
     judge_alone();
   }

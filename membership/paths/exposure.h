@@ -7,7 +7,6 @@
 //                network of a claimed address (neighbors) count only if most of them also fail to reach it.
 //   filtered     members that this node has not sent to lately respond through a relay, but not at its claimed address.
 //                Tested after an accusation or an indirect probe. Without UDP: nobody has dialled this node by then.
-//                A neighbor may be behind the same filter, so its dial does not count once an outsider has tried.
 //   narrow       a witness responds to short challenges, but not to one of full size.
 //   no UDP       no witness responds by UDP, but one does in a stream. On a full link that can take longer than the
 //                check, so a late response in a stream resumes a check that had no result. UDP is then tried again,
@@ -62,19 +61,16 @@ class Exposure {
   void on_doubt();
   void on_accused();
   // A member's direct ping has failed. Lossy links do that all the time, so the interval of such checks doubles.
-  // `is_connected`: this node has an open connection to that member, which therefore did not have to dial.
-  void on_probed_indirectly(const Member& prober, bool is_connected);
+  void on_probed_indirectly();
   // The member has sent a hold, which goes to a claimed address.
   void on_asked_to_relay(const Member& member, const Endpoint& from);
   // A TCP connection has come in.
-  void on_dialled(const Endpoint& from) noexcept;
+  void on_dialled() noexcept;
   void on_response(const Member& member, const Endpoint& from, const path::Response& response);
   void on_timer();
   std::optional<Instant> next_deadline() const noexcept { return due_; }
 
  private:
-  // Where a dial comes from. A filter that admits an outsider is taken to admit a neighbor too.
-  enum class Dialler : std::uint8_t { nobody, neighbor, outsider };
   struct Witness {
     NodeId id{};
     Endpoint address;
@@ -134,9 +130,8 @@ class Exposure {
   bool is_hidden_by_neighbors_ = false;  // no other witness has seen the translation
   std::optional<Instant> due_ = Instant{};
   boost::container::static_vector<NodeId, 2> reached_by_;  // members that have sent a hold to the present address
-  Dialler dialled_by_ = Dialler::nobody;          // the farthest whose connection has come in at the present address
-  Dialler expected_dialler_ = Dialler::neighbor;  // the farthest that must have tried, once this node is in doubt
-  Instant indirect_at_;                           // the earliest time for a check because of an indirect probe
+  bool was_dialled_ = false;                               // a TCP connection has come in at the present address
+  Instant indirect_at_;                                    // the earliest time for a check because of an indirect probe
   Backoff indirect_backoff_;
   Instant holds_count_at_;
   Instant doubt_at_;  // the earliest time for a check because of a doubt

@@ -146,9 +146,7 @@ void Network::on_frame(Member& sender, const std::optional<Endpoint>& from, cons
   }
   if (message.kind != MessageKind::ping) return;
   if (from && is_relayed(*from) && member_of(*from) != sender.id()) relays_.on_probed_through(member_of(*from));
-  if (from || !is_active() || !reach_.relays.empty()) return;
-  const Connection* const connection = channels_.connection_to(sender.id());
-  exposure_.on_probed_indirectly(sender, connection != nullptr && connection->is_open());
+  if (!from && is_active() && reach_.relays.empty()) exposure_.on_probed_indirectly();
 }
 
 // The address of a seed may be the only one at which this node can reach that member.
@@ -178,7 +176,7 @@ void Network::on_effect(const Effect& effect) {
 }
 
 bool Network::on_stream(StreamId id, const StreamEvent& event) {
-  if (event.kind == StreamEvent::Kind::connected && (id & kInboundStream) != 0) exposure_.on_dialled(event.peer);
+  if (event.kind == StreamEvent::Kind::connected && (id & kInboundStream) != 0) exposure_.on_dialled();
   // A tunnel is about to replace a dial that has failed, and needs a path that works.
   const bool has_failed = event.kind == StreamEvent::Kind::closed;
   if (const Member* const peer = has_failed ? tunnels.standby_peer_of(id) : nullptr) finder_.on_doubt(*peer);

@@ -35,7 +35,7 @@ namespace quorumor {
 
 enum class SendResult : std::uint8_t {
   queued,
-  full,           // the channel's queue is full; on_channel_room or on_channel_closed follows
+  full,           // the queue is full; on_channel_room or on_channel_closed follows, except for frames
   too_large,      // more than kChannelMessageMax
   unreachable,    // the member is gone, is this node, or has no usable address
   no_connection,  // too many connections or recent dials; try again in a few seconds
@@ -129,7 +129,7 @@ class Channels final : private ConnectionUser {
     Instant kept_until{};            // see keep_for_calls
     Connection* previous = nullptr;  // while `redialled`: the ended connection, until it closes
     bool is_displaced = false;       // the next timer closes the connection
-    Instant frames_wait_since{};     // when the queue of frames was last empty
+    Instant frames_wait_since{};     // when a frame last found the queue empty
 
     bool leads_to_process_of(const Member& peer) const;
   };

@@ -77,24 +77,6 @@ TEST_CASE("members without UDP that nobody can dial use the seed as their relay"
   CHECK(site.stays_calm(60s));
 }
 
-TEST_CASE("members without UDP find their firewall, although a neighbor behind it dials them") {
-  Site site(3, 1, {.is_udp_blocked = true});
-  for (int firewalls = 0; firewalls < 2; ++firewalls) {
-    const auto firewall = site.router(sim::NatKind::firewall);
-    const auto a = site.add(firewall, {.is_udp_blocked = true}), b = site.add(firewall, {.is_udp_blocked = true});
-    for (const auto& [from, to] : {std::pair(a, b), std::pair(b, a)}) {
-      StreamEvent dial;
-      dial.kind = StreamEvent::Kind::connected;
-      dial.peer = site.world.public_endpoint(from);
-      sim::with_core(site.world, to, [&](auto& core) { core.network.on_stream(kInboundStream, dial); });
-    }
-  }
-  site.settle(60s);
-  for (Site::Index node = 0; node < site.world.size(); ++node) CHECK(site.state(node).reach.is_hidden == (node >= 3));
-  CHECK(site.chat(3, 5, 2) == 2);
-  CHECK(site.stays_calm(60s));
-}
-
 TEST_CASE("responses that a stream delivers after the check show that UDP is missing, but only if it is") {
   for (const bool is_udp_blocked : {true, false}) {
     CAPTURE(is_udp_blocked);
