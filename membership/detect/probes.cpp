@@ -138,7 +138,7 @@ void Probes::try_other_keys(Member& target, const Endpoint& address, Sequence se
   Sender::Options options = Sender::bare(address);
   const Contact& contact = s_.contacts[target];
   options.introduce =
-      contact.last_frame == EntryName{} && (contact.last_heard == Instant{} || contact.proven == address);
+      contact.last_frame == EntryName{} && (contact.last_heard == Instant{} || is_validated(s_, target, address));
   for (const EntryName& key : sender_.other_keys_for(target)) {
     options.under = key;
     sender_.send(target, sender_.blank(MessageKind::ping, sequence), options);

@@ -9,6 +9,7 @@
 #include "membership/table/suspicion.h"
 
 #include <algorithm>
+#include <ranges>
 
 namespace quorumor {
 
@@ -119,7 +120,7 @@ const Keyring::Entry* Sender::entry_for(const Member& to) const noexcept {
 boost::container::static_vector<EntryName, kLiveEpochsMax - 1> Sender::other_keys_for(const Member& to) const {
   boost::container::static_vector<EntryName, kLiveEpochsMax - 1> keys;
   const Keyring::Entry* const chosen = entry_for(to);
-  for (const Keyring::Entry& entry : s_.ring.entries()) {
+  for (const Keyring::Entry& entry : s_.ring.entries() | std::views::reverse) {
     const bool may_be_held = entry.has_key() && s_.contacts[to].last_frame.epoch <= entry.epoch();
     if (may_be_held && &entry != chosen && keys.size() < keys.capacity()) keys.push_back(entry.name());
   }
