@@ -47,7 +47,7 @@ class AbsenceCheck {
   void on_heard(const Member& member);
   void on_erase(const Member& member);
   void on_timer();
-  // True if the member was present before the absence, has not left, and its doubt is about to be decided.
+  // True if the member was present before the absence, has not left, is in doubt, and this node hears other members.
   bool may_owe_notice_of(const Member& member) const;
 
  private:

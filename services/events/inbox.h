@@ -47,7 +47,7 @@ struct DeliveryRecord {
   std::optional<EventSnapshot::Agreed> agreed{};  // in QuorumEvents, if the event has several signers
   // Of a pack: the positions to deliver (unpacking.h). `positions` then only names the stored record.
   std::vector<EventRange> packed{};
-  // Of a quorum event of this pool: its content, and until when a statement of it may be signed.
+  // Of a quorum event of this pool: its content, and the end of its last counted statement.
   std::optional<std::pair<Digest, WallTime>> decision{};
 };
 
@@ -81,7 +81,7 @@ class Inbox {
 
   bool holds_decisions() const noexcept { return !decisions_.empty(); }
   void add_late_signer(const Digest& content, WallTime signed_at, const EventKey& statement);
-  Review review(Delivery& item) const;  // review_for_program
+  Review review(Delivery& item) const;  // see review_for_program
 
   void on_drop(const EventKey& key);  // the store is about to drop this event
   void on_timer();
@@ -127,7 +127,7 @@ class Inbox {
     EventKey source{};  // the stored event with which it ends
   };
   struct Decision {
-    std::size_t events = 0;  // waiting or untaken; 2 with the repeat for the agent's handlers
+    std::size_t events = 0;  // waiting or untaken
     std::map<NodeId, std::pair<EventPosition, Signatory>> late{};
   };
   using Place = std::pair<Line, std::uint64_t>;  // the number counts arrivals across all lines

@@ -249,23 +249,22 @@ void QuorumEvents::judge(const Digest& content) {
     if (is_first) gate_.deliver(std::move(out));  // it reports the refusal
     return;
   }
-  WallTime ends;
-  for (const EventKey& key : counted.statements) ends = std::max(ends, store_.find(key)->ends);
-  DeliveryRecord record{.positions = statements, .decision = {{content, ends}}};
   out.is_repeat = !is_first && refused_.at(content);
   if (!is_own_name(out.topic) && gate_.access.is_kept_from_handlers(AllowKind::user, out)) {
     refused_[content] = true;
-    if (!out.is_repeat) gate_.deliver(std::move(out), std::move(record));
+    if (!out.is_repeat) gate_.deliver(std::move(out), {.positions = std::move(statements)});
     return;
   }
   refused_.erase(content);
+  WallTime ends;
+  for (const EventKey& key : counted.statements) ends = std::max(ends, store_.find(key)->ends);
   note_delivered(content, ends);
   for (const EventKey& key : statements) {
     deliveries_.add(key.origin, key.at);
     open_.erase({content, key});
   }
-  record.agreed = {content, ends};
-  gate_.deliver(std::move(out), std::move(record));
+  gate_.deliver(std::move(out),
+                {.positions = std::move(statements), .agreed = {{content, ends}}, .decision = {{content, ends}}});
   ++counters_["events_delivered"];
 }
 
